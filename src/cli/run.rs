@@ -9,7 +9,7 @@ use clap::{CommandFactory as _, Parser};
 
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::process::run_if_detaching;
-use provender_project::ToolProgram;
+use provender_project::{ToolProgram, is_terragrunt};
 use provender_settings::Environment;
 
 use crate::compatibility::translate_args;
@@ -20,7 +20,7 @@ use crate::panics::{catch_fatal_panic, catch_panics};
 use crate::runtime::{finish, plain_printer, printer_options, with_session};
 use crate::serve_variables::add_serve_variables;
 use crate::session::Session;
-use crate::shim::run_shim;
+use crate::shim::{run_shim, run_terragrunt_shim};
 use crate::usage::{report_usage, requested_format};
 
 /// Runs the program and prints all results and errors. The first argument is the program's name,
@@ -41,8 +41,14 @@ pub fn run(
         return run_helper(&args, &printer);
     }
 
-    if let Some(tool) = args.first().map(Path::new).and_then(ToolProgram::parse) {
-        return run_shim(&tool, &args[1..], environment);
+    if let Some((name, args)) = args.split_first() {
+        let name = Path::new(name);
+        if let Some(tool) = ToolProgram::parse(name) {
+            return run_shim(&tool, name, args, environment);
+        }
+        if is_terragrunt(name) {
+            return run_terragrunt_shim(args, environment);
+        }
     }
 
     let args = translate_args(args);

@@ -13,7 +13,7 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_packages::context::resolve_mirror;
 use provender_project::{
     InstallCheckpoint, Invocation, NextStep, RealTool, ShimProgress, ToolCall, ToolProgram,
-    WorkingDir, install_for_call,
+    WorkingDir, exec_terragrunt, install_for_call,
 };
 use provender_settings::Environment;
 
@@ -26,13 +26,36 @@ use crate::output::{
 use crate::panics::catch_panics;
 use crate::runtime::{plain_printer, printer_options, with_session};
 
-/// Runs as the shim for `tool`, with its arguments. Returns only if the tool is not started.
+/// Terragrunt runs the tool again if its error has certain words, such as `provider`, `tcp` and
+/// `timeout` in this order.
+const RETRY_HINT: &str =
+    "this failure may be transient, so Terragrunt retries it as it does a provider's tcp timeout";
+
+/// The tools' summary for a module that needs `init`. Wrappers such as pre-commit-terraform run
+/// that command only if they find this text.
+const MODULE_SUMMARY: &str = "Module not installed";
+
+/// Runs as the shim for `tool` at `path`, with its arguments. Returns only if the tool is not
+/// started.
 pub(super) fn run_shim(
     tool: &ToolProgram,
+    path: &Path,
     args: &[OsString],
     environment: &Environment,
 ) -> process::ExitCode {
-    let kind = catch_panics(|| shim(tool, args, environment)).unwrap_or_else(|error| {
+    finish_shim(catch_panics(|| shim(tool, path, args, environment)))
+}
+
+/// Runs as the shim for Terragrunt. Returns only if that is not started.
+pub(super) fn run_terragrunt_shim(
+    args: &[OsString],
+    environment: &Environment,
+) -> process::ExitCode {
+    finish_shim(catch_panics(|| exec_terragrunt(args, environment).map(|never| match never {})))
+}
+
+fn finish_shim(result: Result<ErrorKind, Diagnostic>) -> process::ExitCode {
+    let kind = result.unwrap_or_else(|error| {
         plain_printer(Format::Text).error(&error);
         error.kind()
     });
@@ -41,10 +64,11 @@ pub(super) fn run_shim(
 
 fn shim(
     tool: &ToolProgram,
+    path: &Path,
     args: &[OsString],
     environment: &Environment,
 ) -> Result<ErrorKind, Diagnostic> {
-    let mut real_tool = RealTool::for_call(tool, args, environment)?;
+    let mut real_tool = RealTool::for_call(tool, path, args, environment)?;
     let tool = real_tool.tool;
 
     let mut printer = plain_printer(Format::Text);
@@ -55,7 +79,8 @@ fn shim(
     let mut shim = match Shim::new(tool, &call, environment, &mut printer) {
         Ok(Some(shim)) => shim,
         Ok(None) => return Err(real_tool.replace_process(args)),
-        Err(error) => return Ok(fail_like_tool(tool, &call, &[error], &printer)),
+        Err(_) if call.needs_no_check() => return Err(real_tool.replace_process(args)),
+        Err(error) => return Ok(fail_like_tool(tool, &call, &[error], None, &printer)),
     };
 
     let mut step = shim.install(&real_tool);
@@ -64,7 +89,6 @@ fn shim(
         step = shim.install(&real_tool);
     }
 
-    let tool = shim.tool;
     match step {
         Ok(NextStep::RunTool { args: added, implied_mirror, checkpoint }) => {
             let args = call.with_flags(args, &added);
@@ -82,26 +106,30 @@ fn shim(
             }))
         }
         Ok(NextStep::Restart(_)) => unreachable!("the program is asked only once"),
-        Ok(NextStep::Stop(errors)) => Ok(fail_like_tool(tool, &call, &errors, &printer)),
+        Ok(NextStep::Stop(errors)) => Ok(shim.fail(errors, None)),
+        Ok(NextStep::StopForModules(errors)) => Ok(shim.fail(errors, Some(MODULE_SUMMARY))),
         Err(error) if error.kind() == ErrorKind::Interrupted => Err(error),
-        Err(error) => Ok(fail_like_tool(tool, &call, &[error], &printer)),
+        Err(_) if call.needs_no_check() => Err(real_tool.replace_process(args)),
+        Err(error) => Ok(shim.fail(vec![error], None)),
     }
 }
 
 /// Prints `errors` where the tool's caller expects them. The tools exit with 1 after any error.
+/// In JSON, `summary` takes the place of their messages.
 fn fail_like_tool(
     tool: Tool,
     call: &ToolCall,
     errors: &[Diagnostic],
+    summary: Option<&str>,
     printer: &Printer,
 ) -> ErrorKind {
-    if call.switch("json") != Some(true) {
+    if !call.has_json_errors() {
         printer.errors(errors);
     } else if call.name == "validate" {
-        printer.json(&validation_document(errors));
+        printer.json(&validation_document(errors, summary));
     } else {
         for error in errors {
-            printer.json_line(&tool_message(tool, error));
+            printer.json_line(&tool_message(tool, error, summary));
         }
     }
 
@@ -198,7 +226,23 @@ impl<'s> Shim<'s> {
             }
             Err(error) => vec![error],
         };
-        Some(exit_code(fail_like_tool(self.tool, self.call, &errors, &self.printer)))
+        Some(exit_code(self.fail(errors, None)))
+    }
+
+    /// Calls [`fail_like_tool`], in words that make Terragrunt try again if that may help.
+    fn fail(&self, mut errors: Vec<Diagnostic>, summary: Option<&str>) -> ErrorKind {
+        // A local error only says what the shim has done about the others.
+        let is_final =
+            |error: &Diagnostic| !error.may_be_transient() && error.kind() != ErrorKind::Local;
+
+        if self.dir.is_for_terragrunt() && !errors.iter().any(is_final) {
+            let add_hint = |error: Diagnostic| {
+                let hint = error.may_be_transient().then_some(RETRY_HINT);
+                error.with_hints(hint)
+            };
+            errors = errors.into_iter().map(add_hint).collect();
+        }
+        fail_like_tool(self.tool, self.call, &errors, summary, &self.printer)
     }
 }
 

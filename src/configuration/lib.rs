@@ -54,11 +54,13 @@ pub use scan::{
     clear_parse_cache, find_unpaired_tofu_file, has_unread_tests, is_configuration_file,
     is_override_file, literal_call_sources, scan_module,
 };
-pub use state::{STATE_FILE, read_state_providers, read_workspace_providers, state_files};
+pub use state::{
+    STATE_FILE, read_state_providers, read_workspace_providers, saved_backend_type, state_files,
+};
 pub use terragrunt::{
-    GENERATED_UNITS_DIR, GenerateEffect, GenerationStatus, STACK_LOCKS_DIR, STACK_MANIFEST_FILE,
-    TemplateOriginals, Unit, UnitDownload, UnitEnvironment, UnitSource, UnresolvedUnitPart,
-    generating_stacks, has_stack_file, stack_generation, stack_lock_dir,
+    GENERATED_UNITS_DIR, GenerateEffect, GenerationStatus, HookScope, STACK_LOCKS_DIR,
+    STACK_MANIFEST_FILE, TemplateOriginals, Unit, UnitDownload, UnitEnvironment, UnitSource,
+    UnresolvedUnitPart, generating_stacks, has_stack_file, stack_generation, stack_lock_dir,
 };
 pub use tool_choice::{ToolChoice, ToolChoiceOrigin};
 pub use unresolved_part::{UnresolvedPart, UnresolvedPartKind, UnsupportedSyntax};

@@ -9,7 +9,7 @@ use provender_foundation::fs;
 use provender_foundation::fs::{ConfinedPath, Durability, ReadRoot};
 
 use crate::eval::EvalError;
-use crate::lockfile::{LockFileText, ModuleLock};
+use crate::lockfile::{LOCK_FILE_NAME, LockFileText, ModuleLock};
 use crate::root_module::{RootModule, RootModuleKind};
 use crate::scan::{ScanError, is_configuration_file, is_stack};
 use crate::terragrunt::{
@@ -54,7 +54,8 @@ impl RootModule {
             return Ok(None);
         };
 
-        let mut unit = Unit::read(&self.dir, &self.repository, self.tool, environment)?;
+        let dir = self.spelled_dir();
+        let mut unit = Unit::read(&dir, &self.repository, self.tool, environment)?;
 
         // A mirror serves public modules under its own name. A `tfr:///` source that is routed to
         // it has to keep its public address, or its lock entry would no longer match (promise 4).
@@ -63,7 +64,7 @@ impl RootModule {
             && self.locked_unit_source().as_ref() != Some(&module.addr)
         {
             let environment = environment.without_registry_host();
-            unit = Unit::read(&self.dir, &self.repository, self.tool, &environment)?;
+            unit = Unit::read(&dir, &self.repository, self.tool, &environment)?;
         }
 
         // Generated files are only scanned in the root module's own directory, so configuration
@@ -78,6 +79,20 @@ impl RootModule {
         Ok(Some(unit))
     }
 
+    /// Whether this is a unit with parts that cannot be computed. Blocks the thread.
+    pub fn is_partly_read(&self) -> bool {
+        self.read_unit().is_ok_and(|unit| unit.is_some_and(|unit| !unit.unknown.is_empty()))
+    }
+
+    /// The directory as Terragrunt spells it if it starts in the same shell.
+    fn spelled_dir(&self) -> PathBuf {
+        let through_shell = self.shell_dir.as_ref().and_then(|shell_dir| {
+            let real = fs::real_path(shell_dir).ok().filter(|real| real != shell_dir)?;
+            Some(shell_dir.join(self.dir.strip_prefix(real).ok()?))
+        });
+        through_shell.filter(|dir| dir.is_absolute()).unwrap_or_else(|| self.dir.clone())
+    }
+
     /// The registry module that the module lock has as the unit's source. An unusable lock file has
     /// none; the commands report it when they read it. Blocks the thread.
     fn locked_unit_source(&self) -> Option<ModuleAddr> {
@@ -88,11 +103,26 @@ impl RootModule {
         ModuleAddr::parse(&split_subdir(locked.source.as_str()).package, self.tool).ok()
     }
 
-    /// The source and download settings of this Terragrunt unit, as far as they can be evaluated.
+    /// What Terragrunt downloads for this unit and does with it, given these `variables`. Blocks the
+    /// thread.
+    ///
+    /// Without a repository, this reads the included files wherever they are, as Terragrunt does.
+    /// So the result must reach no request and no message (promise 5).
+    pub fn predict_download(&self, variables: &UnitEnvironment) -> UnitDownload {
+        if !self.is_unit() {
+            return UnitDownload::default();
+        }
+
+        let top = self.repository.dir().ancestors().last().filter(|_| !self.is_in_repository);
+        let read_root = top.map_or_else(|| self.repository.clone(), ReadRoot::for_checkout);
+        Unit::read_download(&self.spelled_dir(), &read_root, variables)
+    }
+
+    /// The last working copy of a unit with this `source` that has a dependency lock file.
     /// Blocks the thread.
-    pub fn read_download(&self) -> UnitDownload {
-        let RootModuleKind::Unit(environment) = &self.kind else { return UnitDownload::default() };
-        Unit::read_download(&self.dir, &self.repository, environment)
+    pub(crate) fn working_copy_lock_dir(&self, source: &UnitSource) -> Option<PathBuf> {
+        let copy = self.last_copy(source, |dir| dir.join(LOCK_FILE_NAME).is_file())?;
+        Some(copy.checked().ok()?.to_owned())
     }
 
     /// The root module that has the installed packages: this one, or for a unit, the working copy
@@ -143,7 +173,9 @@ impl RootModule {
             dirs.max_by_key(|dir| fs::modified_time(dir.unchecked()))
         };
 
-        let configured = environment.download_dir.clone().or_else(|| self.read_download().dir);
+        let in_unit =
+            || Unit::read_download(&self.spelled_dir(), &self.repository, environment).dir;
+        let configured = environment.download_dir.clone().or_else(in_unit);
         let dirs =
             configured.map_or_else(|| self.default_downloads(), |dir| self.downloads_in(&dir));
         let copies = |downloads: Vec<ConfinedPath>| {
@@ -183,7 +215,9 @@ impl RootModule {
     /// relative `dir` is tried from the unit and each of its parents, since Terragrunt may have
     /// started in any of them.
     fn downloads_in(&self, dir: &Path) -> Vec<ConfinedPath> {
-        let spellings = fs::canonicalize(&self.dir).into_iter().chain([self.working_dir.clone()]);
+        let spellings = fs::canonicalize(&self.dir)
+            .into_iter()
+            .chain([self.working_dir.clone(), fs::normalize_path(&self.spelled_dir())]);
 
         let mut dirs = BTreeSet::new();
         for unit in spellings {

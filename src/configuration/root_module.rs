@@ -38,6 +38,8 @@ pub struct RootModule {
     pub kind: RootModuleKind,
     /// The absolute path of `dir`, as a tool that runs there sees it.
     pub(super) working_dir: PathBuf,
+    /// The value of `PWD`, which keeps the links through which the user has come.
+    pub(super) shell_dir: Option<PathBuf>,
     /// `.terraform`, or the directory in `TF_DATA_DIR`.
     pub data_dir: ConfinedPath,
     pub tool: Tool,
@@ -52,7 +54,7 @@ pub struct RootModule {
     /// `false` if the root module is inside a downloaded package or a cache. Its lock files are
     /// then ignored for other root modules and for mirrors.
     pub is_first_party: bool,
-    is_in_repository: bool,
+    pub(super) is_in_repository: bool,
     /// The paths of the lock files: in `dir`, unless `locate_lock_files` has found them elsewhere.
     pub lock_files: LockFiles,
     /// The directory with its test files, relative to `dir`.
@@ -124,6 +126,7 @@ impl RootModule {
         let root = Self {
             kind: RootModuleKind::Plain,
             working_dir: working_dir(&dir, environment),
+            shell_dir: environment.non_empty(environment::PWD).map(PathBuf::from),
             repository,
             is_first_party: true,
             lock_files: LockFiles::in_dir(&ConfinedPath::new(&dir)),

@@ -20,7 +20,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use serde::Deserialize;
-use serde::de::IgnoredAny;
+use serde::de::{DeserializeOwned, IgnoredAny};
 use unicode_normalization::UnicodeNormalization as _;
 
 use provender_foundation::address::{ProviderAddr, ProviderSource, Tool, clean_path};
@@ -294,12 +294,19 @@ fn saved_state_location(data_dir: &ConfinedPath) -> Result<Option<StateLocation>
 
 /// The `hostname` of the backend that `init` has saved in `data_dir`, if that can be read.
 pub(crate) fn saved_backend_hostname(data_dir: &ConfinedPath) -> Option<String> {
+    read_saved_backend::<RemoteConfig>(data_dir)?.backend?.config?.hostname
+}
+
+/// The type of the backend that `init` has saved in `data_dir`, such as `s3`, if that can be read.
+/// Blocks the thread.
+pub fn saved_backend_type(data_dir: &ConfinedPath) -> Option<String> {
+    read_saved_backend::<IgnoredAny>(data_dir)?.backend?.r#type
+}
+
+fn read_saved_backend<C: DeserializeOwned>(data_dir: &ConfinedPath) -> Option<SavedBackend<C>> {
     let path = data_dir.join(STATE_FILE);
     path.check_no_symlinks().ok()?;
-    let bytes = fs::read_capped(path.unchecked(), MAX_BYTES).ok()?;
-
-    let SavedBackend::<RemoteConfig> { backend } = json::from_slice(&bytes).ok()?;
-    backend?.config?.hostname
+    json::from_slice(&fs::read_capped(path.unchecked(), MAX_BYTES).ok()?).ok()
 }
 
 fn parse_local_backend(saved: &[u8]) -> Result<Option<StateLocation>, JsonError> {

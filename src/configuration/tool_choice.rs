@@ -22,7 +22,7 @@ use provender_settings::{
 
 use crate::lockfile::{LOCK_FILE_NAME, parse_header_tool};
 use crate::scan;
-use crate::terragrunt::{Unit, stack_lock_dir, unit_file};
+use crate::terragrunt::{Unit, UnitEnvironment, stack_lock_dir, unit_file};
 
 /// The maximum size of files that select tool versions.
 const MAX_VERSION_FILE_BYTES: u64 = 1 << 16;
@@ -230,7 +230,8 @@ fn unit_hints(dir: &Path) -> ToolIndicators {
 
     let top = find_repository_root(dir, None);
     let repository = ReadRoot::for_checkout(top.as_deref().unwrap_or(dir));
-    Unit::read_program(dir, &repository)
+    Unit::read_download(dir, &repository, &UnitEnvironment::default())
+        .program
         .and_then(|program| ToolIndicators::from_program(&program, "terraform_binary"))
         .unwrap_or_default()
 }

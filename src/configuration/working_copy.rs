@@ -10,8 +10,10 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use sha1::{Digest as _, Sha1};
 
-use provender_foundation::address::{ModuleSource, sort_query, split_query, split_subdir};
-use provender_foundation::fs::{self, WalkLimits};
+use provender_foundation::address::{
+    ModuleSource, sort_query, split_query, split_subdir, unescape,
+};
+use provender_foundation::fs::{self, ConfinedPath, WalkLimits};
 use provender_settings::find_repository_root;
 pub(crate) use provender_settings::terragrunt_names::DOWNLOAD_DIR;
 
@@ -63,11 +65,21 @@ impl DownloadedSource {
         let written = split_subdir(written).package;
         let (written_url, query) = split_query(&written);
 
-        let mut urls = vec![written_url];
+        // Terragrunt takes a plain URL of Google's storage for a bucket.
+        let as_bucket = format!("gcs::{written_url}");
+        let mut urls = vec![written_url, &as_bucket];
         if let ModuleSource::Remote(module) = source {
             urls.push(split_query(module.package()).0);
         }
-        if !urls.iter().any(|url| self.dir.ends_with(hash(canonical_url(url).as_bytes()))) {
+        let is_at = |url: &&str| {
+            canonical_urls(url).iter().any(|url| self.dir.ends_with(hash(url.as_bytes())))
+        };
+
+        // Terragrunt spells the path of a repository on this machine in ways that depend on its
+        // version, so only the query identifies that.
+        let is_path = matches!(source, ModuleSource::Remote(module) if module.is_local_path())
+            && !written_url.contains("://");
+        if !(urls.iter().any(is_at) || (is_path && self.is_remote())) {
             return true;
         }
 
@@ -79,6 +91,18 @@ impl DownloadedSource {
 
         let expected = hash(sort_query(query).unwrap_or_default().as_bytes());
         self.read_version().is_some_and(|version| version != expected.as_bytes())
+    }
+
+    /// Whether the source is a remote one. For a local one, the version file has a longer hash.
+    /// Blocks the thread.
+    pub fn is_remote(&self) -> bool {
+        self.read_version().is_some()
+    }
+
+    /// The path for a file in which this program keeps what it knows about the download. It is
+    /// beside the download, where no package can put one.
+    pub fn record_path(&self, kind: &str) -> ConfinedPath {
+        ConfinedPath::from_file(&self.dir.with_extension(format!("provender-{kind}")))
     }
 
     /// The hash in the version file; `None` if the file is a symlink or holds no hash. A package
@@ -93,8 +117,8 @@ impl DownloadedSource {
         fs::read_capped(&file, MAX_VERSION_FILE_BYTES).ok().filter(|version| is_hash(version))
     }
 
-    /// The canonical directory of the unit whose path has the hash in the download's path. `starts`
-    /// are the absolute directories in which Terragrunt may have started, as it spells them.
+    /// The directory of the unit whose path has the hash in the download's path. `starts` are the
+    /// absolute directories in which Terragrunt may have started. All are spelled as by Terragrunt.
     /// Blocks the thread.
     pub fn find_unit(&self, starts: &[PathBuf]) -> Option<PathBuf> {
         let unit_hash = self.dir.parent()?.file_name()?.to_str()?;
@@ -105,19 +129,19 @@ impl DownloadedSource {
             spelled.filter_map(|dir| Some((fs::canonicalize(dir).ok()?, dir))).collect();
         links.retain(|(real, spelled)| real != spelled);
 
-        let is_unit = |dir: &Path| {
+        let as_unit = |dir: &Path| {
             let others = links.iter().filter_map(|(real, spelled)| {
                 Some(fs::normalize_path(&spelled.join(dir.strip_prefix(real).ok()?)))
             });
-            others.chain([dir.to_owned()]).any(|path| path_hash(&path) == unit_hash)
+            others.chain([dir.to_owned()]).find(|path| path_hash(path) == unit_hash)
         };
 
         let mut nearby = self.dir.ancestors().chain(starts.iter().map(PathBuf::as_path));
-        let unit = match nearby.find(|dir| is_unit(dir)) {
-            Some(dir) => dir.to_owned(),
-            None => search_roots(starts).iter().find_map(|top| find_dir(top, is_unit))?,
-        };
-        fs::canonicalize(unit).ok()
+        let unit = nearby.find_map(as_unit).or_else(|| {
+            let is_unit = |dir: &Path| as_unit(dir).is_some();
+            as_unit(&search_roots(starts).iter().find_map(|top| find_dir(top, is_unit))?)
+        });
+        unit.filter(|dir| dir.is_dir())
     }
 }
 
@@ -178,26 +202,31 @@ fn find_dir(top: &Path, is_match: impl Fn(&Path) -> bool) -> Option<PathBuf> {
     None
 }
 
-/// A URL without a query, with the escapes that Go's `url.URL.String` adds to its login and path.
-fn canonical_url(url: &str) -> String {
-    let Some((scheme, rest)) = url.split_once("://") else { return url.to_owned() };
+/// A URL without a query, as Go's `url.URL.String` spells it. That keeps the escapes of a path,
+/// unless Terragrunt has cut a subdirectory off it; so there are two spellings.
+fn canonical_urls(url: &str) -> Vec<String> {
+    let Some((scheme, rest)) = url.split_once("://") else { return vec![url.to_owned()] };
     let (authority, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
     let (login, host) = authority.split_at(authority.rfind('@').unwrap_or(0));
 
-    let escape = |text: &str, allowed: &[u8]| -> String {
-        let escape_byte = |byte: u8| {
+    let escape = |text: &[u8], allowed: &[u8]| -> String {
+        let escape_byte = |&byte: &u8| {
             if byte.is_ascii_alphanumeric() || allowed.contains(&byte) {
                 char::from(byte).to_string()
             } else {
                 format!("%{byte:02X}")
             }
         };
-        text.bytes().map(escape_byte).collect()
+        text.iter().map(escape_byte).collect()
     };
+    let respell = |text: &str, allowed| escape(&unescape(text).unwrap_or_default(), allowed);
 
-    let login = escape(login, b"%-._~$&+,;=:");
-    let path = escape(path, b"%-._~$&+,;=:@/!'()*[]#");
-    format!("{scheme}://{login}{host}{path}")
+    let login: Vec<_> = login.splitn(2, ':').map(|part| respell(part, b"-._~$&+,;=")).collect();
+    let start = format!("{}://{}{host}", scheme.to_ascii_lowercase(), login.join(":"));
+
+    let paths =
+        [escape(path.as_bytes(), b"%-._~$&+,;=:@/!'()*[]#"), respell(path, b"-._~$&+,;=:@/")];
+    paths.iter().map(|path| format!("{start}{path}")).collect()
 }
 
 /// The name of the directory with the downloads of the unit at the absolute path `unit`.
@@ -225,8 +254,10 @@ mod tests {
             ("git::https://host/a%20b/c", "git::https://host/a%20b/c"),
             ("git::https://host/a b/ü", "git::https://host/a%20b/%C3%BC"),
             ("https://me@corp:a!@host:8443/a@1.zip", "https://me%40corp:a%21@host:8443/a@1.zip"),
+            ("git::https://host/a%7eb/m(1).git", "git::https://host/a~b/m%281%29.git"),
+            ("HTTPS://me:a%2f@host/a.zip", "https://me:a%2F@host/a.zip"),
         ] {
-            assert_eq!(canonical_url(url), expected);
+            assert!(canonical_urls(url).iter().any(|url| url == expected), "{url}");
         }
     }
 }

@@ -34,7 +34,7 @@ pub use candidates::{
 pub use exec::{
     ExecRequest, ImpliedMirror, InstallCheckpoint, Invocation, NextStep, PostRunAudit, RealTool,
     ShimFiles, ShimProgress, ToolCall, ToolProgram, Violation, WorkingDir, create_shims, exec,
-    install_for_call,
+    exec_terragrunt, install_for_call, is_terragrunt,
 };
 pub use explain::{ExplainReport, HostReport, explain_provider};
 pub use hash_owners::{COMMON_PLATFORMS, HashOwners, LockCoverage, has_checksums};

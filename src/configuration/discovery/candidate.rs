@@ -77,8 +77,8 @@ impl UnitReferences {
 
         let parents = unit.includes.iter().filter_map(parent).collect();
         let source = unit.source.local_dir();
-        let is_incomplete =
-            !unit.unknown.is_empty() || source.as_ref().is_some_and(|dir| !dir.is_dir());
+        let is_incomplete = unit.unknown.iter().any(|part| !part.is_hook())
+            || source.as_ref().is_some_and(|dir| !dir.is_dir());
         Self { source, parents, snippets: unit_snippets(unit), is_incomplete }
     }
 }

@@ -62,6 +62,9 @@ pub enum EvalError {
     /// a description of the construct.
     #[error("cannot compute {0} exactly as the tool does")]
     Unsupported(&'static str),
+    /// A hook of a Terragrunt unit, which is never run (promise 1).
+    #[error("it copies or deletes a configuration file, and `provender` runs no hooks")]
+    Hook,
     #[error("it uses the file `{}`, which `provender` does not read: {reason}", path.escape_debug())]
     FileDenied {
         /// The path in the expression.
@@ -233,7 +236,7 @@ impl EvalError {
             | Self::FileDenied { path: name, reason: text } => {
                 vec![name, text]
             }
-            Self::Unsupported(_) | Self::TooLarge | Self::Restricted(_) => Vec::new(),
+            Self::Unsupported(_) | Self::Hook | Self::TooLarge | Self::Restricted(_) => Vec::new(),
         };
 
         for text in texts {
@@ -300,6 +303,7 @@ impl EvalError {
             | Self::NotStatic { .. }
             | Self::UnsupportedFunction { .. }
             | Self::Unsupported(_)
+            | Self::Hook
             | Self::FileDenied { .. }
             | Self::Cycle { .. }
             | Self::TooLarge => {

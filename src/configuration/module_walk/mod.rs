@@ -128,7 +128,8 @@ pub struct ModuleWalk {
     pub backend_host: Option<Hostname>,
     /// The Terragrunt unit, if the root module is one.
     unit: Option<Arc<WalkedUnit>>,
-    /// The dependency lock file in the remote source of a unit that has none of its own.
+    /// The entries that Terragrunt uses for a unit without a lock file: those of its remote source,
+    /// of a `generate` block, or of a working copy that keeps them.
     pub source_locks: ProviderLocks,
     reader: ModuleReader,
     ready: Vec<ModuleToVisit>,

@@ -23,7 +23,7 @@ use crate::module_walk::ready_module::ModuleToVisit;
 use crate::module_walk::{GraphCall, ModuleWalk, UnresolvedCall, WaitingCall};
 use crate::root_module::RootModule;
 use crate::scan::{DEFAULT_TEST_DIR, ModuleCall, ModuleKind, ParsedModule, ScanError, UnitOverlay};
-use crate::terragrunt::{Unit, UnitSource, UnresolvedUnitPart};
+use crate::terragrunt::{IfExists, Unit, UnitSource, UnresolvedUnitPart};
 
 /// The unit that a walk starts from.
 #[derive(Debug)]
@@ -47,6 +47,41 @@ impl WalkedUnit {
         inputs.unknown_reason.get_or_insert(ValueRestriction::UnitInputs);
         // The source may be the unit's directory itself, which is not a cycle.
         Self { unit, inputs, root: root.clone(), caller: Arc::new(caller.for_tests()) }
+    }
+
+    /// The entries that the tool finds in a working copy if the unit has no lock file. `dir` has the
+    /// unit's source.
+    fn inherited_locks(
+        &self,
+        dir: &Path,
+        read_root: Option<&ReadRoot>,
+    ) -> Result<ProviderLocks, Diagnostic> {
+        let Self { unit, root, .. } = self;
+
+        let generated = unit.generated.iter().find(|file| file.path == LOCK_FILE_NAME);
+        if let Some(file) = generated
+            && (file.if_exists == IfExists::Overwrite || !dir.join(LOCK_FILE_NAME).exists())
+        {
+            return parse_inherited_locks(&file.contents, root.tool).ok_or_else(|| {
+                ErrorKind::Local.error(format!("the generated `{LOCK_FILE_NAME}` is invalid"))
+            });
+        }
+
+        let mut locks = ProviderLocks::default();
+        if matches!(unit.source, UnitSource::Package { .. }) {
+            locks = read_source_locks(dir, read_root, root.tool)?;
+        }
+
+        // An earlier `init` has left these entries, and Terragrunt has not copied them into the unit.
+        if unit.keeps_lock_file
+            && let Some(copy) = root.working_copy_lock_dir(&unit.source)
+            && let Ok(kept) = read_source_locks(&copy, Some(&ReadRoot::new(&copy)), root.tool)
+        {
+            for (addr, lock) in kept.providers {
+                locks.providers.entry(addr).or_insert(lock);
+            }
+        }
+        Ok(locks)
     }
 }
 
@@ -76,6 +111,12 @@ impl ModuleWalk {
     /// The parts of the unit that cannot be computed; none for other root modules.
     pub fn unknown_parts(&self) -> &[UnresolvedUnitPart] {
         self.unit.as_ref().map_or(&[], |walked| &walked.unit.unknown)
+    }
+
+    /// Whether the root module declares a backend, or Terragrunt generates one.
+    pub fn has_backend(&self) -> bool {
+        self.unit.as_ref().is_some_and(|walked| walked.unit.has_remote_state)
+            || self.modules.get("").is_some_and(|root| root.scan.declarations.state.is_some())
     }
 
     /// Reads a local source, or queues a remote one.
@@ -183,10 +224,8 @@ impl ModuleWalk {
             Some(&overlay),
         )?;
 
-        if matches!(walked.unit.source, UnitSource::Package { .. })
-            && !walked.root.lock_files.providers.exists()
-        {
-            self.source_locks = read_source_locks(&dir, read_root.as_ref(), self.tool)?;
+        if !walked.root.lock_files.providers.exists() {
+            self.source_locks = walked.inherited_locks(&dir, read_root.as_ref())?;
         }
 
         let inputs = ModuleInputs {
@@ -268,18 +307,21 @@ fn read_source_locks(
             .hint("repair it in the source, or put a repaired copy into the unit")
     };
 
-    let mut locks = match LockFileText::read(&dir.join(LOCK_FILE_NAME), read_root) {
-        Ok(None) => ProviderLocks::default(),
+    match LockFileText::read(&dir.join(LOCK_FILE_NAME), read_root) {
+        Ok(None) => Ok(ProviderLocks::default()),
         Ok(Some(LockFileText { text, outside_error: None })) => {
-            ProviderLocks::parse_with(&text, tool, NonCanonicalConstraints::Accept)
-                .map_err(|_| unusable())?
+            parse_inherited_locks(&text, tool).ok_or_else(unusable)
         }
-        Ok(Some(_)) | Err(_) => return Err(unusable()),
-    };
+        Ok(Some(_)) | Err(_) => Err(unusable()),
+    }
+}
+
+fn parse_inherited_locks(text: &str, tool: Tool) -> Option<ProviderLocks> {
+    let mut locks = ProviderLocks::parse_with(text, tool, NonCanonicalConstraints::Accept).ok()?;
 
     // The user cannot change how the source formats its hashes, so no check may report that.
     for lock in locks.providers.values_mut() {
         Arc::make_mut(lock).hashes = lock.sorted_hashes().into_iter().cloned().collect();
     }
-    Ok(locks)
+    Some(locks)
 }

@@ -159,11 +159,15 @@ const BLOCKS: &[BlockSchema] = &[
 
 const UNIT_TERRAFORM: BodySchema = BodySchema {
     blocks: &[hook("before_hook"), hook("after_hook"), hook("error_hook")],
-    ..deferred(&[], NameFilter::Only(&["source", "version"]))
+    ..deferred(&[], NameFilter::Only(&["source", "version", "copy_terraform_lock_file"]))
 };
 
 const fn hook(kind: &'static str) -> BlockSchema {
-    evaluated(kind, 1, deferred(&[], NameFilter::Only(&[])))
+    evaluated(
+        kind,
+        1,
+        deferred(&[], NameFilter::Only(&["commands", "execute", "if", "working_dir"])),
+    )
 }
 
 const STACK_MEMBER: BodySchema =

@@ -27,8 +27,8 @@ pub(crate) struct TerragruntFile {
     pub(crate) terraform: Expressions,
     /// The lines of the arguments in the `terraform` block, by name.
     pub(crate) terraform_lines: BTreeMap<String, usize>,
-    /// Whether the `terraform` block has hooks.
-    pub(crate) has_hooks: bool,
+    /// The hooks in the `terraform` block, each named `TYPE.LABEL`.
+    pub(crate) hooks: Vec<(String, Expressions)>,
     pub(crate) remote_state: Expressions,
     /// The `include` blocks with their labels, which may be empty.
     pub(crate) includes: Vec<(String, Expressions)>,
@@ -75,9 +75,10 @@ impl TerragruntFile {
             terraform_lines: merged("terraform")
                 .map(|attribute| (attribute.name.clone(), attribute.location.line))
                 .collect(),
-            has_hooks: content
+            hooks: content
                 .blocks("terraform")
-                .any(|block| !named_blocks(&block.content, &HOOKS).is_empty()),
+                .flat_map(|block| named_blocks(&block.content, &HOOKS))
+                .collect(),
             remote_state: expressions(merged("remote_state")),
             includes: content.blocks("include").map(labelled).collect(),
             generate: content.blocks("generate").map(labelled).collect(),

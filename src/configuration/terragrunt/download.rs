@@ -7,6 +7,7 @@ use std::sync::Arc;
 use provender_foundation::address::clean_path;
 
 use crate::eval::{EvalError, EvalResult};
+use crate::terragrunt::hooks::{Hook, HookScope, merged_hooks};
 use crate::terragrunt::scope::{ARGUMENTS, Scope, optional_text};
 
 /// Where Terragrunt downloads a unit's source, and which of the downloaded files it then changes.
@@ -18,8 +19,11 @@ pub struct UnitDownload {
     pub(crate) dir: Option<PathBuf>,
     /// The generated files of any kind, by clean path below the module's directory.
     pub generated: BTreeMap<String, GenerateEffect>,
-    /// Whether a hook, or a part that cannot be computed, may change any file.
-    pub has_other_edits: bool,
+    pub hooks: HookScope,
+    /// Whether the lock file of the working copy may stay there, and not be copied into the unit.
+    pub keeps_lock_file: bool,
+    /// The `terraform_binary` argument, if it is known.
+    pub program: Option<Arc<str>>,
 }
 
 /// What a `generate` block does to its file.
@@ -40,29 +44,44 @@ impl UnitDownload {
     /// Reads the download settings from `files`: the unit's Terragrunt files in merge order, with
     /// `None` for an unreadable file.
     pub(super) fn new(source: Option<Arc<str>>, files: &[Option<Scope<'_>>]) -> Self {
-        let may_edit =
-            |file: &Option<Scope<'_>>| file.as_ref().is_none_or(|scope| scope.file.has_hooks);
-        let dir = files.iter().flatten().rev().find_map(|scope| {
-            scope.text(ARGUMENTS, &scope.file.arguments, "download_dir", 0).transpose()
-        });
+        let argument = |name| {
+            let mut values = files.iter().flatten().rev().filter_map(|scope| {
+                scope.text(ARGUMENTS, &scope.file.arguments, name, 0).transpose()
+            });
+            values.next()?.ok()
+        };
 
         let mut download = Self {
             source,
-            dir: dir.and_then(Result::ok).map(|dir| PathBuf::from(&*dir)),
+            dir: argument("download_dir").map(|dir| PathBuf::from(&*dir)),
             generated: BTreeMap::new(),
-            has_other_edits: files.iter().any(may_edit),
+            hooks: merged_hooks(files).iter().map(Hook::write_scope).max().unwrap_or_default(),
+            keeps_lock_file: keeps_lock_file(files),
+            program: argument("terraform_binary").filter(|name| !name.is_empty()),
         };
 
+        let mut has_unknown_part = files.iter().any(Option::is_none);
         let by_name: BTreeMap<_, _> = files.iter().flatten().flat_map(generate_blocks).collect();
         for block in by_name.into_values() {
             match block {
                 Ok(file) => download.generated.extend(file),
-                Err(_) => download.has_other_edits = true,
+                Err(_) => has_unknown_part = true,
             }
+        }
+        if has_unknown_part {
+            download.hooks = download.hooks.max(HookScope::Unknown);
         }
 
         download
     }
+}
+
+/// Whether the merged `files` set `copy_terraform_lock_file`, and not to `true`.
+pub(super) fn keeps_lock_file(files: &[Option<Scope<'_>>]) -> bool {
+    let mut values = files.iter().flatten().rev().filter_map(|scope| {
+        scope.text("terraform", &scope.file.terraform, "copy_terraform_lock_file", 0).transpose()
+    });
+    values.next().is_some_and(|value| !value.is_ok_and(|text| &*text == "true"))
 }
 
 /// The blocks and arguments of a file that generate a file, by the name under which they are

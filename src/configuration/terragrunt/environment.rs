@@ -15,6 +15,8 @@ use crate::eval::{EvalError, ValueRestriction};
 pub struct UnitEnvironment {
     /// The variables that `get_env` may read, with their values if they are set.
     allowed: BTreeMap<String, Option<String>>,
+    /// Whether `allowed` has all variables that are set, and any other may be read, too.
+    is_unrestricted: bool,
     /// The host of `tfr:///` sources, instead of the tool's registry.
     pub(super) registry_host: Option<String>,
     /// The same host, if it is that of the mirror.
@@ -34,10 +36,18 @@ impl UnitEnvironment {
 
         Self {
             allowed: allowed.collect(),
+            is_unrestricted: false,
             registry_host: registry_host.map(str::to_owned),
             mirror_host: None,
             download_dir: download_dir.map(|(_, dir)| dir.into()),
         }
+    }
+
+    /// Lets `get_env` read every variable, as Terragrunt does. A value that is computed this way
+    /// must reach no request and no message (promise 5).
+    pub fn unrestricted(environment: &Environment) -> Self {
+        let names: Vec<_> = environment.iter().map(|(name, _)| name.to_owned()).collect();
+        Self { is_unrestricted: true, ..Self::new(environment, &names) }
     }
 
     /// Records whether the host of `tfr:///` sources has the name and port of the mirror at `url`.
@@ -67,7 +77,8 @@ impl UnitEnvironment {
     /// The value of the environment variable `name`. Fails unless `--allow-env` names it, even if
     /// it is unset, because a unit could otherwise send secrets in a source URL (promise 5).
     pub(super) fn get(&self, name: &str) -> Result<Option<&str>, EvalError> {
-        self.allowed.get(name).map(Option::as_deref).ok_or_else(|| {
+        let value = self.allowed.get(name).map(Option::as_deref);
+        value.or(self.is_unrestricted.then_some(None)).ok_or_else(|| {
             EvalError::Restricted(ValueRestriction::NotAllowed { variable: name.to_owned() })
         })
     }

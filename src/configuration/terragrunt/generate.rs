@@ -10,6 +10,7 @@ use provender_foundation::address::clean_path;
 use provender_foundation::hcl::{self, Block, Expression, TemplatePart};
 
 use crate::eval::{EvalError, Value, expect_string};
+use crate::lockfile::LOCK_FILE_NAME;
 use crate::scan::Expressions;
 use crate::terragrunt::scope::{Scope, optional_text};
 
@@ -93,7 +94,7 @@ fn decode(
 
     let path = clean_path(&required("path")?);
     let stem = path.strip_suffix(".json").unwrap_or(&path);
-    if !SUFFIXES.iter().any(|suffix| stem.ends_with(suffix)) {
+    if path != LOCK_FILE_NAME && !SUFFIXES.iter().any(|suffix| stem.ends_with(suffix)) {
         return Ok(None);
     }
 
@@ -102,7 +103,7 @@ fn decode(
             if has("if_exists", "skip")? { IfExists::Skip } else { IfExists::Overwrite };
         (if_exists, required("contents")?.to_string())
     } else if has("if_disabled", "remove")? {
-        (IfExists::Overwrite, if stem == path { "" } else { "{}" }.to_owned())
+        (IfExists::Overwrite, empty_contents(&path))
     } else {
         return Ok(None);
     };
@@ -112,6 +113,12 @@ fn decode(
 
     let declared_in = declared_in.to_owned();
     Ok(Some(GeneratedFile { name: label.to_owned(), declared_in, path, if_exists, contents }))
+}
+
+/// The text that has the same effect as removing the file at `path`.
+pub(super) fn empty_contents(path: &str) -> String {
+    let is_json = Path::new(path).extension().is_some_and(|extension| extension == "json");
+    if is_json { "{}" } else { "" }.to_owned()
 }
 
 /// The template in `contents` with placeholders, if none of them can affect a requirement.

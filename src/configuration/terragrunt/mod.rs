@@ -2,9 +2,9 @@
 //!
 //! `unit` merges a unit's file with those that it includes. `source` and `generate` decode the two
 //! parts that decide packages. `scope` resolves references, and `functions` has Terragrunt's own
-//! functions. `download` finds the files that Terragrunt changes in a downloaded source, and
-//! `stack` reads stack files. `template` compares their units with the originals. The rules are
-//! those of Terragrunt 1.1.
+//! functions. `download` finds the files that Terragrunt changes in a downloaded source, and `hooks`
+//! those that its hooks may change. `stack` reads stack files, and `template` compares their units
+//! with the originals. The rules are those of Terragrunt 1.1.
 //!
 //! Only the expressions that these parts need are evaluated, so a file can use `run_cmd` or
 //! `dependency` for anything else. Attacks and their defences:
@@ -18,6 +18,7 @@ mod environment;
 mod file_names;
 mod functions;
 mod generate;
+mod hooks;
 mod originals;
 mod scope;
 mod source;
@@ -32,6 +33,7 @@ pub use environment::UnitEnvironment;
 pub use file_names::{GENERATED_UNITS_DIR, STACK_MANIFEST_FILE};
 pub(crate) use file_names::{STACK_FILE, unit_file};
 pub(crate) use generate::IfExists;
+pub use hooks::HookScope;
 pub use originals::TemplateOriginals;
 pub use source::UnitSource;
 pub use stack::{

@@ -27,7 +27,8 @@ pub(super) const ARGUMENTS: &str = "values";
 /// The state shared while the files of one unit are evaluated: the cost limit, and caches of files
 /// and values.
 pub(super) struct UnitContext<'c> {
-    /// The unit's directory, as an absolute path with symlinks resolved.
+    /// The unit's directory, as an absolute path that Terragrunt would spell the same way below
+    /// the top of the repository.
     pub(super) unit_dir: &'c Path,
     pub(super) repository: &'c ReadRoot,
     pub(super) environment: &'c UnitEnvironment,

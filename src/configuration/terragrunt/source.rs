@@ -185,7 +185,7 @@ fn expand_hosted(package: &str) -> String {
     let (path, query) = split_query(bare);
 
     match path.split('/').collect::<Vec<_>>()[..] {
-        ["github.com" | "bitbucket.org", _, _] => bare.to_owned(),
+        ["github.com", _, _, ..] | ["bitbucket.org", _, _] => bare.to_owned(),
         ["gitlab.com", _, _] => {
             let separator = if query.is_empty() { "" } else { "?" };
             format!("git::https://{}.git{separator}{query}", path.trim_end_matches(".git"))

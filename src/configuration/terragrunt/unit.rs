@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
+use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -12,11 +13,12 @@ use provender_foundation::task::with_large_stack;
 
 use crate::eval::{EvalError, ValueRestriction};
 use crate::scan::{Expressions, ScanError, TerragruntFile};
-use crate::terragrunt::download::UnitDownload;
+use crate::terragrunt::download::{UnitDownload, keeps_lock_file};
 use crate::terragrunt::environment::UnitEnvironment;
 use crate::terragrunt::file_names::{AUTOINCLUDE_FILE, UNIT_FILES, unit_file};
-use crate::terragrunt::generate::{GeneratedFile, IfExists, generated_files};
-use crate::terragrunt::scope::{ARGUMENTS, Scope, UnitContext};
+use crate::terragrunt::generate::{GeneratedFile, IfExists, empty_contents, generated_files};
+use crate::terragrunt::hooks::merged_hooks;
+use crate::terragrunt::scope::{Scope, UnitContext};
 use crate::terragrunt::source::UnitSource;
 
 /// A Terragrunt unit: the source module and the generated files that Terragrunt combines with the
@@ -38,12 +40,17 @@ pub struct Unit {
     pub(crate) generated: Vec<GeneratedFile>,
     /// The files that the unit's source and `generate` blocks read, as canonical paths.
     pub(crate) snippets: BTreeSet<PathBuf>,
+    /// Whether Terragrunt generates the backend.
+    pub(crate) has_remote_state: bool,
+    /// Whether the lock file of a working copy may stay there, and not be copied into the unit.
+    pub(crate) keeps_lock_file: bool,
     /// The parts that cannot be computed. If there are any, the unit may require more than the
     /// other fields show.
     pub unknown: Vec<UnresolvedUnitPart>,
 }
 
-/// An `include`, a source or a `generate` block that cannot be computed.
+/// An `include`, a source or a `generate` block that cannot be computed, or a hook that copies or
+/// deletes configuration.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct UnresolvedUnitPart {
     /// The name of the part in messages, such as `include "root"`.
@@ -67,22 +74,15 @@ impl Unit {
             unit.read_source(&files, tool);
             unit.read_generated(&files);
             unit.snippets = own.context.snippets.take();
+            unit.read_hooks(&files);
+            unit.keeps_lock_file = keeps_lock_file(&files);
+            unit.has_remote_state = files.iter().flatten().any(|Scope { file, .. }| {
+                !file.remote_state.is_empty() || file.arguments.contains_key("remote_state")
+            });
 
             tracing::debug!("{}: the source is {}", file.display(), unit.source);
             unit
         })
-    }
-
-    /// The program that `terraform_binary` names for the unit in `dir`, if it is known.
-    pub(crate) fn read_program(dir: &Path, repository: &ReadRoot) -> Option<Arc<str>> {
-        let program = with_scope(dir, repository, &UnitEnvironment::default(), |file, own| {
-            let files = Self::empty(file).merged_files(own);
-            let mut values = files.iter().flatten().rev().filter_map(|scope| {
-                scope.text(ARGUMENTS, &scope.file.arguments, "terraform_binary", 0).transpose()
-            });
-            values.next()?.ok()
-        });
-        program.ok().flatten()
     }
 
     /// The download of the unit in `dir`, as far as it is known.
@@ -119,6 +119,8 @@ impl Unit {
             source_location: Location::new(file, 1),
             generated: Vec::new(),
             snippets: BTreeSet::new(),
+            has_remote_state: false,
+            keeps_lock_file: false,
             unknown: Vec::new(),
         }
     }
@@ -178,9 +180,8 @@ impl Unit {
     /// Sets the unit's source. An unreadable file (`None`) could set any source.
     fn read_source(&mut self, files: &[Option<Scope<'_>>], tool: Tool) {
         self.source = self.merged_source(files, tool).unwrap_or_else(|reason| {
-            self.unknown.extend(
-                reason.map(|reason| UnresolvedUnitPart { part: "the source".to_owned(), reason }),
-            );
+            let part = "the source".to_owned();
+            self.unknown.extend(reason.map(|reason| UnresolvedUnitPart { part, reason }));
             UnitSource::Unknown
         });
     }
@@ -242,6 +243,46 @@ impl Unit {
             }
         }
     }
+
+    /// Records the hooks that change which configuration `init` reads, and leaves out the files that
+    /// they are certain to delete.
+    fn read_hooks(&mut self, files: &[Option<Scope<'_>>]) {
+        for hook in merged_hooks(files).iter().filter(|hook| hook.changes_configuration()) {
+            let (kind, label) = hook.kind_and_label();
+            self.unknown.push(UnresolvedUnitPart::block(kind, label, EvalError::Hook));
+
+            for path in hook.deleted_files() {
+                self.generated.retain(|file| file.path != path);
+                self.generated.push(GeneratedFile {
+                    name: label.to_owned(),
+                    declared_in: hook.scope.file.path.clone(),
+                    if_exists: IfExists::Overwrite,
+                    contents: empty_contents(&path),
+                    path,
+                });
+            }
+        }
+    }
+}
+
+/// The absolute path at which Terragrunt reads the unit in `dir`. It resolves no links, so the
+/// parents of a unit behind a link are those of the link. Only the path of `repository` is
+/// canonical.
+///
+/// For a link from outside of `repository`, this is the target, whose parents may be read.
+fn spelled_dir(dir: &Path, repository: &ReadRoot) -> io::Result<PathBuf> {
+    let real = fs::real_path(dir)?;
+    let spelled = fs::normalize_path(&std::path::absolute(dir)?);
+    if spelled == real {
+        return Ok(real);
+    }
+
+    let leads_to = |path: &Path, target: &Path| fs::real_path(path).is_ok_and(|own| own == target);
+    let top = spelled.ancestors().filter(|top| leads_to(top, repository.dir())).last();
+    let below = top.and_then(|top| spelled.strip_prefix(top).ok());
+
+    let dir = below.map(|below| fs::normalize_path(&repository.dir().join(below)));
+    Ok(dir.filter(|dir| leads_to(dir, &real)).unwrap_or(real))
 }
 
 /// Calls `evaluate` with the path and the scope of the unit's own file.
@@ -253,12 +294,12 @@ fn with_scope<T: Send>(
 ) -> Result<T, ScanError> {
     let unreadable = |source| ScanError::Directory { directory: dir.to_owned(), source };
     let file = unit_file(dir).unwrap_or_else(|| dir.join(UNIT_FILES[1]));
-    let real_dir = fs::real_path(dir).map_err(unreadable)?;
+    let unit_dir = spelled_dir(dir, repository).map_err(unreadable)?;
 
     let read = || {
-        let path = real_dir.join(file.file_name().unwrap_or_default());
+        let path = unit_dir.join(file.file_name().unwrap_or_default());
         let own = TerragruntFile { path, ..TerragruntFile::read(&file, repository)? };
-        let context = UnitContext::new(&real_dir, repository, environment);
+        let context = UnitContext::new(&unit_dir, repository, environment);
         Ok(evaluate(&file, &Scope::new(&context, own.into())))
     };
     with_large_stack(read).map_err(unreadable)?
@@ -282,6 +323,11 @@ impl UnresolvedUnitPart {
             label => format!("`{kind} \"{}\"`", label.escape_debug()),
         };
         Self { part, reason }
+    }
+
+    /// Whether the part is a hook, and everything else about the unit can be computed without it.
+    pub fn is_hook(&self) -> bool {
+        self.reason == EvalError::Hook
     }
 
     /// The environment variable that `--allow-env` would have to name.

@@ -1,66 +1,29 @@
 //! Warns if a command of `exec` does not use the shims.
 
-use std::ffi::OsString;
-use std::iter;
 use std::path::Path;
 use std::process::ExitStatus;
 
-use provender_foundation::diagnostic::shell;
-use provender_settings::{Environment, environment};
+use provender_settings::Environment;
 
 use crate::exec::command::ExecRequest;
-use crate::exec::files::has_shims;
-use crate::exec::program::ToolProgram;
-
-/// The variables that tell other programs where the tool is.
-const TOOL_VARIABLES: [&str; 3] = [
-    environment::TG_TF_PATH,
-    environment::TERRAGRUNT_TFPATH,
-    environment::ATMOS_COMPONENTS_TERRAFORM_COMMAND,
-];
+use crate::exec::redirect::NamedProgram;
 
 const VERSION_MANAGER_ADVICE: &str =
     "start a version manager first, as in `mise exec -- provender exec -- COMMAND`";
 
-/// Warns about each variable that has the path of a real tool, and returns whether there is one.
-/// `dir` is where the command runs.
-pub(super) fn warn_about_tool_variables(environment: &Environment, dir: &Path) -> bool {
-    let mut has_warned = false;
-
-    for name in TOOL_VARIABLES {
-        let program = environment.non_empty(name).map(Path::new);
-        if let Some(tool) = program.and_then(|program| tool_without_shim(program, dir)) {
-            let assignment = shell::variable(name, tool);
-            tracing::warn!(
-                "`{name}` bypasses the shims, so the cache, the mirror, the module lock and the \
-                 release policy do not apply; set {assignment}, and put its directory on `PATH`"
-            );
-            has_warned = true;
-        }
-    }
-
-    has_warned
-}
-
-/// The tool that `program` names by its path. Any other program may be a wrapper that finds a shim.
-fn tool_without_shim(program: &Path, dir: &Path) -> Option<ToolProgram> {
-    let parent = program.parent()?;
-    if parent.as_os_str().is_empty() || has_shims(&dir.join(parent)) {
-        return None;
-    }
-
-    ToolProgram::parse(program)
-}
-
-/// The advice for a command that names a real tool by its path, as its program or in an argument.
-pub(super) fn tool_path_advice(request: &ExecRequest<'_>, dir: &Path) -> Option<String> {
-    let mut words = iter::once(request.program).chain(request.args.iter().map(OsString::as_os_str));
-
-    words.find_map(|word| {
-        let path = word.to_str()?.rsplit('=').next()?;
-        let tool = tool_without_shim(Path::new(path), dir)?;
-        let advice = format!("write `{tool}` instead of `{path}`, and put its directory on `PATH`");
-        dir.join(path).is_file().then_some(advice)
+/// The advice for a command with the path of a real tool in an argument that is not redirected.
+pub(super) fn tool_path_advice(
+    request: &ExecRequest<'_>,
+    dir: &Path,
+    environment: &Environment,
+) -> Option<String> {
+    request.args.iter().find_map(|word| {
+        let path = word.to_str()?.rsplit('=').next().filter(|path| dir.join(path).is_file())?;
+        let NamedProgram::Tool(tool, _) = NamedProgram::find(Path::new(path), dir, environment)
+        else {
+            return None;
+        };
+        Some(format!("write `{tool}` instead of `{path}`, and put its directory on `PATH`"))
     })
 }
 

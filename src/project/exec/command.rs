@@ -1,5 +1,6 @@
 //! Runs the user's command with the shims first on `PATH`.
 
+use std::collections::BTreeSet;
 use std::convert::Infallible;
 use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
@@ -13,14 +14,14 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs;
 use provender_foundation::process::{current_program, replace_with, run_and_exit, user_command};
 use provender_packages::context::{RunContext, resolve_mirror};
-use provender_settings::{Environment, environment, user_data_dir};
+use provender_settings::{Environment, environment};
 
-use crate::exec::bypass::{
-    tool_path_advice, warn_about_missing_shims, warn_about_tool_variables, warn_about_unused_shims,
-};
-use crate::exec::files::{ToolSearchPath, write_shims};
+use crate::exec::bypass::{tool_path_advice, warn_about_missing_shims, warn_about_unused_shims};
+use crate::exec::files::{ShimLocation, ToolSearchPath, write_shims};
 use crate::exec::invocation::Invocation;
-use crate::exec::program::ToolProgram;
+use crate::exec::program::{ToolProgram, is_terragrunt, terragrunt_file_name};
+use crate::exec::redirect::ToolRedirector;
+use crate::exec::terragrunt::{refuse_unit_programs, without_provider_cache};
 
 /// The command that `exec` runs.
 pub struct ExecRequest<'a> {
@@ -44,33 +45,45 @@ pub struct ShimFiles {
 pub fn create_shims(dir: &Path, environment: &Environment) -> Result<ShimFiles, Diagnostic> {
     let mut tools = ToolSearchPath::new(environment).programs();
     tools.extend(Tool::ALL.map(ToolProgram::from));
-    let files = write_shims(&current_program()?, dir, &Vec::from_iter(tools))?;
+    let names: Vec<_> = tools.iter().map(ToolProgram::file_name).collect();
+    let files = write_shims(&current_program()?, dir, &names)?;
 
     Ok(ShimFiles { shims: files.iter().map(|file| fs::normalize_path(file)).collect() })
 }
 
 /// Runs the command with the shims first on `PATH`, and exits as it does.
 ///
-/// Fails if the shims cannot be set up or the command cannot start. Never returns otherwise.
+/// Fails if the shims cannot be set up, a unit would bypass them, or the command cannot start. Never
+/// returns otherwise.
 pub fn exec(context: &RunContext<'_>, request: &ExecRequest<'_>) -> Result<Infallible, Diagnostic> {
-    Invocation::record_call(context.environment);
+    let environment = context.environment;
+    Invocation::record_call(environment);
 
-    let mut command = command_without_provider_cache(request);
+    let shims = ShimLocation::new(context);
+    let redirector = ToolRedirector { shims: &shims, dir: &context.dir, environment };
+    let shim = redirector.shim_for_command(request.program)?;
+    let program = Path::new(shim.as_deref().unwrap_or(request.program));
+
+    let (mut command, has_redirects) = redirected_command(program, request.args, &redirector)?;
     command.envs(absolute_variables(context));
-    if context.dir != context.settings.working_dir {
-        command.current_dir(&context.dir).env_remove(environment::PWD);
+    set_working_dir(&mut command, program, context);
+
+    let search_path = ToolSearchPath::new(environment);
+    let tools = search_path.programs();
+    let dirs = shim_dirs(&shims, &tools, program, &search_path)?;
+    if !dirs.is_empty() {
+        command.env(environment::PATH, search_path.join(&dirs)?);
     }
 
-    let advice = tool_path_advice(request, &context.dir);
+    let advice = tool_path_advice(request, &context.dir, environment);
     let mut marker = None;
-    if let Some(path) = path_with_shims(context, &current_program()?)? {
-        command.env(environment::PATH, path);
-        marker = detect_bypass(context, Path::new(request.program));
-    } else if !warn_about_tool_variables(context.environment, &context.dir) {
+    if tools.is_empty() && shim.is_none() && !has_redirects {
         warn_about_missing_shims(advice.as_deref());
+    } else if ToolProgram::parse(program).is_none() {
+        marker = create_unused_marker(context);
     }
 
-    let invocation = Invocation::new(context, request, marker.as_deref());
+    let invocation = Invocation::new(context, request, shims, marker.as_deref());
     command.env(environment::PROVENDER_EXEC, invocation.encode());
 
     let Some(marker) = marker else {
@@ -84,36 +97,94 @@ pub fn exec(context: &RunContext<'_>, request: &ExecRequest<'_>) -> Result<Infal
     }))
 }
 
-/// The user's command, with Terragrunt's provider cache turned off. That cache refuses the first
-/// request for a package, and locks every release that a shim asks about, whatever its age.
-fn command_without_provider_cache(request: &ExecRequest<'_>) -> Command {
-    let mut command = user_command(request.program);
+/// Runs as the shim for Terragrunt: prepares its call as [`exec`] does, and starts the real one.
+///
+/// Fails like [`exec`], and never returns otherwise.
+pub fn exec_terragrunt(
+    args: &[OsString],
+    environment: &Environment,
+) -> Result<Infallible, Diagnostic> {
+    let invocation = Invocation::from_environment(environment)?.with_terragrunt(args);
+    let shims = invocation.shims().ok_or_else(Invocation::invalid)?;
+    let dir = std::env::current_dir().map_err(|error| {
+        ErrorKind::Local.error("cannot determine the working directory").caused_by(&error)
+    })?;
+
+    let search_path = ToolSearchPath::for_terragrunt(environment);
+    let program = search_path.require(&terragrunt_file_name())?;
+    let redirector = ToolRedirector { shims, dir: &dir, environment };
+    let (mut command, _) = redirected_command(&program, args, &redirector)?;
+
+    // The program may be a wrapper that searches `PATH` for Terragrunt.
+    command.env(environment::PATH, search_path.join(&[])?);
+    command.env(environment::PROVENDER_EXEC, invocation.encode());
+    Err(replace_with(command))
+}
+
+/// The command for `program`, and whether a shim has replaced a tool in its arguments or variables.
+fn redirected_command(
+    program: &Path,
+    args: &[OsString],
+    redirector: &ToolRedirector<'_>,
+) -> Result<(Command, bool), Diagnostic> {
+    let variables = redirector.variables()?;
+    let mut redirected = redirector.args(args)?;
+    let has_redirects = !variables.is_empty() || redirected != args;
+
+    // Terragrunt's provider cache refuses the first request for a package, and locks every release
+    // that a shim asks about, whatever its age.
+    let mut command = user_command(program.as_os_str());
     command.env_remove(environment::TG_PROVIDER_CACHE);
     command.env_remove(environment::TERRAGRUNT_PROVIDER_CACHE);
 
-    let mut is_for_terragrunt =
-        Path::new(request.program).file_stem() == Some("terragrunt".as_ref());
-    for arg in request.args {
-        // Terragrunt passes the arguments after `--` on to another program.
-        is_for_terragrunt &= arg != "--";
-
-        let name = arg.to_str().and_then(|arg| arg.strip_prefix('-')?.split('=').next());
-        let name = name.unwrap_or_default().trim_start_matches('-');
-        if !(is_for_terragrunt && matches!(name, "provider-cache" | "terragrunt-provider-cache")) {
-            command.arg(arg);
-        }
+    if is_terragrunt(program) {
+        refuse_unit_programs(args, redirector.dir, redirector.environment)?;
+        redirected = without_provider_cache(&redirected);
     }
-    command
+
+    command.args(redirected).envs(variables);
+    Ok((command, has_redirects))
 }
 
-/// Warns if `program` is known to bypass the shims. If only running it can tell, returns a file
-/// that the first shim removes.
-fn detect_bypass(context: &RunContext<'_>, program: &Path) -> Option<TempPath> {
-    let is_shim = program.components().count() == 1 && ToolProgram::parse(program).is_some();
-    if is_shim || warn_about_tool_variables(context.environment, &context.dir) {
-        return None;
+/// Applies `--chdir`.
+fn set_working_dir(command: &mut Command, program: &Path, context: &RunContext<'_>) {
+    if context.dir == context.settings.working_dir {
+        return;
     }
 
+    // Terragrunt reads a unit behind a link at the path in `PWD`, as `lock --chdir` does.
+    command.current_dir(&context.dir);
+    if is_terragrunt(program) {
+        command.env(environment::PWD, fs::normalize_path(&context.dir));
+    } else {
+        command.env_remove(environment::PWD);
+    }
+}
+
+/// The directories to put first on `PATH`. Only installed programs get a shim, because Terragrunt
+/// and scripts choose the tool by what they find.
+fn shim_dirs(
+    shims: &ShimLocation,
+    tools: &BTreeSet<ToolProgram>,
+    program: &Path,
+    search_path: &ToolSearchPath,
+) -> Result<Vec<PathBuf>, Diagnostic> {
+    let mut dirs = Vec::new();
+    if !tools.is_empty() {
+        let names: Vec<_> = tools.iter().map(ToolProgram::file_name).collect();
+        dirs.push(shims.create(&names, None)?);
+    }
+
+    // This shim has a directory of its own, which it takes off `PATH` again.
+    let may_be_script = !is_terragrunt(program) && ToolProgram::parse(program).is_none();
+    if may_be_script && search_path.find(terragrunt_file_name()).is_some() {
+        dirs.push(shims.create(&[terragrunt_file_name()], None)?);
+    }
+    Ok(dirs)
+}
+
+/// A file that the first shim of a tool removes.
+fn create_unused_marker(context: &RunContext<'_>) -> Option<TempPath> {
     match NamedTempFile::with_prefix_in("provender-", context.temp_dir()) {
         Ok(file) => Some(file.into_temp_path()),
         Err(error) => {
@@ -133,52 +204,4 @@ fn absolute_variables(context: &RunContext<'_>) -> Vec<(&'static str, OsString)>
 
     let name = environment::PROVENDER_MIRROR;
     paths.chain(value(name).map(|mirror| (name, resolve_mirror(base, mirror).into()))).collect()
-}
-
-/// `PATH` with shims first. Only installed tools get one, because Terragrunt and scripts choose
-/// the tool by what they find.
-fn path_with_shims(
-    context: &RunContext<'_>,
-    program: &Path,
-) -> Result<Option<OsString>, Diagnostic> {
-    let search_path = ToolSearchPath::new(context.environment);
-    let tools = Vec::from_iter(search_path.programs());
-    if tools.is_empty() {
-        return Ok(None);
-    }
-
-    let dir = shim_dir(context, program, &tools)?;
-    search_path.join(Some(&dir)).map(Some)
-}
-
-/// A directory with the shims, which later runs reuse. Falls back to a temporary directory if the
-/// usual directory is not writable, as in many containers, or is in the checkout, where a pull
-/// request could put its own programs on `PATH` (promise 1).
-fn shim_dir(
-    context: &RunContext<'_>,
-    program: &Path,
-    tools: &[ToolProgram],
-) -> Result<PathBuf, Diagnostic> {
-    // One directory for each program and set of tools.
-    let key = tools.iter().fold(program.to_owned(), |key, tool| key.join(tool.to_string()));
-    let name = fs::sha256_path_text(&key).to_string();
-
-    let shared = user_data_dir(context.environment).map(|dir| dir.join("shims").join(name));
-    if let Some(dir) =
-        shared.filter(|dir| dir.is_absolute() && !context.settings.checkout.contains(dir))
-    {
-        match write_shims(program, &dir, tools) {
-            Ok(_) => return Ok(dir),
-            Err(error) => tracing::info!("{error}"),
-        }
-    }
-
-    let dir = tempfile::TempDir::with_prefix_in("provender-", context.temp_dir());
-    let dir = dir.map_err(|error| {
-        let hint = "set `HOME` or `TMPDIR` to a writable directory";
-        ErrorKind::Local.error("cannot create the shims").caused_by(&error).hint(hint)
-    })?;
-
-    write_shims(program, dir.path(), tools)?;
-    Ok(dir.keep())
 }

@@ -2,20 +2,34 @@
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
+use std::time::SystemTime;
 
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use provender_configuration::is_working_copy;
+use provender_configuration::{ToolChoiceOrigin, is_working_copy};
+use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
-use provender_foundation::fs;
 use provender_packages::context::RunContext;
 use provender_settings::{Environment, RunStart, environment};
 
 use crate::exec::command::ExecRequest;
+use crate::exec::files::ShimLocation;
+use crate::exec::program::{ToolProgram, is_terragrunt};
+use crate::exec::terragrunt::TerragruntOptions;
+
+/// The program that calls the shims for the tools.
+#[derive(Debug, Default, Clone, Copy, PartialEq, Eq, Deserialize, Serialize)]
+pub(super) enum Caller {
+    /// `exec` itself, whose command is a tool.
+    Exec,
+    Terragrunt,
+    #[default]
+    Unknown,
+}
 
 /// How `provender exec` was called.
-#[derive(Debug, Deserialize)]
+#[derive(Debug, Default, Clone, Deserialize)]
 pub struct Invocation {
     /// The base of the relative paths in `args`. `None` if a shim runs without `exec`.
     dir: Option<PathBuf>,
@@ -23,8 +37,16 @@ pub struct Invocation {
     user_dir: Option<PathBuf>,
     /// The command line up to the command to run.
     args: Vec<String>,
-    /// The `--working-dir` of the command, in case it is Terragrunt.
-    working_dir: Option<String>,
+    /// The tool that `--tool` or `PROVENDER_TOOL` names.
+    tool: Option<String>,
+    /// When the command has started, or the call of Terragrunt in it.
+    pub(super) started: Option<SystemTime>,
+    #[serde(default)]
+    pub(super) caller: Caller,
+    /// The options of the command, in case it is Terragrunt or passes them on to it.
+    #[serde(default)]
+    pub(super) terragrunt: TerragruntOptions,
+    shims: Option<ShimLocation>,
     /// A file that the first call of a shim deletes. If it remains, no shim was used.
     unused_marker: Option<PathBuf>,
 }
@@ -33,15 +55,40 @@ impl Invocation {
     pub(super) fn new(
         context: &RunContext<'_>,
         request: &ExecRequest<'_>,
+        shims: ShimLocation,
         unused_marker: Option<&Path>,
     ) -> Self {
+        let program = Path::new(request.program);
+        let caller = if is_terragrunt(program) {
+            Caller::Terragrunt
+        } else if ToolProgram::parse(program).is_some() {
+            Caller::Exec
+        } else {
+            Caller::Unknown
+        };
+
+        let choice = context.tool_choice();
         let args = request.options.iter().map(|arg| arg.to_string_lossy().into_owned());
         Self {
             dir: Some(context.dir.clone()),
             user_dir: Some(context.settings.working_dir.clone()),
             args: args.collect(),
-            working_dir: working_dir_option(request.args),
+            tool: (choice.chosen_by == ToolChoiceOrigin::User).then(|| choice.tool.to_string()),
+            started: Some(SystemTime::now()),
+            caller,
+            terragrunt: TerragruntOptions::parse(request.args),
+            shims: Some(shims),
             unused_marker: unused_marker.map(Path::to_owned),
+        }
+    }
+
+    /// The same invocation, for a call of Terragrunt with `args` that starts now.
+    pub(super) fn with_terragrunt(self, args: &[OsString]) -> Self {
+        Self {
+            started: Some(SystemTime::now()),
+            caller: Caller::Terragrunt,
+            terragrunt: TerragruntOptions::parse(args),
+            ..self
         }
     }
 
@@ -49,12 +96,20 @@ impl Invocation {
     pub(super) fn encode(&self) -> String {
         let dir = self.dir().map(Path::to_string_lossy);
         let unused_marker = self.unused_marker.as_deref().map(Path::to_string_lossy);
+        let shims = self.shims.as_ref().map(|ShimLocation { shared, temp }| {
+            let shared = shared.as_deref().map(Path::to_string_lossy);
+            json!({ "shared": shared, "temp": temp.to_string_lossy() })
+        });
 
         json!({
             "dir": dir,
             "user_dir": self.user_dir().map(Path::to_string_lossy),
             "args": self.args,
-            "working_dir": self.working_dir,
+            "tool": self.tool,
+            "started": self.started,
+            "caller": self.caller,
+            "terragrunt": self.terragrunt,
+            "shims": shims,
             "unused_marker": unused_marker,
         })
         .to_string()
@@ -75,13 +130,26 @@ impl Invocation {
         match environment.non_empty(environment::PROVENDER_EXEC) {
             Some(text) => serde_json::from_str(text).map_err(|_| Self::invalid()),
             None => Ok(Self {
-                dir: None,
-                user_dir: None,
                 args: ["provender", "exec"].map(str::to_owned).into(),
-                working_dir: None,
-                unused_marker: None,
+                tool: environment.non_empty(environment::PROVENDER_TOOL).map(str::to_owned),
+                ..Self::default()
             }),
         }
+    }
+
+    /// Whether `exec` has started the Terragrunt that calls this shim.
+    pub fn is_under_terragrunt(environment: &Environment) -> bool {
+        Self::from_environment(environment).is_ok_and(|own| own.caller == Caller::Terragrunt)
+    }
+
+    /// The tool that `--tool` or `PROVENDER_TOOL` names.
+    pub(super) fn named_tool(&self) -> Option<Tool> {
+        self.tool.as_ref()?.parse().ok()
+    }
+
+    /// Where further shims go; `None` if a shim runs without `exec`.
+    pub(super) fn shims(&self) -> Option<&ShimLocation> {
+        self.shims.as_ref()
     }
 
     /// The base of the relative paths in [`Self::args`]; `None` if a shim runs without `exec`.
@@ -113,9 +181,6 @@ impl Invocation {
     /// The absolute directories in which Terragrunt may have started. It passes its own `PWD` on to
     /// the tool.
     pub(super) fn start_dirs(&self, environment: &Environment) -> Vec<PathBuf> {
-        let variable = environment
-            .first_non_empty(&[environment::TG_WORKING_DIR, environment::TERRAGRUNT_WORKING_DIR]);
-        let option = self.working_dir.as_deref().or(variable.map(|(_, dir)| dir));
         let current = environment.non_empty(environment::PWD).map(Path::new);
 
         // A wrapper script sets `PWD` to the working copy.
@@ -123,7 +188,7 @@ impl Invocation {
             .into_iter()
             .chain(self.dir())
             .filter(|dir| dir.is_absolute() && !is_working_copy(dir));
-        bases.map(|dir| fs::normalize_path(&dir.join(option.unwrap_or(".")))).collect()
+        bases.map(|dir| self.terragrunt.start_dir(dir, environment)).collect()
     }
 
     /// The command line of `provender exec`, up to the command to run.
@@ -139,13 +204,6 @@ impl Invocation {
             .error(format!("the environment variable `{name}` is invalid"))
             .hint("unset it; only `provender exec` sets it")
     }
-}
-
-fn working_dir_option(args: &[OsString]) -> Option<String> {
-    let mut words = args.iter().filter_map(|arg| arg.to_str()).flat_map(|arg| arg.splitn(2, '='));
-
-    words.find(|word| matches!(*word, "--working-dir" | "--terragrunt-working-dir"))?;
-    words.next().map(str::to_owned)
 }
 
 #[cfg(all(test, unix))]

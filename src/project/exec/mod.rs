@@ -3,11 +3,14 @@
 //!
 //! - `command` starts the user's command, and `invocation` passes the options on to the shims.
 //! - `program` has the names of the tools. `files` writes shims and tells them from the real tools.
-//!   `bypass` warns if they are not used.
+//!   `redirect` puts them in front of a tool that is named by its path, and `bypass` warns if they
+//!   are not used.
+//! - `terragrunt` reads Terragrunt's command line, and `guessed_tool` keeps its default program from
+//!   moving a lock file.
 //! - `tool_call` reads the tool's command line, and `real_tool` finds and starts the tool.
 //! - `install` installs packages in the `working_dir`. `from_module` handles `-from-module`.
-//! - `unit` applies the lock files of a Terragrunt unit, and `unit_source` checks its source.
-//!   `source_lock` checks the lock file that comes with that source.
+//! - `unit` prepares the working copy of a Terragrunt unit: `unit_source` checks its source, and
+//!   `lock_sync` copies its lock file. `source_lock` checks the lock file that comes with the source.
 //! - `gate` compares the installed modules with the module lock, before `plan` and the like.
 //! - `implied_mirror` keeps `init` from asking the registry about installed providers.
 //! - `restrictions` decides whether the tool may download what is left.
@@ -23,15 +26,19 @@ mod denied;
 mod files;
 mod from_module;
 mod gate;
+mod guessed_tool;
 mod implied_mirror;
 mod install;
 mod invocation;
 mod lock_file_state;
+mod lock_sync;
 mod program;
 mod real_tool;
+mod redirect;
 mod reporter;
 mod restrictions;
 mod source_lock;
+mod terragrunt;
 mod tool_call;
 mod unit;
 mod unit_source;
@@ -39,11 +46,11 @@ mod working_dir;
 
 pub use audit::{PostRunAudit, Violation};
 pub use checkpoint::InstallCheckpoint;
-pub use command::{ExecRequest, ShimFiles, create_shims, exec};
+pub use command::{ExecRequest, ShimFiles, create_shims, exec, exec_terragrunt};
 pub use implied_mirror::ImpliedMirror;
 pub use install::{NextStep, ShimProgress, install_for_call};
 pub use invocation::Invocation;
-pub use program::ToolProgram;
+pub use program::{ToolProgram, is_terragrunt};
 pub use real_tool::RealTool;
 pub use tool_call::ToolCall;
 pub(crate) use unit_source::verify_unit_source;

@@ -32,6 +32,15 @@ impl ToolProgram {
     }
 }
 
+/// Whether the file name of `path` is that of Terragrunt.
+pub fn is_terragrunt(path: &Path) -> bool {
+    path.file_stem().is_some_and(|name| name.eq_ignore_ascii_case("terragrunt"))
+}
+
+pub(super) fn terragrunt_file_name() -> String {
+    format!("terragrunt{}", std::env::consts::EXE_SUFFIX)
+}
+
 /// Whether `suffix` is numbers with dots, after an optional separator and before a prerelease.
 fn is_version(suffix: &str) -> bool {
     let version = suffix.strip_prefix(['-', '_']).unwrap_or(suffix);

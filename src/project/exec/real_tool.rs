@@ -1,21 +1,21 @@
 //! The program that a shim starts in the end.
 
 use std::ffi::OsString;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::{Command, ExitStatus, Stdio};
 use std::sync::OnceLock;
 
 use provender_foundation::address::Tool;
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
+use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::canonicalize;
 use provender_foundation::process::{replace_with, run_and_exit, user_command};
 use provender_settings::{Environment, environment};
 
-use crate::exec::files::ToolSearchPath;
+use crate::exec::files::{ToolSearchPath, shim_target};
 use crate::exec::invocation::Invocation;
 use crate::exec::program::ToolProgram;
 
-/// The `terraform` or `tofu` on `PATH` that is not a shim.
+/// The `terraform` or `tofu` that a shim stands for.
 pub struct RealTool {
     /// The tool that the name of the program's file suggests. It may differ from the shim's name,
     /// since some systems have `terraform` as a symlink to `tofu`.
@@ -28,11 +28,13 @@ pub struct RealTool {
 }
 
 impl RealTool {
-    /// Finds the program for a call of the shim for `tool`, and records that a shim was used.
+    /// Finds the program for a call of the shim for `tool` at `shim_path`, and records that a shim
+    /// was used.
     ///
     /// Fails if the program is not on `PATH`.
     pub fn for_call(
         tool: &ToolProgram,
+        shim_path: &Path,
         args: &[OsString],
         environment: &Environment,
     ) -> Result<Self, Diagnostic> {
@@ -43,13 +45,13 @@ impl RealTool {
         }
 
         let search_path = ToolSearchPath::new(environment);
-        let program = search_path.find(tool).ok_or_else(|| {
-            let message = format!("this `{tool}` is a shim, and the real one is not on `PATH`");
-            ErrorKind::Local.error(message).hint(format!("add the directory of `{tool}` to `PATH`"))
-        })?;
+        let program = match shim_target(shim_path)? {
+            Some(target) => target,
+            None => search_path.require(&tool.file_name())?,
+        };
 
         // The program may be a wrapper that searches `PATH` for the tool.
-        let variables = vec![(environment::PATH, search_path.join(None)?)];
+        let variables = vec![(environment::PATH, search_path.join(&[])?)];
 
         let target = canonicalize(&program).ok().and_then(|path| ToolProgram::parse(&path));
         let tool = target.as_ref().unwrap_or(tool).tool;
@@ -60,16 +62,7 @@ impl RealTool {
     /// or a copy may have the name of the other tool. Starts the program only once, and blocks the
     /// thread.
     pub(super) fn identify(&self) -> Tool {
-        *self.reported_tool.get_or_init(|| {
-            let mut command = self.command(&["version".into()]);
-            // Terraform would ask its maker for the newest version, and the user's arguments for all
-            // commands may not suit this one.
-            command.env("CHECKPOINT_DISABLE", "1").env_remove("TF_CLI_ARGS").stdin(Stdio::null());
-
-            // The real call reports a program that cannot start.
-            let output = command.output().map(|output| output.stdout).unwrap_or_default();
-            parse_version_output(&String::from_utf8_lossy(&output)).unwrap_or(self.tool)
-        })
+        *self.reported_tool.get_or_init(|| reported_tool(self.command(&[])).unwrap_or(self.tool))
     }
 
     /// Sets `XDG_DATA_DIRS` for the tool.
@@ -97,6 +90,17 @@ impl RealTool {
         command.args(args).envs(self.variables.iter().cloned());
         command
     }
+}
+
+/// The tool that the program of `command` names in the output of `version`. Blocks the thread.
+pub(super) fn reported_tool(mut command: Command) -> Option<Tool> {
+    // Terraform would ask its maker for the newest version, and the user's arguments for all
+    // commands may not suit this one.
+    command.arg("version").env("CHECKPOINT_DISABLE", "1").env_remove("TF_CLI_ARGS");
+
+    // The real call reports a program that cannot start.
+    let output = command.stdin(Stdio::null()).output().ok()?;
+    parse_version_output(&String::from_utf8_lossy(&output.stdout))
 }
 
 /// The tool of a line such as `OpenTofu v1.11.5`. A version manager or a wrapper may print other

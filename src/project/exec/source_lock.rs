@@ -17,7 +17,7 @@ use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::provider::check_provider_release;
 use provender_packages::report::{WarningMode, WriteMode};
 
-use crate::exec::tool_call::{ToolCall, ToolCommand};
+use crate::exec::tool_call::ToolCall;
 use crate::exec::unit_source::has_local_source;
 use crate::exec::working_dir::WorkingDir;
 use crate::resolve::source_version_error;
@@ -46,7 +46,7 @@ impl WorkingCopyLockFile {
             return Ok(None);
         }
 
-        let is_copied = matches!(call.command, ToolCommand::Init | ToolCommand::ProvidersLock);
+        let is_copied = call.writes_lock_file();
 
         let path = dir.path.join(LOCK_FILE_NAME);
         let hidden = dir.path.join(HIDDEN_NAME);

@@ -5,12 +5,14 @@ use std::path::{Path, PathBuf};
 
 use provender_configuration::lockfile::MODULE_LOCK_NAME;
 use provender_configuration::{
-    InitFlag, ParsedFlags, data_dir, has_unit_file, parse_flags, split_words,
+    InitFlag, ParsedFlags, data_dir, has_unit_file, parse_flags, saved_backend_type, split_words,
 };
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
+use provender_foundation::fs::ConfinedPath;
 use provender_settings::{Environment, environment};
 
 use crate::exec::gate::ShimCheck;
+use crate::exec::invocation::Invocation;
 
 /// The commands that are known not to evaluate the modules of a root module. Any other one may,
 /// also one that a later version of the tools adds.
@@ -62,6 +64,42 @@ pub(super) enum ToolCommand {
     ProvidersLock,
     /// `plan`, `apply` and every other command that may evaluate the configuration.
     Run,
+    /// `show` and the other commands that evaluate nothing, but start providers for their schemas.
+    ReadSchemas,
+    /// `output` under Terragrunt, which may have hidden the errors of the `init` before it.
+    Output,
+}
+
+impl ToolCommand {
+    /// The command `name`, which runs in `dir`; `None` if it needs nothing from a shim.
+    fn parse(name: &str, args: &[String], dir: &Path, environment: &Environment) -> Option<Self> {
+        let has_cloud_backend = || {
+            let data_dir = ConfinedPath::new(dir.join(data_dir(environment)));
+            saved_backend_type(&data_dir).as_deref() == Some("cloud")
+        };
+
+        let command = match (name, args.first().map(String::as_str)) {
+            ("init", _) => return Some(Self::Init),
+            ("get", _) => return Some(Self::Get),
+            ("providers", Some("lock")) => return Some(Self::ProvidersLock),
+            ("output", _) if Invocation::is_under_terragrunt(environment) => {
+                return Some(Self::Output);
+            }
+            ("show", _) | ("state", Some("show")) | ("providers", Some("schema")) => {
+                Self::ReadSchemas
+            }
+            // For HCP Terraform, the tools also upload a new state as JSON, which needs the schemas.
+            ("taint" | "untaint", _)
+            | ("state", Some("mv" | "push" | "replace-provider" | "rm"))
+                if has_cloud_backend() =>
+            {
+                Self::ReadSchemas
+            }
+            _ if NON_EVALUATING_COMMANDS.contains(&name) => return None,
+            _ => Self::Run,
+        };
+        may_have_packages(dir, environment).then_some(command)
+    }
 }
 
 /// A call of a tool that downloads or runs packages.
@@ -92,15 +130,9 @@ impl ToolCall {
 
         let (options, rest) = args.split_at(position);
         let (name, command_args) = rest.split_first()?;
-        let command = match name.as_str() {
-            "init" => ToolCommand::Init,
-            "get" => ToolCommand::Get,
-            "providers" if command_args.first().is_some_and(|arg| arg == "lock") => {
-                ToolCommand::ProvidersLock
-            }
-            name if NON_EVALUATING_COMMANDS.contains(&name) => return None,
-            _ => ToolCommand::Run,
-        };
+        let dir = options.iter().find_map(|arg| arg.strip_prefix("-chdir=")).unwrap_or_default();
+        let command =
+            ToolCommand::parse(name, command_args, &Path::new(".").join(dir), environment)?;
 
         let mut words = Vec::new();
         let mut unreadable_variable = None;
@@ -118,12 +150,6 @@ impl ToolCall {
         let is_help =
             |flag: &InitFlag| matches!(flag.name.as_str(), "h" | "help" | "v" | "version");
         if parsed.flags.iter().any(is_help) {
-            return None;
-        }
-
-        let dir = options.iter().find_map(|arg| arg.strip_prefix("-chdir=")).unwrap_or_default();
-        if command == ToolCommand::Run && !may_have_packages(&Path::new(".").join(dir), environment)
-        {
             return None;
         }
 
@@ -190,12 +216,33 @@ impl ToolCall {
         Some(!matches!(value, Some("0" | "f" | "F" | "false" | "False" | "FALSE")))
     }
 
+    /// Whether the tool prints its errors as JSON. With `-json`, commands such as `show` print
+    /// only their result that way.
+    pub fn has_json_errors(&self) -> bool {
+        !matches!(self.command, ToolCommand::ReadSchemas | ToolCommand::Output)
+            && self.switch("json") == Some(true)
+    }
+
+    /// Whether the tool may run although the shim has failed, because it would only have explained
+    /// the tool's own error.
+    pub fn needs_no_check(&self) -> bool {
+        self.command == ToolCommand::Output
+    }
+
+    /// Whether Terragrunt copies the lock file back into the unit after this call.
+    pub(super) fn writes_lock_file(&self) -> bool {
+        matches!(self.command, ToolCommand::Init | ToolCommand::ProvidersLock)
+    }
+
     /// Whether the call asks for the newest versions: `init -upgrade` or `get -update`.
     pub(super) fn upgrades(&self) -> bool {
         let name = match self.command {
             ToolCommand::Init => "upgrade",
             ToolCommand::Get => "update",
-            ToolCommand::ProvidersLock | ToolCommand::Run => return false,
+            ToolCommand::ProvidersLock
+            | ToolCommand::Run
+            | ToolCommand::ReadSchemas
+            | ToolCommand::Output => return false,
         };
         self.switch(name) == Some(true)
     }
@@ -217,10 +264,7 @@ impl ToolCall {
 
     /// The flag that keeps an upgrade from replacing the installed modules.
     pub(super) fn keep_modules_flag(&self) -> &'static str {
-        match self.command {
-            ToolCommand::Init | ToolCommand::ProvidersLock | ToolCommand::Run => "-get=false",
-            ToolCommand::Get => "-update=false",
-        }
+        if self.command == ToolCommand::Get { "-update=false" } else { "-get=false" }
     }
 
     /// `base` with all arguments in `TF_CLI_ARGS_init`, where `install` finds `-var`, `-var-file`,

@@ -8,17 +8,16 @@ use provender_configuration::{
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay as _};
 use provender_settings::Environment;
 
-use crate::exec::invocation::Invocation;
+use crate::exec::invocation::{Caller, Invocation};
 
 /// Where a tool runs.
 pub struct WorkingDir {
     pub(super) path: PathBuf,
-    /// The Terragrunt unit that is in `path`, or has been copied there.
+    /// The Terragrunt unit that is in `path`, or has been copied there, as Terragrunt spells it.
     pub(super) unit: Option<PathBuf>,
     /// The download of Terragrunt that contains `path`.
     pub(super) downloaded: Option<DownloadedSource>,
-    /// Where `provender exec` has started its command.
-    pub(super) exec_dir: Option<PathBuf>,
+    pub(super) invocation: Invocation,
     /// Where the search for the project file starts. For a working copy, that is its unit.
     pub project_dir: PathBuf,
 }
@@ -32,7 +31,6 @@ impl WorkingDir {
         invocation: &Invocation,
         environment: &Environment,
     ) -> Result<Self, Diagnostic> {
-        let exec_dir = invocation.dir().map(Path::to_owned);
         let downloaded = DownloadedSource::find(&path);
         let is_copy = is_working_copy(&path);
 
@@ -49,7 +47,16 @@ impl WorkingDir {
         };
 
         let project_dir = unit.as_deref().filter(|_| is_copy).unwrap_or(&path).to_owned();
-        Ok(Self { path, unit, downloaded, exec_dir, project_dir })
+        Ok(Self { path, unit, downloaded, invocation: invocation.clone(), project_dir })
+    }
+
+    /// Whether Terragrunt has called the tool, as far as that is known.
+    pub fn is_for_terragrunt(&self) -> bool {
+        match self.invocation.caller {
+            Caller::Exec => false,
+            Caller::Terragrunt => true,
+            Caller::Unknown => self.downloaded.is_some(),
+        }
     }
 }
 

@@ -129,6 +129,13 @@ impl<'r> LockPlan<'r> {
             return;
         }
 
+        let rules = &state.root.source.policy().rules;
+        for (addr, lock) in required.carried_over_locks(state.tool()) {
+            if rules.check_provider(addr, &lock.version).is_ok() {
+                new.providers.entry(addr.clone()).or_insert_with(|| lock.clone());
+            }
+        }
+
         let is_covered = || self.is_covered_by_source(&new);
         let reporter = state.options.reporter;
         match write_lock_file(file, state.render(&new), is_covered, write_mode, reporter).await {

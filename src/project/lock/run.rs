@@ -215,8 +215,10 @@ pub(crate) fn unlocked_provider_errors(
 /// reject the version that would be selected, and `init` would then fail.
 fn check_unit_is_locked(root: &ConfiguredRoot<'_>, resolved: &ResolvedRoot) -> Option<Diagnostic> {
     let required = resolved.required();
-    let is_partly_read =
-        required.unresolved.has_modules() || !required.unresolved.unit_parts.is_empty();
+
+    // Most hooks change no requirement, so they do not keep a unit from getting its first entries.
+    let is_partly_read = required.unresolved.has_modules()
+        || required.unresolved.unit_parts.iter().any(|part| !part.is_hook());
     if !root.module.is_unit()
         || !is_partly_read
         || resolved.scope() == DependencyScope::Modules

@@ -1,7 +1,7 @@
 //! Decides where the lock files of Terragrunt units are. For each of the two files:
 //!
 //! 1. A unit's own file applies if it exists, and git does not ignore it. For a generated unit,
-//!    that file is in `.provender-locks`.
+//!    that file is in `.provender-locks`, unless `lock_copy` prefers the one in the unit.
 //! 2. Otherwise the file of a locked source in the repository applies, as long as it covers the
 //!    unit.
 //! 3. Otherwise the unit gets its own. That starts from what Terragrunt would use: the file in the
@@ -22,6 +22,7 @@ use provender_packages::context::RunContext;
 use provender_packages::report::WriteMode;
 
 use crate::roots::ignored::{absolute_path, find_ignored_files};
+use crate::roots::lock_copy::{contradicts, is_copy_changed, record_unit_copy};
 use crate::roots::lock_file::{
     WriteOutcome, read_lock_file, read_locks_leniently, write_if_changed,
 };
@@ -32,7 +33,20 @@ pub async fn locate_lock_files<'r>(
     roots: impl IntoIterator<Item = &'r mut RootModule>,
 ) {
     let mut units: Vec<_> = roots.into_iter().filter(|root| root.is_unit()).collect();
-    let mut candidates = parallel_map(&units, |unit| CandidateLockPaths::find(unit));
+    locate(context, &mut units).await;
+
+    for unit in units {
+        let LockFilePath { current, own, owner, .. } = &unit.lock_files.providers;
+        let own = own.unchecked();
+        if *owner == LockOwner::Itself && current != own && own.exists() {
+            let changes = describe_version_changes(unit, own);
+            context.note(&changes.unwrap_or_else(|| replacement_note(current, own)));
+        }
+    }
+}
+
+async fn locate(context: &RunContext<'_>, units: &mut [&mut RootModule]) {
+    let mut candidates = parallel_map(units, |unit| CandidateLockPaths::find(unit));
 
     let mut sources = BTreeMap::new();
     let mut own_files = Vec::new();
@@ -100,6 +114,14 @@ impl CandidateLockPaths {
                 |source| covers_calls(source, unit),
             ),
         };
+
+        let providers = &mut chosen.providers;
+        if providers.owner == LockOwner::Itself
+            && let Some(copy) =
+                providers.copy.take_if(|copy| is_copy_changed(unit, &providers.current, copy))
+        {
+            providers.current = copy;
+        }
 
         let of_source = self.source_dir.as_ref().map(|dir| dir.join(LOCK_FILE_NAME));
         if let Some(file) = of_source.filter(|file| !chosen.providers.exists() && file.exists()) {
@@ -172,12 +194,23 @@ fn covers_providers(source: &RootModule, unit: &RootModule, unit_lock: &Path) ->
 
     let walk = read_local_modules(unit)?;
     let mut required = walk.requirements();
+    let written = read_lock_file(unit_lock, Some(&unit.repository), unit.tool);
     if walk.has_unknown_parts() {
         // Only the file that Terragrunt has written shows what these parts require.
-        let written = read_lock_file(unit_lock, Some(&unit.repository), unit.tool).ok()?;
-        for addr in written.providers.into_keys() {
-            required.entry(addr).or_default();
+        for addr in written.as_ref().ok()?.providers.keys() {
+            required.entry(addr.clone()).or_default();
         }
+    }
+
+    // Terragrunt alone enforces the entries in the unit's file, so none may get lost (promise 3).
+    let written = written.unwrap_or_default().providers;
+    let is_lost = |addr| {
+        written
+            .get(addr)
+            .is_some_and(|own| locked.get(addr).is_none_or(|new| contradicts(own, new)))
+    };
+    if required.keys().any(is_lost) {
+        return Some(false);
     }
 
     Some(required.into_iter().all(|(addr, constraints)| {
@@ -225,7 +258,7 @@ pub(crate) async fn update_copies<'r>(
     let mut units: Vec<_> = roots.into_iter().filter(may_have_copy).cloned().collect();
 
     // The run may have given a unit its own files.
-    locate_lock_files(context, &mut units).await;
+    locate(context, &mut Vec::from_iter(&mut units)).await;
 
     let mut outdated = Vec::new();
     let mut notes = Vec::new();
@@ -241,6 +274,9 @@ pub(crate) async fn update_copies<'r>(
                 Ok(WriteOutcome::Written | WriteOutcome::Unchanged) => {}
                 Err(error) => tracing::warn!("{}", with_causes(&error)),
             }
+        }
+        if write_mode == WriteMode::Write {
+            record_unit_copy(unit);
         }
     }
 
@@ -285,7 +321,8 @@ pub(crate) fn copy_lock_file(
         return Ok(WriteOutcome::Unchanged);
     }
 
-    let changes = describe_version_changes(unit, file);
+    let copy = file.copy.as_ref().filter(|copy| copy.ends_with(LOCK_FILE_NAME));
+    let changes = copy.and_then(|copy| describe_version_changes(unit, copy));
     let outcome = write_if_changed(&ConfinedPath::from_file(destination), &text, write_mode)?;
     if let (WriteOutcome::Written, Some(note)) = (outcome, changes) {
         on_note(note);
@@ -294,11 +331,11 @@ pub(crate) fn copy_lock_file(
     Ok(outcome)
 }
 
-/// A note on the providers whose versions differ between `file` and its copy. `None` if there are
-/// none, or if either is invalid and so selects no version.
-fn describe_version_changes(unit: &RootModule, file: &LockFilePath) -> Option<String> {
-    let copy = file.copy.as_ref().filter(|copy| copy.ends_with(LOCK_FILE_NAME))?;
-    let old = read_lock_file(copy, Some(&unit.repository), unit.tool).ok()?;
+/// A note on the providers whose versions differ between the dependency lock file of `unit` and the
+/// file that it has `replaced`. `None` if there are none, or if either is invalid and so selects no
+/// version.
+fn describe_version_changes(unit: &RootModule, replaced: &Path) -> Option<String> {
+    let old = read_lock_file(replaced, Some(&unit.repository), unit.tool).ok()?;
     let new = read_locks_leniently(unit).ok()?;
 
     let mut changes = Vec::new();
@@ -308,12 +345,10 @@ fn describe_version_changes(unit: &RootModule, file: &LockFilePath) -> Option<St
         }
     }
 
-    (!changes.is_empty()).then(|| {
-        format!(
-            "note: `{}` replaces `{}`, which changes {}",
-            file.current.user_display(),
-            copy.user_display(),
-            changes.join(", ")
-        )
-    })
+    let note = replacement_note(&unit.lock_files.providers.current, replaced);
+    (!changes.is_empty()).then(|| format!("{note}, which changes {}", changes.join(", ")))
+}
+
+fn replacement_note(file: &Path, replaced: &Path) -> String {
+    format!("note: `{}` replaces `{}`", file.user_display(), replaced.user_display())
 }

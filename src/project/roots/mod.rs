@@ -7,10 +7,12 @@
 //! what is missing from these. `locking_state` tracks one root module during `install` or `lock`.
 //! `lock_hashes` decides which hashes to lock, and `lock_file` reads and writes the file.
 //! `lock_location` says where the lock files of units are, for which `ignored` asks git.
+//! `lock_copy` decides between two copies of such a file.
 //! `units` has the warnings and errors for Terragrunt units that cannot be read.
 
 mod configured_root;
 mod ignored;
+mod lock_copy;
 mod lock_file;
 mod lock_hashes;
 mod lock_location;
@@ -30,6 +32,7 @@ mod unresolved;
 
 pub use configured_root::{ConfiguredRoot, SourceId};
 pub(crate) use ignored::find_ignored_files;
+pub(crate) use lock_copy::{CopyRecord, record_unit_copy};
 pub use lock_file::read_lock_file;
 pub(crate) use lock_file::{
     WriteOutcome, read_locks, read_locks_leniently, read_locks_with, write_if_changed,

@@ -16,9 +16,9 @@ use provender_configuration::{
     DependencyGraph, ModuleCallError, ModuleCallErrorKind, ModuleWalk, RootModule, StateLocation,
     UnresolvedCall, read_state_providers, state_files,
 };
-use provender_foundation::address::{Hostname, ProviderAddr};
+use provender_foundation::address::{Hostname, ProviderAddr, Tool};
 use provender_foundation::diagnostic::{
-    Diagnostic, ErrorKind, Location, ResultExt, Suggestion, hint, with_causes,
+    Diagnostic, ErrorKind, Location, ResultExt, Suggestion, UserDisplay, hint, with_causes,
 };
 use provender_foundation::version::{Prereleases, VersionConstraints};
 use provender_packages::module::{ModulesDir, start_walk};
@@ -52,6 +52,8 @@ pub(crate) struct ConfigRequirements {
     /// The lock entries in the remote source of a unit that has no lock file. Their hashes count as
     /// the unit's own (promise 3), but the minimum age still applies to their versions.
     pub(crate) source_locks: BTreeMap<ProviderAddr, Arc<ProviderLock>>,
+    /// Whether a state or a hook may need entries of `source_locks` that nothing else requires.
+    pub(crate) may_need_source_locks: bool,
     /// The hosts of registries that only third-party modules need.
     pub(crate) third_party_hosts: BTreeSet<Hostname>,
     /// The backend that is declared or may be generated; `None` for the default local state.
@@ -102,6 +104,7 @@ impl ConfigRequirements {
 
         let mut required = Self {
             source_locks: source_locks.providers,
+            may_need_source_locks: walk.has_backend() || unresolved.has_hooks(),
             requirements,
             locations: walk.locations(),
             own_dirs: walk.own_dirs(),
@@ -130,9 +133,9 @@ impl ConfigRequirements {
 
         if root.is_cache_only() && !required.unresolved.is_empty() {
             required.reject_unreadable_unit(root)?;
-            require_locked_providers(&mut required, root)?;
+            require_locked_providers(&mut required, root, warnings)?;
         } else if required.unresolved.relies_on_lock_file() {
-            require_locked_providers(&mut required, root)?;
+            require_locked_providers(&mut required, root, warnings)?;
         }
 
         Ok(required)
@@ -237,7 +240,25 @@ impl ConfigRequirements {
 
     /// The providers that the first lock file of a unit must take over from that of its source.
     pub(crate) fn providers_to_inherit(&self) -> impl Iterator<Item = &ProviderAddr> {
-        self.source_locks.keys().filter(|addr| self.may_require(addr))
+        self.source_locks
+            .keys()
+            .filter(|addr| self.may_require(addr) && !self.is_carried_over(addr))
+    }
+
+    /// The entries of its source that the first lock file of a unit takes over as they are. Without
+    /// them, `init` would accept any package for a provider that only the state needs (promise 3).
+    pub(crate) fn carried_over_locks(
+        &self,
+        tool: Tool,
+    ) -> impl Iterator<Item = (&ProviderAddr, &Arc<ProviderLock>)> {
+        self.source_locks.iter().filter(move |(addr, lock)| {
+            let is_for_tool = addr.with_default_registry(tool).is_none() && !lock.hashes.is_empty();
+            is_for_tool && self.is_carried_over(addr)
+        })
+    }
+
+    fn is_carried_over(&self, addr: &ProviderAddr) -> bool {
+        self.may_need_source_locks && !self.requirements.contains_key(addr)
     }
 
     /// Whether `lock ADDRESS` can write the lock file. It locks only required providers, so it fails
@@ -345,6 +366,7 @@ fn walk_installed(root: &RootModule) -> Result<(ModuleWalk, Vec<UnresolvedCall>)
 fn require_locked_providers(
     required: &mut ConfigRequirements,
     root: &RootModule,
+    warnings: WarningMode,
 ) -> Result<(), Diagnostic> {
     let locks = required.usable_locks(&read_locks_leniently(root)?, root).providers;
 
@@ -373,7 +395,19 @@ fn require_locked_providers(
             || required.lock_only.contains(&addr)
             || required.unresolved.constraint_on(&addr).is_some();
 
-        let constraints = required.requirements.entry(addr).or_default();
+        let constraints = required.requirements.entry(addr.clone()).or_default();
+
+        // A hook may delete or override the file that rejects the locked version.
+        if required.unresolved.has_hooks()
+            && !constraints.allows(&lock.version, Prereleases::Included)
+        {
+            warnings.log(&format!(
+                "`{addr}` stays at {} in `{}`, because a hook may lift the constraint `{constraints}`; if `init` refuses it, run `terragrunt run -- init -upgrade`",
+                lock.version,
+                root.dir.user_display()
+            ));
+            *constraints = VersionConstraints::default();
+        }
         if may_have_more && constraints.allows(&lock.version, Prereleases::Included) {
             constraints.add(&lock.constraints);
         }

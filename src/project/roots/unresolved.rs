@@ -62,6 +62,11 @@ impl UnresolvedConfig {
         !self.has_modules() && self.unit_parts.is_empty() && self.parts.is_empty()
     }
 
+    /// Whether a hook of the unit copies or deletes configuration.
+    pub(crate) fn has_hooks(&self) -> bool {
+        self.unit_parts.iter().any(UnresolvedUnitPart::is_hook)
+    }
+
     /// Warns about each part that has unsupported syntax.
     pub(crate) fn warn_if_unsupported(&self, warnings: WarningMode) {
         const DOWNLOAD: &str = "leaving a download to the tool";

@@ -1,5 +1,7 @@
 //! `provender exec` and its shims, with a script in place of the real tool.
 
+mod checks_stay_on;
+
 use std::fs;
 use std::os::unix::process::{CommandExt as _, ExitStatusExt as _};
 
@@ -422,25 +424,17 @@ fn bypassing_the_shims_causes_a_warning() {
         fixture.cx.env("TERRAGRUNT_TFPATH", program);
         assert_eq!(stderr(&fixture, "$TERRAGRUNT_TFPATH plan"), "");
     }
-
-    fixture.cx.env("TERRAGRUNT_TFPATH", real);
-    assert!(stderr(&fixture, "terraform plan").contains("set `TERRAGRUNT_TFPATH=terraform`"));
 }
 
 #[test]
-fn tool_given_by_its_path_gets_advice_about_that_path() {
-    let mut fixture = fixture();
+fn tool_in_an_argument_that_may_not_be_run_gets_advice() {
+    let fixture = fixture();
     let real = fixture.cx.path("bin/terraform").display().to_string();
 
-    let as_program = fixture.run(["exec", &real, "plan"]);
-    let as_option = fixture.run(["exec", "--", "sh", "-c", ":", &format!("--tf-path={real}")]);
-    fixture.cx.env("PATH", fixture.cx.home());
-    let without_shims = fixture.run(["exec", &real, "plan"]);
+    let outcome = fixture.run(["exec", "--", "sh", "-c", "echo $0", &real]).expect_code(0);
 
-    for outcome in [as_program, as_option, without_shims] {
-        assert!(outcome.stderr.contains("write `terraform` instead of"), "{outcome}");
-        assert!(!outcome.stderr.contains("version manager"), "{outcome}");
-    }
+    assert_eq!(outcome.stdout, "[TEMP]/bin/terraform\n");
+    assert!(outcome.stderr.contains("write `terraform` instead of"), "{outcome}");
 }
 
 #[test]

@@ -78,6 +78,7 @@ fn refusal_of_a_stale_module_has_the_format_of_the_command_and_names_init() {
 
     let message = json("plan -json");
     assert_eq!(message["type"], "diagnostic");
+    assert_eq!(message["diagnostic"]["summary"], "Module not installed");
     let detail = message["diagnostic"]["detail"].as_str().unwrap();
     assert!(detail.contains("or `terraform init` through `exec`"), "{detail}");
 

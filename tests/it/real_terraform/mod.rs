@@ -50,6 +50,8 @@ mod ssh_sources;
 #[cfg(unix)]
 mod terragrunt;
 #[cfg(unix)]
+mod terragrunt_downloads;
+#[cfg(unix)]
 mod unusual_packages;
 mod unusual_releases;
 mod verify;

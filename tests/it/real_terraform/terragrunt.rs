@@ -48,14 +48,14 @@ fn lock_file_of_a_unit_is_the_one_that_terragrunt_writes() {
 }
 
 /// A repository in which Terragrunt runs behind `exec`, and a catalog in git beside it.
-struct Live {
-    base: RealToolFixture,
-    terragrunt: PathBuf,
+pub(super) struct Live {
+    pub(super) base: RealToolFixture,
+    pub(super) terragrunt: PathBuf,
     catalog: PathBuf,
 }
 
 impl Live {
-    fn new(registry: &TestRegistry) -> Option<Self> {
+    pub(super) fn new(registry: &TestRegistry) -> Option<Self> {
         let mut fixture = RealToolFixture::with_registry(registry)?;
         let terragrunt = find_terragrunt()?;
         symlink(&fixture.tool.program, fixture.context.path("bin/terraform")).unwrap();
@@ -71,7 +71,7 @@ impl Live {
         Some(live)
     }
 
-    fn git(&self, arguments: &[&str]) {
+    pub(super) fn git(&self, arguments: &[&str]) {
         git(&self.base.context.work_dir(), arguments);
     }
 
@@ -88,7 +88,7 @@ impl Live {
         self.git(&["-C", "../catalog", "tag", tag]);
     }
 
-    fn source(&self, dir: &str, reference: &str) -> String {
+    pub(super) fn source(&self, dir: &str, reference: &str) -> String {
         format!("git::file://{}//{dir}?ref={reference}", self.catalog.display())
     }
 
@@ -103,14 +103,14 @@ impl Live {
         }
     }
 
-    fn exec(&self, dir: &str, arguments: &str) -> Outcome {
+    pub(super) fn exec(&self, dir: &str, arguments: &str) -> Outcome {
         let terragrunt = self.terragrunt.to_str().unwrap();
         let start = ["exec", "--", terragrunt, "run", "--working-dir", dir];
         self.base.context.run(start.into_iter().chain(arguments.split(' ')))
     }
 
     /// The path of the file `name` in the only working copy below `dir`.
-    fn copied_file(&self, dir: &str, name: &str) -> String {
+    pub(super) fn copied_file(&self, dir: &str, name: &str) -> String {
         let names = tree::names(&self.base.context.work_dir().join(dir));
         format!("{dir}/{}", names.iter().find(|path| path.ends_with(name)).unwrap())
     }
@@ -137,7 +137,7 @@ impl Live {
     }
 }
 
-fn unit(source: &str, hooks: &str) -> String {
+pub(super) fn unit(source: &str, hooks: &str) -> String {
     format!("terraform {{\n  source = \"{source}\"\n{hooks}}}\n")
 }
 
@@ -152,7 +152,7 @@ fn publish_archive(registry: &TestRegistry, files: &[(&str, &str)]) {
 }
 
 #[track_caller]
-fn assert_is_stopped(outcome: &Outcome) {
+pub(super) fn assert_is_stopped(outcome: &Outcome) {
     assert!(outcome.code != 0 && outcome.stderr.contains("downloaded another source"), "{outcome}");
 }
 
@@ -196,8 +196,7 @@ fn stack_runs_the_locked_versions_after_each_step() {
     assert_is_stopped(&live.exec(UNIT, "--no-auto-init -- plan"));
 
     let replaced = live.exec(UNIT, &format!("--source {} -- init", live.source("module", "v3")));
-    let note = "Terragrunt has downloaded another address than the unit's source, \
-        so the download is not compared with the module lock; the usual cause is `--source`";
+    let note = "is replaced on request, so the download is not compared with the module lock";
     assert!(replaced.stderr.contains(note), "{replaced}");
     replaced.expect_code(0);
 
@@ -238,51 +237,9 @@ fn archive_is_compared_without_the_files_that_terragrunt_and_hooks_write() {
 
 #[track_caller]
 fn assert_advises_a_new_download(outcome: &Outcome) {
-    for advice in ["`--source-update`", "any local state", "also set `TG_NO_CAS=true`"] {
+    for advice in ["`--source-update`", "also set `TG_NO_CAS=true`"] {
         assert!(outcome.stderr.contains(advice), "{outcome}");
     }
-}
-
-#[test]
-fn warning_names_a_wrong_download_unless_a_commit_rules_that_out() {
-    const OTHER_CODE: &str = "Terragrunt may have downloaded other code";
-    let registry = TestRegistry::new([portable_provider("acme/net").version("1.0.0")]);
-    let Some(mut live) = Live::new(&registry) else { return };
-    let hook = "  before_hook \"idle\" {\n    commands = [\"init\"]\n    execute = [\"sh\", \"-c\", \":\"]\n  }\n";
-    live.base.context.write("unit/terragrunt.hcl", unit(&live.source("module", "main"), hook));
-
-    // Terragrunt 1.0 has the store as an experiment.
-    live.base.context.env("TG_EXPERIMENT", "cas");
-
-    // The download is older than the lock, and has a file that the locked commit lacks.
-    live.base.context.write("../catalog/module/old.tf", "# old\n");
-    live.release("v1", "1.0.0", "v1");
-    live.exec("unit", "-- init").expect_code(0);
-    live.git(&["-C", "../catalog", "rm", "--quiet", "module/old.tf"]);
-    live.git(&["-C", "../catalog", "commit", "--quiet", "-m", "remove a file"]);
-    live.base.provender(&["lock", "-r"]);
-
-    // The second run goes by the record of the first.
-    let init = || live.exec("unit", "-- init").expect_code(0);
-    for outcome in [init(), init(), live.base.provender(&["verify", "-r"])] {
-        assert!(outcome.stderr.contains(OTHER_CODE), "{outcome}");
-        assert_advises_a_new_download(&outcome);
-    }
-
-    live.base.context.env("TG_NO_CAS", "true");
-    let outcome = live.exec("unit", "--source-update -- init").expect_code(0);
-    assert!(!outcome.stderr.contains("differs"), "{outcome}");
-
-    // The download is now a clone at the locked commit, so a difference is an edit.
-    live.replace_copied_file("unit", "module/main.tf", "# edited\n");
-    let outcome = live.exec("unit", "-- init").expect_code(0);
-    assert!(outcome.stderr.contains("a hook or a plan may have done this"), "{outcome}");
-    assert!(!outcome.stderr.contains(OTHER_CODE), "{outcome}");
-
-    // A run over many units has to say which one it means.
-    let outcome = live.base.provender(&["verify", "-r"]);
-    let warning = format!("differs from the module lock `unit/{MODULE_LOCK}`");
-    assert!(outcome.stderr.contains(&warning), "{outcome}");
 }
 
 #[test]
@@ -314,17 +271,20 @@ fn hook_excuses_its_own_file_but_not_one_that_the_release_has_deleted() {
     let outcome = live.exec("unit", "-- init").expect_code(0);
     assert!(outcome.stderr.contains("hooked.tf"), "{outcome}");
 
-    // A second try does not get past the check.
     move_to("v3");
-    for command in ["-- init", "--no-auto-init -- plan"] {
-        let outcome = live.exec("unit", command);
-        assert_is_stopped(&outcome);
-        assert!(outcome.stderr.contains("old.tf"), "{outcome}");
-        assert_advises_a_new_download(&outcome);
-    }
+    let outcome = live.exec("unit", "-- init").expect_code(0);
+    assert!(outcome.stderr.contains("terragrunt-source/1`: added `module/old.tf`"), "{outcome}");
 
-    let outcome = live.exec("unit", "--source-update -- init").expect_code(0);
-    assert!(!outcome.stderr.contains("old.tf"), "{outcome}");
+    let outcome = live.exec("unit", "-- init").expect_code(0);
+    assert!(
+        outcome.stderr.contains("hooked.tf") && !outcome.stderr.contains("old.tf"),
+        "{outcome}"
+    );
+
+    // A run over many units has to say which one it means.
+    let outcome = live.base.provender(&["verify", "-r"]);
+    let warning = format!("differs from the module lock `unit/{MODULE_LOCK}`");
+    assert!(outcome.stderr.contains(&warning), "{outcome}");
 }
 
 #[test]
@@ -351,7 +311,7 @@ fn data_file_stays_only_while_the_source_and_the_lock_are_unchanged() {
     assert!(live.exec("unit", "-- plan").expect_code(0).stderr.contains("changed `app/data.txt`"));
 
     publish("three");
-    assert_is_stopped(&live.exec("unit", "-- plan"));
+    assert_is_stopped(&live.exec("unit", "--source-update -- plan"));
 }
 
 #[test]
@@ -449,8 +409,7 @@ fn only_configuration_that_the_run_loads_stops_a_unit() {
     let outcome = live.exec("unit", "-- plan").expect_code(0);
     assert!(!outcome.stderr.contains("warning"), "{outcome}");
 
-    let outcome = context.run(["verify", "-r"]).expect_code(exit_code::VERIFICATION);
-    assert!(outcome.stderr.contains("added `app/other/old.tf`"), "{outcome}");
+    live.base.provender(&["verify", "-r"]);
 
     context.write(&format!("{app}/sub/old.tf"), "");
     assert_is_stopped(&live.exec("unit", "-- plan"));
@@ -563,6 +522,24 @@ fn new_lock_file_reaches_the_working_copy_of_a_unit_that_is_its_own_source() {
             assert!(!outcome.stderr.contains("the next run goes by"), "{outcome}");
             assert_eq!(live.base.lock("unit"), upgraded);
         }
+    }
+}
+
+#[test]
+fn changed_lock_file_of_a_unit_wins_whatever_its_date() {
+    let registry = registry_with_two_versions();
+
+    for unit_file in ["", "terraform {\n  copy_terraform_lock_file = false\n}\n"] {
+        let Some(live) = initialized_unit(&registry, unit_file) else { return };
+        live.base.provender(&["lock", "--upgrade", "-C", "unit"]);
+        let path = live.base.context.work_dir().join("unit/.terraform.lock.hcl");
+        fs::File::open(path).unwrap().set_modified(std::time::UNIX_EPOCH).unwrap();
+
+        live.exec("unit", "-- init").expect_code(0);
+
+        let copy = live.copied_file("unit/.terragrunt-cache", ".terraform.lock.hcl");
+        assert!(live.base.context.read(&copy).contains("\"1.1.0\""));
+        assert!(live.base.lock("unit").contains("\"1.1.0\""));
     }
 }
 

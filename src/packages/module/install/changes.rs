@@ -225,7 +225,7 @@ impl ChangeFinder<'_> {
     }
 
     /// Like [`Self::fetch`], but takes the source's current package if none is `locked`.
-    pub(super) async fn fetch_package(
+    pub async fn fetch_package(
         &self,
         call: &UnresolvedCall,
         locked: Option<&LockedModule>,

@@ -1,244 +1,253 @@
-//! Gathers the facts about the download of a locked source, and reports the result.
+//! Gathers the facts about the download of a pinned source, and acts on the result.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+use std::time::SystemTime;
 
-use provender_configuration::lockfile::{LockedModule, ModuleLock};
 use provender_configuration::{
-    DownloadedSource, RootModule, ToolChoice, UnitDownload, UnresolvedCall, data_dir,
+    DownloadedSource, HookScope, SOURCE_VERSION_FILE, UnitDownload, data_dir,
 };
 use provender_foundation::address::PackageSubdir;
 use provender_foundation::archive::{FileChanges, FileList};
 use provender_foundation::diagnostic::{
-    Diagnostic, ErrorKind, Suggestion, UserDisplay, hint, with_causes,
+    Diagnostic, Hint, Suggestion, UserDisplay, hint, with_causes,
 };
-use provender_foundation::fs;
-use provender_packages::context::{FetchRules, RunContext};
-use provender_packages::module::{
-    CachedModuleFetcher, ChangeFinder, GitModule, ModuleChanges, ModuleInstallError, ModulesDir,
-    RefsCache, ScratchDir, check_current_package, relock_command,
-};
+use provender_foundation::fs::{self, ConfinedPath};
+use provender_packages::module::{GitModule, ModuleChanges, ModuleInstallError};
 use provender_protocols::git::checked_out_commit;
 
-use crate::ConfiguredRoot;
-use crate::exec::gate::{ShimCheck, offline_resolver};
-use crate::exec::unit_source::decision::{
-    ChangedFileAction, DownloadEvidence, FileChange, FileKind, decide,
-};
-use crate::exec::unit_source::files::{FileDifference, UnitDownloadDiffer, VerificationRecord};
+use crate::exec::gate::ShimCheck;
+use crate::exec::unit_source::decision::{ChangedFileAction, FileChange, FileDifference, FileKind};
+use crate::exec::unit_source::expected::ExpectedSource;
+use crate::exec::unit_source::files::UnitDownloadDiffer;
 use crate::exec::unit_source::loaded::LoadedModules;
-use crate::exec::unit_source::locked_call;
-use crate::roots::UnpinnedSource;
+use crate::exec::unit_source::origin::{DownloadClock, FileOrigin, FileTimes};
+use crate::exec::unit_source::record::VerificationRecord;
+use crate::exec::unit_source::repair::{download_hint, set_aside};
 
-/// How to replace a download. `--source-update` alone may not do, because the store of Terragrunt
-/// 1.1 (CAS) can supply the same wrong files again.
-pub(crate) const UPDATE_HINT: &str = "run Terragrunt with `--source-update`; \
-    it deletes the download, and any local state in it; \
-    if that does not help, also set `TG_NO_CAS=true`";
-
-/// The download of a unit, and the lock entry that it has to match.
+/// The download of a unit, and the package that it has to be.
 pub(super) struct UnitSourceVerifier<'c> {
-    pub(super) context: &'c RunContext<'c>,
-    pub(super) unit: &'c RootModule,
-    pub(super) downloaded: &'c DownloadedSource,
-    pub(super) download: &'c UnitDownload,
-    pub(super) call: &'c UnresolvedCall,
-    pub(super) lock: &'c ModuleLock,
-    pub(super) locked: &'c LockedModule,
-    pub(super) mode: ShimCheck,
+    expected: ExpectedSource<'c>,
+    downloaded: &'c DownloadedSource,
+    download: &'c UnitDownload,
+    clock: DownloadClock,
+    record: Option<VerificationRecord>,
 }
 
-impl UnitSourceVerifier<'_> {
-    /// Compares the download with the locked package. Warns about harmless differences, and fails
-    /// if the tool must not start. Without `loaded`, every module in the package counts as loaded.
-    pub(super) async fn run(self, loaded: Option<&LoadedModules>) -> Result<(), Diagnostic> {
-        let facts = self.check_commit().await?;
-        let files = UnitDownloadDiffer { loaded, ..self.files() };
+/// How a download differs from its package.
+struct Comparison {
+    /// All files of the package.
+    package: FileList,
+    /// Those that the download should have.
+    expected: FileList,
+    differences: Vec<FileDifference>,
+    /// Whether the download is known to be that package, by its commit or an earlier check. After
+    /// the source was asked, whether that serves it.
+    is_confirmed: bool,
+    fingerprint: Option<String>,
+}
 
-        let mut record = files.read_record();
-        let earlier = record.take_if(|record| !record.package.matches(&self.locked.hash.all));
-        let record = match record {
-            Some(record) => record,
-            None => match self.locked_files(&files).await {
-                Ok(package) => VerificationRecord { package, fingerprint: None },
-                Err(error) => return self.without_files(error, facts),
-            },
+impl<'c> UnitSourceVerifier<'c> {
+    /// `started` is when Terragrunt has started, if that is known. Blocks the thread.
+    pub(super) fn new(
+        expected: ExpectedSource<'c>,
+        downloaded: &'c DownloadedSource,
+        download: &'c UnitDownload,
+        started: Option<SystemTime>,
+    ) -> Self {
+        let marker = downloaded.dir.join(SOURCE_VERSION_FILE).symlink_metadata().ok();
+        let clock = DownloadClock { marker: marker.as_ref().and_then(FileTimes::new), started };
+
+        Self { expected, downloaded, download, clock, record: VerificationRecord::read(downloaded) }
+    }
+
+    /// Compares the download with its package, before the tool runs in `working_dir`. Names the
+    /// edits, and sets aside what an earlier release has left.
+    ///
+    /// Fails if the tool must not start.
+    pub(super) async fn run(self, working_dir: &Path) -> Result<(), Diagnostic> {
+        let context = self.expected.context;
+        let files = UnitDownloadDiffer {
+            loaded: LoadedModules::read(context, working_dir),
+            ..self.files()
+        };
+        let Some(mut comparison) = self.compare(&files, FileHashing::IfTouched).await? else {
+            return Ok(());
         };
 
-        let expected = files.downloaded_part(&record.package);
-        let fingerprint = files.fingerprint(&expected);
-        if fingerprint.is_some() && fingerprint == record.fingerprint {
-            return self.report(&files.find_added(&expected), DownloadEvidence::Locked, &expected);
+        // Dates can be lost or forged, so ask the source once for each download that differs.
+        let is_usual =
+            |file: &FileDifference| file.kind == FileKind::Tool && file.origin == FileOrigin::Later;
+        if !comparison.is_confirmed {
+            let all = describe(&comparison.differences, &comparison.expected).to_string();
+            comparison.is_confirmed = comparison.differences.iter().all(is_usual)
+                || self.expected.ask_source(&all).await?;
+        }
+        self.reject_other_source(&files, &comparison)?;
+
+        let leftovers = self.select(&comparison, ChangedFileAction::SetAside);
+        if !leftovers.is_empty() {
+            let names = leftovers.iter().map(|file| file.name.as_str());
+            let backup = set_aside(files.dir, &files.module_dir, names)?;
+            context.note(&format!(
+                "note: the download had files that the unit's source lacks, which are now in `{}`: {}",
+                backup.user_display(),
+                describe(leftovers, &comparison.expected)
+            ));
         }
 
-        let differences = files.compare(&expected).map_err(unreadable)?;
-        let facts = match facts {
-            Some(facts) => facts,
-            None if differences.is_empty() => DownloadEvidence::Locked,
-            None => self.ask_source(&describe(&differences, &expected).to_string()).await?,
-        };
-        if let Some(earlier) = earlier {
-            self.reject_earlier_package(&files, &earlier, &differences)?;
+        // A hook edits in every run, and its owner knows that.
+        match self.describe_edits(&comparison) {
+            Some(text) if self.download.hooks == HookScope::None => tracing::warn!("{text}"),
+            Some(text) => context.note(&format!("note: {text}")),
+            None => {}
         }
-        if self.mode == ShimCheck::SavedPlan {
-            // The source was not asked, so assume that `plan` wrote the added files, and write no
-            // record.
-            return self.report(&differences, DownloadEvidence::Locked, &expected);
-        }
-        self.report(&differences, facts, &expected)?;
+        self.warn_about_unexplained_files(&files, &comparison);
 
-        let is_intact =
-            facts != DownloadEvidence::Missing && !differences.iter().any(is_package_file);
-        files.write_record(&VerificationRecord {
-            fingerprint: if is_intact { fingerprint } else { None },
-            ..record
-        });
+        self.write_record(&files, &comparison);
         Ok(())
     }
 
-    /// Hashes all files, and writes no record. Unlike [`Self::run`], it also fails for a changed
-    /// data file, unless a hook may have written it.
+    /// Hashes all files, and changes nothing. Unlike [`Self::run`], it also fails for a changed data
+    /// file in a unit without hooks.
     pub(super) async fn verify(self) -> Result<(), Diagnostic> {
-        self.check_commit().await?;
         let files = self.files();
-
-        let package = match files.read_record() {
-            Some(record) if record.package.matches(&self.locked.hash.all) => record.package,
-            Some(_) | None => match self.locked_files(&files).await {
-                Ok(package) => package,
-                Err(error) => return self.without_files(error, None),
-            },
+        let loaded = LoadedModules::read(self.expected.context, &files.module_dir);
+        let files = UnitDownloadDiffer { loaded, ..files };
+        let Some(mut comparison) = self.compare(&files, FileHashing::Always).await? else {
+            return Ok(());
         };
-        let expected = files.downloaded_part(&package);
 
         // The user may have edited the unit's own files since Terragrunt copied them.
-        let mut differences = files.compare(&expected).map_err(unreadable)?;
-        differences.retain(|file| !files.is_in_unit(&file.name));
+        comparison.differences.retain(|file| !files.is_in_unit(&file.name));
+        comparison.is_confirmed = true;
+        self.reject_other_source(&files, &comparison)?;
 
-        let changed = || differences.iter().filter(|file| is_package_file(file));
-        if changed().any(|file| file.kind == FileKind::Data) && !self.download.has_other_edits {
-            let changed = describe(changed(), &expected);
-            return Err(self.mismatch(&changed.to_string()).hint(UPDATE_HINT));
+        let mismatch =
+            |found| self.expected.mismatch(&describe(found, &comparison.expected).to_string());
+        let edits = self.select(&comparison, ChangedFileAction::NameEdit);
+        if !edits.is_empty() && self.download.hooks == HookScope::None {
+            return Err(mismatch(edits).hint(self.hint(&files)));
         }
 
-        self.report(&differences, DownloadEvidence::Locked, &expected)
+        let leftovers = self.select(&comparison, ChangedFileAction::SetAside);
+        if !leftovers.is_empty() {
+            let hint =
+                "run `provender exec -- terragrunt init` in the unit, which sets these files aside";
+            return Err(mismatch(leftovers).hint(hint));
+        }
+
+        if let Some(text) = self.describe_edits(&comparison) {
+            tracing::warn!("{text}");
+        }
+        self.warn_about_unexplained_files(&files, &comparison);
+        Ok(())
     }
 
     fn files(&self) -> UnitDownloadDiffer<'_> {
-        let Self { download, locked, .. } = *self;
+        let ExpectedSource { context, unit, call, pin, .. } = &self.expected;
         let dir = &self.downloaded.dir;
 
-        let subdir = self.call.source.directory().unwrap_or_else(|_| PackageSubdir::root());
+        let subdir = call.source.directory().unwrap_or_else(|_| PackageSubdir::root());
         let module_dir = subdir.to_path(dir);
         let module_dir = fs::canonicalize(&module_dir).unwrap_or(module_dir);
-        let data_dir = fs::normalize_path(&module_dir.join(data_dir(self.context.environment)));
+        let data_dir = fs::normalize_path(&module_dir.join(data_dir(context.environment)));
 
-        let unit_dir = &self.unit.dir;
         UnitDownloadDiffer {
             dir,
             subdir,
             module_dir,
             data_dir,
-            unit_dir,
-            download,
-            locked,
+            unit_dir: &unit.dir,
+            download: self.download,
+            pin,
+            clock: self.clock,
             loaded: None,
         }
     }
 
-    /// Whether the entry is in the other tool's registry, as when Terragrunt finds `tofu` on the
-    /// machine of a team that locks for Terraform.
-    fn is_counterpart(&self) -> bool {
-        self.locked.source.is_counterpart_of(&self.call.source.id())
+    /// Finds the differing files and their origins. `None` if the package is not available, and the
+    /// download may do without the comparison.
+    async fn compare(
+        &self,
+        files: &UnitDownloadDiffer<'_>,
+        hashing: FileHashing,
+    ) -> Result<Option<Comparison>, Diagnostic> {
+        let has_commit = self.check_commit(files).await?;
+        let package = match self.package_files(files).await {
+            Ok(package) => package,
+            Err(error) => return self.without_files(error, has_commit).map(|()| None),
+        };
+
+        let expected = files.downloaded_part(&package);
+        let fingerprint = files.fingerprint(&expected);
+        let is_untouched = fingerprint.is_some()
+            && self.current_record().is_some_and(|record| record.fingerprint == fingerprint);
+
+        let mut differences = if is_untouched && hashing == FileHashing::IfTouched {
+            files.find_added(&expected)
+        } else {
+            files.compare(&expected).map_err(|error| not_compared(error).hint(self.hint(files)))?
+        };
+
+        let is_confirmed = has_commit || self.was_accepted();
+        self.correct_origins(files, &mut differences, is_confirmed);
+        Ok(Some(Comparison { package, expected, differences, is_confirmed, fingerprint }))
     }
 
-    /// Fails if the download is a git clone at another commit than the locked one. Returns `None`
-    /// if no commit can identify the download.
-    async fn check_commit(&self) -> Result<Option<DownloadEvidence>, Diagnostic> {
+    /// Whether the download is a git clone at the right commit. One from the store of Terragrunt 1.1
+    /// has no commit.
+    ///
+    /// Fails if it is at another one.
+    async fn check_commit(&self, files: &UnitDownloadDiffer<'_>) -> Result<bool, Diagnostic> {
         // The two registries may have the same files in different repositories.
-        if self.is_counterpart() {
-            return Ok(None);
+        if self.expected.counterpart().is_some() {
+            return Ok(false);
         }
 
-        let Some(locked) = self.locked.identity.commit() else { return Ok(None) };
-        let Some(commit) = checked_out_commit(&self.downloaded.dir) else { return Ok(None) };
-        if commit != *locked {
+        let identity = self.expected.pin.identity();
+        let (Some(pinned), Some(commit)) = (identity.commit(), checked_out_commit(files.dir))
+        else {
+            return Ok(false);
+        };
+        if commit != *pinned {
             // The hint depends on whether the source has moved, or the download is old.
-            let difference = format!("it has commit {commit}, but {locked} is locked");
-            self.ask_source(&difference).await?;
-            return Err(self.moved(&difference).hint_first(UPDATE_HINT));
+            let difference = format!("it has commit {commit}, but {pinned} is locked");
+            self.expected.ask_source(&difference).await?;
+            return Err(self.expected.moved(&difference).hint_first(self.hint(files)));
         }
 
-        Ok(self.is_git_clone().then_some(DownloadEvidence::Locked))
-    }
-
-    /// Whether the download has a commit that identifies it. One from the store of Terragrunt 1.1
-    /// has none.
-    fn is_git_clone(&self) -> bool {
         // Trust `.git` only for a git source. An archive from a registry could contain a forged
         // `.git`.
-        GitModule::from_call(self.call).is_some()
-            && checked_out_commit(&self.downloaded.dir).is_some()
+        Ok(GitModule::from_call(self.expected.call).is_some())
     }
 
-    /// Lists the locked package from the download, or else from the cache or the source.
-    async fn locked_files(
+    /// Lists the package from the record or the download, or else from the cache or the source.
+    async fn package_files(
         &self,
         files: &UnitDownloadDiffer<'_>,
     ) -> Result<FileList, ModuleInstallError> {
-        if let Some(package) = files.read_package() {
-            return Ok(package);
-        }
+        let locked = self.expected.pin.locked();
+        let recorded = self.current_record().and_then(VerificationRecord::files);
+        let recorded = recorded.filter(|list| locked.is_none_or(|own| list.matches(&own.hash.all)));
 
-        if !self.is_counterpart() {
-            return self.fetch_files(self.context, self.call).await;
-        }
-
-        // A mirror and the cache have the package under the entry's own address, and for the tool
-        // that has locked it. During a move, they may have it only for the tool that runs.
-        let tool = self.context.tool.other();
-        let context = self.context.with_tool(ToolChoice { tool, ..self.context.tool_choice() });
-        match self.fetch_files(&context, &locked_call(self.unit, self.locked)?).await {
-            Ok(package) => Ok(package),
-            Err(error) => self.fetch_files(self.context, self.call).await.or(Err(error)),
+        match recorded.or_else(|| files.read_package()) {
+            Some(package) => Ok(package),
+            None => self.expected.fetch_files().await,
         }
     }
 
-    /// Lists the locked package, which the tool of `context` gets from the source of `call`.
-    async fn fetch_files(
-        &self,
-        context: &RunContext<'_>,
-        call: &UnresolvedCall,
-    ) -> Result<FileList, ModuleInstallError> {
-        let resolver = match self.mode {
-            ShimCheck::Full => &context.clients(FetchRules::INSTALL)?.modules,
-            ShimCheck::SavedPlan => &offline_resolver(context, context.tool),
-        };
-        let cache = context.writable_cache();
-        let finder = ChangeFinder {
-            fetcher: &CachedModuleFetcher::for_install(resolver, cache.as_ref()),
-            scratch: &ScratchDir::new(&context.temp_dir()),
-            modules_dir: &ModulesDir::for_root(self.unit),
-            lock: self.lock,
-        };
-
-        let package = finder.fetch(call, self.locked).await?;
-        Ok(FileList::read(&package, &self.locked.identity)?)
-    }
-
-    /// Decides whether the tool may run although fetching the locked package failed with `error`.
-    /// It may if the commit has been compared, or if it applies a saved plan.
-    fn without_files(
-        &self,
-        error: ModuleInstallError,
-        facts: Option<DownloadEvidence>,
-    ) -> Result<(), Diagnostic> {
-        if self.mode == ShimCheck::SavedPlan {
-            self.context.note(
+    /// Decides whether the tool may run although fetching the package failed with `error`. It may if
+    /// the commit has been compared, or if it applies a saved plan.
+    fn without_files(&self, error: ModuleInstallError, has_commit: bool) -> Result<(), Diagnostic> {
+        let ExpectedSource { context, unit, mode, .. } = self.expected;
+        if mode == ShimCheck::SavedPlan {
+            context.note(
                 "note: the files of the unit's source are not compared, because its package is not in the cache",
             );
             return Ok(());
         }
-        if facts.is_some() {
+        if has_commit {
             tracing::warn!(
                 "the unit's source has the locked commit, but its files are not compared: {}",
                 with_causes(&error)
@@ -246,7 +255,7 @@ impl UnitSourceVerifier<'_> {
             return Ok(());
         }
         if let Some(mismatch) = error.mismatch() {
-            return Err(self.moved(&mismatch.to_string()));
+            return Err(self.expected.moved(&mismatch.to_string()));
         }
 
         let hint = if error.is_offline() {
@@ -254,121 +263,180 @@ impl UnitSourceVerifier<'_> {
         } else {
             hint!("if the source has moved, update the unit and run ", Suggestion::lock())
         };
-        Err(not_compared(error).hint(hint.for_roots([self.unit.dir.display().to_string()])))
+        Err(not_compared(error).hint(hint.for_roots([unit.dir.display().to_string()])))
     }
 
-    /// Fails if Terragrunt would not get the locked package now. The cache cannot tell that.
-    async fn ask_source(&self, difference: &str) -> Result<DownloadEvidence, Diagnostic> {
-        if self.mode == ShimCheck::SavedPlan {
-            return Ok(DownloadEvidence::Missing);
-        }
-
-        let clients = self.context.clients(FetchRules::INSTALL)?;
-        let root = ConfiguredRoot::new(&clients, self.unit.clone());
-        let Err(error) = self.check_source(&root).await else {
-            return Ok(DownloadEvidence::SourceAgrees);
-        };
-
-        let is_mirrored =
-            clients.modules.mirror.is_some() && !clients.modules.direct.has_call(&self.call.source);
-        let has_asked_origin = self.context.is_online() && !is_mirrored;
-        let is_unavailable = matches!(error.kind(), ErrorKind::Remote | ErrorKind::Authentication);
-        if error.kind() == ErrorKind::Verification || (has_asked_origin && !is_unavailable) {
-            return Err(self.moved(difference).caused_by(&error));
-        }
-
-        if self.context.is_online() {
-            tracing::warn!("cannot check the unit's source for changes: {}", with_causes(&error));
-        }
-        Ok(DownloadEvidence::Missing)
+    /// The record, if it is about the package that is expected now.
+    fn current_record(&self) -> Option<&VerificationRecord> {
+        self.record.as_ref().filter(|record| record.key == self.expected.pin.key())
     }
 
-    async fn check_source(&self, root: &ConfiguredRoot<'_>) -> Result<(), Diagnostic> {
-        let moving = UnpinnedSource::find(root, self.call, &RefsCache::default()).await?;
-        if let Some((newest, locked)) = moving.and_then(|moving| moving.difference(self.locked)) {
-            let message = format!("the source is now at {newest}, but {locked} is locked");
-            return Err(ErrorKind::Verification.error(message));
-        }
+    /// Whether Terragrunt has made no other download since `record` was written.
+    fn is_same_download(&self, record: &VerificationRecord) -> bool {
+        // A saved plan often arrives together with its download, in an archive that keeps no dates.
+        let is_restored =
+            self.expected.mode == ShimCheck::SavedPlan && !self.clock.is_new_download();
 
-        let scratch = ScratchDir::new(&self.context.temp_dir());
-        Ok(check_current_package(root.module_resolver, &scratch, self.call, self.locked).await?)
+        record.downloaded.is_some_and(|time| {
+            is_restored || self.clock.marker.is_some_and(|marker| marker.modified == time)
+        })
     }
 
-    /// Fails if a file differs because it is still that of the package that was locked `earlier`.
-    fn reject_earlier_package(
+    /// Whether an earlier check has found this download to be the expected package.
+    fn was_accepted(&self) -> bool {
+        self.current_record().is_some_and(|record| self.is_same_download(record))
+    }
+
+    /// Replaces what the times of the files suggest with what is known about them.
+    fn correct_origins(
         &self,
         files: &UnitDownloadDiffer<'_>,
-        earlier: &VerificationRecord,
-        differences: &[FileDifference],
-    ) -> Result<(), Diagnostic> {
-        // Files that also differ from the earlier package were written later, as by a hook.
-        let package = files.downloaded_part(&earlier.package);
-        let written = files.compare(&package).map_err(unreadable)?;
-        let written: BTreeSet<_> = written.iter().map(|file| &file.name).collect();
+        differences: &mut [FileDifference],
+        is_confirmed: bool,
+    ) {
+        let as_before = self.find_files_of_earlier_package(files, differences);
 
-        // Terragrunt can keep a file that the locked package has deleted. It then counts as added,
-        // and the tool would load it if it is configuration.
-        let may_affect_plan = |file: &&FileDifference| {
-            file.kind == FileKind::EditableConfiguration
-                || (is_package_file(file) && file.kind != FileKind::OtherModule)
-        };
-        let old =
-            differences.iter().filter(|file| !written.contains(&file.name)).filter(may_affect_plan);
-        let old = describe(old, &package);
-        if old.is_empty() { Ok(()) } else { Err(self.mismatch(&old.to_string()).hint(UPDATE_HINT)) }
+        for file in differences.iter_mut().filter(|file| file.kind != FileKind::Tool) {
+            // Once its hook is gone, a configuration file is as stale as that of another release.
+            let may_be_edit =
+                self.download.hooks != HookScope::None || file.kind != FileKind::Configuration;
+            let recorded = self.record.as_ref().and_then(|record| record.edits.get(&file.name));
+            let is_recorded_edit =
+                may_be_edit && recorded.is_some_and(|digest| *digest == files.digest(&file.name));
+
+            // The data of all releases that were checked here is known, so a plan wrote any other.
+            let is_output = self.record.is_some()
+                && (file.kind, file.change) == (FileKind::Data, FileChange::Added)
+                && file.origin != FileOrigin::OtherRelease;
+
+            if !is_recorded_edit && as_before.contains(&file.name) && !files.is_new_edit(&file.name)
+            {
+                file.origin = FileOrigin::OtherRelease;
+            } else if is_recorded_edit || is_output || (is_confirmed && file.is_package_file()) {
+                file.origin = FileOrigin::Later;
+            }
+        }
     }
 
-    fn report(
+    /// The names of those `differences` that are as in the package which was expected here before.
+    fn find_files_of_earlier_package(
         &self,
+        files: &UnitDownloadDiffer<'_>,
         differences: &[FileDifference],
-        facts: DownloadEvidence,
-        expected: &FileList,
-    ) -> Result<(), Diagnostic> {
-        let [refused, named] = [ChangedFileAction::Stop, ChangedFileAction::Warn].map(|decision| {
-            let is_match =
-                |file: &&FileDifference| decide(file.kind, file.change, facts) == decision;
-            describe(differences.iter().filter(is_match), expected)
+    ) -> BTreeSet<String> {
+        let record = self.record.as_ref().filter(|_| self.current_record().is_none());
+        let earlier = record.filter(|_| !differences.is_empty()).and_then(|record| {
+            let package = files.downloaded_part(&record.files()?);
+            Some((files.compare(&package).ok()?, self.is_same_download(record)))
         });
+        let Some((others, is_same_download)) = earlier else { return BTreeSet::new() };
 
-        if !refused.is_empty() {
-            return Err(self.mismatch(&refused.to_string()).hint(UPDATE_HINT));
+        // After a new download, a hook may have removed a file that only the new package has.
+        let others: BTreeSet<_> = others.iter().map(|file| &file.name).collect();
+        let is_as_before = |file: &&FileDifference| {
+            !others.contains(&file.name) && (file.change != FileChange::Removed || is_same_download)
+        };
+        differences.iter().filter(is_as_before).map(|file| file.name.clone()).collect()
+    }
+
+    fn select<'d>(
+        &self,
+        comparison: &'d Comparison,
+        action: ChangedFileAction,
+    ) -> Vec<&'d FileDifference> {
+        let is_match = |file: &&FileDifference| {
+            file.decide(self.download.hooks, comparison.is_confirmed) == action
+        };
+        comparison.differences.iter().filter(is_match).collect()
+    }
+
+    fn reject_other_source(
+        &self,
+        files: &UnitDownloadDiffer<'_>,
+        comparison: &Comparison,
+    ) -> Result<(), Diagnostic> {
+        let refused = self.select(comparison, ChangedFileAction::Stop);
+        if refused.is_empty() {
+            return Ok(());
         }
+
+        let refused = describe(refused, &comparison.expected);
+        Err(self.expected.mismatch(&refused.to_string()).hint(self.hint(files)))
+    }
+
+    fn describe_edits(&self, comparison: &Comparison) -> Option<String> {
+        let edits =
+            describe(self.select(comparison, ChangedFileAction::NameEdit), &comparison.expected);
+        let writer =
+            if self.download.hooks == HookScope::None { "a plan" } else { "a hook or a plan" };
+
+        (!edits.is_empty()).then(|| {
+            let subject = self.expected.subject();
+            format!("the unit's source differs from {subject}: {edits}; {writer} has done this after the download")
+        })
+    }
+
+    fn warn_about_unexplained_files(
+        &self,
+        files: &UnitDownloadDiffer<'_>,
+        comparison: &Comparison,
+    ) {
+        let named =
+            describe(self.select(comparison, ChangedFileAction::Warn), &comparison.expected);
         if !named.is_empty() {
-            let writer = if self.download.has_other_edits { "a hook or a plan" } else { "a plan" };
+            let subject = self.expected.subject();
+            hint!("the unit's source differs from {subject}: {named}; this may have come with the download")
+                .and(self.hint(files))
+                .warn();
+        }
+    }
 
-            // Without a commit, an edit looks the same as a wrong download (a limit of promise 4).
-            let other_cause = if self.is_git_clone() {
-                ""
-            } else {
-                ", or Terragrunt may have downloaded other code"
-            };
-            tracing::warn!(
-                "the unit's source differs from the module lock `{}`: {named}; {writer} may have done this{other_cause}; to get the locked files, {UPDATE_HINT}",
-                self.unit.lock_files.modules.current.user_display()
+    fn write_record(&self, files: &UnitDownloadDiffer<'_>, comparison: &Comparison) {
+        let Comparison { differences, is_confirmed, .. } = comparison;
+
+        // Added data is never hashed, because a plan may write huge files.
+        let mut edits = BTreeMap::new();
+        for file in differences.iter().filter(|file| file.is_edit(self.download.hooks)) {
+            let is_loaded = matches!(
+                file.kind,
+                FileKind::Configuration | FileKind::Input | FileKind::Generated
             );
+            if is_loaded || file.is_package_file() {
+                edits.insert(file.name.clone(), files.digest(&file.name));
+            }
         }
 
-        Ok(())
+        // If only a hook's existence excuses a file, the next run has to ask the source again.
+        let is_assumed = |file: &FileDifference| {
+            edits.contains_key(&file.name) && file.origin != FileOrigin::Later
+        };
+        if !is_confirmed && differences.iter().any(is_assumed) {
+            return;
+        }
+
+        let is_intact = !differences.iter().any(FileDifference::is_package_file);
+        let record = VerificationRecord {
+            key: self.expected.pin.key(),
+            package: comparison.package.to_json(),
+            downloaded: self.clock.marker.map(|marker| marker.modified),
+            fingerprint: comparison.fingerprint.clone().filter(|_| is_intact),
+            edits,
+        };
+        if self.record.as_ref() != Some(&record) {
+            record.write(self.downloaded);
+        }
     }
 
-    fn mismatch(&self, difference: &str) -> Diagnostic {
-        ErrorKind::Verification.error(format!(
-            "Terragrunt has downloaded another source than `{}` locks: {difference}",
-            self.unit.lock_files.modules.current.user_display()
-        ))
-    }
-
-    /// The error for a source that may have moved since it was locked, with a hint to lock it
-    /// again.
-    fn moved(&self, difference: &str) -> Diagnostic {
-        let relock = relock_command(&self.call.key, self.locked, Some(self.lock));
-        self.mismatch(difference).hint(hint!("to accept a newer source, run ").command(relock))
+    fn hint(&self, files: &UnitDownloadDiffer<'_>) -> Hint {
+        download_hint(Some(self.downloaded), &ConfinedPath::new(&files.data_dir))
     }
 }
 
-/// Whether the package has the file, and the tool does not write it.
-fn is_package_file(file: &FileDifference) -> bool {
-    file.change != FileChange::Added && file.kind != FileKind::Tool
+/// Whether the files of a download are hashed although their fingerprint is the recorded one.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum FileHashing {
+    Always,
+    IfTouched,
 }
 
 /// Groups `differences` for a message. Files that the tool writes are included only if no other
@@ -395,8 +463,4 @@ fn describe<'d>(
 
 fn not_compared(error: impl Into<Diagnostic>) -> Diagnostic {
     error.into().context("cannot compare the unit's source with the module lock")
-}
-
-fn unreadable(error: impl Into<Diagnostic>) -> Diagnostic {
-    not_compared(error).hint(UPDATE_HINT)
 }

@@ -1,26 +1,22 @@
-//! The files of a download, and the record of its last check. All functions block.
+//! Finds and classifies the files in which a download differs. All functions block.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use serde_json::{Value, json};
-
-use provender_configuration::lockfile::{LOCK_FILE_NAME, LockedModule};
+use provender_configuration::lockfile::LOCK_FILE_NAME;
 use provender_configuration::{
     COPY_MANIFEST_FILE, GenerateEffect, SOURCE_VERSION_FILE, STATE_FILE, UnitDownload,
     has_configuration, is_configuration_file,
 };
 use provender_foundation::address::PackageSubdir;
 use provender_foundation::archive::{FileChanges, FileList, HiddenFiles, ModuleHashError};
-use provender_foundation::fs::{self, ConfinedPath, Durability};
+use provender_foundation::fs;
 
-use crate::exec::unit_source::decision::{FileChange, FileKind};
+use crate::exec::unit_source::decision::{FileChange, FileDifference, FileKind};
+use crate::exec::unit_source::expected::Pin;
 use crate::exec::unit_source::loaded::LoadedModules;
-
-/// The file with the [`VerificationRecord`]. It is inside the download, so that `--source-update`
-/// removes both.
-const RECORD_FILE: &str = ".provender-source.json";
-const MAX_RECORD_BYTES: u64 = 64 << 20;
+use crate::exec::unit_source::origin::{DownloadClock, FileOrigin, FileTimes};
+use crate::exec::unit_source::repair::DEFAULT_DATA_DIR;
 
 /// The files of Terragrunt and of this program that the tool does not read.
 const MARKER_FILES: [&str; 5] = [
@@ -28,27 +24,15 @@ const MARKER_FILES: [&str; 5] = [
     COPY_MANIFEST_FILE,
     ".terragrunt-init-required",
     ".tgmanifest",
-    RECORD_FILE,
+    ".provender-source.json",
 ];
 /// Terragrunt passes the inputs that are `null` in this file.
 const NULL_INPUTS_FILE: &str = ".terragrunt-null-vars.auto.tfvars.json";
 
-/// The result of the last successful check of a download, which saves hashing it again. A forged
-/// record is harmless: its file list must match the locked hash, and the fingerprint cannot be
-/// predicted.
-pub(super) struct VerificationRecord {
-    /// The files of the package that was locked.
-    pub(super) package: FileList,
-    /// From [`UnitDownloadDiffer::fingerprint`], if the download had all of these files.
-    pub(super) fingerprint: Option<String>,
-}
-
-/// A file that differs from the locked package, other than a known copy or output of Terragrunt.
-pub(super) struct FileDifference {
-    pub(super) name: String,
-    pub(super) change: FileChange,
-    pub(super) kind: FileKind,
-}
+/// The ends of the names of variable files that the tool loads from the module's directory.
+const VARIABLE_SUFFIXES: [&str; 2] = [".auto.tfvars", "/terraform.tfvars"];
+/// The same for tests, which may also be in a subdirectory.
+const TEST_SUFFIXES: [&str; 2] = [".tftest", ".tofutest"];
 
 /// Compares Terragrunt's download of a unit's source with the locked package, allowing for the
 /// files that Terragrunt and the tool write there.
@@ -61,36 +45,13 @@ pub(super) struct UnitDownloadDiffer<'d> {
     pub(super) data_dir: PathBuf,
     pub(super) unit_dir: &'d Path,
     pub(super) download: &'d UnitDownload,
-    pub(super) locked: &'d LockedModule,
+    pub(super) pin: &'d Pin<'d>,
+    pub(super) clock: DownloadClock,
     /// The modules that the tool loads; `None` if every module in the download counts as loaded.
-    pub(super) loaded: Option<&'d LoadedModules>,
+    pub(super) loaded: Option<LoadedModules>,
 }
 
 impl UnitDownloadDiffer<'_> {
-    pub(super) fn read_record(&self) -> Option<VerificationRecord> {
-        let bytes = fs::read_capped(self.record_path().checked().ok()?, MAX_RECORD_BYTES).ok()?;
-        let (package, fingerprint): (Value, _) = serde_json::from_slice(&bytes).ok()?;
-
-        Some(VerificationRecord {
-            package: FileList::from_json(package.to_string().as_bytes())?,
-            fingerprint,
-        })
-    }
-
-    /// Later checks can do without the record, so a failure is only logged.
-    pub(super) fn write_record(&self, record: &VerificationRecord) {
-        let text = json!([record.package.to_json(), record.fingerprint]).to_string();
-        let path = self.record_path();
-
-        if let Err(error) = fs::write_atomically(&path, text.as_bytes(), Durability::Unsynced) {
-            tracing::info!("{error}: {}", error.source);
-        }
-    }
-
-    fn record_path(&self) -> ConfinedPath {
-        ConfinedPath::new(self.dir).join(RECORD_FILE)
-    }
-
     /// The files of the locked package, if the download has exactly these besides known additions.
     pub(super) fn read_package(&self) -> Option<FileList> {
         let is_downloaded = |name: &Path, _is_dir: bool| {
@@ -99,14 +60,16 @@ impl UnitDownloadDiffer<'_> {
             !(is_generated || self.is_explained(&path) || self.is_tool_file(&path))
         };
 
-        let files = FileList::read_matching(self.dir, &self.locked.identity, &is_downloaded);
-        files.ok().filter(|files| files.matches(&self.locked.hash.all))
+        let locked = self.pin.locked()?;
+        let files = FileList::read_matching(self.dir, &locked.identity, &is_downloaded);
+        files.ok().filter(|files| files.matches(&locked.hash.all))
     }
 
     /// The files of `package` that the download should have. If a registry names a subdirectory,
     /// Terragrunt downloads only that.
     pub(super) fn downloaded_part(&self, package: &FileList) -> FileList {
-        let parts: Vec<_> = self.locked.directory.parts().collect();
+        let directory = self.pin.locked().map_or(&self.subdir, |locked| &locked.directory);
+        let parts: Vec<_> = directory.parts().collect();
         let depth = parts.len().saturating_sub(self.subdir.parts().count());
 
         package.below(&parts[..depth].join("/"))
@@ -119,7 +82,7 @@ impl UnitDownloadDiffer<'_> {
         let paths = paths.filter(|path| !(self.is_explained(path) || self.is_tool_file(path)));
 
         let fingerprint = fs::fingerprint_paths(paths.chain([self.dir.join(SOURCE_VERSION_FILE)]));
-        Some(format!("{} {}", self.locked.hash.all, fingerprint.ok()?))
+        Some(fingerprint.ok()?.to_string())
     }
 
     /// Hashes the `expected` files, and lists the others.
@@ -127,7 +90,7 @@ impl UnitDownloadDiffer<'_> {
         &self,
         expected: &FileList,
     ) -> Result<Vec<FileDifference>, ModuleHashError> {
-        let changes = expected.compare(self.dir, &self.locked.identity, HiddenFiles::Required)?;
+        let changes = expected.compare(self.dir, &self.pin.identity(), HiddenFiles::Required)?;
         Ok(self.classify(changes, expected))
     }
 
@@ -164,11 +127,33 @@ impl UnitDownloadDiffer<'_> {
                 } else {
                     self.kind(&path, change, &modules)
                 };
-                differences.push(FileDifference { name, change, kind });
+                let origin = self.origin(&path, change);
+                differences.push(FileDifference { name, change, kind, origin });
             }
         }
 
         differences
+    }
+
+    /// Where the file at `path` comes from, as far as its times show.
+    fn origin(&self, path: &Path, change: FileChange) -> FileOrigin {
+        // A link of the package differs if its target has changed.
+        let target = (change == FileChange::Changed).then(|| path.metadata());
+        let entries = [path.symlink_metadata()].into_iter().chain(target).flatten();
+
+        let origins = entries.filter_map(|entry| Some(self.clock.origin(FileTimes::new(&entry)?)));
+        origins.max().unwrap_or(FileOrigin::Unclear)
+    }
+
+    /// Whether this run has written the file `name`, after the download.
+    pub(super) fn is_new_edit(&self, name: &str) -> bool {
+        let metadata = self.dir.join(name).symlink_metadata().ok();
+        metadata.as_ref().and_then(FileTimes::new).is_some_and(|file| self.clock.is_new_edit(file))
+    }
+
+    /// The digest of the file `name`; `None` if it is missing or unreadable.
+    pub(super) fn digest(&self, name: &str) -> Option<String> {
+        Some(fs::sha256_file(&fs::real_path(&self.dir.join(name)).ok()?).ok()?.to_string())
     }
 
     /// The directories of the configuration files among `names`.
@@ -179,7 +164,7 @@ impl UnitDownloadDiffer<'_> {
 
     /// Whether the nearest of the `modules` above `path` is one that the run does not load.
     fn is_in_other_module(&self, path: &Path, modules: &BTreeSet<PathBuf>) -> bool {
-        let Some(loaded) = self.loaded else { return false };
+        let Some(loaded) = &self.loaded else { return false };
         if self.is_tool_file(path) || loaded.files.contains(path) {
             return false;
         }
@@ -194,25 +179,39 @@ impl UnitDownloadDiffer<'_> {
             Some(GenerateEffect::Replaces | GenerateEffect::Unknown) => true,
             None => false,
         };
-        let is_loaded = |dir: &Path| match self.loaded {
+        let is_loaded = |dir: &Path| match &self.loaded {
             Some(loaded) => loaded.dirs.contains(dir) || loaded.files.contains(path),
             None => {
                 modules.contains(dir)
                     || self.in_unit(dir).is_some_and(|own| has_configuration(&own))
             }
         };
+        let is_ascii = || path.strip_prefix(self.dir).is_ok_and(|name| name.as_os_str().is_ascii());
 
         if self.is_tool_file(path) {
             FileKind::Tool
         } else if may_be_generated {
             FileKind::Generated
-        } else if !is_configuration_file(&path.to_string_lossy()) {
-            FileKind::Data
-        } else if !self.download.has_other_edits && path.parent().is_some_and(is_loaded) {
+        } else if is_configuration_file(&path.to_string_lossy())
+            && path.parent().is_some_and(is_loaded)
+        {
             FileKind::Configuration
+        } else if self.is_input(path) {
+            FileKind::Input
+        } else if change == FileChange::Removed && !is_ascii() {
+            FileKind::Misspelled
         } else {
-            FileKind::EditableConfiguration
+            FileKind::Data
         }
+    }
+
+    fn is_input(&self, path: &Path) -> bool {
+        let text = fs::to_slash_string(path);
+        let stem = [".json", ".hcl"].iter().find_map(|end| text.strip_suffix(end)).unwrap_or(&text);
+        let has_any = |suffixes: [&str; 2]| suffixes.iter().any(|suffix| stem.ends_with(suffix));
+
+        (has_any(VARIABLE_SUFFIXES) && path.parent() == Some(&self.module_dir))
+            || (has_any(TEST_SUFFIXES) && path.starts_with(&self.module_dir))
     }
 
     /// Whether the file at `path` comes from Terragrunt and not from the download: a marker file, a
@@ -241,7 +240,8 @@ impl UnitDownloadDiffer<'_> {
     }
 
     fn is_in_data_dir(&self, path: &Path) -> bool {
-        path.starts_with(&self.data_dir) && !self.module_dir.starts_with(&self.data_dir)
+        (path.starts_with(&self.data_dir) && !self.module_dir.starts_with(&self.data_dir))
+            || path.starts_with(self.module_dir.join(DEFAULT_DATA_DIR))
     }
 
     fn effect(&self, path: &Path) -> Option<GenerateEffect> {

@@ -1,6 +1,7 @@
 //! The commands on Terragrunt units and stacks.
 
 mod autoinclude;
+mod hooks;
 mod moving_sources;
 mod other_tool;
 mod remote_locks;

@@ -162,6 +162,48 @@ fn every_command_refuses_a_package_that_the_source_does_not_lock() {
 }
 
 #[test]
+fn entries_that_only_a_working_copy_has_are_inherited() {
+    for is_generated in [true, false] {
+        let fixture = repository_with(|_| String::new());
+        let old = format!("old/{LOCK_FILE}");
+        let unit = fixture.cx.read("live/terragrunt.hcl");
+        if is_generated {
+            let block = format!(
+                "generate \"g\" {{\n  path = \"{LOCK_FILE}\"\n  if_exists = \"overwrite\"\n  contents = file(\"../{old}\")\n}}\n"
+            );
+            fixture.cx.write("live/terragrunt.hcl", unit + &block);
+        } else {
+            let unit = unit.replace('}', "  copy_terraform_lock_file = false\n}");
+            fixture.cx.write("live/terragrunt.hcl", unit);
+            fixture
+                .cx
+                .write(&format!("live/.terragrunt-cache/a/b/{LOCK_FILE}"), fixture.cx.read(&old));
+        }
+        replace_net(&fixture);
+
+        run_line(&fixture, "lock --root live").expect_code(exit_code::VERIFICATION);
+        assert_eq!(versions_in_lock_file(&fixture, "live"), None);
+    }
+}
+
+#[test]
+fn entry_that_no_configuration_requires_is_inherited_only_for_a_backend() {
+    for (backend, expected) in
+        [("", "1.0.0"), ("terraform {\n  backend \"http\" {}\n}\n", "1.0.0 1.0.0")]
+    {
+        let fixture = repository_with(str::to_owned);
+        fixture.cx.write("../catalog/main.tf", required_providers([("acme/dns", "")]) + backend);
+        release_source(&fixture, "v2");
+        use_source(&fixture, "v2");
+
+        run_line(&fixture, "lock -C live").expect_code(0);
+
+        assert_eq!(versions_in_lock_file(&fixture, "live").unwrap(), expected);
+        run_line(&fixture, "lock --check -C live").expect_code(0);
+    }
+}
+
+#[test]
 fn hints_of_a_refusal_lead_to_a_lock_file() {
     let fixture = repository_with(str::to_owned);
     replace_net(&fixture);

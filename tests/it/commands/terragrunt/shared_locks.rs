@@ -116,6 +116,18 @@ fn ignored_file_of_a_unit_follows_the_source() {
 }
 
 #[test]
+fn ignored_file_of_a_unit_stays_if_the_source_lacks_its_entry() {
+    let fixture = repository(&format!("live/**/{LOCK_FILE}\n"));
+    let locks = fixture.cx.read(&format!("app/{LOCK_FILE}"));
+    fixture.cx.write(&format!("live/a/{LOCK_FILE}"), &locks);
+    fixture.cx.write(&format!("app/{LOCK_FILE}"), "");
+
+    run_line(&fixture, "install -C live/a --platform linux_amd64").expect_code(0);
+
+    assert_eq!(fixture.cx.read(&format!("live/a/{LOCK_FILE}")), locks);
+}
+
+#[test]
 fn committed_file_of_a_unit_stays_its_own() {
     let fixture = repository("");
     fixture.cx.write(&format!("live/a/{LOCK_FILE}"), fixture.cx.read(&format!("app/{LOCK_FILE}")));

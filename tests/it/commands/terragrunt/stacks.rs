@@ -92,6 +92,40 @@ fn file_of_a_generated_unit_is_taken_over() {
 }
 
 #[test]
+fn changed_file_wins_in_a_generated_unit_that_cannot_be_read() {
+    let fixture = repository();
+    let kept = || versions_in_lock_file(&fixture, KEPT).unwrap();
+    let lock_file = |constraint, version| {
+        fixture.root_in("plain", [("acme/net", version)]);
+        run_line(&fixture, "lock --upgrade -C plain").expect_code(0);
+        fixture.root_in("plain", [("acme/net", constraint)]);
+        run_line(&fixture, "lock -C plain").expect_code(0);
+        fixture.cx.read(&format!("plain/{LOCK_FILE}"))
+    };
+    let lock_after_terragrunt = |constraint, version| {
+        generate(&fixture, "");
+        let unit = "terraform {\n  source = run_cmd(\"x\")\n}\n";
+        fixture.cx.write(&format!("{UNIT}/terragrunt.hcl"), unit);
+        fixture.cx.write(&format!("{UNIT}/{LOCK_FILE}"), lock_file(constraint, version));
+        run_line(&fixture, "lock -r").expect_code(0)
+    };
+    lock_after_terragrunt("~> 1.0", "1.0.0");
+
+    // Without a lock file, Terragrunt takes the newest version, which nothing asks for.
+    lock_after_terragrunt("~> 1.0", "1.1.0");
+    assert_eq!(kept(), "1.0.0");
+
+    let outcome = lock_after_terragrunt("~> 2.0", "2.0.0");
+    assert!(outcome.stderr.contains("from 1.0.0 to 2.0.0"), "{outcome}");
+    assert_eq!(kept(), "2.0.0");
+
+    // A pull takes the committed file back, and leaves the copy as it is.
+    fixture.cx.write(&format!("{KEPT}/{LOCK_FILE}"), lock_file("~> 1.0", "1.0.0"));
+    run_line(&fixture, "lock -r").expect_code(0);
+    assert_eq!([kept(), versions_in_lock_file(&fixture, UNIT).unwrap()], ["1.0.0"; 2]);
+}
+
+#[test]
 fn stack_that_is_not_generated_fails_what_has_to_be_complete() {
     let fixture = repository();
     let outcome = run_line(&fixture, "lock -r").expect_code(0);

@@ -1,0 +1,75 @@
+//! The remedies for a download that differs. None of them costs a local state.
+
+use std::path::{Path, PathBuf};
+
+use provender_configuration::{DownloadedSource, SOURCE_VERSION_FILE, saved_backend_type};
+use provender_foundation::diagnostic::{Hint, shell};
+use provender_foundation::fs::{self, ConfinedPath, DiskError, Durability, WalkLimits};
+
+/// The data directory in which files are set aside, whatever `TF_DATA_DIR` says.
+pub(super) const DEFAULT_DATA_DIR: &str = ".terraform";
+
+/// The store of Terragrunt 1.1 (CAS) can supply the same wrong files again.
+const STORE_HINT: &str = "if that does not help, also set `TG_NO_CAS=true`";
+
+/// How to get a new download in place of `downloaded`, whose working copy has `data_dir`. Blocks
+/// the thread.
+pub(crate) fn download_hint(
+    downloaded: Option<&DownloadedSource>,
+    data_dir: &ConfinedPath,
+) -> Hint {
+    // `--source-update` deletes the whole download. Without its marker, Terragrunt writes over it.
+    let Some(dir) = downloaded.map(|own| &own.dir).filter(|dir| has_local_state(dir, data_dir))
+    else {
+        return format!("run Terragrunt with `--source-update`; {STORE_HINT}").into();
+    };
+
+    let remove = shell::literal("rm").value(dir.join(SOURCE_VERSION_FILE).display());
+    format!(
+        "the download holds a local state, so back that up; then run {remove}, and Terragrunt's `init` through `exec`; {STORE_HINT}"
+    )
+    .into()
+}
+
+fn has_local_state(download: &Path, data_dir: &ConfinedPath) -> bool {
+    // Such a backend may give the state any name.
+    if saved_backend_type(data_dir).as_deref() == Some("local") {
+        return true;
+    }
+
+    let mut entries = fs::walk_unsorted(download, WalkLimits::default());
+    while let Some(entry) = entries.next() {
+        let Ok(entry) = entry else { return true };
+
+        // The file of that name in the data directory has only the settings of the backend.
+        if entry.path() == data_dir.unchecked() || entry.file_name() == ".git" {
+            entries.exclude(&entry);
+        } else if entry.file_name().to_string_lossy().contains(".tfstate") {
+            return true;
+        }
+    }
+    false
+}
+
+/// Moves the files with these `names` in `download` to a new directory below `module_dir`, where
+/// the tool does not read them. Returns that directory. Blocks the thread.
+pub(super) fn set_aside<'n>(
+    download: &Path,
+    module_dir: &Path,
+    names: impl IntoIterator<Item = &'n str>,
+) -> Result<PathBuf, DiskError> {
+    let download = ConfinedPath::new(download);
+    let backups = download.join_descendant(module_dir).join(DEFAULT_DATA_DIR);
+    let backups = backups.join("provender/changed/terragrunt-source");
+
+    let mut number = 1_u64;
+    while backups.join(number.to_string()).checked_exists()? {
+        number += 1;
+    }
+
+    let backup = backups.join(number.to_string());
+    for name in names {
+        fs::move_into_place(&download.join(name), &backup.join(name), Durability::Unsynced)?;
+    }
+    Ok(backup.unchecked().to_owned())
+}
