@@ -190,7 +190,10 @@ fn only_a_hook_may_change_an_archive() {
 #[test]
 fn hint_replaces_an_old_download_and_keeps_its_state() {
     for kind in [Download::Clone, Download::Store, Download::Archive] {
-        let Some(downloads) = Downloads::new(kind) else { return };
+        let Some(mut downloads) = Downloads::new(kind) else { return };
+
+        // The experimental store of Terragrunt 1.0 replaces no file. The hint covers that, too.
+        downloads.live.base.context.env_remove("TG_EXPERIMENT");
         let Downloads { live, .. } = &downloads;
         let source = downloads.publish("stable", &[("main.tf", "output \"a\" { value = 1 }\n")]);
         live.base.context.write("unit/terragrunt.hcl", unit(&source, ""));

@@ -184,8 +184,12 @@ impl LockDiff {
                 continue;
             }
 
-            // The source of a unit may require any provider of the file that they share.
-            if unused == UnusedEntries::Ignore || resolved.locks.shares_providers {
+            // The source of a unit may require any provider of the file that they share, and so may a
+            // file that its hook copies.
+            if unused == UnusedEntries::Ignore
+                || resolved.locks.shares_providers
+                || required.unresolved.has_hooks()
+            {
                 continue;
             }
 
