@@ -10,7 +10,7 @@ use provender_foundation::hash::{PackageHash, Sha256Digest};
 use provender_mirror::catalog::{ProviderPackage, ProviderRelease};
 use provender_mirror::layout::provider_archive;
 use provender_mirror::{
-    Catalog, CatalogId, CatalogSnapshot, Entry, EntryContents, IndexScope, Mirror,
+    Catalog, CatalogId, CatalogSnapshot, EntryContents, IndexScope, Mirror, Overwrite,
 };
 use provender_protocols::signature::Verdict;
 use tempfile::TempDir;
@@ -45,12 +45,11 @@ async fn fill(dir: &TempDir) -> Result<(Mirror, CatalogSnapshot), Box<dyn Error>
                 h1: PackageHash::h1(sha256),
                 h1_reported: false,
                 from_directory: false,
-                checksums: None,
                 verdict: Verdict::Checksum,
             };
             release.packages.insert(id.platform, package);
         }
-        catalog.insert(Entry::new(EntryContents::Provider(release)));
+        catalog.merge(EntryContents::Provider(release), Overwrite::Refuse)?;
     }
 
     let mirror = Mirror::in_directory(dir.path());

@@ -55,6 +55,7 @@ fn contents_of_mirror(bencher: Bencher) {
         mirror: Mirror::in_directory(mirror.path()),
         trust: Arc::default(),
         signatures: SignaturePolicy::SourceDefault,
+        git: None,
         jobs: processors(),
     };
     let runtime = tokio::runtime::Runtime::new().expect("a runtime can be had");

@@ -23,7 +23,7 @@ impl Mirror {
         });
 
         for id in ids {
-            let mut snapshot = self.read(&id).await?;
+            let Some(mut snapshot) = self.read_intact(&id).await? else { continue };
             if snapshot.catalog.host_has_other_services {
                 continue;
             }

@@ -38,7 +38,7 @@ fn file(path: MirrorPath, bytes: impl Into<Vec<u8>>) -> IndexFile {
 
 /// The index files that an entry has while it is listed.
 pub fn entry_files(catalog: &Catalog, entry: &Entry) -> Vec<IndexFile> {
-    match (&catalog.id, &entry.contents) {
+    match (&catalog.id, entry.contents()) {
         (CatalogId::Provider(addr), EntryContents::Provider(release)) => {
             let mut files = registry_files(catalog, addr, release);
             files.extend(version_document(&catalog.id, addr, release));
@@ -121,7 +121,7 @@ pub fn module_location(subdir: Option<&str>) -> String {
 
 /// The provider versions that clients see.
 pub fn listed_releases(catalog: &Catalog) -> impl Iterator<Item = &ProviderRelease> {
-    catalog.entries().filter(|entry| entry.status.is_listed()).filter_map(Entry::release)
+    catalog.entries().filter(|entry| entry.status().is_listed()).filter_map(Entry::release)
 }
 
 /// `index.json` of the network mirror protocol; `None` if it would be empty.
@@ -149,15 +149,11 @@ pub fn version_list(catalog: &Catalog) -> Option<Vec<u8>> {
         }
         CatalogId::Module(_) => {
             let is_offered =
-                |entry: &&Entry| entry.status.is_listed() && !entry.files(&catalog.id).is_empty();
-            let versions = catalog.entries().filter(is_offered);
+                |entry: &&Entry| entry.status().is_listed() && !entry.files(&catalog.id).is_empty();
+            let versions = catalog.entries_in_list_order().into_iter().filter(is_offered);
             let listed = |entry: &Entry| {
                 let version = entry.id().version()?;
-                Some(listed_module_version(
-                    &version,
-                    entry.released(),
-                    entry.deprecation.as_deref(),
-                ))
+                Some(listed_module_version(&version, entry.released(), entry.deprecation()))
             };
             let versions: Vec<_> = versions.filter_map(listed).collect();
             if versions.is_empty() {
@@ -211,7 +207,7 @@ pub fn listed_version(catalog: &Catalog, release: &ProviderRelease) -> Option<Li
         protocols: release.protocols.clone(),
         platforms,
         discovered,
-        deprecation: entry.and_then(|entry| entry.deprecation.as_deref()).map(Deprecation::new),
+        deprecation: entry.and_then(|entry| entry.deprecation()).map(Deprecation::new),
     })
 }
 
@@ -222,8 +218,8 @@ pub fn status_warnings(catalog: &Catalog) -> Vec<String> {
 
     let mut by_status: BTreeMap<String, Vec<String>> = BTreeMap::new();
     for entry in catalog.entries().rev() {
-        let status = match (&entry.status, entry.deprecation_reason()) {
-            (Status::Denied { .. } | Status::HeldBack { .. }, _) => entry.status.to_string(),
+        let status = match (entry.status(), entry.deprecation_reason()) {
+            (Status::Denied { .. } | Status::HeldBack { .. }, _) => entry.status().to_string(),
             (Status::Listed, Some(reason)) => format!("deprecated: {reason}"),
             (Status::Listed, None) | (Status::Pruned { .. }, _) => continue,
         };
@@ -276,10 +272,7 @@ fn registry_files(
     addr: &ProviderAddr,
     release: &ProviderRelease,
 ) -> Vec<IndexFile> {
-    let joint = release.checksums.iter().map(|checksums| (None, checksums));
-    let separate = (release.packages.iter())
-        .filter_map(|(platform, package)| Some((Some(platform), package.checksums.as_deref()?)));
-    let documents = joint.chain(separate).flat_map(|(platform, checksums)| {
+    let documents = release.checksums.documents().flat_map(|(platform, checksums)| {
         [ChecksumsPart::Document, ChecksumsPart::Signature].map(|part| {
             let path = checksums_path(addr, &release.version, platform, part);
             file(path, checksums_file(checksums, part))

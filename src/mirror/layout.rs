@@ -12,12 +12,14 @@
 use std::fmt;
 use std::path::Path;
 
+use jiff::Timestamp;
+
 use provender_foundation::address::{Hostname, PackageId, Platform, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::version::{ModuleVersion, Version};
 
-use crate::catalog::{AdoptedArchivePath, Catalog, CatalogId, Entry, EntryContents, EntryId};
+use crate::catalog::{AdoptedArchivePath, CatalogId, Entry, EntryContents, EntryId, Status};
 
 /// The directory of all catalogs. Web servers must not serve it.
 pub const CATALOGS_DIR: &str = "catalogs";
@@ -53,6 +55,11 @@ impl MirrorPath {
         text.split('/').all(is_name).then(|| Self(text.to_owned()))
     }
 
+    /// The directory of the catalogs.
+    pub(crate) fn catalogs_dir() -> Self {
+        Self(CATALOGS_DIR.to_owned())
+    }
+
     /// Appends `relative` without validating it. Pass only parsed values, such as versions and
     /// platforms, which cannot leave the directory.
     pub(super) fn join(&self, relative: impl fmt::Display) -> Self {
@@ -77,6 +84,12 @@ impl AsRef<Path> for MirrorPath {
     }
 }
 
+/// Where `mirror verify --fix` keeps the doubtful package at `path`. Web servers do not serve that
+/// directory, and the `time` keeps it from overwriting an earlier one.
+pub(crate) fn quarantine_path(path: &MirrorPath, time: Timestamp) -> MirrorPath {
+    MirrorPath(format!("{CATALOGS_DIR}/quarantine/{path}.{}", time.as_millisecond()))
+}
+
 /// Whether macOS or Windows adds such a file to directories by itself. Clients ignore it, except in
 /// an unpacked package, whose hash it changes.
 pub(crate) fn is_os_metadata(file: &Path) -> bool {
@@ -98,7 +111,24 @@ impl CatalogId {
         path.0.strip_prefix(CATALOGS_DIR)?.strip_prefix('/')?.strip_suffix(".json")?.parse().ok()
     }
 
-    /// The index file with [`Catalog::render_public`].
+    /// The catalog of the module, repository or archive whose package this program would store at
+    /// `path`. No other program uses these names.
+    pub(crate) fn from_module_package(path: &MirrorPath) -> Option<Self> {
+        let is_digest = |stem: &str| stem.parse::<Sha256Digest>().is_ok();
+        let (dir, name) = path.0.rsplit_once('/')?;
+
+        let dir = match name.rsplit_once('.')? {
+            (stem, "bundle" | "bin") if is_digest(stem) => dir,
+            _ if name == MODULE_ARCHIVE => dir.rsplit_once('/')?.0,
+            _ => return None,
+        };
+
+        let listed = dir.strip_suffix(UNLISTED_DIR).and_then(|dir| dir.strip_suffix('/'));
+        let id = listed.and_then(|dir| dir.parse().ok()).or_else(|| dir.parse().ok())?;
+        (!matches!(id, Self::Provider(_))).then_some(id)
+    }
+
+    /// The index file with [`Catalog::render_public`](crate::Catalog::render_public).
     pub(crate) fn public_path(&self) -> MirrorPath {
         self.index_dir().join("catalog.json")
     }
@@ -160,6 +190,16 @@ impl PackageFile {
         Some(PackageId { addr: addr.clone(), version: version.clone(), platform })
     }
 
+    /// Whether both files hold the same package of one catalog, under any name and with any status.
+    pub(crate) fn is_same_package(&self, other: &Self) -> bool {
+        self.entry == other.entry && self.platform == other.platform && self.sha256 == other.sha256
+    }
+
+    /// Whether the file belongs at `path` under one of its statuses.
+    pub(crate) fn is_at(&self, path: &MirrorPath) -> bool {
+        self.path == *path || self.other_path() == *path
+    }
+
     /// Where the file is after its entry becomes listed, or stops being listed.
     pub fn other_path(&self) -> MirrorPath {
         let dir = self.catalog.package_dir();
@@ -172,27 +212,18 @@ impl PackageFile {
     }
 }
 
-impl Catalog {
-    /// Removes a package, and its entry unless that has other platforms.
-    pub(crate) fn remove_package(&mut self, file: &PackageFile) {
-        if let Some(Entry { contents: EntryContents::Provider(release), .. }) =
-            self.get_mut(&file.entry)
-        {
-            release.packages.retain(|platform, _| Some(platform) != file.platform.as_ref());
-            if release.has_archives() {
-                return;
-            }
-        }
-
-        self.remove(&file.entry);
-    }
-}
-
 impl Entry {
     /// The paths, digests and sizes of this entry's packages.
     pub fn files(&self, catalog: &CatalogId) -> Vec<PackageFile> {
+        self.contents().files(catalog, self.status())
+    }
+}
+
+impl EntryContents {
+    /// Like [`Entry::files`], for an entry with this `status`.
+    pub(crate) fn files(&self, catalog: &CatalogId, status: &Status) -> Vec<PackageFile> {
         let dir = catalog.package_dir();
-        let dir = if self.status.is_listed() { dir } else { dir.join(UNLISTED_DIR) };
+        let dir = if status.is_listed() { dir } else { dir.join(UNLISTED_DIR) };
         let file = |name: String, platform: Option<&Platform>, sha256, size| PackageFile {
             catalog: catalog.clone(),
             entry: self.id(),
@@ -202,7 +233,7 @@ impl Entry {
             size,
         };
 
-        match (catalog, &self.contents) {
+        match (catalog, self) {
             (CatalogId::Provider(addr), EntryContents::Provider(release)) => {
                 let packages = release.packages.iter().map(|(platform, package)| {
                     let id = release.package_id(addr, platform);

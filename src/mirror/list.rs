@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use futures_util::TryStreamExt;
+use futures_util::StreamExt;
 use jiff::Timestamp;
 use jiff::civil::Date;
 use serde::Serialize;
@@ -76,7 +76,8 @@ pub struct ListRequest<'a> {
 
 /// Lists all entries of a mirror, whatever their status.
 ///
-/// Fails if no mirror is named or configured, it cannot be read, or it is not a mirror.
+/// Fails if no mirror is named or configured, it cannot be listed, or it is not a mirror. The errors of
+/// single catalogs are in the listing.
 pub async fn list(
     context: &MirrorContext<'_>,
     request: &ListRequest<'_>,
@@ -86,8 +87,13 @@ pub async fn list(
 
     let mut listing = Listing::default();
     let mut catalogs = mirror.preview_all(PreviewScope::All).await?;
-    while let Some(catalog) = catalogs.try_next().await? {
-        catalog.entries().for_each(|entry| listing.add(&catalog, entry, Action::Kept));
+    while let Some(catalog) = catalogs.next().await {
+        match catalog {
+            Ok(catalog) => {
+                catalog.entries().for_each(|entry| listing.add(&catalog, entry, Action::Kept))
+            }
+            Err(error) => listing.summary.failures.push(error),
+        }
     }
 
     Ok(listing)
@@ -97,12 +103,12 @@ impl Listing {
     /// Adds an entry. If it is listed, its packages count in the summary with `action`.
     pub(super) fn add(&mut self, catalog: &Catalog, entry: &Entry, action: Action) {
         let listed = ListedEntry::new(catalog, entry);
-        if !entry.status.is_listed() {
+        if !entry.status().is_listed() {
             self.entries.push(listed);
             return;
         }
 
-        match (&catalog.id, &entry.contents) {
+        match (&catalog.id, entry.contents()) {
             (CatalogId::Provider(addr), EntryContents::Provider(release)) => {
                 self.summary.packages.extend(release.packages.iter().map(|(platform, package)| {
                     let id = release.package_id(addr, platform);
@@ -135,20 +141,20 @@ impl ListedEntry {
         Self {
             name: catalog.name(),
             version: entry.id().version(),
-            revisions: entry.contents.revisions(),
-            revision_summary: entry.contents.revision_summary(),
-            status: entry.status.clone(),
+            revisions: entry.contents().revisions(),
+            revision_summary: entry.contents().revision_summary(),
+            status: entry.status().clone(),
             deprecation: entry.deprecation_reason(),
             published: entry.is_published(),
-            provenance: entry.provenance.as_deref().cloned(),
-            adopted: entry.origin == EntryOrigin::Adopted,
+            provenance: entry.provenance().cloned(),
+            adopted: entry.origin() == EntryOrigin::Adopted,
             size: files.iter().map(|file| file.size).fold(0, u64::saturating_add),
             platforms: platforms.into_iter().collect(),
             verdict: release
                 .and_then(|release| Some(release.packages.values().next()?.verdict.clone())),
             signed: release.and_then(ProviderRelease::signed_at),
-            requested: entry.requested,
-            required_by: entry.required_by.clone(),
+            requested: entry.requested(),
+            required_by: entry.required_by().clone(),
         }
     }
 }

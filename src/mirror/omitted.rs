@@ -56,15 +56,14 @@ pub enum OmissionReason {
     Unknown,
     /// A pattern matches the address, but no version meets the constraints.
     NoRelease,
-    /// An index file refers to an archive outside the mirror.
-    External,
+    /// Clients would take the version for another one that the mirror has or had.
+    Twin,
+    /// An earlier release of this program has stored the version in a form that is now invalid.
+    Invalid,
     /// A module with a `file://` source or an absolute path.
     Local,
     /// The `direct` setting matches the package, so clients do not ask the mirror for it.
     Direct,
-    /// The export left the package out because a receipt lists it, but the importing mirror lacks
-    /// it, perhaps after pruning.
-    NotExported,
     /// The destination keeps branches of a repository that are newer than those of the source.
     Superseded,
 }
@@ -169,12 +168,6 @@ impl OmittedPackages {
                 Omission::Failed(_) => None,
             })
             .collect()
-    }
-
-    /// Omits a repository for which an export leaves out bundles that the mirror lacks.
-    pub(crate) fn omit_commits(&mut self, name: PackageName) {
-        let detail = Some("missing commits".to_owned());
-        self.insert(name, Omission::Allowed { reason: OmissionReason::NotExported, detail });
     }
 
     /// Omits a version that is denied, held back or pruned. Does nothing for a listed one.
@@ -344,10 +337,10 @@ impl OmissionReason {
             Self::BuiltIn => "built_in",
             Self::Unknown => "unknown",
             Self::NoRelease => "no_release",
-            Self::External => "external",
+            Self::Twin => "twin",
+            Self::Invalid => "invalid",
             Self::Local => "local",
             Self::Direct => "direct",
-            Self::NotExported => "not_exported",
             Self::Superseded => "superseded",
         }
     }

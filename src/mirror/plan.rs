@@ -3,14 +3,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use provender_foundation::address::{PackageId, parse_packed_name};
 use provender_foundation::hash::Sha256Digest;
 
-use crate::catalog::{Catalog, Entry, EntryId, ProviderRelease, ReservationState};
+use crate::adopt::unread_file;
+use crate::catalog::{Catalog, CatalogId, Entry, EntryId, ProviderRelease, ReservationState};
 use crate::index::{
     IndexFile, entry_files, is_checksums_file, is_download_response, is_misplaced_index,
     list_files, list_paths,
 };
-use crate::layout::{MirrorPath, PackageFile, is_os_metadata, provider_archive};
+use crate::layout::{MirrorPath, PackageFile, UNLISTED_DIR, is_os_metadata, provider_archive};
 
 /// The files in the directories of a catalog.
 pub(crate) type ObservedFiles = BTreeMap<MirrorPath, ObservedFile>;
@@ -81,7 +83,7 @@ impl MirrorPlan {
         let mut plan = Self::default();
 
         for entry in catalog.entries() {
-            let is_listed = entry.status.is_listed();
+            let is_listed = entry.status().is_listed();
             for file in entry.files(&catalog.id) {
                 plan.compare_package(file, is_listed, &mut observed);
             }
@@ -119,7 +121,9 @@ impl MirrorPlan {
         };
         let (obsolete, strays): (Vec<_>, _) = observed.into_keys().partition(is_obsolete);
         plan.deletes.extend(obsolete);
-        plan.strays = strays;
+        for path in strays {
+            plan.compare_stray(catalog, path);
+        }
         plan
     }
 
@@ -131,6 +135,24 @@ impl MirrorPlan {
     /// Whether writing the index files would change nothing.
     pub(crate) fn is_index_current(&self) -> bool {
         self.moves.is_empty() && self.writes.is_empty() && self.deletes.is_empty()
+    }
+
+    /// A filesystem mirror offers every archive in a provider's directory. So one that the catalog
+    /// lacks is moved out of sight while its version is denied, and back afterwards.
+    fn compare_stray(&mut self, catalog: &Catalog, path: MirrorPath) {
+        let Some((archive, is_hidden)) = stray_archive(&catalog.id, &path) else {
+            return self.strays.push(path);
+        };
+
+        let id = &archive.entry;
+        let is_denied = catalog.get(id).is_some_and(|entry| entry.status().is_denied());
+        let is_retired = catalog.is_unlisted(id) || catalog.removed(id).is_some();
+
+        if is_denied != is_hidden && (is_denied || !is_retired) {
+            self.moves.push(PackageFile { path: archive.other_path(), ..archive });
+        } else if !is_denied {
+            self.strays.push(path);
+        }
     }
 
     /// Tolerates the packages of pending versions, and plans to delete all files of deleted
@@ -169,7 +191,7 @@ impl MirrorPlan {
 
             if observed.get(&path).is_some_and(|found| found.size == file.size) {
                 observed.remove(&path);
-                self.deletes.extend((!entry.status.is_listed()).then_some(path));
+                self.deletes.extend((!entry.status().is_listed()).then_some(path));
             }
         }
     }
@@ -216,6 +238,20 @@ impl MirrorPlan {
     }
 }
 
+/// The provider archive at `path`, as the tools read its name, and whether it is among the unlisted
+/// packages. Its digest is unknown.
+fn stray_archive(catalog: &CatalogId, path: &MirrorPath) -> Option<(PackageFile, bool)> {
+    let CatalogId::Provider(addr) = catalog else { return None };
+
+    let name = path.as_str().strip_prefix(catalog.package_dir().as_str())?.strip_prefix('/')?;
+    let hidden = name.strip_prefix(UNLISTED_DIR).and_then(|name| name.strip_prefix('/'));
+    let name = Some(hidden.unwrap_or(name)).filter(|name| !name.contains('/'))?;
+
+    let (version, platform) = parse_packed_name(name, addr.ty())?;
+    let id = PackageId { addr: addr.clone(), version, platform };
+    Some((unread_file(&id, path.clone(), 0), hidden.is_some()))
+}
+
 #[cfg(test)]
 mod tests {
     use provender_foundation::hash::PackageHash;
@@ -239,14 +275,13 @@ mod tests {
             h1: PackageHash::h1(sha256),
             h1_reported: false,
             from_directory: false,
-            checksums: None,
             verdict: Verdict::Checksum,
         };
         let mut release = ProviderRelease::new("1.0.0".parse().unwrap());
         release.packages.insert("linux_amd64".parse().unwrap(), package);
 
         let mut catalog = Catalog::new("providers/example.com/acme/net".parse().unwrap());
-        catalog.insert(Entry { status, ..Entry::new(EntryContents::Provider(release)) });
+        catalog.insert_unchecked(Entry::withheld(EntryContents::Provider(release), status));
         catalog
     }
 
@@ -301,6 +336,25 @@ mod tests {
             (listed(), "index.json", unread(1), "replace index.json"),
             (listed(), "versions", unread(1), "delete versions"),
             (listed(), "2.0.0.json", unread(1), "stray 2.0.0.json"),
+            (
+                listed(),
+                "terraform-provider-net_1.0.0_a_b.zip",
+                unread(1),
+                "stray terraform-provider-net_1.0.0_a_b.zip",
+            ),
+            (
+                listed(),
+                "unlisted/terraform-provider-net_1.0.0_a_b.zip",
+                unread(1),
+                "move to terraform-provider-net_1.0.0_a_b.zip",
+            ),
+            (
+                denied(),
+                "terraform-provider-net_1.0.0_a_b.zip",
+                unread(1),
+                "move to unlisted/terraform-provider-net_1.0.0_a_b.zip",
+            ),
+            (denied(), "unlisted/terraform-provider-net_1.0.0_a_b.zip", unread(1), ""),
             (denied(), &unlisted, None, ""),
             (denied(), &unlisted, unread(6), "damaged unlisted/ZIP"),
             (denied(), "1.0.0.json", unread(1), "delete 1.0.0.json"),

@@ -33,6 +33,8 @@ pub(crate) struct PolicyApplier {
     policy: Arc<ReleasePolicy>,
     mode: WriteMode,
     outcomes: BTreeSet<PolicyOutcome>,
+    /// The errors of the damaged catalogs to which a block may apply.
+    failures: Vec<Diagnostic>,
     /// Whether the rules deny every listed version. They are then applied after the run, which may
     /// add a version that they allow.
     is_postponed: bool,
@@ -54,6 +56,7 @@ impl PolicyApplier {
             policy,
             mode,
             outcomes: BTreeSet::new(),
+            failures: Vec::new(),
             is_postponed: false,
         };
         run.is_postponed = !run.write_rule_statuses(false).await?;
@@ -83,6 +86,8 @@ impl PolicyApplier {
             summary.failures.extend(self.write_skipped(&id, &skipped).await.err());
         }
 
+        self.failures.dedup();
+        summary.failures.append(&mut self.failures);
         summary.policy.append(&mut self.outcomes);
     }
 
@@ -97,8 +102,10 @@ impl PolicyApplier {
         let mut affected = Vec::new();
         let mut was_any_listed = false;
         let mirror = self.mirror.clone();
+        let mut unread = BTreeSet::from_iter(mirror.backend().catalog_ids().await?);
         let mut catalogs = mirror.read_all().await?;
         while let Some(CatalogSnapshot { catalog, .. }) = catalogs.try_next().await? {
+            unread.remove(&catalog.id);
             let mut after = Catalog::clone(&catalog);
             apply_rules(&mut after, &policy.rules);
             was_any_listed |= lists_a_version(&catalog);
@@ -112,6 +119,11 @@ impl PolicyApplier {
             if catalog.entries().map(Entry::id).any(has_rule) {
                 affected.push(after.id);
             }
+        }
+
+        // The index files of a damaged catalog may go on offering what a block denies.
+        for id in unread.iter().filter(|id| may_have_rule(id, &policy.rules)) {
+            self.failures.extend(mirror.read(id).await.err());
         }
 
         if was_any_listed && !is_any_left {
@@ -136,7 +148,7 @@ impl PolicyApplier {
 
         for denied in policy.rules.exact_denials() {
             let (id, entry) = skipped_entry(&denied);
-            let mut snapshot = self.mirror.read(&id).await?;
+            let Some(mut snapshot) = self.mirror.read_intact(&id).await? else { continue };
             if snapshot.catalog.get(&entry.id()).is_some() {
                 continue;
             }
@@ -191,7 +203,7 @@ impl PolicyApplier {
                 tracing::warn!(
                     "a lock file needs {}, so all clients of the mirror can select it, although it would be {}",
                     release.name,
-                    entry.status
+                    entry.status()
                 );
             } else if !release.is_denied() || self.policy.rules.can_change_mirror() {
                 skipped.entry(id).or_default().push(entry);
@@ -202,7 +214,7 @@ impl PolicyApplier {
     }
 
     async fn write_skipped(&mut self, id: &CatalogId, skipped: &[Entry]) -> Result<(), Diagnostic> {
-        let mut snapshot = self.mirror.read(id).await?;
+        let Some(mut snapshot) = self.mirror.read_intact(id).await? else { return Ok(()) };
         let now = Timestamp::now();
         if skipped.is_empty() && !snapshot.catalog.entries().any(|entry| is_old_enough(entry, now))
         {
@@ -292,7 +304,7 @@ pub(crate) fn check_denied_source(
 }
 
 fn stored_denial(catalog: &Catalog, id: &EntryId, rules: &ReleaseRules) -> Option<BlockReason> {
-    let Status::Denied { reason } = &catalog.get(id)?.status else { return None };
+    let Status::Denied { reason } = catalog.get(id)?.status() else { return None };
     if find_rule(catalog, id, rules).is_some_and(|rule| rule.action == RuleAction::Allow) {
         return None;
     }
@@ -318,7 +330,10 @@ pub(crate) async fn warn_about_typos(
         // The denial of a misspelled address creates a catalog, which must not hide the typo.
         let is_named =
             |rule: &Rule| rule.versions().is_some() && rule.releases.names_provider(addr);
-        if !rules.blocks().any(is_named) || !mirror.read(&id).await?.catalog.has_only_denials() {
+        let has_only_denials = |snapshot: CatalogSnapshot| snapshot.catalog.has_only_denials();
+        if !rules.blocks().any(is_named)
+            || !mirror.read_intact(&id).await?.is_some_and(has_only_denials)
+        {
             known.insert(addr.clone(), None);
         }
     }
@@ -348,6 +363,15 @@ pub fn find_rule<'r>(catalog: &Catalog, id: &EntryId, rules: &'r ReleaseRules) -
     } else {
         catalog.get(id).and_then(|_| rules.source_rule(&catalog.name()))
     }
+}
+
+/// Whether a block may match an entry of the catalog `id`. Only its entry has the name of a source.
+fn may_have_rule(id: &CatalogId, rules: &ReleaseRules) -> bool {
+    rules.blocks().any(|rule| match id {
+        CatalogId::Provider(addr) => rule.releases.names_provider(addr),
+        CatalogId::Module(addr) => rule.releases.names_module(addr),
+        CatalogId::Repository(_) | CatalogId::Archive(_) => true,
+    })
 }
 
 /// The reason of the last `deprecate` block that matches a version.
@@ -412,7 +436,7 @@ pub(super) fn apply_rules(catalog: &mut Catalog, rules: &ReleaseRules) -> Vec<Po
 
     let change = |entry: &Entry| {
         let rule = find_rule(catalog, &entry.id(), rules)?;
-        let status = match (rule.action, &entry.status) {
+        let status = match (rule.action, entry.status()) {
             (RuleAction::Deny, _) => Status::Denied { reason: rule.reason.clone() },
             (RuleAction::Allow, Status::HeldBack { .. }) if !rule.allows_any_age() => return None,
             (RuleAction::Allow, Status::Denied { .. } | Status::HeldBack { .. }) => Status::Listed,
@@ -420,20 +444,15 @@ pub(super) fn apply_rules(catalog: &mut Catalog, rules: &ReleaseRules) -> Vec<Po
             | (RuleAction::Deprecate, _) => return None,
         };
 
-        (status != entry.status).then(|| Entry { status, ..entry.clone() })
+        (status != *entry.status()).then(|| (entry.id(), status, entry.deprecation_reason()))
     };
 
-    let changed: Vec<Entry> = catalog.entries().filter_map(change).collect();
-    let mut outcomes: Vec<_> = changed.iter().map(|entry| outcome(catalog, entry)).collect();
+    let changes: Vec<_> = catalog.entries().filter_map(change).collect();
 
-    for entry in changed {
-        // An entry without packages exists only to say why its version is not listed.
-        if entry.status.is_listed() && entry.files(&catalog.id).is_empty() && !entry.has_external()
-        {
-            catalog.remove(&entry.id());
-        } else {
-            catalog.insert(entry);
-        }
+    let mut outcomes = Vec::new();
+    for (id, status, deprecation) in changes {
+        outcomes.push(outcome(catalog, &id, &status, deprecation));
+        catalog.apply_status(&id, status);
     }
 
     outcomes.extend(apply_deprecations(catalog, rules));
@@ -449,16 +468,16 @@ fn apply_deprecations(catalog: &mut Catalog, rules: &ReleaseRules) -> Vec<Policy
         let is_decided = deprecation.is_some()
             || find_rule(catalog, &id, rules).is_some_and(Rule::allows_any_age);
 
-        (is_decided && deprecation != entry.deprecation)
-            .then(|| Entry { deprecation, ..entry.clone() })
+        (is_decided && deprecation.as_deref() != entry.deprecation()).then_some((id, deprecation))
     };
+    let changes: Vec<_> = catalog.entries().filter_map(change).collect();
 
-    let changed: Vec<Entry> = catalog.entries().filter_map(change).collect();
-    let listed = changed.iter().filter(|entry| entry.status.is_listed());
-    let outcomes = listed.map(|entry| outcome(catalog, entry)).collect();
-
-    for entry in changed {
-        catalog.insert(entry);
+    let mut outcomes = Vec::new();
+    for (id, deprecation) in changes {
+        catalog.deprecate(&id, deprecation);
+        if let Some(entry) = catalog.get(&id).filter(|entry| entry.status().is_listed()) {
+            outcomes.push(outcome(catalog, &id, entry.status(), entry.deprecation_reason()));
+        }
     }
     outcomes
 }
@@ -469,18 +488,18 @@ fn record_skipped(catalog: &mut Catalog, skipped: &[Entry], now: Timestamp) -> V
     let expired: Vec<_> =
         catalog.entries().filter(|entry| is_old_enough(entry, now)).map(Entry::id).collect();
     for id in &expired {
-        catalog.remove(id);
+        catalog.allow(id);
     }
 
     let mut outcomes = Vec::new();
     for entry in skipped {
-        let stored = catalog.get(&entry.id()).map(|stored| &stored.status);
+        let stored = catalog.get(&entry.id()).map(|stored| stored.status());
         let is_new = stored.is_none_or(|status| matches!(status, Status::HeldBack { .. }));
-        if is_new || stored == Some(&entry.status) {
-            outcomes.push(outcome(catalog, entry));
+        if is_new || stored == Some(entry.status()) {
+            outcomes.push(outcome(catalog, &entry.id(), entry.status(), None));
         }
-        if is_new && entry.contents.validate(&catalog.id).is_ok() {
-            catalog.insert(entry.clone());
+        if is_new {
+            catalog.apply_status(&entry.id(), entry.status().clone());
         }
     }
 
@@ -489,11 +508,11 @@ fn record_skipped(catalog: &mut Catalog, skipped: &[Entry], now: Timestamp) -> V
 
 /// Whether an entry was held back until a time that has passed.
 pub fn is_old_enough(entry: &Entry, now: Timestamp) -> bool {
-    matches!(entry.status, Status::HeldBack { until: Some(until) } if until <= now)
+    matches!(entry.status(), Status::HeldBack { until: Some(until) } if *until <= now)
 }
 
 fn lists_a_version(catalog: &Catalog) -> bool {
-    catalog.entries().any(|entry| entry.status.is_listed() && entry.id() != EntryId::Source)
+    catalog.entries().any(|entry| entry.status().is_listed() && entry.id() != EntryId::Source)
 }
 
 /// Whether a run has added a release, or would add it.
@@ -524,20 +543,26 @@ pub(crate) fn skipped_entry(release: &BlockedRelease) -> (CatalogId, Entry) {
         }
     };
 
-    (id, Entry { status, ..Entry::new(contents) })
+    (id, Entry::withheld(contents, status))
 }
 
-pub(super) fn outcome(catalog: &Catalog, entry: &Entry) -> PolicyOutcome {
-    let (decision, description) = match &entry.status {
-        status @ Status::Denied { .. } => (PolicyDecision::Denied, status.to_string()),
-        status @ Status::HeldBack { .. } => (PolicyDecision::HeldBack, status.to_string()),
-        Status::Listed | Status::Pruned { .. } => match entry.deprecation_reason() {
+/// Reports that the entry `id` gets `status`. `deprecation` must be safe to print.
+pub(super) fn outcome(
+    catalog: &Catalog,
+    id: &EntryId,
+    status: &Status,
+    deprecation: Option<String>,
+) -> PolicyOutcome {
+    let (decision, description) = match status {
+        Status::Denied { .. } => (PolicyDecision::Denied, status.to_string()),
+        Status::HeldBack { .. } => (PolicyDecision::HeldBack, status.to_string()),
+        Status::Listed | Status::Pruned { .. } => match deprecation {
             Some(reason) => (PolicyDecision::Deprecated, format!("deprecated: {reason}")),
             None => (PolicyDecision::Allowed, "allowed".to_owned()),
         },
     };
 
-    let version = entry.id().version().unwrap_or_default();
+    let version = id.version().unwrap_or_default();
     PolicyOutcome { address: catalog.name(), decision, description, version }
 }
 
@@ -574,14 +599,14 @@ mod tests {
         let package: ModulePackage = serde_json::from_value(package).unwrap();
         let package = (!matches!(status, Status::HeldBack { .. })).then_some(package);
         let release = ModuleRelease { version: "1.0.0".parse().unwrap(), released: None, package };
-        Entry { status, ..Entry::new(EntryContents::Module(release)) }
+        Entry::withheld(EntryContents::Module(release), status)
     }
 
     fn catalog(status: Option<Status>) -> Catalog {
         let addr = ModuleAddr::parse(ADDR, Tool::Tofu).unwrap();
         let mut catalog = Catalog::new(CatalogId::Module(addr));
         if let Some(status) = status {
-            catalog.insert(entry(status));
+            catalog.insert_unchecked(entry(status));
         }
         catalog
     }

@@ -262,10 +262,13 @@ pub(crate) fn verify_release(
         policy.check_signer(addr, checksums.verified.signer())?;
         Ok::<_, TrustError>(Arc::new(checksums))
     };
-    let joint = release.checksums.as_ref().map(verify).transpose()?;
+    let joint = release.checksums_for(None).map(verify).transpose()?;
 
     for (platform, package) in &release.packages {
-        let checksums = package.checksums.as_deref().map(verify).transpose()?.or(joint.clone());
+        let checksums = match &joint {
+            Some(joint) => Some(Arc::clone(joint)),
+            None => release.checksums_for(platform).map(verify).transpose()?,
+        };
         if checksums.as_ref().is_none_or(|checksums| checksums.verified.signer().is_none()) {
             policy.check_signer(addr, None)?;
             if matches!(package.verdict, Verdict::Signed { .. }) {
@@ -295,7 +298,7 @@ pub(super) fn check_consistency<'e>(
     // An unusual file name is no sign of damage: the run that added the package has allowed it.
     let policy = TrustPolicy { names: FilenamePolicy::Any, ..TrustPolicy::default() };
     for entry in entries {
-        let EntryContents::Provider(release) = &entry.contents else { continue };
+        let EntryContents::Provider(release) = entry.contents() else { continue };
         let result = verify_release(catalog, release, &policy);
         if let Some(error) = result.err().filter(TrustError::is_contradiction) {
             let name = catalog.entry_name(entry);
@@ -335,7 +338,7 @@ fn verify_checksums(
         signature: signature.clone(),
         signing_keys,
         is_own_release: false,
-        separate_platforms: release.separate_platforms.clone(),
+        separate_platforms: release.checksums.separate_platforms().cloned().collect(),
     };
 
     // If a joint document could pass for a separate one, an invented platform would turn off the

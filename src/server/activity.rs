@@ -88,7 +88,7 @@ impl ActivityRecorder {
         let mut log = self.0.log.lock();
         let max_delay = log.max_delay;
 
-        let stored = entry.used.filter(|used| entry.requested >= Some(day(*used)));
+        let stored = entry.used().filter(|used| entry.requested() >= Some(day(*used)));
         let uses = log.catalogs.entry(catalog.clone()).or_default();
         let last = uses.entry(entry.id()).or_insert(LastUse { time: now, written: None });
         last.time = now;
@@ -112,10 +112,10 @@ impl ActivityRecorder {
         };
 
         let stored = cached.last_used.as_ref().and_then(|id| catalog.get(id));
-        let stored = stored.and_then(|entry| Some((entry.used?, entry)));
+        let stored = stored.and_then(|entry| Some((entry.used()?, entry)));
 
         if let Some((_, entry)) = own.into_iter().chain(stored).max_by_key(|(time, _)| *time)
-            && entry.status.is_listed()
+            && entry.status().is_listed()
         {
             self.record_request(&catalog.id, entry);
         }
@@ -126,7 +126,7 @@ impl ActivityRecorder {
         let log = self.0.log.lock();
         let own = log.catalogs.get(catalog).and_then(|uses| uses.get(&entry.id()));
 
-        entry.used.max(own.map(|last| last.time))
+        entry.used().max(own.map(|last| last.time))
     }
 
     /// Sets how old the stored time of use may be before a new use is written.

@@ -148,7 +148,7 @@ impl CatalogCache {
 impl CachedCatalog {
     fn new(stored: &Arc<Catalog>, policy: &ReloadablePolicy) -> Arc<Self> {
         let with_policy = policy.apply(stored);
-        let last_used = stored.entries().max_by_key(|entry| entry.used).map(Entry::id);
+        let last_used = stored.entries().max_by_key(|entry| entry.used()).map(Entry::id);
 
         Arc::new(Self {
             catalog: Arc::clone(&with_policy.catalog),

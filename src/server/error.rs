@@ -49,11 +49,11 @@ impl RequestError {
     /// Fails unless `entry` is listed. The tools take 403 for a problem with credentials, so the
     /// status is 410.
     pub(super) fn unless_listed(catalog: &Catalog, entry: &Entry) -> Result<(), Self> {
-        if entry.status.is_listed() {
+        if entry.status().is_listed() {
             return Ok(());
         }
 
-        let reason = format!("{} is {}", catalog.entry_name(entry), entry.status);
+        let reason = format!("{} is {}", catalog.entry_name(entry), entry.status());
         Err(Self::new(StatusCode::GONE, reason))
     }
 
@@ -72,7 +72,7 @@ impl RequestError {
     /// Fails with 410 and the reasons if the rules block every version. An empty list would not do,
     /// because the tools do not print its warnings.
     pub(super) fn unless_any_listed(catalog: &Catalog) -> Result<(), Self> {
-        if catalog.entries().any(|entry| entry.status.is_listed()) {
+        if catalog.entries().any(|entry| entry.status().is_listed()) {
             return Ok(());
         }
 

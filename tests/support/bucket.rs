@@ -64,6 +64,8 @@ struct Objects {
     uploads: BTreeMap<String, (String, Object, BTreeMap<usize, Bytes>)>,
     rejection: Option<Rejection>,
     ignores_conditions: bool,
+    /// How many more writes are served, before all requests are refused.
+    writes_left: Option<usize>,
 }
 
 impl TestBucket {
@@ -127,7 +129,15 @@ impl TestBucket {
 
     /// Serves all requests again.
     pub fn stop_rejecting(&self) {
-        lock_objects(&self.objects).rejection = None;
+        let mut objects = lock_objects(&self.objects);
+        objects.rejection = None;
+        objects.writes_left = None;
+    }
+
+    /// Serves `count` more writes or deletions, and then no request at all. The store then looks as if
+    /// its client had been killed.
+    pub fn stop_after_writes(&self, count: usize) {
+        lock_objects(&self.objects).writes_left = Some(count);
     }
 
     /// From now on, writes objects whatever the conditions of a request say, as Garage does.
@@ -147,6 +157,12 @@ fn lock_objects(objects: &Mutex<Objects>) -> MutexGuard<'_, Objects> {
 
 impl Objects {
     fn respond(&mut self, request: &Request) -> Reply {
+        match &mut self.writes_left {
+            Some(0) => return s3_error(403, "AccessDenied"),
+            Some(left) if !matches!(request.method.as_str(), "GET" | "HEAD") => *left -= 1,
+            Some(_) | None => {}
+        }
+
         if let Some(rejection) = &mut self.rejection
             && request.line().starts_with(&rejection.line)
         {

@@ -49,6 +49,10 @@ struct OciState {
     forbids_delete: bool,
     /// The status and the error code for a push that would move a tag.
     tag_refusal: Option<(u16, &'static str)>,
+    /// The repository and the tag whose next push is accepted, but has no effect.
+    lost_push: Option<(String, String)>,
+    /// The repository whose blobs get a server error.
+    broken: Option<String>,
 }
 
 #[derive(Clone, Default)]
@@ -111,6 +115,16 @@ impl TestOciRegistry {
     /// Interrupts the next upload of a zip file, and responds with `status`.
     pub fn fail_next_package(&self, status: u16) {
         lock_oci_state(&self.state).upload_failure = Some(status);
+    }
+
+    /// Accepts the next push to a tag and forgets it, as if another writer had overwritten it.
+    pub fn lose_next_push(&self, repository: &str, tag: &str) {
+        lock_oci_state(&self.state).lost_push = Some((repository.to_owned(), tag.to_owned()));
+    }
+
+    /// Responds with 500 for the blobs of a repository, as after a full disk.
+    pub fn break_blobs(&self, repository: &str) {
+        lock_oci_state(&self.state).broken = Some(repository.to_owned());
     }
 
     /// Refuses to delete manifests from now on.
@@ -327,6 +341,10 @@ impl OciState {
     }
 
     fn upload(&mut self, name: &str, id: &str, request: &Request) -> Reply {
+        if self.broken.as_deref() == Some(name) {
+            return oci_error(500, "UNKNOWN");
+        }
+
         let upload_url = |id: &str| format!("/v2/{name}/blobs/uploads/{id}");
         if request.method == "POST" {
             let mounted = query_value(request, "from").and_then(|from| {
@@ -370,6 +388,10 @@ impl OciState {
     }
 
     fn blob(&mut self, name: &str, digest: &str, _: &Request) -> Reply {
+        if self.broken.as_deref() == Some(name) {
+            return oci_error(500, "UNKNOWN");
+        }
+
         match self.repositories.get(name).and_then(|repository| repository.blobs.get(digest)) {
             Some(blob) => Reply::file("application/octet-stream", blob.clone()),
             None => oci_error(404, "BLOB_UNKNOWN"),
@@ -400,7 +422,8 @@ impl OciState {
 
                 let media_type = request.header("content-type").unwrap_or_default().to_owned();
                 repository.manifests.insert(digest.clone(), (media_type, request.body.clone()));
-                if !reference.starts_with("sha256:") {
+                let lost = self.lost_push.take_if(|(lost, tag)| lost == name && tag == reference);
+                if !reference.starts_with("sha256:") && lost.is_none() {
                     repository.tags.insert(reference.to_owned(), digest);
                 }
                 Reply::status(201)

@@ -45,7 +45,7 @@ impl SelectedByCatalog {
 
     pub(crate) fn add_skipped(&mut self, releases: &BTreeSet<BlockedRelease>) {
         for (catalog, entry) in releases.iter().map(skipped_entry) {
-            self.0.entry(catalog).or_default().skipped.insert(entry.id(), entry.status);
+            self.0.entry(catalog).or_default().skipped.insert(entry.id(), entry.status().clone());
         }
     }
 
@@ -114,7 +114,7 @@ impl SelectedEntries {
     fn omit_skipped(&self, catalog: &Catalog, omitted: &mut OmittedPackages) {
         for (id, status) in &self.skipped {
             let name = PackageName::for_entry(catalog, id);
-            let is_listed = catalog.get(id).is_some_and(|entry| entry.status.is_listed());
+            let is_listed = catalog.get(id).is_some_and(|entry| entry.status().is_listed());
 
             if catalog.is_deleted(id) {
                 omitted.omit(name, OmissionReason::Deleted);
@@ -146,7 +146,7 @@ impl SelectedEntries {
 }
 
 fn is_listed(catalog: &Catalog, id: &EntryId, platform: Option<&Platform>) -> bool {
-    let Some(entry) = catalog.get(id).filter(|entry| entry.status.is_listed()) else {
+    let Some(entry) = catalog.get(id).filter(|entry| entry.status().is_listed()) else {
         return false;
     };
 
@@ -178,7 +178,7 @@ mod tests {
             let contents = json!({ "module": { "version": version, "package": package } });
             let entry = json!({ "status": { "kind": status }, "contents": contents });
             let mut catalog = Catalog::new("modules/example.com/acme/vpc/aws".parse().unwrap());
-            catalog.insert(from_value(entry.clone()).unwrap());
+            catalog.insert_unchecked(from_value(entry.clone()).unwrap());
 
             let mut omitted = OmittedPackages::default();
             selected.fail_unlisted(&catalog, &mut omitted);

@@ -90,9 +90,9 @@ impl<'a> UnrecordedRules<'a> {
         for entry in catalog.entries() {
             let Some(rule) = find_rule(catalog, &entry.id(), self.rules) else { continue };
 
-            if rule.action == RuleAction::Deny && entry.status.is_listed() {
+            if rule.action == RuleAction::Deny && entry.status().is_listed() {
                 self.still_served.insert(catalog.entry_name(entry));
-            } else if rule.action == RuleAction::Allow && entry.status.is_denied() {
+            } else if rule.action == RuleAction::Allow && entry.status().is_denied() {
                 self.still_denied.insert(catalog.entry_name(entry));
             }
         }

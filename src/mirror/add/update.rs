@@ -124,9 +124,13 @@ impl MirrorUpdate {
         self.summary.errors().chain(self.omitted.errors()).next().is_some()
     }
 
-    /// Builds the final report. With `--check`, the report has an error if the mirror is not up to
+    /// Ends the run, and builds its report. With `--check`, the report has an error if the mirror is not up to
     /// date.
-    pub(crate) async fn into_report(self, mirror: &Mirror, mode: UpdateMode) -> UpdateReport {
+    pub(crate) async fn into_report(mut self, mirror: &Mirror, mode: UpdateMode) -> UpdateReport {
+        if mode == UpdateMode::Apply {
+            self.summary.failures.extend(Box::pin(mirror.finish_writing()).await.err());
+        }
+
         let difference = match mode {
             UpdateMode::Check => self.check(mirror).await.err(),
             UpdateMode::Apply | UpdateMode::DryRun => None,

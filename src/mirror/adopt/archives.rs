@@ -17,13 +17,9 @@ use crate::adopt::misplaced_hashes::is_misplaced;
 use crate::adopt::scan::{ListedArchive, unread_file};
 use crate::adopt::{Layout, MirrorScan, UnindexedPackage};
 use crate::backend::LocalCopy;
-use crate::catalog::{ProviderPackage, ProviderRelease, contradicts};
-use crate::providers::find_package;
+use crate::catalog::{ProviderPackage, contradicts};
 use crate::verify::ArchiveHashes;
-use crate::{
-    Catalog, CatalogSnapshot, Entry, EntryContents, EntryId, EntryOrigin, Mirror, MirrorPath,
-    Overwrite, Status,
-};
+use crate::{Catalog, CatalogSnapshot, EntryId, Mirror, MirrorPath};
 
 /// The minimum number of adopted packages between two intermediate writes of the catalog.
 const MIN_BATCH_LEN: usize = 32;
@@ -133,7 +129,7 @@ impl Mirror {
                 let reason =
                     format!("it has the hash `{h1}`, but `{}.json` lists another", id.version);
                 failures.push(self.refusal(path, reason));
-            } else if let Err(error) = add_package(catalog, id, package) {
+            } else if let Err(error) = catalog.adopt_package(id, package) {
                 failures.push(self.refusal(path, error.to_string()));
             }
         }
@@ -219,21 +215,14 @@ impl MirrorScan {
     /// and pruned versions that another program has stored again.
     pub(super) fn add_unread(&self, catalog: &mut Catalog) {
         for (id, external) in &self.external {
-            let entry_id = EntryId::Provider(id.version.clone());
-            if find_package(catalog, id).is_some() || catalog.immutable_entry(&entry_id).is_some() {
-                continue;
-            }
-
-            let mut entry = entry_for(catalog, id);
-            if let Some(release) = entry.as_deref_mut().and_then(Entry::release_mut) {
-                release.external.insert(id.platform.clone(), external.clone());
-            }
-            mark_adopted(entry);
+            catalog.adopt_external(id, external);
         }
 
         for id in &self.restored {
-            let entry = catalog.get_mut(&EntryId::Provider(id.version.clone()));
-            mark_adopted(entry.filter(|entry| entry.status.is_pruned()));
+            let id = EntryId::Provider(id.version.clone());
+            if catalog.get(&id).is_some_and(|entry| entry.status().is_pruned()) {
+                catalog.adopt(&id);
+            }
         }
     }
 }
@@ -269,53 +258,5 @@ pub(super) fn unauthenticated(
         h1_reported: false,
         from_directory: false,
         verdict: Verdict::Unauthenticated,
-        checksums: None,
-    }
-}
-
-/// Adds a package as adopted. Fails if it contradicts the catalog.
-pub(super) fn add_package(
-    catalog: &mut Catalog,
-    id: &PackageId,
-    package: &ProviderPackage,
-) -> Result<(), Diagnostic> {
-    let is_new = find_package(catalog, id).is_none();
-    let mut release = ProviderRelease::new(id.version.clone());
-    release.packages.insert(id.platform.clone(), package.clone());
-    catalog.merge(EntryContents::Provider(release), Overwrite::Refuse)?;
-
-    let entry = entry_for(catalog, id);
-    if is_new {
-        mark_adopted(entry);
-    } else if let Some(release) = entry.and_then(Entry::release_mut)
-        && let Some(stored) = release.packages.get_mut(&id.platform)
-    {
-        // The other program may have moved the archive.
-        stored.foreign_name.clone_from(&package.foreign_name);
-    }
-
-    Ok(())
-}
-
-/// The entry of a package's version, which is created if necessary. `None` if a catalog cannot have
-/// this version.
-pub(super) fn entry_for<'c>(catalog: &'c mut Catalog, id: &PackageId) -> Option<&'c mut Entry> {
-    let entry = Entry::new(EntryContents::Provider(ProviderRelease::new(id.version.clone())));
-    let entry_id = entry.id();
-    if catalog.get(&entry_id).is_none() && entry.contents.validate(&catalog.id).is_ok() {
-        catalog.insert(entry);
-    }
-
-    catalog.get_mut(&entry_id)
-}
-
-/// Marks an entry as adopted, and lists it unless it is denied. Unknown clients may depend on the
-/// entry, even if a run has also requested it. A published entry is not changed.
-pub(crate) fn mark_adopted(entry: Option<&mut Entry>) {
-    let Some(entry) = entry.filter(|entry| !entry.is_published()) else { return };
-
-    entry.origin = EntryOrigin::Adopted;
-    if !matches!(entry.status, Status::Denied { .. }) {
-        entry.status = Status::Listed;
     }
 }

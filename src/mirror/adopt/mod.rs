@@ -34,7 +34,7 @@ use std::collections::BTreeSet;
 use futures_util::future::BoxFuture;
 use serde::Serialize;
 
-pub(crate) use archives::{HashedArchive, mark_adopted};
+pub(crate) use archives::HashedArchive;
 pub(crate) use inventory::MirrorInventory;
 pub(crate) use location::archive_path;
 pub(crate) use preview::{PreviewScope, warn_about_external};

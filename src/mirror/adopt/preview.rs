@@ -11,7 +11,7 @@ use provender_foundation::hash::{PackageHash, Sha256Digest};
 use provender_foundation::version::Version;
 use provender_packages::report::pluralize;
 
-use crate::adopt::archives::{entry_for, mark_adopted, unauthenticated};
+use crate::adopt::archives::unauthenticated;
 use crate::adopt::{Layout, MirrorInventory, MirrorScan, UnindexedPackage};
 use crate::{Catalog, CatalogId, Entry, EntryOrigin, Mirror};
 
@@ -73,7 +73,7 @@ impl Mirror {
     /// Fails if the catalogs cannot be listed or read.
     pub(crate) async fn has_adopted_entries(&self) -> Result<bool, Diagnostic> {
         let is_adopted =
-            |entry: &Entry| entry.origin == EntryOrigin::Adopted && entry.status.is_listed();
+            |entry: &Entry| entry.origin() == EntryOrigin::Adopted && entry.status().is_listed();
         self.has_entry(is_adopted).await
     }
 
@@ -83,7 +83,7 @@ impl Mirror {
     /// Fails if the catalogs cannot be listed or read.
     pub async fn has_packages_without_checksums(&self) -> Result<bool, Diagnostic> {
         let lacks_checksums = |entry: &Entry| {
-            entry.status.is_listed()
+            entry.status().is_listed()
                 && entry
                     .release()
                     .is_some_and(|release| release.checksummed().count() < release.packages.len())
@@ -149,12 +149,7 @@ impl MirrorScan {
 
         for (id, size) in indexed.chain(unindexed.map(|package| (&package.id, package.size()))) {
             let package = unauthenticated(id, unknown, size, PackageHash::h1(unknown));
-
-            let mut entry = entry_for(&mut catalog, id);
-            if let Some(release) = entry.as_deref_mut().and_then(Entry::release_mut) {
-                release.packages.insert(id.platform.clone(), package);
-            }
-            mark_adopted(entry);
+            catalog.preview_adoption(id, package);
         }
 
         self.add_unread(&mut catalog);
@@ -166,7 +161,7 @@ impl MirrorScan {
 /// read.
 pub(crate) fn warn_about_external(catalog: &Catalog) {
     let entries =
-        catalog.entries().filter(|entry| entry.status.is_listed() && entry.has_external());
+        catalog.entries().filter(|entry| entry.status().is_listed() && entry.has_external());
     let versions: BTreeSet<_> =
         entries.filter_map(Entry::release).map(|release| release.version.clone()).collect();
 

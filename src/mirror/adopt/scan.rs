@@ -398,7 +398,7 @@ impl StoredFiles {
     /// Whether the archive of a listed package is gone, and the other program lists it at `path`.
     fn is_moved(&self, catalog: &Catalog, id: &PackageId, path: &MirrorPath) -> bool {
         let entry = catalog.get(&EntryId::Provider(id.version.clone()));
-        let Some(entry) = entry.filter(|entry| entry.status.is_listed()) else { return false };
+        let Some(entry) = entry.filter(|entry| entry.status().is_listed()) else { return false };
 
         let is_gone = |file: &PackageFile| {
             file.platform.as_ref() == Some(&id.platform)
@@ -412,7 +412,7 @@ impl StoredFiles {
     /// an interrupted `mirror prune` has not moved it yet.
     fn is_restored(&self, catalog: &Catalog, id: &PackageId, path: &MirrorPath) -> bool {
         let entry = catalog.get(&EntryId::Provider(id.version.clone()));
-        let Some(entry) = entry.filter(|entry| entry.status.is_pruned()) else { return false };
+        let Some(entry) = entry.filter(|entry| entry.status().is_pruned()) else { return false };
 
         let is_kept = |file: &PackageFile| {
             file.platform.as_ref() == Some(&id.platform) && self.sizes.contains_key(&file.path)
@@ -540,7 +540,7 @@ fn changed_versions(catalog: &Catalog, dir: &MirrorPath, listing: &DirListing) -
         let version: Version = name.strip_suffix(".json")?.parse().ok()?;
         let entry = catalog.get(&EntryId::Provider(version.clone()));
         let release =
-            entry.filter(|entry| entry.status.is_listed()).and_then(|entry| entry.release());
+            entry.filter(|entry| entry.status().is_listed()).and_then(|entry| entry.release());
 
         let own = release.and_then(|release| version_document(&catalog.id, addr, release));
         let is_own = is_index_dir && own.is_some_and(|file| file.bytes.len() as u64 == *size);
@@ -552,7 +552,7 @@ fn changed_versions(catalog: &Catalog, dir: &MirrorPath, listing: &DirListing) -
 }
 
 fn is_listed(catalog: &Catalog, version: &Version) -> bool {
-    catalog.get(&EntryId::Provider(version.clone())).is_some_and(|entry| entry.status.is_listed())
+    catalog.get(&EntryId::Provider(version.clone())).is_some_and(|entry| entry.status().is_listed())
 }
 
 /// Whether a package must not be adopted although the catalog has no archive for it: its version is

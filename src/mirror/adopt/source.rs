@@ -18,7 +18,6 @@ use provender_packages::context::RunContext;
 use provender_packages::report::SilentReporter;
 use provender_settings::{ReleaseRules, RuleAction};
 
-use crate::adopt::archives::add_package;
 use crate::adopt::pack::link_error;
 use crate::adopt::scan::is_unpublished;
 use crate::adopt::{
@@ -45,6 +44,8 @@ pub(crate) struct SourceMirror {
     /// The packages of the catalogs read so far that no index lists.
     unindexed: Mutex<BTreeMap<PackageId, UnindexedPackage>>,
     omitted: Mutex<OmittedPackages>,
+    /// The listed packages that no transfer can carry, each with its error.
+    external: Mutex<BTreeMap<PackageId, Diagnostic>>,
 }
 
 impl Deref for SourceMirror {
@@ -96,6 +97,7 @@ impl SourceMirror {
             temp_dir: context.temp_dir(),
             unindexed: Mutex::default(),
             omitted: Mutex::new(omitted),
+            external: Mutex::default(),
         })
     }
 
@@ -108,6 +110,17 @@ impl SourceMirror {
     /// far.
     pub(crate) fn take_omitted(&self) -> OmittedPackages {
         mem::take(&mut self.omitted.lock())
+    }
+
+    /// Takes the packages found so far that this mirror offers, but cannot hand over. Each fails the
+    /// transfer, unless its destination has the package.
+    pub(crate) fn take_external(&self) -> BTreeMap<PackageId, Diagnostic> {
+        mem::take(&mut self.external.lock())
+    }
+
+    /// Records that the catalog `id` cannot be transferred.
+    pub(crate) fn fail_catalog(&self, id: &CatalogId, error: Diagnostic) {
+        self.omitted.lock().fail(PackageName::new(Catalog::new(id.clone()).name()), error);
     }
 
     /// Reads a catalog with all the packages that another mirror can get. Hashes the packages that
@@ -128,7 +141,7 @@ impl SourceMirror {
         Box::pin(self.add_unindexed_packages(&scan, &mut catalog)).await;
 
         self.fail_linked_versions(&scan, &catalog);
-        self.omit_external(&scan, &catalog);
+        self.note_external(&scan, &catalog);
         Ok(Arc::new(catalog.without_external()))
     }
 
@@ -192,6 +205,14 @@ impl SourceMirror {
         for package in &scan.unindexed {
             match self.omission_reason(catalog, &package.id) {
                 Some(reason) => self.omitted.lock().omit(&package.id, reason),
+                // A signed version cannot include somebody else's build.
+                None if is_unpublished(catalog, &package.id) => {
+                    let path = self.backend().display_path(&package.path);
+                    let error = ErrorKind::NotFound
+                        .error(format!("cannot transfer `{path}`, because the checksums of its version lack that platform"))
+                        .hint("give it its own version number, or move it out of the mirror");
+                    self.external.lock().insert(package.id.clone(), error);
+                }
                 None => requested.push(package.clone()),
             }
         }
@@ -205,7 +226,8 @@ impl SourceMirror {
         while let Some((package, described)) = results.next().await {
             let id = package.id.clone();
             let added = described.and_then(|described| {
-                add_package(catalog, &id, &described)
+                catalog
+                    .adopt_package(&id, &described)
                     .map_err(|error| self.invalid_package(&package, &error.to_string()))
             });
 
@@ -224,13 +246,7 @@ impl SourceMirror {
         }
 
         let rule = find_rule(catalog, &EntryId::Provider(id.version.clone()), &self.rules);
-        if rule.is_some_and(|rule| rule.action == RuleAction::Deny) {
-            return Some(OmissionReason::Denied);
-        }
-
-        // Omit a platform that the version's SHA256SUMS lacks, because a signed version cannot
-        // include somebody else's build.
-        is_unpublished(catalog, id).then_some(OmissionReason::External)
+        rule.filter(|rule| rule.action == RuleAction::Deny).map(|_| OmissionReason::Denied)
     }
 
     async fn describe(
@@ -258,7 +274,7 @@ impl SourceMirror {
         for (version, link) in &scan.linked_versions {
             let entry = catalog.get(&EntryId::Provider(version.clone()));
             let may_be_omitted = self.rules.check_provider(&scan.addr, version).is_err()
-                || entry.is_some_and(|entry| !entry.status.is_listed() || entry.has_external());
+                || entry.is_some_and(|entry| !entry.status().is_listed() || entry.has_external());
 
             if !may_be_omitted && !is_alias(self, &self.inventory, link) {
                 let path = self.backend().display_path(link);
@@ -267,11 +283,28 @@ impl SourceMirror {
         }
     }
 
-    fn omit_external(&self, scan: &MirrorScan, catalog: &Catalog) {
+    fn note_external(&self, scan: &MirrorScan, catalog: &Catalog) {
         for release in listed_releases(catalog) {
             for platform in release.external.keys() {
                 let id = release.package_id(&scan.addr, platform);
-                self.omitted.lock().omit(&id, OmissionReason::External);
+                if let Some(reason) = self.omission_reason(catalog, &id) {
+                    self.omitted.lock().omit(&id, reason);
+                    continue;
+                }
+
+                let addition = MirrorAddition {
+                    platform: Some(platform.to_string()),
+                    ..MirrorAddition::new(
+                        Some(format!("{}@{}", id.addr, id.version)),
+                        &self.backend().location(),
+                    )
+                };
+                let error = ErrorKind::NotFound
+                    .error(format!(
+                        "cannot transfer {id}, because the mirror only links to its archive"
+                    ))
+                    .hint(hint!("add the archive with ", addition));
+                self.external.lock().insert(id, error);
             }
         }
     }
@@ -317,6 +350,7 @@ mod tests {
             temp_dir: dir.path().to_owned(),
             unindexed: Mutex::default(),
             omitted: Mutex::default(),
+            external: Mutex::default(),
         };
 
         let catalog = Box::pin(source.read_for_transfer(&source.ids()[0])).await.unwrap();

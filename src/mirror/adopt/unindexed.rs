@@ -1,5 +1,5 @@
 //! Finds the packages that only a filesystem mirror offers, since no index lists them
-//! (facts/providers 6.1). A running writer leaves such archives, too, so they are not adopted.
+//! (facts/providers 6.1). The archives that our own writers have not listed yet do not count.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -80,6 +80,8 @@ impl Mirror {
         }
 
         if found.iter().any(|package| !scan.is_cataloged(&package.id)) {
+            let marked = self.marked_files().await?;
+            found.retain(|package| !marked.contains_key(&package.path));
             self.refresh(&mut scan.snapshot).await?;
         }
         self.select_unindexed(scan, found);
@@ -218,7 +220,7 @@ impl MirrorScan {
 
         match catalog.get(&entry) {
             Some(entry) => {
-                !entry.status.is_listed()
+                !entry.status().is_listed()
                     || find_package(catalog, id).is_some()
                     || catalog.external(id).is_some()
             }

@@ -9,6 +9,7 @@ use std::io::Write;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -25,7 +26,7 @@ use provender_foundation::fs::{ConfinedPath, TempFile};
 use provender_foundation::hash::Sha256Digest;
 use provender_protocols::bucket::{
     BucketKind, BucketLocation, BucketSettings, TransferError, Uploader, config_error, download,
-    is_not_found, is_not_implemented, store_error, transfer_error,
+    is_full, is_not_found, is_not_implemented, is_transient_for_key, store_error, transfer_error,
 };
 use provender_protocols::http::Client;
 
@@ -37,10 +38,14 @@ use crate::backend::{
 };
 use crate::catalog::MAX_CATALOG_LEN;
 use crate::index::IndexFile;
-use crate::layout::{CATALOGS_DIR, MirrorPath};
+use crate::layout::MirrorPath;
 
 /// The empty object that tests conditional puts. It stays, so later runs need only one request.
 const PROBE_FILE: &str = ".probe";
+
+/// The wait before a deletion is tried again. It doubles with each attempt, up to the maximum.
+const FIRST_DELETE_DELAY: Duration = Duration::from_millis(250);
+const MAX_DELETE_DELAY: Duration = Duration::from_secs(4);
 
 /// The values of `Cache-Control` (facts/serving 4.3).
 const CACHE_PACKAGE: &str = "max-age=31536000, immutable";
@@ -54,6 +59,8 @@ pub(crate) struct BucketStore {
     stall_timeout: Duration,
     scratch: RemoteStagingDir,
     has_conditional_puts: OnceCell<bool>,
+    /// Whether the store has refused a write for lack of room.
+    is_full: AtomicBool,
     /// Serializes this process's catalog writes if the bucket has no conditional puts.
     swap_guard: tokio::sync::Mutex<()>,
 }
@@ -85,6 +92,7 @@ impl BucketStore {
             stall_timeout: http.timeouts().stall,
             scratch: RemoteStagingDir::create_in(temp_dir)?,
             has_conditional_puts: OnceCell::new(),
+            is_full: AtomicBool::new(false),
             swap_guard: tokio::sync::Mutex::default(),
         })
     }
@@ -119,8 +127,13 @@ impl BucketStore {
         path: &MirrorPath,
         error: impl Into<TransferError>,
     ) -> Diagnostic {
+        let error = error.into();
+        if matches!(&error, TransferError::Store(error) if is_full(error)) {
+            self.is_full.store(true, Ordering::Relaxed);
+        }
+
         let url = PathBuf::from(format!("{}/{path}", self.location));
-        transfer_error(self.location.kind, action, &url, self.scratch.path(), error.into()).into()
+        transfer_error(self.location.kind, action, &url, self.scratch.path(), error).into()
     }
 
     /// Turns the "not found" error of a request into `None`.
@@ -182,6 +195,19 @@ impl BucketStore {
         self.store.put_opts(key, bytes.into(), options).await
     }
 
+    async fn delete_keys(&self, keys: Vec<Key>) -> object_store::Result<()> {
+        let mut results = self.store.delete_stream(stream::iter(keys).map(Ok).boxed());
+        while let Some(result) = results.next().await {
+            if let Err(error) = result
+                && !is_not_found(&error)
+            {
+                return Err(error);
+            }
+        }
+
+        Ok(())
+    }
+
     async fn has_conditional_puts(&self) -> Result<bool, Diagnostic> {
         self.has_conditional_puts.get_or_try_init(|| self.probe()).await.copied()
     }
@@ -189,7 +215,7 @@ impl BucketStore {
     /// Whether the store refuses to create an object twice. Some ignore the condition
     /// (facts/serving 4.2).
     async fn probe(&self) -> Result<bool, Diagnostic> {
-        let path = MirrorPath::new(CATALOGS_DIR).expect("a plain name").join(PROBE_FILE);
+        let path = MirrorPath::catalogs_dir().join(PROBE_FILE);
 
         for _ in 0..2 {
             match self
@@ -340,6 +366,10 @@ impl FileStore for BucketStore {
         }
     }
 
+    async fn is_full(&self) -> bool {
+        self.is_full.load(Ordering::Relaxed)
+    }
+
     async fn write(&self, files: Vec<IndexFile>) -> Result<(), Diagnostic> {
         let writes = stream::iter(files).map(|file| self.write_index_file(file));
         writes.buffer_unordered(MAX_CONCURRENT_REQUESTS).try_collect().await
@@ -362,12 +392,19 @@ impl FileStore for BucketStore {
         let keys = aliases.iter().chain(paths).map(|path| self.key(path));
         let keys = keys.collect::<Result<Vec<_>, _>>()?;
 
-        let mut results = self.store.delete_stream(stream::iter(keys).map(Ok).boxed());
-        while let Some(result) = results.next().await {
-            self.unless_missing("remove", first, result)?;
+        // S3 reports the failures of single keys in a successful response, which `object_store` does
+        // not retry. Deleting the other keys again does no harm.
+        let mut delay = FIRST_DELETE_DELAY;
+        loop {
+            match self.delete_keys(keys.clone()).await {
+                Err(error) if is_transient_for_key(&error) && delay <= MAX_DELETE_DELAY => {
+                    tracing::info!("a deletion has failed in `{}`; trying again", self.location);
+                    tokio::time::sleep(delay).await;
+                    delay *= 2;
+                }
+                result => return result.map_err(|error| self.error("remove", first, error)),
+            }
         }
-
-        Ok(())
     }
 
     fn staging_path(&self, path: &MirrorPath) -> ConfinedPath {

@@ -22,7 +22,7 @@ use provender_foundation::task::run_blocking;
 use crate::Overwrite;
 use crate::backend::files::{FileBackend, FileStore, ListedFile, Listing};
 use crate::backend::local::stream_file;
-use crate::backend::{ByteStream, DirListing, LocalCopy, Revision};
+use crate::backend::{ByteStream, DirListing, LocalCopy, LockAttempt, Revision};
 use crate::catalog::{CatalogId, MAX_CATALOG_LEN};
 use crate::index::IndexFile;
 use crate::layout::{CATALOGS_DIR, MirrorPath};
@@ -214,6 +214,25 @@ impl FileStore for DirectoryStore {
         run_blocking(lock).await.inspect_err(|error| tracing::info!("{error}")).ok()
     }
 
+    async fn try_lock(&self, path: &MirrorPath) -> Result<LockAttempt, Diagnostic> {
+        self.with_file(path, |path| {
+            path.parent_dir().as_ref().map_or(Ok(()), fs::create_dir_all)?;
+            Ok(FileLock::try_exclusive(path)?.map_or(LockAttempt::Busy, LockAttempt::Acquired))
+        })
+        .await
+    }
+
+    /// Skips the sync. If a power cut loses the marker, its package merely counts as an operator's.
+    async fn write_marker(&self, path: &MirrorPath, bytes: Vec<u8>) -> Result<(), Diagnostic> {
+        self.with_file(path, move |path| fs::write_atomically(path, &bytes, Durability::Unsynced))
+            .await
+    }
+
+    async fn is_full(&self) -> bool {
+        let dir = self.root.root().to_owned();
+        run_blocking(move || fs::is_disk_full(&dir)).await
+    }
+
     async fn write(&self, files: Vec<IndexFile>) -> Result<(), Diagnostic> {
         let mut files = files.into_iter();
         let mut writes = Vec::new();
@@ -249,7 +268,8 @@ impl FileStore for DirectoryStore {
     async fn remove_leftovers(&self, id: &CatalogId) {
         let dirs = id.dirs().into_iter().map(|dir| (self.root.join(dir), MAX_TEMP_DEPTH));
         let catalog_dir = self.root.join(id.path()).parent_dir();
-        let mut dirs: Vec<_> = dirs.chain(catalog_dir.map(|dir| (dir, 1))).collect();
+        let small_file_dirs = catalog_dir.into_iter().chain([self.root.join(CATALOGS_DIR)]);
+        let mut dirs: Vec<_> = dirs.chain(small_file_dirs.map(|dir| (dir, 1))).collect();
         dirs.retain(|(dir, _)| self.cleaned.lock().insert(dir.unchecked().to_owned()));
         if dirs.is_empty() {
             return;

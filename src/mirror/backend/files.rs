@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use futures_util::{FutureExt, StreamExt, TryStreamExt, stream};
+use jiff::Timestamp;
 use md5::{Digest, Md5};
 
 use provender_foundation::diagnostic::Diagnostic;
@@ -17,12 +18,12 @@ use provender_foundation::task::run_blocking;
 
 use crate::Overwrite;
 use crate::backend::{
-    ByteStream, DirListing, LocalCopy, MAX_CONCURRENT_REQUESTS, MirrorRead, MirrorWrite, Revision,
-    StoredFile, unpacked,
+    ByteStream, DirListing, LocalCopy, LockAttempt, MAX_CONCURRENT_REQUESTS, MirrorRead,
+    MirrorWrite, Revision, StoredFile, unpacked,
 };
 use crate::catalog::{Catalog, CatalogId, Entry};
 use crate::index::{IndexFile, entry_files, list_files, list_paths};
-use crate::layout::{CATALOGS_DIR, MirrorPath, PackageFile};
+use crate::layout::{MirrorPath, PackageFile, quarantine_path};
 use crate::plan::{IndexScope, MirrorPlan, ObservedFile, ObservedFiles};
 
 /// How many index files are in memory, and open, at once.
@@ -91,6 +92,16 @@ pub(crate) trait FileStore: fmt::Debug + Send + Sync {
         Ok(true)
     }
 
+    async fn try_lock(&self, _path: &MirrorPath) -> Result<LockAttempt, Diagnostic> {
+        Ok(LockAttempt::Unsupported)
+    }
+
+    async fn write_marker(&self, path: &MirrorPath, bytes: Vec<u8>) -> Result<(), Diagnostic> {
+        self.write(vec![IndexFile { path: path.clone(), bytes }]).await
+    }
+
+    async fn is_full(&self) -> bool;
+
     /// Writes small files, in any order.
     async fn write(&self, files: Vec<IndexFile>) -> Result<(), Diagnostic>;
 
@@ -149,7 +160,7 @@ impl<S: FileStore> FileBackend<S> {
         is_listed: bool,
     ) -> Result<(), Diagnostic> {
         let rename = |file: &'p PackageFile| async move {
-            if catalog.get(&file.entry).is_some_and(|entry| entry.status.is_listed() == is_listed) {
+            if catalog.is_unlisted(&file.entry) != is_listed {
                 self.store.rename(&file.other_path(), &file.path).await?;
             }
             Ok::<_, Diagnostic>(())
@@ -221,7 +232,7 @@ impl<S: FileStore> MirrorWrite for FileBackend<S> {
     }
 
     async fn catalog_paths(&self) -> Result<BTreeSet<MirrorPath>, Diagnostic> {
-        let dir = MirrorPath::new(CATALOGS_DIR).expect("a plain name");
+        let dir = MirrorPath::catalogs_dir();
         Ok(self.store.list(&dir).await?.into_keys().collect())
     }
 
@@ -230,7 +241,7 @@ impl<S: FileStore> MirrorWrite for FileBackend<S> {
         &self,
         path: &MirrorPath,
     ) -> Result<BTreeSet<MirrorPath>, Diagnostic> {
-        let mut found = BTreeSet::from([MirrorPath::new(CATALOGS_DIR).expect("a plain name")]);
+        let mut found = BTreeSet::from([MirrorPath::catalogs_dir()]);
 
         for part in path.as_str().split('/').skip(1) {
             for dir in std::mem::take(&mut found) {
@@ -278,6 +289,22 @@ impl<S: FileStore> MirrorWrite for FileBackend<S> {
 
     async fn allows_concurrent_writers(&self) -> Result<bool, Diagnostic> {
         self.store.allows_concurrent_writers().await
+    }
+
+    async fn try_lock(&self, path: &MirrorPath) -> Result<LockAttempt, Diagnostic> {
+        self.store.try_lock(path).await
+    }
+
+    async fn write_marker(&self, path: &MirrorPath, bytes: Vec<u8>) -> Result<(), Diagnostic> {
+        self.store.write_marker(path, bytes).await
+    }
+
+    async fn delete_files(&self, paths: &[MirrorPath]) -> Result<(), Diagnostic> {
+        self.store.remove(paths).await
+    }
+
+    async fn is_full(&self) -> bool {
+        self.store.is_full().await
     }
 
     async fn plan(
@@ -362,6 +389,12 @@ impl<S: FileStore> MirrorWrite for FileBackend<S> {
         self.store.open(&file.path, range).await
     }
 
+    async fn quarantine(&self, _id: &CatalogId, path: &MirrorPath) -> Result<String, Diagnostic> {
+        let target = quarantine_path(path, Timestamp::now());
+        self.store.rename(path, &target).await?;
+        Ok(self.display_path(&target))
+    }
+
     async fn delete(&self, id: &CatalogId, paths: &[MirrorPath]) -> Result<(), Diagnostic> {
         self.store.remove_leftovers(id).await;
         self.store.remove(paths).await
@@ -379,7 +412,7 @@ fn paths_to_read(catalog: &Catalog, check: &IndexScope, listing: &Listing) -> Ve
     };
 
     let entries =
-        catalog.entries().filter(|entry| entry.status.is_listed() && check.includes(&entry.id()));
+        catalog.entries().filter(|entry| entry.status().is_listed() && check.includes(&entry.id()));
     let files = entries.flat_map(|entry| entry_files(catalog, entry)).chain(list_files(catalog));
     files.filter(needs_reading).map(|file| file.path).collect()
 }

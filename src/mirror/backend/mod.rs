@@ -62,6 +62,16 @@ pub struct Revision(pub(crate) String);
 /// The bytes of a file, and a revision that is not newer than them.
 pub(crate) type StoredFile = (Vec<u8>, Revision);
 
+/// The result of trying to take the lock of one writer.
+#[derive(Debug)]
+pub enum LockAttempt {
+    /// No other process holds the lock.
+    Acquired(FileLock),
+    Busy,
+    /// The storage has no locks.
+    Unsupported,
+}
+
 /// The names in one directory.
 #[derive(Debug, Default)]
 pub struct DirListing {
@@ -205,6 +215,38 @@ pub trait MirrorWrite: MirrorRead {
         None
     }
 
+    /// Takes the lock at `path` unless another process holds it, and creates its file.
+    ///
+    /// Fails if the file cannot be created or locked.
+    async fn try_lock(&self, _path: &MirrorPath) -> Result<LockAttempt, Diagnostic> {
+        Ok(LockAttempt::Unsupported)
+    }
+
+    /// Writes the marker of an upload; see `store/uploads.rs`. Does nothing if the storage has no files.
+    ///
+    /// Fails if the storage cannot be written.
+    async fn write_marker(&self, _path: &MirrorPath, _bytes: Vec<u8>) -> Result<(), Diagnostic> {
+        Ok(())
+    }
+
+    /// Deletes files that belong to no catalog, if they exist. Does nothing if the storage has no files.
+    ///
+    /// Fails if the storage is unreachable or refuses the deletion.
+    async fn delete_files(&self, _paths: &[MirrorPath]) -> Result<(), Diagnostic> {
+        Ok(())
+    }
+
+    /// Whether only this program stores the files that a plan calls strays, and no client finds them.
+    /// They are then uploads that have not been listed yet, and need no markers.
+    fn owns_strays(&self) -> bool {
+        false
+    }
+
+    /// Whether the storage has no room left. May be slow, so ask only after a write has failed.
+    async fn is_full(&self) -> bool {
+        false
+    }
+
     /// Whether [`Self::write_catalog`] notices writers on other machines.
     ///
     /// Fails if the storage is a bucket, and the test write to it fails.
@@ -252,6 +294,12 @@ pub trait MirrorWrite: MirrorRead {
     ///
     /// Fails if the file does not exist or cannot be opened. Later errors are items of the stream.
     async fn open(&self, file: &PackageFile, range: Range<u64>) -> Result<ByteStream, Diagnostic>;
+
+    /// Moves a doubtful package to where no client and no command finds it. Returns that location, for
+    /// messages.
+    ///
+    /// Fails if the storage cannot be written.
+    async fn quarantine(&self, id: &CatalogId, path: &MirrorPath) -> Result<String, Diagnostic>;
 
     /// Deletes packages or stray files of a catalog, if they exist.
     ///

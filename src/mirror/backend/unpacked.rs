@@ -58,7 +58,7 @@ fn copies(catalog: &Catalog) -> impl Iterator<Item = UnpackedCopy> {
         let id = archive.package_id()?;
         let dir = unpacked_provider(&id);
         let is_listed = catalog.get(&archive.entry).is_some_and(|entry| {
-            entry.status.is_listed() && entry.files(&catalog.id).contains(&archive)
+            entry.status().is_listed() && entry.files(&catalog.id).contains(&archive)
         });
 
         seen.insert(dir.clone()).then_some(UnpackedCopy { id, archive, dir, is_listed })

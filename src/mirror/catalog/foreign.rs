@@ -9,7 +9,8 @@ use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_protocols::signature::{Shasums, Verdict};
 
 use crate::catalog::{
-    Catalog, CatalogId, Entry, EntryContents, EntryId, ProviderPackage, ProviderRelease,
+    Catalog, CatalogId, ChecksumsLayout, Entry, EntryContents, EntryId, ProviderPackage,
+    ProviderRelease,
 };
 use crate::layout::{MirrorPath, PackageFile, UNLISTED_DIR};
 
@@ -111,7 +112,7 @@ impl Catalog {
             let Some(release) = entry.release() else { continue };
 
             if release.packages.is_empty() && entry.status.is_listed() {
-                catalog.remove(&entry.id());
+                catalog.forget(&entry.id());
             } else if let Some(release) = catalog.release_mut(release) {
                 release.external.clear();
             }
@@ -136,7 +137,7 @@ impl Entry {
         if let EntryContents::Provider(release) = &self.contents { Some(release) } else { None }
     }
 
-    pub(crate) fn release_mut(&mut self) -> Option<&mut ProviderRelease> {
+    pub(super) fn release_mut(&mut self) -> Option<&mut ProviderRelease> {
         if let EntryContents::Provider(release) = &mut self.contents { Some(release) } else { None }
     }
 
@@ -155,7 +156,7 @@ impl ProviderRelease {
         self.packages.values().any(|package| package.foreign_name.is_some())
     }
 
-    fn remove_foreign_names(&mut self) {
+    pub(super) fn remove_foreign_names(&mut self) {
         self.packages.values_mut().for_each(|package| package.foreign_name = None);
     }
 
@@ -163,7 +164,9 @@ impl ProviderRelease {
     /// platforms. A matching package gets its file name from SHA256SUMS, and the verdict of the
     /// other packages.
     pub(super) fn compare_with_checksums(&mut self, catalog: &CatalogId) {
-        let (CatalogId::Provider(addr), Some(checksums)) = (catalog, &self.checksums) else {
+        let (CatalogId::Provider(addr), ChecksumsLayout::Joint(checksums)) =
+            (catalog, &self.checksums)
+        else {
             return;
         };
 

@@ -1,19 +1,16 @@
 //! The one rule for adding packages to a catalog.
 
-use std::collections::BTreeMap;
 use std::mem;
 
-use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
-use provender_foundation::hash::PackageHash;
-use provender_protocols::signature::Shasums;
 
 use crate::Overwrite;
-use crate::catalog::separate::{add_separate, are_separate};
-use crate::catalog::{
-    Catalog, Checksums, Entry, EntryContents, ModulePackage, ProviderRelease, Status,
-    UpstreamChanges, contradicts,
-};
+use crate::catalog::merge_release::add_release;
+use crate::catalog::{Catalog, Entry, EntryContents, ModulePackage, Status, UpstreamChanges};
+
+/// What to do about a release that differs from the mirror's. `mirror verify --fix` and `serve` report
+/// that, too, and have no `--replace`.
+pub(crate) const REPLACE_HINT: &str = "after finding the cause, add `--replace` to the command that fills the mirror, as in `provender mirror --replace`";
 
 impl Catalog {
     /// Adds verified `contents` to their entry, or creates it as listed. Returns whether the
@@ -21,8 +18,8 @@ impl Catalog {
     ///
     /// Platforms, bundles and refs are added to an existing entry. An entry that was held back is
     /// listed once it has a package; other statuses stay. If `overwrite` allows other bytes than
-    /// the entry has, the contradicting packages leave the entry, and the caller deletes their
-    /// files. Nothing replaces a published version, because clients have locked its hashes
+    /// the entry has, the contradicting packages leave the entry, and storing the catalog deletes
+    /// their files. Nothing replaces a published version, because clients have locked its hashes
     /// (promise 9).
     ///
     /// Fails with kind `Verification` if `contents` are invalid for this catalog, or contradict an
@@ -43,7 +40,7 @@ impl Catalog {
         new: Entry,
         overwrite: Overwrite,
     ) -> Result<bool, Diagnostic> {
-        self.validate(&new)?;
+        self.validate_addition(&new, self.get(&new.id()))?;
         let unchanged = self.unchanged_contents(&new)?;
 
         let id = new.id();
@@ -59,22 +56,15 @@ impl Catalog {
         Ok(has_changed)
     }
 
-    fn validate(&self, entry: &Entry) -> Result<(), Diagnostic> {
-        entry.contents.validate(&self.id).map_err(|reason| {
-            let name = self.entry_name(entry);
-            ErrorKind::Verification.error(format!("cannot mirror {name}: {reason}"))
-        })
-    }
-
     fn merge_contents(
         &mut self,
         contents: EntryContents,
         overwrite: Overwrite,
     ) -> Result<bool, Diagnostic> {
         let mut entry = Entry::new(contents);
-        if let Some(conflict) = self.conflict_with_evicted(&entry) {
+        if let Some(conflict) = self.conflict_with_removed(&entry) {
             if overwrite == Overwrite::Refuse {
-                return Err(self.replaced_error(&entry, &conflict));
+                return Err(replaced_error(&self.entry_name(&entry), &conflict));
             }
             self.evicted.remove(&entry.id());
         }
@@ -83,13 +73,13 @@ impl Catalog {
             let added = mem::replace(&mut entry, stored.clone()).contents;
             if let Some(conflict) = entry.contents.add(added, overwrite) {
                 if overwrite == Overwrite::Refuse {
-                    return Err(self.replaced_error(stored, &conflict));
+                    return Err(replaced_error(&self.entry_name(stored), &conflict));
                 }
                 entry.upstream = UpstreamChanges::default();
             }
 
             // Together, the two may exceed a limit, and the catalog could not be read again.
-            self.validate(&entry)?;
+            self.validate_addition(&entry, Some(stored))?;
 
             if let Some(release) = entry.release_mut() {
                 release.compare_with_checksums(&self.id);
@@ -103,21 +93,12 @@ impl Catalog {
             }
         }
 
-        if self.evicted(&entry.id()) == Some(&entry.contents) {
+        if self.removed(&entry.id()) == Some(&entry.contents) {
             self.evicted.remove(&entry.id());
         }
 
         self.insert(entry);
         Ok(true)
-    }
-
-    /// The error for an entry that would change. `mirror verify --fix` and `serve` report it, too, and
-    /// have no `--replace`.
-    fn replaced_error(&self, entry: &Entry, conflict: &str) -> Diagnostic {
-        let name = self.entry_name(entry);
-        ErrorKind::Verification
-            .error(format!("{name} differs from what the mirror has: {conflict}"))
-            .hint("after finding the cause, add `--replace` to the command that fills the mirror, as in `provender mirror --replace`")
     }
 
     /// The address and version of an entry, or its source, for messages.
@@ -129,6 +110,13 @@ impl Catalog {
             EntryContents::Archive(archive) => archive.source.clone(),
         }
     }
+}
+
+/// The error for the release `name`, whose `conflict` with the mirror needs `--replace`.
+pub(crate) fn replaced_error(name: &str, conflict: &str) -> Diagnostic {
+    ErrorKind::Verification
+        .error(format!("{name} differs from what the mirror has: {conflict}"))
+        .hint(REPLACE_HINT)
 }
 
 impl EntryContents {
@@ -167,166 +155,6 @@ fn replace_package(old: &mut ModulePackage, new: ModulePackage) -> Option<String
     conflict
 }
 
-fn add_release(
-    old: &mut ProviderRelease,
-    mut new: ProviderRelease,
-    overwrite: Overwrite,
-) -> Option<String> {
-    let conflict = new.packages.iter().find_map(|(platform, package)| {
-        let got = package.sha256;
-        let expected = old.packages.get(platform)?.sha256;
-        (got != expected).then(|| format!("the SHA-256 for {platform} is {got}, not {expected}"))
-    });
-
-    let conflict = conflict.or(replace_external(old, &new));
-
-    old.released = old.released.max(new.released);
-    if !new.protocols.is_empty() {
-        old.protocols = mem::take(&mut new.protocols);
-    }
-
-    let contradiction = if are_separate(old, &new) {
-        add_separate(old, &mut new, overwrite);
-        None
-    } else {
-        add_checksums(old, &mut new, overwrite)
-    };
-
-    add_packages(old, new);
-    old.join_single_document();
-    conflict.or(contradiction)
-}
-
-/// Removes the external archives whose platforms `new` has. Returns the description of a conflict.
-fn replace_external(old: &mut ProviderRelease, new: &ProviderRelease) -> Option<String> {
-    let mut conflict = None;
-    for (platform, package) in &new.packages {
-        let Some(external) = old.external.remove(platform) else { continue };
-
-        if contradicts(&external.hashes, &[package.h1.clone(), PackageHash::zh(package.sha256)]) {
-            conflict = Some(format!("its external archive for {platform} has other hashes"));
-        }
-    }
-
-    conflict
-}
-
-/// Merges the packages of `new` into `old`. A package that was verified before keeps its verdict,
-/// unless the new one comes with checksums. A computed `h1:` is never replaced by a reported one,
-/// and an archive keeps its name.
-fn add_packages(old: &mut ProviderRelease, new: ProviderRelease) {
-    let has_checksums = new.has_checksums();
-    for (platform, mut package) in new.packages {
-        if let Some(stored) = old.packages.get(&platform) {
-            package.foreign_name.clone_from(&stored.foreign_name);
-        }
-
-        let stored = old.packages.get(&platform).filter(|stored| stored.sha256 == package.sha256);
-        if let Some(stored) = stored
-            && package.h1_reported
-            && !stored.h1_reported
-        {
-            package.h1.clone_from(&stored.h1);
-            package.h1_reported = false;
-        }
-
-        if stored.is_none() || has_checksums {
-            old.packages.insert(platform, package);
-        }
-    }
-}
-
-/// Copies the hashes and sizes that the registry has reported from `old` to `new`. Nobody has signed
-/// them, so another source changes them only if `overwrite` allows it (promise 3).
-pub(super) fn keep_reported(old: &Checksums, new: &mut Checksums, overwrite: Overwrite) {
-    let is_kept = overwrite == Overwrite::Refuse && !old.reported.is_empty();
-
-    if old.document == new.document && (is_kept || new.reported.is_empty()) {
-        new.reported.clone_from(&old.reported);
-    } else if is_kept {
-        // A new SHA256SUMS may come with further platforms.
-        new.reported.extend(old.reported.clone());
-    }
-}
-
-/// The SHA256SUMS of an entry lists all its packages. A publisher may add platforms to it or sign
-/// it again, so a new document replaces the stored one if it lists every stored package. An older
-/// revision of the document is ignored. Separate documents on one side count as one. Returns the
-/// description of a conflict.
-fn add_checksums(
-    old: &mut ProviderRelease,
-    new: &mut ProviderRelease,
-    overwrite: Overwrite,
-) -> Option<String> {
-    for stored in old.all_checksums() {
-        let separate =
-            new.packages.values_mut().filter_map(|package| package.checksums.as_deref_mut());
-        for added in new.checksums.iter_mut().chain(separate) {
-            keep_reported(stored, added, overwrite);
-        }
-    }
-    if new.all_checksums().eq(old.all_checksums())
-        && new.separate_platforms == old.separate_platforms
-    {
-        return None;
-    }
-
-    let is_signed = |release: &ProviderRelease| !release.signing_keys().is_empty();
-    let dropped = unlisted(old, new);
-    let added = unlisted(new, old);
-    let is_weaker = !new.has_checksums() || is_signed(old) && !is_signed(new);
-    if old.has_checksums() && added.is_empty() && (is_weaker || !dropped.is_empty()) {
-        new.remove_checksums();
-        return None;
-    }
-
-    let replaced =
-        replaced_file(old, new).map(|name| format!("the SHA-256 of `{name}` has changed"));
-    let conflict = if is_weaker && old.has_checksums() {
-        added
-            .first()
-            .map(|platform| format!("its SHA256SUMS does not list the new package for {platform}"))
-    } else {
-        dropped
-            .first()
-            .map(|platform| format!("the new SHA256SUMS does not list its package for {platform}"))
-    };
-
-    old.packages.retain(|platform, _| !dropped.contains(platform));
-    old.remove_checksums();
-    old.checksums.clone_from(&new.checksums);
-    old.separate_platforms.clone_from(&new.separate_platforms);
-    conflict.or(replaced)
-}
-
-/// A file that the documents of both releases list, with different digests. The mirror need not have
-/// it.
-fn replaced_file(old: &ProviderRelease, new: &ProviderRelease) -> Option<String> {
-    let digests = |release: &ProviderRelease| {
-        let mut digests = BTreeMap::new();
-        for checksums in release.all_checksums() {
-            let parsed = Shasums::parse(&checksums.document);
-            digests
-                .extend(parsed.digests().into_iter().map(|(name, digest)| (name.to_vec(), digest)));
-        }
-        digests
-    };
-    let old = digests(old);
-    let new = digests(new);
-
-    let replaced = old
-        .iter()
-        .find(|(name, digest)| new.get(*name).is_some_and(|new_digest| new_digest != *digest));
-    replaced.map(|(name, _)| name.escape_ascii().to_string())
-}
-
-/// The platforms of `release` whose packages the SHA256SUMS of `other` does not list.
-fn unlisted(release: &ProviderRelease, other: &ProviderRelease) -> Vec<Platform> {
-    let listed: Vec<_> =
-        other.listed_among(&release.packages).map(|(platform, _)| platform).collect();
-    release.packages.keys().filter(|platform| !listed.contains(platform)).cloned().collect()
-}
-
 #[cfg(test)]
 mod tests {
     use serde_json::{from_value, json};
@@ -335,7 +163,7 @@ mod tests {
     use provender_protocols::signature::Verdict;
 
     use super::*;
-    use crate::catalog::ProviderPackage;
+    use crate::catalog::{Checksums, ChecksumsLayout, ProviderPackage, ProviderRelease};
 
     fn digest(text: &str) -> Sha256Digest {
         Sha256Digest::compute(text.as_bytes())
@@ -353,7 +181,6 @@ mod tests {
                 h1_reported: false,
                 from_directory: false,
                 verdict: Verdict::Checksum,
-                checksums: None,
             };
             (format!("linux_{}", &word[..1]).parse().unwrap(), package)
         };
@@ -369,7 +196,11 @@ mod tests {
         };
 
         EntryContents::Provider(ProviderRelease {
-            checksums: (!listed.is_empty()).then_some(checksums),
+            checksums: if listed.is_empty() {
+                ChecksumsLayout::None
+            } else {
+                ChecksumsLayout::Joint(checksums)
+            },
             packages: packages.split_whitespace().map(package).collect(),
             ..ProviderRelease::new("1.0.0".parse().unwrap())
         })
@@ -417,6 +248,16 @@ mod tests {
             assert_eq!(changed.unwrap(), stored != result, "{case}");
             assert_eq!(catalog, provider(Entry::new(release(result.0, result.1))), "{case}");
         }
+    }
+
+    #[test]
+    fn platform_in_another_case_replaces_the_stored_one_only_on_request() {
+        let mut catalog = provider(Entry::new(release("A", "")));
+
+        assert!(catalog.merge(release("a", "a"), Overwrite::Refuse).is_err());
+        catalog.merge(release("a", "a"), Overwrite::Replace).unwrap();
+
+        assert_eq!(catalog, provider(Entry::new(release("a", "a"))));
     }
 
     #[test]

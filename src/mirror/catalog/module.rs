@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use provender_foundation::hash::{CommitId, PackageIdentity, Sha256Digest};
 use provender_foundation::version::ModuleVersion;
-use provender_protocols::git::{TAG_PREFIX, is_branch_or_tag};
+use provender_protocols::git::TAG_PREFIX;
 
 /// Stands for the default branch in [`Repository::updated`].
 const HEAD: &str = "HEAD";
@@ -53,18 +53,6 @@ pub struct ModulePackage {
     /// it. May be `None` if the two are equal.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) archive: Option<Sha256Digest>,
-}
-
-impl ModulePackage {
-    /// Fails if `subdir` could mean one thing to our checks and another to the tools. It goes into
-    /// the download URL unescaped, where a `?` would start the query.
-    pub(super) fn validate(&self) -> Result<(), &'static str> {
-        let subdir = self.subdir.as_deref().unwrap_or_default();
-        if subdir.contains('?') || subdir.split(['/', '\\']).any(|part| part == "..") {
-            return Err("the directory of a module has a `?` or a `..` part");
-        }
-        Ok(())
-    }
 }
 
 /// A module source that is neither in a registry nor a repository.
@@ -116,22 +104,6 @@ impl ModulePackage {
 }
 
 impl Repository {
-    /// Fails unless this is the repository of the catalog with the digest `id`, and has only
-    /// branches and tags.
-    pub(super) fn validate(&self, id: Sha256Digest) -> Result<(), &'static str> {
-        // Clients find a repository by the digest, but `deny` blocks match its name.
-        if Sha256Digest::compute(self.source.as_bytes()) != id {
-            return Err("the repository has another name than its catalog");
-        }
-
-        // A ref named `refs` would displace all others.
-        if !self.refs.keys().all(|name| is_branch_or_tag(name)) {
-            return Err("a ref is neither a branch nor a tag");
-        }
-
-        Ok(())
-    }
-
     /// The publisher's tags with their objects: the highest version first, other names last.
     pub fn tags(&self) -> Vec<(&str, String)> {
         let refs = self.refs.iter().filter(|(name, _)| !name.starts_with(KEPT_TAG_PREFIX));
@@ -164,15 +136,14 @@ impl Repository {
     }
 
     /// Whether [`Self::set_ref`] would move or remove an existing ref.
-    pub(crate) fn displaces(&self, name: &str, object: &CommitId) -> bool {
+    fn displaces(&self, name: &str, object: &CommitId) -> bool {
         self.refs.get(name).is_some_and(|old| old != object) || !self.conflicts(name).is_empty()
     }
 
-    /// The name of a tag in `other` that would move or remove one of this repository's tags.
-    pub(super) fn displacing_tag<'o>(&self, other: &'o Self) -> Option<&'o str> {
-        let mut displacing =
-            other.refs.iter().filter(|(name, object)| self.displaces(name, object));
-        displacing.find_map(|(name, _)| name.strip_prefix(TAG_PREFIX))
+    /// The rule that a tag does not move: the name of the tag that setting the ref `name` to `object`
+    /// would move or remove, if there is one.
+    pub fn moved_tag<'n>(&self, name: &'n str, object: &CommitId) -> Option<&'n str> {
+        name.strip_prefix(TAG_PREFIX).filter(|_| self.displaces(name, object))
     }
 
     fn conflicts(&self, name: &str) -> Vec<String> {
@@ -215,7 +186,8 @@ impl Repository {
     pub(super) fn add(&mut self, new: Self) -> Option<String> {
         let is_successor = self.bundles.iter().all(|bundle| new.bundles.contains(bundle));
         let is_predecessor = new.bundles.iter().all(|bundle| self.bundles.contains(bundle));
-        let earlier_refs = self.refs.clone();
+        let earlier = self.clone();
+        let mut moved = None;
 
         for (name, object) in new.refs {
             if self.displaces(&name, &object) {
@@ -230,6 +202,7 @@ impl Repository {
                 }
             }
 
+            moved = moved.or(earlier.moved_tag(&name, &object).map(str::to_owned));
             for lost in self.set_ref(&name, &object) {
                 if !is_successor {
                     self.keep(lost);
@@ -253,10 +226,9 @@ impl Repository {
 
         self.urls.extend(new.urls);
 
-        // The tags are compared before and after, because several steps above can change one.
-        let mut changed =
-            earlier_refs.iter().filter(|(name, old)| self.refs.get(*name) != Some(old));
-        changed.find_map(|(name, _)| name.strip_prefix(TAG_PREFIX)).map(str::to_owned)
+        // Keeping an object can move a tag, too, if the origin has used the name of that tag.
+        let mut refs = self.refs.iter();
+        moved.or(refs.find_map(|(name, object)| earlier.moved_tag(name, object)).map(str::to_owned))
     }
 }
 

@@ -6,6 +6,7 @@
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, shell};
 
+use crate::catalog::twins::are_twins;
 use crate::catalog::{
     Catalog, Entry, EntryContents, EntryId, Provenance, ProviderRelease, ReservationState,
     UpstreamChanges, VerifiedKey, VersionReservation,
@@ -114,14 +115,18 @@ impl Catalog {
         self.reserved.remove(id);
     }
 
-    /// Removes a published or pending version, and keeps its digests.
+    /// Removes a published or pending version. Its reservation keeps the digests for ever, and a
+    /// denial stays.
     pub(crate) fn delete_published(&mut self, id: &EntryId) {
         let Some(published) = self.immutable_entry(id) else { return };
         let entry = published.to_record();
 
         self.reserved
             .insert(id.clone(), VersionReservation { state: ReservationState::Deleted, entry });
-        self.remove(id);
+        match self.get(id).filter(|entry| entry.status.is_denied()) {
+            Some(denied) => self.insert(denied.to_denial()),
+            None => self.forget(id),
+        }
     }
 
     /// Checks `new` against the published version with its number, and returns the contents to
@@ -159,7 +164,7 @@ impl Catalog {
     /// Fails if a published version would have a twin with files after merging `new`, whichever of
     /// the two `new` is. Clients would get the twin's files once the published version is denied.
     ///
-    /// Twins that are merely mirrored stay allowed, because honest registries have them.
+    /// Not even `--replace` allows that. `twins` has the rule for versions that are merely mirrored.
     fn check_twins(&self, new: &Entry) -> Result<(), Diagnostic> {
         let id = new.id();
         let is_twin = |other: &&Entry| are_twins(&other.id(), &id);
@@ -215,19 +220,6 @@ impl Catalog {
     }
 }
 
-/// Whether two different versions could be confused. The tools ignore build metadata, and some file
-/// systems ignore case.
-fn are_twins(one: &EntryId, other: &EntryId) -> bool {
-    let has_same_precedence = match (one, other) {
-        (EntryId::Provider(one), EntryId::Provider(other)) => one.cmp_precedence(other).is_eq(),
-        (EntryId::Module(one), EntryId::Module(other)) => one.cmp_precedence(other).is_eq(),
-        _ => false,
-    };
-    let lower_case = |id: &EntryId| id.version().map(|version| version.to_lowercase());
-
-    one != other && (has_same_precedence || lower_case(one) == lower_case(other))
-}
-
 /// Returns the contents to store if `new` has the same packages as `published`, and otherwise
 /// `None`. The published checksums and signature are kept.
 fn same_contents(published: &EntryContents, new: &EntryContents) -> Option<EntryContents> {
@@ -245,8 +237,9 @@ fn same_contents(published: &EntryContents, new: &EntryContents) -> Option<Entry
 
 /// Like [`same_contents`]. A partial copy may gain platforms from the same SHA256SUMS document.
 fn same_release(old: &ProviderRelease, new: &ProviderRelease) -> Option<ProviderRelease> {
-    if let Some(checksums) = &new.checksums
-        && old.checksums.as_ref()?.document != checksums.document
+    let joint = new.checksums_for(None);
+    if let Some(checksums) = joint
+        && old.checksums_for(None)?.document != checksums.document
     {
         return None;
     }
@@ -255,10 +248,14 @@ fn same_release(old: &ProviderRelease, new: &ProviderRelease) -> Option<Provider
     for (platform, package) in &mut packages {
         match old.packages.get(platform) {
             Some(stored) if stored.sha256 == package.sha256 => package.clone_from(stored),
-            None if new.checksums.is_some() => {}
+            None if joint.is_some() => {}
             Some(_) | None => return None,
         }
     }
 
-    Some(ProviderRelease { packages, ..old.clone() })
+    let mut release = old.clone();
+    for platform in old.packages.keys().filter(|platform| !packages.contains_key(platform)) {
+        release.remove_package(platform);
+    }
+    Some(ProviderRelease { packages, ..release })
 }

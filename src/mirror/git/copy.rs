@@ -1,14 +1,15 @@
 //! Temporary local copies of the git repositories in a mirror.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use tokio::sync::{Mutex, OwnedMutexGuard};
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::hash::{CommitId, Sha256Digest};
+use provender_packages::context::RunContext;
 use provender_protocols::git::{
-    CommitLookup, GitClient, GitError, GitRepository, GitSource, GitWorkspace,
+    BRANCH_PREFIX, CommitLookup, GitClient, GitError, GitRepository, GitSource, GitWorkspace,
 };
 
 use crate::catalog::Repository;
@@ -20,6 +21,8 @@ pub struct RepositoryCopy {
     pub(super) repository: GitRepository,
     /// The bundles whose objects this copy already has.
     pub(super) bundles: Vec<Sha256Digest>,
+    /// The full names of the refs.
+    refs: BTreeSet<String>,
 }
 
 /// The temporary copies of mirrored repositories that a run has made, so that it reads each bundle
@@ -40,10 +43,30 @@ impl RepositoryCopies {
 
 /// The repository that a catalog describes, whatever its status.
 pub fn stored_repository(catalog: &Catalog) -> Option<&Repository> {
-    match &catalog.get(&EntryId::Source)?.contents {
+    match catalog.get(&EntryId::Source)?.contents() {
         EntryContents::Repository(repository) => Some(repository),
         EntryContents::Provider(_) | EntryContents::Module(_) | EntryContents::Archive(_) => None,
     }
+}
+
+/// The record of a repository that was pruned, evicted or deleted.
+pub(super) fn removed_repository(catalog: &Catalog) -> Option<&Repository> {
+    match catalog.removed(&EntryId::Source)? {
+        EntryContents::Repository(repository) => Some(repository),
+        EntryContents::Provider(_) | EntryContents::Module(_) | EntryContents::Archive(_) => None,
+    }
+}
+
+/// The full name of the branch that a `source` with `depth` means, if the repository has it.
+pub(super) fn shallow_branch(source: &GitSource) -> Option<String> {
+    let name = source.reference.as_ref().filter(|_| source.depth.is_some());
+    name.filter(|_| source.commit().is_none()).map(|name| format!("{BRANCH_PREFIX}{name}"))
+}
+
+/// A client for opening a mirror's repositories; `None` if `git` is not installed. A machine that only
+/// carries a mirror need not have it.
+pub(crate) fn local_git(context: &RunContext<'_>) -> Option<GitClient> {
+    context.shared.remote.environment.find_program("git").map(|_| context.local_git())
 }
 
 pub(super) fn bundle_files(catalog: &Catalog) -> Vec<PackageFile> {
@@ -87,7 +110,8 @@ impl RepositoryCopy {
         git: &GitClient,
         sample: Option<&CommitId>,
     ) -> Result<Self, GitError> {
-        Ok(Self { repository: git.create_repository(sample).await?, bundles: Vec::new() })
+        let repository = git.create_repository(sample).await?;
+        Ok(Self { repository, bundles: Vec::new(), refs: BTreeSet::new() })
     }
 
     /// Updates this copy to the refs in `catalog`, and unpacks the bundles that it lacks.
@@ -97,10 +121,12 @@ impl RepositoryCopy {
         catalog: &Catalog,
     ) -> Result<(), Diagnostic> {
         let count = self.bundles.len();
+        let is_first = self.refs.is_empty();
         let damaged = |error: GitError| match error {
             GitError::Failed { .. } => ErrorKind::Verification
                 .error(format!("the mirror's copy of `{}` is damaged", catalog.name()))
-                .caused_by(&error),
+                .caused_by(&error)
+                .hint(mirror.repair_hint()),
             GitError::Offline
             | GitError::SubmoduleOutside(_)
             | GitError::Disk(_)
@@ -112,7 +138,7 @@ impl RepositoryCopy {
         }
         self.set_refs(stored_repository(catalog).unwrap_or(&Repository::default()))?;
 
-        if self.bundles.len() > count {
+        if self.bundles.len() > count || is_first && !self.refs.is_empty() {
             self.repository.check_connectivity().await.map_err(damaged)?;
         }
 
@@ -134,13 +160,17 @@ impl RepositoryCopy {
     }
 
     pub(super) fn set_refs(&mut self, state: &Repository) -> Result<(), GitError> {
+        self.refs = state.refs.keys().cloned().collect();
         self.repository.set_refs(&state.refs, state.head.as_deref())
     }
 
-    /// The commit to check out for `source`. A copy has the whole history, so `depth` does not
-    /// matter.
+    /// The commit to check out for `source`. A copy has the whole history, so `depth` matters only in
+    /// that it prefers a branch to a tag of the same name, as `git clone --branch` does.
     pub(crate) async fn look_up(&self, source: &GitSource) -> Result<CommitLookup, GitError> {
-        self.repository.look_up(&GitSource { depth: None, ..source.clone() }).await
+        let branch = shallow_branch(source).filter(|branch| self.refs.contains(branch));
+        let reference = branch.or(source.reference.clone());
+
+        self.repository.look_up(&GitSource { depth: None, reference, ..source.clone() }).await
     }
 
     /// The commit to check out for `source`; `None` if the copy lacks the ref or its locked commit.

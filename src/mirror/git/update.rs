@@ -14,12 +14,15 @@ use provender_protocols::git::{
     BRANCH_PREFIX, CheckoutJob, CommitLookup, GitClient, GitError, GitSource, Head, Refs,
     TAG_PREFIX, no_such_ref_error,
 };
-use provender_protocols::http::SpecifiedBy;
 use provender_settings::ReleaseRules;
 
-use crate::catalog::{Bundle, KEPT_TAG_PREFIX, Repository};
-use crate::git::copy::{RepositoryCopy, bundle_files, stored_repository};
+use crate::catalog::{Bundle, KEPT_TAG_PREFIX, Repository, replaced_error};
+use crate::git::copy::{
+    RepositoryCopy, bundle_files, removed_repository, shallow_branch, stored_repository,
+};
+use crate::git::hiding::HidingRef;
 use crate::git::name::source_id;
+use crate::git::repair::rewrite_bundles;
 use crate::policy::check_denied_source;
 use crate::{
     Catalog, CatalogId, CatalogSnapshot, Entry, EntryContents, EntryId, Mirror, Overwrite,
@@ -76,9 +79,11 @@ impl RepositoryWriter<'_> {
                 action = Action::WouldFetch;
             }
 
-            let Some((commit, stored)) = found.zip(stored) else { return Ok(None) };
+            let (Some(commit), Some(stored), Some(copy)) = (found, stored, slot) else {
+                return Ok(None);
+            };
             let is_current = self.is_final(source, &stored, &commit, locked)
-                || self.list_origin(source, &stored).await?.new == stored;
+                || !self.has_changes(source, &snapshot.catalog, &stored, copy).await?;
             return Ok(is_current.then_some((commit, action)));
         }
 
@@ -88,10 +93,11 @@ impl RepositoryWriter<'_> {
         {
             (commit, old.clone())
         } else {
-            let update = self.list_origin(source, &old).await?;
+            let update = self.list_origin(source, &snapshot.catalog, &old).await?;
             // As in git, a submodule may have a commit that no branch or tag leads to.
             let unlisted = if job.is_submodule() { source.commit() } else { None };
-            let (commit, new) = self.fetch(source, update, unlisted, slot).await?;
+            let (commit, new) =
+                self.fetch(source, &snapshot.catalog, update, unlisted, slot).await?;
             (commit.ok_or_else(|| no_such_ref_error(source))?, new)
         };
 
@@ -99,7 +105,7 @@ impl RepositoryWriter<'_> {
             return Ok(Some((commit, Action::Failed)));
         }
 
-        if new != old {
+        if new != old || snapshot.catalog.is_unlisted(&EntryId::Source) {
             action = Action::Mirrored;
         }
         self.store_refs(&mut snapshot, source, &old, new, slot).await?;
@@ -153,7 +159,9 @@ impl RepositoryWriter<'_> {
         commit: &CommitId,
         locked: Option<&CommitId>,
     ) -> bool {
-        let is_tag = |name: &String| stored.refs.contains_key(&format!("{TAG_PREFIX}{name}"));
+        let is_branch = shallow_branch(source).is_some_and(|name| stored.refs.contains_key(&name));
+        let is_tag =
+            |name: &String| !is_branch && stored.refs.contains_key(&format!("{TAG_PREFIX}{name}"));
         let is_fixed = match locked {
             Some(locked) => locked == commit,
             None => source.commit().is_some() || source.reference.as_ref().is_some_and(is_tag),
@@ -165,10 +173,27 @@ impl RepositoryWriter<'_> {
         self.git.http.is_none() && !source.is_local() || is_fixed && is_confirmed && !is_checked
     }
 
+    /// Whether the origin has refs that an update would store. `copy` has the `stored` ones.
+    async fn has_changes(
+        &self,
+        source: &GitSource,
+        catalog: &Catalog,
+        stored: &Repository,
+        copy: &RepositoryCopy,
+    ) -> Result<bool, GitError> {
+        let mut new = self.list_origin(source, catalog, stored).await?.new;
+        if self.overwrite == Overwrite::Refuse {
+            copy.leave_out_hiding_refs(catalog, &mut new).await?;
+        }
+
+        Ok(new != *stored)
+    }
+
     /// Asks the origin for its refs.
     async fn list_origin(
         &self,
         source: &GitSource,
+        catalog: &Catalog,
         old: &Repository,
     ) -> Result<RefUpdate, GitError> {
         if !is_encrypted(&source.url) && old.urls.iter().any(|url| is_encrypted(url)) {
@@ -184,20 +209,19 @@ impl RepositoryWriter<'_> {
 
         // Reuse a cached list of the origin's refs only if it changes nothing. It may be older than
         // the refs that another writer has stored since.
-        let overwrite = self.overwrite;
-        let changes_nothing = |refs: &Refs| RefUpdate::new(old, refs, overwrite).new == *old;
-        let origin = self.git.list_refs_unless(source, changes_nothing).await?;
+        let removed = removed_repository(catalog);
+        let plan = |refs: &Refs| RefUpdate::new(old, removed, refs, self.overwrite);
+        let origin =
+            self.git.list_refs_unless(source, |refs: &Refs| plan(refs).new == *old).await?;
 
-        let update = RefUpdate::new(old, &origin, self.overwrite);
-        if let Some(tag) = update.moved_tags.iter().find(|tag| source.may_refer_to_tag(tag)) {
+        let update = plan(&origin);
+        let requested = update.moved_tags.iter().find(|tag| source.may_refer_to_tag(tag));
+        if let (Some(tag), Overwrite::Refuse) = (requested, self.overwrite) {
             return Err(GitError::moved_tag(tag));
         }
 
         for tag in &update.moved_tags {
-            tracing::warn!(
-                "the tag `{tag}` was moved in `{}`; the mirror keeps the old one",
-                old.source
-            );
+            warn_about_moved_tag(old, tag, self.overwrite);
         }
 
         Ok(update)
@@ -208,6 +232,7 @@ impl RepositoryWriter<'_> {
     async fn fetch(
         &self,
         source: &GitSource,
+        catalog: &Catalog,
         RefUpdate { mut new, mut unnamed, .. }: RefUpdate,
         unlisted: Option<CommitId>,
         slot: &mut Option<RepositoryCopy>,
@@ -221,6 +246,13 @@ impl RepositoryWriter<'_> {
         self.git.fetch_objects(&mut copy.repository, source, &objects).await?;
         if let Some(commit) = unlisted {
             self.git.fetch_objects(&mut copy.repository, source, &BTreeSet::from([commit])).await?;
+        }
+
+        if self.overwrite == Overwrite::Refuse {
+            for hiding in copy.leave_out_hiding_refs(catalog, &mut new).await? {
+                check_hiding_ref(&hiding, source, &new.source)?;
+                unnamed.insert(hiding.object);
+            }
         }
 
         copy.set_refs(&new)?;
@@ -261,6 +293,46 @@ impl RepositoryWriter<'_> {
             Err(error) => Err(error),
         }
     }
+}
+
+/// Says what becomes of a `tag` that the origin has moved since the mirror had the `old` refs.
+fn warn_about_moved_tag(old: &Repository, tag: &str, overwrite: Overwrite) {
+    let name = &old.source;
+    if overwrite == Overwrite::Replace {
+        tracing::warn!("replacing the tag `{tag}`, which was moved in `{name}`");
+    } else if old.refs.contains_key(&format!("{TAG_PREFIX}{tag}")) {
+        tracing::warn!("the tag `{tag}` was moved in `{name}`; the mirror keeps the old one");
+    } else {
+        tracing::warn!(
+            "the tag `{tag}` was moved in `{name}` since the mirror had it, and is left out; `provender mirror --replace` accepts it"
+        );
+    }
+}
+
+/// Warns about a ref of `repository` that was left out. Fails if `source` asks for it by its name,
+/// since the origin would give it other files than the mirror.
+fn check_hiding_ref(
+    hiding: &HidingRef,
+    source: &GitSource,
+    repository: &str,
+) -> Result<(), Diagnostic> {
+    if !hiding.is_other_commit {
+        return Ok(());
+    }
+
+    // A full id always means the commit, and without `depth` a tag comes before a branch.
+    if source.depth.is_some()
+        && source.commit().is_none()
+        && source.reference.as_ref() == Some(&hiding.name)
+    {
+        return Err(replaced_error(repository, &hiding.conflict()));
+    }
+
+    tracing::warn!(
+        "in `{repository}`, {}; it is left out, but its commit is kept",
+        hiding.conflict()
+    );
+    Ok(())
 }
 
 /// The commit of `source`, if the mirror has it. The copy may also have objects from an update that
@@ -309,8 +381,15 @@ pub async fn refresh_repository(
     // of other refs.
     let all =
         GitSource { reference: source.commit().map(|commit| commit.to_string()), ..source.clone() };
-    let mut update = RefUpdate::new(&old, origin, writer.overwrite);
-    refuse_tags_moved_since_eviction(&snapshot.catalog, &mut update.new);
+    let update =
+        RefUpdate::new(&old, removed_repository(&snapshot.catalog), origin, writer.overwrite);
+
+    // The server reports the moved tags that the mirror still has.
+    for tag in &update.moved_tags {
+        if !old.refs.contains_key(&format!("{TAG_PREFIX}{tag}")) {
+            warn_about_moved_tag(&old, tag, writer.overwrite);
+        }
+    }
     if update.new.refs.is_empty() {
         return Err(no_such_ref_error(&all).into());
     }
@@ -321,7 +400,8 @@ pub async fn refresh_repository(
             slot = Some(RepositoryCopy::open(git, mirror, &snapshot.catalog).await?);
         }
 
-        let (_, new) = writer.fetch(&all, update, all.commit(), &mut slot).await?;
+        let (_, new) =
+            writer.fetch(&all, &snapshot.catalog, update, all.commit(), &mut slot).await?;
         writer.store_refs(&mut snapshot, &all, &old, new, &mut slot).await?;
     }
 
@@ -331,27 +411,6 @@ pub async fn refresh_repository(
         Ok(())
     };
     mirror.update(&mut snapshot, request).await
-}
-
-/// Leaves out the tags that had other commits when the repository was evicted. Otherwise eviction
-/// would let the origin replace a release unnoticed (promise 3).
-fn refuse_tags_moved_since_eviction(catalog: &Catalog, new: &mut Repository) {
-    let Some(EntryContents::Repository(evicted)) = catalog.evicted(&EntryId::Source) else {
-        return;
-    };
-
-    new.refs.retain(|name, object| {
-        let Some(tag) = name.strip_prefix(TAG_PREFIX) else { return true };
-
-        let is_moved = evicted.displaces(name, object);
-        if is_moved {
-            tracing::warn!(
-                "the tag `{tag}` was moved in `{}` after its eviction, and is left out; `provender mirror --replace` accepts it",
-                evicted.source
-            );
-        }
-        !is_moved
-    });
 }
 
 /// All spellings of a URL share one mirrored repository, so an unencrypted URL must not update a
@@ -366,12 +425,18 @@ struct RefUpdate {
     new: Repository,
     /// The objects that must be kept, but may no longer be reachable from any ref.
     unnamed: BTreeSet<CommitId>,
-    /// The tags that the origin has moved, and for which the mirror keeps the old commits.
+    /// The tags that the origin has moved, and that stay as they were unless they may be replaced.
     moved_tags: Vec<String>,
 }
 
 impl RefUpdate {
-    fn new(old: &Repository, origin: &Refs, overwrite: Overwrite) -> Self {
+    /// `removed` is the record of the repository, if it has left the mirror before.
+    fn new(
+        old: &Repository,
+        removed: Option<&Repository>,
+        origin: &Refs,
+        overwrite: Overwrite,
+    ) -> Self {
         let mut new = old.clone();
         let mut unnamed = BTreeSet::new();
         let mut moved_tags = Vec::new();
@@ -380,12 +445,11 @@ impl RefUpdate {
             let is_reserved =
                 name.strip_prefix(KEPT_TAG_PREFIX).is_some_and(|id| id != object.to_string());
 
-            if overwrite == Overwrite::Refuse
-                && let Some(tag) = name.strip_prefix(TAG_PREFIX)
-                && old.displaces(name, object)
-            {
-                moved_tags.push(tag.to_owned());
-            } else if !is_reserved {
+            let moved =
+                [old].into_iter().chain(removed).find_map(|old| old.moved_tag(name, object));
+            moved_tags.extend(moved.map(str::to_owned));
+
+            if !is_reserved && (moved.is_none() || overwrite == Overwrite::Replace) {
                 unnamed.extend(new.set_ref(name, object));
             }
         }
@@ -421,7 +485,11 @@ async fn store_bundle(
     Ok(Some(bundle))
 }
 
-async fn put_bundle(mirror: &Mirror, id: &CatalogId, path: &Path) -> Result<Bundle, Diagnostic> {
+pub(super) async fn put_bundle(
+    mirror: &Mirror,
+    id: &CatalogId,
+    path: &Path,
+) -> Result<Bundle, Diagnostic> {
     let staged = StagedFile::copy(mirror, id, path).await?;
     let bundle = Bundle { sha256: staged.sha256, size: staged.size };
     let contents =
@@ -430,83 +498,6 @@ async fn put_bundle(mirror: &Mirror, id: &CatalogId, path: &Path) -> Result<Bund
     // Overwriting is safe, because a bundle's file name is its digest.
     staged.put(mirror, id, &Entry::new(contents), Overwrite::Replace).await?;
     Ok(bundle)
-}
-
-/// Replaces the bundles of a repository by a single bundle with the same refs. Objects that are in
-/// no intact bundle are fetched from the origin.
-pub(crate) async fn repair_repository(
-    git: &GitClient,
-    mirror: &Mirror,
-    snapshot: &mut CatalogSnapshot,
-) -> Result<(), Diagnostic> {
-    let urls = stored_repository(&snapshot.catalog).into_iter().flat_map(|stored| &stored.urls);
-    let source =
-        urls.filter_map(|url| GitSource::parse(url).ok()).find(|source| !source.is_local());
-    let mut source = source.ok_or_else(|| {
-        ErrorKind::NotFound
-            .error(format!("the mirror does not know the URL of `{}`", snapshot.catalog.name()))
-            .hint("delete the damaged bundle, and mirror the module again")
-    })?;
-
-    // A third party may have chosen the recorded URLs. Fetching one from this machine's disk, or with
-    // the user's logins, could copy a private repository into the mirror (promise 6).
-    source.specified_by = SpecifiedBy::ThirdParty;
-
-    rewrite_bundles(git, mirror, snapshot, &source).await
-}
-
-async fn rewrite_bundles(
-    git: &GitClient,
-    mirror: &Mirror,
-    snapshot: &mut CatalogSnapshot,
-    source: &GitSource,
-) -> Result<(), Diagnostic> {
-    let id = snapshot.catalog.id.clone();
-    let mut files = bundle_files(&snapshot.catalog);
-    let Some(old) = stored_repository(&snapshot.catalog).cloned() else { return Ok(()) };
-
-    let mut copy = RepositoryCopy::empty(git, old.refs.values().next()).await?;
-    git.fetch_objects(&mut copy.repository, source, &shared_objects(git, source, &old).await?)
-        .await?;
-    for file in &files {
-        if let Err(error) = copy.add_bundle(mirror, file).await {
-            tracing::info!("skipping `{}`: {error}", file.path);
-        }
-    }
-    git.fetch_objects(&mut copy.repository, source, &old.refs.values().cloned().collect()).await?;
-
-    copy.set_refs(&old)?;
-    let path = copy.repository.write_bundle([]).await?;
-    let _lock = mirror.backend().lock_for_writing().await?;
-    let bundle = put_bundle(mirror, &id, path.unchecked()).await?;
-
-    let replace = |catalog: &mut Catalog| {
-        if let Some(Entry { contents: EntryContents::Repository(repository), .. }) =
-            catalog.get_mut(&EntryId::Source)
-        {
-            repository.bundles.retain(|other| *other != bundle && !old.bundles.contains(other));
-            repository.bundles.insert(0, bundle);
-        }
-        Ok(())
-    };
-    mirror.update(snapshot, replace).await?;
-
-    files.retain(|file| file.sha256 != bundle.sha256);
-    let paths: Vec<_> =
-        files.iter().flat_map(|file| [file.path.clone(), file.other_path()]).collect();
-    mirror.backend().delete(&id, &paths).await
-}
-
-/// The objects of the origin's refs that the mirror also has a ref for. Intact bundles may build on
-/// their history.
-async fn shared_objects(
-    git: &GitClient,
-    source: &GitSource,
-    stored: &Repository,
-) -> Result<BTreeSet<CommitId>, GitError> {
-    let origin = git.list_refs(source).await?;
-    let shared = origin.objects().filter(|(name, _)| stored.refs.contains_key(*name));
-    Ok(shared.map(|(_, object)| object.clone()).collect())
 }
 
 #[cfg(test)]
@@ -537,10 +528,10 @@ mod tests {
             ("heads/a/b=1", "heads/a=2", Refuse, "heads/a=2", "1", ""),
             ("tags/v=1", "tags/v=2", Refuse, "tags/v=1", "", "v"),
             ("tags/v=1", "tags/v/x=2", Refuse, "tags/v=1", "", "v/x"),
-            ("tags/v=1", "tags/v=2", Replace, "tags/v=2", "1", ""),
+            ("tags/v=1", "tags/v=2", Replace, "tags/v=2", "1", "v"),
             ("", "tags/provender-kept-x=2", Refuse, "", "", ""),
         ] {
-            let update = RefUpdate::new(&repository(old), &refs(origin), overwrite);
+            let update = RefUpdate::new(&repository(old), None, &refs(origin), overwrite);
 
             assert_eq!(update.new, repository(new), "{old} + {origin}");
             let digits: String =

@@ -19,7 +19,7 @@ use crate::modules::ModuleMirrorRequirement;
 use crate::modules::packages::{CallLabels, call_label};
 use crate::modules::run::{MirrorRoute, ModuleMirrorRun};
 use crate::modules::tree::MirroredModuleTree;
-use crate::{OmissionReason, PackageName};
+use crate::{CatalogId, EntryId, OmissionReason, Overwrite, PackageName};
 
 /// The versions of one module that a run mirrors, or the reason for mirroring none.
 enum SelectedModuleVersions {
@@ -65,6 +65,7 @@ impl NamedModuleWalk<'_, '_> {
         for (module, selection) in modules.iter().zip(selections) {
             match selection.unwrap_or_else(|panic| Err(panic.into())) {
                 Ok(SelectedModuleVersions::Versions(selected)) => {
+                    let selected = self.skip_later_twins(module, selected).await;
                     self.store_in_batches(module, selected, offline).await;
                 }
                 Ok(SelectedModuleVersions::Skipped(reason)) => {
@@ -79,6 +80,35 @@ impl NamedModuleWalk<'_, '_> {
         }
 
         self.store_trees(offline).await;
+    }
+
+    /// Leaves out those of several `versions` that clients would take for stored ones. A version that
+    /// the user names is compared by its files instead.
+    async fn skip_later_twins(
+        &mut self,
+        module: &ModuleMirrorRequirement,
+        mut versions: Vec<ModuleVersion>,
+    ) -> Vec<ModuleVersion> {
+        let MirrorRoute::Storage(_, stored) = self.run.access else { return versions };
+        if module.limit == VersionLimit::Default || self.run.options.overwrite == Overwrite::Replace
+        {
+            return versions;
+        }
+
+        // The writer reports a catalog that cannot be read.
+        let id = CatalogId::Module(module.request.addr.clone());
+        let Ok(snapshot) = stored.mirror.read(&id).await else { return versions };
+
+        versions.retain(|version| {
+            let entry = EntryId::Module(version.normalized());
+            let is_twin = snapshot.catalog.is_later_twin(&entry);
+            if is_twin {
+                let name = PackageName::for_entry(&snapshot.catalog, &entry);
+                self.run.results.skipped.omit(name, OmissionReason::Twin);
+            }
+            !is_twin
+        });
+        versions
     }
 
     /// Stores all modules that the pending trees call, and writes their catalogs after each level.

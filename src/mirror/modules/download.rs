@@ -251,7 +251,7 @@ pub(crate) async fn repair_module(
     let stored = stored_package(&catalog, &file.entry);
     let locked = stored.and_then(|(package, _)| package.commit.as_ref()).map(LockedCommit::trusted);
     let downloader = ModuleStager { origins, mirror, catalog: &catalog.id, dir: &dir, locked };
-    let download = match (&catalog.id, &file.entry, &entry.contents) {
+    let download = match (&catalog.id, &file.entry, entry.contents()) {
         (CatalogId::Module(addr), EntryId::Module(version), _) => {
             downloader.release(addr, version).await?
         }

@@ -61,6 +61,8 @@ pub(crate) struct ModuleMirrorRequirement {
     pub(crate) except: Option<ModuleVersion>,
     /// The name of the root module that has selected `except`.
     pub(crate) required_by: Option<String>,
+    /// The name of the project file that lists the module.
+    pub(crate) listed_in: Option<String>,
     pub(crate) specified_by: SpecifiedBy,
     /// Whether the module comes from a pattern. If so, having no usable release is no error.
     pub(crate) is_matched: bool,
@@ -88,6 +90,7 @@ impl ModuleMirrorRequirement {
             limit,
             except: None,
             required_by: None,
+            listed_in: None,
             specified_by: SpecifiedBy::User,
             is_matched: false,
         }

@@ -197,7 +197,8 @@ impl MirrorModuleReader {
     fn require_listed(&self, catalog: &Catalog, name: &str) -> Result<(), Diagnostic> {
         check_denied_source(catalog, &ReleaseRules::none())?;
 
-        let is_listed = catalog.get(&EntryId::Source).is_some_and(|entry| entry.status.is_listed());
+        let is_listed =
+            catalog.get(&EntryId::Source).is_some_and(|entry| entry.status().is_listed());
         if is_listed { Ok(()) } else { Err(self.not_mirrored(name)) }
     }
 
@@ -218,7 +219,7 @@ pub fn stored_package<'c>(
     id: &EntryId,
 ) -> Option<(&'c ModulePackage, PackageFile)> {
     let entry = catalog.get(id)?;
-    let package = match &entry.contents {
+    let package = match entry.contents() {
         EntryContents::Module(release) => release.package.as_ref()?,
         EntryContents::Archive(archive) => &archive.package,
         EntryContents::Provider(_) | EntryContents::Repository(_) => return None,

@@ -77,7 +77,7 @@ pub(crate) enum OfferedVersions<'r> {
 /// Supplies the module versions in a mirror, for selecting a version without a registry.
 #[derive(Clone, Copy)]
 pub(super) struct StoredVersions<'m> {
-    mirror: &'m Mirror,
+    pub(super) mirror: &'m Mirror,
     offered: OfferedVersions<'m>,
 }
 
@@ -242,10 +242,10 @@ impl CallLabels for MirroringPackageLoader<'_, '_> {
 
 impl OfferedVersions<'_> {
     fn includes(self, catalog: &CatalogId, entry: &Entry) -> bool {
-        let is_listed = entry.status.is_listed();
+        let is_listed = entry.status().is_listed();
         match self {
             Self::Listed => is_listed,
-            Self::ListedOrPruned => is_listed || entry.status.is_pruned(),
+            Self::ListedOrPruned => is_listed || entry.status().is_pruned(),
             Self::OldEnough(rules) => {
                 is_listed && !is_too_new(catalog, entry, rules, Timestamp::now())
             }

@@ -57,7 +57,7 @@ impl MirroredModuleTree {
             is_matched: module.is_matched,
             provider_limit,
             seeds: BTreeMap::new(),
-            required_by: module.required_by.clone(),
+            required_by: module.required_by.clone().or(module.listed_in.clone()),
             is_optional: false,
         };
 

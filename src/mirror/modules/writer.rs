@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 use futures_util::{StreamExt as _, stream};
 use parking_lot::Mutex;
@@ -44,6 +45,10 @@ pub(crate) struct MirrorModuleWriter<'w> {
     options: &'w ModuleOptions,
     pub(super) scratch: ScratchDir,
     snapshots: SingleFlightCache<CatalogId, CatalogSnapshot>,
+    /// For each address with a download, the catalogs of all its spellings before the first one.
+    earlier: SingleFlightCache<CatalogId, Vec<Arc<Catalog>>>,
+    /// How many packages were asked for. Versions are asked for in the order of their origin.
+    count: AtomicUsize,
     copies: RepositoryCopies,
     pending: Mutex<BTreeMap<CatalogId, CatalogChange>>,
 }
@@ -61,7 +66,8 @@ pub(crate) struct StoredPackage {
 
 #[derive(Default)]
 struct CatalogChange {
-    added: Vec<EntryContents>,
+    /// The new packages, in the order in which they were asked for.
+    added: BTreeMap<usize, EntryContents>,
     /// The root modules and files that need each entry.
     requests: BTreeMap<EntryId, BTreeSet<String>>,
 }
@@ -78,6 +84,8 @@ impl<'w> MirrorModuleWriter<'w> {
             options,
             scratch: ScratchDir::new(&options.temp_dir),
             snapshots: SingleFlightCache::default(),
+            earlier: SingleFlightCache::default(),
+            count: AtomicUsize::new(0),
             copies: RepositoryCopies::default(),
             pending: Mutex::default(),
         }
@@ -90,6 +98,7 @@ impl<'w> MirrorModuleWriter<'w> {
         package: &ModulePackage,
         expected: &ExpectedModule,
     ) -> Result<Option<StoredPackage>, ModuleInstallError> {
+        let position = self.count.fetch_add(1, Ordering::Relaxed);
         let (catalog, entry) = match package {
             ModulePackage::Release(addr, version) => {
                 (CatalogId::Module(addr.clone()), EntryId::Module(version.normalized()))
@@ -112,7 +121,7 @@ impl<'w> MirrorModuleWriter<'w> {
         check_refused(&catalog, &entry, &self.origins.policy.rules)?;
         check_denied_source(&catalog, &self.origins.policy.rules)?;
 
-        let stored = self.store_file(package, &catalog, &entry, expected).await?;
+        let stored = self.store_file((package, position), &catalog, &entry, expected).await?;
         Ok(stored
             .map(|stored| StoredPackage { entries: vec![(catalog.id.clone(), entry)], ..stored }))
     }
@@ -120,7 +129,7 @@ impl<'w> MirrorModuleWriter<'w> {
     /// Stores a package that is one file.
     async fn store_file(
         &self,
-        package: &ModulePackage,
+        (package, position): (&ModulePackage, usize),
         catalog: &Catalog,
         entry: &EntryId,
         expected: &ExpectedModule,
@@ -133,8 +142,11 @@ impl<'w> MirrorModuleWriter<'w> {
         if !asks_origin && let Some(kept) = self.read_stored(package, catalog, entry).await? {
             expected.check(&kept.files, &kept.prefix).await?;
 
-            let would_list = !may_fetch && catalog.is_unlisted(entry);
-            let action = if would_list { Action::WouldFetch } else { kept.action };
+            let action = match (catalog.is_unlisted(entry), mode) {
+                (false, _) => kept.action,
+                (true, WriteMode::Write) => Action::Mirrored,
+                (true, WriteMode::DryRun) => Action::WouldFetch,
+            };
             return Ok(Some(StoredPackage { action, ..kept }));
         }
         if !may_fetch {
@@ -155,28 +167,43 @@ impl<'w> MirrorModuleWriter<'w> {
         };
         expected.check(&files, &prefix).await?;
 
-        let is_new = self.merge(&mut catalog.clone(), &contents)?;
+        if overwrite == Overwrite::Refuse {
+            self.check_later_name(&catalog.id, &contents).await?;
+        }
+        let is_new = catalog.clone().merge(contents.clone(), overwrite)?;
         let is_kept = match stored_package(catalog, entry) {
             Some((_, stored)) if !is_new => self.mirror.locate(&stored).await?.is_some(),
             Some(_) | None => false,
         };
 
         file.put(self.mirror, &catalog.id, &Entry::new(contents.clone()), overwrite).await?;
-        self.pending.lock().entry(catalog.id.clone()).or_default().added.push(contents);
+        self.pending.lock().entry(catalog.id.clone()).or_default().added.insert(position, contents);
 
         let action = if is_kept { Action::Kept } else { Action::Mirrored };
         Ok(Some(StoredPackage { files, prefix, action, entries: Vec::new() }))
     }
 
-    /// Adds a downloaded package to `catalog`. Returns whether the catalog has changed.
-    fn merge(&self, catalog: &mut Catalog, contents: &EntryContents) -> Result<bool, Diagnostic> {
-        if let CatalogId::Module(addr) = &catalog.id
-            && self.origins.registry_mirror(addr).is_none()
-        {
-            catalog.allow_repacking(contents);
+    /// Fails if clients would take a downloaded version for one with other files, which the mirror had
+    /// before this run.
+    async fn check_later_name(
+        &self,
+        id: &CatalogId,
+        new: &EntryContents,
+    ) -> Result<(), Diagnostic> {
+        if !matches!(id, CatalogId::Module(_)) {
+            return Ok(());
         }
 
-        catalog.merge(contents.clone(), self.options.overwrite)
+        let read = async || {
+            let mut catalogs = vec![self.mirror.read(id).await?.catalog];
+            for other in self.mirror.other_spellings(id).await? {
+                catalogs.extend(self.mirror.read_intact(&other).await?.map(|found| found.catalog));
+            }
+            Ok::<_, Diagnostic>(catalogs)
+        };
+        let earlier = self.earlier.get_or_try_init(id.clone(), read).await?;
+
+        earlier.iter().try_for_each(|catalog| catalog.check_later_name(id, new))
     }
 
     /// Unpacks the file of an entry, if the mirror has it.
@@ -311,27 +338,17 @@ impl<'w> MirrorModuleWriter<'w> {
     ) -> Result<(), Diagnostic> {
         let mut snapshot = self.mirror.read(id).await?;
         let today = today();
-        let replaced = stored_package(&snapshot.catalog, &EntryId::Source).map(|(_, file)| file);
 
         let update = |catalog: &mut Catalog| {
-            for contents in &change.added {
-                self.merge(catalog, contents)?;
+            for contents in change.added.values() {
+                catalog.merge(contents.clone(), self.options.overwrite)?;
             }
             for (entry, required_by) in &change.requests {
                 catalog.request(entry, today, required_by);
             }
             Ok(())
         };
-        self.mirror.update(&mut snapshot, update).await?;
-
-        // The name of an archive's file is its digest, so `--replace` does not overwrite the old
-        // file. Delete that file now.
-        let current =
-            stored_package(&snapshot.catalog, &EntryId::Source).map(|(package, _)| package.sha256);
-        match replaced.filter(|file| Some(file.sha256) != current) {
-            Some(file) => self.mirror.backend().delete(id, &[file.other_path(), file.path]).await,
-            None => Ok(()),
-        }
+        self.mirror.update(&mut snapshot, update).await
     }
 }
 

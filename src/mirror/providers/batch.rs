@@ -11,8 +11,9 @@ use provender_foundation::address::{PackageId, Platform};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_protocols::signature::Verdict;
 
-use crate::adopt::mark_adopted;
-use crate::catalog::{Checksums, PinnedKeys, ProviderPackage, ProviderRelease, VerifiedKey};
+use crate::catalog::{
+    Checksums, ChecksumsLayout, PinnedKeys, ProviderPackage, ProviderRelease, VerifiedKey,
+};
 use crate::index::entry_files;
 use crate::policy::apply_rules;
 use crate::providers::MirrorProviderWriter;
@@ -41,8 +42,6 @@ pub(super) struct PendingPackage {
     /// All platforms of the release, if `checksums` is a separate document.
     pub(crate) separate_platforms: BTreeSet<Platform>,
     pub(crate) key: Option<VerifiedKey>,
-    /// The file, if this run has written it.
-    pub(crate) written: Option<MirrorPath>,
 }
 
 /// The changes of one run to the catalog of one provider.
@@ -59,7 +58,7 @@ pub(super) struct CatalogBatch {
     pinned: PinnedKeys,
     /// The fingerprints of the keys that have signed the packages of this run.
     signers: BTreeSet<String>,
-    /// Files to delete at the end, unless the catalog has them then.
+    /// Index files to delete at the end, unless the catalog has them then.
     obsolete: BTreeSet<MirrorPath>,
     /// The packages that could not be added to the catalog.
     rejected: Vec<(PackageId, Diagnostic)>,
@@ -76,6 +75,10 @@ impl PendingPackage {
     /// Fails if the package contradicts the digests that `catalog` has for its version. Otherwise
     /// an origin could replace a mirrored release unnoticed (promise 3).
     pub(super) fn check(&self, catalog: &Catalog, overwrite: Overwrite) -> Result<(), Diagnostic> {
+        if overwrite == Overwrite::Refuse {
+            catalog.check_later_name(&catalog.id, &self.contents())?;
+        }
+
         let mut trial = catalog.only(&EntryId::Provider(self.id.version.clone()));
         self.apply(&mut trial, overwrite)
     }
@@ -85,20 +88,22 @@ impl PendingPackage {
         catalog: &mut Catalog,
         overwrite: Overwrite,
     ) -> Result<(), Diagnostic> {
-        let mut release = ProviderRelease {
+        catalog.merge_signed(Entry::new(self.contents()), self.key.as_slice(), overwrite)
+    }
+
+    fn contents(&self) -> EntryContents {
+        let checksums = self.checksums.as_deref().cloned();
+        EntryContents::Provider(ProviderRelease {
             released: self.released,
             protocols: self.protocols.clone(),
-            checksums: self.checksums.as_deref().cloned(),
-            separate_platforms: self.separate_platforms.clone(),
+            checksums: ChecksumsLayout::for_package(
+                &self.id.platform,
+                checksums,
+                &self.separate_platforms,
+            ),
             packages: [(self.id.platform.clone(), self.package.clone())].into(),
             ..ProviderRelease::new(self.id.version.clone())
-        };
-        if release.is_separate() {
-            release.make_separate();
-        }
-
-        let entry = Entry::new(EntryContents::Provider(release));
-        catalog.merge_signed(entry, self.key.as_slice(), overwrite)
+        })
     }
 }
 
@@ -110,7 +115,7 @@ impl CatalogBatch {
         overwrite: Overwrite,
     ) -> Self {
         let catalog = &snapshot.catalog;
-        // A replaced release loses the packages that its new SHA256SUMS does not list.
+        // A replaced release loses the index files of the packages that its new SHA256SUMS does not list.
         let obsolete = match overwrite {
             Overwrite::Replace => paths(catalog, requests.keys().filter_map(|id| catalog.get(id))),
             Overwrite::Refuse => BTreeSet::new(),
@@ -205,7 +210,7 @@ impl CatalogBatch {
                 apply_rules(catalog, &source.policy().rules);
             }
             for id in adopted {
-                mark_adopted(catalog.get_mut(id));
+                catalog.adopt(id);
             }
 
             Ok(results)
@@ -218,7 +223,6 @@ impl CatalogBatch {
 
         for (new, result) in mem::take(&mut self.pending).into_iter().zip(results) {
             if let Err(error) = result {
-                self.obsolete.extend(new.written);
                 self.rejected.push((new.id, error));
             }
         }
@@ -251,11 +255,10 @@ pub fn find_package<'c>(
     Some((release, release.packages.get(&id.platform)?))
 }
 
-/// The packages and index files of `entries`.
+/// The index files of `entries`.
 fn paths<'c>(catalog: &Catalog, entries: impl Iterator<Item = &'c Entry>) -> BTreeSet<MirrorPath> {
     let mut paths = BTreeSet::new();
     for entry in entries {
-        paths.extend(entry.files(&catalog.id).into_iter().map(|file| file.path));
         paths.extend(entry_files(catalog, entry).into_iter().map(|file| file.path));
     }
     paths

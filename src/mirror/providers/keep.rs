@@ -53,8 +53,8 @@ impl ProviderMirrorRun<'_> {
         is_trusted && self.writer.downloader.accepts(&package.verdict)
     }
 
-    /// The outcome for a package that is already stored. A dry run reports it as a change if its
-    /// version is currently unlisted.
+    /// The outcome for a package that is already stored. It counts as a change if clients did not
+    /// see its version before.
     pub(super) fn kept(&self, provider: &ProviderState, id: PackageId) -> PackageOutcome {
         let stored = find_package(&provider.catalog, &id);
         if let Some((release, package)) = stored {
@@ -62,9 +62,11 @@ impl ProviderMirrorRun<'_> {
         }
 
         let entry = EntryId::Provider(id.version.clone());
-        let would_list =
-            self.writer.options.mode == WriteMode::DryRun && provider.catalog.is_unlisted(&entry);
-        let action = if would_list { Action::WouldFetch } else { Action::Kept };
+        let action = match (provider.restored.contains(&entry), self.writer.options.mode) {
+            (false, _) => Action::Kept,
+            (true, WriteMode::Write) => Action::Mirrored,
+            (true, WriteMode::DryRun) => Action::WouldFetch,
+        };
 
         let (verdict, size) =
             stored.map(|(_, package)| (package.verdict.clone(), package.size)).unzip();

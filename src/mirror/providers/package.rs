@@ -256,7 +256,7 @@ impl ProviderMirrorRun<'_> {
         let overwrite = if is_repair { Overwrite::Replace } else { options.overwrite };
         mirror.put(&file, content, overwrite).await?;
 
-        Ok(PendingPackage { written: Some(file.path), ..addition })
+        Ok(addition)
     }
 
     /// Finds the `h1:` hashes of an archive, and checks that it does not contradict the catalog.
@@ -455,7 +455,6 @@ fn addition(
         h1_reported: false,
         from_directory: false,
         verdict,
-        checksums: None,
     };
 
     let key = meta.shasums().and_then(VerifiedKey::from_checksums);
@@ -478,6 +477,5 @@ fn addition(
             .map(|sums| sums.separate_platforms.clone())
             .unwrap_or_default(),
         key,
-        written: None,
     }
 }

@@ -38,7 +38,7 @@ use crate::providers::{ExistingPackageCheck, MirrorProviderWriter, ProviderOptio
 use crate::trust::{TrustPolicy, check_consistency};
 use crate::{
     Catalog, CatalogId, CatalogSnapshot, Entry, EntryId, IndexScope, Mirror, MirrorPath,
-    MirrorPlan, OmissionReason, OmittedPackages, PackageFile, PackageName,
+    MirrorPlan, OmissionReason, OmittedPackages, Overwrite, PackageFile, PackageName,
 };
 
 /// The provider packages that a run has selected, and the outcome for each.
@@ -85,6 +85,8 @@ pub(super) struct ProviderState {
     pub(crate) trust: TrustPolicy,
     /// The packages that the run requires.
     pub(crate) requested: BTreeSet<PackageId>,
+    /// The required versions that clients did not see before the run.
+    pub(crate) restored: BTreeSet<EntryId>,
     batch: tokio::sync::Mutex<CatalogBatch>,
     open_jobs: AtomicUsize,
 }
@@ -136,8 +138,10 @@ impl MirrorProviderWriter<'_> {
         let may_download = self.options.mode == WriteMode::Write;
         let locked = HashesByVersion::new(requirements, may_download.then_some(hasher));
 
+        let mut omitted = passed_over(&resolution);
+        self.skip_later_twins(&mut resolution, &mut omitted).await;
+
         let mut selected = resolution.packages.clone();
-        let omitted = passed_over(&resolution);
         let matched = std::mem::take(&mut resolution.matched);
         let optional = std::mem::take(&mut resolution.optional);
 
@@ -179,6 +183,35 @@ impl MirrorProviderWriter<'_> {
             }
         };
         stream::iter(ids).for_each_concurrent(self.options.jobs, refuse).await;
+    }
+
+    /// Leaves out the releases that the run can do without, if clients would take them for stored ones.
+    async fn skip_later_twins(&self, resolution: &mut Resolution, omitted: &mut OmittedPackages) {
+        if self.options.overwrite == Overwrite::Replace {
+            return;
+        }
+
+        let providers: BTreeSet<_> = resolution.optional.iter().map(|(addr, _)| addr).collect();
+        for addr in providers {
+            // `update_catalog_and_list_jobs` reports a catalog that cannot be read.
+            let Ok(stored) = self.mirror.read(&CatalogId::Provider(addr.clone())).await else {
+                continue;
+            };
+
+            resolution.packages.retain(|id| {
+                let entry = EntryId::Provider(id.version.clone());
+                let is_skipped = id.addr == *addr
+                    && stored.catalog.is_later_twin(&entry)
+                    && resolution.optional.contains(&(id.addr.clone(), id.version.clone()));
+                if is_skipped {
+                    omitted.omit(
+                        PackageName::for_entry(&stored.catalog, &entry),
+                        OmissionReason::Twin,
+                    );
+                }
+                !is_skipped
+            });
+        }
     }
 
     /// Stores exactly these packages, unless the mirror has them.
@@ -263,6 +296,8 @@ impl<'a> ProviderMirrorRun<'a> {
 
         // Restore pruned versions first, because the plan reports missing files only for versions
         // that are listed.
+        let restored =
+            requests.keys().filter(|id| snapshot.catalog.is_unlisted(id)).cloned().collect();
         if may_write && snapshot.revision.is_some() {
             write_restored_versions(mirror, &mut snapshot, &requests).await?;
         }
@@ -295,6 +330,7 @@ impl<'a> ProviderMirrorRun<'a> {
             catalog: Arc::clone(&snapshot.catalog),
             trust: trust.for_adding_to(&snapshot.catalog),
             requested: ids.iter().cloned().collect(),
+            restored,
             batch: CatalogBatch::new(snapshot, requests, damaged, options.overwrite).into(),
             open_jobs: AtomicUsize::new(0),
         });
@@ -570,7 +606,7 @@ async fn write_restored_versions(
     snapshot: &mut CatalogSnapshot,
     requests: &RequestedEntries,
 ) -> Result<(), Diagnostic> {
-    let is_pruned = |id| snapshot.catalog.get(id).is_some_and(|entry| entry.status.is_pruned());
+    let is_pruned = |id| snapshot.catalog.get(id).is_some_and(|entry| entry.status().is_pruned());
     if !requests.keys().any(is_pruned) {
         return Ok(());
     }

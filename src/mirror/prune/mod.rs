@@ -1,16 +1,17 @@
 //! `mirror prune`: removes the entries that nothing needs, of every kind.
 //!
-//! An entry first becomes [`Status::Pruned`], which hides it from clients. Its files are deleted
+//! An entry first becomes [`Status::Pruned`](crate::Status::Pruned), which hides it from clients. Its files are deleted
 //! after a grace period. Until then, a run of `mirror` that needs it lists it again without a
 //! download.
 
 mod needed;
+mod requesters;
 mod retention;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use futures_util::TryStreamExt;
+use futures_util::StreamExt;
 use futures_util::future::BoxFuture;
 use jiff::{SignedDuration, Timestamp};
 use serde::Serialize;
@@ -21,14 +22,15 @@ use provender_packages::report::{Action, WriteMode, pluralize};
 use provender_settings::PROJECT_FILE_NAME;
 
 use crate::adopt::PreviewScope;
+use crate::catalog::Removal;
 use crate::index::entry_files;
 use crate::list::{ListedEntry, Listing};
 use crate::policy::is_old_enough;
 use crate::prune::needed::PackagesToKeep;
 use crate::prune::retention::{PruneAction, Retention};
 use crate::{
-    Catalog, CatalogId, Entry, EntryId, Mirror, MirrorContext, MirrorTargets, Status, UpdateMode,
-    existing_mirror,
+    Catalog, CatalogId, CatalogSnapshot, EntryId, IndexScope, Mirror, MirrorContext, MirrorTargets,
+    UpdateMode, existing_mirror,
 };
 
 const DEFAULT_UNUSED_FOR: Duration = Duration::from_hours(90 * 24);
@@ -40,8 +42,8 @@ pub struct PruneRequest<'a> {
     /// The targets whose packages are kept, in addition to the packages that the project file
     /// needs.
     pub keep: MirrorTargets<'a>,
-    /// How long an entry stays after it was last mirrored or served. `None` means 90 days, and
-    /// requires targets.
+    /// How long an entry stays after it was last mirrored or served. `None` means 90 days,
+    /// requires targets, and keeps the entries of the requesters that are not among them.
     pub unused_for: Option<Duration>,
     /// How long the files of a pruned entry stay.
     pub grace: Duration,
@@ -77,6 +79,12 @@ pub struct PruneReport {
     /// How many unused versions stay only because they are adopted.
     #[serde(skip)]
     pub kept_adopted: usize,
+    /// The unused versions that stay for requesters which the run has not read, by their names.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub kept_for: BTreeMap<String, Vec<String>>,
+    /// The unused versions that stay because their origin has withdrawn or changed them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub kept_withdrawn: Vec<String>,
     /// Whether clients lose an entry whose files stay for the grace period.
     #[serde(skip)]
     pub keeps_files: bool,
@@ -129,20 +137,46 @@ pub async fn prune(
     }
 
     let unused_for = request.unused_for.unwrap_or(DEFAULT_UNUSED_FOR);
-    let retention = Retention {
+    let mut retention = Retention {
         needed,
         unused_for: unused_for.try_into().unwrap_or(SignedDuration::MAX),
         grace: request.grace.try_into().unwrap_or(SignedDuration::MAX),
         includes_adopted: request.include_adopted,
+        needs_evidence: request.unused_for.is_none(),
+        held_modules: BTreeSet::new(),
         now: Timestamp::now(),
         confirmed: None,
     };
+    retention.held_modules = held_modules(&mirror, &retention).await?;
 
     if is_applied {
         apply(context, &mirror, retention, request).await
     } else {
         preview(&mirror, &retention, request).await
     }
+}
+
+/// The module versions that stay for requesters which the run has not read. Their providers stay, too.
+async fn held_modules(
+    mirror: &Mirror,
+    retention: &Retention,
+) -> Result<BTreeSet<String>, Diagnostic> {
+    let mut held = BTreeSet::new();
+    if !retention.needs_evidence {
+        return Ok(held);
+    }
+
+    let mut ids = mirror.backend().catalog_ids().await?;
+    ids.retain(|id| matches!(id, CatalogId::Module(_)));
+    for id in ids {
+        // The plan reports a catalog that cannot be read.
+        let Ok(CatalogSnapshot { catalog, .. }) = mirror.read(&id).await else { continue };
+
+        let kept = retention.entries_to(PruneAction::KeepForOthers, &catalog);
+        held.extend(kept.iter().map(|entry| catalog.entry_name(entry)));
+    }
+
+    Ok(held)
 }
 
 fn no_targets_error() -> Diagnostic {
@@ -205,12 +239,13 @@ async fn apply(
     Box::pin(mirror.adopt_all(context, WriteMode::Write)).await;
 
     if let Err(error) = prune_catalogs(mirror, &catalogs, &retention).await {
-        if !mirror.is_disk_full().await {
+        if !mirror.backend().is_full().await {
             return Err(error);
         }
         prune_full_disk(mirror, &catalogs, &retention).await?;
     }
 
+    Box::pin(mirror.finish_writing()).await?;
     Ok(report)
 }
 
@@ -224,11 +259,34 @@ async fn plan(
     let mut is_any_left = false;
 
     let mut catalogs = mirror.preview_all(PreviewScope::Indexed).await?;
-    while let Some(catalog) = catalogs.try_next().await? {
+    while let Some(catalog) = catalogs.next().await {
+        let catalog = match catalog {
+            Ok(catalog) => catalog,
+            // A damaged catalog costs only its own package. The run fails after pruning the others.
+            Err(error) if error.kind() == ErrorKind::Verification => {
+                plan.report.listing.summary.failures.push(error);
+                is_any_left = true;
+                continue;
+            }
+            Err(error) => return Err(error),
+        };
+
         for (entry, step) in retention.steps(&catalog) {
-            plan.report.kept_adopted += usize::from(step == PruneAction::KeepAdopted);
-            if matches!(step, PruneAction::Keep | PruneAction::KeepAdopted) {
-                is_any_left |= entry.status.is_listed();
+            match step {
+                PruneAction::KeepAdopted => plan.report.kept_adopted += 1,
+                PruneAction::KeepWithdrawn => {
+                    plan.report.kept_withdrawn.push(catalog.entry_name(entry))
+                }
+                PruneAction::KeepForOthers => {
+                    for name in retention.unread_requesters(&catalog.id, entry) {
+                        let kept = plan.report.kept_for.entry(name.clone()).or_default();
+                        kept.push(catalog.entry_name(entry));
+                    }
+                }
+                PruneAction::Keep | PruneAction::Hide | PruneAction::Delete => {}
+            }
+            if !matches!(step, PruneAction::Hide | PruneAction::Delete) {
+                is_any_left |= entry.status().is_listed();
                 continue;
             }
 
@@ -264,7 +322,7 @@ async fn prune_catalogs(
     Ok(())
 }
 
-/// Prunes on a full disk. Writing a catalog needs space, so this deletes the files first. An
+/// Prunes on a full disk or bucket. Writing a catalog needs space, so this deletes the files first. An
 /// interruption loses no needed package: only unused entries lack their files until the next run
 /// (promise 10).
 async fn prune_full_disk(
@@ -309,11 +367,20 @@ async fn prune_catalog(
     let mut snapshot = mirror.read(id).await?;
     let hide = |catalog: &mut Catalog| {
         for entry in retention.entries_to(PruneAction::Hide, catalog) {
-            catalog.insert(Entry { status: Status::Pruned { at: retention.now }, ..entry });
+            catalog.prune(&entry.id(), retention.now);
+        }
+        for (id, names) in retention.ended_requests(catalog) {
+            catalog.withdraw_requests(&id, &names);
         }
         Ok(())
     };
     mirror.update(&mut snapshot, hide).await?;
+
+    if mirror.backend().owns_strays() {
+        let scope = IndexScope::Entries(BTreeSet::new());
+        let plan = mirror.backend().plan(&snapshot.catalog, &scope).await?;
+        mirror.backend().delete(id, &plan.strays).await?;
+    }
 
     let expired = retention.entries_to(PruneAction::Delete, &snapshot.catalog);
     if expired.is_empty() {
@@ -327,10 +394,19 @@ async fn prune_catalog(
     let remove = |catalog: &mut Catalog| {
         for entry in &expired {
             if catalog.get(&entry.id()) == Some(entry) {
-                catalog.remove(&entry.id());
+                catalog.remove(&entry.id(), None, Removal::Deleted);
             }
         }
         Ok(())
     };
-    mirror.update(&mut snapshot, remove).await
+    mirror.update(&mut snapshot, remove).await?;
+
+    // Another writer may have listed an entry again, just before its files were deleted.
+    for entry in &expired {
+        if snapshot.catalog.get(&entry.id()).is_some_and(|entry| entry.status().is_listed()) {
+            mirror.remove_missing(&mut snapshot, &entry.id()).await?;
+        }
+    }
+
+    Ok(())
 }

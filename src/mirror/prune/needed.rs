@@ -13,6 +13,7 @@ use provender_packages::report::{SilentReporter, WriteMode};
 use provender_settings::display_path_in_repository;
 
 use crate::modules::{ModuleMirrorRun, ModuleOptions, OfferedVersions};
+use crate::prune::requesters::ReadRequesters;
 use crate::requirements::{
     MirrorRequirements, NameSource, NamedPackages, RequirementOptions, RequirementsGap,
     StoredNames, TargetGroup, TargetGroups,
@@ -32,6 +33,8 @@ pub(super) struct PackagesToKeep {
     has_all_modules: bool,
     /// Whether there is any root module, lock file, or package in a project file.
     pub(super) has_targets: bool,
+    /// Whose needs these are.
+    pub(super) requesters: ReadRequesters,
 }
 
 impl PackagesToKeep {
@@ -51,8 +54,16 @@ impl PackagesToKeep {
 
         let stored = StoredNames::new(context, location);
         let mut needed = Self { has_all_modules: targets.providers_only, ..Self::default() };
+        if targets.is_recursive || context.project.file().is_some() {
+            needed.requesters.add_search(&context.dir);
+        }
+        if let Some(project) = context.project_of_mirror(location)? {
+            needed.requesters.add_search(&project.dir);
+        }
+
         for group in &groups {
             needed.has_targets |= !group.is_empty();
+            needed.requesters.add_group(group);
 
             let named = &named_packages(group, &stored).await?;
             let mut requirements = needed.add(group, named, mirror, OfferedVersions::Listed).await;

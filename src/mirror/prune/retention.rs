@@ -13,6 +13,7 @@ use provender_packages::provider::{
 
 use crate::policy::{is_old_enough, is_too_new};
 use crate::prune::needed::PackagesToKeep;
+use crate::prune::requesters::is_module;
 use crate::{Catalog, CatalogId, Entry, EntryId, EntryOrigin, Status};
 
 /// The rules by which `mirror prune` decides which catalog entries to keep.
@@ -25,6 +26,10 @@ pub(super) struct Retention {
     pub(crate) grace: SignedDuration,
     /// Whether adopted entries may be pruned. Others may use them without our knowing.
     pub(crate) includes_adopted: bool,
+    /// Whether an entry stays for a requester that the run has not read.
+    pub(crate) needs_evidence: bool,
+    /// The modules that stay for such a requester, by the names under which they request providers.
+    pub(crate) held_modules: BTreeSet<String>,
     pub(crate) now: Timestamp,
     /// The entries whose removal the user has confirmed. If this is set, all other entries stay.
     pub(crate) confirmed: Option<BTreeSet<(CatalogId, EntryId)>>,
@@ -36,6 +41,10 @@ pub(super) enum PruneAction {
     Keep,
     /// The entry is unused, but stays because it is adopted.
     KeepAdopted,
+    /// The entry is unused here, but one of its requesters was not read.
+    KeepForOthers,
+    /// The entry is unused, but its origin no longer has it, so this may be the only copy.
+    KeepWithdrawn,
     Hide,
     /// The entry's files are deleted, and then the entry itself.
     Delete,
@@ -53,10 +62,7 @@ impl Retention {
         &self,
         catalog: &'c Catalog,
     ) -> impl Iterator<Item = (&'c Entry, PruneAction)> {
-        let selected = self.selected_versions(catalog);
-        // Keep all versions of an address that has published releases. A server never asks an
-        // upstream for such an address (promise 9), so a pruned version could not be fetched again.
-        let is_origin = catalog.has_own_releases();
+        let is_required = self.requirement_test(catalog);
 
         catalog.entries().map(move |entry| {
             let key = (catalog.id.clone(), entry.id());
@@ -64,20 +70,78 @@ impl Retention {
                 return (entry, PruneAction::Keep);
             }
 
-            let is_required =
-                is_origin || selected.contains(&key.1) || self.needed.has_module(&key);
-            (entry, self.step(entry, is_required))
+            (entry, self.step(&catalog.id, entry, is_required(entry)))
         })
     }
 
-    fn step(&self, entry: &Entry, is_required: bool) -> PruneAction {
-        match entry.status {
+    /// The requesters of `entry` whose needs the run does not know.
+    pub(super) fn unread_requesters<'e>(
+        &self,
+        catalog: &CatalogId,
+        entry: &'e Entry,
+    ) -> impl Iterator<Item = &'e String> {
+        entry.required_by().iter().filter(move |name| {
+            if is_module(name) {
+                self.held_modules.contains(*name)
+            } else {
+                !self.needed.requesters.contains(name, catalog)
+            }
+        })
+    }
+
+    /// The names that the run has read, of entries that they no longer need and that stay for others.
+    /// Without them, the run of the last requester can remove the entry.
+    pub(super) fn ended_requests(&self, catalog: &Catalog) -> Vec<(EntryId, BTreeSet<String>)> {
+        let is_required = self.requirement_test(catalog);
+
+        let mut ended = Vec::new();
+        for entry in catalog.entries().filter(|entry| !is_required(entry)) {
+            if self.unread_requesters(&catalog.id, entry).next().is_some() {
+                let mut names = entry.required_by().clone();
+                names.retain(|name| self.needed.requesters.contains(name, &catalog.id));
+                ended.extend((!names.is_empty()).then(|| (entry.id(), names)));
+            }
+        }
+
+        ended
+    }
+
+    /// Says whether the run's targets need an entry of `catalog`.
+    fn requirement_test(&self, catalog: &Catalog) -> impl Fn(&Entry) -> bool {
+        let selected = self.selected_versions(catalog);
+        // Keep all versions of an address that has published releases. A server never asks an
+        // upstream for such an address (promise 9), so a pruned version could not be fetched again.
+        let is_origin = catalog.has_own_releases();
+
+        move |entry| {
+            let key = (catalog.id.clone(), entry.id());
+            is_origin || selected.contains(&key.1) || self.needed.has_module(&key)
+        }
+    }
+
+    fn step(&self, catalog: &CatalogId, entry: &Entry, is_required: bool) -> PruneAction {
+        let is_withdrawn = !entry.upstream().is_empty();
+
+        match *entry.status() {
             Status::Listed if !is_required && !self.is_recently_requested(entry) => {
-                let is_protected = entry.origin == EntryOrigin::Adopted && !self.includes_adopted;
-                if is_protected { PruneAction::KeepAdopted } else { PruneAction::Hide }
+                if is_withdrawn {
+                    PruneAction::KeepWithdrawn
+                } else if entry.origin() == EntryOrigin::Adopted && !self.includes_adopted {
+                    PruneAction::KeepAdopted
+                } else if self.needs_evidence
+                    && self.unread_requesters(catalog, entry).next().is_some()
+                {
+                    PruneAction::KeepForOthers
+                } else {
+                    PruneAction::Hide
+                }
             }
             Status::Pruned { at } if !is_required && self.now.duration_since(at) >= self.grace => {
-                PruneAction::Delete
+                if is_withdrawn {
+                    PruneAction::KeepWithdrawn
+                } else {
+                    PruneAction::Delete
+                }
             }
             Status::HeldBack { .. } if is_old_enough(entry, self.now) => PruneAction::Delete,
             Status::Listed
@@ -91,14 +155,15 @@ impl Retention {
     /// the time counts from the end of that day.
     fn is_recently_requested(&self, entry: &Entry) -> bool {
         let since = self.now.checked_sub(self.unused_for).unwrap_or(Timestamp::MIN);
-        !self.unused_for.is_zero() && entry.requested >= Some(Offset::UTC.to_datetime(since).date())
+        !self.unused_for.is_zero()
+            && entry.requested() >= Some(Offset::UTC.to_datetime(since).date())
     }
 
     /// The versions of a provider that the requirements select among those that clients see.
     fn selected_versions(&self, catalog: &Catalog) -> BTreeSet<EntryId> {
         let CatalogId::Provider(addr) = &catalog.id else { return BTreeSet::new() };
 
-        let listed = catalog.entries().rev().filter(|entry| entry.status.is_listed());
+        let listed = catalog.entries().rev().filter(|entry| entry.status().is_listed());
         let listed = listed.filter_map(Entry::release).map(|release| release.version.clone());
         let newest_first: Vec<Version> = listed.collect();
 
@@ -144,6 +209,8 @@ fn choose<'v>(
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use provender_foundation::address::ProviderAddr;
 
     use super::*;
@@ -158,6 +225,8 @@ mod tests {
             unused_for: SignedDuration::from_hours(10 * 24),
             grace: SignedDuration::from_hours(5 * 24),
             includes_adopted: false,
+            needs_evidence: true,
+            held_modules: BTreeSet::new(),
             now: day(20),
             confirmed: None,
         };
@@ -174,11 +243,16 @@ mod tests {
             (Status::HeldBack { until: Some(day(21)) }, None, false, PruneAction::Keep),
             (Status::HeldBack { until: Some(day(19)) }, None, false, PruneAction::Delete),
         ] {
-            let contents = EntryContents::Provider(ProviderRelease::new(Version::new(1, 0, 0)));
             let requested = requested.map(|day| jiff::civil::date(2026, 3, day));
-            let entry = Entry { status, requested, ..Entry::new(contents) };
+            let contents = json!({ "provider": { "version": "1.0.0" } });
+            let entry = json!({ "status": status, "requested": requested, "contents": contents });
+            let entry: Entry = serde_json::from_value(entry).unwrap();
 
-            assert_eq!(retention.step(&entry, is_required), expected, "{entry:?}");
+            assert_eq!(
+                retention.step(&"providers/a.test/a/b".parse().unwrap(), &entry, is_required),
+                expected,
+                "{entry:?}"
+            );
         }
     }
 
@@ -190,14 +264,16 @@ mod tests {
         });
 
         let mut catalog = Catalog::new(CatalogId::Provider(addr));
-        catalog.insert(shown.clone());
-        catalog.insert(later);
+        catalog.insert_unchecked(shown.clone());
+        catalog.insert_unchecked(later);
 
         let retention = Retention {
             needed: PackagesToKeep::default(),
             unused_for: SignedDuration::ZERO,
             grace: SignedDuration::ZERO,
             includes_adopted: false,
+            needs_evidence: true,
+            held_modules: BTreeSet::new(),
             now: Timestamp::UNIX_EPOCH,
             confirmed: Some([(catalog.id.clone(), shown.id())].into()),
         };

@@ -14,15 +14,15 @@ use provender_packages::context::{MirrorAccess, MirrorLocation};
 use provender_packages::report::WriteMode;
 use provender_settings::ReleaseRules;
 
-use crate::catalog::ProviderRelease;
+use crate::catalog::Removal;
 use crate::git::repository_id;
-use crate::layout::unpacked_provider;
+use crate::layout::{UNLISTED_DIR, unpacked_provider};
 use crate::list::ListedEntry;
 use crate::policy::apply_rules;
 use crate::publish::id::ADDRESS_HINT;
 use crate::{
-    Catalog, CatalogId, CatalogSnapshot, Confirmation, Entry, EntryContents, EntryId, EntryOrigin,
-    Mirror, MirrorContext, existing_mirror,
+    Catalog, CatalogId, CatalogSnapshot, Confirmation, Entry, EntryId, Mirror, MirrorContext,
+    existing_mirror,
 };
 
 /// Which package `mirror delete` removes, and from which mirror.
@@ -112,8 +112,10 @@ async fn find_candidates(
 
     let repository = repository_id(text.trim_start_matches("git::"));
     for id in mirror.backend().catalog_ids().await? {
+        let is_named = |snapshot: CatalogSnapshot| snapshot.catalog.name() == text;
         if matches!(id, CatalogId::Repository(_) | CatalogId::Archive(_))
-            && (repository.as_ref() == Some(&id) || mirror.read(&id).await?.catalog.name() == text)
+            && (repository.as_ref() == Some(&id)
+                || mirror.read_intact(&id).await?.is_some_and(is_named))
         {
             found.insert((id, EntryId::Source));
         }
@@ -162,8 +164,8 @@ async fn delete_entry(
     let id = &planned.id();
     let begin = |catalog: &mut Catalog| {
         // A package that no index lists has no entry yet.
-        if planned.status.is_denied() && catalog.get(id).is_none() {
-            catalog.insert(without_packages(planned.clone()));
+        if planned.status().is_denied() && catalog.get(id).is_none() {
+            catalog.apply_status(id, planned.status().clone());
         }
 
         begin_deletion(catalog, id, rules).ok_or_else(|| {
@@ -176,16 +178,16 @@ async fn delete_entry(
     delete_strays(mirror, snapshot, id).await?;
 
     let finish = |catalog: &mut Catalog| {
-        if let Some(entry) = catalog.get(id).filter(|entry| entry.status.is_denied()) {
-            catalog.insert(without_packages(entry.clone()));
+        if catalog.get(id).is_some_and(|entry| entry.status().is_denied()) {
+            catalog.remove(id, None, Removal::Deleted);
         }
         Ok(())
     };
     mirror.update(snapshot, finish).await
 }
 
-/// Prepares `catalog` for the deletion of entry `id`, before any file is removed. It keeps the
-/// digests and any denial, so that the version cannot come back with other content.
+/// Prepares `catalog` for the deletion of entry `id`, before any file is removed: clients no
+/// longer see the entry, and a published version cannot come back.
 ///
 /// Returns the entry whose files the caller has to delete. Returns `None` for an entry that may not
 /// be deleted, because it is neither an own release nor denied.
@@ -194,39 +196,22 @@ fn begin_deletion(catalog: &mut Catalog, id: &EntryId, rules: &ReleaseRules) -> 
     let mut decided = catalog.only(id);
     apply_rules(&mut decided, rules);
     let denial =
-        |catalog: &Catalog| catalog.get(id).filter(|entry| entry.status.is_denied()).cloned();
+        |catalog: &Catalog| catalog.get(id).filter(|entry| entry.status().is_denied()).cloned();
     if let (None, Some(entry)) = (denial(catalog), denial(&decided)) {
-        catalog.insert(entry);
+        catalog.apply_status(id, entry.status().clone());
     }
     let denied = denial(catalog);
 
-    if let Some(mut published) = catalog.immutable_entry(id).cloned() {
-        catalog.delete_published(id);
-        if let Some(denied) = denied {
-            published.status = denied.status.clone();
-            catalog.insert(without_packages(denied));
+    let Some(published) = catalog.immutable_entry(id) else { return denied };
+    let deleted = match denied {
+        Some(denied) if !denied.is_published() => {
+            Entry::withheld(published.contents().clone(), denied.status().clone())
         }
-        return Some(published);
-    }
+        Some(_) | None => published.clone(),
+    };
 
-    let denied = denied?;
-    if !denied.files(&catalog.id).is_empty() {
-        catalog.keep_digests(id);
-    }
-    Some(denied)
-}
-
-/// The entry as if it had been denied before it was mirrored. Only versions have such entries.
-fn without_packages(mut entry: Entry) -> Entry {
-    match &mut entry.contents {
-        EntryContents::Provider(release) => {
-            *release = ProviderRelease::new(release.version.clone());
-        }
-        EntryContents::Module(release) => release.package = None,
-        EntryContents::Repository(_) | EntryContents::Archive(_) => {}
-    }
-
-    Entry { origin: EntryOrigin::Added, provenance: None, ..entry }
+    catalog.delete_published(id);
+    Some(deleted)
 }
 
 /// Deletes the packages of a provider version that its catalog lacks. The tools would install them
@@ -241,7 +226,9 @@ async fn delete_strays(
         return Ok(());
     };
 
-    let mut found = mirror.find_by_path(addr, &catalog.id.package_dir()).await?;
+    let dir = catalog.id.package_dir();
+    let mut found = mirror.find_by_path(addr, &dir).await?;
+    found.extend(mirror.find_by_path(addr, &dir.join(UNLISTED_DIR)).await?);
     found.retain(|package| package.id.version == *version);
 
     let mut strays = Vec::new();

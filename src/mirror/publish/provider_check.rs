@@ -18,7 +18,9 @@ use provender_protocols::signature::{
 };
 
 use crate::EntryContents;
-use crate::catalog::{Checksums, ProviderPackage, ProviderRelease, VerifiedKey, base64_bytes};
+use crate::catalog::{
+    Checksums, ChecksumsLayout, ProviderPackage, ProviderRelease, VerifiedKey, base64_bytes,
+};
 use crate::publish::error::invalid;
 
 pub(super) const EXPORT_HINT: &str = "export the public key with `gpg --armor --export KEY_ID > release.asc`, and pass `--key release.asc`";
@@ -115,7 +117,7 @@ pub(super) fn check_provider(
     };
     let release = ProviderRelease {
         protocols: manifest.protocols.clone(),
-        checksums: Some(checksums),
+        checksums: ChecksumsLayout::Joint(checksums),
         packages,
         ..ProviderRelease::new(version.clone())
     };
@@ -190,7 +192,6 @@ fn check_archive(
         sha256,
         size: path.metadata().map_err(DiskError::wrap("read", path))?.len(),
         h1: contents.h1_zip,
-        checksums: None,
         h1_reported: false,
         from_directory: false,
         verdict: Verdict::Signed {

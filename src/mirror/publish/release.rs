@@ -105,7 +105,7 @@ impl Release {
             _ => return Err(invalid("the upload does not match the kind of its address")),
         };
 
-        contents.validate(&self.id.catalog()).map_err(invalid)?;
+        contents.check_addition(&self.id.catalog(), None).map_err(invalid)?;
 
         let source = self.source.clone().sanitized();
         let provenance = Provenance { date: Timestamp::now(), token: self.token.clone(), source };

@@ -132,7 +132,7 @@ impl CheckedRelease {
         stored: &Catalog,
         entry: &Entry,
     ) -> Result<Vec<(PackageFile, StagedFile)>, StoreError> {
-        let files = Entry { status: entry.status.clone(), ..self.entry.clone() }.files(&stored.id);
+        let files = self.entry.contents().files(&stored.id, entry.status());
 
         let mut missing = Vec::new();
         for (file, path) in files.into_iter().zip(&self.files.archives) {

@@ -26,6 +26,7 @@ pub use targets::MirrorTargets;
 pub(crate) use targets::{TargetGroup, TargetGroups};
 
 use std::collections::BTreeSet;
+use std::path::Path;
 
 use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::Diagnostic;
@@ -80,6 +81,13 @@ pub(crate) struct RequirementOptions {
     pub(crate) lock_files: LockFileRule,
     /// Whether called modules are only read, to find the providers that they require.
     pub(crate) providers_only: bool,
+}
+
+impl TargetGroup<'_> {
+    /// The paths of the project files whose packages are required.
+    pub(crate) fn project_files(&self) -> impl Iterator<Item = &Path> {
+        self.projects.iter().map(|project| project.path.as_path())
+    }
 }
 
 impl RequirementOptions {

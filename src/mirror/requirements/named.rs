@@ -170,8 +170,11 @@ impl NamedPackageCollector<'_> {
 
             let request =
                 ModuleRequest { addr: addr.clone(), constraints: Some(block.constraints.clone()) };
-            let limit = self.block_selection(project, block.latest).limit;
-            self.named.modules.push(ModuleMirrorRequirement::new(request, limit));
+            let selection = self.block_selection(project, block.latest);
+            self.named.modules.push(ModuleMirrorRequirement {
+                listed_in: selection.file.map(display_path_in_repository),
+                ..ModuleMirrorRequirement::new(request, selection.limit)
+            });
         }
 
         names
@@ -282,6 +285,7 @@ impl NamedPackageCollector<'_> {
                 self.named.modules.push(ModuleMirrorRequirement {
                     specified_by,
                     is_matched: true,
+                    listed_in: selection.file.map(display_path_in_repository),
                     ..ModuleMirrorRequirement::new(request, selection.limit)
                 });
             }

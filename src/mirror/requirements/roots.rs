@@ -192,6 +192,7 @@ impl RequirementOptions {
             limit: self.limit,
             except: version.clone(),
             required_by: Some(by.to_owned()),
+            listed_in: None,
             specified_by: SpecifiedBy::from(call.origin),
             is_matched: false,
         })

@@ -72,7 +72,7 @@ impl MirrorModules {
         let id = EntryId::Module(version.normalized());
         let target = PullTarget::Module(addr.clone(), version.clone());
         let is_listed =
-            |catalog: &Catalog| catalog.get(&id).is_some_and(|entry| entry.status.is_listed());
+            |catalog: &Catalog| catalog.get(&id).is_some_and(|entry| entry.status().is_listed());
         let catalog = self.reader.catalog_with(&catalog, &target, is_listed).await?;
 
         if let Some(error) = catalog.get(&id).and_then(|entry| self.unlisted(addr, version, entry))
@@ -96,7 +96,7 @@ impl MirrorModules {
         version: &ModuleVersion,
         entry: &Entry,
     ) -> Option<Diagnostic> {
-        (!entry.status.is_listed()).then(|| self.reader.unlisted(addr, version, &entry.status))
+        (!entry.status().is_listed()).then(|| self.reader.unlisted(addr, version, entry.status()))
     }
 }
 
@@ -134,7 +134,7 @@ impl ModuleMirror for MirrorModules {
         addr: &ModuleAddr,
     ) -> Result<Vec<(ModuleVersion, Option<Diagnostic>)>, Diagnostic> {
         let version = |entry: &Entry| {
-            let EntryContents::Module(release) = &entry.contents else { return None };
+            let EntryContents::Module(release) = entry.contents() else { return None };
             Some((release.version.clone(), self.unlisted(addr, &release.version, entry)))
         };
 

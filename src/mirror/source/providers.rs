@@ -79,15 +79,17 @@ impl MirrorSource {
         let key = EntryId::Provider(id.version.clone());
         let target = PullTarget::Provider(id.clone());
         let is_listed = |catalog: &Catalog| {
-            let listed =
-                catalog.get(&key).filter(|entry| entry.status.is_listed()).and_then(Entry::release);
+            let listed = catalog
+                .get(&key)
+                .filter(|entry| entry.status().is_listed())
+                .and_then(Entry::release);
             listed.is_some_and(|release| release.packages.contains_key(&id.platform))
         };
         let catalog = CatalogId::Provider(id.addr.clone());
         let catalog = self.reader.catalog_with(&catalog, &target, is_listed).await?;
 
         let entry = catalog.get(&key);
-        if let Some(Entry { status, .. }) = entry.filter(|entry| !entry.status.is_listed()) {
+        if let Some(status) = entry.map(Entry::status).filter(|status| !status.is_listed()) {
             return Err(SourceError::NotFound(self.reader.unlisted(&id.addr, &id.version, status)));
         }
 
@@ -180,7 +182,8 @@ impl MirrorSource {
 /// Merges the listed versions of a catalog with the uncataloged versions in `others`. A version
 /// that the catalog hides stays unavailable.
 fn available_versions(catalog: &Catalog, others: &AvailableVersions) -> AvailableVersions {
-    let releases = || catalog.entries().filter_map(|entry| Some((&entry.status, entry.release()?)));
+    let releases =
+        || catalog.entries().filter_map(|entry| Some((entry.status(), entry.release()?)));
     let cataloged = releases().flat_map(|(_, release)| {
         release.packages.keys().map(|platform| (release.version.clone(), platform.clone()))
     });
@@ -205,7 +208,7 @@ fn available_versions(catalog: &Catalog, others: &AvailableVersions) -> Availabl
                     .into_iter()
                     .flat_map(|release| release.protocols.clone()),
             );
-            entry.is_none_or(|entry| entry.status.is_listed())
+            entry.is_none_or(|entry| entry.status().is_listed())
         },
     );
 

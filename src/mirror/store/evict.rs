@@ -10,6 +10,7 @@ use std::sync::Arc;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::task::run_cpu_bound;
 
+use crate::catalog::Removal;
 use crate::trust::check_consistency;
 use crate::{
     Catalog, CatalogSnapshot, Entry, EntryId, EntryOrigin, IndexScope, Mirror, PackageFile,
@@ -31,8 +32,7 @@ impl Mirror {
             };
 
             let files = entry.files(&catalog.id);
-            catalog.keep_digests(id);
-            catalog.remove(id);
+            catalog.remove(id, None, Removal::Evicted);
             Ok(files)
         };
 
@@ -54,13 +54,12 @@ impl Mirror {
     ) -> Result<(), Diagnostic> {
         self.refresh(snapshot).await?;
 
-        let paths = [file.path.clone(), file.other_path()];
         let current = snapshot.catalog.get(&file.entry).map(|entry| entry.files(&file.catalog));
-        if current.iter().flatten().any(|current| paths.contains(&current.path)) {
+        if current.iter().flatten().any(|current| file.is_at(&current.path)) {
             return Ok(());
         }
 
-        self.backend().delete(&file.catalog, &paths).await?;
+        self.backend().delete(&file.catalog, &[file.path.clone(), file.other_path()]).await?;
         self.forget_missing(snapshot, &file.entry).await
     }
 
@@ -74,7 +73,20 @@ impl Mirror {
     ) -> Result<(), Diagnostic> {
         self.refresh(snapshot).await?;
 
-        let entry = snapshot.catalog.get(id).filter(|entry| entry.origin == EntryOrigin::Pulled);
+        if snapshot.catalog.get(id).is_some_and(|entry| entry.origin() == EntryOrigin::Pulled) {
+            self.remove_missing(snapshot, id).await?;
+        }
+
+        Ok(())
+    }
+
+    /// Removes the packages of the entry `id` whose files are gone.
+    pub(crate) async fn remove_missing(
+        &self,
+        snapshot: &mut CatalogSnapshot,
+        id: &EntryId,
+    ) -> Result<(), Diagnostic> {
+        let entry = snapshot.catalog.get(id);
         let files = entry.map(|entry| entry.files(&snapshot.catalog.id)).unwrap_or_default();
         for file in files {
             if self.locate(&file).await?.is_some() {
@@ -83,8 +95,7 @@ impl Mirror {
 
             let remove = |catalog: &mut Catalog| {
                 if catalog.get(id).is_some_and(|entry| entry.files(&catalog.id).contains(&file)) {
-                    catalog.keep_digests(id);
-                    catalog.remove_package(&file);
+                    catalog.remove(id, file.platform.as_ref(), Removal::Evicted);
                 }
                 Ok(())
             };

@@ -37,14 +37,6 @@ impl Mirror {
             result => Ok(result?),
         }
     }
-
-    /// Whether the mirror is a directory on a full disk. Slow, so ask only after a failure.
-    pub(crate) async fn is_disk_full(&self) -> bool {
-        match self.backend().local_dir().map(Path::to_owned) {
-            Some(dir) => run_blocking(move || fs::is_disk_full(&dir)).await,
-            None => false,
-        }
-    }
 }
 
 fn list_top_dirs(root: &Path) -> Result<(), DiskError> {

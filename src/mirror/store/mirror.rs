@@ -6,7 +6,8 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::stream::{self, BoxStream, StreamExt};
+use futures_util::future::ready;
+use futures_util::stream::{self, BoxStream, StreamExt, TryStreamExt};
 use jiff::Timestamp;
 use jiff::civil::Date;
 use jiff::tz::Offset;
@@ -15,12 +16,13 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::{DiskError, FileLock, TempFile, copy_hashed_to};
 use provender_foundation::hash::Sha256Digest;
 
-use crate::backend::MirrorWrite;
-use crate::catalog::{Catalog, CatalogId, Entry, EntryId};
+use crate::backend::{MAX_CONCURRENT_REQUESTS, MirrorWrite};
+use crate::catalog::{Catalog, CatalogId, Entry, EntryId, Removal};
 use crate::layout::PackageFile;
 use crate::plan::{IndexScope, MirrorPlan};
 use crate::store::pulled::{Quota, mark_pulled};
 use crate::store::read_only::{CatalogSnapshot, ReadOnlyMirror};
+use crate::store::uploads::OwnUploads;
 
 /// How often a catalog update is attempted when it keeps losing the race against other writers.
 const MAX_ATTEMPTS: u32 = 200;
@@ -40,6 +42,7 @@ pub struct Mirror {
     read_only: ReadOnlyMirror,
     /// The size limit of a pull-through server; `None` for other writers. See [`Self::for_pull`].
     quota: Option<Arc<dyn Quota>>,
+    pub(super) uploads: Arc<OwnUploads>,
 }
 
 /// What to do if a package exists with other bytes.
@@ -56,6 +59,8 @@ pub(crate) struct UnindexedCatalog<T> {
     pub(crate) result: T,
     /// The entries whose index files may have changed.
     changed: BTreeSet<EntryId>,
+    /// The packages to delete once no index file lists them.
+    replaced: Vec<PackageFile>,
     /// Tells `mirror verify` that the files still differ from the catalog.
     _lock: Option<FileLock>,
 }
@@ -71,14 +76,14 @@ impl Deref for Mirror {
 impl Mirror {
     pub(crate) fn new(backend: Arc<dyn MirrorWrite>) -> Self {
         let read_only = ReadOnlyMirror::new(Arc::clone(&backend));
-        Self { backend, read_only, quota: None }
+        Self { backend, read_only, quota: None, uploads: Arc::default() }
     }
 
     /// Returns a handle for a pull-through server: each package must reserve space from `quota`,
-    /// and new entries are marked as pulled.
+    /// and new entries are marked as pulled. It counts as a writer of its own.
     #[must_use]
     pub fn for_pull(&self, quota: Arc<dyn Quota>) -> Self {
-        Self { quota: Some(quota), ..self.clone() }
+        Self { quota: Some(quota), uploads: Arc::default(), ..self.clone() }
     }
 
     /// The storage. Writing to it directly does not update catalogs or index files.
@@ -103,17 +108,17 @@ impl Mirror {
         Ok(snapshot)
     }
 
-    /// Reads all catalogs in order, a few at a time.
+    /// Reads all catalogs in order, a few at a time. A damaged one is left out with a warning.
     ///
-    /// Fails if the catalogs cannot be listed. A catalog that cannot be read is an error in the
-    /// stream.
+    /// Fails if the catalogs cannot be listed. Any other failure to read one is an error in the stream.
     pub async fn read_all(
         &self,
     ) -> Result<BoxStream<'_, Result<CatalogSnapshot, Diagnostic>>, Diagnostic> {
         const READ_AHEAD: usize = 4;
 
         let ids = stream::iter(self.backend.catalog_ids().await?);
-        Ok(ids.map(move |id| async move { self.read(&id).await }).buffered(READ_AHEAD).boxed())
+        let snapshots = ids.map(move |id| async move { self.read_intact(&id).await });
+        Ok(snapshots.buffered(READ_AHEAD).try_filter_map(|snapshot| ready(Ok(snapshot))).boxed())
     }
 
     /// Changes a catalog by compare-and-swap, then writes its index files. Store the
@@ -121,8 +126,9 @@ impl Mirror {
     /// afterwards. Each call takes time in proportion to the catalog, so collect changes.
     ///
     /// `change` sees the packages that another program has listed, because they are adopted first.
+    /// The files of the packages that it replaces are deleted last.
     ///
-    /// Fails if `change` or the storage fails, the stored catalog is damaged or needs a newer
+    /// Fails if `change` or the storage fails, a changed entry is invalid, the stored catalog is damaged or needs a newer
     /// version of this program, a listed archive cannot be adopted, or other writers come first in
     /// every attempt.
     pub async fn update<T>(
@@ -144,6 +150,7 @@ impl Mirror {
         // Leave the index files alone if a newer `provender` has written the catalog.
         if snapshot.catalog.check_understood().is_ok() {
             self.write_index(snapshot, swapped.changed).await?;
+            Box::pin(self.finish_uploads(&snapshot.catalog, swapped.replaced)).await?;
         }
         Ok(swapped.result)
     }
@@ -162,11 +169,17 @@ impl Mirror {
             if catalog != *snapshot.catalog {
                 snapshot.catalog.check_understood()?;
             }
-            self.forget_deleted_packages(&mut catalog, &snapshot.catalog).await?;
+            Box::pin(self.leave_out_missing(&mut catalog, &snapshot.catalog)).await?;
 
             let changed = catalog.changed_since(&snapshot.catalog);
+            let replaced = catalog.replaced_since(&snapshot.catalog);
             let mut lock = None;
             if catalog != *snapshot.catalog {
+                catalog.validate_changes(&snapshot.catalog)?;
+                for file in &replaced {
+                    Box::pin(self.mark(file)).await?;
+                }
+
                 lock = self.backend.lock_for_writing().await?;
                 let catalog = Arc::new(catalog);
                 let written = self.backend.write_catalog(&catalog, snapshot.revision.as_ref());
@@ -177,39 +190,44 @@ impl Mirror {
                 *snapshot = CatalogSnapshot { catalog, revision: Some(revision) };
             }
 
-            return Ok(UnindexedCatalog { result, changed, _lock: lock });
+            return Ok(UnindexedCatalog { result, changed, replaced, _lock: lock });
         }
 
         Err(self.contention_error(&snapshot.catalog))
     }
 
-    /// `mirror delete` and an interrupted `mirror prune` leave entries whose files are deleted. So
-    /// an entry that is no longer denied or pruned keeps only the packages that exist, or clients
-    /// would be offered missing files (promise 10).
-    async fn forget_deleted_packages(
+    /// The rule that a package is never listed without its file (promise 10). `mirror delete` and an
+    /// interrupted `mirror prune` leave entries without files, and another process may have deleted a
+    /// file since this writer has seen it. Such packages stay out of `catalog`.
+    ///
+    /// Fails if that would cost a package that clients are offered, or a published version.
+    async fn leave_out_missing(
         &self,
         catalog: &mut Catalog,
         earlier: &Catalog,
     ) -> Result<(), Diagnostic> {
-        // A denied archive may also lack its file, because copies and imports transfer only the
-        // denial.
-        let is_archive = matches!(earlier.id, CatalogId::Archive(_));
+        let unless_found = |file: PackageFile| async move {
+            Ok::<_, Diagnostic>(self.locate(&file).await?.is_none().then_some(file))
+        };
+        let checks = stream::iter(catalog.newly_listed(earlier)).map(unless_found);
+        let missing: Vec<_> =
+            checks.buffered(MAX_CONCURRENT_REQUESTS).boxed().try_collect().await?;
 
-        for hidden in earlier.entries().filter(|entry| !entry.status.is_listed()) {
-            let id = hidden.id();
-            let restored = catalog.get(&id).filter(|entry| {
-                if hidden.status.is_pruned() {
-                    !entry.status.is_pruned()
-                } else {
-                    entry.status.is_listed() && (is_archive || earlier.evicted(&id).is_some())
-                }
-            });
-
-            for file in restored.map(|entry| entry.files(&earlier.id)).unwrap_or_default() {
-                if self.locate(&file).await?.is_none() {
-                    catalog.remove_package(&file);
-                }
+        for file in missing.into_iter().flatten() {
+            // A published version stays, so that `mirror verify` reports it.
+            if earlier.is_published(&file.entry) {
+                continue;
             }
+
+            let was_offered =
+                earlier.has_packages(&file.entry) && !earlier.is_unlisted(&file.entry);
+            if was_offered || catalog.is_published(&file.entry) {
+                let path = self.backend.display_path(&file.path);
+                return Err(ErrorKind::Local
+                    .error(format!("another process has deleted `{path}`"))
+                    .hint("run the command again"));
+            }
+            catalog.remove(&file.entry, file.platform.as_ref(), Removal::Deleted);
         }
 
         Ok(())
@@ -303,14 +321,27 @@ impl Mirror {
         }
 
         if overwrite == Overwrite::Replace {
+            Box::pin(self.mark(file)).await?;
             return self.backend.replace(file, content).await;
         }
 
         // A file at the other path counts, too, because the next update would move it over this one.
-        let existing = if let Some(existing) = self.locate(file).await? {
+        let mut existing = self.locate(file).await?;
+        if let Some(found) = &existing {
+            if self.digest(found).await? == file.sha256 {
+                content.discard();
+                return Ok(());
+            }
+
+            // The bytes that an interrupted writer has left were never a release.
+            Box::pin(self.remove_leftovers()).await;
+            existing = self.locate(file).await?;
+        }
+
+        let existing = if let Some(existing) = existing {
             content.discard();
             existing
-        } else if self.backend.put(file, content).await? {
+        } else if Box::pin(self.put_new(file, content)).await? {
             return Ok(());
         } else {
             file.clone()
@@ -325,6 +356,17 @@ impl Mirror {
             .error(format!("`{path}` exists, and differs from the package of its origin"))
             .hint("to overwrite it with that package, add `--replace` to the command that fills the mirror")
             .hint(self.repair_hint()))
+    }
+
+    /// Stores a package that did not exist. Returns `false` if another writer has come first.
+    async fn put_new(&self, file: &PackageFile, content: TempFile) -> Result<bool, Diagnostic> {
+        let marker = self.mark(file).await?;
+
+        let is_stored = self.backend.put(file, content).await?;
+        if !is_stored {
+            self.unmark(&marker).await;
+        }
+        Ok(is_stored)
     }
 
     fn contention_error(&self, catalog: &Catalog) -> Diagnostic {

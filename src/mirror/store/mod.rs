@@ -1,7 +1,8 @@
 //! An open mirror, and the operations that commands and the server are made of.
 //!
 //! `open` returns a `mirror`, or a `read_only` one behind a web server. `pulled`, `evict` and
-//! `health` are for the server. `recognize` tells mirrors from other directories.
+//! `health` are for the server. `recognize` tells mirrors from other directories. `uploads` cleans
+//! up after interrupted writers.
 
 mod evict;
 mod health;
@@ -10,3 +11,4 @@ pub(super) mod open;
 pub(super) mod pulled;
 pub(super) mod read_only;
 pub(super) mod recognize;
+pub(super) mod uploads;

@@ -23,21 +23,20 @@ pub trait Quota: fmt::Debug + Send + Sync {
 pub(crate) fn mark_pulled(catalog: &mut Catalog, earlier: &Catalog, now: Timestamp) {
     let has_packages = |entry: &Entry| !entry.files(&earlier.id).is_empty();
     let unmarked = catalog.entries().filter(|entry| {
-        matches!(entry.origin, EntryOrigin::Added | EntryOrigin::Adopted)
-            && entry.status.is_listed()
+        matches!(entry.origin(), EntryOrigin::Added | EntryOrigin::Adopted)
+            && entry.status().is_listed()
             && has_packages(entry)
     });
     let unmarked: Vec<EntryId> = unmarked.map(Entry::id).collect();
 
     for id in unmarked {
         let was_added = earlier.get(&id).is_some_and(|old| {
-            old.origin != EntryOrigin::Pulled
-                && !old.status.is_pruned()
+            old.origin() != EntryOrigin::Pulled
+                && !old.status().is_pruned()
                 && (has_packages(old) || old.has_external())
         });
-        if !was_added && let Some(entry) = catalog.get_mut(&id) {
-            entry.origin = EntryOrigin::Pulled;
-            entry.used.get_or_insert(now);
+        if !was_added {
+            catalog.mark_pulled(&id, now);
         }
     }
 }

@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint, Suggestion, hint};
+use provender_foundation::diagnostic::{
+    Diagnostic, ErrorKind, Hint, Suggestion, hint, with_causes,
+};
 use provender_foundation::fs::sha256_file;
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::json::JsonError;
@@ -81,6 +83,18 @@ impl ReadOnlyMirror {
                     .hint(UPGRADE_HINT))
             }
             Err(error) => Err(self.damaged_error(id).caused_by(&error)),
+        }
+    }
+
+    /// Like [`Self::read`], for a caller that is about other packages, too. Warns about a damaged
+    /// catalog and returns `None`, so that it costs only its own package.
+    pub async fn read_intact(&self, id: &CatalogId) -> Result<Option<CatalogSnapshot>, Diagnostic> {
+        match self.read(id).await {
+            Err(error) if error.kind() == ErrorKind::Verification => {
+                tracing::warn!("{}", with_causes(&error));
+                Ok(None)
+            }
+            result => result.map(Some),
         }
     }
 

@@ -8,27 +8,25 @@ use std::path::Path;
 use futures_util::future::BoxFuture;
 use serde::Serialize;
 
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay, shell};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
 use provender_foundation::fs::{ConfinedPath, Durability, TempDir, read_capped, write_atomically};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::task::run_blocking;
 use provender_packages::context::{MirrorAccess, RunContext};
 use provender_packages::provider::SignaturePolicy;
-use provender_packages::report::pluralize;
 
 use crate::add::unrecorded::warn_about_unrecorded_rules;
 use crate::adopt::SourceMirror;
+use crate::git::local_git;
 use crate::policy::PolicyApplier;
 use crate::transfer::export::{Export, write_export};
 use crate::transfer::export_file::ExportFile;
 use crate::transfer::filter::CopyFilter;
 use crate::transfer::import::Importer;
-use crate::transfer::receipt::{Receipt, ReceiptLabel};
+use crate::transfer::receipt::Receipt;
+use crate::transfer::spellings::Spellings;
 use crate::trust::{NewKeyPolicy, TrustPolicy};
-use crate::{
-    MirrorContext, OmissionReason, OmittedPackages, Overwrite, UpdateMode, UpdateReport,
-    existing_mirror, open_mirror,
-};
+use crate::{MirrorContext, Overwrite, UpdateMode, UpdateReport, existing_mirror, open_mirror};
 
 const DIGEST_HINT: &str = "pass the digest that `mirror export` printed with `--digest sha256:…`; carry it separately from the file";
 
@@ -173,16 +171,13 @@ pub async fn import(
         reporter: &*reporter,
         overwrite: request.overwrite,
         mode,
+        git: local_git(context),
+        spellings: Spellings::list(&mirror).await?,
         jobs: context.settings.jobs,
     };
 
-    let receipt = file.receipt().cloned();
     let scratch = TempDir::create_scratch_in(&context.temp_dir())?;
     let mut update = Box::pin(importer.import(file, scratch.path())).await;
-
-    if let Some(receipt) = &receipt {
-        warn_about_lacking(&update.omitted, receipt, &location.to_string());
-    }
 
     if update.summary.error_kind().is_none() {
         let policy = PolicyApplier::write_initial_statuses(context, &mirror, mode).await?;
@@ -193,22 +188,6 @@ pub async fn import(
     update.summary.failures.extend(warned.err());
 
     Ok(update.into_report(&mirror, request.mode).await)
-}
-
-/// Warns about packages that the export leaves out because of a receipt, but that the mirror lacks.
-/// That is no error, because the mirror may have pruned them.
-fn warn_about_lacking(omitted: &OmittedPackages, receipt: &ReceiptLabel, location: &str) {
-    let Some(lacking) = omitted.groups().find(|group| group.reason == OmissionReason::NotExported)
-    else {
-        return;
-    };
-
-    let packages = pluralize(lacking.packages.len(), "package");
-    let command =
-        shell::literal("provender mirror receipt receipt.json").option("--mirror", location);
-    tracing::warn!(
-        "the mirror lacks {packages} that the export leaves out because of {receipt}; import the earlier export that is missing, then this one again; otherwise export without `--since`, or with a new receipt from {command}"
-    );
 }
 
 async fn open_export(

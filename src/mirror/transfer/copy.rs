@@ -5,9 +5,11 @@ use provender_packages::context::{MirrorLocation, RunContext};
 
 use crate::add::unrecorded::warn_about_unrecorded_rules;
 use crate::adopt::SourceMirror;
+use crate::git::local_git;
 use crate::policy::PolicyApplier;
 use crate::transfer::filter::CopyFilter;
 use crate::transfer::import::Importer;
+use crate::transfer::spellings::Spellings;
 use crate::{Destination, MirrorContext, UpdateReport, existing_mirror};
 
 /// The arguments of `mirror copy`. The source mirror comes from the settings of the run.
@@ -52,6 +54,8 @@ pub async fn copy(
         reporter: &*reporter,
         overwrite: destination.overwrite,
         mode,
+        git: local_git(context),
+        spellings: Spellings::list(&mirror).await?,
         jobs: context.settings.jobs,
     };
     let mut update = Box::pin(importer.copy(&source)).await;

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use provender_foundation::diagnostic::ErrorKind;
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 
 use crate::{
     Catalog, Entry, EntryContents, EntryId, OmissionReason, OmittedPackages, PackageFile,
@@ -21,13 +21,15 @@ pub(super) struct TransferDiff<'a> {
     pub(super) failed: &'a BTreeSet<EntryId>,
     /// Says why a package of the source is neither stored nor transferred.
     pub(super) omission: &'a dyn Fn(&PackageFile) -> Option<OmissionReason>,
+    /// The error for a package that the destination lacks, if the export has left it out.
+    pub(super) not_exported: &'a dyn Fn(&PackageFile, &PackageName) -> Option<Diagnostic>,
 }
 
 impl TransferDiff<'_> {
     /// The omitted packages of a catalog that the options exclude as a whole.
     pub(super) fn filtered(source: &Catalog) -> OmittedPackages {
         let mut omitted = OmittedPackages::default();
-        for entry in source.entries().filter(|entry| entry.status.is_listed()) {
+        for entry in source.entries().filter(|entry| entry.status().is_listed()) {
             omitted.omit(PackageName::for_entry(source, &entry.id()), OmissionReason::Filtered);
         }
 
@@ -37,7 +39,7 @@ impl TransferDiff<'_> {
     pub(super) fn omitted(&self) -> OmittedPackages {
         let mut omitted = OmittedPackages::default();
         for entry in self.source.entries() {
-            if entry.status.is_listed() && !self.failed.contains(&entry.id()) {
+            if entry.status().is_listed() && !self.failed.contains(&entry.id()) {
                 self.find_omitted(entry, &mut omitted);
             }
         }
@@ -53,25 +55,22 @@ impl TransferDiff<'_> {
         }
 
         let stored = self.destination.get(&id);
-        if let Some(stored) = stored.filter(|stored| stored.status.is_denied()) {
+        if let Some(stored) = stored.filter(|stored| stored.status().is_denied()) {
             omitted.hint(OmissionReason::Denied, DENIED_HINT);
-            return omitted.omit_for_status(name, &stored.status);
+            return omitted.omit_for_status(name, stored.status());
         }
 
-        for platform in entry.release().into_iter().flat_map(|release| release.external.keys()) {
-            let platform = Some(platform.clone());
-            omitted.omit(PackageName { platform, ..name.clone() }, OmissionReason::External);
+        if self.destination.lacks_odd_entry(entry) {
+            return omitted.omit(name, OmissionReason::Invalid);
         }
 
-        let is_repository = matches!(entry.contents, EntryContents::Repository(_));
         for file in entry.files(&self.source.id) {
-            let omission = (self.omission)(&file);
-            if is_repository && omission == Some(OmissionReason::NotExported) {
-                omitted.omit_commits(name.clone());
-            } else if let Some(reason) = omission {
+            if let Some(reason) = (self.omission)(&file) {
                 omitted.omit(self.package_name(&file), reason);
+            } else if let Some(error) = (self.not_exported)(&file, &self.package_name(&file)) {
+                omitted.fail(self.package_name(&file), error);
             } else if let Some(stored) = stored {
-                omitted.omit_for_status(name.clone(), &stored.status);
+                omitted.omit_for_status(name.clone(), stored.status());
             }
         }
 
@@ -105,7 +104,7 @@ impl TransferDiff<'_> {
 
 fn has_other_refs(entry: &Entry, stored: &Entry) -> bool {
     let (EntryContents::Repository(source), EntryContents::Repository(stored)) =
-        (&entry.contents, &stored.contents)
+        (entry.contents(), stored.contents())
     else {
         return false;
     };

@@ -6,14 +6,15 @@ use futures_util::{StreamExt, TryStreamExt, stream};
 use jiff::Timestamp;
 use serde::Serialize;
 
-use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::{ConfinedPath, DiskError};
 use provender_foundation::task::run_blocking;
 
 use crate::adopt::SourceMirror;
+use crate::catalog::transfer::{outgoing, transferred_files};
+use crate::layout::provider_archive;
 use crate::transfer::export_file::ExportWriter;
 use crate::transfer::receipt::Receipt;
-use crate::transfer::rules::{outgoing, transferred_files};
 use crate::{Catalog, OmittedPackages, PackageFile};
 
 /// The result of an export.
@@ -46,14 +47,22 @@ pub(super) async fn write_export(
     let mut writer = run_blocking(move || ExportWriter::create(target)).await?;
 
     let mut packages: Vec<PackageFile> = Vec::new();
-    let read = |id| async move { mirror.read_for_transfer(&id).await };
+    let read = |id| async move { (mirror.read_for_transfer(&id).await, id) };
     let mut catalogs = stream::iter(mirror.ids()).map(read).buffered(jobs);
-    while let Some(stored) = catalogs.try_next().await? {
+    while let Some((stored, id)) = catalogs.next().await {
+        let stored = match stored {
+            // A damaged catalog costs only its own package.
+            Err(error) if error.kind() == ErrorKind::Verification => {
+                mirror.fail_catalog(&id, error);
+                continue;
+            }
+            stored => stored?,
+        };
         stored.check_understood()?;
 
         let catalog = outgoing(&stored, Timestamp::now(), |_| true);
         packages.extend(packages_to_send(mirror, &catalog, since));
-        if !catalog.is_empty() || catalog.has_own_releases() {
+        if !catalog.is_empty() || catalog.has_own_releases() || catalog.records().next().is_some() {
             writer = write(writer, move |writer| writer.add_catalog(&catalog)).await?;
         }
     }
@@ -64,6 +73,13 @@ pub(super) async fn write_export(
     let mut copies = stream::iter(distinct.values().copied()).map(fetch).buffered(jobs);
     while let Some((&PackageFile { sha256, .. }, copy)) = copies.try_next().await? {
         writer = write(writer, move |writer| writer.add_package(sha256, &copy)).await?;
+    }
+
+    let mut omitted = mirror.take_omitted();
+    for (id, error) in mirror.take_external() {
+        if !since.is_some_and(|receipt| receipt.lists_path(&provider_archive(&id))) {
+            omitted.fail(&id, error);
+        }
     }
 
     let since = since.map(|receipt| receipt.label.clone());
@@ -80,7 +96,7 @@ pub(super) async fn write_export(
         provider_packages: providers.len(),
         modules: modules.len(),
         bytes,
-        omitted: mirror.take_omitted(),
+        omitted,
     })
 }
 

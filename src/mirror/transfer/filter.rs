@@ -6,8 +6,8 @@ use jiff::Timestamp;
 
 use provender_foundation::address::Platform;
 
-use crate::transfer::rules::{outgoing, without_packages};
-use crate::{Catalog, CatalogId, Entry, PackageFile};
+use crate::catalog::transfer::outgoing;
+use crate::{Catalog, CatalogId, PackageFile};
 
 /// Limits `mirror copy` to some platforms, or to providers.
 #[derive(Debug, Clone, Default)]
@@ -41,7 +41,7 @@ impl CopyFilter {
         let is_taken = |file: &PackageFile| !self.excludes(file) && is_available(file);
 
         let mut selected = outgoing(catalog, Timestamp::now(), |entry| {
-            !is_excluded && retain_packages(&catalog.id, entry, is_taken)
+            !is_excluded && entry.retain_packages(&catalog.id, is_taken)
         });
 
         for entry in catalog.entries().filter(|entry| entry.is_own_release(&catalog.id)) {
@@ -49,29 +49,4 @@ impl CopyFilter {
         }
         selected
     }
-}
-
-/// Removes the packages that are not taken. Returns whether anything is left to transfer. A
-/// repository needs all its bundles, and a denial needs no package.
-fn retain_packages(
-    catalog: &CatalogId,
-    entry: &mut Entry,
-    is_taken: impl Fn(&PackageFile) -> bool,
-) -> bool {
-    let (taken, left_out): (Vec<_>, Vec<_>) = entry.files(catalog).into_iter().partition(is_taken);
-    if left_out.is_empty() {
-        return true;
-    }
-
-    if !taken.is_empty()
-        && let Some(release) = entry.release_mut()
-    {
-        for platform in left_out.iter().filter_map(|file| file.platform.as_ref()) {
-            release.packages.remove(platform);
-        }
-        return true;
-    }
-
-    *entry = without_packages(entry);
-    entry.status.is_denied()
 }

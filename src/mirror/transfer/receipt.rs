@@ -13,7 +13,7 @@ use provender_foundation::json::JsonError;
 use provender_settings::format_utc_minute;
 
 use crate::transfer::stored::StoredPackages;
-use crate::{Mirror, PackageFile};
+use crate::{Mirror, MirrorPath, PackageFile};
 
 const FORMAT: u32 = 1;
 
@@ -47,7 +47,7 @@ impl Receipt {
     pub(crate) const MAX_LEN: u64 = 256 << 20;
 
     /// Lists the packages in `mirror`. Leaves out packages that are missing or have the wrong size.
-    /// Reads no package.
+    /// Reads no package. A damaged catalog has none.
     pub(crate) async fn from_mirror(mirror: &Mirror, jobs: usize) -> Result<Self, Diagnostic> {
         let lists = mirror.read_all().await?.map(|snapshot| async move {
             let catalog = snapshot?.catalog;
@@ -91,6 +91,11 @@ impl Receipt {
     /// Whether the receipt has the path and digest of `file`, which must have its standard name.
     pub(super) fn lists(&self, file: &PackageFile) -> bool {
         self.packages.contains(&ReceiptEntry::new(file))
+    }
+
+    /// Whether the receipt has any package at `path`.
+    pub(super) fn lists_path(&self, path: &MirrorPath) -> bool {
+        self.packages.iter().any(|entry| entry.path == path.as_str())
     }
 }
 

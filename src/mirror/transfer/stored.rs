@@ -7,21 +7,20 @@ use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::hash::Sha256Digest;
 
-use crate::{Catalog, EntryId, IndexScope, Mirror, PackageFile};
+use crate::{Catalog, EntryId, IndexScope, Mirror, MirrorPath, PackageFile};
 
 /// The packages of one catalog whose files exist and have the right size.
-#[derive(Default)]
-pub(super) struct StoredPackages(BTreeSet<(EntryId, Option<Platform>, Sha256Digest)>);
+pub(super) struct StoredPackages {
+    cataloged: BTreeSet<(EntryId, Option<Platform>, Sha256Digest)>,
+    /// The files beside them that the catalog lacks.
+    strays: BTreeSet<MirrorPath>,
+}
 
 impl StoredPackages {
     pub(super) async fn observe(
         mirror: &Mirror,
         catalog: &Arc<Catalog>,
     ) -> Result<Self, Diagnostic> {
-        if catalog.is_empty() {
-            return Ok(Self::default());
-        }
-
         let plan = mirror.backend().plan(catalog, &IndexScope::Entries(BTreeSet::new())).await?;
         let damaged = plan.damaged.iter().map(|(file, _)| file);
         let absent: BTreeSet<_> =
@@ -32,18 +31,23 @@ impl StoredPackages {
             for file in entry.files(&catalog.id) {
                 // The plan reports missing packages only for listed entries.
                 let exists = !absent.contains(&file.path)
-                    && (entry.status.is_listed() || mirror.locate(&file).await?.is_some());
+                    && (entry.status().is_listed() || mirror.locate(&file).await?.is_some());
                 if exists {
                     stored.insert((file.entry, file.platform, file.sha256));
                 }
             }
         }
 
-        Ok(Self(stored))
+        Ok(Self { cataloged: stored, strays: plan.strays.into_iter().collect() })
     }
 
     /// Whether the mirror has the package of `file`, under any name and with any status.
     pub(super) fn has(&self, file: &PackageFile) -> bool {
-        self.0.contains(&(file.entry.clone(), file.platform.clone(), file.sha256))
+        self.cataloged.contains(&(file.entry.clone(), file.platform.clone(), file.sha256))
+    }
+
+    /// Whether a file that the catalog lacks is where `file` belongs. Nobody has read it yet.
+    pub(super) fn has_stray(&self, file: &PackageFile) -> bool {
+        self.strays.contains(&file.path) || self.strays.contains(&file.other_path())
     }
 }

@@ -20,7 +20,7 @@ pub(super) fn keep_archives(incoming: &mut Catalog, stored: &Catalog) -> Vec<Dia
     let mut errors = Vec::new();
     for entry in source.entries().filter(has_unpacked) {
         let Some(existing) = stored.get(&entry.id()) else { continue };
-        if !entry.status.is_listed() || existing.status.is_denied() {
+        if !entry.status().is_listed() || existing.status().is_denied() {
             continue;
         }
 
@@ -29,7 +29,7 @@ pub(super) fn keep_archives(incoming: &mut Catalog, stored: &Catalog) -> Vec<Dia
             let Some(result) = displaced(&source, existing, &id) else { continue };
 
             errors.extend(result.err());
-            incoming.remove_package(&file);
+            incoming.leave_out_package(&file);
         }
     }
 
@@ -45,10 +45,10 @@ fn displaced(source: &Catalog, existing: &Entry, id: &PackageId) -> Option<Resul
     match release.packages.get(&id.platform) {
         Some(old) if old.sha256 == new.sha256 => None,
         Some(old) if old.h1 == new.h1 => {
-            if !existing.status.is_listed() {
+            if !existing.status().is_listed() {
                 tracing::warn!(
                     "leaving out the unpacked {id}, whose archive is {}",
-                    existing.status
+                    existing.status()
                 );
             }
             Some(Ok(()))

@@ -10,7 +10,7 @@ use tokio::sync::Semaphore;
 use tracing::Instrument;
 
 use provender_foundation::address::Platform;
-use provender_foundation::diagnostic::{Diagnostic, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
 use provender_foundation::hash::PackageHash;
 use provender_foundation::task::{run_blocking, run_cpu_bound};
 use provender_packages::report::{
@@ -22,6 +22,7 @@ use provender_protocols::signature::{ExpiredKeyPolicy, Signer, Verdict};
 
 use crate::adopt::{archive_path, warn_about_external};
 use crate::catalog::{Catalog, CatalogId, Entry, EntryContents, EntryId, ProviderPackage};
+use crate::git::RepositoryCopy;
 use crate::index::status_warnings;
 use crate::layout::{MirrorPath, PackageFile};
 use crate::plan::MirrorPlan;
@@ -29,7 +30,6 @@ use crate::trust::{TrustError, TrustPolicy, verify_release};
 use crate::verify::hashes::ArchiveHashes;
 use crate::verify::repairs::Repair;
 use crate::verify::request::VerifyMirrorRequest;
-use crate::verify::uncataloged::is_leftover;
 
 /// How often a catalog with problems is verified while a writer keeps changing it.
 const MAX_ATTEMPTS: usize = 3;
@@ -118,7 +118,37 @@ impl<'a> CatalogVerifier<'a> {
             }
         }
 
+        let _permit = permits.acquire().await;
+        Box::pin(self.check_refs()).await;
         self.finish()
+    }
+
+    /// Opens a listed repository whose bundles are intact, since they may lack the objects of a ref.
+    async fn check_refs(&mut self) {
+        let catalog = self.catalog;
+        let Some(entry) = catalog.get(&EntryId::Source) else { return };
+        let is_repository = matches!(entry.contents(), EntryContents::Repository(_));
+        if !is_repository || !entry.status().is_listed() || !self.failed.is_empty() {
+            return;
+        }
+
+        let Some(git) = &self.request.git else {
+            return tracing::warn!("cannot check the refs of repositories without `git`");
+        };
+        let Err(error) = RepositoryCopy::open(git, &self.request.mirror, catalog).await else {
+            return;
+        };
+
+        self.failed.insert(EntryId::Source);
+        if error.kind() != ErrorKind::Verification {
+            return self.results.failures.push(error);
+        }
+
+        tracing::info!("{}", with_causes(&error));
+        let finding =
+            self.finding(FindingKind::Damaged, Some(&EntryId::Source), &catalog.id.path());
+        self.results.findings.push(finding.because("its bundles lack the objects of a ref"));
+        self.repair.damaged.extend(entry.files(&catalog.id).pop());
     }
 
     async fn check_signatures(&mut self) {
@@ -188,11 +218,7 @@ impl<'a> CatalogVerifier<'a> {
             .collect();
 
         for path in plan.strays.into_iter().filter(|path| !external.contains(path)) {
-            let is_leftover = is_leftover(path.as_ref());
-            let kind =
-                if is_leftover { FindingKind::Leftover } else { FindingKind::UnexpectedFile };
-            self.results.findings.push(self.finding(kind, None, &path));
-            self.repair.leftovers.extend(is_leftover.then_some(path));
+            self.results.findings.push(self.finding(FindingKind::UnexpectedFile, None, &path));
         }
     }
 
@@ -299,7 +325,7 @@ impl<'a> CatalogVerifier<'a> {
         let name = self.catalog.name();
 
         let is_module = |entry: &&Entry| {
-            !matches!(entry.contents, EntryContents::Provider(_)) && entry.status.is_listed()
+            !matches!(entry.contents(), EntryContents::Provider(_)) && entry.status().is_listed()
         };
         let outcome = |entry: &Entry| {
             let action =
@@ -343,7 +369,7 @@ async fn read_package(
     file: &PackageFile,
 ) -> Result<Option<ArchiveHashes>, Diagnostic> {
     let backend = request.mirror.backend();
-    let is_listed = catalog.get(&file.entry).is_some_and(|entry| entry.status.is_listed());
+    let is_listed = catalog.get(&file.entry).is_some_and(|entry| entry.status().is_listed());
     if !is_listed && backend.size(file).await?.is_none() {
         return Ok(None);
     }
@@ -360,7 +386,7 @@ pub(super) fn signers(
     trust: &TrustPolicy,
 ) -> Vec<(EntryId, Result<SignersByPlatform, TrustError>)> {
     let verify = |entry: &Entry| {
-        let EntryContents::Provider(release) = &entry.contents else { return None };
+        let EntryContents::Provider(release) = entry.contents() else { return None };
         let signers = verify_release(catalog, release, trust).map(|documents| {
             let documents = documents.into_iter();
             documents

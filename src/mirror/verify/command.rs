@@ -14,6 +14,7 @@ use provender_packages::report::{FindingKind, FixState, Reporter, VerifyReport};
 use provender_project::{LockFileSet, hashing_jobs};
 
 use crate::adopt::MirrorScan;
+use crate::git::local_git;
 use crate::providers::{
     ExistingPackageCheck, MirrorProviderWriter, ProviderOptions, mirrored_platforms,
 };
@@ -145,6 +146,7 @@ impl<'a> Verifier<'a> {
             mirror,
             trust: Arc::clone(&self.trust),
             signatures,
+            git: local_git(self.context),
             jobs: hashing_jobs(self.context),
         };
 

@@ -1,29 +1,26 @@
 //! `verify --fix` for a mirror: fetches packages from their origins again, and applies the plan.
 //!
-//! A damaged package that its origin cannot supply now is deleted, so that the next receipt asks
-//! for it. If the origin or the signature contradicts the catalog, nothing is deleted, because the
-//! file may be the only correct copy (promise 10). A published version has no origin, and is left
-//! as it is.
+//! A repair loses nothing (promise 10). A package that differs from its catalog, and that its origin
+//! cannot supply now, is moved aside, so that the next receipt asks for it. The catalog may be the
+//! damaged one. If the origin or the signature contradicts the catalog, the file stays. A published
+//! version has no origin, and is left as it is.
 
 use std::collections::BTreeSet;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
-use provender_foundation::fs::DiskError;
-use provender_foundation::hash::PackageHash;
 use provender_foundation::task::run_blocking;
 use provender_packages::module::ModuleResolver;
 
 use crate::catalog::{Catalog, CatalogId};
-use crate::layout::PackageFile;
 use crate::modules::repair_module;
 use crate::plan::IndexScope;
 use crate::providers::MirrorProviderWriter;
 use crate::store::mirror::Mirror;
+use crate::store::uploads::cataloged_paths;
 use crate::trust::TrustPolicy;
 use crate::verify::catalog::signers;
 use crate::verify::repairs::{Repair, Repairs};
-use crate::verify::uncataloged::cataloged_dirs;
 
 const AIR_GAP_HINT: &str = "in an air gap, import an export that has this package: one made without `--since`, or with a new receipt of this mirror";
 
@@ -64,49 +61,33 @@ impl MirrorRepairer<'_> {
     /// problems are fixed.
     pub(crate) async fn apply(&self, repairs: Repairs) -> Vec<Diagnostic> {
         let mut failures = Vec::new();
-        failures.extend(self.delete_leftovers(&repairs).await.err());
+        failures.extend(self.clear_leftovers(&repairs).await.err());
         for (id, repair) in &repairs.catalogs {
             let result = self.repair(id, repair, &mut failures).await;
             failures.extend(result.err());
         }
 
+        failures.extend(Box::pin(self.mirror.finish_writing()).await.err());
         failures
     }
 
-    /// A running writer stores a bundle before its catalog has it. So leftovers are only deleted
-    /// while writers are excluded, and if the latest catalogs do not explain them.
-    async fn delete_leftovers(&self, repairs: &Repairs) -> Result<(), Diagnostic> {
-        let cataloged = repairs.catalogs.iter().filter(|(_, repair)| !repair.leftovers.is_empty());
-        let cataloged: Vec<_> = cataloged.collect();
-        if cataloged.is_empty() && repairs.leftovers.is_empty() {
-            return Ok(());
-        }
-
+    /// Clears away the leftovers without a marker. Such a package is only moved aside, because it may
+    /// be all that is left of a lost catalog.
+    async fn clear_leftovers(&self, repairs: &Repairs) -> Result<(), Diagnostic> {
         let backend = self.mirror.backend();
-        let Some(_lock) = backend.exclude_writers().await else {
-            return Err(ErrorKind::Difference
-                .error(format!(
-                    "the leftovers in `{}` may belong to a running writer",
-                    backend.location()
-                ))
-                .hint("delete them yourself while nothing writes to the mirror"));
-        };
+        backend.delete_files(&repairs.partial_downloads).await?;
 
-        for (id, repair) in cataloged {
+        for (id, path) in &repairs.unexplained {
+            // A writer may have listed it since the verification.
             let catalog = self.mirror.read_for_update(id).await?.catalog;
-            let mut plan = backend.plan(&catalog, &IndexScope::Entries(BTreeSet::new())).await?;
-            plan.strays.retain(|path| repair.leftovers.contains(path));
-            backend.delete(id, &plan.strays).await?;
+            if !cataloged_paths(&catalog).contains(path) {
+                let location = backend.quarantine(id, path).await?;
+                let path = backend.display_path(path);
+                tracing::warn!("moved `{path}`, which no catalog lists, to `{location}`");
+            }
         }
 
-        let Some(root) = backend.local_dir() else { return Ok(()) };
-        let known = cataloged_dirs(root, &backend.catalog_ids().await?);
-        let mut paths = repairs.leftovers.clone();
-        paths.retain(|path| !path.ancestors().any(|dir| known.contains(dir)));
-
-        let delete =
-            |path: &PathBuf| std::fs::remove_file(path).map_err(DiskError::wrap("delete", path));
-        Ok(run_blocking(move || paths.iter().try_for_each(delete)).await?)
+        Ok(())
     }
 
     async fn repair(
@@ -125,7 +106,7 @@ impl MirrorRepairer<'_> {
             && errors.iter().all(|error| error.kind() != ErrorKind::Verification);
         if is_unavailable {
             failures.extend(errors.into_iter().map(|error| error.hint_first(AIR_GAP_HINT)));
-            self.delete_damaged(&snapshot.catalog, repair).await?;
+            self.quarantine_damaged(&snapshot.catalog, repair).await?;
         } else {
             failures.extend(errors);
         }
@@ -142,7 +123,7 @@ impl MirrorRepairer<'_> {
         }
 
         let correct = |catalog: &mut Catalog| {
-            repair.hashes.iter().for_each(|(file, h1)| _ = set_h1(catalog, file, h1));
+            repair.hashes.iter().for_each(|(file, h1)| catalog.correct_h1(file, h1));
             Ok(())
         };
         mirror.update(&mut snapshot, correct).await?;
@@ -180,7 +161,11 @@ impl MirrorRepairer<'_> {
         errors
     }
 
-    async fn delete_damaged(&self, catalog: &Catalog, repair: &Repair) -> Result<(), Diagnostic> {
+    async fn quarantine_damaged(
+        &self,
+        catalog: &Catalog,
+        repair: &Repair,
+    ) -> Result<(), Diagnostic> {
         for file in repair.damaged.iter().filter(|file| !repair.untrusted.contains(&file.entry)) {
             if catalog.is_published(&file.entry) {
                 continue;
@@ -189,9 +174,9 @@ impl MirrorRepairer<'_> {
             let Some(file) = self.mirror.locate(file).await? else { continue };
             if self.mirror.digest(&file).await? != file.sha256 {
                 let backend = self.mirror.backend();
-                backend.delete(&file.catalog, std::slice::from_ref(&file.path)).await?;
+                let location = backend.quarantine(&file.catalog, &file.path).await?;
                 tracing::warn!(
-                    "deleted the damaged package `{}`; the next `mirror` or `mirror import` adds it again",
+                    "moved `{}`, which differs from its catalog, to `{location}`; the next `mirror` or `mirror import` adds it again",
                     backend.display_path(&file.path)
                 );
             }
@@ -199,18 +184,4 @@ impl MirrorRepairer<'_> {
 
         Ok(())
     }
-}
-
-/// Corrects the `h1:` hash of a package in the catalog. `None` if the catalog no longer has the
-/// package.
-fn set_h1(catalog: &mut Catalog, file: &PackageFile, h1: &PackageHash) -> Option<()> {
-    let release = catalog.get_mut(&file.entry)?.release_mut()?;
-    let package = release.packages.get_mut(file.platform.as_ref()?)?;
-    if package.sha256 != file.sha256 {
-        return None;
-    }
-
-    package.h1.clone_from(h1);
-    package.h1_reported = false;
-    Some(())
 }

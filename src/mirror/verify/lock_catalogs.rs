@@ -49,7 +49,7 @@ fn signed_hashes(
     trust: &TrustPolicy,
 ) -> Option<Vec<PackageHash>> {
     let entry = catalog.get(&EntryId::Provider(lock.version.clone()))?;
-    let EntryContents::Provider(release) = &entry.contents else { return None };
+    let EntryContents::Provider(release) = entry.contents() else { return None };
     if release.lacks_documents() {
         return None;
     }

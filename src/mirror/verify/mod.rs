@@ -2,7 +2,8 @@
 //!
 //! - `command` is `mirror verify`.
 //! - `run` verifies a mirror by itself, offline. For each `catalog`, that is the plan, the `hashes`
-//!   of the packages and the signatures. `uncataloged` covers the rest of a directory.
+//!   of the packages and the signatures. `uncataloged` covers the rest of a directory, and
+//!   `leftovers` finds what interrupted writers have left.
 //! - `fix` applies the `repairs` that `run` has collected.
 //! - `roots` checks the requirements of targets, and `selection` finds the provider packages among
 //!   them. `unusable` finds the packages that may be absent.
@@ -13,6 +14,7 @@ mod catalog;
 pub(super) mod command;
 mod fix;
 mod hashes;
+mod leftovers;
 mod lock_catalogs;
 mod lock_files;
 mod repairs;

@@ -1,7 +1,6 @@
 //! The problems that verification collects for `--fix`.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::PathBuf;
 
 use provender_foundation::hash::PackageHash;
 
@@ -12,8 +11,10 @@ use crate::layout::{MirrorPath, PackageFile};
 #[derive(Debug, Default)]
 pub struct Repairs {
     pub(super) catalogs: BTreeMap<CatalogId, Repair>,
-    /// The files to delete outside of the catalogs' directories.
-    pub(super) leftovers: Vec<PathBuf>,
+    /// The partial downloads that an interrupted `providers mirror` of the tools has left.
+    pub(super) partial_downloads: Vec<MirrorPath>,
+    /// The packages at our own paths that no catalog, index file or marker explains.
+    pub(super) unexplained: Vec<(CatalogId, MirrorPath)>,
 }
 
 /// The problems of one catalog. Wrong index files are not recorded, since `--fix` plans them again.
@@ -25,5 +26,4 @@ pub(super) struct Repair {
     pub(super) untrusted: BTreeSet<EntryId>,
     /// The computed `h1:` hashes of intact packages whose hash in the catalog is wrong.
     pub(super) hashes: Vec<(PackageFile, PackageHash)>,
-    pub(super) leftovers: Vec<MirrorPath>,
 }

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use provender_packages::provider::SignaturePolicy;
+use provender_protocols::git::GitClient;
 
 use crate::store::mirror::Mirror;
 use crate::trust::TrustPolicy;
@@ -16,6 +17,8 @@ pub struct VerifyMirrorRequest {
     pub trust: Arc<TrustPolicy>,
     /// Whether unsigned packages are accepted.
     pub signatures: SignaturePolicy,
+    /// Opens repositories, to find refs without their objects; `None` without `git`.
+    pub git: Option<GitClient>,
     /// How many packages are read at once.
     pub jobs: usize,
 }

@@ -13,6 +13,7 @@ use provender_project::VerifyResults;
 use provender_protocols::signature::Verdict;
 
 use crate::verify::catalog::verify_catalog;
+use crate::verify::leftovers::classify_strays;
 use crate::verify::repairs::Repairs;
 use crate::verify::request::VerifyMirrorRequest;
 use crate::verify::uncataloged::UncatalogedVerifier;
@@ -51,6 +52,7 @@ pub async fn verify_mirror(
     }
 
     Box::pin(UncatalogedVerifier::new(request, &inventory, &mut results, &mut repairs).run()).await;
+    Box::pin(classify_strays(&request.mirror, &mut results.findings, &mut repairs)).await?;
 
     if request.signatures == SignaturePolicy::Required {
         report_unsigned(&mut results);

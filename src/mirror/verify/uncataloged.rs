@@ -37,16 +37,9 @@ pub(super) struct UncatalogedVerifier<'a> {
     unexpected: Vec<Finding>,
 }
 
-/// Whether a file that is in no catalog was left by a running or interrupted writer.
-pub(super) fn is_leftover(path: &Path) -> bool {
-    let name = path.file_name().unwrap_or_default().to_string_lossy();
-    name.starts_with(".terraform-provider-")
-        || path.extension().is_some_and(|extension| extension == "bundle")
-}
-
 /// The directories below `root` that belong to the catalogs `ids`, and the directory of the
 /// catalogs themselves.
-pub(super) fn cataloged_dirs<'i>(
+fn cataloged_dirs<'i>(
     root: &Path,
     ids: impl IntoIterator<Item = &'i CatalogId>,
 ) -> BTreeSet<PathBuf> {
@@ -265,28 +258,20 @@ impl<'a> UncatalogedVerifier<'a> {
             return;
         }
 
-        let is_leftover = is_leftover(&path) && path.parent() != Some(root);
-        let kind = if is_leftover { FindingKind::Leftover } else { FindingKind::UnexpectedFile };
-        self.results.findings.push(Finding::new(kind, FindingSubject::default()).at(&path));
-        self.repairs.leftovers.extend(is_leftover.then_some(path));
+        let finding = Finding::new(FindingKind::UnexpectedFile, FindingSubject::default());
+        self.results.findings.push(finding.at(&path));
     }
 
-    /// Withdraws the findings and deletions for files that the catalog checks took for unexpected,
+    /// Withdraws the findings for files that the catalog checks took for unexpected,
     /// but that the scan has recognized. Adds the scan's own findings instead.
     fn explain_strays(self) {
-        let Self { request, results, repairs, explained, unexpected, .. } = self;
+        let Self { results, explained, unexpected, .. } = self;
 
         results.findings.retain(|finding| {
-            !matches!(finding.kind, FindingKind::UnexpectedFile | FindingKind::Leftover)
+            finding.kind != FindingKind::UnexpectedFile
                 || finding.path.as_ref().is_none_or(|path| !explained.contains(path))
         });
         results.findings.extend(unexpected);
-
-        let backend = request.mirror.backend();
-        for repair in repairs.catalogs.values_mut() {
-            let leftovers = &mut repair.leftovers;
-            leftovers.retain(|path| !explained.contains(Path::new(&backend.display_path(path))));
-        }
     }
 
     fn path(&self, path: &MirrorPath) -> PathBuf {

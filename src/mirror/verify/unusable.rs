@@ -176,7 +176,7 @@ fn is_denied(catalog: &Catalog, id: &EntryId, rules: &ReleaseRules) -> bool {
     };
     let by_mirror = match find_rule(catalog, id, rules) {
         Some(rule) => rule.action == RuleAction::Deny,
-        None => catalog.get(id).is_some_and(|stored| stored.status.is_denied()),
+        None => catalog.get(id).is_some_and(|stored| stored.status().is_denied()),
     };
 
     by_project || by_mirror
@@ -184,7 +184,7 @@ fn is_denied(catalog: &Catalog, id: &EntryId, rules: &ReleaseRules) -> bool {
 
 fn is_held_back_or_deleted(catalog: &Catalog, id: &EntryId) -> bool {
     let is_held_back = |entry: &Entry| {
-        matches!(entry.status, Status::HeldBack { .. }) && !is_old_enough(entry, Timestamp::now())
+        matches!(entry.status(), Status::HeldBack { .. }) && !is_old_enough(entry, Timestamp::now())
     };
 
     catalog.is_deleted(id) || catalog.get(id).is_some_and(is_held_back)

@@ -201,6 +201,20 @@ pub fn is_not_found(error: &object_store::Error) -> bool {
     StoreErrorKind::from_error(error) == StoreErrorKind::NoSuchObject
 }
 
+/// Whether the bucket or its disk has no room left.
+pub fn is_full(error: &object_store::Error) -> bool {
+    StoreErrorKind::from_error(error) == StoreErrorKind::QuotaExceeded
+}
+
+/// Whether the store has failed to delete one of several keys for a reason that passes. It reports
+/// that in a successful response.
+pub fn is_transient_for_key(error: &object_store::Error) -> bool {
+    let text = error.to_string();
+    let is_transient = |code| ["InternalError", "ServiceUnavailable", "SlowDown"].contains(&code);
+
+    response_status(error).is_none() && parse_error_code(&text).is_some_and(is_transient)
+}
+
 /// Whether the store lacks a feature that the request needs.
 pub fn is_not_implemented(error: &object_store::Error) -> bool {
     matches!(error, object_store::Error::NotImplemented { .. })

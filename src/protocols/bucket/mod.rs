@@ -30,7 +30,10 @@ mod object_reader;
 mod transfer;
 
 pub use aws_profile::{AwsProfile, has_aws_credential_variables};
-pub use error::{config_error, is_not_found, is_not_implemented, store_error, transfer_error};
+pub use error::{
+    config_error, is_full, is_not_found, is_not_implemented, is_transient_for_key, store_error,
+    transfer_error,
+};
 pub use google_login::has_google_credentials;
 pub use location::{BucketKind, BucketLocation, BucketLocationError, BucketSettings};
 pub use object_address::{InlineCredentials, ObjectAddress};

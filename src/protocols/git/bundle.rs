@@ -134,6 +134,38 @@ impl GitRepository {
         Ok(self.run(&["rev-list", "--objects", "--count", "--stdin"], input).await?.trim() == "0")
     }
 
+    /// The commit that `object` is or points to; `None` if there is none.
+    ///
+    /// Fails if git cannot run.
+    pub async fn peel(&self, object: &CommitId) -> Result<Option<CommitId>, GitError> {
+        self.first_commit(&[object.to_string()], Some(object)).await
+    }
+
+    /// A commit whose id starts with the hexadecimal `prefix`, in the history of the `known` objects.
+    /// Those that the repository lacks are skipped.
+    ///
+    /// Fails if git cannot run.
+    pub async fn find_in_history<'o>(
+        &self,
+        known: impl IntoIterator<Item = &'o CommitId>,
+        prefix: &str,
+    ) -> Result<Option<CommitId>, GitError> {
+        let known = lines("^", known);
+        let option = format!("--disambiguate={prefix}");
+
+        for id in self.run(&["rev-parse", &option], String::new()).await?.lines() {
+            let Ok(object) = id.parse::<CommitId>() else { continue };
+            let Some(commit) = self.peel(&object).await? else { continue };
+
+            let arguments = ["rev-list", "--ignore-missing", "--count", "--stdin"];
+            if self.run(&arguments, format!("{commit}\n{known}")).await?.trim() == "0" {
+                return Ok(Some(commit));
+            }
+        }
+
+        Ok(None)
+    }
+
     /// Writes a bundle with the objects that are reachable from the branches and tags, but not from
     /// `known`. The next call overwrites the file.
     ///

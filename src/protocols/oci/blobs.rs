@@ -129,6 +129,19 @@ impl OciClient {
         }
     }
 
+    /// Like [`Self::has_blob`], to decide on an upload. After a full disk, a registry may keep an empty
+    /// file and respond with a server error for its blob. Another upload can repair that.
+    pub async fn has_intact_blob(
+        &self,
+        repository: &OciRepository,
+        digest: Sha256Digest,
+    ) -> Result<bool, OciError> {
+        match self.has_blob(repository, digest).await {
+            Err(OciError::Rejected { status: 500, .. }) => Ok(false),
+            result => result,
+        }
+    }
+
     /// Uploads a blob from memory.
     ///
     /// Fails if a request fails, or the registry refuses the login or the upload.
@@ -150,7 +163,7 @@ impl OciClient {
         file: &TempFile,
         (digest, size): (Sha256Digest, u64),
     ) -> Result<(), OciError> {
-        if self.has_blob(repository, digest).await? {
+        if self.has_intact_blob(repository, digest).await? {
             return Ok(());
         }
 

@@ -78,11 +78,11 @@ impl EvictionProtection {
     pub(super) fn from_entry(entry: &Entry) -> Option<Self> {
         if entry.is_published() {
             Some(Self::Published)
-        } else if entry.origin != EntryOrigin::Pulled {
+        } else if entry.origin() != EntryOrigin::Pulled {
             Some(Self::Added)
-        } else if matches!(entry.status, Status::Denied { .. }) {
+        } else if matches!(entry.status(), Status::Denied { .. }) {
             Some(Self::Denied)
-        } else if !entry.upstream.is_empty() {
+        } else if !entry.upstream().is_empty() {
             Some(Self::ChangedUpstream)
         } else {
             None
@@ -130,6 +130,8 @@ impl fmt::Display for InsufficientSpace {
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use provender_mirror::EntryContents;
     use provender_mirror::catalog::Repository;
 
@@ -178,28 +180,21 @@ mod tests {
 
     #[test]
     fn entries_that_cannot_be_pulled_again_are_protected() {
-        let entry = |change: fn(&mut Entry)| {
-            let contents = EntryContents::Repository(Repository::default());
-            let mut entry = Entry { origin: EntryOrigin::Pulled, ..Entry::new(contents) };
-            change(&mut entry);
-            entry
-        };
-
-        for (entry, expected) in [
-            (entry(|_| {}), None),
-            (entry(|entry| entry.status = Status::Pruned { at: Timestamp::MIN }), None),
-            (
-                entry(|entry| entry.origin = EntryOrigin::Published),
-                Some(EvictionProtection::Published),
-            ),
-            (entry(|entry| entry.origin = EntryOrigin::Added), Some(Added)),
-            (entry(|entry| entry.status = Status::Denied { reason: None }), Some(Denied)),
-            (entry(|entry| entry.upstream.withdrawn = Some(Timestamp::MIN)), Some(ChangedUpstream)),
-            (
-                entry(|entry| entry.upstream.moved_tags = ["v1".into()].into()),
-                Some(ChangedUpstream),
-            ),
+        let time = Timestamp::UNIX_EPOCH;
+        for (field, value, expected) in [
+            ("origin", json!("pulled"), None),
+            ("status", json!({ "kind": "pruned", "at": time }), None),
+            ("origin", json!("published"), Some(EvictionProtection::Published)),
+            ("origin", json!("added"), Some(Added)),
+            ("status", json!({ "kind": "denied" }), Some(Denied)),
+            ("upstream", json!({ "withdrawn": time }), Some(ChangedUpstream)),
+            ("upstream", json!({ "moved_tags": ["v1"] }), Some(ChangedUpstream)),
         ] {
+            let contents = EntryContents::Repository(Repository::default());
+            let mut entry = json!({ "origin": "pulled", "contents": contents });
+            entry[field] = value;
+            let entry: Entry = serde_json::from_value(entry).unwrap();
+
             assert_eq!(EvictionProtection::from_entry(&entry), expected, "{entry:?}");
         }
     }

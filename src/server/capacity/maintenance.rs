@@ -50,9 +50,12 @@ pub(crate) async fn maintain(state: Arc<ServerState>, mut stop: watch::Receiver<
     }
 }
 
+/// Queues all catalogs, and removes what a killed writer has left.
 async fn queue_all(state: &ServerState) -> Result<(), Diagnostic> {
     let ids = state.mirror.backend().catalog_ids().await?;
     state.capacity.unfinished.lock().extend(ids);
+
+    Box::pin(state.mirror.remove_leftovers()).await;
     Ok(())
 }
 

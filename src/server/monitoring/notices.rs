@@ -144,7 +144,7 @@ impl OperatorNotices {
             *id != catalog.id || count_files(catalog, entry) <= failure.stored_files
         });
 
-        let listed = catalog.entries().rev().filter(|entry| entry.status.is_listed());
+        let listed = catalog.entries().rev().filter(|entry| entry.status().is_listed());
         let mut notices: Vec<_> =
             listed.filter_map(|entry| change_notice(catalog, entry)).take(MAX_NOTICES).collect();
 
@@ -218,7 +218,7 @@ fn count_files(catalog: &Catalog, entry: &EntryId) -> usize {
 
 /// The notice for an entry that its origin has withdrawn or changed; `None` for other entries.
 fn change_notice(catalog: &Catalog, entry: &Entry) -> Option<Notice> {
-    let changes = &entry.upstream;
+    let changes = entry.upstream();
     if changes.is_empty() {
         return None;
     }

@@ -142,11 +142,11 @@ fn summary(state: &ServerState, catalog: &Catalog) -> Markup {
     };
 
     let id = latest.id();
-    let count = entries.iter().filter(|entry| entry.status.is_listed()).count();
+    let count = entries.iter().filter(|entry| entry.status().is_listed()).count();
     let blocked = [Status::Denied { reason: None }, Status::HeldBack { until: None }];
     let blocked = blocked.iter().map(widgets::status_label).map(|label| {
         (
-            entries.iter().filter(|entry| widgets::status_label(&entry.status) == label).count(),
+            entries.iter().filter(|entry| widgets::status_label(entry.status()) == label).count(),
             label,
         )
     });
@@ -174,7 +174,7 @@ fn summary(state: &ServerState, catalog: &Catalog) -> Markup {
                     }
                 },
                 None => {
-                    @if let Some(revision) = latest.contents.revisions().first() {
+                    @if let Some(revision) = latest.contents().revisions().first() {
                         strong { bdi { (revision) } }
                     }
                     p { (widgets::total_size(catalog, latest).unwrap_or_default()) }

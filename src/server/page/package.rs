@@ -10,7 +10,7 @@ use jiff::Timestamp;
 use maud::{Markup, html};
 
 use provender_foundation::address::Platform;
-use provender_mirror::catalog::{Archive, ModuleRelease, PinnedKey, Provenance, ProviderRelease};
+use provender_mirror::catalog::{Archive, ModuleRelease, PinnedKey, Provenance};
 use provender_mirror::{Catalog, CatalogId, Entry, EntryContents, EntryId, Status};
 use provender_packages::report::format_bytes;
 use provender_settings::{Rule, RuleAction, format_utc_minute};
@@ -66,13 +66,9 @@ fn with_blocked_versions(catalog: &Catalog, policy: &ReloadablePolicy) -> Catalo
     let mut all = catalog.clone();
     for id in policy.dated_versions(&catalog.id) {
         let status = policy.status(catalog, &id, None);
-        let contents = match id {
-            _ if status.is_listed() || catalog.get(&id).is_some() => continue,
-            EntryId::Provider(version) => EntryContents::Provider(ProviderRelease::new(version)),
-            EntryId::Module(version) => EntryContents::Module(ModuleRelease::new(version)),
-            EntryId::Source => continue,
-        };
-        all.insert(Entry { status, ..Entry::new(contents) });
+        if !status.is_listed() && catalog.get(&id).is_none() {
+            all.apply_status(&id, status);
+        }
     }
 
     all
@@ -106,7 +102,7 @@ impl<'a> PackagePage<'a> {
             .retain(|entry| entry.id().version().is_none_or(|version| is_requested(&version)));
         let entry = widgets::latest(&candidates)?;
 
-        let tags = if let EntryContents::Repository(repository) = &entry.contents {
+        let tags = if let EntryContents::Repository(repository) = entry.contents() {
             repository.tags()
         } else {
             vec![]
@@ -169,20 +165,20 @@ impl<'a> PackagePage<'a> {
                 }
                 div.badges {
                     @if let Some(version) = &self.version { span.badge.version { (version) } }
-                    @if self.entry.status.is_listed() { (widgets::verdict_badge(self.entry)) }
-                    @else { (widgets::status_badge(&self.entry.status)) }
+                    @if self.entry.status().is_listed() { (widgets::verdict_badge(self.entry)) }
+                    @else { (widgets::status_badge(self.entry.status())) }
                 }
             }
         }
     }
 
     fn usage(&self) -> Markup {
-        let status = &self.entry.status;
+        let status = self.entry.status();
         let version = self.version.as_deref();
 
         html! {
             @if status.is_listed() {
-                @if let Some(reason) = &self.entry.deprecation {
+                @if let Some(reason) = self.entry.deprecation() {
                     section.notice.warn { h2 { "This version is deprecated" } p { (reason) } }
                 }
                 section {
@@ -209,7 +205,7 @@ impl<'a> PackagePage<'a> {
     }
 
     fn platforms(&self) -> Markup {
-        let EntryContents::Provider(release) = &self.entry.contents else {
+        let EntryContents::Provider(release) = self.entry.contents() else {
             return html! {};
         };
 
@@ -248,25 +244,25 @@ impl<'a> PackagePage<'a> {
         let id = entry.id();
         let released = self.released(entry);
         let size = widgets::total_size(self.catalog, entry);
-        let reason = match &entry.status {
+        let reason = match entry.status() {
             Status::Denied { reason } => reason.clone(),
             Status::HeldBack { until: Some(until) } => {
                 Some(format!("too new until {}", format_utc_minute(*until)))
             }
             Status::HeldBack { until: None } => Some("too new".to_owned()),
-            Status::Listed => entry.deprecation.clone(),
+            Status::Listed => entry.deprecation().map(str::to_owned),
             Status::Pruned { .. } => None,
         };
 
         let cells = html! {
             td {
-                (widgets::status_badge(&entry.status))
-                @if entry.deprecation.is_some() { " " span.badge.warn { "deprecated" } }
-                @if entry.upstream.withdrawn.is_some() { " " span.badge.warn { "withdrawn" } }
-                @if entry.upstream.replaced { " " span.badge.warn { "changed upstream" } }
+                (widgets::status_badge(entry.status()))
+                @if entry.deprecation().is_some() { " " span.badge.warn { "deprecated" } }
+                @if entry.upstream().withdrawn.is_some() { " " span.badge.warn { "withdrawn" } }
+                @if entry.upstream().replaced { " " span.badge.warn { "changed upstream" } }
                 @if let Some(reason) = reason { p.reason { (reason) } }
             }
-            @if let EntryContents::Provider(release) = &entry.contents {
+            @if let EntryContents::Provider(release) = entry.contents() {
                 @let systems: BTreeSet<_> = release.packages.keys().map(Platform::os).collect();
                 td.wide { @for os in systems { span.chip { (os) } " " } }
             }
@@ -282,7 +278,7 @@ impl<'a> PackagePage<'a> {
     /// The release date of `entry`. For a release that `publish --from` copied from another
     /// registry, the date of the copy does not count.
     fn released(&self, entry: &Entry) -> Option<Timestamp> {
-        match &entry.provenance {
+        match entry.provenance() {
             Some(provenance) if provenance.source.moved_from.is_none() => Some(provenance.date),
             Some(_) | None => self.policy.released(self.catalog, &entry.id()),
         }
@@ -333,7 +329,7 @@ impl<'a> PackagePage<'a> {
                 dl {
                     dt { "Origin" } dd { bdi { (host) } }
                     @if let Some(time) = released { dt { "Released" } dd { (widgets::age(time)) } }
-                    @if let Some(provenance) = &self.entry.provenance { (provenance_rows(provenance)) }
+                    @if let Some(provenance) = self.entry.provenance() { (provenance_rows(provenance)) }
                     @if let Some(size) = widgets::total_size(self.catalog, self.entry) {
                         dt { "Size in this mirror" } dd { (size) }
                     }
@@ -396,7 +392,7 @@ fn provenance_rows(Provenance { date, token, source }: &Provenance) -> Markup {
 
 /// The details that depend on the kind of an entry.
 fn facts(catalog: &Catalog, entry: &Entry) -> Vec<(&'static str, Option<String>)> {
-    match &entry.contents {
+    match entry.contents() {
         EntryContents::Provider(release) => {
             let digests = release.signing_keys().into_iter();
             let keys: Vec<_> = digests.filter_map(|digest| catalog.keys().get(digest)).collect();

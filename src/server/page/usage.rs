@@ -8,7 +8,7 @@ pub(super) fn block(catalog: &Catalog, entry: &Entry, tag: Option<&str>) -> Stri
     let name = catalog.name();
     let version = entry.id().version().unwrap_or_default();
 
-    match (&catalog.id, &entry.contents) {
+    match (&catalog.id, entry.contents()) {
         (CatalogId::Provider(addr), _) => format!(
             r#"terraform {{
   required_providers {{

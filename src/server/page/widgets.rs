@@ -50,7 +50,7 @@ impl<'a> Title<'a> {
 pub(super) fn newest_first(catalog: &Catalog) -> Vec<&Entry> {
     let mut entries: Vec<_> = catalog.entries().rev().collect();
     if matches!(catalog.id, CatalogId::Module(_)) {
-        entries.sort_by(|a, b| match (&a.contents, &b.contents) {
+        entries.sort_by(|a, b| match (a.contents(), b.contents()) {
             (EntryContents::Module(a), EntryContents::Module(b)) => b.version.total_cmp(&a.version),
             _ => std::cmp::Ordering::Equal,
         });
@@ -67,7 +67,7 @@ pub(super) fn latest<'e>(entries: &[&'e Entry]) -> Option<&'e Entry> {
         EntryId::Source => false,
     };
 
-    entries.iter().copied().min_by_key(|entry| (!entry.status.is_listed(), is_prerelease(entry)))
+    entries.iter().copied().min_by_key(|entry| (!entry.status().is_listed(), is_prerelease(entry)))
 }
 
 /// The size of all packages of an entry; `None` if it has none.
@@ -93,7 +93,7 @@ pub(super) fn status_badge(status: &Status) -> Markup {
 
 /// How a provider was verified when it arrived. Nothing for other entries.
 pub(super) fn verdict_badge(entry: &Entry) -> Markup {
-    let EntryContents::Provider(release) = &entry.contents else {
+    let EntryContents::Provider(release) = entry.contents() else {
         return html! {};
     };
 

@@ -157,7 +157,7 @@ impl ReloadablePolicy {
     fn cache_date(&self, catalog: &Catalog, id: &EntryId, date: Option<Timestamp>) {
         self.0.dates.lock().put((catalog.id.clone(), id.clone()), date);
 
-        if catalog.get(id).is_some_and(|entry| entry.status != self.status(catalog, id, None)) {
+        if catalog.get(id).is_some_and(|entry| *entry.status() != self.status(catalog, id, None)) {
             self.invalidate_catalogs();
         }
     }

@@ -114,19 +114,19 @@ impl ReloadablePolicy {
             let id = entry.id();
             let deprecation = rules.deprecation(stored, &id);
             match rules.status(stored, &id, self.released(stored, &id), now) {
-                Some(status) if status == entry.status && deprecation == entry.deprecation => {}
                 Some(status) => {
-                    Arc::make_mut(&mut catalog).insert(Entry {
-                        status,
-                        deprecation,
-                        ..entry.clone()
-                    });
+                    if status != *entry.status() {
+                        Arc::make_mut(&mut catalog).apply_status(&id, status);
+                    }
+                    if deprecation.as_deref() != entry.deprecation() {
+                        Arc::make_mut(&mut catalog).deprecate(&id, deprecation);
+                    }
                 }
-                None => Arc::make_mut(&mut catalog).remove(&id),
+                None => Arc::make_mut(&mut catalog).leave_out(&id),
             }
         }
 
-        let until = |entry: &Entry| match entry.status {
+        let until = |entry: &Entry| match *entry.status() {
             Status::HeldBack { until } => until,
             Status::Listed | Status::Denied { .. } | Status::Pruned { .. } => None,
         };

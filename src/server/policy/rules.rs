@@ -29,11 +29,11 @@ impl Rules {
         let is_overruled =
             rule.is_some_and(|rule| rule.action == RuleAction::Deny || rule.allows_any_age());
         let is_lifted = |entry: &Entry| {
-            matches!(entry.status, Status::HeldBack { .. })
+            matches!(entry.status(), Status::HeldBack { .. })
                 && (is_overruled || is_old_enough(entry, now))
         };
         let stored = catalog.get(id).filter(|entry| !is_lifted(entry));
-        let status = stored.map(|entry| entry.status.clone());
+        let status = stored.map(|entry| entry.status().clone());
 
         match (&status, rule.filter(|rule| rule.action == RuleAction::Deny)) {
             (Some(Status::Denied { .. }), _) | (Some(Status::HeldBack { .. }), None) => {
@@ -57,7 +57,7 @@ impl Rules {
 
     /// Why a version, which need not be in `catalog`, is deprecated.
     pub(crate) fn deprecation(&self, catalog: &Catalog, id: &EntryId) -> Option<String> {
-        let stored = || catalog.get(id)?.deprecation.as_deref();
+        let stored = || catalog.get(id)?.deprecation();
         find_deprecation(&catalog.id, id, &self.releases).or_else(stored).map(str::to_owned)
     }
 
@@ -80,7 +80,7 @@ impl Rules {
 }
 
 pub(crate) fn provider_release(entry: &Entry) -> Option<&ProviderRelease> {
-    let EntryContents::Provider(release) = &entry.contents else { return None };
+    let EntryContents::Provider(release) = entry.contents() else { return None };
     Some(release)
 }
 
@@ -126,11 +126,11 @@ mod tests {
             (&allow, &held_back(11), None, &None),
         ] {
             let mut catalog = Catalog::new(format!("modules/{ADDR}").parse().unwrap());
-            let contents = from_value(json!({ "module": { "version": "1.0.0" } })).unwrap();
-            let entry = Entry::new(contents);
-            let id = entry.id();
+            let contents = from_value(json!({ "module": { "version": "1.0.0", "package": { "sha256": "a".repeat(64), "size": 1 } } })).unwrap();
+            let id = EntryId::Module("1.0.0".parse().unwrap());
             if let Some(status) = stored.clone() {
-                catalog.insert(Entry { status, ..entry });
+                catalog.merge(contents, provender_mirror::Overwrite::Refuse).unwrap();
+                catalog.apply_status(&id, status);
             }
 
             let releases = ProjectFile::parse(text, "provender.hcl").unwrap().rules;

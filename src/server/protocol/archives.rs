@@ -57,7 +57,7 @@ pub(crate) async fn is_from_requested_host(
     let requested = requested_origin(request)?;
     let catalog = state.catalog_or_empty(id).await?;
 
-    let contents = catalog.get(&EntryId::Source).map(|entry| &entry.contents);
+    let contents = catalog.get(&EntryId::Source).map(|entry| entry.contents());
     let Some(EntryContents::Archive(archive)) = contents else { return Ok(false) };
 
     // A source may force its getter, as in `https::https://…`.

@@ -109,7 +109,7 @@ async fn only_repeats_denials(
     let second = state.catalog_or_empty(&second).await?;
     Ok(first
         .entries()
-        .all(|entry| second.get(&entry.id()).is_some_and(|other| other.status.is_denied())))
+        .all(|entry| second.get(&entry.id()).is_some_and(|other| other.status().is_denied())))
 }
 
 fn catalog_id(route: &UnqualifiedRoute, host: &str) -> Option<CatalogId> {

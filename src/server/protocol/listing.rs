@@ -168,8 +168,8 @@ fn describe(catalog: &Catalog) -> Option<ListingEntry> {
 
 fn newest_module_version(catalog: &Catalog) -> Option<&ModuleVersion> {
     let versions = catalog.entries().filter_map(|entry| {
-        let EntryContents::Module(release) = &entry.contents else { return None };
-        (entry.status.is_listed() && release.package.is_some()).then_some(&release.version)
+        let EntryContents::Module(release) = entry.contents() else { return None };
+        (entry.status().is_listed() && release.package.is_some()).then_some(&release.version)
     });
 
     versions.max_by(|a, b| b.is_prerelease().cmp(&a.is_prerelease()).then_with(|| a.total_cmp(b)))

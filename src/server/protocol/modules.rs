@@ -106,9 +106,9 @@ pub(crate) fn module_versions(
     state: &ServerState,
 ) -> Option<Bytes> {
     let stored = catalog.entries().filter_map(|entry| {
-        let EntryContents::Module(release) = &entry.contents else { return None };
-        let is_known = release.package.is_some() || !entry.status.is_listed();
-        is_known.then(|| (&release.version, entry.status.clone()))
+        let EntryContents::Module(release) = entry.contents() else { return None };
+        let is_known = release.package.is_some() || !entry.status().is_listed();
+        is_known.then(|| (&release.version, entry.status().clone()))
     });
 
     let mut all: BTreeMap<_, _> = stored.collect();

@@ -143,7 +143,7 @@ pub(crate) fn package_response(
 /// SHA256SUMS of a listed version of `catalog`, or its signature.
 pub(crate) fn checksums(catalog: &Catalog, route: &ChecksumsRoute) -> Result<Reply, RequestError> {
     let id = EntryId::Provider(route.version.clone());
-    let release = match (catalog.get(&id), catalog.evicted(&id)) {
+    let release = match (catalog.get(&id), catalog.removed(&id)) {
         // Still serve the checksums of an evicted version, because the client may have read its
         // metadata just before the eviction.
         (None, Some(EntryContents::Provider(evicted))) => evicted,

@@ -106,7 +106,7 @@ pub(super) async fn update(
     checked.map_err(|denied| RequestError::new(StatusCode::GONE, denied.to_string()))?;
 
     let catalog = state.catalog_or_empty(&id).await?;
-    let status = catalog.get(&EntryId::Source).map(|entry| &entry.status);
+    let status = catalog.get(&EntryId::Source).map(|entry| entry.status());
     if let Some(status) = status {
         RequestError::blocked(&catalog, &EntryId::Source, status)?;
     }

@@ -153,7 +153,7 @@ impl UpstreamHealth {
 #[cfg(test)]
 mod tests {
     use provender_mirror::catalog::ProviderRelease;
-    use provender_mirror::{Entry, EntryContents};
+    use provender_mirror::{EntryContents, Overwrite};
 
     use super::*;
 
@@ -163,7 +163,7 @@ mod tests {
             Catalog::new(format!("providers/example.com/acme/{name}").parse().unwrap());
         if name.starts_with("stored") {
             let release = ProviderRelease::new("1.0.0".parse().unwrap());
-            catalog.insert(Entry::new(EntryContents::Provider(release)));
+            catalog.merge(EntryContents::Provider(release), Overwrite::Refuse).unwrap();
         }
         catalog
     }

@@ -113,7 +113,7 @@ impl<'m> UpstreamModule<'m> {
 
     fn has_package(&self, version: &ModuleVersion) -> bool {
         let id = EntryId::Module(version.clone());
-        let is_listed = self.catalog.get(&id).is_some_and(|entry| entry.status.is_listed());
+        let is_listed = self.catalog.get(&id).is_some_and(|entry| entry.status().is_listed());
 
         is_listed && stored_package(&self.catalog, &id).is_some()
     }

@@ -124,7 +124,7 @@ impl UpstreamMonitor {
         if error.kind() == ErrorKind::Verification {
             let version = entry.version().unwrap_or_default();
             let is_known =
-                self.catalog.get(entry).is_some() || self.catalog.evicted(entry).is_some();
+                self.catalog.get(entry).is_some() || self.catalog.removed(entry).is_some();
             let remedy = if is_known {
                 replace_remedy(shell::value(format!("{}@{version}", self.catalog.name())))
             } else {
@@ -171,10 +171,10 @@ impl UpstreamMonitor {
     pub(super) async fn record_changes(&self, update: impl Fn(&EntryId, &mut UpstreamChanges)) {
         let mut changed = Vec::new();
         for entry in self.catalog.entries() {
-            let mut changes = entry.upstream.clone();
+            let mut changes = entry.upstream().clone();
             update(&entry.id(), &mut changes);
 
-            if changes != entry.upstream && !entry.files(&self.catalog.id).is_empty() {
+            if changes != *entry.upstream() && !entry.files(&self.catalog.id).is_empty() {
                 changed.push(entry.id());
             }
         }
@@ -184,9 +184,7 @@ impl UpstreamMonitor {
 
         let apply = |catalog: &mut Catalog| {
             for id in &changed {
-                if let Some(entry) = catalog.get_mut(id) {
-                    update(id, &mut entry.upstream);
-                }
+                catalog.record_upstream(id, |changes| update(id, changes));
             }
             Ok(())
         };
@@ -227,7 +225,7 @@ pub(crate) async fn confirm_offered(
     }
 
     let Ok(current) = state.catalog_or_empty(&catalog.id).await else { return false };
-    current.get(entry).is_some_and(|entry| entry.upstream.is_empty())
+    current.get(entry).is_some_and(|entry| entry.upstream().is_empty())
 }
 
 /// Compares a catalog with its upstream, and records the differences. Returns whether the upstream

@@ -81,7 +81,8 @@ pub(super) async fn send(
     let in_use = capacity.protect(&provider.catalog.id, &entry);
 
     // The mirror may already have this version for other platforms.
-    if let Some(stored) = provider.catalog.get(&entry).filter(|stored| stored.status.is_listed()) {
+    if let Some(stored) = provider.catalog.get(&entry).filter(|stored| stored.status().is_listed())
+    {
         activity.record_request(&provider.catalog.id, stored);
     }
 

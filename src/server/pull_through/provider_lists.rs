@@ -11,8 +11,7 @@ use tokio::time::Instant;
 
 use provender_foundation::address::ProviderAddr;
 use provender_foundation::diagnostic::Diagnostic;
-use provender_mirror::catalog::ProviderRelease;
-use provender_mirror::{Catalog, Entry, EntryContents, EntryId, Status, index};
+use provender_mirror::{Catalog, EntryId, Status, index};
 use provender_protocols::registry::{
     AvailableVersion, AvailableVersions, Deprecation, ListedVersion, MirrorIndex, VersionsResponse,
 };
@@ -116,7 +115,7 @@ fn withdrawal_warning(allowed: &[&AvailableVersion], catalog: &Catalog) -> Optio
     let newest = versions.max_by_key(|&version| (!version.is_prerelease(), version))?;
 
     let entry = catalog.get(&EntryId::Provider(newest.clone()))?;
-    entry.upstream.withdrawn.is_some().then(|| {
+    entry.upstream().withdrawn.is_some().then(|| {
         format!("{newest} was withdrawn from its registry; this mirror keeps it for lock files")
     })
 }
@@ -180,21 +179,22 @@ fn apply_rules<'v>(
 
     for offered in supported_versions(upstream) {
         let id = EntryId::Provider(offered.version.clone());
-        let placeholder =
-            || Entry::new(EntryContents::Provider(ProviderRelease::new(offered.version.clone())));
 
         match policy.status(&provider.catalog, &id, None) {
             Status::Listed | Status::Pruned { .. } => allowed.push(offered),
             status @ (Status::Denied { .. } | Status::HeldBack { .. }) => {
-                catalog.insert(Entry { status, ..placeholder() });
+                catalog.apply_status(&id, status);
             }
         }
 
         let deprecation = rules.deprecation(&catalog, &id).or(offered.deprecation.clone());
         if deprecation.is_some() {
-            let entry =
-                catalog.get(&id).filter(|entry| !matches!(entry.status, Status::Pruned { .. }));
-            catalog.insert(Entry { deprecation, ..entry.cloned().unwrap_or_else(placeholder) });
+            // The upstream offers a pruned version again, so its deprecation has to show.
+            if catalog.get(&id).is_some_and(|entry| matches!(entry.status(), Status::Pruned { .. }))
+            {
+                catalog.leave_out(&id);
+            }
+            catalog.deprecate(&id, deprecation);
         }
     }
 
@@ -222,7 +222,7 @@ fn listed_versions(allowed: &[&AvailableVersion], catalog: &Catalog) -> Vec<List
             protocols: offered.protocols.clone(),
             platforms: offered.platforms.iter().map(Into::into).collect(),
             discovered: offered.discovered,
-            deprecation: entry.and_then(|entry| entry.deprecation.as_deref()).map(Deprecation::new),
+            deprecation: entry.and_then(|entry| entry.deprecation()).map(Deprecation::new),
         };
         versions.insert(&offered.version, listed);
     }

@@ -164,7 +164,7 @@ impl<'a> Provider<'a> {
 
     fn is_listed(&self, version: &Version) -> bool {
         let entry = self.catalog.get(&EntryId::Provider(version.clone()));
-        entry.is_some_and(|entry| entry.status.is_listed())
+        entry.is_some_and(|entry| entry.status().is_listed())
     }
 
     /// Responds with the help of the upstream.

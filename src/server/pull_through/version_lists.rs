@@ -110,7 +110,7 @@ pub(super) fn has_packages(catalog: &Catalog) -> bool {
 }
 
 fn is_stored(catalog: &Catalog, entry: &Entry) -> bool {
-    entry.status.is_listed() && !entry.files(&catalog.id).is_empty()
+    entry.status().is_listed() && !entry.files(&catalog.id).is_empty()
 }
 
 async fn fetch<V: VersionList>(
@@ -154,7 +154,7 @@ async fn list_or_empty<V: VersionList>(
 
 /// Whether a provider came without a registry's SHA256SUMS, as a private build does.
 fn is_unpublished(catalog: &Catalog, entry: &EntryId) -> bool {
-    let contents = catalog.get(entry).map(|entry| &entry.contents);
+    let contents = catalog.get(entry).map(|entry| entry.contents());
     matches!(contents, Some(EntryContents::Provider(release)) if !release.has_checksums())
 }
 
@@ -181,7 +181,7 @@ async fn check_downloads<V: VersionList>(
 
 /// Requests the SHA256SUMS of a stored provider, or the package of a stored module.
 async fn request_files(monitor: &UpstreamMonitor, entry: &Entry) -> Result<(), Diagnostic> {
-    let source = (&monitor.catalog.id, &entry.contents);
+    let source = (&monitor.catalog.id, entry.contents());
 
     if let (CatalogId::Provider(addr), EntryContents::Provider(release)) = source
         && let Some(platform) = release.packages.keys().next().cloned()

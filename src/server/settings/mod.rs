@@ -67,9 +67,23 @@ impl ClientSettings {
     /// Reads all catalogs.
     pub(crate) async fn read(mirror: &Mirror) -> Result<Self, Diagnostic> {
         let mut settings = Self::default();
+        let mut damaged = BTreeSet::from_iter(mirror.backend().catalog_ids().await?);
         let mut snapshots = mirror.read_all().await?;
         while let Some(snapshot) = snapshots.try_next().await? {
+            damaged.remove(&snapshot.catalog.id);
             settings.add(&snapshot.catalog);
+        }
+
+        // Clients must not bypass the mirror for a host whose only catalog is damaged.
+        for id in damaged {
+            let host = match id {
+                CatalogId::Provider(addr) => addr.hostname().clone(),
+                CatalogId::Module(addr) => addr.hostname().clone(),
+                CatalogId::Repository(_) | CatalogId::Archive(_) => continue,
+            };
+            let kind =
+                if is_public_registry(&host) { HostKind::Registry } else { HostKind::Unknown };
+            settings.registries.entry(host).or_insert(kind);
         }
 
         Ok(settings)
@@ -91,10 +105,10 @@ impl ClientSettings {
 
     fn add(&mut self, catalog: &Catalog) {
         for entry in catalog.entries() {
-            match (&catalog.id, &entry.contents) {
+            match (&catalog.id, entry.contents()) {
                 (CatalogId::Provider(addr), EntryContents::Provider(release)) => {
                     self.add_registry(addr.hostname(), catalog);
-                    if entry.status.is_listed() && !is_signed(release) {
+                    if entry.status().is_listed() && !is_signed(release) {
                         self.unsigned.insert(addr.clone());
                     }
                 }

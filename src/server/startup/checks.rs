@@ -77,7 +77,10 @@ pub(super) async fn check_own_hosts(mirror: &Mirror, url: &BaseUrl) -> Result<()
         };
 
         let is_new = id.may_have_own_releases() && *host != own && !others.contains(host);
-        if is_new && mirror.read(&id).await?.catalog.entries().any(Entry::is_published) {
+        if is_new
+            && let Some(snapshot) = mirror.read_intact(&id).await?
+            && snapshot.catalog.entries().any(Entry::is_published)
+        {
             others.insert(host.clone());
         }
     }

@@ -74,7 +74,7 @@ fn text(value: &Value) -> Result<&str, String> {
 /// The packages of listed entries exist and have their digests.
 fn check_catalog(root: &Path, bytes: &[u8]) -> Verdict {
     let catalog = Catalog::parse(bytes).map_err(|error| error.to_string())?;
-    let listed = catalog.entries().filter(|entry| entry.status.is_listed());
+    let listed = catalog.entries().filter(|entry| entry.status().is_listed());
     for file in listed.flat_map(|entry| entry.files(&catalog.id)) {
         let zh = archive::zh(&read(&root.join(&file.path))?);
         ensure(zh == format!("zh:{}", file.sha256), &format!("`{}` differs", file.path))?;

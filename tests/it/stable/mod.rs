@@ -1,11 +1,13 @@
 //! The formats that `docs/reference/stability.md` promises, checked with the samples in `tests/stable`.
 
+mod old_mirrors;
 mod outline;
 mod record;
 
 use std::path::{Path, PathBuf};
 use std::{env, fs};
 
+use provender_test_support::archive::archive_digest;
 use provender_test_support::{Outcome, TestContext, tree};
 use serde_json::Value;
 
@@ -16,12 +18,12 @@ fn samples_dir() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/stable")
 }
 
-/// For each release, a context whose working directory has a copy of its samples.
+/// For each release and for the present code, a context whose working directory has a copy of its samples.
 fn releases() -> Vec<TestContext> {
     let entries = fs::read_dir(samples_dir()).unwrap().map(|entry| entry.unwrap().path());
 
     let mut releases = Vec::new();
-    for samples in entries.filter(|path| path.is_dir()) {
+    for samples in entries.filter(|path| path.join("provender.hcl").is_file()) {
         let cx = TestContext::new();
         tree::copy(&samples, &cx.work_dir());
         releases.push(cx);
@@ -39,7 +41,7 @@ fn run_offline(cx: &TestContext, line: &str) -> Outcome {
 #[test]
 fn samples_are_current() {
     let recorded = record::samples();
-    let committed = samples_dir().join(env!("CARGO_PKG_VERSION"));
+    let committed = samples_dir().join("current");
     let written = outline(recorded.path());
 
     // Keys and dates differ in each recording, so only another outline is worth saving.
@@ -58,6 +60,13 @@ fn samples_are_current() {
         &written - &expected,
         &expected - &written,
     );
+}
+
+#[test]
+fn samples_of_the_first_release_are_frozen() {
+    let files = tree::tree_with_digests(&samples_dir().join("0.1.0")).join("\n");
+
+    assert_eq!(archive_digest(files.as_bytes()), "DIGEST");
 }
 
 #[test]

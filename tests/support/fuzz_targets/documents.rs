@@ -201,7 +201,7 @@ pub(super) fn catalog(input: &[u8]) {
         paths.extend(
             entry.files(&catalog.id).into_iter().flat_map(|file| [file.other_path(), file.path]),
         );
-        let _ = ok_or_render(catalog.clone().merge(entry.contents.clone(), Overwrite::Refuse));
+        let _ = ok_or_render(catalog.clone().merge(entry.contents().clone(), Overwrite::Refuse));
     }
 
     for path in paths {

@@ -6,6 +6,7 @@ use jiff::tz::Offset;
 use provender_foundation::address::short_source;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::hash::Sha256Digest;
+use provender_foundation::secret::sanitize_server_text;
 use provender_foundation::task::run_blocking;
 use provender_mirror::catalog::{Provenance, ReleaseSource};
 use provender_mirror::list::{ListedEntry, Listing};
@@ -82,6 +83,10 @@ impl Report for Listing {
     fn print_text(&self, printer: &Printer) {
         printer.result(mirror_lines(&self.entries));
     }
+
+    fn errors(&self) -> Vec<Diagnostic> {
+        self.summary.failures.clone()
+    }
 }
 
 impl Report for PruneReport {
@@ -92,6 +97,8 @@ impl Report for PruneReport {
                 "note: keeping {versions} that others may use; to remove such versions, pass `--include-adopted`"
             ));
         }
+
+        printer.note_result(kept_lines(self));
 
         let Listing { entries, summary } = &self.listing;
         if entries.is_empty() {
@@ -125,8 +132,38 @@ impl Report for PruneReport {
     }
 
     fn errors(&self) -> Vec<Diagnostic> {
-        self.difference.iter().cloned().collect()
+        self.listing.summary.failures.iter().chain(&self.difference).cloned().collect()
     }
+}
+
+/// Says which unused versions stay for lack of evidence, and for whom.
+fn kept_lines(report: &PruneReport) -> Vec<String> {
+    const MAX_NAMES: usize = 5;
+
+    let list = |names: &[String]| {
+        let (shown, more) = names.split_at(names.len().min(MAX_NAMES));
+        let more =
+            if more.is_empty() { String::new() } else { format!(" and {} more", more.len()) };
+        sanitize_server_text(&format!("{}{more}", shown.join(", ")))
+    };
+
+    let mut lines = Vec::new();
+    for (name, versions) in &report.kept_for {
+        let name = sanitize_server_text(name);
+        lines.push(format!(
+            "note: keeping for `{name}`, which this run has not read: {}",
+            list(versions)
+        ));
+    }
+    if !report.kept_for.is_empty() {
+        lines.push("note: to remove such versions, prune where they are required, or pass `--unused-for 90d`".to_owned());
+    }
+    if !report.kept_withdrawn.is_empty() {
+        let versions = list(&report.kept_withdrawn);
+        lines.push(format!("note: keeping what its origin has withdrawn or changed: {versions}"));
+    }
+
+    lines
 }
 
 impl Report for ExportReport {

@@ -93,8 +93,12 @@ fn predicate(reason: OmissionReason, pronoun: &str, detail: Option<&str>) -> Str
         OmissionReason::BuiltIn => "built into the tools".to_owned(),
         OmissionReason::Unknown => "listed, but unknown to the registry".to_owned(),
         OmissionReason::NoRelease => "without a matching release".to_owned(),
-        OmissionReason::External => "external: listed, but stored outside the mirror".to_owned(),
-        OmissionReason::NotExported => format!("waiting for an earlier export{}", detail(" with ")),
+        OmissionReason::Twin => {
+            "left out, because clients would take it for a stored version".to_owned()
+        }
+        OmissionReason::Invalid => {
+            "left out, because two of its platforms differ only in case".to_owned()
+        }
         OmissionReason::Superseded => "older in the source, so the newer branches stay".to_owned(),
         OmissionReason::Local => {
             "on a local disk and not mirrored; clients need the same path".to_owned()

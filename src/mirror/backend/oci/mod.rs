@@ -7,8 +7,10 @@
 //! | one for each catalog | `file_NAME` | a package |
 //! | | `VERSION`, `latest` | a listed version, as OpenTofu reads it |
 //! | | `published` | the digests of those versions' manifests |
+//! | | `quarantine_DIGEST` | a doubtful package that `mirror verify --fix` has set aside |
 //!
-//! Registries have no conditional writes, so a mirror takes one writing process at a time.
+//! Registries have no conditional writes. A writer therefore reads its catalog again, which notices
+//! another writer unless that one stalls between its last two requests.
 
 mod location;
 mod plan;
@@ -19,6 +21,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::path::Path;
 use std::sync::Arc;
+use std::time::{Duration, Instant};
 
 use async_trait::async_trait;
 use tokio::sync::Mutex;
@@ -26,7 +29,8 @@ use tokio::sync::Mutex;
 use provender_foundation::address::OciRepository;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::{ConfinedPath, TempFile};
-use provender_protocols::oci::{OciClient, OciMirrorLocation};
+use provender_foundation::hash::Sha256Digest;
+use provender_protocols::oci::{OciClient, OciManifest, OciMirrorLocation};
 
 use crate::backend::local::{RemoteStagingDir, stream_file};
 use crate::backend::oci::repository::{Repository, try_map};
@@ -35,6 +39,9 @@ use crate::backend::{ByteStream, LocalCopy, MirrorRead, MirrorWrite, Revision};
 use crate::catalog::{Catalog, CatalogId};
 use crate::layout::{MirrorPath, PackageFile};
 use crate::plan::{IndexScope, MirrorPlan};
+
+/// The shortest wait before a catalog that was just written is read again.
+const MIN_SETTLING_TIME: Duration = Duration::from_millis(150);
 
 #[derive(Debug)]
 pub(crate) struct OciBackend {
@@ -157,16 +164,28 @@ impl MirrorWrite for OciBackend {
         catalog: &Arc<Catalog>,
         expected: Option<&Revision>,
     ) -> Result<Option<Revision>, Diagnostic> {
-        let _guard = self.swap_guard.lock().await;
+        // Upload first, so that only one request follows the comparison.
+        let tag = catalog_tag(&catalog.id);
+        let path = catalog.id.path();
+        let manifest =
+            self.catalogs().upload(&tag, path.as_str(), catalog.render_checked()?).await?;
+
+        let guard = self.swap_guard.lock().await;
+        let compared = Instant::now();
         if self.revision(&catalog.id).await?.as_ref() != expected {
             return Ok(None);
         }
+        let written = Some(Revision(self.catalogs().push(&manifest).await?.to_string()));
+        drop(guard);
 
-        let tag = catalog_tag(&catalog.id);
-        let path = catalog.id.path();
-        let bytes = catalog.render_checked()?;
-        let digest = self.catalogs().write(&tag, path.as_str(), bytes).await?;
-        Ok(Some(Revision(digest.to_string())))
+        // A writer that has compared before this push needs about as long to overwrite it. The caller
+        // then applies its change again.
+        tokio::time::sleep(MIN_SETTLING_TIME.max(2 * compared.elapsed())).await;
+        Ok(self.revision(&catalog.id).await?.filter(|stored| Some(stored) == written.as_ref()))
+    }
+
+    fn owns_strays(&self) -> bool {
+        true
     }
 
     async fn plan(
@@ -191,7 +210,7 @@ impl MirrorWrite for OciBackend {
 
     async fn put(&self, file: &PackageFile, content: TempFile) -> Result<bool, Diagnostic> {
         let repository = self.packages(&file.catalog)?;
-        self.client.push_file(&repository.name, &content, (file.sha256, file.size)).await?;
+        repository.upload_package(file, &content).await?;
         content.discard();
 
         repository.push(&package_manifest(file)).await?;
@@ -200,6 +219,22 @@ impl MirrorWrite for OciBackend {
 
     async fn open(&self, file: &PackageFile, range: Range<u64>) -> Result<ByteStream, Diagnostic> {
         stream_file(self.fetch(file).await?, range).await
+    }
+
+    async fn quarantine(&self, id: &CatalogId, path: &MirrorPath) -> Result<String, Diagnostic> {
+        let repository = self.packages(id)?;
+        let tag = package_tag(id, path);
+        let Some(manifest) = repository.manifest(&tag).await?.and_then(|pulled| pulled.manifest)
+        else {
+            return Err(
+                ErrorKind::NotFound.error(format!("`{}:{tag}` does not exist", repository.name))
+            );
+        };
+
+        let new_tag = format!("quarantine_{}", Sha256Digest::compute(&manifest.render()));
+        repository.push(&OciManifest { tag: Some(new_tag.clone()), ..manifest }).await?;
+        repository.delete(&tag).await?;
+        Ok(format!("{}:{new_tag}", repository.name))
     }
 
     async fn delete(&self, id: &CatalogId, paths: &[MirrorPath]) -> Result<(), Diagnostic> {

@@ -67,9 +67,9 @@ impl TagPlanner<'_> {
         for entry in self.catalog.entries() {
             for file in entry.files(id) {
                 if !self.tags.remove(&package_tag(id, &file.path)) {
-                    plan.missing.extend(entry.status.is_listed().then_some(file));
+                    plan.missing.extend(entry.status().is_listed().then_some(file));
                 } else if self.check.includes(&file.entry) {
-                    to_check.push((file, entry.status.is_listed()));
+                    to_check.push((file, entry.status().is_listed()));
                 }
             }
         }

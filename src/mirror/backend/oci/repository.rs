@@ -7,6 +7,7 @@ use futures_util::{FutureExt, StreamExt, TryStreamExt, stream};
 
 use provender_foundation::address::OciRepository;
 use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::fs::TempFile;
 use provender_foundation::hash::Sha256Digest;
 use provender_protocols::oci::{
     ArtifactType, Descriptor, EMPTY_CONFIG, OciClient, OciError, OciManifest, PulledManifest,
@@ -14,6 +15,7 @@ use provender_protocols::oci::{
 
 use crate::backend::MAX_CONCURRENT_REQUESTS;
 use crate::catalog::MAX_CATALOG_LEN;
+use crate::layout::PackageFile;
 
 pub(super) struct Repository<'a> {
     pub(super) client: &'a OciClient,
@@ -24,12 +26,14 @@ pub(super) struct Repository<'a> {
 
 impl Repository<'_> {
     pub(super) async fn tags(&self) -> Result<BTreeSet<String>, Diagnostic> {
-        Ok(self.client.list_tags(&self.name).await?.into_iter().flatten().collect())
+        let tags = self.client.list_tags(&self.name).await.map_err(|error| self.error(error))?;
+        Ok(tags.into_iter().flatten().collect())
     }
 
     /// The manifest of a tag; `None` if there is none, or if [`Self::delete`] has emptied it.
     pub(super) async fn manifest(&self, tag: &str) -> Result<Option<PulledManifest>, Diagnostic> {
-        let pulled = self.client.pull_manifest(&self.name, tag).await?;
+        let pulled = self.client.pull_manifest(&self.name, tag).await;
+        let pulled = pulled.map_err(|error| self.error(error))?;
         Ok(pulled.filter(|pulled| {
             pulled.manifest.as_ref().is_none_or(|manifest| !manifest.content.is_empty())
         }))
@@ -48,7 +52,8 @@ impl Repository<'_> {
     /// The first layer of a tag, unless the registry has lost its blob.
     pub(super) async fn stored_layer(&self, tag: &str) -> Result<Option<Descriptor>, Diagnostic> {
         let Some((layer, _)) = self.layer(tag).await? else { return Ok(None) };
-        Ok(self.client.has_blob(&self.name, layer.digest).await?.then_some(layer))
+        let exists = self.client.has_intact_blob(&self.name, layer.digest).await;
+        Ok(exists.map_err(|error| self.error(error))?.then_some(layer))
     }
 
     /// The bytes of a document, and the digest of its manifest.
@@ -62,8 +67,8 @@ impl Repository<'_> {
         }
 
         let max_len = layer.size.min(MAX_CATALOG_LEN);
-        let bytes = self.client.pull_bytes(&self.name, layer.digest, max_len).await?;
-        Ok(Some((bytes, digest)))
+        let bytes = self.client.pull_bytes(&self.name, layer.digest, max_len).await;
+        Ok(Some((bytes.map_err(|error| self.error(error))?, digest)))
     }
 
     /// Stores a document with the file name `name`. Returns the digest of its manifest.
@@ -73,30 +78,65 @@ impl Repository<'_> {
         name: &str,
         bytes: Vec<u8>,
     ) -> Result<Sha256Digest, Diagnostic> {
+        self.push(&self.upload(tag, name, bytes).await?).await
+    }
+
+    /// The first half of [`Self::write`]. Returns the manifest that gives the document its tag.
+    pub(super) async fn upload(
+        &self,
+        tag: &str,
+        name: &str,
+        bytes: Vec<u8>,
+    ) -> Result<OciManifest, Diagnostic> {
         let layer = Descriptor::file(name, Sha256Digest::compute(&bytes), bytes.len() as u64);
         let content = vec![layer.with_data(&bytes)];
-        self.client.push_bytes(&self.name, bytes).await?;
+        self.client.push_bytes(&self.name, bytes).await.map_err(|error| self.error(error))?;
 
-        self.push(&OciManifest {
-            artifact_type: ArtifactType::File,
-            content,
-            tag: Some(tag.to_owned()),
-        })
-        .await
+        Ok(OciManifest { artifact_type: ArtifactType::File, content, tag: Some(tag.to_owned()) })
+    }
+
+    /// Uploads the blob of a package, unless the repository has it.
+    pub(super) async fn upload_package(
+        &self,
+        file: &PackageFile,
+        content: &TempFile,
+    ) -> Result<(), Diagnostic> {
+        let pushed = self.client.push_file(&self.name, content, (file.sha256, file.size)).await;
+        pushed.map_err(|error| self.error(error))
     }
 
     /// Stores a manifest under the tag that it was made for. Returns its digest.
     pub(super) async fn push(&self, manifest: &OciManifest) -> Result<Sha256Digest, Diagnostic> {
+        self.push_config().await.map_err(|error| self.error(error))?;
+
+        let pushed = self.client.push_manifest(&self.name, manifest.tag.as_deref(), manifest).await;
+        Ok(pushed.map_err(|error| self.error(error))?.digest)
+    }
+
+    async fn push_config(&self) -> Result<(), OciError> {
         let mut with_config = self.with_config.lock().await;
         if !with_config.contains(&self.name) {
-            if !self.client.has_blob(&self.name, Sha256Digest::compute(EMPTY_CONFIG)).await? {
+            let digest = Sha256Digest::compute(EMPTY_CONFIG);
+            if !self.client.has_intact_blob(&self.name, digest).await? {
                 self.client.push_bytes(&self.name, EMPTY_CONFIG).await?;
             }
             with_config.insert(self.name.clone());
         }
-        drop(with_config);
 
-        Ok(self.client.push_manifest(&self.name, manifest.tag.as_deref(), manifest).await?.digest)
+        Ok(())
+    }
+
+    /// Names this repository in a server error. After a full disk, a registry may keep empty files,
+    /// and fail for their objects until its operator removes them.
+    fn error(&self, error: OciError) -> Diagnostic {
+        if !matches!(error, OciError::Rejected { status: 500, .. }) {
+            return error.into();
+        }
+
+        let name = &self.name;
+        Diagnostic::from(error).context(format!("the registry fails for `{name}`")).hint(format!(
+            "if its disk has been full, make room, delete the empty files of `{name}` from its storage, and run the command again"
+        ))
     }
 
     /// Deletes a tag, if it exists. If the registry forbids that, the tag gets an empty manifest.

@@ -77,7 +77,7 @@ pub(super) fn version_tags(catalog: &Catalog, plan: &MirrorPlan) -> BTreeMap<Str
         Some((tag, ManifestTag { entry: entry.id(), manifest, digest }))
     };
 
-    let listed = catalog.entries().filter(|entry| entry.status.is_listed());
+    let listed = catalog.entries().filter(|entry| entry.status().is_listed());
     let mut tags: BTreeMap<_, _> =
         listed.filter_map(|entry| render(entry, version_tag(entry)?)).collect();
 

@@ -43,7 +43,7 @@ pub(super) async fn render(
     submodule: &str,
 ) -> Option<Markup> {
     let id = entry.id();
-    let is_offered = matches!(catalog.id, CatalogId::Module(_)) && entry.status.is_listed();
+    let is_offered = matches!(catalog.id, CatalogId::Module(_)) && entry.status().is_listed();
     let (package, file) = match stored_package(catalog, &id) {
         Some(stored) if is_offered => stored,
         Some(_) | None => return submodule.is_empty().then(|| html! {}),

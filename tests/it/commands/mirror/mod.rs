@@ -12,6 +12,7 @@ mod bucket_errors;
 mod bucket_modules;
 mod buckets;
 mod content;
+mod damaged_catalogs;
 mod dead_matches;
 #[cfg(unix)]
 mod delete;
@@ -20,6 +21,8 @@ mod direct;
 mod failures;
 mod from;
 mod http2;
+mod later_names;
+mod leftovers;
 mod listings;
 mod location;
 #[cfg(unix)]
@@ -39,6 +42,8 @@ mod omitted;
 mod patterns;
 mod policy;
 mod prune;
+mod prune_evidence;
+mod removed;
 mod reported;
 #[cfg(unix)]
 mod repositories;
@@ -48,6 +53,7 @@ mod selection;
 mod separate_checksums;
 mod stale;
 #[cfg(unix)]
+mod stopped_writers;
 mod storage;
 mod subcommands;
 mod tofu_index;

@@ -1,11 +1,12 @@
 //! Draws sequences of up to three forged catalogs, copies each into a mirror, and checks the four
-//! rules after every copy.
+//! rules after every copy. Between the copies, packages are evicted and pruned.
 //!
 //! Each sequence has its own catalog name. So one `mirror copy` takes the next step of all of them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
+use provender_mirror::{Entry, Mirror};
 use provender_test_support::archive::archive_digest;
 use provender_test_support::fixtures::forged::{
     CatalogName, Claim, Record, commit_id, contents, module_zip, provider_zip,
@@ -88,7 +89,7 @@ fn pick<T: Copy>(random: &mut Random, choices: &[T]) -> T {
 fn module(random: &mut Random, (version, text): (&str, &str), claim: Claim) -> Step {
     let record = Record::module(version, text).claim(claim);
 
-    // A module may come back with other bytes from its recorded origin, so a source states that.
+    // A stated origin must not let a module come back with other bytes.
     let (field, value) = match random.random_range(0..4) {
         0 => ("commit", commit_id('a')),
         1 => ("archive", archive_digest(&module_zip("other"))),
@@ -252,9 +253,24 @@ impl State {
             return Some("a provider with a pinned key gets only what that key has signed");
         }
 
+        if self.has_other_files_under_later_name(after) {
+            return Some("no name that comes later takes the place of a stored one");
+        }
+
         // The only two versions of a catalog are twins.
         let has_twin = |version| after.versions_with_packages.iter().any(|other| other != version);
         after.published.iter().any(has_twin).then_some("a published version has no twin with files")
+    }
+
+    /// Whether `after` has files under the twin of a version, which this state does not know.
+    fn has_other_files_under_later_name(&self, after: &Self) -> bool {
+        let version = |name: &str| name.split(' ').next().map(str::to_owned);
+        let known: BTreeSet<_> = self.digests.keys().map(|name| version(name)).collect();
+
+        let mut later = after.stored.iter().filter(|name| {
+            !known.is_empty() && !known.contains(&version(name)) && !name.starts_with("refs/")
+        });
+        later.any(|name| !self.digests.values().any(|digests| *digests == after.digests[name]))
     }
 
     fn keeps_to_pinned_key(&self, after: &Self) -> bool {
@@ -290,9 +306,32 @@ fn named_digests(entry: &Value) -> Vec<(String, String)> {
     tags.chain(platforms).chain(module).collect()
 }
 
+/// Evicts the packages of every other catalog as a server does, or prunes all of them.
+fn remove_packages(cx: &TestContext, dir: &Path, step: usize) {
+    if step % 2 == 1 {
+        let options = "--unused-for 0 --grace 0 --include-adopted --allow-empty --yes";
+        run_words(cx, &format!("mirror prune ours {options}")).expect_code(0);
+        return;
+    }
+
+    let mirror = Mirror::in_directory(dir);
+    let may_evict = |entry: &Entry| entry.status().is_listed() && !entry.is_published();
+    tokio::runtime::Runtime::new().unwrap().block_on(async {
+        for id in mirror.backend().catalog_ids().await.unwrap().iter().step_by(2) {
+            let mut snapshot = mirror.read(id).await.unwrap();
+            for entry in Vec::from_iter(snapshot.catalog.entries().map(Entry::id)) {
+                mirror.evict(&mut snapshot, &entry, &may_evict).await.unwrap();
+            }
+        }
+    });
+}
+
 #[test]
 fn forged_catalogs_break_no_rule() {
-    let cx = TestContext::new();
+    // A forged bundle is only a text. Without git, the rules of the catalog have to hold alone.
+    let mut cx = TestContext::new();
+    cx.env("PATH", "");
+
     let ours = cx.work_dir().join("ours");
     let source = cx.work_dir().join("source");
 
@@ -323,7 +362,21 @@ fn forged_catalogs_break_no_rule() {
 
         // A copy that refuses everything would break no rule, either.
         assert!(changed > sequences.len() / 20, "step {step} has changed only {changed} catalogs");
-        before = after;
+
+        remove_packages(&cx, &ours, step);
+        before = read_all();
+
+        let states = || sequences.iter().zip(&after).zip(&before);
+        for ((sequence, full), emptied) in states() {
+            if full.digests != emptied.digests || !full.published.is_subset(&emptied.published) {
+                failures
+                    .entry("removal keeps the digests")
+                    .or_default()
+                    .push(sequence.describe(step));
+            }
+        }
+        let removed = states().filter(|((_, full), emptied)| full.stored != emptied.stored).count();
+        assert!(removed > sequences.len() / 50, "step {step} has removed only {removed} packages");
     }
 
     assert!(failures.is_empty(), "{failures:#?}");

@@ -25,7 +25,13 @@ struct Destination {
 impl Destination {
     /// A mirror that starts with these records.
     fn new(name: CatalogName, records: &[Record]) -> Self {
-        let destination = Self { cx: publisher_context(), name };
+        let mut cx = publisher_context();
+        // A forged bundle is only a text. Without git, the rules of the catalog have to hold alone.
+        if matches!(name, CatalogName::Repository(_)) {
+            cx.env("PATH", "");
+        }
+
+        let destination = Self { cx, name };
         destination.name.write(&destination.dir(), records);
         destination
     }

@@ -1,17 +1,16 @@
 //! Which entries are transferred between mirrors, and what they change at the destination. No I/O.
 
-use std::collections::BTreeSet;
 use std::mem;
+use std::sync::Arc;
 
 use jiff::Timestamp;
 use jiff::tz::Offset;
 
-use provender_foundation::diagnostic::{Diagnostic, shell};
+use provender_foundation::diagnostic::Diagnostic;
 
-use crate::adopt::mark_adopted;
-use crate::catalog::{ModuleRelease, ProviderRelease, Repository, VerifiedKey};
+use crate::catalog::unverified::keep_stored_fields;
+use crate::catalog::{ChecksumsLayout, ProviderRelease, VerifiedKey};
 use crate::policy::is_old_enough;
-use crate::transfer::unverified::keep_stored_fields;
 use crate::{
     Catalog, CatalogId, Entry, EntryContents, EntryId, EntryOrigin, Overwrite, PackageFile, Status,
 };
@@ -20,24 +19,24 @@ use crate::{
 /// entry, and returns whether to take it.
 ///
 /// A version that is denied or held back is transferred without its packages. A pruned version is
-/// left out, because each mirror prunes according to its own request dates. Releases from
+/// left out, because each mirror prunes according to its own request dates. The records of removed
+/// packages are transferred, so that a backup refuses what its source refuses. Releases from
 /// `provender publish` are transferred whatever their status, and so are reserved version numbers,
 /// which the destination could otherwise reuse for other content (promise 9).
-pub(super) fn outgoing(
+pub(crate) fn outgoing(
     catalog: &Catalog,
     now: Timestamp,
     mut select: impl FnMut(&mut Entry) -> bool,
 ) -> Catalog {
     // A clone shares the memory of the entries that stay the same.
     let mut outgoing = catalog.clone();
-    outgoing.forget_evicted();
     outgoing.retain_reservations(|_| catalog.id.may_have_own_releases());
 
     for stored in catalog.entries() {
         let entry = outgoing_entry(&catalog.id, stored, now);
         let Some(mut entry) = entry.and_then(|mut entry| select(&mut entry).then_some(entry))
         else {
-            outgoing.remove(&stored.id());
+            outgoing.forget(&stored.id());
             continue;
         };
 
@@ -67,13 +66,13 @@ fn outgoing_entry(catalog: &CatalogId, entry: &Entry, now: Timestamp) -> Option<
 }
 
 /// The packages that a transfer of `entry` includes.
-pub(super) fn transferred_files(catalog: &CatalogId, entry: &Entry) -> Vec<PackageFile> {
+pub(crate) fn transferred_files(catalog: &CatalogId, entry: &Entry) -> Vec<PackageFile> {
     let has_packages = entry.status.is_listed() || entry.is_own_release(catalog);
     if has_packages { entry.files(catalog) } else { Vec::new() }
 }
 
 /// Only the name and the status of `entry`. An archive keeps its digest, but has no file.
-pub(super) fn without_packages(entry: &Entry) -> Entry {
+fn without_packages(entry: &Entry) -> Entry {
     let Entry {
         status,
         contents,
@@ -85,30 +84,123 @@ pub(super) fn without_packages(entry: &Entry) -> Entry {
         deprecation: _,
         upstream: _,
     } = entry;
-    let contents = match contents {
-        EntryContents::Provider(release) => {
-            EntryContents::Provider(ProviderRelease::new(release.version.clone()))
-        }
-        EntryContents::Module(release) => {
-            EntryContents::Module(ModuleRelease::new(release.version.clone()))
-        }
-        EntryContents::Repository(Repository { source, .. }) => {
-            EntryContents::Repository(Repository {
-                source: source.clone(),
-                ..Repository::default()
-            })
-        }
-        EntryContents::Archive(_) => contents.clone(),
-    };
 
-    Entry { status: status.clone(), ..Entry::new(contents) }
+    Entry::withheld(contents.without_packages(), status.clone())
+}
+
+impl Entry {
+    /// Leaves out the packages that a transfer does not take. Returns whether anything is left to
+    /// transfer. A repository needs all its bundles, and a denial needs no package.
+    pub(crate) fn retain_packages(
+        &mut self,
+        catalog: &CatalogId,
+        is_taken: impl Fn(&PackageFile) -> bool,
+    ) -> bool {
+        let (taken, left_out): (Vec<_>, Vec<_>) =
+            self.files(catalog).into_iter().partition(is_taken);
+        if left_out.is_empty() {
+            return true;
+        }
+
+        if !taken.is_empty()
+            && let Some(release) = self.release_mut()
+        {
+            for platform in left_out.iter().filter_map(|file| file.platform.as_ref()) {
+                release.remove_package(platform);
+            }
+            return true;
+        }
+
+        *self = without_packages(self);
+        self.status.is_denied()
+    }
+}
+
+/// The changes that a transfer makes to its copy of the source's catalog.
+impl Catalog {
+    /// Leaves out the entry `id`. Only for a copy of a catalog, which is not stored.
+    pub fn leave_out(&mut self, id: &EntryId) {
+        self.forget(id);
+    }
+
+    /// Leaves out one package, and its entry unless that has other platforms.
+    pub(crate) fn leave_out_package(&mut self, file: &PackageFile) {
+        if let Some(release) = self.get_mut(&file.entry).and_then(Entry::release_mut)
+            && let Some(platform) = &file.platform
+        {
+            release.remove_package(platform);
+            if release.has_archives() {
+                return;
+            }
+        }
+
+        self.forget(&file.entry);
+    }
+
+    /// Replaces the source's claims about an entry with the `contents` that the transfer has verified.
+    pub(crate) fn accept_verified(&mut self, contents: EntryContents) {
+        // An entry that stays the same goes on sharing its memory with the source's catalog.
+        let id = contents.id();
+        if self.get(&id).is_some_and(|entry| entry.contents != contents)
+            && let Some(entry) = self.get_mut(&id)
+        {
+            entry.contents = contents;
+        }
+    }
+
+    /// The pruned entries, and the records of the entries that are gone.
+    pub(crate) fn retired_entries(&self) -> impl Iterator<Item = &Entry> {
+        let pruned = self.entries().filter(|entry| entry.status.is_pruned());
+        pruned.chain(self.records().filter(|record| self.get(&record.id()).is_none()))
+    }
+
+    /// Lists one of [`Self::retired_entries`] again, with only the packages that `is_taken` accepts.
+    pub(crate) fn offer_again(&mut self, retired: &Entry, is_taken: impl Fn(&PackageFile) -> bool) {
+        let mut entry = retired.clone();
+        if entry.retain_packages(&self.id, is_taken) {
+            self.insert(Entry { status: Status::Listed, ..entry });
+        }
+    }
+
+    /// The records of removed packages.
+    pub(crate) fn records(&self) -> impl Iterator<Item = &Entry> {
+        self.evicted.values().map(Arc::as_ref)
+    }
+}
+
+/// Gives `catalog` the records of `from` for the versions whose packages it has never had. Like the
+/// first bytes under a new name, they are believed. They make the mirror delete no file.
+pub(crate) fn add_records(catalog: &mut Catalog, from: &Catalog, now: Timestamp) {
+    for record in from.records() {
+        let id = record.id();
+        let is_known = catalog.has_had_packages(&id)
+            || catalog.get(&id).is_some_and(Entry::has_external)
+            || catalog.immutable_entry(&id).is_some()
+            || catalog.is_later_twin(&id);
+        if is_known {
+            continue;
+        }
+
+        let mut record = Entry {
+            status: Status::Pruned { at: now },
+            origin: EntryOrigin::Adopted,
+            ..record.to_record()
+        };
+        if let Some(release) = record.release_mut() {
+            // Nobody has verified the documents, and the paths are those of the source.
+            release.checksums = ChecksumsLayout::None;
+            release.external.clear();
+            release.remove_foreign_names();
+        }
+        catalog.evicted.insert(id, Arc::new(record));
+    }
 }
 
 /// Adds an `entry` of the [`outgoing`] catalog `from` to `catalog`, and pins its `signers`. Changes
 /// nothing if it fails.
 ///
 /// A pruned version is listed again. A denied one stays denied, and a deleted one stays deleted.
-pub(super) fn add_entry(
+pub(crate) fn add_entry(
     catalog: &mut Catalog,
     from: &Catalog,
     entry: &Entry,
@@ -155,16 +247,9 @@ fn add_packages(
 
     let id = entry.id();
     let stored = catalog.get(&id);
-    let last_request = stored.and_then(|stored| stored.requested);
     let stored_files = stored.map_or(0, |stored| stored.files(&catalog.id).len());
 
     let mut contents = contents.clone();
-
-    // An evicted module keeps its commit and archive, too. A stored package comes second, so that it
-    // takes precedence.
-    if let Some(evicted @ EntryContents::Module(_)) = catalog.evicted(&id) {
-        keep_stored_fields(evicted, &mut contents, overwrite);
-    }
     if let Some(stored) = stored {
         keep_stored_fields(&stored.contents, &mut contents, overwrite);
     }
@@ -176,19 +261,18 @@ fn add_packages(
     };
     catalog.merge_signed(new, signers, overwrite)?;
 
-    if deprecation.is_some()
-        && let Some(added) = catalog.get_mut(&id)
-    {
-        added.deprecation.clone_from(deprecation);
+    if deprecation.is_some() {
+        catalog.deprecate(&id, deprecation.clone());
     }
     catalog.host_has_other_services |= from.host_has_other_services;
 
     // Other teams may use an adopted version, so `mirror prune` has to keep it here, too.
     if *origin == EntryOrigin::Adopted {
-        let is_new = |added: &&mut Entry| {
-            added.files(&from.id).len() > stored_files || added.status.is_pruned()
-        };
-        mark_adopted(catalog.get_mut(&id).filter(is_new));
+        let is_new =
+            |added: &Entry| added.files(&from.id).len() > stored_files || added.status.is_pruned();
+        if catalog.get(&id).is_some_and(is_new) {
+            catalog.adopt(&id);
+        }
 
         if requested.is_none() {
             return Ok(());
@@ -197,8 +281,6 @@ fn add_packages(
 
     // Public catalogs have no request dates, so default to today.
     let day = requested.unwrap_or_else(|| Offset::UTC.to_datetime(now).date());
-    let no_names = BTreeSet::new();
-    let required_by = if Some(day) < last_request { &no_names } else { required_by };
     catalog.request(&id, day, required_by);
     Ok(())
 }
@@ -223,23 +305,11 @@ fn add_status(catalog: &mut Catalog, entry: &Entry) {
 
     // The denial of an archive states a digest, which `mirror delete` would write over the kept one.
     if stored.is_none()
-        && let Some(evicted @ EntryContents::Archive(_)) = catalog.evicted(&entry.id())
+        && let Some(evicted @ EntryContents::Archive(_)) = catalog.removed(&entry.id())
     {
         changed.contents = evicted.clone();
     }
     catalog.insert(changed);
-}
-
-/// Says how to delete a version at `destination` that its source has deleted. A transfer deletes
-/// nothing, because the destination may have the only copy.
-pub(super) fn deletion_advice(catalog: &Catalog, id: &EntryId, destination: &str) -> String {
-    let release = format!("{}@{}", catalog.name(), id.version().unwrap_or_default());
-    let delete =
-        shell::literal("provender mirror delete").value(&release).option("--mirror", destination);
-
-    format!(
-        "`{release}` is deleted in the source mirror, but `{destination}` still has it; to delete it there, run {delete}"
-    )
 }
 
 #[cfg(test)]

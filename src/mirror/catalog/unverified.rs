@@ -55,10 +55,9 @@ fn keep_provider_release(
         released,
         protocols,
         packages,
-        // The transfer verifies a document that differs from the stored one.
+        // The transfer verifies a document that differs from the stored one, and the merge takes
+        // further platforms only with a further package.
         checksums,
-        // The merge takes further platforms only with a further package.
-        separate_platforms: _,
         // A transfer has no external archives.
         external: _,
     } = new;
@@ -79,7 +78,7 @@ fn keep_provider_release(
 
         // The transfer verifies who has signed, but not whether the key had expired at an earlier
         // check. A renewed key has the same id and another record, so its verdict is taken.
-        let key = package.checksums.as_deref().or(checksums.as_ref()).and_then(|sums| sums.key);
+        let key = checksums.get(Some(platform)).and_then(|sums| sums.key);
         let stored_key = stored.checksums_for(platform).and_then(|sums| sums.key);
         if let (Verdict::Signed { key_id: old, .. }, Verdict::Signed { key_id: new, .. }) =
             (&stored_package.verdict, &package.verdict)
@@ -105,8 +104,6 @@ fn keep_provider_package(stored: &ProviderPackage, new: &mut ProviderPackage) {
         foreign_name: _,
         // The merge takes this name only with a SHA256SUMS, which has to list it.
         filename: _,
-        // The transfer verifies a document that differs from the stored one.
-        checksums: _,
     } = new;
 
     *size = stored.size;

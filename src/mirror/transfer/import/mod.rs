@@ -1,0 +1,300 @@
+//! Verifies an export or another mirror, and adds its contents to a mirror.
+//!
+//! [`Importer::add_catalog`] has the steps: `plan` decides what changes, `signatures` verifies the
+//! releases, `packages` stores their files, and `summary` reports the result.
+
+mod packages;
+mod plan;
+mod signatures;
+mod summary;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use futures_util::{StreamExt, stream};
+use jiff::Timestamp;
+use tokio::sync::Semaphore;
+
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
+use provender_foundation::fs::ConfinedPath;
+use provender_foundation::task::run_blocking;
+use provender_packages::provider::SignaturePolicy;
+use provender_packages::report::{Action, Reporter, Summary, WriteMode};
+use provender_settings::ReleaseRules;
+
+use crate::add::update::MirrorUpdate;
+use crate::adopt::SourceMirror;
+use crate::catalog::VerifiedKey;
+use crate::catalog::transfer::{add_entry, add_records};
+use crate::policy::apply_rules;
+use crate::transfer::diff::TransferDiff;
+use crate::transfer::export_file::ExportFile;
+use crate::transfer::filter::CopyFilter;
+use crate::transfer::stored::StoredPackages;
+use crate::trust::{NewKeyPolicy, TrustPolicy};
+use crate::{
+    Catalog, CatalogId, CatalogSnapshot, Entry, EntryId, Mirror, OmittedPackages, Overwrite,
+    PackageFile, Status,
+};
+
+use crate::catalog::REPLACE_HINT;
+use crate::providers::find_package;
+use crate::transfer::receipt::ReceiptLabel;
+use crate::transfer::spellings::Spellings;
+use provender_foundation::diagnostic::Hint;
+use provender_protocols::git::GitClient;
+
+const TRANSFER_REPLACE_HINT: &str =
+    "after finding the cause, run this command again with `--replace`";
+
+/// Adds the entries of other mirrors to `mirror`.
+pub(crate) struct Importer<'a> {
+    pub(crate) mirror: &'a Mirror,
+    pub(crate) trust: &'a TrustPolicy,
+    /// Whether a provider with pinned keys may get an unsigned version.
+    pub(crate) unsigned: NewKeyPolicy,
+    pub(crate) filter: &'a CopyFilter,
+    pub(crate) signatures: SignaturePolicy,
+    /// The `deny` and `allow` blocks. They count only if the user has named their file.
+    pub(crate) rules: &'a ReleaseRules,
+    pub(crate) reporter: &'a dyn Reporter,
+    pub(crate) overwrite: Overwrite,
+    pub(crate) mode: WriteMode,
+    /// Opens changed repositories; `None` without `git`.
+    pub(crate) git: Option<GitClient>,
+    pub(crate) spellings: Spellings,
+    pub(crate) jobs: usize,
+}
+
+/// What one pass over the incoming catalogs does.
+#[derive(Clone, Copy)]
+enum ImportPass<'p> {
+    /// Verifies an export without writing to the mirror, with temporary files in this directory.
+    Verify(&'p Arc<ExportFile>, &'p ConfinedPath),
+    /// Stores an export that was verified.
+    Store(&'p Arc<ExportFile>),
+    /// Verifies and stores each package of a mirror, so that it is downloaded only once.
+    Copy(&'p SourceMirror),
+}
+
+impl<'p> ImportPass<'p> {
+    /// The receipt on which the export is based, if there is one.
+    fn receipt(self) -> Option<&'p ReceiptLabel> {
+        match self {
+            Self::Verify(export, _) | Self::Store(export) => export.receipt(),
+            Self::Copy(_) => None,
+        }
+    }
+
+    /// Whether the export leaves out this package, because a receipt says that the destination has
+    /// it.
+    fn omits(self, file: &PackageFile) -> bool {
+        match self {
+            Self::Verify(export, _) | Self::Store(export) => export.omits(file),
+            Self::Copy(_) => false,
+        }
+    }
+}
+
+/// The state of importing one catalog into the destination mirror.
+struct CatalogImport {
+    snapshot: CatalogSnapshot,
+    /// The entries that have not failed so far.
+    incoming: Catalog,
+    /// The source's catalog before filtering. It has the non-standard names under which the source
+    /// stores adopted archives.
+    original: Catalog,
+    /// The stored catalog after adding `incoming`. It gains keys only when it is written.
+    merged: Catalog,
+    /// The keys that have signed the new and changed entries of `incoming`.
+    signers: BTreeMap<EntryId, Vec<VerifiedKey>>,
+    /// The packages that the mirror lacks.
+    needed: Vec<PackageFile>,
+    /// The packages that the destination had before the import.
+    inventory: StoredPackages,
+    failed: BTreeSet<EntryId>,
+    summary: Summary,
+}
+
+impl Importer<'_> {
+    /// Adds an export, but only if it passes verification. `temporary` is a private directory.
+    pub(crate) async fn import(
+        &self,
+        export: ExportFile,
+        temporary: &ConfinedPath,
+    ) -> MirrorUpdate {
+        let export = Arc::new(export);
+        let read = |index| {
+            let export = Arc::clone(&export);
+            run_blocking(move || export.catalog(index))
+        };
+        let catalogs = || (0..export.count_catalogs()).map(read);
+
+        let verified = self.run(ImportPass::Verify(&export, temporary), catalogs()).await.summary;
+        if verified.error_kind().is_some() {
+            let failures = verified.errors().cloned().collect();
+            return MirrorUpdate::from_transfer(
+                Summary { failures, ..Summary::default() },
+                OmittedPackages::default(),
+            );
+        }
+
+        drop(verified);
+        self.run(ImportPass::Store(&export), catalogs()).await
+    }
+
+    /// Adds the catalogs of `source`. An entry that fails does not stop the others.
+    pub(crate) async fn copy(&self, source: &SourceMirror) -> MirrorUpdate {
+        let read =
+            |id| async move { source.read_for_transfer(&id).await.map(Arc::unwrap_or_clone) };
+
+        let mut update =
+            self.run(ImportPass::Copy(source), source.ids().into_iter().map(read)).await;
+        update.omitted.merge(source.take_omitted());
+
+        for (id, error) in source.take_external() {
+            // `run` has reported a catalog that cannot be read.
+            let Ok(stored) = self.mirror.read(&CatalogId::Provider(id.addr.clone())).await else {
+                continue;
+            };
+
+            match stored.catalog.get(&EntryId::Provider(id.version.clone())).map(Entry::status) {
+                Some(denied @ Status::Denied { .. }) => update.omitted.omit_for_status(&id, denied),
+                _ if find_package(&stored.catalog, &id).is_some() => {}
+                Some(_) | None => update.omitted.fail(&id, error),
+            }
+        }
+        update
+    }
+
+    async fn run(
+        &self,
+        pass: ImportPass<'_>,
+        catalogs: impl Iterator<Item = impl Future<Output = Result<Catalog, Diagnostic>>>,
+    ) -> MirrorUpdate {
+        let permits = &Semaphore::new(self.jobs);
+        let add = |catalog| async move { self.add_catalog(pass, catalog.await?, permits).await };
+        let mut results = stream::iter(catalogs.map(add)).buffered(self.jobs);
+
+        let mut summary = Summary::default();
+        let mut omitted = OmittedPackages::default();
+        while let Some(result) = results.next().await {
+            match result {
+                Ok((Summary { packages, modules, policy, failures, .. }, left_out)) => {
+                    omitted.merge(left_out);
+                    summary.packages.extend(packages);
+                    summary.modules.extend(modules);
+                    summary.policy.extend(policy);
+                    summary.failures.extend(failures);
+                }
+                Err(error) => summary.failures.push(error),
+            }
+        }
+
+        // The other side of an air gap cannot run `provender mirror`.
+        let adapt =
+            |hint: Hint| if hint == REPLACE_HINT { TRANSFER_REPLACE_HINT.into() } else { hint };
+        summary.failures =
+            summary.failures.into_iter().map(|error| error.map_hints(adapt)).collect();
+
+        summary.sort();
+        MirrorUpdate::from_transfer(summary, omitted)
+    }
+
+    async fn add_catalog(
+        &self,
+        pass: ImportPass<'_>,
+        incoming: Catalog,
+        permits: &Semaphore,
+    ) -> Result<(Summary, OmittedPackages), Diagnostic> {
+        if self.filter.excludes_catalog(&incoming.id) && !incoming.id.may_have_own_releases() {
+            return Ok((Summary::default(), TransferDiff::filtered(&incoming)));
+        }
+        incoming.check_understood()?;
+
+        let snapshot = match self.mirror.read_for_update(&incoming.id).await {
+            // A damaged catalog costs only its own package, so the storing pass reports it.
+            Err(error)
+                if error.kind() == ErrorKind::Verification
+                    && matches!(pass, ImportPass::Verify(..))
+                    && incoming.id.check_dirs().is_ok() =>
+            {
+                return Ok((Summary::default(), OmittedPackages::default()));
+            }
+            snapshot => snapshot?,
+        };
+        let mut addition = self.plan(pass, snapshot, incoming).await?;
+
+        self.reject_unsigned(pass, &mut addition);
+        // An import verifies in both passes, because the mirror may change between them.
+        self.verify_signatures(&mut addition).await;
+        if self.mode == WriteMode::DryRun {
+            return Ok(self.finish(pass, addition, Action::WouldFetch));
+        }
+
+        self.add_packages(pass, &mut addition, permits).await;
+        if !matches!(pass, ImportPass::Verify(..)) {
+            Box::pin(self.check_repository(&mut addition)).await;
+            self.update_catalog(&mut addition).await?;
+        }
+
+        let (summary, omitted) = self.finish(pass, addition, Action::Mirrored);
+        summary.packages.iter().for_each(|outcome| self.reporter.on_finish(outcome));
+        for module in summary.modules.iter().filter(|module| module.action == Action::Mirrored) {
+            self.reporter.on_module_change(module);
+        }
+
+        Ok((summary, omitted))
+    }
+
+    /// Changes the catalog and the index files.
+    async fn update_catalog(&self, addition: &mut CatalogImport) -> Result<(), Diagnostic> {
+        let CatalogImport { snapshot, incoming, merged, signers, .. } = addition;
+        let mut current = snapshot.clone();
+        let now = Timestamp::now();
+
+        // Frees the planned entries before they are built again.
+        *merged = Catalog::new(incoming.id.clone());
+
+        let change = |catalog: &mut Catalog| {
+            // Another writer may have pinned a key since the signers were checked.
+            if catalog.keys() != snapshot.catalog.keys() {
+                self.check_signers(catalog, signers.values().flatten())?;
+            }
+
+            apply_rules(catalog, self.rules);
+            for entry in incoming.entries_in_list_order() {
+                let signers = signers.get(&entry.id()).map_or(&[][..], Vec::as_slice);
+                add_entry(catalog, incoming, entry, signers, self.overwrite, now)?;
+            }
+            for reservation in incoming.reservations() {
+                catalog.add_reservation(reservation);
+            }
+            add_records(catalog, incoming, now);
+            apply_rules(catalog, self.rules);
+            Ok(())
+        };
+        self.mirror.update(&mut current, change).await?;
+        merged.clone_from(&current.catalog);
+        Ok(())
+    }
+}
+
+impl CatalogImport {
+    /// Reports the failures, and leaves their entries out.
+    fn fail(&mut self, failures: Vec<(EntryId, Diagnostic)>) {
+        for (id, error) in failures {
+            let Some(entry) = self.incoming.get(&id) else { continue };
+            let name = self.incoming.entry_name(entry);
+            self.summary.failures.push(error.context(format!("cannot mirror {name}")));
+            self.leave_out(&id);
+        }
+    }
+
+    fn leave_out(&mut self, id: &EntryId) {
+        self.incoming.leave_out(id);
+        self.signers.remove(id);
+        self.needed.retain(|file| file.entry != *id);
+        self.failed.insert(id.clone());
+    }
+}

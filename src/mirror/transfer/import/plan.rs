@@ -1,0 +1,247 @@
+//! Decides what a transfer changes in one catalog. Stores no package.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use futures_util::StreamExt;
+use jiff::Timestamp;
+
+use provender_foundation::diagnostic::{Diagnostic, shell};
+use provender_packages::report::{PolicyDecision, PolicyOutcome, Summary, WriteMode};
+use provender_settings::RuleAction;
+
+use crate::catalog::transfer::{add_entry, outgoing, transferred_files};
+use crate::catalog::{ReservationState, VersionReservation};
+use crate::policy::{apply_rules, find_rule};
+use crate::transfer::stored::StoredPackages;
+use crate::transfer::unpacked::keep_archives;
+use crate::{Catalog, CatalogSnapshot, Entry, EntryId, Overwrite, Status};
+
+use crate::transfer::import::{CatalogImport, ImportPass, Importer};
+
+impl Importer<'_> {
+    pub(super) async fn plan(
+        &self,
+        pass: ImportPass<'_>,
+        mut snapshot: CatalogSnapshot,
+        mut original: Catalog,
+    ) -> Result<CatalogImport, Diagnostic> {
+        if self.mode == WriteMode::Write {
+            self.mirror.adopt(&mut snapshot).await?;
+        }
+        let inventory = StoredPackages::observe(self.mirror, &snapshot.catalog).await?;
+        if matches!(pass, ImportPass::Copy(_)) {
+            self.offer_strays(&mut original, &snapshot.catalog, &inventory).await?;
+        }
+
+        let mut earlier = self.spellings.read_others(self.mirror, &original).await?;
+        earlier.push(Arc::clone(&snapshot.catalog));
+
+        // Report conflicts with stored archives only in the storing pass, so that they do not abort
+        // the whole import.
+        let mut summary = Summary::default();
+        let conflicts = keep_archives(&mut original, &snapshot.catalog);
+        if !matches!(pass, ImportPass::Verify(..)) {
+            summary.failures = conflicts;
+        }
+
+        // Drop the source's file names and external URLs. A hostile source could otherwise choose
+        // which files are written here (promise 2).
+        let incoming = &original.without_external().with_standard_names();
+        let incoming =
+            &self.filter.select(incoming, |file| !pass.omits(file) || inventory.has(file));
+
+        let now = Timestamp::now();
+        let mut failed = BTreeSet::new();
+        let mut merged = Catalog::clone(&snapshot.catalog);
+
+        // Apply the rules twice: `allow` blocks must act before the entries are added, and `deny`
+        // blocks afterwards.
+        apply_rules(&mut merged, self.rules);
+        let mut incoming = outgoing(incoming, now, |entry| {
+            // A deleted version never changes the catalog, so nothing would verify its packages.
+            if merged.is_deleted(&entry.id()) {
+                return false;
+            }
+
+            if merged.lacks_odd_entry(entry) {
+                return false;
+            }
+
+            let added = self
+                .check_later_name(&earlier, &merged, entry)
+                .and_then(|()| add_entry(&mut merged, incoming, entry, &[], self.overwrite, now));
+            let Err(error) = added else { return true };
+
+            summary.failures.push(error);
+            failed.insert(entry.id());
+            false
+        });
+        apply_rules(&mut merged, self.rules);
+
+        // A version that the rules deny is recorded without its packages, unless it came from
+        // `provender publish`.
+        for id in Vec::from_iter(incoming.entries().map(Entry::id)) {
+            if let Some(Status::Denied { reason }) = merged.get(&id).map(Entry::status) {
+                incoming.deny(&id, reason.clone());
+            }
+        }
+        let mut incoming = outgoing(&incoming, now, |_| true);
+
+        self.keep_stored_releases(pass, &snapshot.catalog, &mut incoming).await?;
+        for reservation in incoming.reservations() {
+            if merged.add_reservation(reservation) {
+                summary.policy.insert(reservation_outcome(&merged, reservation));
+            }
+        }
+
+        let is_stored = |entry: &&Entry| {
+            merged
+                .get(&entry.id())
+                .is_some_and(|planned| planned.status().is_listed() || planned.is_published())
+        };
+        let files = incoming
+            .entries()
+            .filter(is_stored)
+            .flat_map(|entry| transferred_files(&incoming.id, entry));
+        let needed = files.filter(|file| !inventory.has(file)).collect();
+
+        Ok(CatalogImport {
+            snapshot,
+            incoming,
+            original,
+            merged,
+            signers: BTreeMap::new(),
+            needed,
+            inventory,
+            failed,
+            summary,
+        })
+    }
+
+    /// Fails if clients would take `entry` for a version with other files, which one of the catalogs
+    /// had before the transfer. The packages of a denied version are not transferred.
+    fn check_later_name(
+        &self,
+        earlier: &[Arc<Catalog>],
+        merged: &Catalog,
+        entry: &Entry,
+    ) -> Result<(), Diagnostic> {
+        let is_denied = merged.get(&entry.id()).is_some_and(|stored| stored.status().is_denied())
+            || find_rule(merged, &entry.id(), self.rules)
+                .is_some_and(|rule| rule.action == RuleAction::Deny);
+        if self.overwrite == Overwrite::Replace || is_denied {
+            return Ok(());
+        }
+
+        earlier
+            .iter()
+            .try_for_each(|catalog| catalog.check_later_name(&merged.id, entry.contents()))
+    }
+
+    /// Takes along the versions that the `source` has pruned, as far as the destination has their very
+    /// files without an entry. An interrupted copy leaves such files, and the source's catalog can
+    /// still verify them.
+    async fn offer_strays(
+        &self,
+        source: &mut Catalog,
+        stored: &Catalog,
+        inventory: &StoredPackages,
+    ) -> Result<(), Diagnostic> {
+        let mut retired = Vec::from_iter(source.retired_entries().cloned());
+        retired.retain(|entry| {
+            let id = entry.id();
+            id != EntryId::Source && stored.get(&id).is_none() && stored.removed(&id).is_none()
+        });
+
+        for entry in retired {
+            let mut found = Vec::new();
+            for file in entry.files(&source.id).iter().filter(|file| inventory.has_stray(file)) {
+                if let Some(stray) = self.mirror.locate(file).await?
+                    && self.mirror.digest(&stray).await? == file.sha256
+                {
+                    found.push(stray);
+                }
+            }
+
+            if !found.is_empty() {
+                source.offer_again(&entry, |file| {
+                    found.iter().any(|stray| stray.is_same_package(file))
+                });
+            }
+        }
+
+        Ok(())
+    }
+
+    /// Finds the versions that the source has deleted and this mirror still has, even if only as
+    /// files. Their numbers are only reserved, because a deleted version loses its files.
+    async fn keep_stored_releases(
+        &self,
+        pass: ImportPass<'_>,
+        stored: &Catalog,
+        incoming: &mut Catalog,
+    ) -> Result<(), Diagnostic> {
+        let mut kept = BTreeSet::new();
+        for entry in incoming.reserved_entries(ReservationState::Deleted) {
+            if !stored.is_deleted(&entry.id()) && self.has_release(stored, entry).await? {
+                kept.insert(entry.id());
+            }
+        }
+
+        incoming.retain_reservations(|reservation| {
+            if kept.contains(&reservation.entry.id()) {
+                reservation.state = ReservationState::Pending;
+            }
+            true
+        });
+
+        // An import plans once to verify and once to store. Warn only the second time.
+        if !matches!(pass, ImportPass::Verify(..)) {
+            let location = self.mirror.backend().location();
+            for id in &kept {
+                tracing::warn!("{}", deletion_advice(stored, id, &location));
+            }
+        }
+        Ok(())
+    }
+
+    async fn has_release(&self, stored: &Catalog, entry: &Entry) -> Result<bool, Diagnostic> {
+        if stored.has_packages(&entry.id()) {
+            return Ok(true);
+        }
+
+        for file in entry.files(&stored.id) {
+            if self.mirror.locate(&file).await?.is_some() {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+}
+
+fn reservation_outcome(catalog: &Catalog, reservation: &VersionReservation) -> PolicyOutcome {
+    let description = match reservation.state {
+        ReservationState::Pending => "reserved",
+        ReservationState::Deleted => "reserved, and cannot be published again",
+    };
+
+    PolicyOutcome {
+        address: catalog.name(),
+        decision: PolicyDecision::Reserved,
+        description: description.to_owned(),
+        version: reservation.entry.id().version().unwrap_or_default(),
+    }
+}
+
+/// Says how to delete a version at `destination` that its source has deleted. A transfer deletes
+/// nothing, because the destination may have the only copy.
+fn deletion_advice(catalog: &Catalog, id: &EntryId, destination: &str) -> String {
+    let release = format!("{}@{}", catalog.name(), id.version().unwrap_or_default());
+    let delete =
+        shell::literal("provender mirror delete").value(&release).option("--mirror", destination);
+
+    format!(
+        "`{release}` is deleted in the source mirror, but `{destination}` still has it; to delete it there, run {delete}"
+    )
+}

@@ -1,0 +1,173 @@
+//! Reports what a transfer has changed in one catalog, and what it has left out.
+
+use std::collections::BTreeSet;
+
+use futures_util::StreamExt;
+
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, shell};
+use provender_packages::report::{Action, ModuleOutcome, PackageOutcome, Summary};
+use provender_settings::RuleAction;
+
+use crate::catalog::VerifiedKey;
+use crate::catalog::transfer::transferred_files;
+use crate::policy::{find_rule, outcome};
+use crate::transfer::diff::TransferDiff;
+use crate::trust::NewKeyPolicy;
+use crate::{Catalog, CatalogId, Entry, OmissionReason, OmittedPackages, PackageFile, Status};
+
+use crate::PackageName;
+use crate::transfer::import::{CatalogImport, ImportPass, Importer};
+use crate::transfer::receipt::ReceiptLabel;
+
+impl Importer<'_> {
+    /// Returns the changes to one catalog, and the packages that the source serves but the
+    /// destination does not.
+    pub(super) fn finish(
+        &self,
+        pass: ImportPass<'_>,
+        addition: CatalogImport,
+        action: Action,
+    ) -> (Summary, OmittedPackages) {
+        if matches!(pass, ImportPass::Verify(..)) {
+            return (addition.summary, OmittedPackages::default());
+        }
+
+        self.warn_about_new_keys(&addition);
+        self.warn_about_allow_blocks(&addition.incoming);
+
+        let CatalogImport { original, merged, inventory, failed, .. } = &addition;
+        let omission = |file: &PackageFile| {
+            if inventory.has(file) {
+                return None;
+            }
+            if self.filter.excludes(file) {
+                return Some(OmissionReason::Filtered);
+            }
+            (pass.omits(file) && merged.has_removed(file)).then_some(OmissionReason::Pruned)
+        };
+        let not_exported = |file: &PackageFile, name: &PackageName| {
+            let receipt = pass.receipt().filter(|_| pass.omits(file) && !inventory.has(file))?;
+            Some(self.not_exported_error(name, receipt))
+        };
+        let diff = TransferDiff {
+            source: original,
+            destination: merged,
+            failed,
+            omission: &omission,
+            not_exported: &not_exported,
+        };
+
+        let omitted = diff.omitted();
+        (addition.into_summary(pass, action), omitted)
+    }
+
+    /// The error for a package that the export leaves out because of its `receipt`, but that this
+    /// mirror has never had.
+    fn not_exported_error(&self, name: &PackageName, receipt: &ReceiptLabel) -> Diagnostic {
+        let location = self.mirror.backend().location();
+        let command =
+            shell::literal("provender mirror receipt receipt.json").option("--mirror", location);
+
+        ErrorKind::NotFound
+            .error(format!(
+                "the mirror lacks {name}, which the export leaves out because of {receipt}"
+            ))
+            .hint("import the earlier export that is missing, and then this one again")
+            .hint(format!(
+                "or run {command}, and export again on the other side with `--since receipt.json`"
+            ))
+    }
+
+    /// Warns about each new key of a provider that the mirror already knew. An import accepts such
+    /// keys, so a change of signer would otherwise go unnoticed (promise 7).
+    fn warn_about_new_keys(&self, addition: &CatalogImport) {
+        let stored = &addition.snapshot.catalog;
+        let CatalogId::Provider(addr) = &stored.id else { return };
+
+        let mut known = self.trust.for_adding_to(stored).allowed_signers(addr);
+        let is_first_contact = known.is_empty() && stored.has_only_denials();
+        if is_first_contact || self.trust.new_keys == NewKeyPolicy::Refuse {
+            return;
+        }
+
+        for key in addition.signers.values().flatten().map(VerifiedKey::record) {
+            if stored.keys().get(key.digest()).is_none() && known.insert(key.fingerprint.clone()) {
+                tracing::warn!("accepting the new key `{}` for `{addr}`", key.fingerprint);
+            }
+        }
+    }
+
+    /// Warns about the versions that the source denies and the project file allows.
+    fn warn_about_allow_blocks(&self, incoming: &Catalog) {
+        for entry in incoming.entries().filter(|entry| entry.status().is_denied()) {
+            let rule = find_rule(incoming, &entry.id(), self.rules);
+            if rule.is_some_and(|rule| rule.action == RuleAction::Allow) {
+                let name = incoming.entry_name(entry);
+                tracing::warn!("the source denies {name}, but the project file allows it");
+            }
+        }
+    }
+}
+
+impl CatalogImport {
+    /// The denied entries that the project file has allowed. `merged` lacks those without packages.
+    fn lifted_denials(&self) -> impl Iterator<Item = &Entry> {
+        self.snapshot.catalog.entries().filter(|stored| {
+            stored.status().is_denied()
+                && self.merged.get(&stored.id()).is_none_or(|merged| !merged.status().is_denied())
+        })
+    }
+
+    /// Reports the new statuses, and the transferred packages: with `action` if the mirror lacked
+    /// them or had pruned them, and otherwise as kept.
+    fn into_summary(mut self, pass: ImportPass<'_>, action: Action) -> Summary {
+        let needed: BTreeSet<_> = self.needed.iter().map(|file| &file.path).collect();
+        let action = |file: &PackageFile| {
+            let stored = self.snapshot.catalog.get(&file.entry);
+            let was_pruned = stored.is_some_and(|stored| stored.status().is_pruned());
+            if was_pruned || needed.contains(&file.path) { action } else { Action::Kept }
+        };
+
+        let allowed =
+            |entry: &Entry| outcome(&self.snapshot.catalog, &entry.id(), &Status::Listed, None);
+        let lifted: Vec<_> = self.lifted_denials().map(allowed).collect();
+        self.summary.policy.extend(lifted);
+
+        for entry in self.incoming.entries() {
+            let Some(merged) = self.merged.get(&entry.id()) else { continue };
+            let earlier = self.snapshot.catalog.get(&entry.id()).map(|stored| stored.status());
+            if !merged.status().is_listed() {
+                let is_new = earlier != Some(merged.status());
+                self.summary.policy.extend(is_new.then(|| {
+                    outcome(&self.merged, &entry.id(), merged.status(), merged.deprecation_reason())
+                }));
+                if !merged.is_published() {
+                    continue;
+                }
+            }
+
+            let was_listed = earlier.is_some_and(Status::is_listed);
+            let mut files = transferred_files(&self.incoming.id, entry);
+            files.retain(|file| !(was_listed && pass.omits(file)));
+
+            for file in &files {
+                let verdict =
+                    self.incoming.provider_package(file).map(|package| package.verdict.clone());
+                let outcome = |id| PackageOutcome::new(id, action(file), verdict, Some(file.size));
+                self.summary.packages.extend(file.package_id().map(outcome));
+            }
+
+            let modules = files.iter().filter(|file| file.platform.is_none());
+            if let Some(action) = modules.map(action).min_by_key(|action| *action == Action::Kept) {
+                let outcome = ModuleOutcome::new("", self.incoming.name(), None, action);
+                self.summary.modules.push(ModuleOutcome {
+                    version: entry.id().version(),
+                    revision: entry.contents().revision_summary(),
+                    ..outcome
+                });
+            }
+        }
+
+        self.summary
+    }
+}
