@@ -5,10 +5,11 @@
 //! the same files. Twins that arrive together are listed in the order of their origin, because the
 //! tools take the first.
 
+use std::cmp::Ordering;
 use std::sync::Arc;
 
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::version::Version;
+use provender_foundation::version::{ModuleVersion, Version};
 
 use crate::catalog::{Catalog, CatalogId, Entry, EntryContents, EntryId, replaced_error};
 
@@ -56,6 +57,16 @@ impl Catalog {
         }
 
         ordered
+    }
+
+    /// Compares two versions of this module by precedence, and twins by their arrival.
+    pub fn cmp_list_order(&self, one: &ModuleVersion, other: &ModuleVersion) -> Ordering {
+        let arrival = |version: &ModuleVersion| {
+            let id = EntryId::Module(version.clone());
+            self.twin_order.iter().position(|twin| *twin == id).unwrap_or(usize::MAX)
+        };
+
+        one.cmp_precedence(other).then_with(|| arrival(one).cmp(&arrival(other)))
     }
 
     /// Notes the order of a module version that is about to be inserted, if it may have a twin.

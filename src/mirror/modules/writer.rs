@@ -167,10 +167,11 @@ impl<'w> MirrorModuleWriter<'w> {
         };
         expected.check(&files, &prefix).await?;
 
+        let is_new = catalog.clone().merge(contents.clone(), overwrite)?;
         if overwrite == Overwrite::Refuse {
             self.check_later_name(&catalog.id, &contents).await?;
         }
-        let is_new = catalog.clone().merge(contents.clone(), overwrite)?;
+
         let is_kept = match stored_package(catalog, entry) {
             Some((_, stored)) if !is_new => self.mirror.locate(&stored).await?.is_some(),
             Some(_) | None => false,

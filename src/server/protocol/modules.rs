@@ -135,6 +135,9 @@ pub(crate) fn module_versions(
         Status::Pruned { .. } => false,
     });
 
+    let mut offered: Vec<_> = offered.map(|(version, _)| *version).collect();
+    offered.sort_by(|one, other| catalog.cmp_list_order(one, other));
+
     let rules = state.policy.current();
     let describe = |version: &ModuleVersion| {
         let id = EntryId::Module(version.clone());
@@ -143,7 +146,7 @@ pub(crate) fn module_versions(
         let deprecation = rules.deprecation(catalog, &id);
         listed_module_version(&version.to_string(), released, deprecation.as_deref())
     };
-    let versions: Vec<_> = offered.map(|(version, _)| describe(version)).collect();
+    let versions: Vec<_> = offered.into_iter().map(describe).collect();
     if versions.is_empty() {
         return None;
     }
