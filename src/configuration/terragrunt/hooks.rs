@@ -16,6 +16,9 @@ const DOWNLOAD_COMMAND: &str = "init-from-module";
 const COPY_WORDS: [&str; 7] = ["cp", "ln", "mv", "rsync", "copy", "Copy-Item", "Move-Item"];
 const DELETE_WORDS: [&str; 5] = ["rm", "unlink", "-delete", "del", "Remove-Item"];
 
+/// Common programs of hooks that change no file, except for `tflint --fix`.
+const READ_ONLY_PROGRAMS: [&str; 4] = ["echo", "printf", "tflint", "true"];
+
 /// Replaces a part of a command that cannot be computed.
 const PLACEHOLDER: &str = "$UNKNOWN";
 
@@ -65,6 +68,10 @@ impl Hook<'_, '_> {
     }
 
     pub(super) fn write_scope(&self) -> HookScope {
+        if self.is_read_only() {
+            return HookScope::None;
+        }
+
         match self.strings("commands") {
             Some(commands)
                 if self.is_after() && commands.iter().any(|name| name == DOWNLOAD_COMMAND) =>
@@ -112,6 +119,12 @@ impl Hook<'_, '_> {
         arguments
     }
 
+    fn is_read_only(&self) -> bool {
+        let arguments = self.arguments();
+        arguments.first().is_some_and(|program| READ_ONLY_PROGRAMS.contains(&program.as_str()))
+            && !arguments.iter().any(|argument| argument.starts_with("--fix"))
+    }
+
     fn is_after(&self) -> bool {
         self.kind_and_label().0 == "after_hook"
     }
@@ -156,9 +169,10 @@ impl Hook<'_, '_> {
     }
 
     fn partial_text(&self, expression: Expression) -> String {
-        let parts = match expression {
-            Expression::Template(parts) => parts,
-            other => vec![TemplatePart::Interpolation(other)],
+        let parts = if let Expression::Template(parts) = expression {
+            parts
+        } else {
+            vec![TemplatePart::Interpolation(expression)]
         };
 
         let evaluate = |part| {

@@ -10,7 +10,7 @@ use serde::Serialize;
 use tempfile::{NamedTempFile, TempPath};
 
 use provender_foundation::address::Tool;
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint, hint};
 use provender_foundation::fs;
 use provender_foundation::process::{current_program, replace_with, run_and_exit, user_command};
 use provender_packages::context::{RunContext, resolve_mirror};
@@ -90,10 +90,16 @@ pub fn exec(context: &RunContext<'_>, request: &ExecRequest<'_>) -> Result<Infal
         return Err(replace_with(command));
     };
     Err(run_and_exit(command, move |status| {
-        if marker.close().is_ok() {
-            warn_about_unused_shims(status, advice.as_deref());
-        }
-        None
+        // The first shim has removed the marker.
+        marker.close().ok()?;
+        warn_about_unused_shims(status, advice.as_deref());
+
+        // The units of a stack may exist only now.
+        let checked = is_terragrunt(program)
+            .then(|| refuse_unit_programs(request.args, &context.dir, environment));
+        let error = checked?.err()?;
+        error.hints().into_iter().fold(hint!("{error}"), Hint::and).warn();
+        Some(1)
     }))
 }
 
@@ -105,7 +111,10 @@ pub fn exec_terragrunt(
     environment: &Environment,
 ) -> Result<Infallible, Diagnostic> {
     let invocation = Invocation::from_environment(environment)?.with_terragrunt(args);
-    let shims = invocation.shims().ok_or_else(Invocation::invalid)?;
+
+    // A script may have cleared its environment, except for `PATH`.
+    let temporary = ShimLocation { shared: None, temp: std::env::temp_dir() };
+    let shims = invocation.shims().unwrap_or(&temporary);
     let dir = std::env::current_dir().map_err(|error| {
         ErrorKind::Local.error("cannot determine the working directory").caused_by(&error)
     })?;

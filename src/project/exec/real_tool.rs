@@ -14,6 +14,7 @@ use provender_settings::{Environment, environment};
 use crate::exec::files::{ToolSearchPath, shim_target};
 use crate::exec::invocation::Invocation;
 use crate::exec::program::ToolProgram;
+use crate::exec::redirect::is_script;
 
 /// The `terraform` or `tofu` that a shim stands for.
 pub struct RealTool {
@@ -45,13 +46,22 @@ impl RealTool {
         }
 
         let search_path = ToolSearchPath::new(environment);
-        let program = match shim_target(shim_path)? {
-            Some(target) => target,
-            None => search_path.require(&tool.file_name())?,
-        };
+        let target = shim_target(shim_path)?;
+
+        // A script that only has the tool's name may run it elsewhere, or with other arguments. So it
+        // keeps the shims, unless it is the program that they would start.
+        let keeps_shims = target.as_ref().is_some_and(|target| {
+            let on_path =
+                search_path.find(tool.file_name()).and_then(|path| canonicalize(path).ok());
+            is_script(target) && on_path != canonicalize(target).ok()
+        });
+        let program = target.map_or_else(|| search_path.require(&tool.file_name()), Ok)?;
 
         // The program may be a wrapper that searches `PATH` for the tool.
-        let variables = vec![(environment::PATH, search_path.join(&[])?)];
+        let mut variables = Vec::new();
+        if !keeps_shims {
+            variables.push((environment::PATH, search_path.join(&[])?));
+        }
 
         let target = canonicalize(&program).ok().and_then(|path| ToolProgram::parse(&path));
         let tool = target.as_ref().unwrap_or(tool).tool;

@@ -80,7 +80,7 @@ impl NamedProgram {
     }
 }
 
-fn is_script(file: &Path) -> bool {
+pub(super) fn is_script(file: &Path) -> bool {
     let is_batch = |extension: &OsStr| {
         ["bat", "cmd"].iter().any(|known| extension.eq_ignore_ascii_case(known))
     };

@@ -188,6 +188,23 @@ fn only_a_hook_may_change_an_archive() {
 }
 
 #[test]
+fn hook_on_init_excuses_no_missing_file_that_it_cannot_have_removed() {
+    let echo = "  before_hook \"h\" {\n    commands = [\"init\"]\n    execute = [\"echo\"]\n  }\n";
+    let old = [("main.tf", ""), ("files/old", "")];
+
+    for (hook, added) in [(echo.to_owned(), "new.tf"), (hook("before", "init", ":"), "files/new")] {
+        let Some(downloads) = Downloads::new(Download::Archive) else { return };
+        let source = downloads.publish("stable", &old);
+        downloads.live.base.context.write("unit/terragrunt.hcl", unit(&source, &hook));
+        downloads.run_alone("unit", &["init"]);
+        downloads.publish("stable", &[&old[..], &[(added, "")]].concat());
+        downloads.lock("unit");
+
+        assert_is_stopped(&downloads.live.exec("unit", "-- init"));
+    }
+}
+
+#[test]
 fn hint_replaces_an_old_download_and_keeps_its_state() {
     for kind in [Download::Clone, Download::Store, Download::Archive] {
         let Some(mut downloads) = Downloads::new(kind) else { return };

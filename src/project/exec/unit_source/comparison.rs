@@ -120,8 +120,16 @@ impl<'c> UnitSourceVerifier<'c> {
 
         // The user may have edited the unit's own files since Terragrunt copied them.
         comparison.differences.retain(|file| !files.is_in_unit(&file.name));
-        comparison.is_confirmed = true;
+        let is_checked = std::mem::replace(&mut comparison.is_confirmed, true);
         self.reject_other_source(&files, &comparison)?;
+
+        // Only the source can tell whether these files belong to a release that has moved.
+        let mut unclear = self.select(&comparison, ChangedFileAction::NameEdit);
+        unclear.retain(|file| file.origin != FileOrigin::Later);
+        unclear.extend(self.select(&comparison, ChangedFileAction::Warn));
+        if !is_checked && !unclear.is_empty() {
+            self.expected.ask_source(&describe(unclear, &comparison.expected).to_string()).await?;
+        }
 
         let mismatch =
             |found| self.expected.mismatch(&describe(found, &comparison.expected).to_string());

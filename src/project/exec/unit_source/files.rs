@@ -137,6 +137,13 @@ impl UnitDownloadDiffer<'_> {
 
     /// Where the file at `path` comes from, as far as its times show.
     fn origin(&self, path: &Path, change: FileChange) -> FileOrigin {
+        if change == FileChange::Removed {
+            // Removing a file changes the time of its directory, but so does adding one.
+            let dir = path.ancestors().skip(1).find_map(|dir| dir.metadata().ok());
+            let origin = dir.as_ref().and_then(FileTimes::new).map(|dir| self.clock.origin(dir));
+            return origin.map_or(FileOrigin::Unclear, |origin| origin.min(FileOrigin::Unclear));
+        }
+
         // A link of the package differs if its target has changed.
         let target = (change == FileChange::Changed).then(|| path.metadata());
         let entries = [path.symlink_metadata()].into_iter().chain(target).flatten();

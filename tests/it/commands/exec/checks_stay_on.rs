@@ -93,6 +93,40 @@ fn wrapper_script_runs_before_the_shim() {
 }
 
 #[test]
+fn script_with_the_name_of_the_tool_has_a_shim_on_both_sides() {
+    let fixture = fixture();
+    run_line(&fixture, &format!("mirror {HOST}/acme/net --to ../mirror")).expect_code(0);
+    fixture.root_in("app", [("acme/net", "")]);
+    write_program(&fixture, "same/terraform", "exec terraform \"$@\"");
+    write_program(&fixture, "moved/terraform", "cd \"$1\" && exec terraform init");
+
+    for option in ["--mirror=../mirror", "--no-mirror", "--offline"] {
+        let outcome = run_line(&fixture, &format!("exec {option} -- ../same/terraform init"));
+        assert_eq!(outcome.expect_code(0).stderr, "", "{option}");
+    }
+
+    run_line(&fixture, "exec -- ../moved/terraform app").expect_code(0);
+    assert!(fixture.cx.read(&format!("app/{LOCK_FILE}")).contains("acme/net"));
+}
+
+#[test]
+fn script_without_our_variable_still_reaches_terragrunt() {
+    let outcome = run_line(&fixture(), "exec -- env -u PROVENDER_EXEC terragrunt version");
+
+    assert_eq!(outcome.expect_code(0).stdout, "bin\n");
+}
+
+#[test]
+fn generated_unit_that_has_bypassed_the_shims_fails_the_command() {
+    let fixture = fixture();
+    let generate = "mkdir -p .terragrunt-stack/a; cp template .terragrunt-stack/a/terragrunt.hcl";
+    write_program(&fixture, "bin/terragrunt", generate);
+    fixture.cx.write("template", "terraform_binary = \"/opt/tofu\"\n");
+
+    run_line(&fixture, "exec -- terragrunt stack run plan").expect_failure(1, "`terraform_binary`");
+}
+
+#[test]
 fn path_in_terraform_binary_stops_terragrunt() {
     let mut fixture = fixture();
     fixture.cx.env("TOOLS", fixture.cx.path("other"));
