@@ -286,13 +286,14 @@ pub(crate) enum Command {
     #[command(short_help_adds = &["chdir", "tool", "verbose"])]
     #[command(example = "list --recursive")]
     List(ListArgs),
-    /// List the available versions of a provider or module
+    /// List the available versions of a provider, module or repository
     ///
     /// Prints one line per version, newest first, with plugin protocols and platforms. With a
     /// constraint, lists only matching versions; without one, prereleases are listed too.
     #[command(args = shared_options(&[SharedArgGroup::Tls]))]
     #[command(short_help_adds = &["mirror", "tool", "json"])]
     #[command(example = "versions hashicorp/aws")]
+    #[command(example = "versions github.com/acme/vpc")]
     Versions(VersionsArgs),
     /// Show where a provider would be downloaded from, and why
     ///

@@ -648,8 +648,8 @@ const JSON_RESULTS: &[(&str, &str)] = &[
     ),
     (
         "versions",
-        "`kind` (`provider` or `module`), `address` and `versions`, a list of objects with \
-         `version`, `protocols` and `platforms`.",
+        "`kind` (`provider`, `module` or `repository`), `address` and `versions`, a list of objects \
+         with `version`, `protocols`, `platforms` and, if the source lists that time, `released`.",
     ),
     (
         "explain",

@@ -227,6 +227,11 @@ pub fn status_warnings(catalog: &Catalog) -> Vec<String> {
     }
 
     let sentence = |(status, versions): (String, Vec<String>)| {
+        // A repository and an archive have no version.
+        if versions.is_empty() {
+            return format!("it is {status}");
+        }
+
         let (names, more) = versions.split_at(versions.len().min(MAX_NAMES));
         let more =
             if more.is_empty() { String::new() } else { format!(" and {} more", more.len()) };

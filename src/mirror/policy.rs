@@ -12,7 +12,9 @@ use futures_util::TryStreamExt;
 use jiff::Timestamp;
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
+use provender_foundation::secret::sanitize_server_text;
 use provender_packages::context::RunContext;
+use provender_packages::module::TagStatuses;
 use provender_packages::provider::{ReleasePolicy, RetainedVersions};
 use provender_packages::report::{
     Action, PackageOutcome, PolicyDecision, PolicyOutcome, Summary, WriteMode,
@@ -24,6 +26,7 @@ use provender_settings::{
 
 use crate::add::update::MirrorUpdate;
 use crate::catalog::{ModuleRelease, ProviderRelease, ReservationState};
+use crate::git::{recorded_tag_statuses, stored_tag_statuses};
 use crate::{Catalog, CatalogId, CatalogSnapshot, Entry, EntryContents, EntryId, Mirror, Status};
 
 /// Applies the rules before and after a run of `mirror`.
@@ -116,7 +119,8 @@ impl PolicyApplier {
                 find_rule(&catalog, &id, &policy.rules).is_some()
                     || find_deprecation(&catalog.id, &id, &policy.rules).is_some()
             };
-            if catalog.entries().map(Entry::id).any(has_rule) {
+            let changes_tags = stored_tag_statuses(&after) != stored_tag_statuses(&catalog);
+            if changes_tags || catalog.entries().map(Entry::id).any(has_rule) {
                 affected.push(after.id);
             }
         }
@@ -147,7 +151,7 @@ impl PolicyApplier {
         let policy = Arc::clone(&self.policy);
 
         for denied in policy.rules.exact_denials() {
-            let (id, entry) = skipped_entry(&denied);
+            let Some((id, entry)) = skipped_entry(&denied) else { continue };
             let Some(mut snapshot) = self.mirror.read_intact(&id).await? else { continue };
             if snapshot.catalog.get(&entry.id()).is_some() {
                 continue;
@@ -178,7 +182,7 @@ impl PolicyApplier {
 
         for (addr, version) in releases {
             if let Err(denied) = self.policy.rules.check_provider(&addr, &version) {
-                let (id, entry) = skipped_entry(&denied);
+                let Some((id, entry)) = skipped_entry(&denied) else { continue };
                 self.write_skipped(&id, &[entry]).await?;
             }
         }
@@ -198,7 +202,7 @@ impl PolicyApplier {
         }
 
         for release in self.policy.rejected_releases() {
-            let (id, entry) = skipped_entry(&release);
+            let Some((id, entry)) = skipped_entry(&release) else { continue };
             if !release.is_denied() && is_added(summary, &release) {
                 tracing::warn!(
                     "a lock file needs {}, so all clients of the mirror can select it, although it would be {}",
@@ -361,7 +365,13 @@ pub fn find_rule<'r>(catalog: &Catalog, id: &EntryId, rules: &'r ReleaseRules) -
     } else if let (CatalogId::Module(addr), EntryId::Module(version)) = (&catalog.id, id) {
         rules.module_rule(addr, version)
     } else {
-        catalog.get(id).and_then(|_| rules.source_rule(&catalog.name()))
+        catalog.get(id)?;
+        match catalog.id {
+            CatalogId::Repository(_) => rules.repository_rule(&catalog.name()),
+            CatalogId::Provider(_) | CatalogId::Module(_) | CatalogId::Archive(_) => {
+                rules.archive_rule(&catalog.name())
+            }
+        }
     }
 }
 
@@ -456,6 +466,30 @@ pub(super) fn apply_rules(catalog: &mut Catalog, rules: &ReleaseRules) -> Vec<Po
     }
 
     outcomes.extend(apply_deprecations(catalog, rules));
+    outcomes.extend(apply_tag_rules(catalog, rules));
+    outcomes
+}
+
+/// Stores the statuses of the tags of a repository. Returns the changes.
+fn apply_tag_rules(catalog: &mut Catalog, rules: &ReleaseRules) -> Vec<PolicyOutcome> {
+    let old = stored_tag_statuses(catalog);
+    let new = recorded_tag_statuses(catalog, rules);
+
+    let describe = |tags: &TagStatuses, name: &String| {
+        let denied = tags.denied.get(name).map(|reason| Status::Denied { reason: reason.clone() });
+        let deprecation = tags.deprecated.get(name).map(|reason| sanitize_server_text(reason));
+        let described =
+            outcome(catalog, &EntryId::Source, &denied.unwrap_or_default(), deprecation);
+        PolicyOutcome { version: name.clone(), ..described }
+    };
+    let names: BTreeSet<_> = [&old, &new]
+        .into_iter()
+        .flat_map(|tags| tags.denied.keys().chain(tags.deprecated.keys()))
+        .collect();
+    let changed = names.into_iter().filter(|name| describe(&old, name) != describe(&new, name));
+    let outcomes = changed.map(|name| describe(&new, name)).collect();
+
+    catalog.set_tag_statuses(new);
     outcomes
 }
 
@@ -525,7 +559,8 @@ fn is_added(summary: &Summary, release: &BlockedRelease) -> bool {
 }
 
 /// Builds a catalog entry without packages, which records why `release` is denied or held back.
-pub(crate) fn skipped_entry(release: &BlockedRelease) -> (CatalogId, Entry) {
+/// `None` for a tag, which has no entry of its own.
+pub(crate) fn skipped_entry(release: &BlockedRelease) -> Option<(CatalogId, Entry)> {
     let (id, contents) = match release.name.clone() {
         ReleaseName::Provider(addr, version) => {
             (CatalogId::Provider(addr), EntryContents::Provider(ProviderRelease::new(version)))
@@ -533,6 +568,7 @@ pub(crate) fn skipped_entry(release: &BlockedRelease) -> (CatalogId, Entry) {
         ReleaseName::Module(addr, version) => {
             (CatalogId::Module(addr), EntryContents::Module(ModuleRelease::new(version)))
         }
+        ReleaseName::Tag(..) => return None,
     };
 
     let status = match &release.reason {
@@ -543,7 +579,7 @@ pub(crate) fn skipped_entry(release: &BlockedRelease) -> (CatalogId, Entry) {
         }
     };
 
-    (id, Entry::withheld(contents, status))
+    Some((id, Entry::withheld(contents, status)))
 }
 
 /// Reports that the entry `id` gets `status`. `deprecation` must be safe to print.

@@ -1,11 +1,12 @@
-//! `versions`: the versions of a provider or module that this project's sources have.
+//! `versions`: the versions of a provider, module or repository that this project's sources have.
 
+use jiff::Timestamp;
 use serde::Serialize;
 
-use provender_foundation::address::ModuleRequest;
+use provender_foundation::address::{ModuleRequest, ModuleSource, RepositoryRequest};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::context::{FetchRules, RunContext};
-use provender_packages::module::list_module_versions;
+use provender_packages::module::{list_module_versions, list_tags};
 use provender_packages::provider::list_versions;
 
 /// The versions that match the requested constraints, newest first.
@@ -14,21 +15,24 @@ use provender_packages::provider::list_versions;
 pub enum VersionsReport {
     Provider { address: String, versions: Vec<VersionRow> },
     Module { address: String, versions: Vec<VersionRow> },
+    Repository { address: String, versions: Vec<VersionRow> },
 }
 
-/// An available version of a provider or module. `protocols` and `platforms` are empty for a
-/// module.
+/// An available version, or a tag. Only a provider has `protocols` and `platforms`.
 #[derive(Debug, Default, Serialize)]
 pub struct VersionRow {
     pub version: String,
+    /// `None` if the source lists no date.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub released: Option<Timestamp>,
     /// Plugin protocol versions, as written by the registry.
     pub protocols: Vec<String>,
     /// In the form `OS_ARCH`.
     pub platforms: Vec<String>,
 }
 
-/// Lists the versions of the provider or registry module `address`, which may end with
-/// `@CONSTRAINT`.
+/// Lists the versions of the provider, registry module or repository `address`, which may end
+/// with `@CONSTRAINT`.
 ///
 /// Fails if the address or the settings are invalid, the versions cannot be fetched, or none
 /// matches.
@@ -36,7 +40,9 @@ pub async fn available_versions(
     context: &RunContext<'_>,
     address: &str,
 ) -> Result<VersionsReport, Diagnostic> {
-    if ModuleRequest::looks_like_module(address) {
+    if RepositoryRequest::looks_like(address) {
+        repository_versions(context, address).await
+    } else if ModuleRequest::looks_like_module(address) {
         module_versions(context, address).await
     } else {
         provider_versions(context, address).await
@@ -53,6 +59,7 @@ async fn provider_versions(
 
     let rows = listing.versions.into_iter().map(|available| VersionRow {
         version: available.version.to_string(),
+        released: available.discovered,
         platforms: available.platforms.iter().map(ToString::to_string).collect(),
         protocols: available.protocols,
     });
@@ -67,7 +74,27 @@ async fn module_versions(
     let clients = context.clients(FetchRules::RESOLVE)?;
     let listing = list_module_versions(&clients.modules, &request, context.tool).await?;
 
-    let versions = listing.versions.iter().map(ToString::to_string);
-    let rows = versions.map(|version| VersionRow { version, ..VersionRow::default() });
+    let rows = listing.versions.iter().map(|version| VersionRow {
+        version: version.to_string(),
+        released: listing.dates.get(&version.normalized()).copied(),
+        ..VersionRow::default()
+    });
     Ok(VersionsReport::Module { address: listing.addr.to_string(), versions: rows.collect() })
+}
+
+async fn repository_versions(
+    context: &RunContext<'_>,
+    address: &str,
+) -> Result<VersionsReport, Diagnostic> {
+    let request = RepositoryRequest::parse(address, context.tool)?;
+    let clients = context.clients(FetchRules::RESOLVE)?;
+    let tags = list_tags(&clients.modules, &request).await?;
+
+    let rows = tags.into_iter().map(|(tag, released)| VersionRow {
+        version: tag.to_string(),
+        released,
+        ..VersionRow::default()
+    });
+    let address = ModuleSource::Remote(request.module).id().to_string();
+    Ok(VersionsReport::Repository { address, versions: rows.collect() })
 }

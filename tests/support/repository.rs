@@ -1,10 +1,13 @@
 //! Builds git repositories.
 
 use std::fs;
+use std::io::Write as _;
 use std::path::{Path, PathBuf};
+use std::process::{Command, Output, Stdio};
 
 use super::context::write_with_parents;
 use super::programs::git_command;
+use crate::{Reply, Request};
 
 const SETTINGS: [&str; 4] = [
     "user.name=t",
@@ -16,13 +19,56 @@ const SETTINGS: [&str; 4] = [
 /// Runs git without the settings of this machine, and returns its trimmed standard output.
 #[track_caller]
 pub fn git(dir: &Path, arguments: &[&str]) -> String {
+    git_with_input(dir, arguments, "")
+}
+
+/// Like [`git`], with text on its standard input.
+#[track_caller]
+pub fn git_with_input(dir: &Path, arguments: &[&str], input: &str) -> String {
+    let output = run_with_input(isolated_git(dir).args(arguments), input.as_bytes());
+    assert!(output.status.success(), "{arguments:?}: {}", String::from_utf8_lossy(&output.stderr));
+    String::from_utf8_lossy(&output.stdout).trim().to_owned()
+}
+
+/// Responds to a request of git's smart HTTP protocol for a repository below `root`.
+pub(crate) fn smart_http_reply(root: &Path, request: &Request) -> Reply {
+    let mut git = isolated_git(root);
+    git.args(["-c", "uploadpack.allowFilter=true", "http-backend"]);
+    git.env("GIT_PROJECT_ROOT", root).env("GIT_HTTP_EXPORT_ALL", "1");
+    git.env("REQUEST_METHOD", &request.method).env("PATH_INFO", request.path());
+    git.env("QUERY_STRING", request.target.split_once('?').map_or("", |(_, query)| query));
+    for (variable, header) in [
+        ("CONTENT_TYPE", "content-type"),
+        ("HTTP_CONTENT_ENCODING", "content-encoding"),
+        ("GIT_PROTOCOL", "git-protocol"),
+    ] {
+        git.env(variable, request.header(header).unwrap_or_default());
+    }
+
+    let output = run_with_input(&mut git, &request.body).stdout;
+    let end = output.windows(4).position(|part| part == b"\r\n\r\n").expect("there are headers");
+    let headers = String::from_utf8_lossy(&output[..end]);
+    match headers.lines().find_map(|line| line.strip_prefix("Content-Type: ")) {
+        Some(content_type) => Reply::file(content_type, output[end + 4..].to_vec()),
+        None => Reply::status(404),
+    }
+}
+
+fn isolated_git(dir: &Path) -> Command {
     let mut git = git_command();
     git.env("GIT_CONFIG_NOSYSTEM", "1").env("GIT_CONFIG_GLOBAL", dir.join("no-settings"));
     git.env("GIT_TEST_FSYNC", "0").args(SETTINGS.iter().flat_map(|setting| ["-c", setting]));
+    git.current_dir(dir);
+    git
+}
 
-    let output = git.args(arguments).current_dir(dir).output().expect("git is installed");
-    assert!(output.status.success(), "{arguments:?}: {}", String::from_utf8_lossy(&output.stderr));
-    String::from_utf8_lossy(&output.stdout).trim().to_owned()
+fn run_with_input(git: &mut Command, input: &[u8]) -> Output {
+    git.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
+    let mut child = git.spawn().expect("git is installed");
+
+    // Git may exit without reading everything. Its exit code then tells what has happened.
+    let _ = child.stdin.take().expect("it is piped").write_all(input);
+    child.wait_with_output().expect("git has started")
 }
 
 /// Makes `dir` a repository with the branch `main` and no commit.

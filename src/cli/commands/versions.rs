@@ -10,8 +10,8 @@ use crate::session::{CommandOptions, Session};
 
 #[derive(Debug, Args)]
 pub(crate) struct VersionsArgs {
-    /// Provider `[HOST/]NAMESPACE/TYPE[@CONSTRAINT]` or module
-    /// `[HOST/]NAMESPACE/NAME/SYSTEM[@CONSTRAINT]`
+    /// Provider `[HOST/]NAMESPACE/TYPE[@CONSTRAINT]`, module
+    /// `[HOST/]NAMESPACE/NAME/SYSTEM[@CONSTRAINT]` or git repository `REPOSITORY[@CONSTRAINT]`
     #[arg(value_name = "ADDRESS")]
     pub(crate) address: String,
 

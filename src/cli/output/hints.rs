@@ -264,6 +264,7 @@ fn changes_valid_locks(suggestion: &Suggestion) -> bool {
         return matches!(
             suggestion,
             Suggestion::Upgrade(_)
+                | Suggestion::UpgradeTo(_)
                 | Suggestion::ReinstallModules
                 | Suggestion::LockFromMirror { .. }
         );
@@ -288,6 +289,7 @@ fn spell(suggestion: &Suggestion) -> (&'static str, Vec<ShellWords>) {
         }
         Suggestion::Upgrade(None) | Suggestion::ApplyUpgrades => ("upgrade", vec![]),
         Suggestion::Upgrade(Some(package)) => ("upgrade", vec![shell::value(package)]),
+        Suggestion::UpgradeTo(targets) => ("upgrade", targets.iter().map(shell::value).collect()),
         Suggestion::VerifyPublished | Suggestion::VerifyWithoutMirror => {
             ("verify", vec![shell::literal("--registry")])
         }

@@ -1,4 +1,5 @@
-//! The names that a file system may treat as `.git`. Git refuses the same names.
+//! Names with a special meaning for git: those that a file system may treat as `.git`, which git
+//! refuses, and those that may be commit ids.
 
 /// Whether a part of the path may be `.git`.
 pub fn contains_git_dir(path: &str) -> bool {
@@ -13,4 +14,11 @@ pub fn normalize_file_name(name: &str) -> String {
     let name = name.replace(is_ignored, "");
     let name = name.split(':').next().unwrap_or_default();
     name.trim_end_matches(['.', ' ']).to_ascii_lowercase()
+}
+
+/// The start of a commit id, if git may read `reference` as one: a full or a short id, or the output
+/// of `git describe`.
+pub fn commit_prefix(reference: &str) -> Option<&str> {
+    let id = reference.rsplit_once("-g").map_or(reference, |(_, id)| id);
+    (id.len() >= 4 && id.bytes().all(|byte| byte.is_ascii_hexdigit())).then_some(id)
 }

@@ -33,7 +33,7 @@ mod source_path;
 mod tool;
 
 pub use dir_pattern::DirPattern;
-pub use git_name::{contains_git_dir, normalize_file_name};
+pub use git_name::{commit_prefix, contains_git_dir, normalize_file_name};
 pub use go_url::{
     encode_pairs, escape_component, escape_query, query_pairs, sort_query, split_query, unescape,
 };
@@ -42,8 +42,8 @@ pub(crate) use module::identifier_length;
 pub use module::{
     CallKey, Getter, ModuleAddr, ModulePattern, ModuleRequest, ModuleSource, ModuleSourceError,
     ModuleSourceId, OutsidePackageError, PackageSubdir, RefusedLocation, RegistryModule,
-    RemoteModule, SourceAuthor, clean_path, is_identifier, join_subdir, short_repository,
-    short_source, split_subdir,
+    RemoteModule, RepositoryRequest, SourceAuthor, clean_path, is_identifier, join_subdir,
+    short_repository, short_source, split_subdir, split_versions,
 };
 pub use oci_repository::{
     OciNameError, OciRepository, RepositoryTemplate, tag_to_version, version_to_tag,

@@ -26,15 +26,13 @@ pub struct PathPattern {
 
 impl PathPattern {
     /// Whether `text` is meant as a path pattern, and not as the address of a provider or of a
-    /// registry module.
+    /// registry module. `text` has no version.
     pub fn looks_like(text: &str) -> bool {
-        let is_shorthand = SHORTHAND_HOSTS.iter().any(|host| text.starts_with(host));
-
         text.contains("**")
             || text.contains("://")
             || text.contains("::")
             || text.starts_with("git@")
-            || (is_shorthand && !text.contains('@'))
+            || SHORTHAND_HOSTS.iter().any(|host| text.starts_with(host))
     }
 
     /// Parses any spelling of a source. The error is a reason for use after a colon.
@@ -56,11 +54,6 @@ impl PathPattern {
         let glob = if name.ends_with("**") { name } else { name + "/" };
 
         Ok(Self { matcher: compile_glob(&glob)?, glob })
-    }
-
-    /// Whether `name`, as `HOST/PATH`, is a spelling of `package`. A `*` in it is no wildcard.
-    pub fn is_name_of(name: &str, package: &str) -> bool {
-        names(name).first().is_some_and(|name| Some(name) == names(package).first())
     }
 
     /// Whether the pattern matches `package`: a source without its subdirectory, or an address with

@@ -43,8 +43,8 @@ enum HintPart {
 }
 
 /// The commands to print at one position of a hint, each with the names of the root modules that
-/// need it. A command without names is for the whole run. Only merged [`Suggestion::Lock`] and
-/// [`Suggestion::AddToMirror`] values give the map several entries.
+/// need it. A command without names is for the whole run. Only merged [`Suggestion::Lock`],
+/// [`Suggestion::UpgradeTo`] and [`Suggestion::AddToMirror`] values give the map several entries.
 pub type Suggestions = BTreeMap<Suggestion, BTreeSet<String>>;
 
 /// Carries the hint of [`Hint::warn`] to the logger. Errors are the only values that keep their
@@ -130,12 +130,18 @@ impl Hint {
         self
     }
 
+    /// The commands in the hint.
+    pub fn suggestions(&self) -> impl Iterator<Item = &Suggestion> {
+        let commands = self.0.iter().filter_map(|part| {
+            let HintPart::Command(suggestions) = part else { return None };
+            Some(suggestions.keys())
+        });
+        commands.flatten()
+    }
+
     /// Whether the hint suggests adding a package to a mirror.
     pub fn adds_to_mirror(&self) -> bool {
-        self.0.iter().any(|part| {
-            let HintPart::Command(suggestions) = part else { return false };
-            suggestions.keys().any(|suggestion| matches!(suggestion, Suggestion::AddToMirror(_)))
-        })
+        self.suggestions().any(|suggestion| matches!(suggestion, Suggestion::AddToMirror(_)))
     }
 
     /// One hint for all `hints` with the same wording, in order of first appearance.

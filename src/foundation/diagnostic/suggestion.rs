@@ -26,6 +26,8 @@ pub enum Suggestion {
     InstallMissing,
     /// Upgrade one package, or all packages.
     Upgrade(Option<String>),
+    /// Move packages to certain versions. Each item is `ADDRESS@VERSION`.
+    UpgradeTo(BTreeSet<String>),
     /// Make the upgrades that this run has only previewed.
     ApplyUpgrades,
     /// Compare the lock files with the published packages.
@@ -84,6 +86,10 @@ impl Suggestion {
     pub(super) fn merge_key(&self) -> Self {
         if let Self::AddToMirror(addition) = self {
             return MirrorAddition::new(None, &addition.mirror).into();
+        }
+
+        if let Self::UpgradeTo(_) = self {
+            return Self::UpgradeTo(BTreeSet::new());
         }
 
         let Self::Lock(lock) = self else { return self.clone() };

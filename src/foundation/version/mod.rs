@@ -17,6 +17,7 @@ mod provider_version;
 mod scan;
 mod sort_key;
 mod tag;
+mod tag_constraint;
 
 pub use constraint::{Constraint, ConstraintOp, Prereleases};
 pub use constraints::VersionConstraints;
@@ -27,3 +28,4 @@ pub use module_version::{ModuleVersion, ModuleVersionError};
 pub use provider_version::Version;
 pub use sort_key::VersionSortKey;
 pub use tag::VersionTag;
+pub use tag_constraint::TagConstraint;

@@ -65,6 +65,11 @@ impl ModuleConstraints {
         self.terms.iter().all(|term| term.matches(version))
     }
 
+    /// Like [`Self::allows`], but a range also has the prereleases within it.
+    pub fn spans(&self, version: &ModuleVersion) -> bool {
+        self.terms.iter().all(|term| term.spans(version))
+    }
+
     /// Whether a term allows only one version.
     pub fn is_exact(&self) -> bool {
         self.terms.iter().any(|term| term.operator == Operator::Equal)
@@ -140,19 +145,21 @@ impl ModuleConstraints {
 
 impl Term {
     fn matches(&self, version: &ModuleVersion) -> bool {
+        let is_range = !matches!(self.operator, Operator::Equal | Operator::NotEqual);
+        self.spans(version) && (!is_range || self.is_comparable(version))
+    }
+
+    fn spans(&self, version: &ModuleVersion) -> bool {
         let order = version.cmp_precedence(&self.version);
-        let is_comparable = self.is_comparable(version);
 
         match self.operator {
             Operator::Equal => order == Ordering::Equal,
             Operator::NotEqual => order != Ordering::Equal,
-            Operator::Greater => is_comparable && order == Ordering::Greater,
-            Operator::GreaterOrEqual => is_comparable && order != Ordering::Less,
-            Operator::Less => is_comparable && order == Ordering::Less,
-            Operator::LessOrEqual => is_comparable && order != Ordering::Greater,
-            Operator::Pessimistic => {
-                is_comparable && order != Ordering::Less && self.is_within_pessimistic(version)
-            }
+            Operator::Greater => order == Ordering::Greater,
+            Operator::GreaterOrEqual => order != Ordering::Less,
+            Operator::Less => order == Ordering::Less,
+            Operator::LessOrEqual => order != Ordering::Greater,
+            Operator::Pessimistic => order != Ordering::Less && self.is_within_pessimistic(version),
         }
     }
 

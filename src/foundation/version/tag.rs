@@ -27,6 +27,28 @@ impl VersionTag {
         tags.max_by_key(Self::likelihood)
     }
 
+    /// The words in `comment` that may be tags, each with the offset at which it starts.
+    pub fn find_all(comment: &str) -> Vec<(Self, usize)> {
+        let is_separator = |c: char| c.is_ascii() && !c.is_alphanumeric() && !"./_-+".contains(c);
+
+        let mut tags = Vec::new();
+        let mut offset = 0;
+        for word in comment.split(is_separator) {
+            let name = word.trim_start_matches('/');
+            let start = offset + word.len() - name.len();
+            tags.extend(Self::parse(name.trim_end_matches('.')).map(|tag| (tag, start)));
+            offset += word.len() + 1;
+        }
+
+        tags
+    }
+
+    /// The name of the tag in the repository, without `refs/tags/` or `tags/`.
+    pub fn name(&self) -> &str {
+        let name = self.text.strip_prefix("refs/tags/").or(self.text.strip_prefix("tags/"));
+        name.unwrap_or(&self.text)
+    }
+
     /// Ranks this candidate for the version of a tag with several numbers, such as
     /// `postgres-9.4/v1.0.0`. In order of importance, the version is in the last path segment, has
     /// three numbers, follows a `v`, and starts its segment. In a tie, the last candidate wins.

@@ -44,7 +44,7 @@ impl SelectedByCatalog {
     }
 
     pub(crate) fn add_skipped(&mut self, releases: &BTreeSet<BlockedRelease>) {
-        for (catalog, entry) in releases.iter().map(skipped_entry) {
+        for (catalog, entry) in releases.iter().filter_map(skipped_entry) {
             self.0.entry(catalog).or_default().skipped.insert(entry.id(), entry.status().clone());
         }
     }

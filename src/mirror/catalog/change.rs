@@ -10,6 +10,7 @@ use jiff::tz::Offset;
 use provender_foundation::address::PackageId;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::hash::PackageHash;
+use provender_packages::module::TagStatuses;
 
 use crate::catalog::{
     Bundle, Catalog, Entry, EntryContents, EntryId, EntryOrigin, ExternalArchive, ModuleRelease,
@@ -66,6 +67,15 @@ impl Catalog {
         let entry = if reason.is_some() { self.entry_or_new(id) } else { self.get_mut(id) };
         if let Some(entry) = entry {
             entry.deprecation = reason;
+        }
+    }
+
+    /// Replaces the denials and deprecations of the tags of a repository.
+    pub fn set_tag_statuses(&mut self, tags: TagStatuses) {
+        if self.get(&EntryId::Source).is_some_and(|entry| entry.tags != tags)
+            && let Some(entry) = self.get_mut(&EntryId::Source)
+        {
+            entry.tags = tags;
         }
     }
 

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use provender_foundation::secret::sanitize_server_text;
 use provender_foundation::version::ModuleVersion;
+use provender_packages::module::TagStatuses;
 
 use crate::catalog::unknown::StrictStatus;
 use crate::catalog::{
@@ -32,6 +33,9 @@ pub struct Entry {
     /// the version.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) deprecation: Option<String>,
+    /// The denied and the deprecated tags of a repository. They stay until a project file allows them.
+    #[serde(default, skip_serializing_if = "TagStatuses::is_empty")]
+    pub(super) tags: TagStatuses,
     /// The day, in UTC, on which a command or client last requested this entry.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) requested: Option<Date>,
@@ -74,6 +78,7 @@ impl Entry {
         Self {
             status: Status::Listed,
             deprecation: None,
+            tags: TagStatuses::default(),
             requested: None,
             required_by: BTreeSet::new(),
             used: None,
@@ -96,6 +101,7 @@ impl Entry {
             contents,
             status: _,
             deprecation: _,
+            tags: _,
             requested: _,
             required_by: _,
             used: _,
@@ -119,6 +125,11 @@ impl Entry {
     /// Why this version is deprecated, as stored. [`Self::deprecation_reason`] is safe to print.
     pub fn deprecation(&self) -> Option<&str> {
         self.deprecation.as_deref()
+    }
+
+    /// The denied and the deprecated tags of a repository.
+    pub fn tags(&self) -> &TagStatuses {
+        &self.tags
     }
 
     /// The day, in UTC, on which a command or client last requested this entry.

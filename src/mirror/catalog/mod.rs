@@ -50,6 +50,8 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use provender_packages::module::TagStatuses;
+
 pub use checksums::Checksums;
 pub(crate) use checksums::ChecksumsLayout;
 pub(crate) use checksums::base64_bytes;
@@ -230,6 +232,8 @@ impl Catalog {
             status: &'e Status,
             #[serde(skip_serializing_if = "Option::is_none")]
             deprecation: Option<&'e str>,
+            #[serde(skip_serializing_if = "TagStatuses::is_empty")]
+            tags: &'e TagStatuses,
             contents: &'e EntryContents,
         }
 
@@ -237,6 +241,7 @@ impl Catalog {
             let Entry {
                 status,
                 deprecation,
+                tags,
                 contents,
                 requested: _,
                 required_by: _,
@@ -245,7 +250,7 @@ impl Catalog {
                 provenance: _,
                 upstream: _,
             } = entry;
-            PublicEntry { status, deprecation: deprecation.as_deref(), contents }
+            PublicEntry { status, deprecation: deprecation.as_deref(), tags, contents }
         });
         self.render_entries(entries.collect::<Vec<_>>(), Vec::new(), Vec::new())
     }
@@ -357,6 +362,7 @@ impl Catalog {
                 !Arc::ptr_eq(old, entry)
                     && (old.status != entry.status
                         || old.deprecation != entry.deprecation
+                        || old.tags != entry.tags
                         || old.is_published() != entry.is_published()
                         || old.contents != entry.contents)
             })

@@ -82,6 +82,7 @@ fn without_packages(entry: &Entry) -> Entry {
         origin: _,
         provenance: _,
         deprecation: _,
+        tags: _,
         upstream: _,
     } = entry;
 
@@ -237,6 +238,7 @@ fn add_packages(
         origin,
         provenance,
         deprecation,
+        tags,
         // `add_status` transfers the status.
         status: _,
         // These fields are the observations of the source's server, and do not apply to the
@@ -263,6 +265,11 @@ fn add_packages(
 
     if deprecation.is_some() {
         catalog.deprecate(&id, deprecation.clone());
+    }
+    if let Some(stored) = catalog.get(&id).filter(|_| !tags.is_empty()) {
+        let mut all = stored.tags.clone();
+        all.add(tags);
+        catalog.set_tag_statuses(all);
     }
     catalog.host_has_other_services |= from.host_has_other_services;
 

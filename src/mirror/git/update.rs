@@ -23,7 +23,7 @@ use crate::git::copy::{
 use crate::git::hiding::HidingRef;
 use crate::git::name::source_id;
 use crate::git::repair::rewrite_bundles;
-use crate::policy::check_denied_source;
+use crate::policy::{apply_rules, check_denied_source};
 use crate::{
     Catalog, CatalogId, CatalogSnapshot, Entry, EntryContents, EntryId, Mirror, Overwrite,
     StagedFile, today,
@@ -71,7 +71,11 @@ impl RepositoryWriter<'_> {
         let mut found = None;
         if let Some(stored) = &stored {
             let copy = RepositoryCopy::open_in(slot, self.git, self.mirror, &snapshot.catalog);
-            found = find_stored_commit(copy.await?, source, stored).await?;
+            let copy = copy.await?;
+            if !job.is_submodule() {
+                copy.check_tag(&snapshot.catalog, source, self.rules).await?;
+            }
+            found = find_stored_commit(copy, source, stored).await?;
         }
 
         if self.mode == WriteMode::DryRun {
@@ -132,9 +136,14 @@ impl RepositoryWriter<'_> {
         new.urls.extend(source.public_address());
         if new != *old {
             let contents = EntryContents::Repository(new);
-            self.mirror
-                .update(snapshot, |catalog| catalog.merge(contents.clone(), self.overwrite))
-                .await?;
+            let merge = |catalog: &mut Catalog| {
+                catalog.merge(contents.clone(), self.overwrite)?;
+
+                // A range may cover the new tags.
+                apply_rules(catalog, self.rules);
+                Ok(())
+            };
+            self.mirror.update(snapshot, merge).await?;
         }
 
         Ok(())

@@ -15,11 +15,13 @@ use provender_foundation::fs::{ConfinedPath, DiskError, open_file};
 use provender_foundation::hash::{CommitId, Sha256Digest};
 use provender_foundation::task::run_blocking;
 use provender_packages::module::{
-    ModuleDownload, ModuleDownloadError, ModuleDownloader, archive_format, verify_checksum,
+    ModuleDownload, ModuleDownloadError, ModuleDownloader, TagStatuses, archive_format,
+    verify_checksum,
 };
 use provender_packages::provider::add_to_mirror_hint;
 use provender_protocols::git::{
-    CommitLookup, GitCheckout, GitSource, LockedCommit, Refs, no_such_ref_error, source_errors,
+    CommitLookup, GitCheckout, GitSource, LockedCommit, Refs, TagDates, no_such_ref_error,
+    source_errors,
 };
 use provender_protocols::registry::SpecifiedModule;
 use provender_settings::ReleaseRules;
@@ -28,6 +30,7 @@ use crate::backend::PullTarget;
 use crate::catalog::ModulePackage;
 use crate::git::{
     RepositoryCopies, RepositoryCopy, repository_address, source_id, stored_repository,
+    stored_tag_statuses,
 };
 use crate::policy::check_denied_source;
 use crate::{Catalog, CatalogId, EntryContents, EntryId, PackageFile, ReadOnlyMirror};
@@ -112,7 +115,7 @@ impl MirrorModuleReader {
         let catalog = self.read_repository(&id, source).await?;
         self.require_listed(&catalog, &name)?;
 
-        if source.commit().is_some() {
+        if source.may_pin_commit() {
             let copy =
                 RepositoryCopy::open_in(&mut slot, &self.downloader.git, &self.mirror, &catalog);
             return Ok(copy.await?.repository().peeled_tags().await?);
@@ -120,6 +123,23 @@ impl MirrorModuleReader {
 
         let stored = stored_repository(&catalog);
         Ok(stored.map(|stored| Refs::new(&stored.refs, stored.head.as_deref())).unwrap_or_default())
+    }
+
+    /// The tags of a repository that the mirror denies or deprecates.
+    pub(crate) async fn tag_statuses(&self, source: &GitSource) -> Result<TagStatuses, Diagnostic> {
+        let (id, _) = source_id(source)?;
+        Ok(stored_tag_statuses(&self.mirror.read(&id).await?.catalog))
+    }
+
+    /// The dates of the tags that the mirror has of a repository.
+    pub(crate) async fn tag_dates(&self, source: &GitSource) -> Result<TagDates, Diagnostic> {
+        let (id, name) = source_id(source)?;
+        let mut slot = self.copies.lock(&id).await;
+        let catalog = self.mirror.read(&id).await?.catalog;
+        self.require_listed(&catalog, &name)?;
+
+        let copy = RepositoryCopy::open_in(&mut slot, &self.downloader.git, &self.mirror, &catalog);
+        Ok(copy.await?.repository().tag_dates().await?)
     }
 
     async fn check_out(
@@ -139,6 +159,9 @@ impl MirrorModuleReader {
             let copy =
                 RepositoryCopy::open_in(&mut slot, &self.downloader.git, &self.mirror, &catalog)
                     .await?;
+            if !job.is_submodule() {
+                copy.check_tag(&catalog, &job.source, &ReleaseRules::none()).await?;
+            }
             let commit = self.find_commit(copy, &job.source).await?;
             checkout.check_out(&job, copy.repository(), &commit).await?;
         }

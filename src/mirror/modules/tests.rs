@@ -12,10 +12,10 @@ use provender_foundation::fs::ConfinedPath;
 use provender_foundation::hash::{PackageIdentity, Sha256Digest};
 use provender_packages::module::{
     CatalogSource, MirroredRelease, ModuleDownload, ModuleDownloadError, ModuleDownloader,
-    ModuleMirror, ModuleResolver,
+    ModuleMirror, ModuleResolver, TagStatuses,
 };
 use provender_packages::report::SilentReporter;
-use provender_protocols::git::{GitSource, LockedCommit, Refs};
+use provender_protocols::git::{GitSource, LockedCommit, Refs, TagDates};
 use provender_protocols::registry::SpecifiedModule;
 
 use super::*;
@@ -55,6 +55,13 @@ impl ModuleMirror for PanickingOrigin {
         Ok(BTreeMap::new())
     }
 
+    async fn stored_dates(
+        &self,
+        _: &ModuleAddr,
+    ) -> Result<BTreeMap<ModuleVersion, Timestamp>, Diagnostic> {
+        Ok(BTreeMap::new())
+    }
+
     async fn release_date(
         &self,
         _: &ModuleAddr,
@@ -65,6 +72,18 @@ impl ModuleMirror for PanickingOrigin {
 
     async fn refs(&self, _: &GitSource, _: &ModuleDownloader) -> Result<Refs, Diagnostic> {
         unreachable!("no module comes from a repository")
+    }
+
+    async fn tag_statuses(
+        &self,
+        _: &GitSource,
+        _: &ModuleDownloader,
+    ) -> Result<TagStatuses, Diagnostic> {
+        unreachable!("the tests have no repository")
+    }
+
+    async fn tag_dates(&self, _: &GitSource, _: &ModuleDownloader) -> Result<TagDates, Diagnostic> {
+        unreachable!("the tests have no repository")
     }
 
     async fn locate(

@@ -14,10 +14,10 @@ use provender_foundation::hash::PackageIdentity;
 use provender_foundation::version::ModuleVersion;
 use provender_packages::module::{
     CatalogSource, MirroredRelease, ModuleDownload, ModuleDownloadError, ModuleDownloader,
-    ModuleMirror,
+    ModuleMirror, TagStatuses,
 };
 use provender_packages::provider::attribute_to_mirror;
-use provender_protocols::git::{GitSource, LockedCommit, Refs, source_errors};
+use provender_protocols::git::{GitSource, LockedCommit, Refs, TagDates, source_errors};
 use provender_protocols::registry::{AvailableModuleVersions, SpecifiedModule};
 
 use crate::backend::PullTarget;
@@ -170,6 +170,18 @@ impl ModuleMirror for MirrorModules {
         Ok(deprecations)
     }
 
+    async fn stored_dates(
+        &self,
+        addr: &ModuleAddr,
+    ) -> Result<BTreeMap<ModuleVersion, Timestamp>, Diagnostic> {
+        let catalog = self.reader.catalog(&CatalogId::Module(addr.clone())).await?;
+        let dates = catalog.entries().filter_map(|entry| {
+            let EntryId::Module(version) = entry.id() else { return None };
+            Some((version, entry.released()?))
+        });
+        Ok(dates.collect())
+    }
+
     async fn release_date(
         &self,
         addr: &ModuleAddr,
@@ -185,6 +197,22 @@ impl ModuleMirror for MirrorModules {
         downloader: &ModuleDownloader,
     ) -> Result<Refs, Diagnostic> {
         self.sources(downloader).await?.refs(source).await
+    }
+
+    async fn tag_statuses(
+        &self,
+        source: &GitSource,
+        downloader: &ModuleDownloader,
+    ) -> Result<TagStatuses, Diagnostic> {
+        self.sources(downloader).await?.tag_statuses(source).await
+    }
+
+    async fn tag_dates(
+        &self,
+        source: &GitSource,
+        downloader: &ModuleDownloader,
+    ) -> Result<TagDates, Diagnostic> {
+        self.sources(downloader).await?.tag_dates(source).await
     }
 
     async fn locate(

@@ -199,8 +199,9 @@ fn available_versions(catalog: &Catalog, others: &AvailableVersions) -> Availabl
     available.versions.dedup_by(|a, b| a.version == b.version);
 
     available.versions.retain_mut(
-        |AvailableVersion { version, protocols, deprecation, .. }| {
+        |AvailableVersion { version, protocols, discovered, deprecation, .. }| {
             let entry = catalog.get(&EntryId::Provider(version.clone()));
+            *discovered = entry.and_then(Entry::released);
             *deprecation = entry.and_then(Entry::deprecation_reason);
             protocols.extend(
                 entry

@@ -5,13 +5,14 @@ use std::fmt;
 
 use async_trait::async_trait;
 use jiff::Timestamp;
+use serde::{Deserialize, Serialize};
 
 use provender_foundation::address::{ModuleAddr, PackageSubdir, RemoteModule};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::ConfinedPath;
 use provender_foundation::hash::{PackageIdentity, Sha256Digest};
 use provender_foundation::version::ModuleVersion;
-use provender_protocols::git::{GitSource, LockedCommit, Refs};
+use provender_protocols::git::{GitSource, LockedCommit, Refs, TagDates};
 use provender_protocols::registry::SpecifiedModule;
 
 use crate::module::download::{ModuleDownload, ModuleDownloadError, ModuleDownloader};
@@ -39,6 +40,33 @@ pub enum CatalogSource<'a> {
 pub enum UncatalogedModules {
     Fail,
     FetchFromOrigin,
+}
+
+/// What a mirror says about single tags of a repository, by their names without `refs/tags/`. If the
+/// rules allow only some tags, the branches and `HEAD` are among the denied names, too.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct TagStatuses {
+    /// Each with the explanation in the project file, if it has one.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub denied: BTreeMap<String, Option<String>>,
+    /// Each with its reason.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub deprecated: BTreeMap<String, String>,
+}
+
+impl TagStatuses {
+    pub fn is_empty(&self) -> bool {
+        self.denied.is_empty() && self.deprecated.is_empty()
+    }
+
+    /// Adds what only `other` says.
+    pub fn add(&mut self, other: &Self) {
+        for (name, reason) in &other.denied {
+            self.denied.entry(name.clone()).or_insert_with(|| reason.clone());
+        }
+        self.deprecated.extend(other.deprecated.clone());
+    }
 }
 
 /// A version in a mirror, with the reason if it is not offered.
@@ -77,6 +105,14 @@ pub trait ModuleMirror: fmt::Debug + Send + Sync {
         addr: &ModuleAddr,
     ) -> Result<BTreeMap<ModuleVersion, String>, Diagnostic>;
 
+    /// The release dates that the mirror has stored, by normalized version.
+    ///
+    /// Fails if the mirror cannot be read.
+    async fn stored_dates(
+        &self,
+        addr: &ModuleAddr,
+    ) -> Result<BTreeMap<ModuleVersion, Timestamp>, Diagnostic>;
+
     /// When a version was released; `None` if the mirror does not know.
     ///
     /// Fails if the mirror cannot be read.
@@ -95,6 +131,24 @@ pub trait ModuleMirror: fmt::Debug + Send + Sync {
         source: &GitSource,
         downloader: &ModuleDownloader,
     ) -> Result<Refs, Diagnostic>;
+
+    /// The tags of a repository that the mirror denies or deprecates.
+    ///
+    /// Fails if the mirror cannot be read.
+    async fn tag_statuses(
+        &self,
+        source: &GitSource,
+        downloader: &ModuleDownloader,
+    ) -> Result<TagStatuses, Diagnostic>;
+
+    /// The dates of all tags of a repository.
+    ///
+    /// Fails if the mirror cannot be read or does not have the repository.
+    async fn tag_dates(
+        &self,
+        source: &GitSource,
+        downloader: &ModuleDownloader,
+    ) -> Result<TagDates, Diagnostic>;
 
     /// The package of a version, and the module's directory in it.
     ///

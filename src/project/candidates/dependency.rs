@@ -7,13 +7,14 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::version::{
     ModuleConstraints, ModuleVersion, PrereleaseSyntax, Prereleases, VersionConstraints,
 };
-use provender_packages::module::prerelease_syntax;
+use provender_packages::module::{GitModule, RefsCache, prerelease_syntax};
 
 use crate::candidates::choice::UpgradeBlocker;
 use crate::candidates::files::VersionSpans;
 use crate::candidates::release::{DependencyAddr, Release, ReleaseKind};
+use crate::candidates::replacement::Denial;
 use crate::candidates::rewrite::{
-    UpperBounds, lower_bound, rewrite_constraint, without_passed_bound,
+    UpperBounds, lower_bound, lower_minimums, rewrite_constraint, without_passed_bound,
 };
 
 /// Identifies a dependency within its root module.
@@ -64,6 +65,8 @@ pub(crate) struct Constraint {
     pub(super) text: String,
     /// Says which module declares the constraint, and where.
     pub(super) explanation: String,
+    /// The file and line, or the downloaded module.
+    pub(super) place: String,
     pub(super) access: Editability,
 }
 
@@ -117,6 +120,9 @@ pub(crate) struct Dependency {
     /// The available releases, newest first. Empty if they were not needed or cannot be listed.
     pub(super) releases: Rc<[Release]>,
     pub(super) newest: NewestReleases,
+    /// Where the dates of `releases` come from, if they are git tags.
+    pub(super) tag_source: Option<(GitModule, Rc<RefsCache>)>,
+    pub(super) denial: Option<Denial>,
     /// Why the dependency has no versions to compare, for example because it is pinned to a commit.
     pub(super) unchecked: Option<&'static str>,
     /// The error from listing the dependency's versions.
@@ -179,6 +185,8 @@ impl Dependency {
             base: None,
             releases: Rc::new([]),
             newest: NewestReleases::default(),
+            tag_source: None,
+            denial: None,
             unchecked: None,
             error: None,
             blocked: None,
@@ -234,6 +242,16 @@ impl Dependency {
 
         let requirement = self.parse(constraints.iter().map(|constraint| &constraint.text));
         self.current.as_ref().filter(|current| !current.is_denied && requirement.allows(current))
+    }
+
+    /// The denied release that the dependency has, or else the newest of those that its
+    /// constraints allow, if all of them are denied.
+    pub(super) fn denied_release(&self) -> Option<&Release> {
+        let requirement = self.requirement();
+        let allowed = || self.releases.iter().filter(|release| requirement.allows(release));
+
+        let current = self.current.as_ref().filter(|current| current.is_denied);
+        current.or_else(|| allowed().next().filter(|_| allowed().all(|release| release.is_denied)))
     }
 
     /// Whether the version that is locked for the other tool is not among the known releases.
@@ -318,7 +336,13 @@ impl Dependency {
             }
             rewrite_constraint(term, &release.version, self.upper_bounds())
         });
-        terms.collect::<Vec<_>>().join(",")
+        let text = terms.collect::<Vec<_>>().join(",");
+
+        // A minimum says what the configuration needs, so it gives way only to a denial.
+        if self.denial.is_some() && matches!(self.goal, UpgradeGoal::Exactly(_)) {
+            return lower_minimums(&text, &release.version);
+        }
+        text
     }
 
     /// Whether the newest release within the upgrade goal differs from the release that the

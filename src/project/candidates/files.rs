@@ -181,20 +181,13 @@ impl ConfigFile {
             return Vec::new();
         };
 
-        let is_separator = |c: char| c.is_ascii() && !c.is_alphanumeric() && !"./_-+".contains(c);
-        let mut tags = Vec::new();
-        let mut offset = comment.start;
-        for word in self.text[comment].split(is_separator) {
-            let name = word.trim_start_matches('/');
-            if let Some(tag) = VersionTag::parse(name.trim_end_matches('.')) {
-                let start = offset + word.len() - name.len() + tag.prefix().len();
-                let span = TextSpan::new(&self.path, start..start + tag.version_text().len());
-                tags.push((tag, span));
-            }
-            offset += word.len() + 1;
-        }
-
-        tags
+        let tags = VersionTag::find_all(&self.text[comment.clone()]).into_iter();
+        let with_span = |(tag, offset): (VersionTag, usize)| {
+            let start = comment.start + offset + tag.prefix().len();
+            let span = TextSpan::new(&self.path, start..start + tag.version_text().len());
+            (tag, span)
+        };
+        tags.map(with_span).collect()
     }
 }
 

@@ -1,7 +1,8 @@
 //! Which dependencies the user wants to upgrade, and how far.
 
 use provender_foundation::address::{
-    ModuleSource, PackagePattern, ProviderAddr, Tool, short_repository, split_subdir,
+    ModuleSource, PackagePattern, ProviderAddr, RepositoryName, Tool, short_repository,
+    split_subdir,
 };
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
 
@@ -64,7 +65,8 @@ impl UpgradeGoals {
     }
 }
 
-fn names(address: &str, dependency: &Dependency) -> bool {
+/// Whether the user's `address` refers to `dependency`.
+pub(super) fn names(address: &str, dependency: &Dependency) -> bool {
     if let DependencyId::Call(key) = &dependency.id
         && ModuleSelector::parse_call(address).is_some_and(|call| call.matches(key, ""))
     {
@@ -87,12 +89,20 @@ fn names_package(address: &str, package: &DependencyAddr, tool: Tool) -> bool {
         DependencyAddr::Remote(source) => {
             let is_same = |named: &str| {
                 let dir = split_subdir(named).subdir;
-                short_repository(named) == short_repository(source)
+                is_same_repository(named, source)
                     && (dir.is_empty() || dir == split_subdir(source).subdir)
             };
             is_same(address) || parsed().is_ok_and(|named| is_same(&named.address()))
         }
     }
+}
+
+/// Whether two sources are in one repository. An ambiguous address has to be spelled alike.
+fn is_same_repository(first: &str, second: &str) -> bool {
+    let name = |source| RepositoryName::parse(&split_subdir(source).package);
+    let is_same =
+        name(first).zip(name(second)).is_some_and(|(first, second)| first.is_same(&second));
+    is_same || short_repository(first) == short_repository(second)
 }
 
 /// The address to suggest for a mistyped `address`, if that resembles the name of `dependency`.
@@ -121,6 +131,8 @@ mod tests {
             ("example.com/acme/all//vpc", git, true),
             ("git::https://example.com/acme/all.git", git, true),
             ("git@example.com:acme/all.git", git, true),
+            ("example.com/Acme/All", git, true),
+            ("dev.azure.com/o/p/r", "git::https://o.visualstudio.com/p/_git/r", true),
             ("example.com/acme/all//dns", git, false),
             ("example.com/acme/al", git, false),
         ] {

@@ -9,6 +9,7 @@
 //! | `choice` | the pure choice of versions and edits, also for shared constraints |
 //! | `rewrite` | the new text of a constraint |
 //! | `conflicts` | the pure search for the new module version that causes a conflict |
+//! | `replacement` | the release to take instead of a denied one |
 //! | `resolution` | the dependencies of a resolved root module |
 //! | `sources` | requests for versions, dates and platforms |
 //! | `files` | finds a version in a file; `unselected_roots` finds the file's other users |
@@ -24,6 +25,7 @@ mod files;
 mod goals;
 mod planner;
 mod release;
+mod replacement;
 mod report;
 mod resolution;
 mod rewrite;
@@ -36,6 +38,7 @@ pub use files::EditedFile;
 pub use goals::UpgradeGoals;
 pub(crate) use planner::{UpgradePlan, UpgradePlanner, UpgradeRequest};
 pub use release::{DependencyAddr, Release};
+pub(crate) use replacement::suggest_replacements;
 pub use report::{ConstraintChange, UpgradeCandidates};
 pub(crate) use report::{ResolvedReleases, warn_about_unknown_constraints};
 pub(crate) use sources::ReleaseLists;

@@ -57,7 +57,7 @@ pub struct Release {
     /// Used for comparisons. Every provider version is also a valid module version. 0.0.0 if the
     /// name has no version.
     pub version: ModuleVersion,
-    /// Whether the project file denies this release.
+    /// Whether the project file or a mirror denies this release.
     pub(super) is_denied: bool,
     /// Why the project file or the package source marks this release as deprecated.
     pub deprecation: Option<String>,
@@ -76,6 +76,8 @@ pub(super) enum ReleaseKind {
         tag: VersionTag,
         commit: CommitId,
     },
+    /// A denied tag that the configuration names, and that the repository no longer has.
+    LostTag,
     /// A commit of a branch.
     Commit,
     /// A `ref` that is not compared with others.
@@ -93,9 +95,10 @@ impl Release {
     pub(super) fn is_newer_than(&self, current: Option<&Self>) -> bool {
         match self.kind {
             ReleaseKind::Commit | ReleaseKind::Reference => Some(self) != current,
-            ReleaseKind::Provider { .. } | ReleaseKind::Module | ReleaseKind::Tag { .. } => {
-                Some(self) > current
-            }
+            ReleaseKind::Provider { .. }
+            | ReleaseKind::Module
+            | ReleaseKind::Tag { .. }
+            | ReleaseKind::LostTag => Some(self) > current,
         }
     }
 
@@ -117,6 +120,11 @@ impl Release {
         Self::new(tag.to_string(), Some(tag.version().clone()), ReleaseKind::Tag { tag, commit })
     }
 
+    pub(super) fn from_lost_tag(tag: &VersionTag) -> Self {
+        let release = Self::new(tag.to_string(), Some(tag.version().clone()), ReleaseKind::LostTag);
+        Self { is_denied: true, ..release }
+    }
+
     pub(super) fn from_commit(commit: &CommitId) -> Self {
         Self::new(commit.to_string(), None, ReleaseKind::Commit)
     }
@@ -136,6 +144,12 @@ impl Release {
     pub(super) fn platforms(&self) -> &[Platform] {
         let ReleaseKind::Provider { platforms, .. } = &self.kind else { return &[] };
         platforms
+    }
+
+    /// The tag of a release from git.
+    pub(super) fn tag(&self) -> Option<&VersionTag> {
+        let ReleaseKind::Tag { tag, .. } = &self.kind else { return None };
+        Some(tag)
     }
 
     /// Whether this release is a git tag whose name or commit id is `reference`.

@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use provender_foundation::address::ModuleSource;
 use provender_foundation::diagnostic::hint;
 use provender_foundation::hash::PackageIdentity;
 use provender_foundation::version::ModuleVersion;
 use provender_packages::module::GitModule;
-use provender_packages::report::format_names;
+use provender_packages::report::{format_names, git_ref};
 
 use crate::candidates::choice::{HeldBackRelease, UpgradeBlocker, UpgradeChoice};
 use crate::candidates::dependency::{
@@ -15,7 +16,9 @@ use crate::candidates::dependency::{
 use crate::candidates::planner::UpgradePlan;
 use crate::candidates::release::{DependencyAddr, Release, ReleaseKind};
 use crate::candidates::rewrite::lower_bound;
-use crate::resolve::{CallPackage, ResolvedCall, ResolvedRoot, unknown_constraints_hint};
+use crate::resolve::{
+    CallPackage, ResolvedCall, ResolvedRoot, unknown_constraints_hint, warn_about_unchecked_upgrade,
+};
 
 /// The versions of a provider or a module call in one root module.
 #[derive(Debug)]
@@ -90,9 +93,10 @@ impl UpgradeCandidates {
 pub(crate) fn warn_about_unknown_constraints(rows: &[UpgradeCandidates]) {
     let mut held = BTreeMap::<_, Vec<_>>::new();
     for row in rows {
-        // A version that the user has named gets an error instead.
         let is_named = matches!(row.goal, UpgradeGoal::Exactly(_));
-        if row.has_unknown_constraints && row.allows_newer && !is_named {
+        if row.has_unknown_constraints && is_named && row.changes_version() {
+            warn_about_unchecked_upgrade(&row.package.to_string());
+        } else if row.has_unknown_constraints && row.allows_newer && !is_named {
             held.entry(row.package.to_string()).or_default().extend(&row.root);
         }
     }
@@ -173,9 +177,12 @@ impl UpgradePlan<'_> {
         };
 
         // If the user names a version that cannot be taken, that is an error and not "held back".
+        // So is a conflict.
         let held_back = match dependency.goal {
             UpgradeGoal::Compatible | UpgradeGoal::Newest => {
-                choice.and_then(UpgradeChoice::held_back)
+                let has_conflict =
+                    |choice: &&UpgradeChoice| choice.is_unsatisfied() && dependency.error.is_none();
+                choice.filter(|choice| !has_conflict(choice)).and_then(UpgradeChoice::held_back)
             }
             UpgradeGoal::Exactly(_) => None,
         };
@@ -215,14 +222,16 @@ impl UpgradePlan<'_> {
         }
     }
 
-    /// The releases before the upgrade.
-    pub(crate) fn current_releases(&self) -> ResolvedReleases {
-        let dependencies = self.before.dependencies.values();
-        dependencies
-            .map(|dependency| {
-                ((dependency.id.clone(), dependency.package.clone()), dependency.current.clone())
-            })
-            .collect()
+    /// The releases before the upgrade. For the dependencies of a module that could not be read then,
+    /// such as a denied one, the lock files stand in if `after` still has them.
+    pub(crate) fn current_releases(&self, after: &ResolvedReleases) -> ResolvedReleases {
+        let mut releases = self.locked_releases.clone();
+        releases.retain(|key, _| after.contains_key(key));
+
+        releases.extend(self.before.dependencies.values().map(|dependency| {
+            ((dependency.id.clone(), dependency.package.clone()), dependency.current.clone())
+        }));
+        releases
     }
 
     /// The releases in a resolution of the upgraded root module.
@@ -256,6 +265,31 @@ impl UpgradePlan<'_> {
         let old = minimum(&self.before.tool_constraints);
         old.is_none_or(|old| new.total_cmp(&old).is_gt()).then_some(new)
     }
+}
+
+/// The releases in the lock files of `resolved`.
+pub(super) fn locked_releases(resolved: &ResolvedRoot) -> ResolvedReleases {
+    let mut releases = ResolvedReleases::new();
+    for (addr, lock) in &resolved.locks().usable.providers {
+        let key = (DependencyId::Provider(addr.clone()), DependencyAddr::Provider(addr.clone()));
+        releases.insert(key, Some(Release::from_provider(&lock.version)));
+    }
+
+    for (key, entry) in resolved.locks().modules.iter().flat_map(|lock| &lock.calls) {
+        let Ok(source) = ModuleSource::parse(entry.source.as_str(), resolved.tool()) else {
+            continue;
+        };
+        let release = match &entry.version {
+            Some(version) => Some(Release::from_module(version)),
+            None => git_ref(entry.source.as_str()).map(|name| Release::from_reference(&name)),
+        };
+        releases.insert(
+            (DependencyId::Call(key.clone()), DependencyAddr::from_source(&source)),
+            release,
+        );
+    }
+
+    releases
 }
 
 /// The release that a call has resolved to. For a git source, `chosen` decides whether the release

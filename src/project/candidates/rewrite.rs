@@ -21,6 +21,22 @@ pub(super) fn rewrite_constraint(text: &str, target: &ModuleVersion, upper: Uppe
     terms.collect::<Vec<_>>().join(",")
 }
 
+/// The constraint `text` with the lower bounds that exclude `target` lowered to it.
+pub(super) fn lower_minimums(text: &str, target: &ModuleVersion) -> String {
+    let lower = |term: &str| {
+        let (operator, number, written) = split_term(term)?;
+        let excludes = match operator {
+            ">=" => target.total_cmp(&written).is_lt(),
+            ">" => target.total_cmp(&written).is_le(),
+            _ => false,
+        };
+        excludes.then(|| term.replacen(operator, ">=", 1).replacen(number, &target.to_string(), 1))
+    };
+
+    let terms = text.split(',').map(|term| lower(term).unwrap_or_else(|| term.to_owned()));
+    terms.collect::<Vec<_>>().join(",")
+}
+
 /// The constraint `text` with the further term `< limit`. Its own terms stay, so that
 /// [`without_passed_bound`] can restore it.
 pub(super) fn with_upper_bound(text: &str, limit: &ModuleVersion) -> String {

@@ -4,6 +4,7 @@ use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
+use jiff::Timestamp;
 use tokio::sync::OnceCell;
 use tracing::Instrument;
 
@@ -17,10 +18,10 @@ use provender_packages::provider::{
 };
 use provender_packages::report::{WarningMode, labelled_span};
 use provender_protocols::registry::AvailableVersions;
-use provender_settings::BlockedRelease;
+use provender_settings::{BlockedRelease, ReleaseName};
 
 use crate::candidates::dependency::{Dependency, NewestReleases};
-use crate::candidates::release::{DependencyAddr, Release};
+use crate::candidates::release::{DependencyAddr, Release, ReleaseKind};
 use crate::roots::{ConfiguredRoot, SourceId};
 
 /// Releases, newest first.
@@ -56,7 +57,8 @@ impl ReleaseLists {
     ) -> Result<Option<Release>, Diagnostic> {
         let releases = self.get(root, package).await?;
 
-        let selection = ReleaseFilter { root, package, current }.newest_stable(&releases).await?;
+        let selection =
+            ReleaseFilter { root, package, current, tagged: None }.newest_stable(&releases).await?;
         Ok(selection.newest().filter(|newest| Some(*newest) > current).cloned())
     }
 }
@@ -92,13 +94,22 @@ async fn list_releases(root: &ConfiguredRoot<'_>, package: &DependencyAddr) -> R
         DependencyAddr::Remote(_) => {}
     }
 
+    Ok(apply_rules(root, package, releases))
+}
+
+/// Marks the releases that the project file denies or deprecates.
+pub(super) fn apply_rules(
+    root: &ConfiguredRoot<'_>,
+    package: &DependencyAddr,
+    mut releases: Vec<Release>,
+) -> Rc<[Release]> {
     for release in &mut releases {
-        release.is_denied = denial(root, package, release).is_some();
+        release.is_denied |= denial(root, package, release).is_some();
         if let Some(reason) = deprecation(root, package, release) {
             release.deprecation = Some(sanitize_server_text(reason));
         }
     }
-    Ok(releases.into())
+    releases.into()
 }
 
 /// The reason of the `deprecate` block that matches `release`, if any.
@@ -114,7 +125,9 @@ fn deprecation<'r>(
         DependencyAddr::Module(addr) => {
             root.module_resolver.policy.rules.module_deprecation(addr, &release.version)
         }
-        DependencyAddr::Remote(_) => None,
+        DependencyAddr::Remote(source) => {
+            root.module_resolver.policy.rules.tag_deprecation(source, release.tag()?.name())
+        }
     }
 }
 
@@ -131,21 +144,32 @@ pub(super) fn denial(
         DependencyAddr::Module(addr) => {
             root.module_resolver.policy.rules.check_module(addr, &release.version).err()
         }
-        DependencyAddr::Remote(_) => None,
+        DependencyAddr::Remote(source) => match release.kind {
+            ReleaseKind::Tag { .. } | ReleaseKind::LostTag => {
+                root.module_resolver.policy.rules.tag_denial(source, &release.name)
+            }
+            ReleaseKind::Provider { .. }
+            | ReleaseKind::Module
+            | ReleaseKind::Commit
+            | ReleaseKind::Reference => None,
+        },
     }
 }
 
-/// The release policy of a root module for one package. It has no rules for git sources.
+/// The release policy of a root module for one package.
 pub(super) struct ReleaseFilter<'p> {
     root: &'p ConfiguredRoot<'p>,
     package: &'p DependencyAddr,
     /// The current release, which is exempt from the minimum age.
     current: Option<&'p Release>,
+    /// `None` if the releases are not git tags.
+    tagged: Option<&'p Dependency>,
 }
 
 impl<'p> ReleaseFilter<'p> {
     pub(super) fn new(root: &'p ConfiguredRoot<'p>, dependency: &'p Dependency) -> Self {
-        Self { root, package: &dependency.package, current: dependency.current.as_ref() }
+        let tagged = dependency.tag_source.is_some().then_some(dependency);
+        Self { root, package: &dependency.package, current: dependency.current.as_ref(), tagged }
     }
 
     /// The rule that blocks `release`, if any. May request its date.
@@ -168,8 +192,39 @@ impl<'p> ReleaseFilter<'p> {
                 let blocked = resolver.check_release(addr, &release.version, exempt).await;
                 blocked.map_err(|error| module_versions_error(addr, error))
             }
-            (DependencyAddr::Provider(_) | DependencyAddr::Remote(_), _) => Ok(None),
+            (DependencyAddr::Remote(source), _) => match denial(self.root, self.package, release) {
+                None if !is_current => self.check_tag_age(source, release).await,
+                denied => Ok(denied),
+            },
+            (DependencyAddr::Provider(_), None) => Ok(None),
         }
+    }
+
+    /// Why a tag of `source` is too new. The tag that the configuration names may have any age.
+    async fn check_tag_age(
+        &self,
+        source: &str,
+        release: &Release,
+    ) -> Result<Option<Box<BlockedRelease>>, Diagnostic> {
+        let resolver = self.root.module_resolver;
+        let (Some(dependency), Some(tag)) = (self.tagged, release.tag()) else { return Ok(None) };
+        let limit = resolver.policy.rules.tag_age_limit(source, tag.name());
+        let (Some((module, refs)), Some(limit)) = (&dependency.tag_source, limit) else {
+            return Ok(None);
+        };
+        if dependency.requirement().allows(release) {
+            return Ok(None);
+        }
+
+        // The search goes on with the older tags, and ends at the current one.
+        let older = dependency.releases.iter().skip_while(|other| *other != release).skip(1);
+        let next = older.take_while(|other| Some(*other) != self.current);
+        let next =
+            next.filter(|other| !other.is_denied).filter_map(|other| Some(other.tag()?.name()));
+
+        let made = refs.tag_date(resolver, module, tag.name(), next).await?;
+        let reason = made.and_then(|made| limit.block_reason(made, Timestamp::now()));
+        Ok(reason.map(|reason| BlockedRelease::new(ReleaseName::tag(source, tag.name()), reason)))
     }
 
     /// Selects the newest matching release that the policy allows. A deprecated release counts only
@@ -183,6 +238,11 @@ impl<'p> ReleaseFilter<'p> {
             |release: &Release| release.deprecation.is_none() || self.current == Some(release);
 
         let mut matching: Vec<_> = releases.iter().filter(|release| matches(release)).collect();
+
+        // What only a mirror denies is passed over, like the versions that it does not list.
+        matching.retain(|release| {
+            !release.is_denied || denial(self.root, self.package, release).is_some()
+        });
         if matching.iter().any(|release| is_advised(release) && !release.is_denied) {
             matching.retain(|release| is_advised(release));
         }
@@ -212,18 +272,19 @@ pub(super) async fn newest_releases(
     let any = policy.newest(releases, &|release| Some(release) > policy.current).await?;
 
     Ok(NewestReleases {
-        allowed: selected_release(allowed),
-        stable: selected_release(stable),
+        allowed: selected_release(allowed)?,
+        stable: selected_release(stable)?,
         prerelease: any.newest().filter(|release| release.version.is_prerelease()).cloned(),
     })
 }
 
-fn selected_release(selection: VersionSelection<Release>) -> Option<Release> {
+fn selected_release(selection: VersionSelection<Release>) -> Result<Option<Release>, Diagnostic> {
     match selection.into_versions(WarningMode::Show) {
-        Ok(mut releases) => releases.pop(),
+        Ok(mut releases) => Ok(releases.pop()),
+        Err(blocked) if blocked.is_ambiguous() => Err(blocked.into()),
         Err(blocked) => {
             tracing::warn!("{blocked}");
-            None
+            Ok(None)
         }
     }
 }

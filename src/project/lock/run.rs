@@ -10,6 +10,7 @@ use provender_foundation::task::run_blocking;
 use provender_packages::provider::ProviderDownloader;
 use provender_packages::report::{Reporter, update_locks_hint};
 
+use crate::candidates::suggest_replacements;
 use crate::lock::ignored::{NeededLockFiles, warn_about_ignored_lock_files};
 use crate::lock::plan::{LockPlan, apply_plans};
 use crate::lock::platforms::PlatformDetector;
@@ -59,9 +60,16 @@ pub(super) async fn lock_roots(
     }
     report_written_locks(&readable.iter().map(|plan| &plan.state).collect::<Vec<_>>());
 
-    let results = plans.into_iter().map(|plan| plan.map(LockPlan::into_summary));
-    let summary =
-        RunSummary::new(request.options.write_mode.verb("lock"), &request.roots, results.collect());
+    let mut results: Vec<_> =
+        plans.into_iter().map(|plan| plan.map(LockPlan::into_summary)).collect();
+    Box::pin(suggest_replacements(
+        downloader,
+        &request.roots,
+        request.options.clone(),
+        &mut results,
+    ))
+    .await;
+    let summary = RunSummary::new(request.options.write_mode.verb("lock"), &request.roots, results);
 
     // Skip the warning after a passed check, which should not start git, and when imitating the
     // tools' `providers lock`, which does not warn.

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use provender_configuration::DependencyGraph;
 use provender_foundation::address::{ProviderAddr, Tool};
 use provender_foundation::diagnostic::{
-    Diagnostic, ErrorKind, Location, Problems, ReasonDetail, ReasonKind, Suggestion, hint,
+    Diagnostic, ErrorKind, Location, Problems, Reason, ReasonDetail, ReasonKind, Suggestion, hint,
 };
 use provender_foundation::version::VersionConstraints;
 
@@ -21,21 +21,47 @@ pub(crate) fn contradiction_error(
 ) -> Diagnostic {
     let dependents =
         graph.dependents(addr).filter(|(_, provider)| !provider.constraints.is_empty());
-    let facts = dependents.map(|(key, provider)| {
-        let location = &provider.location;
-        let place = if DependencyGraph::is_downloaded(location) {
-            format!("module `{key}`")
-        } else {
-            Location::new(&location.file, location.line).to_string()
-        };
-        ReasonDetail::new(format!("`{}`", provider.constraints), "is required in").object(place)
+    let places = dependents.map(|(key, provider)| {
+        (provider.constraints.to_string(), constraint_place(key, &provider.location))
     });
 
     let error = ErrorKind::NotFound
         .error(format!("no version of `{addr}` matches `{constraints}`"))
         .hint("edit the constraints, or the versions of their modules, so that they agree");
-    explain_conflict(error, graph, addr, tool)
-        .with_reason(ReasonKind::Contradiction(addr.to_string()).with(facts))
+    explain_conflict(error, graph, addr, tool).with_reason(conflict_reason(addr, places))
+}
+
+/// Where the module `key` declares a constraint, in a form that root modules can share.
+pub(crate) fn constraint_place(key: &str, location: &Location) -> String {
+    if DependencyGraph::is_downloaded(location) {
+        format!("module `{key}`")
+    } else {
+        Location::new(&location.file, location.line).to_string()
+    }
+}
+
+/// The reason by which the conflicts about `package` in many root modules are printed as one. Each
+/// constraint comes with its [`constraint_place`].
+pub(crate) fn conflict_reason(
+    package: &impl ToString,
+    constraints: impl Iterator<Item = (String, String)>,
+) -> Reason {
+    let facts = constraints.map(|(text, place)| {
+        ReasonDetail::new(format!("`{text}`"), "is required in").object(place)
+    });
+    ReasonKind::Contradiction(package.to_string()).with(facts)
+}
+
+/// One line for each distinct constraint, since many modules repeat the same lower bound. Each
+/// constraint comes with its line.
+pub(crate) fn constraint_lines(constraints: impl Iterator<Item = (String, String)>) -> Vec<String> {
+    let mut seen = BTreeSet::new();
+    let distinct = constraints.filter(|(text, _)| seen.insert(text.clone()));
+    let mut lines: Vec<_> = distinct.map(|(_, line)| line).collect();
+
+    let omitted = lines.split_off(lines.len().min(MAX_LISTED)).len();
+    lines.extend((omitted > 0).then(|| format!("and {omitted} more")));
+    lines
 }
 
 /// Adds the modules that require `addr`, with their constraints, to the error for a provider that
@@ -66,23 +92,18 @@ pub(super) fn explain_conflict(
     addr: &ProviderAddr,
     tool: Tool,
 ) -> Diagnostic {
-    let mut dependents: Vec<_> =
+    let dependents: Vec<_> =
         graph.dependents(addr).filter(|(_, provider)| !provider.constraints.is_empty()).collect();
     if dependents.len() <= 1 && dependents.iter().all(|(key, _)| key.is_empty()) {
         return error;
     }
 
-    // Many modules repeat the same lower bound.
-    let mut seen = BTreeSet::new();
-    dependents.retain(|(_, provider)| seen.insert(provider.constraints.to_string()));
-
-    let omitted = dependents.len().checked_sub(MAX_LISTED).filter(|count| *count > 0);
-    let listed = dependents.iter().take(MAX_LISTED);
-    let lines = listed.map(|(key, provider)| {
-        graph.explain(key, &provider.constraints.to_string(), &provider.location)
-    });
-    let lines = lines.chain(omitted.map(|count| format!("and {count} more")));
-    let problems: Problems = lines.map(|line| (line, None)).collect();
+    let lines = constraint_lines(dependents.iter().map(|(key, provider)| {
+        let text = provider.constraints.to_string();
+        let line = graph.explain(key, &text, &provider.location);
+        (text, line)
+    }));
+    let problems: Problems = lines.into_iter().map(|line| (line, None)).collect();
 
     let error = error.caused_by(&problems);
     if error.is_outdated_lock() {

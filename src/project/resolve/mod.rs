@@ -29,7 +29,9 @@ mod resolved;
 mod resolver;
 mod unused;
 
-pub(crate) use conflict::contradiction_error;
+pub(crate) use conflict::{
+    conflict_reason, constraint_lines, constraint_place, contradiction_error,
+};
 pub use diff::UnusedEntries;
 pub(crate) use diff::{KeptProviders, LockDiff, ModuleChange, ProviderChange};
 pub(crate) use driver::{Batch, RootBatcher};
@@ -42,7 +44,7 @@ pub(crate) use overrides::{RejectedVersions, UnlockedDependencies, VersionOverri
 pub(crate) use parsed_root::{ParsePurpose, ParsedRoot};
 pub(crate) use providers::{
     ProviderSelection, downgrade_error, lock_again, select_providers, source_version_error,
-    unknown_constraints_hint,
+    unknown_constraints_hint, warn_about_unchecked_upgrade,
 };
 pub use required_packages::{
     NamedRoot, RequiredPackages, RequiredProviderVersions, find_required_packages,

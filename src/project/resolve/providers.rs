@@ -146,9 +146,7 @@ impl ProviderSelection<'_> {
         let name = addr.for_display(self.resolved.tool());
         let is_named = self.overrides.names_provider(addr);
         if is_named {
-            tracing::warn!(
-                "upgrading `{name}` also where its constraints are unknown; check that `init` accepts the version"
-            );
+            warn_about_unchecked_upgrade(&name);
         }
         is_named
     }
@@ -214,6 +212,13 @@ fn locked_version(
     Err(error.hint(update_locks_hint(lock_again(change.needs_downgrade()))))
 }
 
+/// Warns that the provider `name` moves because the user has named it.
+pub(crate) fn warn_about_unchecked_upgrade(name: &str) {
+    tracing::warn!(
+        "upgrading `{name}` also where its constraints are unknown; check that `init` accepts the version"
+    );
+}
+
 /// How to upgrade the provider `name` in the root modules where its constraints are unknown.
 pub(crate) fn unknown_constraints_hint(name: String) -> Hint {
     hint!("upgrade it there with `init -upgrade`, or anyway with ", Suggestion::relock(name))
@@ -253,7 +258,7 @@ pub(crate) fn source_version_error(
 
     let error = cause.context(format!("the unit's source locks `{addr}` {version}"));
     if error.reason().is_some_and(|reason| reason.kind == ReasonKind::Denied) {
-        // A denial suggests the same command, but without the other providers.
+        // Unlike the command in the hint of a denial, this one repeats the other providers.
         return error.map_hints(|own| if own.plain_text().is_some() { own } else { hint.clone() });
     }
     error.hint(hint)

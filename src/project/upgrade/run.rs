@@ -109,12 +109,8 @@ async fn upgrade_roots(
     for (index, (root, plan)) in request.roots.iter().zip(&planner.roots).enumerate() {
         let mut summary = Summary::default();
         if let Some(lock) = locks.remove(&index) {
-            changes.add(
-                index,
-                root,
-                plan.current_releases(),
-                plan.releases_in(&lock.state.resolved),
-            );
+            let after = plan.releases_in(&lock.state.resolved);
+            changes.add(index, root, plan.current_releases(&after), after);
             summary = lock.into_summary();
 
             if let Some(minimum) = plan.raised_tool_minimum() {

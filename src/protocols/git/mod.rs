@@ -9,6 +9,7 @@
 //! - `checkout` has `GitClient::fetch_module`, which writes a repository and its `submodules`.
 //! - `repository` clones and resolves refs; `refs` holds branches and tags as values.
 //! - `listing` asks a server for its branches and tags, once in a run.
+//! - `tag_dates` fetches tags to learn their dates.
 //! - `locked_commit` selects the locked commit of a branch that has moved.
 //! - `bundle` fills a private repository from bundles and from its origin, and writes bundles.
 //! - `access` decides which credentials and settings git gets, and follows redirects.
@@ -45,6 +46,7 @@ mod source;
 pub mod source_errors;
 mod stderr;
 mod submodules;
+mod tag_dates;
 mod trace;
 mod trace_file;
 mod upload_pack;
@@ -63,6 +65,7 @@ pub use listing::ListedRefs;
 pub use refs::{BRANCH_PREFIX, Head, Refs, TAG_PREFIX, is_branch_or_tag};
 pub use repository::{CommitLookup, GitRepository, no_such_ref_error};
 pub use source::{CommitScope, GitSource, LockedCommit, parse_pinned_commit};
+pub use tag_dates::TagDates;
 pub use upload_pack::WireProtocol;
 pub use user_config::secrets_in_address;
 pub use work_tree::{TrackedFile, WorkTree};

@@ -117,6 +117,13 @@ impl Refs {
         names.map(str::to_owned).collect()
     }
 
+    /// The names of the tags whose commit has an id that starts with `prefix`.
+    pub fn tags_at(&self, prefix: &str) -> Vec<String> {
+        let refs = self.by_name.iter();
+        let refs = refs.filter(|(_, target)| target.commit().to_string().starts_with(prefix));
+        refs.filter_map(|(name, _)| name.strip_prefix(TAG_PREFIX)).map(str::to_owned).collect()
+    }
+
     /// The commit of the tag that a `ref` names.
     pub fn tag_commit(&self, reference: &str) -> Option<CommitId> {
         let mut prefixes = ["", "tags/", TAG_PREFIX].into_iter();

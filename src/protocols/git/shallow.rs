@@ -4,6 +4,7 @@
 //! something else in a complete clone, this module gives up, and `repository` makes a complete
 //! clone.
 
+use provender_foundation::address::commit_prefix;
 use provender_foundation::hash::CommitId;
 
 use crate::git::checkout_job::CheckoutJob;
@@ -129,7 +130,7 @@ impl GitClient {
     /// Whether `git checkout` may resolve the name `branch` to a tag or a commit instead of the
     /// branch.
     async fn may_be_hidden(&self, remote: &GitRemote, branch: &str) -> Result<bool, GitError> {
-        if may_abbreviate_commit(branch) {
+        if commit_prefix(branch).is_some() {
             return Ok(true);
         }
 
@@ -137,12 +138,6 @@ impl GitClient {
         let refs = self.remote_refs(remote).await?;
         Ok(refs.tag_commit(&tag).is_some())
     }
-}
-
-/// Whether git may read `name` as a short commit id, or as the output of `git describe`.
-fn may_abbreviate_commit(name: &str) -> bool {
-    let id = name.rsplit_once("-g").map_or(name, |(_, id)| id);
-    id.len() >= 4 && id.bytes().all(|byte| byte.is_ascii_hexdigit())
 }
 
 #[cfg(test)]
@@ -167,6 +162,6 @@ mod tests {
         }
 
         let names = ["cafe", "v1-2-gcafe", "main", "add"];
-        assert_eq!(names.map(may_abbreviate_commit), [true, true, false, false]);
+        assert_eq!(names.map(|name| commit_prefix(name).is_some()), [true, true, false, false]);
     }
 }

@@ -16,7 +16,7 @@ use std::net::Ipv6Addr;
 use url::Url;
 
 use provender_foundation::address::{
-    Organisation, RepositoryName, encode_pairs, query_pairs, unescape,
+    Organisation, RepositoryName, commit_prefix, encode_pairs, query_pairs, unescape,
 };
 use provender_foundation::hash::CommitId;
 use provender_foundation::secret::{Secret, may_have_secrets};
@@ -180,6 +180,11 @@ impl GitSource {
     /// The commit, if the source names a full one. Branches and tags with that name are ignored.
     pub fn commit(&self) -> Option<CommitId> {
         parse_pinned_commit(self.reference.as_ref()?)
+    }
+
+    /// Whether the ref may be a commit id, in full or in part.
+    pub fn may_pin_commit(&self) -> bool {
+        self.reference.as_deref().and_then(commit_prefix).is_some()
     }
 
     /// Whether the ref may depend on this tag, as `refs/tags/v1` and `v1~2` depend on `v1`.

@@ -347,9 +347,8 @@ impl<'a> PackagePage<'a> {
         let applies = |rule: &&Rule| match &self.catalog.id {
             CatalogId::Provider(addr) => rule.releases.names_provider(addr),
             CatalogId::Module(addr) => rule.releases.names_module(addr),
-            CatalogId::Repository(_) | CatalogId::Archive(_) => {
-                rule.releases.names_source(&self.catalog.name())
-            }
+            CatalogId::Repository(_) => rule.names_repository(&self.catalog.name()),
+            CatalogId::Archive(_) => rule.names_archive(&self.catalog.name()),
         };
         let current = self.policy.current();
         let rules: Vec<_> = current.releases.blocks().filter(applies).collect();

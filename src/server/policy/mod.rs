@@ -25,6 +25,7 @@ pub(crate) use files::PolicyFiles;
 pub(super) use rules::{Rules, provider_release};
 
 use provender_foundation::diagnostic::Diagnostic;
+use provender_mirror::git::tag_statuses;
 use provender_mirror::{Catalog, CatalogId, Entry, EntryId, Status};
 
 use crate::reload::{Reloadable, StaleValue};
@@ -124,6 +125,11 @@ impl ReloadablePolicy {
                 }
                 None => Arc::make_mut(&mut catalog).leave_out(&id),
             }
+        }
+
+        let tags = tag_statuses(stored, &rules.releases);
+        if !tags.is_empty() {
+            Arc::make_mut(&mut catalog).set_tag_statuses(tags);
         }
 
         let until = |entry: &Entry| match *entry.status() {

@@ -14,7 +14,7 @@ use futures_util::{StreamExt as _, stream};
 use tokio::sync::Semaphore;
 
 use provender_foundation::diagnostic::Diagnostic;
-use provender_mirror::git::{RepositoryCopies, RepositoryCopy, repository_id};
+use provender_mirror::git::{RepositoryCopies, RepositoryCopy, hidden_refs, repository_id};
 use provender_mirror::{Catalog, CatalogId, EntryId};
 use provender_protocols::git::{GitClient, GitSource, WireProtocol};
 
@@ -171,6 +171,7 @@ async fn start_git(
     let Repositories { git, copies, processes } = &state.repositories;
     let mut slot = copies.lock(&catalog.id).await;
     let copy = RepositoryCopy::open_in(&mut slot, git, &state.mirror, catalog).await?;
+    copy.workspace().hide_refs(hidden_refs(catalog))?;
 
     let permit = Arc::clone(processes).acquire_owned().await;
 

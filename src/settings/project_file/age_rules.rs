@@ -6,6 +6,7 @@ use jiff::Timestamp;
 
 use crate::project_file::blocked_release::{AgeScope, BlockReason};
 use crate::project_file::release_pattern::ReleasePattern;
+use crate::project_file::source_pattern::SourcePattern;
 
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(crate) struct AgeRules {
@@ -20,6 +21,8 @@ pub(crate) struct AgeRules {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct AgeOverride {
     pub(super) releases: ReleasePattern,
+    /// The repositories whose tags get this age.
+    pub(super) sources: Option<SourcePattern>,
     /// Whether the label is an address without `*`.
     pub(super) is_exact: bool,
     pub(super) min_age: Duration,
@@ -39,9 +42,9 @@ impl AgeRules {
     }
 
     /// The limit for a release; `None` if it may have any age.
-    pub(super) fn limit(&self, is_match: impl Fn(&ReleasePattern) -> bool) -> Option<AgeLimit> {
+    pub(super) fn limit(&self, is_match: impl Fn(&AgeOverride) -> bool) -> Option<AgeLimit> {
         // An exact label wins, and among equals the last one.
-        let matching = self.min_age_overrides.iter().filter(|block| is_match(&block.releases));
+        let matching = self.min_age_overrides.iter().filter(|block| is_match(block));
         let (min_age, scope) = match matching.max_by_key(|block| block.is_exact) {
             Some(block) => (block.min_age, AgeScope::SomePackages),
             None => (self.min_age.unwrap_or_default(), AgeScope::All),

@@ -7,13 +7,16 @@ use jiff::Timestamp;
 use jiff::tz::Offset;
 
 use provender_foundation::address::{
-    Hostname, ModuleAddr, PathPattern, ProviderAddr, short_repository,
+    Hostname, ModuleAddr, PathPattern, ProviderAddr, Tool, short_repository,
 };
 use provender_foundation::diagnostic::{
-    Classification, Classify, Diagnostic, ErrorKind, ReasonDetail, ReasonKind, Suggestion, hint,
+    Classification, Classify, Diagnostic, ErrorKind, Hint, ReasonDetail, ReasonKind, Suggestion,
+    hint,
 };
 use provender_foundation::secret::redact_url;
 use provender_foundation::version::{ModuleVersion, Version};
+
+use crate::project_file::release_rules::Rule;
 
 /// A release that is denied or held back. It is also the error for requiring that release.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -22,13 +25,62 @@ pub struct BlockedRelease {
     pub reason: BlockReason,
     /// The root modules and files that need it, as far as they are known.
     pub needed_by: BTreeSet<String>,
+    remedy: Remedy,
 }
 
-/// A version of a provider or of a registry module.
+/// What helps against a `deny` block.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Remedy {
+    OtherVersion,
+    /// All versions are denied, so only an `allow` block helps.
+    Exception,
+    /// The block may or may not mean this release.
+    AddHost(MissingHost),
+}
+
+/// A `deny` block without a host, whose address is also that of a package on a private host.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, thiserror::Error)]
+#[error(
+    "`deny \"{label}\"` is ambiguous, because it has no host and `{address}` is in use ({location})"
+)]
+pub(super) struct MissingHost {
+    label: String,
+    location: String,
+    /// The address of the package in use.
+    address: String,
+    /// The `@` and the versions in the label, or nothing.
+    versions: String,
+}
+
+impl MissingHost {
+    pub(super) fn new(file: &str, rule: &Rule, address: &str) -> Self {
+        Self {
+            label: rule.label.clone(),
+            location: format!("{file}:{}", rule.line),
+            address: address.escape_debug().to_string(),
+            versions: rule.versions().map(|versions| format!("@{versions}")).unwrap_or_default(),
+        }
+    }
+}
+
+impl Classify for MissingHost {
+    fn classify(&self) -> Classification {
+        let Self { label, address, versions, .. } = self;
+        let [terraform, tofu] = [Tool::Terraform, Tool::Tofu].map(Tool::default_host);
+
+        ErrorKind::Usage.hint(format!(
+            "write `deny \"{address}{versions}\" {{}}` for that package, or `deny \"{terraform}/{label}\" {{}}` and `deny \"{tofu}/{label}\" {{}}` for the public one"
+        ))
+    }
+}
+
+/// A version of a provider or of a registry module, or a git tag.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ReleaseName {
     Provider(ProviderAddr, Version),
     Module(ModuleAddr, ModuleVersion),
+    /// The short name of a repository, and one of its tags.
+    Tag(String, String),
 }
 
 impl ReleaseName {
@@ -42,18 +94,30 @@ impl ReleaseName {
         Self::Module(addr.clone(), version.clone())
     }
 
-    /// The host of the release's origin registry.
-    pub fn hostname(&self) -> &Hostname {
+    /// Names a tag of the repository in `source`, which may have secrets.
+    pub fn tag(source: &str, tag: &str) -> Self {
+        Self::Tag(printable_name(source), tag.escape_debug().to_string())
+    }
+
+    /// The host of the release's origin registry; `None` for a tag.
+    pub fn hostname(&self) -> Option<&Hostname> {
         match self {
-            Self::Provider(addr, _) => addr.hostname(),
-            Self::Module(addr, _) => addr.hostname(),
+            Self::Provider(addr, _) => Some(addr.hostname()),
+            Self::Module(addr, _) => Some(addr.hostname()),
+            Self::Tag(..) => None,
         }
+    }
+
+    /// The package as `upgrade` takes it.
+    pub fn address(&self) -> String {
+        self.parts().0.to_string()
     }
 
     fn parts(&self) -> (&dyn fmt::Display, &dyn fmt::Display) {
         match self {
             Self::Provider(addr, version) => (addr, version),
             Self::Module(addr, version) => (addr, version),
+            Self::Tag(repository, tag) => (repository, tag),
         }
     }
 }
@@ -95,7 +159,23 @@ pub enum AgeScope {
 impl BlockedRelease {
     /// A blocked release with an empty `needed_by`. It is boxed for use as an error.
     pub fn new(name: ReleaseName, reason: BlockReason) -> Box<Self> {
-        Box::new(Self { name, reason, needed_by: BTreeSet::new() })
+        Box::new(Self { name, reason, needed_by: BTreeSet::new(), remedy: Remedy::OtherVersion })
+    }
+
+    pub(super) fn with_remedy(mut self: Box<Self>, remedy: Remedy) -> Box<Self> {
+        self.remedy = remedy;
+        self
+    }
+
+    /// Whether it is unclear if the `deny` block means this release. No command may then decide
+    /// that, not even by selecting another version.
+    pub fn is_ambiguous(&self) -> bool {
+        matches!(self.remedy, Remedy::AddHost(_))
+    }
+
+    /// The hint for a denied release of `address`, as long as no replacement has been looked up.
+    pub fn other_version_hint(address: String) -> Hint {
+        hint!("run ", Suggestion::Upgrade(Some(address)), " to select another version")
     }
 
     /// Whether `other` refuses the same release for the same reason.
@@ -108,6 +188,12 @@ impl BlockedRelease {
         matches!(self.reason, BlockReason::Denied { .. } | BlockReason::Deleted)
     }
 
+    /// Whether it has taken a request of its own to hold the release back. The dates of tags come
+    /// in batches.
+    pub fn has_cost_a_request(&self) -> bool {
+        !self.is_denied() && !matches!(self.name, ReleaseName::Tag(..))
+    }
+
     /// When the release reaches the minimum age. `None` if waiting does not unblock it.
     pub fn until(&self) -> Option<Timestamp> {
         self.reason.until()
@@ -117,9 +203,7 @@ impl BlockedRelease {
 impl BlockReason {
     /// The error for a repository or an archive that is denied for this reason.
     pub fn source_error(&self, package: &str) -> Diagnostic {
-        let name = short_repository(&redact_url(package).to_string());
-        let name = name.escape_debug();
-
+        let name = printable_name(package);
         with_source_hints(ErrorKind::NotFound.error(format!("`{name}` is {self}")), package)
     }
 
@@ -130,6 +214,10 @@ impl BlockReason {
             Self::Denied { .. } | Self::Deleted | Self::AfterCutoff { .. } => None,
         }
     }
+}
+
+fn printable_name(source: &str) -> String {
+    short_repository(&redact_url(source).to_string()).escape_debug().to_string()
 }
 
 /// Adds the ways out to the `error` for a repository or an archive that is or may be denied.
@@ -154,7 +242,12 @@ pub fn format_utc_minute(time: Timestamp) -> String {
 
 impl fmt::Display for BlockedRelease {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} is {}", self.name, self.reason)
+        match &self.remedy {
+            Remedy::AddHost(block) => block.fmt(f),
+            Remedy::OtherVersion | Remedy::Exception => {
+                write!(f, "{} is {}", self.name, self.reason)
+            }
+        }
     }
 }
 
@@ -184,6 +277,10 @@ impl std::error::Error for BlockedRelease {}
 
 impl Classify for BlockedRelease {
     fn classify(&self) -> Classification {
+        if let Remedy::AddHost(block) = &self.remedy {
+            return block.classify();
+        }
+
         let (addr, version) = self.name.parts();
         let allow = format!("`allow \"{addr}@{version}\" {{}}`");
         let needed_by: Vec<String> =
@@ -192,22 +289,14 @@ impl Classify for BlockedRelease {
         let needed = (!needed_by.is_empty()).then(|| hint!("it is needed by {needed_by}"));
 
         let hints = match &self.reason {
-            BlockReason::Denied { .. } => vec![
-                hint!("run ")
-                    .command(Suggestion::relock(addr.to_string()))
-                    .text(" to select another version if the lock file has this one"),
-                hint!(
-                    "if the constraints allow no other version, run ",
-                    Suggestion::Upgrade(Some(addr.to_string())),
-                    " to raise them"
-                ),
-                hint!(
-                    "if there is no newer version, run ",
-                    Suggestion::Upgrade(Some(format!("{addr}@VERSION"))),
-                    " with an older one"
-                ),
-                hint!("to use it anyway, add ").item(allow).text(" to the end of the project file"),
-            ],
+            BlockReason::Denied { .. } => {
+                let other = (self.remedy == Remedy::OtherVersion)
+                    .then(|| Self::other_version_hint(addr.to_string()));
+                let exception = hint!("to use it anyway, add ")
+                    .item(allow)
+                    .text(" to the end of the project file");
+                other.into_iter().chain([exception]).collect()
+            }
             BlockReason::Deleted => vec![hint!(
                 "ask for another version; if a lock file has this one, run ",
                 Suggestion::relock(addr.to_string())

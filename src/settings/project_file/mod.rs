@@ -3,6 +3,7 @@
 //! `find` locates the file within its `scope`, `loaded` reads it from disk, and `read` parses it into a
 //! [`ProjectFile`]. `release_rules` applies its `allow` and `deny` blocks, and `age_rules` its
 //! `min_age` and `not_after`. `nested` combines the files of a directory and its parents.
+//! `label` reads what a block names, and `source_rules` applies it to repositories and archives.
 //! `direct` matches the sources that bypass a mirror.
 
 mod age_rules;
@@ -10,6 +11,7 @@ mod blocked_release;
 mod direct;
 mod file;
 mod find;
+mod label;
 mod loaded;
 mod nested;
 mod partly_known_source;
@@ -17,6 +19,8 @@ mod read;
 mod release_pattern;
 mod release_rules;
 mod scope;
+mod source_pattern;
+mod source_rules;
 mod suggestion;
 
 pub use age_rules::AgeLimit;

@@ -13,8 +13,6 @@ use crate::project_file::release_rules::{ReleaseRules, Rule, RuleAction};
 pub enum PartlyKnownSource<'s> {
     /// The source may be any module.
     Unknown,
-    /// A repository or an archive whose URL programs may read in different ways.
-    Url(&'s str),
     /// Any version of a registry module that the constraints allow.
     Versions(&'s ModuleAddr, Option<&'s ModuleConstraints>),
 }
@@ -31,11 +29,9 @@ impl ReleaseRules {
         };
 
         for Self { file, rules, .. } in self.files() {
-            if let Some(Rule { action: RuleAction::Deny, label, .. }) = rules.iter().rfind(decides)
+            if let Some(rule @ Rule { action: RuleAction::Deny, .. }) = rules.iter().rfind(decides)
             {
-                let label = label.escape_debug();
-                let message = format!("it may be denied by the rule for `{label}` ({file})");
-                return Err(ErrorKind::NotFound.error(message));
+                return Err(may_be_denied_error(file, rule));
             }
         }
 
@@ -43,12 +39,17 @@ impl ReleaseRules {
     }
 }
 
+/// The error for a source that the `deny` block `rule` of `file` may match.
+pub(super) fn may_be_denied_error(file: &str, rule: &Rule) -> Diagnostic {
+    let label = rule.label.escape_debug();
+    ErrorKind::NotFound.error(format!("it may be denied by the rule for `{label}` ({file})"))
+}
+
 impl PartlyKnownSource<'_> {
     fn may_match(self, rule: &Rule) -> bool {
         match (self, &rule.releases) {
-            (_, ReleasePattern::Provider(..)) | (Self::Url(_), ReleasePattern::Module(..)) => false,
+            (Self::Unknown, ReleasePattern::Provider(..)) => rule.sources.is_some(),
             (Self::Unknown, _) => true,
-            (Self::Url(url), ReleasePattern::Path(pattern)) => pattern.may_match(url),
             (Self::Versions(addr, Some(allowed)), ReleasePattern::Module(_, denied))
                 if rule.versions().is_some() =>
             {
@@ -64,7 +65,6 @@ impl PartlyKnownSource<'_> {
             Self::Unknown => {
                 matches!(&rule.releases, ReleasePattern::Path(pattern) if pattern.matches_everything())
             }
-            Self::Url(url) => rule.releases.names_source(url),
             Self::Versions(addr, _) => {
                 rule.releases.names_module(addr) && rule.versions().is_none()
             }

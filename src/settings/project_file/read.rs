@@ -16,18 +16,19 @@ use jiff::tz::Offset;
 
 use provender_foundation::address::{
     DirPattern, ModuleAddr, ModulePattern, PackagePattern, PathPattern, PerTool, ProviderAddr,
-    ProviderPattern, Tool,
+    ProviderPattern, Tool, split_versions,
 };
 use provender_foundation::diagnostic::Classify;
 use provender_foundation::hcl::{
     Attribute, Block, HclDecoder, HclFileError, HclMessage, read_hcl_file,
 };
-use provender_foundation::version::{LatestVersions, VersionGrouping};
+use provender_foundation::version::{LatestVersions, ModuleConstraints, VersionGrouping};
 
 use crate::duration::parse_duration;
 use crate::project_file::age_rules::AgeOverride;
 use crate::project_file::direct::DirectSources;
 use crate::project_file::file::{MirrorEntry, ProjectFile};
+use crate::project_file::label::{Label, read_label, read_releases};
 use crate::project_file::release_pattern::ReleasePattern;
 use crate::project_file::release_rules::{ReleaseRules, Rule, RuleAction};
 use crate::project_file::suggestion::unknown_name_message;
@@ -138,6 +139,10 @@ impl ProjectReader<'_> {
                 self.file.providers.extend(entry);
             }
             "module" => {
+                if let Some(label) = source_label(block) {
+                    return self.read_source_age(block, label);
+                }
+
                 let pattern = with_hcl_errors(ModulePattern::parse);
                 let addr = with_hcl_errors(ModuleAddr::parse);
                 let entry = self.read_package(block, pattern, addr, ReleasePattern::Module);
@@ -174,7 +179,12 @@ impl ProjectReader<'_> {
 
         if let Some(min_age) = arguments.min_age {
             let releases = releases(pattern.clone(), C::default());
-            self.rules.age.min_age_overrides.push(AgeOverride { releases, is_exact, min_age });
+            self.rules.age.min_age_overrides.push(AgeOverride {
+                releases,
+                sources: None,
+                is_exact,
+                min_age,
+            });
         }
         if !arguments.is_mirror_entry() {
             return None;
@@ -189,6 +199,22 @@ impl ProjectReader<'_> {
 
         let addr = self.label(block, |text| PerTool::parse(|tool| addr(text, tool)))?;
         Some(MirrorEntry { addr, constraints, latest })
+    }
+
+    /// Reads a `module` block that sets the minimum age of repositories, and of the registry modules
+    /// that `label` also names.
+    fn read_source_age(&mut self, block: &Block<'_>, Label { releases, sources }: Label) {
+        let arguments = self.read_package_arguments::<ModuleConstraints>(block);
+        let Some(min_age) = arguments.min_age else { return };
+
+        let releases = match releases {
+            ReleasePattern::Provider(..) => ReleasePattern::Nothing,
+            ReleasePattern::Module(..) | ReleasePattern::Path(_) | ReleasePattern::Nothing => {
+                releases
+            }
+        };
+        let is_exact = !block.labels.iter().any(|label| label.contains('*'));
+        self.rules.age.min_age_overrides.push(AgeOverride { releases, sources, is_exact, min_age });
     }
 
     fn add_pattern(
@@ -263,16 +289,16 @@ impl ProjectReader<'_> {
             }
         }
 
-        if let Some(releases) = self.label(block, read_releases) {
+        if let Some(Label { releases, sources }) = self.label(block, read_label) {
+            let label = block.labels.first().map(ToString::to_string).unwrap_or_default();
             if action == RuleAction::Deprecate
-                && let Some(problem) = deprecation_problem(&releases, reason.as_deref())
+                && let Some(problem) = deprecation_problem(&label, reason.as_deref())
             {
                 self.problems.add(block.offset, problem);
             }
 
-            let text = block.labels.first().map(ToString::to_string).unwrap_or_default();
             let line = self.problems.line(block.offset);
-            self.rules.rules.push(Rule { action, releases, reason, label: text, line });
+            self.rules.rules.push(Rule { action, releases, sources, reason, label, line });
         }
     }
 
@@ -284,58 +310,42 @@ impl ProjectReader<'_> {
     }
 }
 
-fn parse<T: FromStr<Err: Classify>>(text: &str) -> Result<T, HclMessage> {
+/// The label of a `module` block that has only a `min_age`, if it names repositories.
+fn source_label(block: &Block<'_>) -> Option<Label> {
+    let ([text], [argument]) = (&block.labels[..], &block.body.attributes[..]) else { return None };
+    if argument.name != "min_age" || split_versions(text).1.is_some() {
+        return None;
+    }
+
+    read_label(text).ok().filter(|label| label.sources.is_some())
+}
+
+pub(super) fn parse<T: FromStr<Err: Classify>>(text: &str) -> Result<T, HclMessage> {
     text.parse().map_err(|error| HclMessage::from_error(&error))
 }
 
 /// Wraps `parse` so that its errors become `HclMessage`s.
-fn with_hcl_errors<T, E: Classify>(
+pub(super) fn with_hcl_errors<T, E: Classify>(
     parse: fn(&str, Tool) -> Result<T, E>,
 ) -> impl Fn(&str, Tool) -> Result<T, HclMessage> {
     move |text, tool| parse(text, tool).map_err(|error| HclMessage::from_error(&error))
 }
 
-/// Reads `ADDRESS[@CONSTRAINT]`, in which parts of the address may be `*`, or a [`PathPattern`].
-fn read_releases(text: &str) -> Result<ReleasePattern, HclMessage> {
-    if PathPattern::looks_like(text) {
-        // The label is not quoted, since a URL may have a password.
-        let pattern =
-            PathPattern::parse(text).map_err(|problem| format!("invalid source: {problem}"));
-        return Ok(ReleasePattern::Path(pattern?));
-    }
-
-    let (address, constraints) = match text.split_once('@') {
-        Some((address, constraints)) => (address, Some(constraints)),
-        None => (text, None),
-    };
-    if constraints.is_some_and(|constraints| constraints.trim().is_empty()) {
-        return Err(format!("`{text}` has nothing after the `@`").into());
-    }
-
-    Ok(if ModuleAddr::looks_like(address) {
-        let pattern = PerTool::parse(|tool| with_hcl_errors(ModulePattern::parse)(address, tool))?;
-        let constraints = constraints.map(parse).transpose()?;
-        ReleasePattern::Module(pattern, constraints.unwrap_or_default())
-    } else {
-        let pattern =
-            PerTool::parse(|tool| with_hcl_errors(ProviderPattern::parse)(address, tool))?;
-        let constraints = constraints.map(parse).transpose()?;
-        ReleasePattern::Provider(pattern, constraints.unwrap_or_default())
-    })
-}
-
 /// Reads a pattern of `direct`. All versions of a package must have the same source.
 fn read_direct(text: &str) -> Result<ReleasePattern, HclMessage> {
-    if text.contains('@') && !PathPattern::looks_like(text) {
+    if split_versions(text).1.is_some() {
         return Err("a pattern in `direct` cannot have a version".into());
     }
-    read_releases(text)
+    if PathPattern::looks_like(text) {
+        return Ok(read_label(text)?.releases);
+    }
+    read_releases(text, None)
 }
 
 /// Why a `deprecate` block is invalid; `None` if it is valid.
-fn deprecation_problem(releases: &ReleasePattern, reason: Option<&str>) -> Option<&'static str> {
-    if matches!(releases, ReleasePattern::Path(_)) {
-        Some("`deprecate` needs the address of a provider or a registry module, not a path")
+fn deprecation_problem(label: &str, reason: Option<&str>) -> Option<&'static str> {
+    if label.contains("**") {
+        Some("`deprecate` needs the address of a provider, a module or a repository, without `**`")
     } else if reason.is_none_or(|reason| reason.trim().is_empty()) {
         Some("a `deprecate` block needs a `reason`, which tells users what to do")
     } else {

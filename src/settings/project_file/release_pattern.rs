@@ -23,6 +23,8 @@ pub enum ReleasePattern {
     Module(PerTool<ModulePattern>, ModuleConstraints),
     /// All versions of providers and registry modules, and the modules from all other sources.
     Path(PathPattern),
+    /// No package of a registry, for a label that names only a repository.
+    Nothing,
 }
 
 impl ReleasePattern {
@@ -60,7 +62,7 @@ impl ReleasePattern {
                 module_constraints: constraints.clone(),
                 ..PatternRequest::new(PackagePattern::for_modules(pattern.get(tool)?.clone())?)
             }),
-            Self::Path(_) => None,
+            Self::Path(_) | Self::Nothing => None,
         }
     }
 
@@ -74,7 +76,7 @@ impl ReleasePattern {
                 alias.iter().chain([addr]).any(|name| pattern.any(|pattern| pattern.matches(name)))
             }
             Self::Path(pattern) => pattern.matches(&addr.to_string()),
-            Self::Module(..) => false,
+            Self::Module(..) | Self::Nothing => false,
         }
     }
 
@@ -87,19 +89,19 @@ impl ReleasePattern {
                 alias.iter().chain([addr]).any(|name| pattern.any(|pattern| pattern.matches(name)))
             }
             Self::Path(pattern) => pattern.matches(&addr.to_string()),
-            Self::Provider(..) => false,
+            Self::Provider(..) | Self::Nothing => false,
         }
     }
 
     /// Whether the pattern matches the URL of a repository or an archive, in any spelling.
-    pub fn names_source(&self, package: &str) -> bool {
+    pub(super) fn names_source(&self, package: &str) -> bool {
         matches!(self, Self::Path(pattern) if pattern.matches(package))
     }
 
     pub(crate) fn matches_provider(&self, addr: &ProviderAddr, version: &Version) -> bool {
         let has_version = match self {
             Self::Provider(_, constraints) => constraints.allows(version, Prereleases::Included),
-            Self::Module(..) | Self::Path(_) => true,
+            Self::Module(..) | Self::Path(_) | Self::Nothing => true,
         };
         has_version && self.names_provider(addr)
     }
@@ -107,7 +109,7 @@ impl ReleasePattern {
     pub(crate) fn matches_module(&self, addr: &ModuleAddr, version: &ModuleVersion) -> bool {
         let has_version = match self {
             Self::Module(_, constraints) => constraints.allows(version),
-            Self::Provider(..) | Self::Path(_) => true,
+            Self::Provider(..) | Self::Path(_) | Self::Nothing => true,
         };
         has_version && self.names_module(addr)
     }

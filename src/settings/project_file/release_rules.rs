@@ -5,18 +5,16 @@ use std::collections::BTreeSet;
 use std::iter;
 
 use provender_foundation::address::{
-    Hostname, ModuleAddr, ModuleSource, PathPattern, ProviderAddr, Tool,
+    Hostname, ModuleAddr, ModuleSource, ProviderAddr, Tool, split_versions,
 };
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::version::{ModuleVersion, Version};
 
-use crate::project_file::age_rules::{AgeLimit, AgeRules};
-use crate::project_file::blocked_release::{
-    BlockReason, BlockedRelease, ReleaseName, with_source_hints,
-};
+use crate::project_file::age_rules::{AgeLimit, AgeOverride, AgeRules};
+use crate::project_file::blocked_release::{BlockedRelease, MissingHost, ReleaseName, Remedy};
 use crate::project_file::direct::DirectSources;
-use crate::project_file::partly_known_source::PartlyKnownSource;
 use crate::project_file::release_pattern::{KnownProviders, ReleasePattern};
+use crate::project_file::source_pattern::SourcePattern;
 
 /// Limits the search for typos. It compares each rule with all providers, and an untrusted file can
 /// have many rules.
@@ -51,7 +49,10 @@ pub struct ReleaseRules {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Rule {
     pub action: RuleAction,
+    /// The providers and registry modules that the label names.
     pub releases: ReleasePattern,
+    /// The repositories and archives that the label names.
+    pub(crate) sources: Option<SourcePattern>,
     pub reason: Option<String>,
     /// The label of the block.
     pub(crate) label: String,
@@ -72,26 +73,25 @@ pub enum RuleAction {
 impl Rule {
     /// The constraint in its label, if it has one.
     pub fn versions(&self) -> Option<&str> {
-        let (_, versions) = self.label.split_once('@')?;
-        (!matches!(self.releases, ReleasePattern::Path(_))).then_some(versions)
+        split_versions(&self.label).1
     }
 
     /// Whether the label names one provider or module without a host, and so names it on the public
     /// registries.
-    fn names_public_package(&self) -> bool {
+    pub(super) fn names_public_package(&self) -> bool {
         let address = self.address();
         let parts_without_host = match self.releases {
             ReleasePattern::Provider(..) => 2,
             ReleasePattern::Module(..) => 3,
-            ReleasePattern::Path(_) => return false,
+            ReleasePattern::Path(_) | ReleasePattern::Nothing => return false,
         };
 
         address.split('/').count() == parts_without_host && !address.contains('*')
     }
 
     /// The label without its constraint.
-    fn address(&self) -> &str {
-        self.label.split_once('@').map_or(&self.label, |(address, _)| address)
+    pub(super) fn address(&self) -> &str {
+        split_versions(&self.label).0
     }
 
     /// The one release that the label names for `tool`; `None` for a range or a pattern.
@@ -107,7 +107,7 @@ impl Rule {
                 let addr = ModuleAddr::parse(address, tool).ok()?;
                 Some(ReleaseName::Module(addr, constraints.exact_version()?.normalized()))
             }
-            ReleasePattern::Path(_) => None,
+            ReleasePattern::Path(_) | ReleasePattern::Nothing => None,
         }
     }
 
@@ -173,6 +173,7 @@ impl ReleaseRules {
         let denials = names.iter().filter_map(|name| match name {
             ReleaseName::Provider(addr, version) => self.check_provider(addr, version).err(),
             ReleaseName::Module(addr, version) => self.check_module(addr, version).err(),
+            ReleaseName::Tag(..) => None,
         });
         denials.map(|denial| *denial).collect()
     }
@@ -215,13 +216,15 @@ impl ReleaseRules {
         let name = || ReleaseName::provider(addr, version);
         let real = addr.resolve_alias(self.backend_host());
 
-        self.check(name, |releases| releases.matches_provider(&real, version))?;
-        self.check(name, self.provider_matcher(addr, version))?;
+        let names = |releases: &ReleasePattern| {
+            releases.names_provider(addr) || releases.names_provider(&real)
+        };
 
-        self.warn_about_missing_host(real.hostname(), |releases, host| {
+        self.check(name, names, |releases| releases.matches_provider(&real, version))?;
+        self.check(name, names, self.provider_matcher(addr, version))?;
+        self.check_host(name, real.hostname(), |releases, host| {
             releases.matches_provider(&addr.with_hostname(host), version)
-        });
-        Ok(())
+        })
     }
 
     /// Applies the rules to one version of a registry module.
@@ -234,44 +237,44 @@ impl ReleaseRules {
     ) -> Result<(), Box<BlockedRelease>> {
         let name = || ReleaseName::module(addr, version);
 
-        self.check(name, |releases| releases.matches_module(addr, version))?;
-        self.check(name, self.module_matcher(addr, version))?;
+        let names = |releases: &ReleasePattern| releases.names_module(addr);
 
-        self.warn_about_missing_host(addr.hostname(), |releases, host| {
+        self.check(name, names, |releases| releases.matches_module(addr, version))?;
+        self.check(name, names, self.module_matcher(addr, version))?;
+        self.check_host(name, addr.hostname(), |releases, host| {
             releases.matches_module(&addr.with_hostname(host), version)
-        });
-        Ok(())
+        })
     }
 
-    /// Warns about a `deny` block that would deny an allowed release of `host`, if its address had
-    /// that host. `is_match` says whether a pattern matches the release under a given host.
-    ///
-    /// The block stays valid, because it may be meant for a public package of the same name.
-    fn warn_about_missing_host(
+    /// Fails if a `deny` block would deny an allowed release of `host`, if its address had that
+    /// host. The block may as well be meant for a public package of the same name. `is_match` says
+    /// whether a pattern matches the release under a given host.
+    fn check_host(
         &self,
+        name: impl Fn() -> ReleaseName,
         host: &Hostname,
         is_match: impl Fn(&ReleasePattern, &Hostname) -> bool,
-    ) {
+    ) -> Result<(), Box<BlockedRelease>> {
         if !self.can_deny() {
-            return;
+            return Ok(());
         }
 
-        let [terraform, tofu] = [Tool::Terraform, Tool::Tofu].map(Tool::default_host);
-        let public: Hostname = terraform.parse().expect("the default host is valid");
-        let would_decide = |rule: &&Rule| {
+        let public: Hostname =
+            Tool::Terraform.default_host().parse().expect("the default host is valid");
+        let would_decide = |rule: &Rule| {
             let named_host = if rule.names_public_package() { &public } else { host };
-            rule.action != RuleAction::Deprecate && is_match(&rule.releases, named_host)
+            is_match(&rule.releases, named_host)
         };
 
-        for Self { file, rules, .. } in self.files() {
-            if let Some(Rule { action: RuleAction::Deny, label, line, .. }) =
-                rules.iter().rfind(would_decide)
-            {
-                tracing::warn!(
-                    "{file}:{line}: `{label}` has no host, so it denies nothing on `{host}`; to deny that package, write `deny \"{host}/{label}\" {{}}`; if you mean the public one, write its host: `{terraform}` or `{tofu}`"
-                );
+        for file in self.files() {
+            if let Some(rule) = file.find_denial(would_decide) {
+                let address = format!("{host}/{}", rule.address());
+                let remedy = Remedy::AddHost(MissingHost::new(&file.file, rule, &address));
+                return Err(BlockedRelease::new(name(), file.denied_by(rule)).with_remedy(remedy));
             }
         }
+
+        Ok(())
     }
 
     /// Whether the rules deny every possible version of an address. `is_match` says whether a
@@ -287,7 +290,8 @@ impl ReleaseRules {
         decisive.any(|rule| rule.action == RuleAction::Deny)
     }
 
-    /// Applies the rules to the module of a call. A registry module without a `version` passes.
+    /// Applies the rules to the module of a call. A registry module without a `version` passes. So
+    /// does a pinned commit that [depends on its tags](Self::depends_on_tags).
     ///
     /// Fails if it is denied.
     pub fn check_call(
@@ -299,42 +303,8 @@ impl ReleaseRules {
             (ModuleSource::Registry(module), Some(version)) => {
                 Ok(self.check_module(&module.addr, version)?)
             }
-            (ModuleSource::Remote(module), _) => self.check_source(module.package()),
+            (ModuleSource::Remote(module), _) => self.check_remote(module),
             (ModuleSource::Registry(_), None) | (ModuleSource::Local(_), _) => Ok(()),
-        }
-    }
-
-    /// Applies the rules to a repository or an archive that is not a registry's download location.
-    ///
-    /// Fails if it is denied, or if its URL is ambiguous and a `deny` block may match.
-    pub fn check_source(&self, package: &str) -> Result<(), Diagnostic> {
-        if let Some(reason) = self.denial(|releases| releases.names_source(package)) {
-            return Err(reason.source_error(package));
-        }
-
-        self.warn_about_ineffective_denials(package);
-        self.check_uncertain(PartlyKnownSource::Url(package))
-            .map_err(|error| with_source_hints(error, package))
-    }
-
-    /// Warns about each `deny` block whose address is also the name of the repository `package`. The
-    /// block stays valid, because a registry may have the same host as a git server.
-    fn warn_about_ineffective_denials(&self, package: &str) {
-        for Self { file, rules, .. } in self.files() {
-            for rule @ Rule { action, releases, label, line, .. } in rules {
-                let kind = match releases {
-                    ReleasePattern::Provider(..) => "provider",
-                    ReleasePattern::Module(..) => "registry module",
-                    ReleasePattern::Path(_) => continue,
-                };
-
-                let address = rule.address();
-                if *action == RuleAction::Deny && PathPattern::is_name_of(address, package) {
-                    tracing::warn!(
-                        "{file}:{line}: `{label}` names a {kind}, so it does not deny the repository of that name; to deny all its tags, write `deny \"{address}/**\" {{}}`"
-                    );
-                }
-            }
         }
     }
 
@@ -351,35 +321,35 @@ impl ReleaseRules {
 
     /// The rule that decides the status of a provider's version in a mirror.
     pub fn provider_rule(&self, addr: &ProviderAddr, version: &Version) -> Option<&Rule> {
-        self.mirror_rule(|releases| releases.matches_provider(addr, version))
+        self.mirror_rule(|rule| rule.releases.matches_provider(addr, version))
     }
 
     /// The rule that decides the status of a module's version in a mirror.
     pub fn module_rule(&self, addr: &ModuleAddr, version: &ModuleVersion) -> Option<&Rule> {
-        self.mirror_rule(|releases| releases.matches_module(addr, version))
-    }
-
-    /// The rule that decides the status of a repository or an archive in a mirror.
-    pub fn source_rule(&self, package: &str) -> Option<&Rule> {
-        self.mirror_rule(|releases| releases.names_source(package))
+        self.mirror_rule(|rule| rule.releases.matches_module(addr, version))
     }
 
     /// The reason of the last `deprecate` block for a provider's version.
     pub fn provider_deprecation(&self, addr: &ProviderAddr, version: &Version) -> Option<&str> {
-        self.deprecation(self.provider_matcher(addr, version))
+        let is_match = self.provider_matcher(addr, version);
+        self.deprecation(|rule| is_match(&rule.releases))
     }
 
     /// The reason of the last `deprecate` block for a module's version.
     pub fn module_deprecation(&self, addr: &ModuleAddr, version: &ModuleVersion) -> Option<&str> {
-        self.deprecation(self.module_matcher(addr, version))
+        let is_match = self.module_matcher(addr, version);
+        self.deprecation(|rule| is_match(&rule.releases))
     }
 
     /// The limit for the age of a provider's version; `None` if it may have any age.
     pub fn provider_age_limit(&self, addr: &ProviderAddr, version: &Version) -> Option<AgeLimit> {
         let real = addr.resolve_alias(self.backend_host());
+
+        // Only a `module` block can have a path pattern.
+        let applies = |block: &AgeOverride| !matches!(block.releases, ReleasePattern::Path(_));
         let limits = [
-            self.age_limit(|releases| releases.matches_provider(&real, version)),
-            self.age_limit(self.provider_matcher(addr, version)),
+            self.age_limit(applies, |releases| releases.matches_provider(&real, version)),
+            self.age_limit(applies, self.provider_matcher(addr, version)),
         ];
         limits.into_iter().flatten().reduce(AgeLimit::strictest)
     }
@@ -387,8 +357,8 @@ impl ReleaseRules {
     /// The limit for the age of a module's version; `None` if it may have any age.
     pub fn module_age_limit(&self, addr: &ModuleAddr, version: &ModuleVersion) -> Option<AgeLimit> {
         let limits = [
-            self.age_limit(|releases| releases.matches_module(addr, version)),
-            self.age_limit(self.module_matcher(addr, version)),
+            self.age_limit(|_| true, |releases| releases.matches_module(addr, version)),
+            self.age_limit(|_| true, self.module_matcher(addr, version)),
         ];
         limits.into_iter().flatten().reduce(AgeLimit::strictest)
     }
@@ -416,37 +386,48 @@ impl ReleaseRules {
         move |releases| names.iter().any(|name| releases.matches_module(name, version))
     }
 
+    /// Fails if a `deny` block decides about a release. `names` says whether a pattern has its
+    /// address, and `is_match` whether it has its version, too.
     fn check(
         &self,
         name: impl Fn() -> ReleaseName,
+        names: impl Fn(&ReleasePattern) -> bool,
         is_match: impl Fn(&ReleasePattern) -> bool,
     ) -> Result<(), Box<BlockedRelease>> {
-        self.denial(is_match).map_or(Ok(()), |reason| Err(BlockedRelease::new(name(), reason)))
-    }
-
-    fn denial(&self, is_match: impl Fn(&ReleasePattern) -> bool) -> Option<BlockReason> {
-        self.files().find_map(|rules| {
-            let reason = rules.find_denial(&is_match)?.reason.clone();
-            Some(BlockReason::Denied { reason, file: rules.file.clone() })
-        })
-    }
-
-    fn deprecation(&self, is_match: impl Fn(&ReleasePattern) -> bool) -> Option<&str> {
-        let rules = self.blocks().filter(|rule| rule.action == RuleAction::Deprecate);
-        rules.filter(|rule| is_match(&rule.releases)).last()?.reason.as_deref()
-    }
-
-    fn age_limit(&self, is_match: impl Fn(&ReleasePattern) -> bool) -> Option<AgeLimit> {
-        let limits = self.files().filter_map(|rules| match rules.find_rule(&is_match) {
-            Some(rule) if rule.allows_any_age() => None,
-            Some(_) | None => rules.age.limit(&is_match),
+        let denial = self.files().find_map(|file| {
+            Some(file.denied_by(file.find_denial(|rule| is_match(&rule.releases))?))
         });
+        let Some(reason) = denial else { return Ok(()) };
+
+        let remedy =
+            if self.denies_all_versions(names) { Remedy::Exception } else { Remedy::OtherVersion };
+        Err(BlockedRelease::new(name(), reason).with_remedy(remedy))
+    }
+
+    pub(super) fn deprecation(&self, is_match: impl Fn(&Rule) -> bool) -> Option<&str> {
+        let rules = self.blocks().filter(|rule| rule.action == RuleAction::Deprecate);
+        rules.filter(|rule| is_match(rule)).last()?.reason.as_deref()
+    }
+
+    /// The limit for a release. `applies` selects the `provider` and `module` blocks for its kind.
+    fn age_limit(
+        &self,
+        applies: impl Fn(&AgeOverride) -> bool,
+        is_match: impl Fn(&ReleasePattern) -> bool,
+    ) -> Option<AgeLimit> {
+        let limits =
+            self.files().filter_map(|file| match file.find_rule(|rule| is_match(&rule.releases)) {
+                Some(rule) if rule.allows_any_age() => None,
+                Some(_) | None => {
+                    file.age.limit(|block| applies(block) && is_match(&block.releases))
+                }
+            });
         limits.reduce(AgeLimit::strictest)
     }
 
     /// The rule that decides the status of a release in a mirror. A nested file can deny a release,
     /// but only the outermost file can lift a denial.
-    fn mirror_rule(&self, is_match: impl Fn(&ReleasePattern) -> bool) -> Option<&Rule> {
+    pub(super) fn mirror_rule(&self, is_match: impl Fn(&Rule) -> bool) -> Option<&Rule> {
         if self.is_selection_only {
             return None;
         }
@@ -460,14 +441,12 @@ impl ReleaseRules {
         iter::once(self).chain(&self.nested)
     }
 
-    fn find_denial(&self, is_match: impl Fn(&ReleasePattern) -> bool) -> Option<&Rule> {
+    pub(super) fn find_denial(&self, is_match: impl Fn(&Rule) -> bool) -> Option<&Rule> {
         self.find_rule(is_match).filter(|rule| rule.action == RuleAction::Deny)
     }
 
     /// The last `allow` or `deny` block that matches.
-    fn find_rule(&self, is_match: impl Fn(&ReleasePattern) -> bool) -> Option<&Rule> {
-        self.rules
-            .iter()
-            .rfind(|rule| rule.action != RuleAction::Deprecate && is_match(&rule.releases))
+    pub(super) fn find_rule(&self, is_match: impl Fn(&Rule) -> bool) -> Option<&Rule> {
+        self.rules.iter().rfind(|rule| rule.action != RuleAction::Deprecate && is_match(rule))
     }
 }

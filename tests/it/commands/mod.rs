@@ -22,6 +22,7 @@ mod mirror;
 mod new_versions;
 #[cfg(unix)]
 mod publish;
+mod release_rules;
 mod security;
 #[cfg(unix)]
 mod serve;

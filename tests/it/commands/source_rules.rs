@@ -2,7 +2,6 @@
 
 use insta::assert_snapshot;
 
-use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::{CONFIG, Fixture, required_providers};
 use provender_test_support::fixtures::module_mirror::{app_address, registry_with_app_module};
 use provender_test_support::fixtures::module_server::ModuleFixture;
@@ -12,6 +11,7 @@ use provender_test_support::fixtures::remote_module::{
 };
 use provender_test_support::fixtures::security::serve_module;
 use provender_test_support::module::call;
+use provender_test_support::{Outcome, exit_code};
 
 const DENY_ALL: &str = "deny \"**\" { reason = \"not approved\" }\n";
 
@@ -142,7 +142,7 @@ fn rule_for_a_bucket_does_not_admit_its_name_with_git() {
 }
 
 #[test]
-fn address_that_is_the_name_of_a_repository_gets_a_warning_with_a_pattern() {
+fn address_that_is_the_name_of_a_repository_denies_it() {
     let fixture = Fixture::standard();
     // No repository is ever reached, so only the rules decide what is printed.
     let install = |source: &str, rule: &str| {
@@ -151,66 +151,66 @@ fn address_that_is_the_name_of_a_repository_gets_a_warning_with_a_pattern() {
         fixture.run(["install", "--offline"]).stderr
     };
 
-    for (source, label, kind) in [
-        ("github.com/acme/lib?ref=v1.1.0", "github.com/acme/lib@1.1.0", "provider"),
-        ("git@gitlab.com:Acme/lib.git//sub", "gitlab.com/acme/lib", "provider"),
-        (
-            "git::ssh://git@git.example.test:2222/acme/lib.git",
-            "git.example.test/acme/lib",
-            "provider",
-        ),
-        (
-            "git::https://gitlab.com/acme/team/lib.git",
-            "gitlab.com/acme/team/lib",
-            "registry module",
-        ),
+    for (source, label) in [
+        ("github.com/acme/lib?ref=v1.1.0", "github.com/acme/lib@1.1.0"),
+        ("git@gitlab.com:Acme/lib.git//sub", "gitlab.com/acme/lib"),
+        ("git::ssh://git@git.example.test:2222/acme/lib.git", "git.example.test/acme/lib"),
+        ("git::https://gitlab.com/acme/team/lib.git", "gitlab.com/acme/team/lib"),
+        ("git::https://gitlab.com/acme/lib.git", "gitlab.com/acme/*"),
+        ("git::https://acme.visualstudio.com/infra/_git/lib", "dev.azure.com/acme/**"),
     ] {
-        let warned = install(source, &format!("deny \"{label}\" {{}}\n"));
-        let warning = format!("warning: provender.hcl:1: `{label}` names a {kind}");
-        assert_eq!(warned.matches(&warning).count(), 1, "{warned}");
-
-        let (_, advice) = warned.split_once("write `").unwrap();
-        let denied = install(source, advice.split('`').next().unwrap());
+        let denied = install(source, &format!("deny \"{label}\" {{}}\n"));
         assert!(denied.contains("is denied") && !denied.contains("warning"), "{denied}");
     }
 
     for rule in [
-        "deny \"gitlab.com/acme/*\" {}",
+        "deny \"*/acme/*\" {}",
         "deny \"gitlab.com/acme/other\" {}",
         "allow \"gitlab.com/acme/lib\" {}",
     ] {
         let printed = install("git::https://gitlab.com/acme/lib.git", rule);
-        assert!(!printed.contains("warning"), "{rule}: {printed}");
+        assert!(!printed.contains("denied"), "{rule}: {printed}");
     }
 }
 
-/// The warnings of `lock` under these `rules`, for `acme/app/any` 1.0.0 and `acme/net` 1.0.0 of a
-/// private host.
-fn warnings_for_private_host(rules: &str) -> Vec<String> {
+/// Runs `command` under these `rules`, for `acme/app/any` 1.0.0 and `acme/net` 1.0.0 of a private
+/// host.
+fn run_for_private_host(command: &str, rules: &str) -> Outcome {
     let fixture = registry_with_app_module();
     fixture.cx.write("main.tf", call("app", &app_address()));
     fixture.cx.write("provender.hcl", rules);
-
-    let outcome = fixture.run(["lock", "--platform", LINUX]).expect_code(0);
-    let warnings = outcome.stderr.lines().filter(|line| line.starts_with("warning"));
-    warnings.map(str::to_owned).collect()
+    fixture.run([command, "--platform", LINUX])
 }
 
 #[test]
-fn deny_block_that_only_lacks_the_host_gets_a_warning() {
+fn deny_block_that_only_lacks_the_host_is_an_error() {
     let rules = allow("registry.example.test/**") + "deny \"acme/net@1.0.0\" {}\n";
-    assert_snapshot!(warnings_for_private_host(&rules).join("\n"), @r#"warning: provender.hcl:2: `acme/net@1.0.0` has no host, so it denies nothing on `registry.example.test`; to deny that package, write `deny "registry.example.test/acme/net@1.0.0" {}`; if you mean the public one, write its host: `registry.terraform.io` or `registry.opentofu.org`"#);
+    assert_snapshot!(run_for_private_host("lock", &rules).stderr, @r#"
+    error: `deny "acme/net@1.0.0"` is ambiguous, because it has no host and `registry.example.test/acme/net` is in use (provender.hcl:2)
+
+    hint: write `deny "registry.example.test/acme/net@1.0.0" {}` for that package, or `deny "registry.terraform.io/acme/net@1.0.0" {}` and `deny "registry.opentofu.org/acme/net@1.0.0" {}` for the public one
+    "#);
 
     for label in ["acme/net", "Acme/Net@>= 1.0", "acme/app/any@1.0.0", "acme/base/any"] {
-        let warnings = warnings_for_private_host(&format!("deny \"{label}\" {{}}\n"));
-
-        let remedy = format!("deny \"{HOST}/{label}\"");
-        assert!(matches!(&warnings[..], [only] if only.contains(&remedy)), "{warnings:?}");
+        for command in ["lock", "install", "upgrade", "outdated"] {
+            let outcome = run_for_private_host(command, &format!("deny \"{label}\" {{}}\n"));
+            outcome.expect_failure(exit_code::USAGE, &format!("deny \"{HOST}/{label}\""));
+        }
     }
 }
 
 #[test]
-fn deny_block_that_would_not_apply_with_the_host_gets_no_warning() {
+fn ambiguous_deny_block_does_not_select_another_version() {
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "")]);
+    fixture.cx.write("provender.hcl", "deny \"acme/net@2.0.0\" {}");
+
+    fixture.install([]).expect_failure(exit_code::USAGE, "is ambiguous");
+    assert_eq!(fixture.lock_file(), None);
+}
+
+#[test]
+fn deny_block_that_would_not_apply_with_the_host_is_accepted() {
     for rules in [
         "deny \"acme/net@9.0.0\" {}\n".to_owned(),
         "deny \"acme/other\" {}\n".to_owned(),
@@ -219,6 +219,7 @@ fn deny_block_that_would_not_apply_with_the_host_gets_no_warning() {
         "deny \"registry.terraform.io/acme/app/any\" {}\n".to_owned(),
         "deny \"acme/net\" {}\n".to_owned() + &allow("registry.example.test/acme/net"),
     ] {
-        assert_eq!(warnings_for_private_host(&rules), [""; 0], "{rules}");
+        let outcome = run_for_private_host("lock", &rules).expect_code(0);
+        assert!(!outcome.stderr.contains("warning"), "{rules}: {outcome}");
     }
 }

@@ -233,7 +233,10 @@ fn policy_lines(summary: &Summary, omitted: &OmittedPackages) -> Lines {
 
     let line = |((address, description), versions): (_, Vec<String>)| {
         let verb = if versions.len() == 1 { "is" } else { "are" };
-        format!("`{address}` {} {verb} {description}", format_list(&versions))
+
+        // A repository and an archive have no version.
+        let subject = format!("`{address}` {}", format_list(&versions));
+        format!("{} {verb} {description}", subject.trim_end())
     };
     groups.into_iter().map(line).collect()
 }

@@ -92,6 +92,13 @@ impl RemoteModule {
         }
     }
 
+    /// The `ref` of a git source; `None` for its default branch, and for any other source.
+    pub fn git_ref(&self) -> Option<String> {
+        let pairs = query_pairs(go_url::split_query(self.url()).1)?;
+        let (_, reference) = pairs.into_iter().find(|(key, _)| key == "ref")?;
+        (self.getter() == Getter::Git && !reference.is_empty()).then_some(reference)
+    }
+
     /// Whether `tool` has this getter (facts/modules 1.4). If not, fetching the module fails.
     pub fn has_getter(&self, tool: Tool) -> bool {
         let getter = self.getter();

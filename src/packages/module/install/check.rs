@@ -40,6 +40,10 @@ pub struct ModuleDrift {
     pub warnings: Vec<Hint>,
     /// The calls that no longer match their lock entries, and so are not compared with them.
     pub unmatched: Vec<CallKey>,
+    /// The calls that still have to pass [`ModuleResolver::check_pin`], which makes a request.
+    ///
+    /// [`ModuleResolver::check_pin`]: crate::module::ModuleResolver::check_pin
+    pub unchecked_pins: Vec<UnresolvedCall>,
 }
 
 impl ModuleDrift {
@@ -212,6 +216,10 @@ impl TreeChecker<'_> {
         {
             self.result.denied.push(call_error(ModuleInstallError::Call(denied)));
             return None;
+        }
+
+        if resolver.needs_pin_check(call) {
+            self.result.unchecked_pins.push(call.clone());
         }
 
         let state = match locked {

@@ -441,7 +441,7 @@ impl TreeInstaller<'_, '_> {
         &self,
         call: &UnresolvedCall,
     ) -> Result<InstallState, ModuleInstallError> {
-        if self.is_denied(call) {
+        if self.is_denied(call).await {
             return Ok(InstallState::Outdated);
         }
 
@@ -454,12 +454,15 @@ impl TreeInstaller<'_, '_> {
     }
 
     /// Whether the locked version of `call`, or else the installed one, is denied.
-    fn is_denied(&self, call: &UnresolvedCall) -> bool {
+    async fn is_denied(&self, call: &UnresolvedCall) -> bool {
         let version = match self.lock_check.lock_entry(call) {
             Some(locked) => locked.version.as_ref(),
             None => self.manifest.records.get(&call.key).and_then(|record| record.version.as_ref()),
         };
-        self.installer.resolver().policy.rules.check_call(&call.source, version).is_err()
+
+        let resolver = self.installer.resolver();
+        resolver.policy.rules.check_call(&call.source, version).is_err()
+            || resolver.check_pin(call).await.is_err()
     }
 
     /// The state of a call, after making its directory ready to be kept or replaced.
@@ -485,7 +488,7 @@ impl TreeInstaller<'_, '_> {
         // detect that.
         if matches!(state, InstallState::Outdated)
             && self.lock_check.lock_entry(call).is_some()
-            && !self.is_denied(call)
+            && !self.is_denied(call).await
         {
             self.installer
                 .reporter

@@ -3,6 +3,7 @@
 //! `resolver` asks the registry, `releases` works without one, and `tags` reads the versions of a
 //! git repository.
 
+pub(super) mod pins;
 pub(super) mod releases;
 pub(super) mod resolver;
 pub(super) mod tags;

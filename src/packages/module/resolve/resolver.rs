@@ -195,6 +195,7 @@ impl ModuleResolver {
     ) -> Result<(ModulePackage, Subdir), ModuleInstallError> {
         let call = &job.call;
         self.policy.rules.check_call(&call.source, None).map_err(ModuleInstallError::Call)?;
+        self.check_pin(call).await.map_err(ModuleInstallError::Call)?;
         let dir = call.source.directory().map_err(ModuleDownloadError::from)?;
 
         match &call.source {
@@ -401,6 +402,22 @@ impl ModuleResolver {
             (Some(mirror), _) => mirror.deprecations(addr).await,
             (None, Some(registry)) => {
                 Ok(registry.available_versions(addr).await?.deprecations.clone())
+            }
+            (None, None) => Ok(BTreeMap::new()),
+        }
+    }
+
+    /// The release dates that take no request for each version, by normalized version.
+    ///
+    /// Fails like [`Self::deprecations`].
+    pub(crate) async fn listed_dates(
+        &self,
+        addr: &ModuleAddr,
+    ) -> Result<BTreeMap<ModuleVersion, Timestamp>, Diagnostic> {
+        match (self.supplying_mirror(addr).await?, &self.registry) {
+            (Some(mirror), _) => mirror.stored_dates(addr).await,
+            (None, Some(registry)) => {
+                Ok(registry.available_versions(addr).await?.discovered.clone())
             }
             (None, None) => Ok(BTreeMap::new()),
         }

@@ -1,19 +1,32 @@
 //! The versions of a module in a git repository: its tags, or the commits of a branch.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use jiff::Timestamp;
+use tokio::sync::Mutex;
+
 use provender_configuration::UnresolvedCall;
-use provender_foundation::address::{Getter, ModuleSource, SourceAuthor, short_repository};
+use provender_foundation::address::{
+    Getter, ModuleSource, RemoteModule, SourceAuthor, short_repository,
+};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::hash::CommitId;
 use provender_foundation::secret::redact_url;
 use provender_foundation::task::SingleFlightCache;
 use provender_foundation::version::VersionTag;
-use provender_protocols::git::{GitSource, Refs};
+use provender_protocols::git::{GitSource, Refs, TagDates};
 use provender_protocols::http::SpecifiedBy;
 
-use crate::module::mirror::CatalogSource;
+use crate::module::mirror::{CatalogSource, ModuleMirror, TagStatuses};
 use crate::module::resolve::resolver::ModuleResolver;
+use crate::provider::with_min_age_hint;
+
+/// How many tags the first request for dates fetches. One of the newest is usually old enough.
+const FIRST_BATCH_LEN: usize = 8;
+/// Each further request fetches this many times the tags that are known, so that a repository with
+/// thousands of new tags takes three requests.
+const BATCH_GROWTH: usize = 16;
 
 /// The git source of a module call.
 #[derive(Debug, Clone)]
@@ -35,6 +48,21 @@ impl GitModule {
         let mut source = GitSource::parse(module.url()).ok()?;
         source.specified_by = call.origin.into();
         Some(Self(source))
+    }
+
+    /// A repository that the user has named. Fails if its URL is not valid for git.
+    pub(super) fn from_user(module: &RemoteModule) -> Result<Self, Diagnostic> {
+        Ok(Self(GitSource::parse(module.url())?))
+    }
+
+    /// The tags that the resolver's mirror denies or deprecates.
+    ///
+    /// Fails if a rule denies the source, or the mirror cannot be read.
+    pub async fn tag_statuses(&self, resolver: &ModuleResolver) -> Result<TagStatuses, Diagnostic> {
+        match locate(resolver, &self.0).await? {
+            (_, Some(mirror)) => mirror.tag_statuses(&self.0, &resolver.downloader).await,
+            (_, None) => Ok(TagStatuses::default()),
+        }
     }
 
     /// The `ref` of the source, or `HEAD` if it has none.
@@ -71,10 +99,26 @@ impl GitModule {
             tag = named;
         }
 
-        let tags = tag.matching(&refs.tag_names()).into_iter();
-        tags.filter_map(|tag| refs.tag_commit(&tag.to_string()).map(|commit| (tag, commit)))
-            .collect()
+        with_commits(tag.matching(&refs.tag_names()), refs)
     }
+
+    /// Like [`Self::matching_tags`], for a `tag` that the repository has lost. The list is empty if
+    /// a tag or a branch has that name.
+    pub fn successors(tag: &VersionTag, refs: &Refs) -> Vec<(VersionTag, CommitId)> {
+        let name = tag.to_string();
+        if refs.tag_commit(&name).or_else(|| refs.branch_head(&name)).is_some() {
+            return Vec::new();
+        }
+
+        let mut names = refs.tag_names();
+        names.push(tag.name().to_owned());
+        with_commits(tag.matching(&names), refs)
+    }
+}
+
+fn with_commits(tags: Vec<VersionTag>, refs: &Refs) -> Vec<(VersionTag, CommitId)> {
+    let tags = tags.into_iter();
+    tags.filter_map(|tag| refs.tag_commit(&tag.to_string()).map(|commit| (tag, commit))).collect()
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -86,9 +130,15 @@ struct RefsKey {
     mirror: Option<(usize, bool)>,
 }
 
-/// Lists the branches and tags of each repository once.
+/// The tags whose dates were requested; `None` for one that has no date.
+type KnownDates = BTreeMap<String, Option<Timestamp>>;
+
+/// Lists the branches and tags of each repository once, and fetches each tag's date once.
 #[derive(Debug, Default)]
-pub struct RefsCache(SingleFlightCache<RefsKey, Result<Arc<Refs>, Diagnostic>>);
+pub struct RefsCache {
+    refs: SingleFlightCache<RefsKey, Result<Arc<Refs>, Diagnostic>>,
+    dates: SingleFlightCache<RefsKey, Mutex<Result<KnownDates, Diagnostic>>>,
+}
 
 impl RefsCache {
     /// The branches and tags of a module's repository, from the resolver's mirror if it has one and
@@ -101,17 +151,7 @@ impl RefsCache {
         resolver: &ModuleResolver,
         GitModule(source): &GitModule,
     ) -> Result<Arc<Refs>, Diagnostic> {
-        resolver.policy.rules.check_source(&source.url)?;
-
-        let bypasses_mirror = source.is_local()
-            || resolver.direct.has_source(&source.url)
-            || resolver.falls_back(CatalogSource::Repository(source)).await?;
-        let mirror = if bypasses_mirror { None } else { resolver.mirror.as_ref() };
-        let key = RefsKey {
-            url: source.url_with_user(),
-            specified_by: source.specified_by,
-            mirror: mirror.map(|mirror| (Arc::as_ptr(mirror).addr(), source.commit().is_some())),
-        };
+        let (key, mirror) = locate(resolver, source).await?;
 
         let list = async || {
             let refs = match mirror {
@@ -119,11 +159,96 @@ impl RefsCache {
                 None => resolver.downloader.git.list_refs(source).await.map_err(Diagnostic::from),
             };
 
-            let name = short_repository(&redact_url(&source.url).to_string());
-            let message = format!("cannot list the tags and branches of `{name}`");
+            let message =
+                format!("cannot list the tags and branches of `{}`", display_name(source));
             refs.map_err(|error| error.context(message))
         };
 
-        Result::clone(&*self.0.get_or_init(key, list).await)
+        Result::clone(&*self.refs.get_or_init(key, list).await)
     }
+
+    /// The date of `tag`. If that takes a request, it also covers the first few of `next`, which are
+    /// the tags that the caller may ask for next.
+    ///
+    /// Fails like [`Self::get`], or if the tags cannot be fetched.
+    pub async fn tag_date<'t>(
+        &self,
+        resolver: &ModuleResolver,
+        module: &GitModule,
+        tag: &'t str,
+        next: impl Iterator<Item = &'t str>,
+    ) -> Result<Option<Timestamp>, Diagnostic> {
+        let (key, _) = locate(resolver, &module.0).await?;
+        let cell = self.dates.get_or_init(key, async || Mutex::new(Ok(KnownDates::new()))).await;
+        let mut state = cell.lock().await;
+        let known = state.as_mut().map_err(|error| error.clone())?;
+        if let Some(date) = known.get(tag) {
+            return Ok(*date);
+        }
+
+        let unknown = [tag].into_iter().chain(next).filter(|name| !known.contains_key(*name));
+        let count = (known.len() * BATCH_GROWTH).max(FIRST_BATCH_LEN);
+        let batch: Vec<String> = unknown.take(count).map(str::to_owned).collect();
+
+        match self.fetch_dates(resolver, module, &batch).await {
+            Ok(dates) => {
+                known.extend(batch.into_iter().map(|name| (name, None)));
+                known.extend(dates.into_iter().map(|(name, date)| (name, Some(date))));
+                Ok(known[tag])
+            }
+            Err(error) => {
+                let error = with_min_age_hint(error);
+                *state = Err(error.clone());
+                Err(error)
+            }
+        }
+    }
+
+    /// The dates of `tags`, with one request.
+    ///
+    /// Fails like [`Self::tag_date`].
+    pub(super) async fn fetch_dates(
+        &self,
+        resolver: &ModuleResolver,
+        module: &GitModule,
+        tags: &[String],
+    ) -> Result<TagDates, Diagnostic> {
+        let GitModule(source) = module;
+        let downloader = &resolver.downloader;
+
+        let dates = if let (_, Some(mirror)) = locate(resolver, source).await? {
+            mirror.tag_dates(source, downloader).await
+        } else {
+            let refs = self.get(resolver, module).await?;
+            Box::pin(downloader.git.tag_dates(source, &refs, tags)).await.map_err(Diagnostic::from)
+        };
+
+        let message =
+            format!("cannot find out when the tags of `{}` were made", display_name(source));
+        dates.map_err(|error| error.context(message))
+    }
+}
+
+/// The mirror that has the refs of `source`, if any, and the key under which they are cached.
+async fn locate<'r>(
+    resolver: &'r ModuleResolver,
+    source: &GitSource,
+) -> Result<(RefsKey, Option<&'r Arc<dyn ModuleMirror>>), Diagnostic> {
+    resolver.policy.rules.check_source(&source.url)?;
+
+    let bypasses_mirror = source.is_local()
+        || resolver.direct.has_source(&source.url)
+        || resolver.falls_back(CatalogSource::Repository(source)).await?;
+    let mirror = if bypasses_mirror { None } else { resolver.mirror.as_ref() };
+
+    let key = RefsKey {
+        url: source.url_with_user(),
+        specified_by: source.specified_by,
+        mirror: mirror.map(|mirror| (Arc::as_ptr(mirror).addr(), source.may_pin_commit())),
+    };
+    Ok((key, mirror))
+}
+
+fn display_name(source: &GitSource) -> String {
+    short_repository(&redact_url(&source.url).to_string())
 }

@@ -1,8 +1,15 @@
-//! Lists the versions of a registry module, for the `versions` command.
+//! Lists the versions of a registry module or a repository, for the `versions` command.
 
-use provender_foundation::address::{ModuleAddr, ModuleRequest, Tool};
-use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::version::{ModuleVersion, Prereleases};
+use std::collections::BTreeMap;
+
+use jiff::Timestamp;
+
+use provender_foundation::address::{
+    ModuleAddr, ModuleRequest, RepositoryRequest, Tool, short_repository,
+};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
+use provender_foundation::version::{ModuleVersion, Prereleases, VersionTag};
+use provender_protocols::git::TagDates;
 
 use crate::module::download::ModuleDownloadError;
 use crate::module::error::ModuleInstallError;
@@ -10,6 +17,7 @@ use crate::module::resolve::releases::OfflineVersions;
 use crate::module::resolve::resolver::{
     ModuleResolver, no_matching_module_version, prerelease_syntax,
 };
+use crate::module::resolve::tags::{GitModule, RefsCache};
 
 /// Versions of a module, newest first.
 #[derive(Debug)]
@@ -17,6 +25,8 @@ pub struct ListedModuleVersions {
     pub addr: ModuleAddr,
     /// Only versions that match the constraints.
     pub versions: Vec<ModuleVersion>,
+    /// The release dates that come with the list, by normalized version.
+    pub dates: BTreeMap<ModuleVersion, Timestamp>,
 }
 
 /// Lists the versions that match the requested constraints. Without constraints, it lists all
@@ -54,7 +64,40 @@ async fn list(
         return Err(no_matching_module_version(resolver, &request.addr, &constraints, &available));
     }
 
-    Ok(ListedModuleVersions { addr: request.addr.clone(), versions })
+    let dates = resolver.listed_dates(&request.addr).await?;
+    Ok(ListedModuleVersions { addr: request.addr.clone(), versions, dates })
+}
+
+/// The tags with a version that `request` selects, newest first, each with its date.
+///
+/// Fails if the repository is denied or cannot be read, or no tag matches.
+pub async fn list_tags(
+    resolver: &ModuleResolver,
+    request: &RepositoryRequest,
+) -> Result<Vec<(VersionTag, Option<Timestamp>)>, Diagnostic> {
+    let module = GitModule::from_user(&request.module)?;
+    let cache = RefsCache::default();
+    let mut names = cache.get(resolver, &module).await?.tag_names();
+    names.retain(|name| request.tags.as_ref().is_none_or(|tags| tags.allows(name)));
+
+    let mut tags: Vec<_> = names.iter().filter_map(|name| VersionTag::parse(name)).collect();
+    tags.sort_by(|a, b| b.version().total_cmp(a.version()));
+    if tags.is_empty() {
+        let name = short_repository(&request.module.redacted().to_string());
+        return Err(match &request.tags {
+            Some(tags) => ErrorKind::NotFound
+                .error(format!("no tag of `{name}` matches `{tags}`"))
+                .hint("remove the `@` and what follows it to list all tags"),
+            None => ErrorKind::NotFound.error(format!("`{name}` has no tag with a version")),
+        });
+    }
+
+    let names: Vec<_> = tags.iter().map(ToString::to_string).collect();
+    let dates = cache.fetch_dates(resolver, &module, &names).await.unwrap_or_else(|error| {
+        tracing::warn!("{}", with_causes(&error));
+        TagDates::new()
+    });
+    Ok(tags.into_iter().zip(&names).map(|(tag, name)| (tag, dates.get(name).copied())).collect())
 }
 
 /// The error for a module whose versions cannot be listed or chosen.

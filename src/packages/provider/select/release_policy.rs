@@ -64,7 +64,7 @@ impl ReleasePolicy {
     ) -> Option<Box<BlockedRelease>> {
         let Some(released) = released else {
             let mut undated_hosts = self.undated_hosts.lock();
-            undated_hosts.insert(name.hostname().clone());
+            undated_hosts.extend(name.hostname().cloned());
             return None;
         };
 
@@ -139,7 +139,9 @@ impl ReleasePolicy {
 
     /// Records denied versions that a registry offers, so that a mirror can store their status.
     pub fn record_denied(&self, denied: impl Iterator<Item = Box<BlockedRelease>>) {
-        denied.for_each(|denied| self.record_rejected(&denied));
+        denied
+            .filter(|denied| !denied.is_ambiguous())
+            .for_each(|denied| self.record_rejected(&denied));
     }
 
     /// Makes version selection skip `releases`, which the destination mirror does not accept.

@@ -59,7 +59,8 @@ pub struct VersionSelection<V> {
     rejected: Vec<BlockedRelease>,
     /// The releases that were passed over because neither tool can run them, newest first.
     unsupported: Vec<V>,
-    /// Whether so many releases were blocked that the older ones were not checked.
+    /// Whether the older releases were not checked, because so many were blocked, or because a rule
+    /// is ambiguous.
     is_truncated: bool,
 }
 
@@ -162,9 +163,15 @@ where
                 selection.versions.push(version.clone());
             }
             Eligibility::Unsupported => selection.unsupported.push(version.clone()),
+            Eligibility::Blocked(rejected) if rejected.is_ambiguous() => {
+                selection.versions.clear();
+                selection.rejected = vec![*rejected];
+                selection.is_truncated = true;
+                break;
+            }
             Eligibility::Blocked(rejected) => {
                 if selection.versions.is_empty() {
-                    held_back += usize::from(!rejected.is_denied());
+                    held_back += usize::from(rejected.has_cost_a_request());
                     selection.rejected.push(*rejected);
                 }
             }

@@ -13,7 +13,9 @@ use std::rc::Rc;
 use jiff::Timestamp;
 
 use provender_foundation::address::Platform;
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Problems, Suggestion, hint};
+use provender_foundation::diagnostic::{
+    Diagnostic, ErrorKind, Problems, ReasonDetail, Suggestion, hint,
+};
 use provender_foundation::version::Prereleases;
 
 use crate::candidates::dependency::{
@@ -21,8 +23,9 @@ use crate::candidates::dependency::{
 };
 use crate::candidates::files::Edits;
 use crate::candidates::release::{Release, ReleaseKind};
+use crate::candidates::replacement::Denial;
 use crate::candidates::rewrite::{UpperBounds, rewrite_constraint, with_upper_bound};
-use crate::resolve::{downgrade_error, lock_again, unknown_constraints_hint};
+use crate::resolve::{conflict_reason, constraint_lines, downgrade_error, lock_again};
 
 /// Why a release cannot be taken.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -122,12 +125,16 @@ impl UpgradeChoice {
         constraints: Vec<Constraint>,
         mut rejections: RejectedReleases,
     ) -> Self {
-        if let Some(blocker) = &dependency.blocked {
+        // A user who names the version takes the risk of unknown constraints, and gets a warning.
+        let is_named = matches!(dependency.goal, UpgradeGoal::Exactly(_));
+        if let Some(blocker) = &dependency.blocked
+            && !(is_named && dependency.has_unknown_constraints())
+        {
             rejections.rest = Some(blocker.clone());
         }
 
         // Reject deprecated releases, unless the user has asked for an exact version.
-        if !matches!(dependency.goal, UpgradeGoal::Exactly(_)) {
+        if !is_named {
             for release in dependency.releases.iter() {
                 if let Some(reason) = &release.deprecation {
                     let blocker = UpgradeBlocker::Other(format!("it is deprecated: {reason}"));
@@ -314,29 +321,39 @@ impl UpgradeChoice {
             if let Some(held_back) = self.held_back() {
                 let error = ErrorKind::NotFound.error(held_back.blocker.reason());
                 let error = error.context(format!("cannot select `{package}` {version}"));
-                let hint = if held_back.blocker == UpgradeBlocker::UnknownConstraints {
-                    unknown_constraints_hint(package.to_string())
-                } else {
-                    hint!("name another version, or edit the constraints by hand")
-                };
-                return Some(error.hint(hint));
+                return Some(error.hint("name another version, or edit the constraints by hand"));
             }
         }
 
-        self.is_unsatisfied().then(|| self.conflict())
+        self.is_unsatisfied().then(|| match &dependency.denial {
+            Some(denial) => self.denial_error(denial),
+            None => self.conflict(),
+        })
+    }
+
+    /// The error for a denied release that the upgrade cannot leave by itself. It lists only the
+    /// constraints that stand in the way.
+    fn denial_error(&self, denial: &Denial) -> Diagnostic {
+        let dependency = &self.dependency;
+        let excludes_others = |constraint: &&Constraint| {
+            let requirement = dependency.parse([&constraint.text]);
+            let mut others = dependency.releases.iter().filter(|release| !release.is_denied);
+            match &denial.replacement {
+                Some(replacement) => !requirement.allows(replacement),
+                None => !others.any(|release| requirement.allows(release)),
+            }
+        };
+
+        let lines = explain(self.written_constraints().filter(excludes_others));
+        with_problems(denial.release.clone().into(), lines)
+    }
+
+    fn written_constraints(&self) -> impl Iterator<Item = &Constraint> {
+        self.constraints.iter().filter(|constraint| !constraint.text.is_empty())
     }
 
     fn conflict(&self) -> Diagnostic {
         let dependency = &self.dependency;
-        let constraints = self.constraints.iter().filter(|constraint| !constraint.text.is_empty());
-        let mut reasons: Vec<String> =
-            constraints.map(|constraint| constraint.explanation.clone()).collect();
-        if let Some(best) = dependency.releases_in_goal().next()
-            && let Some(blocker) = self.rejection(best)
-        {
-            reasons.push(format!("{best} is held back: {}", blocker.reason()));
-        }
-
         let hint = if dependency.newest.allowed.is_some() {
             hint!(
                 "run ",
@@ -362,12 +379,34 @@ impl UpgradeChoice {
             return ErrorKind::NotFound.error(message).hint(nearest).hint(hint);
         }
 
-        let message = format!("no compatible version of `{package}` satisfies all modules");
-        let error = ErrorKind::NotFound.error(message).hint(hint);
-        if reasons.is_empty() {
-            return error;
+        let places = self
+            .written_constraints()
+            .map(|constraint| (constraint.text.clone(), constraint.place.clone()));
+        let mut reason = conflict_reason(package, places);
+        let mut lines = explain(self.written_constraints());
+        if let Some(best) = dependency.releases_in_goal().next()
+            && let Some(blocker) = self.rejection(best)
+        {
+            let fact =
+                ReasonDetail::new(best.to_string(), format!("is held back: {}", blocker.reason()));
+            lines.push(fact.to_string());
+            reason.facts.push(fact);
         }
 
-        error.caused_by(&reasons.into_iter().map(|reason| (reason, None)).collect::<Problems>())
+        let message = format!("no compatible version of `{package}` satisfies all modules");
+        with_problems(ErrorKind::NotFound.error(message).hint(hint).with_reason(reason), lines)
     }
+}
+
+fn explain<'c>(constraints: impl Iterator<Item = &'c Constraint>) -> Vec<String> {
+    constraint_lines(
+        constraints.map(|constraint| (constraint.text.clone(), constraint.explanation.clone())),
+    )
+}
+
+fn with_problems(error: Diagnostic, lines: Vec<String>) -> Diagnostic {
+    if lines.is_empty() {
+        return error;
+    }
+    error.caused_by(&lines.into_iter().map(|line| (line, None)).collect::<Problems>())
 }

@@ -18,7 +18,12 @@ fn release(text: &str) -> Release {
 pub(crate) fn own(file: &str, text: &str) -> Constraint {
     let version = TextSpan::new(Path::new(file), 0..text.len());
     let access = Editability::Editable(VersionSpans { version, commit: None });
-    Constraint { text: text.to_owned(), explanation: format!("{file}: {text}"), access }
+    Constraint {
+        text: text.to_owned(),
+        explanation: format!("{file}: {text}"),
+        place: file.to_owned(),
+        access,
+    }
 }
 
 pub(crate) fn downloaded(key: &str, text: &str) -> Constraint {

@@ -41,7 +41,8 @@ impl UpgradeVetter<'_> {
                 break;
             };
 
-            if checked.rejections.releases.len() == MAX_REJECTED {
+            // The dates of tags come in batches, so checking one more costs no request.
+            if checked.rejections.releases.len() == MAX_REJECTED && release.tag().is_none() {
                 checked.rejections.rest = Some(blocker);
                 break;
             }

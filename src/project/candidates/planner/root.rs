@@ -14,6 +14,7 @@ use crate::candidates::conflicts::{Conflict, ConflictSearch, UpgradedCalls};
 use crate::candidates::dependency::{Constraint, Dependency, DependencyId, Editability};
 use crate::candidates::files::{Edits, TextSpan};
 use crate::candidates::release::Release;
+use crate::candidates::report::{ResolvedReleases, locked_releases};
 use crate::candidates::resolution::{
     OriginalDeclarations, ResolvedDependencies, unresolved_constraints,
 };
@@ -44,6 +45,8 @@ pub(crate) struct UpgradePlan<'r> {
 
     pub(super) own: OriginalDeclarations,
     pub(super) provider_locks: BTreeMap<ProviderAddr, Arc<ProviderLock>>,
+    /// The releases in the lock files, if a module could not be read before the upgrade.
+    pub(crate) locked_releases: ResolvedReleases,
     /// The constraints that the lock file has for parts that were not read.
     unresolved_constraints: BTreeMap<ProviderAddr, VersionConstraints>,
 
@@ -69,6 +72,7 @@ impl<'r> UpgradePlan<'r> {
             choices: BTreeMap::new(),
             own: OriginalDeclarations::default(),
             provider_locks: BTreeMap::new(),
+            locked_releases: ResolvedReleases::new(),
             unresolved_constraints: BTreeMap::new(),
             rejections: BTreeMap::new(),
             passed: BTreeSet::new(),
@@ -85,6 +89,7 @@ impl<'r> UpgradePlan<'r> {
         self.provider_locks.clone_from(&resolved.locks().usable.providers);
 
         if !resolved.required().unresolved.is_empty() {
+            self.locked_releases = locked_releases(resolved);
             for addr in resolved.required().requirements.keys() {
                 let constraints =
                     unresolved_constraints(resolved, addr).parse().unwrap_or_default();
@@ -110,7 +115,7 @@ impl<'r> UpgradePlan<'r> {
         if self.is_active() {
             errors.extend(self.choice_errors());
         }
-        errors
+        errors.into_iter().map(|error| self.with_replacements(error)).collect()
     }
 
     /// The errors of the current choices, except those that the resolution has already.

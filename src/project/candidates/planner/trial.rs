@@ -121,8 +121,10 @@ impl<'r> UpgradePlanner<'r> {
                 ReleaseKind::Commit => {
                     overrides.followed_branches.insert(key.clone());
                 }
-                ReleaseKind::Provider { .. } | ReleaseKind::Tag { .. } | ReleaseKind::Reference => {
-                }
+                ReleaseKind::Provider { .. }
+                | ReleaseKind::Tag { .. }
+                | ReleaseKind::LostTag
+                | ReleaseKind::Reference => {}
             }
         }
 

@@ -20,7 +20,7 @@ use crate::candidates::files::{ConfigFiles, TextSpan, VersionSpans, find_in_quer
 use crate::candidates::goals::UpgradeGoals;
 use crate::candidates::release::{DependencyAddr, Release};
 use crate::candidates::resolution::ResolvedDependencies;
-use crate::resolve::{CallPackage, ResolvedCall, ResolvedRoot};
+use crate::resolve::{CallPackage, ResolvedCall, ResolvedRoot, constraint_place};
 use crate::tool_change::LockedVersion;
 
 /// A dependency whose releases are not known yet.
@@ -154,7 +154,8 @@ impl DependencyReader<'_> {
         if !text.is_empty() {
             let explanation = format!("the lock file has `{text}` for a part that was not read");
             let access = Editability::ReadOnly(UpgradeBlocker::Other(explanation.clone()));
-            dependency.constraints.push(Constraint { text, explanation, access });
+            let place = "the lock file".to_owned();
+            dependency.constraints.push(Constraint { text, explanation, place, access });
         }
 
         dependency
@@ -294,7 +295,7 @@ impl DependencyReader<'_> {
             }
         };
 
-        Constraint { text, explanation, access }
+        Constraint { text, explanation, place: constraint_place(key, location), access }
     }
 
     /// The span and the text of a version, or why it cannot be edited.
@@ -350,7 +351,8 @@ fn tool_constraints(graph: &DependencyGraph) -> Vec<Constraint> {
         for required in &module.required_versions {
             let text = required.to_string();
             let explanation = graph.describe_requirement(key, &text);
-            constraints.push(Constraint { text, explanation, access: downloaded_in(key) });
+            let place = format!("module `{key}`");
+            constraints.push(Constraint { text, explanation, place, access: downloaded_in(key) });
         }
     }
     constraints

@@ -7,13 +7,16 @@ use provender_configuration::lockfile::LockedModule;
 use provender_foundation::address::{ProviderAddr, query_pairs, split_query};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::hash::PackageIdentity;
-use provender_packages::module::RefsCache;
+use provender_foundation::secret::sanitize_server_text;
+use provender_foundation::version::VersionTag;
+use provender_packages::module::{GitModule, RefsCache, TagStatuses};
 use provender_protocols::git::Refs;
 
 use crate::candidates::dependency::Dependency;
 use crate::candidates::release::{DependencyAddr, Release};
+use crate::candidates::replacement::find_denial;
 use crate::candidates::resolution::declared::{DeclaredDependency, DeclaredGitSource};
-use crate::candidates::sources::{ReleaseLists, denial, newest_releases};
+use crate::candidates::sources::{ReleaseLists, apply_rules, denial, newest_releases};
 use crate::list::installed_versions;
 use crate::roots::ConfiguredRoot;
 
@@ -21,7 +24,7 @@ use crate::roots::ConfiguredRoot;
 #[derive(Default)]
 pub(crate) struct VersionLookup {
     lists: ReleaseLists,
-    refs: RefsCache,
+    refs: Rc<RefsCache>,
 }
 
 impl VersionLookup {
@@ -38,6 +41,11 @@ impl VersionLookup {
         if let Some(current) = &mut dependency.current
             && let Some(denied) = denial(root, &dependency.package, current)
         {
+            if denied.is_ambiguous() {
+                dependency.error = Some(denied.into());
+                return;
+            }
+
             tracing::warn!("{denied}");
             current.is_denied = true;
         }
@@ -74,11 +82,14 @@ impl VersionLookup {
             }
             Some(git) => {
                 let refs = self.refs.get(root.module_resolver, &git.module).await?;
-                add_git_releases(dependency, git, &refs);
+                let statuses = git.module.tag_statuses(root.module_resolver).await?;
+                add_git_releases(root, dependency, git, &refs, &statuses);
+                dependency.tag_source = Some((git.module.clone(), Rc::clone(&self.refs)));
             }
         }
 
         dependency.newest = newest_releases(root, dependency).await?;
+        dependency.denial = find_denial(root, dependency).await?;
         Ok(())
     }
 }
@@ -96,14 +107,27 @@ fn installed_provider(
     versions.iter().map(Release::from_provider).max_by_key(|release| requirement.allows(release))
 }
 
-fn add_git_releases(dependency: &mut Dependency, git: &DeclaredGitSource, refs: &Refs) {
+fn add_git_releases(
+    root: &ConfiguredRoot<'_>,
+    dependency: &mut Dependency,
+    git: &DeclaredGitSource,
+    refs: &Refs,
+    statuses: &TagStatuses,
+) {
     let locked_reference = git.locked.as_ref().map(locked_reference);
     let reference = git.module.reference();
 
+    let to_releases = |package: &DependencyAddr, tags: Vec<_>| {
+        let releases = tags.into_iter().map(|(tag, commit): (VersionTag, _)| Release {
+            is_denied: statuses.denied.contains_key(tag.name()),
+            deprecation: statuses.deprecated.get(tag.name()).map(|text| sanitize_server_text(text)),
+            ..Release::from_tag(tag, commit)
+        });
+        apply_rules(root, package, releases.collect())
+    };
+
     for (tag, constraint) in &git.tags {
-        let tags = git.module.matching_tags(tag, refs).into_iter();
-        let releases: Rc<[Release]> =
-            tags.map(|(tag, commit)| Release::from_tag(tag, commit)).collect();
+        let releases = to_releases(&dependency.package, git.module.matching_tags(tag, refs));
         let Some(written) = releases.iter().find(|release| release.version == *tag.version())
         else {
             continue;
@@ -118,6 +142,20 @@ fn add_git_releases(dependency: &mut Dependency, git: &DeclaredGitSource, refs: 
         dependency.constraints = vec![constraint.clone()];
         dependency.releases = releases;
         return;
+    }
+
+    // The publisher often deletes a bad release, and a server hides it. That must not keep the
+    // upgrade from leaving it.
+    for (tag, constraint) in &git.tags {
+        let lost = Release::from_lost_tag(tag);
+        let releases = to_releases(&dependency.package, GitModule::successors(tag, refs));
+        if !releases.is_empty() && denial(root, &dependency.package, &lost).is_some() {
+            dependency.locked = git.locked.is_some().then(|| lost.clone());
+            dependency.current = Some(lost);
+            dependency.constraints = vec![constraint.clone()];
+            dependency.releases = releases;
+            return;
+        }
     }
 
     dependency.constraints.clear();

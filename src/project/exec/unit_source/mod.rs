@@ -25,9 +25,9 @@ use provender_configuration::{
     DownloadedSource, ModuleWalk, RootModule, UnitDownload, UnitEnvironment, UnitSource,
     UnresolvedCall,
 };
-use provender_foundation::address::CallKey;
+use provender_foundation::address::{CallKey, ModuleSource};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, UserDisplay, hint};
-use provender_packages::context::RunContext;
+use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::module::{find_binding_entry, read_module_lock};
 use provender_packages::report::WarningMode;
 
@@ -59,6 +59,12 @@ pub(super) async fn check_unit_source(
         lock.as_ref().zip(call.as_ref()).and_then(|(lock, call)| find_binding_entry(lock, call));
     let version = locked.and_then(|locked| locked.version.as_ref());
     check_source_rules(unit, &context.policy().rules, version, environment)?;
+    if let Some(call) = &call
+        && let ModuleSource::Remote(module) = &call.source
+        && context.policy().rules.depends_on_tags(module)
+    {
+        context.clients(FetchRules::INSTALL)?.modules.check_pin(call).await?;
+    }
 
     let download = &unit.predict_download(&UnitEnvironment::unrestricted(environment));
     if is_replaced(unit, downloaded, download) {

@@ -100,7 +100,8 @@ deny  "*/*/*/google" {}
         assert_eq!(provider(&addr, "1.2.3"), None);
         assert_eq!(provider(&addr, "1.3.0"), None);
     }
-    assert_eq!(provider("example.com/acme/net", "1.2.2"), None);
+    assert!(provider("example.com/acme/net", "1.2.2").is_some_and(|it| it.contains("ambiguous")));
+    assert_eq!(provider("example.com/acme/net", "1.2.3"), None);
     assert!(provider("evil.example/a/b", "1.0.0-beta").is_some());
 
     let module = |addr: &str, version: &str| {

@@ -106,12 +106,12 @@ fn hint_leads_back_from_a_denied_version_that_the_constraints_require() {
     let fixture = locked();
     fixture.root([("acme/net", "~> 2.0")]);
     fixture.cx.write("provender.hcl", format!("deny \"{NET}@2.0.0\" {{}}\n"));
-    let command = format!("upgrade {NET}@VERSION");
+    let command = format!("upgrade {NET}@1.1.0");
 
     let failure = run_line(&fixture, "install").expect_code(exit_code::NOT_FOUND);
     assert!(failure.stderr.contains(&format!("`provender {command}`")), "{failure}");
 
-    run_line(&fixture, &command.replace("VERSION", "1.1.0")).expect_code(0);
+    run_line(&fixture, &command).expect_code(0);
     run_line(&fixture, "install --locked").expect_code(0);
 }
 

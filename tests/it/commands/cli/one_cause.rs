@@ -198,7 +198,7 @@ fn denied_versions_move_only_where_they_are_locked() {
 
     assert_eq!(
         ["a", "b"].map(|dir| locked_versions(&fixture, dir)),
-        ["2.0.0 1.1.0", "1.1.0 2.0.0"]
+        ["1.1.0 1.1.0", "1.1.0 1.1.0"]
     );
 }
 

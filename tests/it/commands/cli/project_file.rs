@@ -315,9 +315,9 @@ fn hint_leads_from_a_denied_version_that_is_pinned_to_another() {
         }
         fixture.cx.write("provender.hcl", format!("deny \"{NET}@2.0.0\" {{}}\n"));
 
-        let hinted = format!("run `provender upgrade {NET}`");
+        let hinted = format!("run `provender upgrade {NET}@2.1.0`");
         fixture.install([]).expect_failure(exit_code::NOT_FOUND, &hinted);
-        fixture.run(["upgrade", NET]).expect_code(0);
+        fixture.run(["upgrade", &format!("{NET}@2.1.0")]).expect_code(0);
 
         fixture.install([]).expect_code(0);
         assert_eq!(locked_version(&fixture).as_deref(), Some("2.1.0"));
@@ -340,9 +340,7 @@ fn a_locked_version_that_is_denied_is_an_error_until_it_is_allowed_again() {
     --- stderr
     error: `registry.example.test/acme/net` 2.1.0 is denied: deletes buckets (provender.hcl)
 
-    hint: run `provender lock --upgrade registry.example.test/acme/net` to select another version if the lock file has this one
-    hint: if the constraints allow no other version, run `provender upgrade registry.example.test/acme/net` to raise them
-    hint: if there is no newer version, run `provender upgrade registry.example.test/acme/net@VERSION` with an older one
+    hint: run `provender upgrade registry.example.test/acme/net@2.0.0` to replace it
     hint: to use it anyway, add `allow "registry.example.test/acme/net@2.1.0" {}` to the end of the project file
     "#);
 

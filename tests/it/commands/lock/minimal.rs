@@ -56,16 +56,16 @@ fn lower_version_and_replacement_of_a_denied_one_need_an_option() {
     let denied = edited("1.0.0", "> 1.0.0");
     denied.cx.write("provender.hcl", format!("deny \"{HOST}/acme/net@1.0.0\" {{}}\n"));
 
-    for (fixture, option) in [
-        (edited("2.0.0", "< 2.0"), "--allow-downgrade"),
-        (edited("2.0.0", "!= 2.0.0"), "--allow-downgrade"),
-        (denied, "--upgrade"),
+    for (fixture, option, hinted) in [
+        (edited("2.0.0", "< 2.0"), "--allow-downgrade", "lock --allow-downgrade "),
+        (edited("2.0.0", "!= 2.0.0"), "--allow-downgrade", "lock --allow-downgrade "),
+        (denied, "--upgrade", "acme/net@1.1.0"),
     ] {
         let before = fixture.lock_file();
 
         let outcome = run_lock(&fixture, &[]);
 
-        assert!(outcome.stderr.contains(&format!("lock {option} ")), "{outcome}");
+        assert!(outcome.stderr.contains(hinted), "{outcome}");
         assert_eq!(fixture.lock_file(), before);
 
         run_lock(&fixture, &[option]).expect_code(0);

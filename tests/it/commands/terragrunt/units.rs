@@ -579,6 +579,19 @@ fn replacing_a_version_with_unknown_constraints_warns_once() {
 }
 
 #[test]
+fn named_version_is_taken_although_constraints_are_unknown() {
+    let fixture = two_unreadable_units(">= 1.0.0");
+
+    for version in ["2.0.0", "1.1.0"] {
+        let target = format!("{HOST}/acme/net@{version}");
+        let outcome = fixture.run(["upgrade", "--recursive", &target]).expect_code(0);
+
+        assert_eq!(outcome.stderr.matches("constraints are unknown").count(), 1, "{outcome}");
+        assert_eq!(locked(&fixture)[0], version);
+    }
+}
+
+#[test]
 fn held_provider_gets_a_hint_that_upgrades_it() {
     let fixture = two_unreadable_units(">= 1.0.0");
     let run = |line: &str| fixture.cx.run(line.split(' ').chain(["--recursive"]));
@@ -587,8 +600,6 @@ fn held_provider_gets_a_hint_that_upgrades_it() {
     let row = run("outdated --json").expect_code(0).result()["outdated"][0].clone();
     assert_eq!([&row["allowed"], &row["newest"]], ["1.0.0", "2.0.0"]);
 
-    let named = format!("upgrade {HOST}/acme/net@1.1.0");
-    run(&named).expect_failure(exit_code::NOT_FOUND, hint);
     for line in ["upgrade", "upgrade --major", "upgrade --check", "outdated --check"] {
         let outcome = run(line).expect_code(0);
 

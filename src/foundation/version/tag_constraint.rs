@@ -1,0 +1,48 @@
+//! The tags that a user selects with the text after `REPOSITORY@`.
+
+use std::fmt;
+
+use crate::version::module_constraints::ModuleConstraints;
+use crate::version::tag::VersionTag;
+
+/// The name of one tag, or a constraint on the version in a tag. `Display` prints it as written.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct TagConstraint {
+    text: String,
+    versions: Option<ModuleConstraints>,
+}
+
+impl TagConstraint {
+    /// `None` if `text` is neither a constraint nor a tag with a version.
+    pub fn parse(text: &str) -> Option<Self> {
+        let text = text.trim();
+        let versions = text.parse().ok();
+
+        // A mistyped constraint must not pass for the name of a tag, which would match nothing.
+        let is_plain = text.chars().all(|c| c.is_alphanumeric() || "-_./+@".contains(c));
+        let is_tag =
+            is_plain && VersionTag::parse(text).is_some_and(|tag| !tag.suffix().contains('/'));
+        (versions.is_some() || is_tag).then(|| Self { text: text.to_owned(), versions })
+    }
+
+    /// Whether the constraint matches the tag that `reference` names, with or without its `v`.
+    pub fn allows(&self, reference: &str) -> bool {
+        let name = reference.trim_start_matches("refs/").trim_start_matches("tags/");
+        let name = name.split(['~', '^']).next().unwrap_or_default();
+        let Some(tag) = VersionTag::parse(name) else { return false };
+
+        let without_v = |tag: &VersionTag| {
+            let prefix = tag.prefix().trim_end_matches(['v', 'V']);
+            format!("{prefix}{}{}", tag.version_text(), tag.suffix())
+        };
+        let is_named =
+            VersionTag::parse(&self.text).is_some_and(|named| without_v(&named) == without_v(&tag));
+        is_named || self.versions.as_ref().is_some_and(|versions| versions.spans(tag.version()))
+    }
+}
+
+impl fmt::Display for TagConstraint {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.text)
+    }
+}

@@ -1,0 +1,201 @@
+//! The day of a bad release: the error has one command, and that command works.
+
+use insta::assert_snapshot;
+
+use provender_test_support::fixtures::basic::{Fixture, net_with_versions, required_providers};
+use provender_test_support::fixtures::names::{HOST, NET};
+use provender_test_support::fixtures::remote_module::registry_with_remote_module;
+use provender_test_support::fixtures::upgrade::{constrained_module_call, publish_module_releases};
+use provender_test_support::module::call;
+use provender_test_support::{Outcome, exit_code};
+
+use super::tags::{deny, vpc};
+
+fn fixture() -> Fixture {
+    let net = net_with_versions(["1.0.0", "1.1.0", "1.2.0", "2.0.0"]);
+    let fixture = registry_with_remote_module().locking_only_linux();
+    fixture.registry.publish(&net);
+    let needs_net = required_providers([("acme/net", ">= 1.0")]);
+    let releases = ["1.0.0", "1.1.0", "1.2.0"].map(|version| (version, &*needs_net));
+    publish_module_releases(&fixture, "far", &releases);
+    fixture
+}
+
+fn deny_labels(fixture: &Fixture, labels: &[&str]) {
+    let rules = labels.iter().map(|label| format!("deny \"{HOST}/acme/{label}\" {{}}\n"));
+    fixture.cx.write("provender.hcl", rules.collect::<Vec<_>>().concat());
+}
+
+/// The arguments of the only command in the hints of `outcome`.
+#[track_caller]
+fn hinted_command(outcome: &Outcome) -> &str {
+    let commands: Vec<_> = outcome.stderr.split("`provender ").skip(1).collect();
+    let [command] = commands[..] else { panic!("{outcome}") };
+    command.split('`').next().unwrap()
+}
+
+#[test]
+fn hint_names_the_nearest_release_that_can_replace_a_denied_one() {
+    for (constraint, denied, expected) in [
+        ("1.1.0", "net@1.1.0", "1.2.0"),
+        ("1.2.0", "net@1.2.0", "1.1.0"),
+        ("~> 1.0", "net@>= 1.1", "1.0.0"),
+        ("1.2.0", "net@< 2", "2.0.0"),
+        (">= 2.0", "net@2.0.0", "1.2.0"),
+    ] {
+        for is_locked in [true, false] {
+            let fixture = fixture();
+            fixture.root([("acme/net", constraint)]);
+            if is_locked {
+                fixture.run(["lock"]).expect_code(0);
+            } else if constraint == "~> 1.0" {
+                continue;
+            }
+            deny_labels(&fixture, &[denied]);
+
+            let command = format!("upgrade {NET}@{expected}");
+            for failing in ["install", "lock"] {
+                let outcome = fixture.run([failing]).expect_code(exit_code::NOT_FOUND);
+                assert_eq!(hinted_command(&outcome), command, "{constraint} {denied}");
+            }
+
+            fixture.cx.run(command.split(' ')).expect_code(0);
+            fixture.run(["lock", "--check"]).expect_code(0);
+        }
+    }
+}
+
+#[test]
+fn one_command_replaces_a_provider_and_a_module() {
+    let fixture = fixture();
+    fixture.root([("acme/net", "1.2.0")]);
+    fixture.cx.write("far.tf", constrained_module_call("\"1.2.0\""));
+    fixture.run(["lock"]).expect_code(0);
+    deny_labels(&fixture, &["net@1.2.0", "far/any@1.2.0"]);
+
+    let outcome = fixture.run(["lock"]).expect_code(exit_code::NOT_FOUND);
+
+    fixture.cx.run(hinted_command(&outcome).split(' ')).expect_code(0);
+    fixture.run(["lock", "--check"]).expect_code(0);
+}
+
+#[test]
+fn hint_for_a_tag_leaves_the_other_calls_of_its_repository_alone() {
+    let (modules, repository, _) = vpc();
+    let [old, new] = ["?ref=v1.0.0", "?ref=v1.2.0"].map(|query| repository.source(query));
+    modules.root(".", [("new", &new)]);
+    deny(&modules, "v1.2.0");
+
+    assert_snapshot!(modules.base.run(["install"]), @r#"
+    code: 12
+    --- stdout
+    1 failure
+    --- stderr
+    error: cannot install module `new` (main.tf:1)
+      caused by: `localhost:[PORT]/acme/vpc` v1.2.0 is denied: backdoor (provender.hcl)
+
+    hint: run `provender upgrade localhost:[PORT]/acme/vpc@v1.1.0` to replace it
+    hint: to use it anyway, add `allow "localhost:[PORT]/acme/vpc@v1.2.0" {}` to the end of the project file
+    "#);
+
+    modules.root(".", [("old", &old), ("new", &new)]);
+    let outcome = modules.base.run(["install"]).expect_code(exit_code::NOT_FOUND);
+    assert_eq!(hinted_command(&outcome), "upgrade module.new@v1.1.0");
+
+    modules.base.cx.run(hinted_command(&outcome).split(' ')).expect_code(0);
+    let expected = call("old", &old) + &call("new", &repository.source("?ref=v1.1.0"));
+    assert_eq!(modules.base.cx.read("main.tf"), expected);
+}
+
+#[test]
+fn hint_names_the_downloaded_module_that_pins_a_denied_release() {
+    let fixture = fixture();
+    let pins = ["1.1.0", "1.2.0"].map(|version| required_providers([("acme/net", version)]));
+    publish_module_releases(&fixture, "far", &[("1.0.0", &pins[0]), ("1.1.0", &pins[1])]);
+    fixture.cx.write("main.tf", constrained_module_call("\"1.0.0\""));
+    fixture.run(["lock"]).expect_code(0);
+    deny_labels(&fixture, &["net@1.1.0"]);
+
+    let outcome = fixture.run(["lock"]).expect_code(exit_code::NOT_FOUND);
+
+    assert_eq!(hinted_command(&outcome), format!("upgrade {HOST}/acme/far/any"));
+    fixture.cx.run(hinted_command(&outcome).split(' ')).expect_code(0);
+    fixture.run(["lock", "--check"]).expect_code(0);
+}
+
+#[test]
+fn wholly_denied_package_gets_no_hint_for_another_version() {
+    let fixture = fixture();
+    fixture.root([("acme/net", "")]);
+    fixture.run(["lock"]).expect_code(0);
+
+    for label in ["net", "**", "net@>= 0"] {
+        deny_labels(&fixture, &[label]);
+        let outcome = fixture.run(["install"]).expect_code(exit_code::NOT_FOUND);
+        assert!(!outcome.stderr.contains("upgrade"), "{outcome}");
+    }
+}
+
+/// Three root modules with this `constraint`, each with calls of its own names.
+fn many_roots(fixture: &Fixture, constraint: &str) {
+    for root in ["a", "b", "c"] {
+        fixture.root_in(root, [("acme/net", constraint)]);
+        let calls =
+            (0..3).map(|index| call(&format!("{root}{index}"), &format!("{HOST}/acme/far/any")));
+        fixture.cx.write(&format!("{root}/calls.tf"), calls.collect::<String>());
+    }
+}
+
+#[test]
+fn upgrade_prints_a_denied_pin_once_with_the_constraint_that_matters() {
+    let fixture = fixture();
+    many_roots(&fixture, "~> 1.2.0");
+    fixture.run(["lock", "--root", "a", "--root", "b", "--root", "c"]).expect_code(0);
+    deny_labels(&fixture, &["net@1.2.0"]);
+
+    let outcome = fixture.run(["upgrade", "-r"]).expect_code(exit_code::NOT_FOUND);
+
+    assert_snapshot!(outcome.stderr, @r#"
+    warning: `registry.example.test/acme/net` 1.2.0 is denied (provender.hcl)
+    note: `--major` is needed for `registry.example.test/acme/net` 2.0.0
+    error: cannot resolve the root modules `a`, `b`, `c`
+      caused by: `registry.example.test/acme/net` 1.2.0 is denied (provender.hcl)
+      `a/main.tf:3` requires `~> 1.2.0`
+
+    hint: run `provender upgrade --recursive registry.example.test/acme/net@1.1.0` to replace it
+    hint: to use it anyway, add `allow "registry.example.test/acme/net@1.2.0" {}` to the end of the project file
+    "#);
+    fixture.cx.run(hinted_command(&outcome).split(' ')).expect_code(0);
+    fixture.run(["lock", "-r", "--check"]).expect_code(0);
+}
+
+#[test]
+fn conflict_has_the_same_short_form_in_every_command() {
+    let fixture = fixture();
+    many_roots(&fixture, "< 1.0.0");
+
+    let [lock, upgrade, outdated] = ["lock", "upgrade", "outdated"].map(|command| {
+        let outcome = fixture.run([command, "--root", "a", "--root", "b", "--root", "c"]);
+        let stderr = outcome.expect_code(exit_code::NOT_FOUND).stderr;
+        stderr.split("hint:").next().unwrap().to_owned()
+    });
+
+    assert!(lock.contains("conflict") && lock.lines().count() <= 6, "{lock}");
+    assert_eq!([&upgrade, &outdated], [&lock, &lock]);
+}
+
+#[test]
+fn upgrade_from_a_denied_module_shows_the_old_version_of_its_provider() {
+    let fixture = fixture();
+    fixture.cx.write("far.tf", constrained_module_call("\"1.1.0\""));
+    fixture.root([("acme/net", "1.0.0")]);
+    fixture.run(["lock"]).expect_code(0);
+    fixture.cx.write("main.tf", "");
+    deny_labels(&fixture, &["far/any@1.1.0"]);
+
+    let result = fixture.run(["upgrade", "--json"]).expect_code(0).result();
+
+    let mut rows = result["upgrades"].as_array().unwrap().iter();
+    let net = rows.find(|row| row["address"] == NET).unwrap();
+    assert_eq!([&net["old"], &net["new"]], ["1.0.0", "1.2.0"]);
+}
