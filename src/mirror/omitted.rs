@@ -34,7 +34,7 @@ pub struct PackageName {
     pub platform: Option<Platform>,
 }
 
-/// A reason for which a package may be absent without failing the command.
+/// A known reason for which a package is absent.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum OmissionReason {
     Denied,
@@ -64,6 +64,9 @@ pub enum OmissionReason {
     Local,
     /// The `direct` setting matches the package, so clients do not ask the mirror for it.
     Direct,
+    /// The export left the package out because a receipt lists it, but the importing mirror has never
+    /// had it. The import fails, with one error for all such packages.
+    NotExported,
     /// The destination keeps branches of a repository that are newer than those of the source.
     Superseded,
 }
@@ -168,6 +171,12 @@ impl OmittedPackages {
                 Omission::Failed(_) => None,
             })
             .collect()
+    }
+
+    /// Omits a repository for which an export leaves out bundles that the mirror lacks.
+    pub(crate) fn omit_commits(&mut self, name: PackageName) {
+        let detail = Some("missing commits".to_owned());
+        self.insert(name, Omission::Allowed { reason: OmissionReason::NotExported, detail });
     }
 
     /// Omits a version that is denied, held back or pruned. Does nothing for a listed one.
@@ -341,6 +350,7 @@ impl OmissionReason {
             Self::Invalid => "invalid",
             Self::Local => "local",
             Self::Direct => "direct",
+            Self::NotExported => "not_exported",
             Self::Superseded => "superseded",
         }
     }

@@ -275,7 +275,8 @@ impl VersionListingMirror for StoredVersions<'_> {
         };
 
         let is_usable = |entry: &&Entry| self.offered.includes(&catalog.id, entry);
-        let versions = catalog.entries().filter(is_usable).filter_map(|entry| match entry.id() {
+        let usable = catalog.entries_in_list_order().into_iter().filter(is_usable);
+        let versions = usable.filter_map(|entry| match entry.id() {
             EntryId::Module(version) => stored_package(&catalog, &entry.id()).map(|_| version),
             EntryId::Provider(_) | EntryId::Source => None,
         });

@@ -75,12 +75,13 @@ impl PendingPackage {
     /// Fails if the package contradicts the digests that `catalog` has for its version. Otherwise
     /// an origin could replace a mirrored release unnoticed (promise 3).
     pub(super) fn check(&self, catalog: &Catalog, overwrite: Overwrite) -> Result<(), Diagnostic> {
-        if overwrite == Overwrite::Refuse {
-            catalog.check_later_name(&catalog.id, &self.contents())?;
-        }
-
         let mut trial = catalog.only(&EntryId::Provider(self.id.version.clone()));
-        self.apply(&mut trial, overwrite)
+        self.apply(&mut trial, overwrite)?;
+
+        match overwrite {
+            Overwrite::Refuse => catalog.check_later_name(&catalog.id, &self.contents()),
+            Overwrite::Replace => Ok(()),
+        }
     }
 
     pub(super) fn apply(

@@ -8,12 +8,13 @@ use std::path::Path;
 use futures_util::future::BoxFuture;
 use serde::Serialize;
 
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay, shell};
 use provender_foundation::fs::{ConfinedPath, Durability, TempDir, read_capped, write_atomically};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::task::run_blocking;
 use provender_packages::context::{MirrorAccess, RunContext};
 use provender_packages::provider::SignaturePolicy;
+use provender_packages::report::pluralize;
 
 use crate::add::unrecorded::warn_about_unrecorded_rules;
 use crate::adopt::SourceMirror;
@@ -23,10 +24,13 @@ use crate::transfer::export::{Export, write_export};
 use crate::transfer::export_file::ExportFile;
 use crate::transfer::filter::CopyFilter;
 use crate::transfer::import::Importer;
-use crate::transfer::receipt::Receipt;
+use crate::transfer::receipt::{Receipt, ReceiptLabel};
 use crate::transfer::spellings::Spellings;
 use crate::trust::{NewKeyPolicy, TrustPolicy};
-use crate::{MirrorContext, Overwrite, UpdateMode, UpdateReport, existing_mirror, open_mirror};
+use crate::{
+    MirrorContext, OmissionReason, OmittedPackages, Overwrite, UpdateMode, UpdateReport,
+    existing_mirror, open_mirror,
+};
 
 const DIGEST_HINT: &str = "pass the digest that `mirror export` printed with `--digest sha256:…`; carry it separately from the file";
 
@@ -176,6 +180,7 @@ pub async fn import(
         jobs: context.settings.jobs,
     };
 
+    let receipt = file.receipt().cloned();
     let scratch = TempDir::create_scratch_in(&context.temp_dir())?;
     let mut update = Box::pin(importer.import(file, scratch.path())).await;
 
@@ -184,10 +189,41 @@ pub async fn import(
         policy.write_final_statuses(&mut update).await;
     }
 
+    if let Some(receipt) = &receipt {
+        let checked = check_complete(&update.omitted, receipt, &location.to_string());
+        update.summary.failures.extend(checked.err());
+    }
+
     let warned = Box::pin(warn_about_unrecorded_rules(context, &[], &mirror)).await;
     update.summary.failures.extend(warned.err());
 
     Ok(update.into_report(&mirror, request.mode).await)
+}
+
+/// Fails if the export leaves out packages because of its `receipt`, which the mirror at `location` has
+/// never had.
+fn check_complete(
+    omitted: &OmittedPackages,
+    receipt: &ReceiptLabel,
+    location: &str,
+) -> Result<(), Diagnostic> {
+    let Some(lacking) = omitted.groups().find(|group| group.reason == OmissionReason::NotExported)
+    else {
+        return Ok(());
+    };
+
+    let packages = pluralize(lacking.packages.len(), "package");
+    let command =
+        shell::literal("provender mirror receipt receipt.json").option("--mirror", location);
+
+    Err(ErrorKind::NotFound
+        .error(format!(
+            "the mirror lacks {packages} that the export leaves out because of {receipt}"
+        ))
+        .hint("import the earlier export that is missing, and then this one again")
+        .hint(format!(
+            "or run {command}, and export again on the other side with `--since receipt.json`"
+        )))
 }
 
 async fn open_export(

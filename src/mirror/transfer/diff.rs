@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
+use provender_foundation::diagnostic::ErrorKind;
 
 use crate::{
     Catalog, Entry, EntryContents, EntryId, OmissionReason, OmittedPackages, PackageFile,
@@ -21,8 +21,6 @@ pub(super) struct TransferDiff<'a> {
     pub(super) failed: &'a BTreeSet<EntryId>,
     /// Says why a package of the source is neither stored nor transferred.
     pub(super) omission: &'a dyn Fn(&PackageFile) -> Option<OmissionReason>,
-    /// The error for a package that the destination lacks, if the export has left it out.
-    pub(super) not_exported: &'a dyn Fn(&PackageFile, &PackageName) -> Option<Diagnostic>,
 }
 
 impl TransferDiff<'_> {
@@ -64,11 +62,13 @@ impl TransferDiff<'_> {
             return omitted.omit(name, OmissionReason::Invalid);
         }
 
+        let is_repository = matches!(entry.contents(), EntryContents::Repository(_));
         for file in entry.files(&self.source.id) {
-            if let Some(reason) = (self.omission)(&file) {
+            let omission = (self.omission)(&file);
+            if is_repository && omission == Some(OmissionReason::NotExported) {
+                omitted.omit_commits(name.clone());
+            } else if let Some(reason) = omission {
                 omitted.omit(self.package_name(&file), reason);
-            } else if let Some(error) = (self.not_exported)(&file, &self.package_name(&file)) {
-                omitted.fail(self.package_name(&file), error);
             } else if let Some(stored) = stored {
                 omitted.omit_for_status(name.clone(), stored.status());
             }

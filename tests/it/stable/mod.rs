@@ -66,7 +66,10 @@ fn samples_are_current() {
 fn samples_of_the_first_release_are_frozen() {
     let files = tree::tree_with_digests(&samples_dir().join("0.1.0")).join("\n");
 
-    assert_eq!(archive_digest(files.as_bytes()), "DIGEST");
+    assert_eq!(
+        archive_digest(files.as_bytes()),
+        "e42228bedd16946c1c68f4a6a2259a50f9c1f4c851d9590d87a0139fd5cccbbd"
+    );
 }
 
 #[test]

@@ -4,7 +4,7 @@ use provender_test_support::{TestContext, tree};
 
 use super::{run_offline, samples_dir};
 
-const NET: &str = "registry.example.test/acme/net";
+const NET: &str = "registry.terraform.io/acme/net";
 
 /// A context with the samples of the first release, whose mirror is the sample `name`.
 fn with_mirror(name: &str) -> TestContext {

@@ -37,8 +37,10 @@ pub(super) struct PruneArgs {
 
     /// Keep versions mirrored or served within this period [default: 90d]
     ///
-    /// Required if no root module, lock file or project file selects versions to keep. A mirror
-    /// records use by day, so this is at least `1d`, or `0` to ignore all use.
+    /// Without this option, a version also stays for each root module that has asked for it, unless
+    /// the run reads that root module. Required if no root module, lock file or project file selects
+    /// versions to keep. A mirror records use by day, so this is at least `1d`, or `0` to ignore all
+    /// use.
     #[arg(long, value_name = "DURATION", value_parser = parse_unused_for)]
     unused_for: Option<Duration>,
 

@@ -45,8 +45,8 @@ pub(super) struct VerifyArgs {
     /// Repair problems if possible, then verify again
     ///
     /// Downloads damaged and missing packages again, and rewrites index files. Deletes leftovers of
-    /// interrupted runs, and damaged packages that it cannot download. Never changes lock files.
-    /// With `--lock`, `--root` or `--recursive`, runs `mirror` for them instead.
+    /// interrupted runs, and moves damaged packages aside. Never changes lock files. With
+    /// `--lock`, `--root` or `--recursive`, runs `mirror` for them instead.
     #[arg(long)]
     fix: bool,
 

@@ -99,6 +99,7 @@ fn predicate(reason: OmissionReason, pronoun: &str, detail: Option<&str>) -> Str
         OmissionReason::Invalid => {
             "left out, because two of its platforms differ only in case".to_owned()
         }
+        OmissionReason::NotExported => format!("waiting for an earlier export{}", detail(" with ")),
         OmissionReason::Superseded => "older in the source, so the newer branches stay".to_owned(),
         OmissionReason::Local => {
             "on a local disk and not mirrored; clients need the same path".to_owned()

@@ -15,34 +15,32 @@ use futures_util::{StreamExt, stream};
 use jiff::Timestamp;
 use tokio::sync::Semaphore;
 
+use provender_foundation::diagnostic::Hint;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::ConfinedPath;
 use provender_foundation::task::run_blocking;
 use provender_packages::provider::SignaturePolicy;
 use provender_packages::report::{Action, Reporter, Summary, WriteMode};
+use provender_protocols::git::GitClient;
 use provender_settings::ReleaseRules;
 
 use crate::add::update::MirrorUpdate;
 use crate::adopt::SourceMirror;
+use crate::catalog::REPLACE_HINT;
 use crate::catalog::VerifiedKey;
 use crate::catalog::transfer::{add_entry, add_records};
 use crate::policy::apply_rules;
+use crate::providers::find_package;
 use crate::transfer::diff::TransferDiff;
 use crate::transfer::export_file::ExportFile;
 use crate::transfer::filter::CopyFilter;
+use crate::transfer::spellings::Spellings;
 use crate::transfer::stored::StoredPackages;
 use crate::trust::{NewKeyPolicy, TrustPolicy};
 use crate::{
     Catalog, CatalogId, CatalogSnapshot, Entry, EntryId, Mirror, OmittedPackages, Overwrite,
     PackageFile, Status,
 };
-
-use crate::catalog::REPLACE_HINT;
-use crate::providers::find_package;
-use crate::transfer::receipt::ReceiptLabel;
-use crate::transfer::spellings::Spellings;
-use provender_foundation::diagnostic::Hint;
-use provender_protocols::git::GitClient;
 
 const TRANSFER_REPLACE_HINT: &str =
     "after finding the cause, run this command again with `--replace`";
@@ -78,14 +76,6 @@ enum ImportPass<'p> {
 }
 
 impl<'p> ImportPass<'p> {
-    /// The receipt on which the export is based, if there is one.
-    fn receipt(self) -> Option<&'p ReceiptLabel> {
-        match self {
-            Self::Verify(export, _) | Self::Store(export) => export.receipt(),
-            Self::Copy(_) => None,
-        }
-    }
-
     /// Whether the export leaves out this package, because a receipt says that the destination has
     /// it.
     fn omits(self, file: &PackageFile) -> bool {

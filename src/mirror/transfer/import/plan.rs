@@ -13,11 +13,10 @@ use provender_settings::RuleAction;
 use crate::catalog::transfer::{add_entry, outgoing, transferred_files};
 use crate::catalog::{ReservationState, VersionReservation};
 use crate::policy::{apply_rules, find_rule};
+use crate::transfer::import::{CatalogImport, ImportPass, Importer};
 use crate::transfer::stored::StoredPackages;
 use crate::transfer::unpacked::keep_archives;
 use crate::{Catalog, CatalogSnapshot, Entry, EntryId, Overwrite, Status};
-
-use crate::transfer::import::{CatalogImport, ImportPass, Importer};
 
 impl Importer<'_> {
     pub(super) async fn plan(
@@ -68,9 +67,14 @@ impl Importer<'_> {
                 return false;
             }
 
-            let added = self
-                .check_later_name(&earlier, &merged, entry)
-                .and_then(|()| add_entry(&mut merged, incoming, entry, &[], self.overwrite, now));
+            let add = |catalog: &mut Catalog| {
+                add_entry(catalog, incoming, entry, &[], self.overwrite, now)
+            };
+            let added = match self.check_later_name(&earlier, &merged, entry) {
+                Ok(()) => add(&mut merged),
+                // A conflict that not even `--replace` solves comes first.
+                Err(error) => add(&mut merged.clone()).and(Err(error)),
+            };
             let Err(error) = added else { return true };
 
             summary.failures.push(error);

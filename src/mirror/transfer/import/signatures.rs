@@ -9,10 +9,9 @@ use provender_foundation::task::run_cpu_bound;
 use provender_packages::provider::{PackageError, SignaturePolicy};
 
 use crate::catalog::{ProviderRelease, VerifiedKey};
+use crate::transfer::import::{CatalogImport, ImportPass, Importer};
 use crate::trust::{NewKeyPolicy, TrustError, TrustPolicy, verify_release};
 use crate::{Catalog, CatalogId, Entry, EntryContents, EntryId};
-
-use crate::transfer::import::{CatalogImport, ImportPass, Importer};
 
 const UNSIGNED_HINT: &str = "to get its signature, run `provender mirror ADDRESS@VERSION` for the other mirror; or take it as it is with `--accept-new-keys`, or leave it out with a `deny` block and `--config`";
 

@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 
 use futures_util::StreamExt;
 
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, shell};
 use provender_packages::report::{Action, ModuleOutcome, PackageOutcome, Summary};
 use provender_settings::RuleAction;
 
@@ -12,12 +11,9 @@ use crate::catalog::VerifiedKey;
 use crate::catalog::transfer::transferred_files;
 use crate::policy::{find_rule, outcome};
 use crate::transfer::diff::TransferDiff;
+use crate::transfer::import::{CatalogImport, ImportPass, Importer};
 use crate::trust::NewKeyPolicy;
 use crate::{Catalog, CatalogId, Entry, OmissionReason, OmittedPackages, PackageFile, Status};
-
-use crate::PackageName;
-use crate::transfer::import::{CatalogImport, ImportPass, Importer};
-use crate::transfer::receipt::ReceiptLabel;
 
 impl Importer<'_> {
     /// Returns the changes to one catalog, and the packages that the source serves but the
@@ -43,39 +39,18 @@ impl Importer<'_> {
             if self.filter.excludes(file) {
                 return Some(OmissionReason::Filtered);
             }
-            (pass.omits(file) && merged.has_removed(file)).then_some(OmissionReason::Pruned)
+            if !pass.omits(file) {
+                return None;
+            }
+
+            let was_pruned = merged.has_removed(file);
+            Some(if was_pruned { OmissionReason::Pruned } else { OmissionReason::NotExported })
         };
-        let not_exported = |file: &PackageFile, name: &PackageName| {
-            let receipt = pass.receipt().filter(|_| pass.omits(file) && !inventory.has(file))?;
-            Some(self.not_exported_error(name, receipt))
-        };
-        let diff = TransferDiff {
-            source: original,
-            destination: merged,
-            failed,
-            omission: &omission,
-            not_exported: &not_exported,
-        };
+        let diff =
+            TransferDiff { source: original, destination: merged, failed, omission: &omission };
 
         let omitted = diff.omitted();
         (addition.into_summary(pass, action), omitted)
-    }
-
-    /// The error for a package that the export leaves out because of its `receipt`, but that this
-    /// mirror has never had.
-    fn not_exported_error(&self, name: &PackageName, receipt: &ReceiptLabel) -> Diagnostic {
-        let location = self.mirror.backend().location();
-        let command =
-            shell::literal("provender mirror receipt receipt.json").option("--mirror", location);
-
-        ErrorKind::NotFound
-            .error(format!(
-                "the mirror lacks {name}, which the export leaves out because of {receipt}"
-            ))
-            .hint("import the earlier export that is missing, and then this one again")
-            .hint(format!(
-                "or run {command}, and export again on the other side with `--since receipt.json`"
-            ))
     }
 
     /// Warns about each new key of a provider that the mirror already knew. An import accepts such

@@ -177,7 +177,7 @@ fn export_whose_base_is_missing_names_its_receipt() {
     fixture.run(["mirror", "--to", "near", "--platform", "darwin_arm64", NET]).expect_code(0);
     let digest = export_delta(&fixture, "near", "far");
 
-    let outcome = import_delta(&fixture, &digest, "other").expect_code(0);
+    let outcome = import_delta(&fixture, &digest, "other").expect_code(exit_code::NOT_FOUND);
     assert!(outcome.stderr.contains("because of the receipt of `"), "{outcome}");
     fixture.run(["mirror", "verify", "--mirror", "other"]).expect_code(0);
 
@@ -218,6 +218,8 @@ fn next_export_replaces_what_verify_found_damaged() {
     transfer(&fixture, "near", "far");
 
     assert_eq!(count_exported_packages(&fixture), packages.len());
+    assert_eq!(fixture.names("far/catalogs/quarantine").len(), packages.len());
+    fs::remove_dir_all(fixture.cx.work_dir().join("far/catalogs/quarantine")).unwrap();
     assert_eq!(mirror_files(&fixture, "far"), mirror_files(&fixture, "near"));
 }
 
@@ -292,7 +294,7 @@ fn replaced_release_needs_replace() {
     --- stderr
     error: registry.example.test/acme/net 1.1.0 differs from what the mirror has: the SHA-256 for linux_amd64 is [DIGEST], not [DIGEST]
 
-    hint: after finding the cause, add `--replace` to the command that fills the mirror, as in `provender mirror --replace`
+    hint: after finding the cause, run this command again with `--replace`
     ");
     assert_eq!(mirror_files(&fixture, "far"), before);
 

@@ -75,8 +75,8 @@ fn server_hands_out_its_settings_and_the_other_packages() {
     let fixture = with_damaged_catalog();
     let server = MirrorServer::start(&fixture.cx, "mirror");
 
-    for path in ["/settings/provender.tfrc", "/settings/gitconfig", &format!("/{NET}/index.json")] {
+    for path in ["settings/provender.tfrc", "settings/gitconfig", &format!("{NET}/index.json")] {
         assert_eq!(server.get(path).status(), 200, "{path}");
     }
-    assert_eq!(server.get(&format!("/{DNS}/index.json")).status(), 500);
+    assert_eq!(server.get(&format!("{DNS}/index.json")).status(), 500);
 }

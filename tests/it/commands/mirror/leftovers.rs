@@ -75,8 +75,7 @@ fn archive_of_a_running_writer_is_neither_removed_nor_exported() {
     let fixture = with_outdated_copy();
     let (copy, lock) = start_blocked_copy(&fixture);
 
-    run_ok(&fixture, &format!("mirror {NET}@1.0.0 --to dest"));
-    run_ok(&fixture, "mirror verify dest");
+    run_ok(&fixture, "mirror verify dest --fix");
     run_ok(&fixture, "mirror copy --from dest --to third");
     assert_eq!(indexed_versions(&fixture, "third"), ["1.0.0"]);
 

@@ -267,7 +267,7 @@ fn check_names_the_pruned_packages_that_verify_requires() {
     expire_requests(&fixture);
     fixture.root_in("other", [("acme/dns", "1.0.0")]);
     fixture.mirror(["--root", "other"]).expect_code(0);
-    run_prune(&fixture, ["--root", "other", "--yes"]).expect_code(0);
+    run_prune(&fixture, ["--root", "other", "--unused-for", "90d", "--yes"]).expect_code(0);
 
     let check =
         fixture.mirror(["--root", "prod", "--check", "--json"]).expect_code(exit_code::DIFFERENCE);

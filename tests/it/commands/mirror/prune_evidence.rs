@@ -33,7 +33,8 @@ fn with_two_teams() -> Fixture {
 /// Locks and mirrors a version for a root module, long ago.
 fn require(fixture: &Fixture, root: &str, version: &str) {
     fixture.root_in(root, [("acme/net", version)]);
-    run_line(fixture, &format!("lock --root {root} --platform {LINUX}")).expect_code(0);
+    run_line(fixture, &format!("lock --root {root} --platform {LINUX} --allow-downgrade"))
+        .expect_code(0);
     run_line(fixture, &format!("mirror --root {root} --platform {LINUX} --to mirror"))
         .expect_code(0);
     expire_requests(fixture);
@@ -51,7 +52,7 @@ fn version_of_an_unread_root_module_stays_and_is_named() {
     let output = prune(&fixture, "shop", "--recursive").replace('\\', "/");
 
     let notes: Vec<_> = output.lines().filter(|line| line.contains("keep")).collect();
-    assert_snapshot!(notes.join("\n"), @"note: keeping for `data/prod`, which this run has not read: registry.example.test/acme/net 4.0.0");
+    assert_snapshot!(notes.join("\n"), @"note: keeping for data/prod, which this run has not read: registry.example.test/acme/net 4.0.0");
     assert_visible(&fixture, &["2.0.0", "3.0.0", "4.0.0"]);
 }
 

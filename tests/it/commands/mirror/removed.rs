@@ -105,7 +105,7 @@ fn offline_run_names_the_version_that_it_restores() {
 
     let outcome = run_line(&fixture, "mirror --to mirror --offline").expect_code(0);
 
-    assert!(outcome.stdout.contains("+ ") && outcome.stdout.contains("acme/net"), "{outcome}");
+    assert!(outcome.stderr.contains(&format!("+ {NET} 1.0.0")), "{outcome}");
 }
 
 #[test]

@@ -65,7 +65,7 @@ impl Stores {
         self.run("mirror --root v2 --to second");
 
         self.copy_dir("second", "denied");
-        self.run("mirror --config deny.hcl --to denied");
+        self.run("mirror --root v1 --config deny.hcl --to denied");
 
         self.tag("v3");
         self.copy_dir("second", "pruned");

@@ -88,12 +88,12 @@ fn import_names_a_lost_delta_until_it_arrives() {
     fill_near_mirror(&fixture);
     export_to_file(&fixture, "near", "second.tar");
 
-    let outcome = import(&fixture, "second.tar", "").expect_code(0);
-    assert!(outcome.stderr.contains("warning: the mirror lacks 2 packages"), "{outcome}");
-    assert!(outcome.stderr.contains("; import the earlier export"), "{outcome}");
+    let outcome = import(&fixture, "second.tar", "").expect_code(exit_code::NOT_FOUND);
+    assert!(outcome.stderr.contains("error: the mirror lacks 2 packages"), "{outcome}");
+    assert!(outcome.stderr.contains("hint: import the earlier export"), "{outcome}");
     assert_snapshot!(outcome.stdout, @"
     registry.example.test/acme/net 1.0.0, 1.1.0 for linux_amd64 are waiting for an earlier export
-    mirrored 1 provider package (1.3 KiB)
+    mirrored 1 provider package (1.3 KiB), 1 failure
     ");
 
     import(&fixture, "first.tar", "").expect_code(0);
@@ -116,7 +116,8 @@ fn repository_waits_for_the_bundle_of_a_lost_delta() {
 
     let outcome = import(&fixture, "three", "");
     assert!(outcome.stdout.contains("earlier export with missing commits"), "{outcome}");
-    assert_eq!(reasons(import(&fixture, "three", "--json")), ["not_exported"]);
+    let outcome = import(&fixture, "three", "--json").expect_code(exit_code::NOT_FOUND);
+    assert_eq!(outcome.result()["omitted"][0]["reason"], "not_exported");
     assert_eq!(installed_vpc(&fixture), "# one\n");
 
     for name in ["two", "three"] {

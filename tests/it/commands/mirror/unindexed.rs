@@ -317,5 +317,6 @@ fn invalid_index_file_stops_the_transfer_of_its_provider() {
     }
 
     assert!(!fixture.cx.work_dir().join("copy").join(OWN).exists());
-    assert!(!fixture.cx.work_dir().join("a.tar").exists());
+    let export = fs::read(fixture.cx.work_dir().join("a.tar")).unwrap();
+    assert!(!String::from_utf8_lossy(&export).contains(OWN));
 }

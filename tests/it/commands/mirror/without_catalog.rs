@@ -296,7 +296,7 @@ fn later_additions_of_the_tool_are_adopted_even_if_they_were_pruned() {
 }
 
 #[test]
-fn readers_include_unadopted_packages_and_name_external_ones() {
+fn readers_include_unadopted_packages_and_fail_for_external_ones() {
     let fixture = scripted();
     let before = fixture.names("mirror");
 
@@ -304,12 +304,16 @@ fn readers_include_unadopted_packages_and_name_external_ones() {
     assert_eq!(listed["entries"].as_array().unwrap().len(), 2);
     assert_eq!(listed["entries"][0]["adopted"], true);
 
-    let exported = fixture.run(["mirror", "export", "a.tar", "--mirror", "mirror"]).expect_code(0);
+    let exported = fixture
+        .run(["mirror", "export", "a.tar", "--mirror", "mirror"])
+        .expect_code(exit_code::NOT_FOUND);
     let digest = exported.stdout.trim();
     fixture
         .run(["mirror", "import", "a.tar", "--mirror", "imported", "--digest", digest])
         .expect_code(0);
-    let copied = fixture.run(["mirror", "copy", "--from", "mirror", "--to", "copy"]).expect_code(0);
+    let copied = fixture
+        .run(["mirror", "copy", "--from", "mirror", "--to", "copy"])
+        .expect_code(exit_code::NOT_FOUND);
 
     for (outcome, dir) in [(&exported, "imported"), (&copied, "copy")] {
         assert!(outcome.to_string().contains("1.1.0"), "{outcome}");

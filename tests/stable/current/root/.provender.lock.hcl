@@ -17,13 +17,13 @@ module "nested" {
 }
 
 module "network" {
-  source  = "https://localhost:36519/downloads/network.zip"
+  source  = "https://localhost:39859/downloads/network.zip"
   archive = "sha256:6496df6e73bbf9ec054aff1185c54d4a746461c1f92f7d3d0c4e0d1fd17bb98a"
   hash    = "h1:xgs/21ailyMVxpopVa+jSnmLcw9O+lHfHkjU6yyANU0="
 }
 
 module "vpc" {
   source = "git::https://git.example.test/vpc?ref=v1"
-  commit = "5592d453a7882725941081def59b13f81c45a83c"
+  commit = "cba38e42d8737b60a8bf3ff649ded53f52138804"
   hash   = "h1:PA9HBWeXEK6xjBzUxYB5rKJUhksSzQnGAd0baB3fc2c="
 }

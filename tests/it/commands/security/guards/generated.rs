@@ -368,7 +368,8 @@ fn forged_catalogs_break_no_rule() {
 
         let states = || sequences.iter().zip(&after).zip(&before);
         for ((sequence, full), emptied) in states() {
-            if full.digests != emptied.digests || !full.published.is_subset(&emptied.published) {
+            let is_kept = |(name, digests)| emptied.digests.get(name) == Some(digests);
+            if !full.digests.iter().all(is_kept) || !full.published.is_subset(&emptied.published) {
                 failures
                     .entry("removal keeps the digests")
                     .or_default()

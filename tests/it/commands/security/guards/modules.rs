@@ -119,11 +119,11 @@ fn stated_origin_does_not_replace_an_evicted_module() {
 }
 
 #[test]
-fn transfer_changes_the_commit_of_neither_an_evicted_nor_a_stored_module() {
+fn transfer_takes_a_commit_along_unless_the_module_is_stored() {
     let at_commit = |digit| packed_from(genuine(), "commit", &commit_id(digit));
     let evicted = at_commit('a').claim(Claim::Evicted);
 
-    for (stored, expected) in [(vec![evicted.clone()], 'a'), (vec![evicted, at_commit('b')], 'b')] {
+    for (stored, expected) in [(vec![evicted.clone()], 'c'), (vec![evicted, at_commit('b')], 'b')] {
         let ours = with_module(&stored);
 
         ours.copy(&[at_commit('c')]).expect_code(0);
@@ -152,13 +152,16 @@ fn with_evicted_module() -> (Fixture, String) {
 }
 
 #[test]
-fn evicted_module_is_packed_anew_from_its_registry_but_not_from_a_mirror() {
+fn evicted_module_with_other_bytes_comes_neither_from_its_registry_nor_from_a_mirror() {
     let (fixture, address) = with_evicted_module();
 
     run_line(&fixture, "mirror copy --from source --to mirror")
         .expect_failure(exit_code::VERIFICATION, DIFFERS);
 
-    run_line(&fixture, &format!("mirror {address}@1.0.0 --to mirror")).expect_code(0);
+    let fill = format!("mirror {address}@1.0.0 --to mirror");
+    run_line(&fixture, &fill).expect_failure(exit_code::VERIFICATION, DIFFERS);
+
+    run_line(&fixture, &format!("{fill} --replace")).expect_code(0);
     run_line(&fixture, "mirror verify mirror").expect_code(0);
 }
 

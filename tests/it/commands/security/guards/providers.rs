@@ -99,7 +99,7 @@ fn platform_in_another_case_is_refused_beside_a_stored_or_evicted_one() {
             let before = ours.packages();
 
             ours.copy(&[Record::provider("1.0.0", &[(platform, "other")])])
-                .expect_failure(exit_code::VERIFICATION, "differ only in case");
+                .expect_failure(exit_code::VERIFICATION, "its platform is spelled");
 
             assert_eq!(ours.packages(), before, "{claim:?} {platform}");
         }
