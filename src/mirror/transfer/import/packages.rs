@@ -1,25 +1,23 @@
 //! Verifies the packages of a transfer, and stores them before their catalog lists them.
 
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use futures_util::{StreamExt, stream};
 use tokio::sync::Semaphore;
 
 use provender_foundation::archive::hash_zip;
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint};
 use provender_foundation::fs::{ConfinedPath, TempFile, copy_hashed_to};
 use provender_foundation::task::{run_blocking, run_cpu_bound};
+use provender_protocols::git::GitClient;
 
 use crate::adopt::SourceMirror;
-use crate::catalog::ProviderPackage;
-use crate::transfer::export_file::ExportFile;
-use crate::{EntryContents, EntryId, Overwrite, PackageFile};
-
-use crate::catalog::{Repository, replaced_error};
+use crate::catalog::{ProviderPackage, Repository, replaced_error};
 use crate::git::{RepositoryCopy, stored_repository, suspect_refs};
+use crate::transfer::export_file::ExportFile;
 use crate::transfer::import::{CatalogImport, ImportPass, Importer};
-use provender_protocols::git::GitClient;
-use std::path::PathBuf;
+use crate::{Catalog, EntryContents, EntryId, Overwrite, PackageFile};
 
 const DAMAGED_SOURCE_HINT: &str = "the other mirror is damaged or was changed; after finding the cause, its operator can run `provender mirror verify --mirror MIRROR --fix`";
 
@@ -103,21 +101,42 @@ impl Importer<'_> {
         }
 
         let Some(git) = &self.git else {
-            if self.overwrite == Overwrite::Refuse
-                && let Some((name, _)) = suspect_refs(&addition.snapshot.catalog, planned).pop()
-            {
-                let message =
-                    format!("cannot tell whether its new ref `{name}` hides a stored one");
-                let error = ErrorKind::Local.error(message).hint("install `git`");
-                return addition.fail(vec![(id, error)]);
-            }
-            return tracing::warn!("cannot check the refs of repositories without `git`");
+            tracing::warn!("cannot check the refs of repositories without `git`");
+            return self.refuse_suspect_refs(addition, "install `git`".into());
         };
+
         match self.checked_refs(git, addition).await {
             Ok(repository) => {
-                addition.incoming.accept_verified(EntryContents::Repository(repository))
+                addition.incoming.accept_verified(EntryContents::Repository(repository));
             }
-            Err(error) => addition.fail(vec![(id, error)]),
+            Err(error) => match self.stored_damage(git, &addition.snapshot.catalog).await {
+                None => addition.fail(vec![(id, error)]),
+                // The source is not to blame, and its commits will be needed after the repair.
+                Some(damage) => {
+                    addition.summary.failures.push(damage);
+                    self.refuse_suspect_refs(addition, self.mirror.repair_hint());
+                }
+            },
+        }
+    }
+
+    /// The error of a listed repository that git cannot open, even without the transfer's changes.
+    async fn stored_damage(&self, git: &GitClient, stored: &Catalog) -> Option<Diagnostic> {
+        stored.get(&EntryId::Source).filter(|entry| entry.status().is_listed())?;
+
+        let error = RepositoryCopy::open(git, self.mirror, stored).await.err()?;
+        (error.kind() == ErrorKind::Verification).then_some(error)
+    }
+
+    /// For a repository that cannot be opened: fails its entry if a new ref may hide a stored one.
+    fn refuse_suspect_refs(&self, addition: &mut CatalogImport, hint: Hint) {
+        if self.overwrite == Overwrite::Refuse
+            && let Some(planned) = stored_repository(&addition.merged)
+            && let Some((name, _)) = suspect_refs(&addition.snapshot.catalog, planned).pop()
+        {
+            let message = format!("cannot tell whether its new ref `{name}` hides a stored one");
+            let error = ErrorKind::Verification.error(message).hint(hint);
+            addition.fail(vec![(EntryId::Source, error)]);
         }
     }
 

@@ -7,12 +7,13 @@ use provender_test_support::exit_code;
 use provender_test_support::fixtures::air_gap::{indexed_versions, mirrored_archive};
 use provender_test_support::fixtures::basic::{Fixture, edit_json, only_file, run_line};
 use provender_test_support::fixtures::module_mirror::{
-    mirror_source, mirrored_file, registry_with_app_module, tagged_repository,
+    commit_changes, mirror_source, mirrored_file, registry_with_app_module, tagged_repository,
 };
 use provender_test_support::fixtures::names::{HOST, LINUX, MACOS, NET};
 use provender_test_support::oci::{OciAuth, TestOciRegistry};
 use provender_test_support::process::{RunningProcess, pause_polling};
 use provender_test_support::provider::ProviderSpec;
+use provender_test_support::repository::git;
 use provender_test_support::{Reply, When, tree};
 use serde_json::json;
 
@@ -192,6 +193,30 @@ fn ref_without_its_objects_is_not_copied_and_is_repaired() {
     );
     run_ok(&fixture, "mirror verify mirror --fix");
     assert_eq!(mirrored_file(&fixture, &source, "main.tf"), "# genuine");
+}
+
+#[test]
+fn destination_with_a_broken_ref_takes_new_commits_and_is_named() {
+    let fixture = registry_with_app_module();
+    let source = tagged_repository(&fixture, "lib", &[("main.tf", "# first")]);
+    mirror_source(&fixture, &format!("{source}?ref=v1"), &[]).expect_code(0);
+    run_ok(&fixture, "mirror copy --from mirror --to ours");
+    let catalog = only_file(&fixture.cx.work_dir().join("ours/catalogs/git"), ".json");
+    edit_json(&catalog, |catalog| {
+        catalog["entries"][0]["contents"]["repository"]["refs"]["refs/tags/x"] =
+            json!("1".repeat(40));
+    });
+
+    fixture.cx.write("lib/main.tf", "# second");
+    commit_changes(&fixture.cx.path("lib"));
+    git(&fixture.cx.path("lib"), &["tag", "v2"]);
+    mirror_source(&fixture, &format!("{source}?ref=v2"), &[]).expect_code(0);
+
+    let outcome = run_line(&fixture, "mirror copy --from mirror --to ours")
+        .expect_failure(exit_code::VERIFICATION, "is damaged");
+
+    assert!(!outcome.stderr.contains("the other mirror"), "{outcome}");
+    assert!(fs::read_to_string(catalog).unwrap().contains("refs/tags/v2"));
 }
 
 /// A bucket with a copy of `source`, and the command that removes everything from it.

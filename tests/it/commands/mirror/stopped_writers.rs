@@ -177,11 +177,11 @@ fn publish_is_finished_by_the_next_run() {
 
 #[test]
 fn prune_is_finished_by_the_next_run() {
-    let prune = ["v2", "v1"].map(|root| {
-        format!("mirror prune --root v2 --root {root} --unused-for 0 --grace 0 --yes --mirror")
-    });
+    let next =
+        ["mirror prune --root v2 --unused-for 0 --grace 0 --yes --mirror", "mirror --root v1 --to"];
+    let next = next.map(str::to_owned);
 
-    Stores::new().stop_at_each_write("second", &prune[0], &prune);
+    Stores::new().stop_at_each_write("second", &next[0], &next);
 }
 
 #[test]
