@@ -30,7 +30,7 @@ pub fn tag_statuses(catalog: &Catalog, rules: &ReleaseRules) -> TagStatuses {
     // The status of the entry covers a repository that is denied as a whole.
     let is_denial = |rule: &&Rule| rule.action == RuleAction::Deny;
     if !rules.blocks().any(|rule| rule.names_repository(source))
-        || rules.repository_rule(source).filter(is_denial).is_some()
+        || rules.repository_rule(source).as_ref().is_some_and(is_denial)
     {
         return statuses;
     }

@@ -4,8 +4,10 @@ use provender_configuration::{RootModule, RootModuleKind, find_backend_host};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint, Suggestion, hint, shell};
 use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::provider::LockMode;
+use provender_packages::report::{SilentReporter, Summary, WriteMode};
 
 use crate::DependencyScope;
+use crate::candidates::suggest_replacements;
 use crate::exec::audit::DependencySnapshot;
 use crate::exec::denied::{LockedProviders, denial_errors, provider_denials};
 use crate::exec::gate::{ShimCheck, check_modules};
@@ -15,7 +17,8 @@ use crate::exec::lock_sync::LockFileSync;
 use crate::exec::unit_source::download_hint;
 use crate::exec::working_dir::WorkingDir;
 use crate::list::installed_versions;
-use crate::roots::read_locks;
+use crate::lock::LockOptions;
+use crate::roots::{ConfiguredRoot, read_locks};
 
 /// Stops the tool if one of the `selection` of providers in `dir` is denied. Blocks the thread.
 pub(super) fn check_providers(
@@ -91,6 +94,10 @@ impl CallInstaller<'_> {
             errors = denial_errors(&self.root, &self.context.policy().rules);
         }
         if !errors.is_empty() {
+            // `upgrade` edits a unit and not its working copy, and a saved plan takes no request.
+            if unit.is_none() && mode == ShimCheck::Full {
+                errors = Box::pin(self.with_replacements(errors)).await;
+            }
             return Ok(NextStep::Stop(errors));
         }
 
@@ -99,6 +106,20 @@ impl CallInstaller<'_> {
             Some(unit) => self.refresh_providers(dir, unit).await,
             None => Ok(NextStep::run_tool(Vec::new())),
         }
+    }
+
+    /// Fills in the versions in the hints of the denials among `errors`.
+    async fn with_replacements(&self, errors: Vec<Diagnostic>) -> Vec<Diagnostic> {
+        let context = &self.context;
+        let Ok(clients) = context.clients(FetchRules::RESOLVE) else { return errors };
+        let cache = context.existing_cache();
+        let downloader = clients.downloader(&SilentReporter, cache.as_ref());
+
+        let roots = [ConfiguredRoot::new(&clients, self.root.clone())];
+        let options = LockOptions::new(context, WriteMode::DryRun);
+        let mut results = [Ok(Summary { failures: errors, ..Summary::default() })];
+        suggest_replacements(&downloader, &roots, options, &mut results).await;
+        results.into_iter().flatten().flat_map(Summary::into_errors).collect()
     }
 
     /// Keeps `cache gc` from deleting the packages of a job that only plans or applies. Blocks the

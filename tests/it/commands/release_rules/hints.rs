@@ -65,6 +65,21 @@ fn hint_names_the_nearest_release_that_can_replace_a_denied_one() {
     }
 }
 
+#[cfg(unix)]
+#[test]
+fn shim_names_the_replacement_before_a_plan() {
+    let fixture = fixture();
+    provender_test_support::fixtures::basic::write_program(&fixture, "bin/terraform", "");
+    fixture.root([("acme/net", "1.2.0")]);
+    fixture.run(["install"]).expect_code(0);
+    deny_labels(&fixture, &["net@1.2.0"]);
+
+    let outcome = fixture.run(["exec", "--", "terraform", "plan"]);
+
+    fixture.cx.run(hinted_command(&outcome).split(' ')).expect_code(0);
+    assert!(fixture.cx.read("main.tf").contains("1.1.0"));
+}
+
 #[test]
 fn one_command_replaces_a_provider_and_a_module() {
     let fixture = fixture();
