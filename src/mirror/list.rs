@@ -90,7 +90,7 @@ pub async fn list(
     while let Some(catalog) = catalogs.next().await {
         match catalog {
             Ok(catalog) => {
-                catalog.entries().for_each(|entry| listing.add(&catalog, entry, Action::Kept))
+                catalog.entries().for_each(|entry| listing.add(&catalog, entry, Action::Kept));
             }
             Err(error) => listing.summary.failures.push(error),
         }

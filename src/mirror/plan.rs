@@ -300,7 +300,7 @@ mod tests {
     /// The files of a catalog whose index is written.
     fn indexed(catalog: &Catalog) -> ObservedFiles {
         let packages = catalog.entries().flat_map(|entry| entry.files(&catalog.id));
-        let listed = catalog.entries().filter(|entry| entry.status.is_listed());
+        let listed = catalog.entries().filter(|entry| entry.status().is_listed());
         let index = listed.flat_map(|entry| entry_files(catalog, entry)).chain(list_files(catalog));
         let index = index.map(|file| (file.path, observe(&file.bytes)));
         packages.map(|file| (file.path, observe(PACKAGE))).chain(index).collect()

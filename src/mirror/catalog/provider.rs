@@ -125,7 +125,7 @@ impl ProviderRelease {
     /// The platforms in the publisher's checksums, and the stored ones. `None` without checksums,
     /// or if their file names do not show the platforms.
     pub(crate) fn published_platforms(&self, addr: &ProviderAddr) -> Option<BTreeSet<Platform>> {
-        let mut platforms = BTreeSet::from_iter(self.checksums.separate_platforms().cloned());
+        let mut platforms: BTreeSet<_> = self.checksums.separate_platforms().cloned().collect();
         if let ChecksumsLayout::Joint(checksums) = &self.checksums {
             for name in Shasums::parse(&checksums.document).digests().into_keys() {
                 let parsed = parse_packed_name(&String::from_utf8_lossy(name), addr.ty());

@@ -100,7 +100,7 @@ async fn dangling_refs(
     for (name, object) in &stored.refs {
         match git.fetch_objects(&mut copy.repository, source, &[object.clone()].into()).await {
             Err(error @ GitError::Failed { .. }) => {
-                tracing::info!("cannot fetch `{name}`: {error}")
+                tracing::info!("cannot fetch `{name}`: {error}");
             }
             result => result?,
         }

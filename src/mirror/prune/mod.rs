@@ -275,7 +275,7 @@ async fn plan(
             match step {
                 PruneAction::KeepAdopted => plan.report.kept_adopted += 1,
                 PruneAction::KeepWithdrawn => {
-                    plan.report.kept_withdrawn.push(catalog.entry_name(entry))
+                    plan.report.kept_withdrawn.push(catalog.entry_name(entry));
                 }
                 PruneAction::KeepForOthers => {
                     for name in retention.unread_requesters(&catalog.id, entry) {

@@ -244,7 +244,7 @@ impl<'a> UncatalogedVerifier<'a> {
         for file in files {
             match file {
                 Ok(path) if path.ancestors().any(|dir| known.contains(dir)) => {}
-                Ok(path) => self.report_file(root, path),
+                Ok(path) => self.report_file(root, &path),
                 Err(error) => self.fail(error.into()),
             }
         }
@@ -252,14 +252,14 @@ impl<'a> UncatalogedVerifier<'a> {
         Ok(())
     }
 
-    fn report_file(&mut self, root: &Path, path: PathBuf) {
+    fn report_file(&mut self, root: &Path, path: &Path) {
         let location = PathBuf::from(self.request.mirror.backend().location());
         if path.strip_prefix(root).is_ok_and(|name| self.explained.contains(&location.join(name))) {
             return;
         }
 
         let finding = Finding::new(FindingKind::UnexpectedFile, FindingSubject::default());
-        self.results.findings.push(finding.at(&path));
+        self.results.findings.push(finding.at(path));
     }
 
     /// Withdraws the findings for files that the catalog checks took for unexpected,

@@ -2,8 +2,6 @@
 
 use std::sync::Arc;
 
-use futures_util::StreamExt;
-
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::task::run_cpu_bound;
 use provender_packages::provider::{PackageError, SignaturePolicy};
@@ -151,5 +149,5 @@ fn is_unchanged(entry: &Entry, stored: &Catalog, merged: &Catalog) -> bool {
     let id = entry.id();
 
     entry.signing_keys().into_iter().all(|key| stored.keys().get(key).is_some())
-        && stored.get(&id).map(|old| old.contents()) == merged.get(&id).map(|new| new.contents())
+        && stored.get(&id).map(Entry::contents) == merged.get(&id).map(Entry::contents)
 }

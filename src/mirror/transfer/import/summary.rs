@@ -2,8 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use futures_util::StreamExt;
-
 use provender_packages::report::{Action, ModuleOutcome, PackageOutcome, Summary};
 use provender_settings::RuleAction;
 
@@ -110,7 +108,7 @@ impl CatalogImport {
 
         for entry in self.incoming.entries() {
             let Some(merged) = self.merged.get(&entry.id()) else { continue };
-            let earlier = self.snapshot.catalog.get(&entry.id()).map(|stored| stored.status());
+            let earlier = self.snapshot.catalog.get(&entry.id()).map(Entry::status);
             if !merged.status().is_listed() {
                 let is_new = earlier != Some(merged.status());
                 self.summary.policy.extend(is_new.then(|| {
