@@ -26,6 +26,8 @@ pub(super) struct GitIndexFiles {
     pub(super) ignored: Vec<PathBuf>,
     /// The tracked files that were changed or deleted since the commit.
     pub(super) changed: Vec<PathBuf>,
+    /// The files that git neither tracks nor ignores.
+    pub(super) untracked: Vec<PathBuf>,
 }
 
 impl PublishedRepository {
@@ -70,6 +72,10 @@ impl PublishedRepository {
                 }
                 tracked.files.push(relative);
             }
+
+            let untracked = work_tree.untracked_files(&listed).await;
+            let untracked = untracked.context("cannot list the files that git does not track")?;
+            tracked.untracked.extend(untracked.iter().map(|path| prefix.join(path)));
 
             let changed = changed_files(&work_tree, &listed).await;
             let changed = changed.iter().filter_map(|path| path.strip_prefix(dir).ok());

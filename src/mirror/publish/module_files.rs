@@ -9,7 +9,7 @@ use unicode_normalization::UnicodeNormalization as _;
 use provender_configuration::is_configuration_file;
 use provender_foundation::address::{PackageSubdir, normalize_file_name};
 use provender_foundation::archive::{ModuleLimits, PackedFiles};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay as _};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay as _, shell};
 use provender_foundation::fs::{
     ConfinedPath, DiskError, canonicalize, is_temp_name, to_slash_string,
 };
@@ -175,7 +175,38 @@ impl ModuleSelection {
 
         self.tracked = Some(with_parents(&tracked.files));
         self.ignored = with_parents(&tracked.ignored);
+        self.check_untracked(&tracked.untracked)?;
+
         Ok(checkout.source(Some(!changed.is_empty())).await)
+    }
+
+    /// Fails if the package would lack configuration only because nobody has run `git add`. The module
+    /// would differ from the one that its author has tested, and a version is published only once.
+    fn check_untracked(&self, untracked: &[PathBuf]) -> Result<(), Diagnostic> {
+        let is_left_out = |path: &&PathBuf| {
+            matches!(
+                self.decide(path, false),
+                FileDecision::SkipAndReport(ExclusionReason::Untracked)
+            )
+        };
+        // The tools skip hidden files, and hidden directories hold caches, such as Terragrunt's.
+        let is_configuration = |name: &String| {
+            is_configuration_file(name) && !name.split('/').any(|part| part.starts_with('.'))
+        };
+
+        let names = untracked.iter().filter(is_left_out).map(|path| to_name(path));
+        let names: Vec<String> = names.filter(is_configuration).collect();
+        let Some(first) = names.first() else { return Ok(()) };
+
+        Err(invalid(format!(
+            "the package would lack configuration that git does not track: {}",
+            name_list(&names)
+        ))
+        .hint(format!(
+            "to publish a file, add it to git, or pass {}",
+            shell::option("--include", first)
+        ))
+        .hint("to leave it out, name it in `.gitignore` or `.terraformignore`"))
     }
 
     /// The files of the package, and those that are left out. Blocks the thread.

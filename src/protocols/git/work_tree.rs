@@ -24,6 +24,9 @@ const MAX_FILE_BYTES: u64 = 256 << 20;
 /// The settings of the checkout that decide whether a file has changed. None of them is a command.
 const COMPARISON_KEYS: [&str; 4] = ["core.filemode", "core.autocrlf", "core.eol", "core.symlinks"];
 
+/// The settings of the checkout that decide whether a file is ignored. Neither is a command.
+const IGNORE_KEYS: [&str; 2] = ["core.excludesfile", "core.ignorecase"];
+
 /// A checkout that is open for reading.
 #[derive(Debug)]
 pub struct WorkTree {
@@ -91,6 +94,18 @@ impl WorkTree {
         Ok(records.split_terminator('\0').filter_map(parse_tracked_file).collect())
     }
 
+    /// The files below the absolute path `dir` that git neither tracks nor ignores, relative to it.
+    ///
+    /// Fails if git cannot run or cannot read the checkout's index.
+    pub async fn untracked_files(&self, dir: &Path) -> Result<Vec<PathBuf>, GitError> {
+        let settings = self.settings(&IGNORE_KEYS).await?;
+        let mut arguments: Vec<&str> = settings.iter().flat_map(|line| ["-c", line]).collect();
+        arguments.extend(["ls-files", "-z", "--others", "--exclude-standard"]);
+        let output = self.git(dir, &arguments, GitInput::Nothing).await?;
+
+        Ok(String::from_utf8_lossy(&output).split_terminator('\0').map(PathBuf::from).collect())
+    }
+
     /// The checked-out commit; `None` before the first one.
     ///
     /// Fails if `HEAD` is unreadable, or git cannot read the repository.
@@ -110,11 +125,7 @@ impl WorkTree {
         self.copy_head()?;
 
         let mut settings = self.workspace.disabled_filters.clone();
-        for (key, value) in self.config().await? {
-            if COMPARISON_KEYS.contains(&key.as_str()) {
-                settings.push(format!("{key}={}", value.expose()));
-            }
-        }
+        settings.extend(self.settings(&COMPARISON_KEYS).await?);
 
         let mut arguments: Vec<&str> = settings.iter().flat_map(|line| ["-c", line]).collect();
         arguments.extend(["status", "--porcelain", "-z", "--no-renames", "--untracked-files=no"]);
@@ -153,6 +164,13 @@ impl WorkTree {
         }
 
         self.workspace.capture_output(&mut command, CommandKind::Local, input).await
+    }
+
+    /// The checkout's values for `keys`, as `KEY=VALUE`.
+    async fn settings(&self, keys: &[&str]) -> Result<Vec<String>, GitError> {
+        let entries =
+            self.config().await?.into_iter().filter(|(key, _)| keys.contains(&key.as_str()));
+        Ok(entries.map(|(key, value)| format!("{key}={}", value.expose())).collect())
     }
 
     /// The checkout's own settings, read as data.

@@ -302,3 +302,34 @@ fn own_module_is_found_in_any_case() {
         run_words(&cx, &format!("-C {dir} install --no-cache --mirror {mirror}")).expect_code(0);
     }
 }
+
+#[test]
+fn untracked_configuration_is_refused_unless_something_decides_about_it() {
+    for (untracked, rule_file, option, is_refused) in [
+        ("new.tf", "", "", true),
+        ("modules/new/main.tofu", "", "", true),
+        ("new.tf", "", "--include new.tf", false),
+        ("modules/new/main.tf", "", "--include modules", false),
+        ("new.tf", "vpc/.terraformignore", "", false),
+        ("override.tf", ".gitignore", "", false),
+        ("override.tf", ".git/info/exclude", "", false),
+        ("notes.md", "", "", false),
+        (".terragrunt-cache/x/main.tf", "", "", false),
+    ] {
+        let cx = publisher_context();
+        git(&cx.work_dir(), &["init"]);
+        git(&cx.work_dir(), &["add", "."]);
+        git(&cx.work_dir(), &["commit", "-m", "first"]);
+        write_files(&cx, untracked);
+        if !rule_file.is_empty() {
+            cx.write(rule_file, untracked);
+        }
+
+        let publish = || run_words(&cx, &format!("publish {VPC}@1.0.0 vpc --mirror m {option}"));
+        if is_refused {
+            publish().expect_failure(exit_code::VERIFICATION, &format!("`--include {untracked}`"));
+            git(&cx.work_dir(), &["add", "vpc"]);
+        }
+        publish().expect_code(0);
+    }
+}
