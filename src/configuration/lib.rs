@@ -26,6 +26,7 @@ mod module_walk;
 mod root_kind;
 mod root_module;
 mod scan;
+mod stack_catalogs;
 mod state;
 mod state_address_mode;
 mod terragrunt;
@@ -54,6 +55,7 @@ pub use scan::{
     clear_parse_cache, find_unpaired_tofu_file, has_unread_tests, is_configuration_file,
     is_override_file, literal_call_sources, scan_module,
 };
+pub use stack_catalogs::StackCatalogs;
 pub use state::{
     STATE_FILE, read_state_providers, read_workspace_providers, saved_backend_type, state_files,
 };

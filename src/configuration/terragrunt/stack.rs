@@ -98,10 +98,22 @@ impl Stack {
         repository: ReadRoot,
         environment: &UnitEnvironment,
     ) -> Self {
+        // The tool is arbitrary, because both parse local sources alike.
+        Self::read_for(Tool::Tofu, dir, run_dir, repository, environment)
+    }
+
+    /// Like [`Self::read`], with the remote sources as `tool` understands them.
+    pub(crate) fn read_for(
+        tool: Tool,
+        dir: &Path,
+        run_dir: &Path,
+        repository: ReadRoot,
+        environment: &UnitEnvironment,
+    ) -> Self {
         let read = || {
             let file = TerragruntFile::read(&dir.join(STACK_FILE), &repository).ok()?;
             let context = UnitContext::new(run_dir, &repository, environment);
-            Some(read_members(&Scope::new(&context, file.into())))
+            Some(read_members(&Scope::new(&context, file.into()), tool))
         };
 
         let members = with_large_stack(read).ok().flatten().unwrap_or_else(|| {
@@ -126,6 +138,21 @@ impl Stack {
             };
             Some(Template { dir, copy })
         })
+    }
+
+    /// The sources that may be on another machine, except those of disabled blocks. Each comes with the
+    /// `TYPE.LABEL` of its block, unless its file cannot be read.
+    pub(crate) fn remote_sources(&self) -> impl Iterator<Item = (Option<&str>, &UnitSource)> {
+        let enabled = self.members.iter().filter(|member| !matches!(member.dir, Ok(None)));
+        let remote = enabled.filter(|member| member.source.local_dir().is_none());
+        remote.map(|member| (member.name.as_deref(), &member.source))
+    }
+
+    /// Whether the real path `dir` is among what this stack generates.
+    pub(crate) fn generates(&self, dir: &Path) -> bool {
+        let paths = self.members.iter().filter_map(|member| member.dir.as_ref().ok()?.as_deref());
+        let mut paths = paths.chain([Path::new(GENERATED_UNITS_DIR)]);
+        paths.any(|path| dir.starts_with(fs::normalize_path(&self.dir.join(path))))
     }
 
     /// The worst status among the stack's generated units and stacks. For a member whose path
@@ -166,10 +193,9 @@ impl Stack {
 }
 
 impl StackMember {
-    fn read(scope: &Scope<'_>, name: &str, block: &Expressions) -> Self {
-        // The tool is arbitrary: only local sources matter here, and both tools parse them alike.
+    fn read(scope: &Scope<'_>, name: &str, block: &Expressions, tool: Tool) -> Self {
         let source = scope.text(name, block, "source", 0).and_then(|text| {
-            UnitSource::parse(text.as_deref().unwrap_or_default(), scope.context, Tool::Tofu)
+            UnitSource::parse(text.as_deref().unwrap_or_default(), scope.context, tool)
         });
         Self {
             name: Some(name.to_owned()),
@@ -184,18 +210,18 @@ impl StackMember {
 }
 
 /// The blocks of a stack file, of the files that it includes, and of its autoinclude file.
-fn read_members(scope: &Scope<'_>) -> Vec<StackMember> {
+fn read_members(scope: &Scope<'_>, tool: Tool) -> Vec<StackMember> {
     let mut files = vec![Ok(scope.clone())];
     for (label, block) in &scope.file.includes {
         files.push(scope.include_path(label, block, 0).and_then(|path| scope.included(&path)));
     }
-    let mut members: Vec<_> = files.into_iter().flat_map(file_members).collect();
+    let mut members: Vec<_> = files.into_iter().flat_map(|file| file_members(file, tool)).collect();
 
     // As in Terragrunt 1.1, a block of the autoinclude file replaces the whole block of the same
     // type and label, including its `path`.
     let autoinclude = scope.absolute(STACK_AUTOINCLUDE_FILE);
     if autoinclude.exists() {
-        for added in file_members(scope.included(&autoinclude)) {
+        for added in file_members(scope.included(&autoinclude), tool) {
             members.retain(|member| member.name != added.name);
             members.push(added);
         }
@@ -205,11 +231,11 @@ fn read_members(scope: &Scope<'_>) -> Vec<StackMember> {
 }
 
 /// The blocks of one file. An unknown member stands for those of a file that cannot be read.
-fn file_members(file: Result<Scope<'_>, EvalError>) -> Vec<StackMember> {
+fn file_members(file: Result<Scope<'_>, EvalError>, tool: Tool) -> Vec<StackMember> {
     match file {
         Ok(scope) => {
             let blocks = scope.file.members.iter();
-            blocks.map(|(name, block)| StackMember::read(&scope, name, block)).collect()
+            blocks.map(|(name, block)| StackMember::read(&scope, name, block, tool)).collect()
         }
         Err(error) => vec![StackMember::unknown(error)],
     }

@@ -49,7 +49,8 @@ pub(crate) struct MirrorRequirements<'g> {
     pub(crate) providers: Vec<ProviderRequirement>,
     /// The entries of each lock file that have hashes for `providers`.
     pub(crate) locks: Vec<ParsedLockFile>,
-    /// The modules of root modules. Each says whether its package was available.
+    /// The modules of root modules, and the catalogs of their stacks. Each says whether its package was
+    /// available.
     pub(crate) calls: Vec<(&'g NamedRoot, ResolvedCall)>,
     /// The packages of all modules, and the failures of the named ones.
     pub(crate) modules: MirroredModules,

@@ -1,6 +1,8 @@
 //! Reads root modules, and the modules that they need.
 
-use provender_configuration::{ParsedPackages, RootModule, UnitSource, UnresolvedCall};
+use provender_configuration::{
+    ParsedPackages, RootModule, StackCatalogs, UnitSource, UnresolvedCall,
+};
 use provender_foundation::address::{CallKey, ModuleSource, Tool};
 use provender_foundation::diagnostic::{
     Diagnostic, ErrorKind, Location, Suggestion, UserDisplay, hint, with_causes,
@@ -14,6 +16,7 @@ use crate::resolve::driver::{Batch, RootBatcher};
 use crate::resolve::modules::{
     HashedModule, ModuleReadOptions, ModuleResult, ModuleTree, resolve_trees,
 };
+use crate::resolve::options::ModuleReadMode;
 use crate::resolve::overrides::VersionOverrides;
 use crate::resolve::parsed_root::ParsePurpose;
 use crate::resolve::required_packages::RequiredPackages;
@@ -54,6 +57,7 @@ pub async fn find_required_packages(
 ) -> Vec<RequiredPackages> {
     let mut all = Vec::new();
     let mut unreached = Vec::new();
+    let mut catalogs = StackCatalogs::default();
 
     for (index, (root, resolved)) in roots.iter().zip(resolve(roots, reading).await).enumerate() {
         let (mut required_packages, modules) = match resolved {
@@ -80,6 +84,17 @@ pub async fn find_required_packages(
             }
         }
 
+        // No provider depends on a catalog, so only a run that wants the modules needs it.
+        if reading.files == ModuleReadMode::Mirrored {
+            for call in catalogs.take_for(&root.module) {
+                if reading.is_direct(&call.source, None) {
+                    required_packages.direct_modules.push(call.source.id().as_str().to_owned());
+                } else {
+                    unreached.push(ModuleJob { tree_index: index, ..ModuleJob::new(call, None) });
+                }
+            }
+        }
+
         for error in
             required_packages.unknown.iter_mut().chain(&mut required_packages.unknown_modules)
         {
@@ -89,7 +104,7 @@ pub async fn find_required_packages(
     }
 
     let mut entries =
-        LockedPackageLoader { required_packages: &mut all, jobs: Some(unreached), reading };
+        UnreadPackageLoader { required_packages: &mut all, jobs: Some(unreached), reading };
     Box::pin(visit_modules(vec![reading.visit(&mut entries)], reading.jobs)).await;
     all
 }
@@ -183,6 +198,7 @@ fn derive_required_packages(
     let required_packages = RequiredPackages {
         providers,
         modules,
+        catalogs: Vec::new(),
         direct_modules,
         may_call_any_module,
         stale_providers,
@@ -262,15 +278,15 @@ fn parse_source(text: &str, has_version: bool, tool: Tool) -> Option<ModuleSourc
     source.ok().filter(|source| !matches!(source, ModuleSource::Local(_)))
 }
 
-/// Asks the loader for the packages of lock entries. They need not be read, since the lock files
-/// list what they call and require.
-struct LockedPackageLoader<'v> {
+/// Asks the loader for the packages of lock entries and catalogs. They need not be read, since lock
+/// files and generated units show what they call and require.
+struct UnreadPackageLoader<'v> {
     required_packages: &'v mut [RequiredPackages],
     jobs: Option<Vec<ModuleJob>>,
     reading: ModuleReadOptions<'v>,
 }
 
-impl ModuleVisitor for LockedPackageLoader<'_> {
+impl ModuleVisitor for UnreadPackageLoader<'_> {
     type Module = Option<HashedModule>;
     type Error = ModuleInstallError;
 
@@ -284,6 +300,7 @@ impl ModuleVisitor for LockedPackageLoader<'_> {
 
     async fn record(&mut self, job: ModuleJob, result: ModuleResult) {
         let ModuleJob { tree_index, call, version, locked, .. } = job;
+        let is_catalog = locked.is_none();
         let locked_commit = locked.and_then(|locked| locked.identity.commit().cloned());
 
         let package = match result {
@@ -291,14 +308,15 @@ impl ModuleVisitor for LockedPackageLoader<'_> {
             Ok(None) => CallPackage::Unread,
             Err(error) => {
                 let mismatch = error.mismatch().cloned().map(Box::new);
-                let context =
-                    format!("cannot {} the locked module `{}`", self.reading.verb, call.key);
+                let kind = if is_catalog { "the catalog of" } else { "the locked module" };
+                let context = format!("cannot {} {kind} `{}`", self.reading.verb, call.key);
                 CallPackage::Failed { error: Diagnostic::from(error).context(context), mismatch }
             }
         };
 
         let module =
             ResolvedCall { call, version, installed: None, newer: None, package, locked_commit };
-        self.required_packages[tree_index].modules.push(module);
+        let RequiredPackages { modules, catalogs, .. } = &mut self.required_packages[tree_index];
+        if is_catalog { catalogs } else { modules }.push(module);
     }
 }

@@ -35,6 +35,9 @@ pub struct RequiredPackages {
     /// The calls, then the lock entries that no call has reached. Each says whether the loader
     /// had its package.
     pub modules: Vec<ResolvedCall>,
+    /// The catalogs of the Terragrunt stacks that have generated the root module, unless an earlier one has
+    /// them. Their files are templates, so they are not read as modules.
+    pub catalogs: Vec<ResolvedCall>,
     /// The sources of the modules that are not in `modules` because `direct` matches them, without
     /// secrets.
     pub direct_modules: Vec<String>,

@@ -1,0 +1,90 @@
+//! The catalogs of Terragrunt stacks: the packages from which `stack generate` takes its templates.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+
+use provender_foundation::address::{CallKey, ModuleSource, SourceAuthor};
+use provender_foundation::diagnostic::{Location, UserDisplay as _};
+use provender_foundation::fs::{self, ReadRoot};
+
+use crate::module_walk::UnresolvedCall;
+use crate::root_module::{RootModule, RootModuleKind};
+use crate::terragrunt::{STACK_FILE, Stack, UnitSource, has_stack_file};
+
+/// Finds the catalogs of the stacks that have generated a run's units, and reads each stack once.
+#[derive(Default)]
+pub struct StackCatalogs {
+    /// The stacks by their real paths; `None` once their catalogs were returned.
+    stacks: BTreeMap<PathBuf, Option<Stack>>,
+}
+
+impl StackCatalogs {
+    /// A call for each catalog of the stacks that have generated `root`, unless an earlier root module has
+    /// led to that stack. Terragrunt generates a stack as a whole, so the catalogs of its other units
+    /// count, too. Warns about a source that cannot be computed. Blocks the thread.
+    pub fn take_for(&mut self, root: &RootModule) -> Vec<UnresolvedCall> {
+        let RootModuleKind::Unit(environment) = &root.kind else { return Vec::new() };
+        let Ok(unit_dir) = fs::canonicalize(&root.dir) else { return Vec::new() };
+
+        let mut calls = Vec::new();
+        for dir in unit_dir.ancestors().skip(1).filter(|dir| has_stack_file(dir)) {
+            let read =
+                || Some(Stack::read_for(root.tool, dir, dir, read_root(dir, root), environment));
+            let known = self.stacks.entry(dir.to_owned()).or_insert_with(read);
+
+            if let Some(stack) = known.take_if(|stack| stack.generates(&unit_dir)) {
+                calls.extend(catalog_calls(&stack, &dir.join(STACK_FILE), root));
+            }
+        }
+
+        calls
+    }
+}
+
+/// The files that the stack in `dir` may read. Outside a repository, those of its unit may not include it.
+fn read_root(dir: &Path, unit: &RootModule) -> ReadRoot {
+    if dir.starts_with(unit.repository.dir()) {
+        return unit.repository.clone();
+    }
+    ReadRoot::for_checkout(dir).with_denied_from(unit.repository.clone())
+}
+
+/// One call for each package that the stack in `file` names. `root` is one of its units.
+fn catalog_calls(stack: &Stack, file: &Path, root: &RootModule) -> Vec<UnresolvedCall> {
+    // A stack in a downloaded package must not direct the user's logins (promise 6).
+    let origin =
+        if root.is_first_party { SourceAuthor::FirstParty } else { SourceAuthor::ThirdParty };
+
+    let mut packages = BTreeSet::new();
+    let mut calls = Vec::new();
+    for (name, source) in stack.remote_sources() {
+        let UnitSource::Package { source, version, .. } = source else {
+            let block = name
+                .map_or_else(|| "a block".to_owned(), |name| format!("`{}`", name.escape_debug()));
+            tracing::warn!(
+                "cannot compute the source of {block} in `{}`; if it is remote, the mirror may lack it",
+                file.user_display()
+            );
+            continue;
+        };
+
+        let package = match source {
+            ModuleSource::Remote(module) => module.package().to_owned(),
+            ModuleSource::Registry(_) | ModuleSource::Local(_) => source.to_string(),
+        };
+        if packages.insert((package, version)) {
+            let key = name.and_then(|name| name.parse().ok());
+            calls.push(UnresolvedCall {
+                key: key.unwrap_or_else(|| CallKey::numbered(calls.len())),
+                source: source.clone(),
+                alias: None,
+                constraints: version.as_ref().and_then(|version| version.parse().ok()),
+                location: Location::new(file, 1),
+                origin,
+                is_checkout_relative: false,
+            });
+        }
+    }
+
+    calls
+}
