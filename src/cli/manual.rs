@@ -485,7 +485,7 @@ const MIRROR_FILES: &[(&str, &str)] = &[
     ),
     (
         "modules/HOST/NAMESPACE/NAME/SYSTEM/versions, VERSION/download, VERSION/module.zip",
-        "A static module registry.",
+        "A static module registry. If the module is in a subdirectory of its archive, the archive is `VERSION/subdir-DIGEST.zip`.",
     ),
     ("git/DIGEST/SHA256.bundle", "A git repository, as bundles. Each update adds one."),
     ("archives/DIGEST/SHA256.bin", "A module from any other source."),

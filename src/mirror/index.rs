@@ -20,9 +20,12 @@ use crate::catalog::{
     ProviderRelease, Status,
 };
 use crate::layout::{
-    ChecksumsPart, MODULE_ARCHIVE, MirrorPath, checksums_path, parse_checksums_name,
-    provider_archive, stored_archive,
+    ChecksumsPart, MirrorPath, checksums_path, parse_checksums_name, provider_archive,
+    stored_archive,
 };
+
+/// The size of the `download` file of a module that is at the top of its archive, in bytes.
+pub(crate) const PLAIN_DOWNLOAD_LEN: u64 = r#"{"location":"./module.zip"}"#.len() as u64;
 
 /// A file that is generated from a catalog for clients to read, such as `index.json`.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -47,7 +50,7 @@ pub fn entry_files(catalog: &Catalog, entry: &Entry) -> Vec<IndexFile> {
         (_, EntryContents::Module(release)) => {
             let path = catalog.id.index_dir().join(&release.version).join("download");
             let body = |package: &ModulePackage| {
-                json!({ "location": module_location(package.subdir.as_deref()) }).to_string()
+                json!({ "location": module_location(package) }).to_string()
             };
             Vec::from_iter(release.package.as_ref().map(|package| file(path, body(package))))
         }
@@ -111,11 +114,11 @@ pub fn list_files(catalog: &Catalog) -> Vec<IndexFile> {
 }
 
 /// The archive URL with which a module's `download` endpoint responds, relative to that request.
-/// `subdir` is the module's directory.
-pub fn module_location(subdir: Option<&str>) -> String {
-    match subdir {
-        Some(subdir) => format!("./{MODULE_ARCHIVE}//{subdir}"),
-        None => format!("./{MODULE_ARCHIVE}"),
+pub fn module_location(package: &ModulePackage) -> String {
+    let name = package.file_name();
+    match &package.subdir {
+        Some(subdir) => format!("./{name}//{subdir}"),
+        None => format!("./{name}"),
     }
 }
 

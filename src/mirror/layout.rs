@@ -19,14 +19,22 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::version::{ModuleVersion, Version};
 
-use crate::catalog::{AdoptedArchivePath, CatalogId, Entry, EntryContents, EntryId, Status};
+use crate::catalog::{
+    AdoptedArchivePath, CatalogId, Entry, EntryContents, EntryId, ModulePackage, Status,
+};
 
 /// The directory of all catalogs. Web servers must not serve it.
 pub const CATALOGS_DIR: &str = "catalogs";
 /// The directory for the packages of entries that are not listed. Web servers must not serve it.
 pub const UNLISTED_DIR: &str = "unlisted";
-/// The name of a registry module's archive.
+/// The standard name of a registry module's archive. Receipts, exports and `provender serve` always
+/// use it.
 pub const MODULE_ARCHIVE: &str = "module.zip";
+
+/// The start of an archive's name if its module is in a subdirectory.
+const SUBDIR_PREFIX: &str = "subdir-";
+/// How many hexadecimal digits of the subdirectory's digest follow.
+const SUBDIR_DIGITS: usize = 16;
 
 /// A path below the root of a mirror, with `/` as the separator and without `..`.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -60,10 +68,21 @@ impl MirrorPath {
         Self(CATALOGS_DIR.to_owned())
     }
 
+    /// The directory of the registry modules.
+    pub(crate) fn modules_dir() -> Self {
+        Self("modules".to_owned())
+    }
+
     /// Appends `relative` without validating it. Pass only parsed values, such as versions and
     /// platforms, which cannot leave the directory.
     pub(super) fn join(&self, relative: impl fmt::Display) -> Self {
         Self(format!("{self}/{relative}"))
+    }
+
+    /// The file `name` in the same directory. Like [`Self::join`], it does not validate `name`.
+    pub(super) fn with_file_name(&self, name: &str) -> Self {
+        let dir_len = self.0.rfind('/').map_or(0, |slash| slash + 1);
+        Self(format!("{}{name}", &self.0[..dir_len]))
     }
 
     /// The path as text, relative to the root of the mirror and separated by `/`.
@@ -119,7 +138,7 @@ impl CatalogId {
 
         let dir = match name.rsplit_once('.')? {
             (stem, "bundle" | "bin") if is_digest(stem) => dir,
-            _ if name == MODULE_ARCHIVE => dir.rsplit_once('/')?.0,
+            _ if is_module_file_name(name) => dir.rsplit_once('/')?.0,
             _ => return None,
         };
 
@@ -244,13 +263,10 @@ impl EntryContents {
             }
             (_, EntryContents::Provider(_)) => Vec::new(),
             (_, EntryContents::Module(release)) => {
-                let name = format!("{}/{MODULE_ARCHIVE}", release.version);
-                Vec::from_iter(
-                    release
-                        .package
-                        .as_ref()
-                        .map(|package| file(name, None, package.sha256, package.size)),
-                )
+                Vec::from_iter(release.package.as_ref().map(|package| {
+                    let name = format!("{}/{}", release.version, package.file_name());
+                    file(name, None, package.sha256, package.size)
+                }))
             }
             (_, EntryContents::Repository(repository)) => {
                 let bundles = repository.bundles.iter();
@@ -268,7 +284,34 @@ impl EntryContents {
     }
 }
 
-/// The path of a listed package of a registry module. `version` has its normal form.
+impl ModulePackage {
+    /// The name of a registry module's archive in the directory of its version.
+    ///
+    /// `terraform` reads the location of a module only from a header, which a static web server takes from
+    /// its configuration. A stale one names `module.zip`, or another subdirectory. The client must then find
+    /// no archive, because it would plan with the wrong directory. So the name depends on the subdirectory,
+    /// except for the packages that `store/migrate.rs` has not renamed yet.
+    pub(crate) fn file_name(&self) -> String {
+        let Some(subdir) = self.subdir.as_ref().filter(|_| self.named_by_subdir) else {
+            return MODULE_ARCHIVE.to_owned();
+        };
+
+        let digest = Sha256Digest::compute(subdir.as_bytes()).to_string();
+        format!("{SUBDIR_PREFIX}{}.zip", &digest[..SUBDIR_DIGITS])
+    }
+}
+
+/// Whether [`ModulePackage::file_name`] can return `name`.
+fn is_module_file_name(name: &str) -> bool {
+    let is_digest = |digits: &str| {
+        digits.len() == SUBDIR_DIGITS && digits.bytes().all(|byte| byte.is_ascii_hexdigit())
+    };
+    let digits = name.strip_prefix(SUBDIR_PREFIX).and_then(|rest| rest.strip_suffix(".zip"));
+
+    name == MODULE_ARCHIVE || digits.is_some_and(is_digest)
+}
+
+/// The standard path of a listed package of a registry module. `version` has its normal form.
 pub fn module_archive(catalog: &CatalogId, version: &ModuleVersion) -> MirrorPath {
     catalog.package_dir().join(version).join(MODULE_ARCHIVE)
 }

@@ -53,7 +53,13 @@ impl RequestError {
             return Ok(());
         }
 
-        let reason = format!("{} is {}", catalog.entry_name(entry), entry.status());
+        let mut reason = format!("{} is {}", catalog.entry_name(entry), entry.status());
+        if matches!(entry.status(), Status::Pruned { .. }) {
+            reason.push_str(
+                "; until the grace period ends, `provender mirror --offline` brings it back",
+            );
+        }
+
         Err(Self::new(StatusCode::GONE, reason))
     }
 

@@ -165,6 +165,11 @@ impl RunArguments {
 
         words.extend(platform_list(platforms));
 
+        let offline = shell::literal("--offline");
+        if additions[0].is_pruned && !words.contains(&offline) {
+            words.push(offline);
+        }
+
         // Nothing can be added through a web server. Only its operator knows its storage.
         words.push(shell::option(
             "--to",

@@ -30,8 +30,9 @@ pub use h1::{DirectoryHashError, hash_directory, hash_zip};
 pub use module::{
     ChecksumSource, FileChanges, FileList, HiddenFiles, ModuleArchiveError, ModuleChecksum,
     ModuleFilesError, ModuleFormat, ModuleHashError, ModuleHashes, ModuleLimits, ModuleWriter,
-    PackedFiles, UrlFormat, check_hash_coverage, check_installable, check_size, digest_module,
-    hash_installable, hash_module, is_visible_copy, is_within_limits, pack_module, unpack_module,
+    PackedFiles, SkippedEntries, UrlFormat, check_hash_coverage, check_installable, check_size,
+    digest_module, hash_installable, hash_module, is_visible_copy, is_within_limits, pack_module,
+    unpack_module,
 };
 pub use plugin_name::is_plugin_name;
 pub use streaming::{StreamedContents, StreamingArchive};

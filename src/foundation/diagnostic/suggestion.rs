@@ -85,7 +85,9 @@ impl Suggestion {
     /// A value that is equal for the suggestions that one hint can combine.
     pub(super) fn merge_key(&self) -> Self {
         if let Self::AddToMirror(addition) = self {
-            return MirrorAddition::new(None, &addition.mirror).into();
+            let is_pruned = addition.is_pruned;
+            return MirrorAddition { is_pruned, ..MirrorAddition::new(None, &addition.mirror) }
+                .into();
         }
 
         if let Self::UpgradeTo(_) = self {
@@ -107,13 +109,21 @@ pub struct MirrorAddition {
     /// Whether the mirror has the version for other platforms, so that an update with its usual
     /// platforms may not add this one.
     pub has_version: bool,
+    /// Whether the mirror has pruned the package but still has its files, so that no origin is needed.
+    pub is_pruned: bool,
     pub mirror: String,
 }
 
 impl MirrorAddition {
     /// An addition for the usual platforms of `mirror`.
     pub fn new(package: Option<String>, mirror: &(impl ToString + ?Sized)) -> Self {
-        Self { package, platform: None, has_version: false, mirror: mirror.to_string() }
+        Self {
+            package,
+            platform: None,
+            has_version: false,
+            is_pruned: false,
+            mirror: mirror.to_string(),
+        }
     }
 }
 

@@ -1,6 +1,6 @@
 //! `mirror [ADDRESS…]`: adds providers and modules to a mirror.
 //!
-//! [`AddRequest::add_groups`] has the steps of a run, and [`AddRequest::add_group`] those that
+//! [`AddRequest::add_groups`] has the steps of a run, and the two functions after it those that
 //! download. Each of their steps that changes the mirror has `store`, `write` or `adopt` in its
 //! name. In a dry run, these steps write nothing.
 //!
@@ -14,9 +14,9 @@ use std::slice;
 use provender_configuration::has_configuration;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
 use provender_foundation::version::Prereleases;
-use provender_packages::context::{MirrorLocation, RunContext};
+use provender_packages::context::{Clients, MirrorLocation, RunContext};
 use provender_packages::provider::{
-    PlatformChoice, ProviderDownloader, RequirementKind, VersionLimit,
+    PlatformChoice, ProviderDownloader, ProviderRequirement, RequirementKind, VersionLimit,
 };
 use provender_packages::report::{Action, ModuleOutcome, Summary};
 use provender_project::{NamedRoot, ResolvedCall};
@@ -50,6 +50,15 @@ pub struct AddRequest<'a> {
     pub limit: VersionLimit,
     pub prereleases: Prereleases,
     pub lock_files: LockFileRule,
+}
+
+/// A group whose modules are stored, and whose providers are known.
+struct GroupNeeds<'g> {
+    group: &'g TargetGroup<'g>,
+    requirements: MirrorRequirements<'g>,
+    clients: Clients,
+    /// The clients for modules, if providers come from another mirror.
+    separate_clients: Option<Clients>,
 }
 
 /// Adds the targets and all that they require. A package that fails does not stop the others, and
@@ -147,13 +156,23 @@ impl AddRequest<'_> {
         update.summary.failures.extend(all.unresolved.iter().cloned());
 
         let from = context.settings.source_mirror().map(|from| StoredNames::new(context, from));
-        for group in &all.groups {
-            let platforms = self.targets.platforms(group, all, &mirrored);
 
-            let group_policy = group.context.policy();
-            group_policy.hide_warnings();
-            Box::pin(self.add_group(group, from.as_ref(), mirror, &platforms, &mut update)).await?;
-            update.selected.add_skipped(&group_policy.skipped_releases());
+        // Modules come first, because they require further providers.
+        let mut required = Vec::new();
+        for group in &all.groups {
+            group.context.policy().hide_warnings();
+            required.push(
+                Box::pin(self.store_modules(group, from.as_ref(), mirror, &mut update)).await?,
+            );
+        }
+
+        let all_in_run: Vec<_> =
+            required.iter().flat_map(|needs| &needs.requirements.providers).collect();
+        for needs in &required {
+            let platforms = self.targets.platforms(needs.group, all, &mirrored);
+            Box::pin(self.store_providers(needs, &all_in_run, mirror, &platforms, &mut update))
+                .await?;
+            update.selected.add_skipped(&needs.group.context.policy().skipped_releases());
         }
 
         // This follows the groups, because it writes which versions they have skipped, and why.
@@ -173,24 +192,22 @@ impl AddRequest<'_> {
         Ok(UpdateReport { has_unresolved_modules, ..update.into_report(mirror, mode).await })
     }
 
-    /// Stores the modules and providers of one group, and lists them in their catalogs.
-    async fn add_group(
+    /// Stores the modules of one group, lists them in their catalogs, and finds its providers.
+    async fn store_modules<'g>(
         &self,
-        group: &TargetGroup<'_>,
+        group: &'g TargetGroup<'_>,
         from: Option<&StoredNames<'_>>,
         mirror: &Mirror,
-        platforms: &PlatformChoice,
         update: &mut MirrorUpdate,
-    ) -> Result<(), Diagnostic> {
+    ) -> Result<GroupNeeds<'g>, Diagnostic> {
         let context = &group.context;
         let options = self.requirement_options();
         let destination = &self.destination;
 
         let clients = context.clients(destination.fetch_rules())?;
-        let trust = &destination.trust(context)?;
         let module_rules = destination.module_fetch_rules();
-        let module_clients = from.map(|_| context.clients(module_rules)).transpose()?;
-        let module_clients = module_clients.as_ref().unwrap_or(&clients);
+        let separate_clients = from.map(|_| context.clients(module_rules)).transpose()?;
+        let module_clients = separate_clients.as_ref().unwrap_or(&clients);
 
         let source = match from {
             Some(providers) => NameSource::SourceMirror { providers, modules: module_clients },
@@ -199,7 +216,6 @@ impl AddRequest<'_> {
         let named = NamedPackages::new(group, options, source).await?;
         let reporter = context.reporter();
 
-        // Modules come first, because they require further providers.
         let module_options = self.module_options(context);
         let origins = &module_clients.modules;
         let offered = OfferedVersions::ListedOrPruned;
@@ -211,6 +227,26 @@ impl AddRequest<'_> {
         report_omitted(&requirements, &named, options, update);
         report_matches(&named, update);
         report_modules(context, &mut requirements, options, update);
+
+        Ok(GroupNeeds { group, requirements, clients, separate_clients })
+    }
+
+    /// Stores the providers of one group, and lists them in their catalogs. `all_in_run` has the
+    /// requirements of all groups.
+    async fn store_providers(
+        &self,
+        needs: &GroupNeeds<'_>,
+        all_in_run: &[&ProviderRequirement],
+        mirror: &Mirror,
+        platforms: &PlatformChoice,
+        update: &mut MirrorUpdate,
+    ) -> Result<(), Diagnostic> {
+        let GroupNeeds { group, requirements, clients, separate_clients } = needs;
+        let origins = &separate_clients.as_ref().unwrap_or(clients).modules;
+        let context = &group.context;
+        let destination = &self.destination;
+        let trust = &destination.trust(context)?;
+        let reporter = context.reporter();
 
         // With `--from`, providers have their own HTTP client, which does not know these hosts yet.
         trust_named_hosts(&clients.modules, &requirements.providers, &[]);
@@ -225,8 +261,13 @@ impl AddRequest<'_> {
             MirrorProviderWriter { mirror, source: &*clients.source, downloader, trust, options };
 
         let temp_dir = &context.temp_dir();
-        let storing =
-            writer.store_required(&requirements.providers, platforms, self.prereleases, temp_dir);
+        let storing = writer.store_required(
+            &requirements.providers,
+            all_in_run,
+            platforms,
+            self.prereleases,
+            temp_dir,
+        );
         let (mut providers, signers) = Box::pin(storing).await;
 
         // Write the signers after the catalogs, which can still reject a package and its key.
@@ -237,7 +278,7 @@ impl AddRequest<'_> {
 
         update.summary.failures.extend(providers.summary.unusable_module_errors());
         for refused in providers.refused.drain(..) {
-            update.summary.failures.push(refusal_error(refused, &group.roots, &requirements));
+            update.summary.failures.push(refusal_error(refused, &group.roots, requirements));
         }
         update.add_providers(providers);
 

@@ -1,6 +1,7 @@
-//! Adopted archives that have non-standard file names, or that are stored outside the mirror.
+//! Archives that have non-standard file names, or that are stored outside the mirror.
 
 use std::fmt;
+use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
@@ -9,8 +10,8 @@ use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_protocols::signature::{Shasums, Verdict};
 
 use crate::catalog::{
-    Catalog, CatalogId, ChecksumsLayout, Entry, EntryContents, EntryId, ProviderPackage,
-    ProviderRelease,
+    Catalog, CatalogId, ChecksumsLayout, Entry, EntryContents, EntryId, ModulePackage,
+    ProviderPackage, ProviderRelease,
 };
 use crate::layout::{MirrorPath, PackageFile, UNLISTED_DIR};
 
@@ -77,7 +78,7 @@ impl Catalog {
     }
 
     /// Returns `file` with the path at which it is really stored. That path differs if the archive
-    /// was adopted under a non-standard name.
+    /// was adopted under a non-standard name, or is named after the subdirectory of its module.
     pub(crate) fn stored_file(&self, file: &PackageFile) -> PackageFile {
         let foreign_path = || {
             let entry = self.get(&file.entry)?;
@@ -87,11 +88,17 @@ impl Catalog {
             files.find(|stored| stored.platform == file.platform).map(|stored| stored.path)
         };
 
-        PackageFile { path: foreign_path().unwrap_or_else(|| file.path.clone()), ..file.clone() }
+        let module_path = || {
+            let package = self.get(&file.entry)?.contents.module_package()?;
+            Some(file.path.with_file_name(&package.file_name()))
+        };
+
+        let path = foreign_path().or_else(module_path);
+        PackageFile { path: path.unwrap_or_else(|| file.path.clone()), ..file.clone() }
     }
 
-    /// A copy in which every package has its standard name. Foreign names apply only to the storage
-    /// in which they were found.
+    /// A copy in which every package has its standard name. Other names apply only to the storage that
+    /// has them.
     #[must_use]
     pub fn with_standard_names(&self) -> Self {
         let mut catalog = self.clone();
@@ -102,7 +109,44 @@ impl Catalog {
 
         // Deleting a reserved version deletes the files that its record names.
         catalog.reserved_releases_mut().for_each(ProviderRelease::remove_foreign_names);
+        catalog.remove_subdir_names();
         catalog
+    }
+
+    /// Chooses the file name for `new` contents. A package that the catalog has keeps its name.
+    pub(crate) fn name_package(&self, new: &mut EntryContents) {
+        let stored = self.get(&new.id()).and_then(|entry| entry.contents.module_package());
+        let Some(package) = new.module_package_mut() else { return };
+
+        let same = stored
+            .filter(|stored| stored.sha256 == package.sha256 && stored.subdir == package.subdir);
+        package.named_by_subdir =
+            same.map_or(package.subdir.is_some(), |same| same.named_by_subdir);
+    }
+
+    /// Names the archive of a version after its subdirectory, if it has one. Storing the catalog moves
+    /// the file.
+    pub(crate) fn name_by_subdir(&mut self, id: &EntryId) {
+        if let Some(package) =
+            self.get_mut(id).and_then(|entry| entry.contents.module_package_mut())
+        {
+            package.named_by_subdir = package.subdir.is_some();
+        }
+    }
+
+    /// Calls the archives of all entries, records and reservations `module.zip`.
+    fn remove_subdir_names(&mut self) {
+        let shared = self.entries.values_mut().chain(self.evicted.values_mut());
+        let named = shared.filter(|entry| {
+            entry.contents.module_package().is_some_and(|package| package.named_by_subdir)
+        });
+        let reserved = self.reserved.values_mut().map(|reservation| &mut reservation.entry);
+
+        for entry in named.map(Arc::make_mut).chain(reserved) {
+            if let Some(package) = entry.contents.module_package_mut() {
+                package.named_by_subdir = false;
+            }
+        }
     }
 
     /// A copy without external archives, and without the listed versions that have nothing else.
@@ -143,6 +187,17 @@ impl Entry {
 
     pub(crate) fn has_external(&self) -> bool {
         self.release().is_some_and(|release| !release.external.is_empty())
+    }
+}
+
+impl EntryContents {
+    /// The package of a registry module's version.
+    fn module_package(&self) -> Option<&ModulePackage> {
+        if let Self::Module(release) = self { release.package.as_ref() } else { None }
+    }
+
+    fn module_package_mut(&mut self) -> Option<&mut ModulePackage> {
+        if let Self::Module(release) = self { release.package.as_mut() } else { None }
     }
 }
 

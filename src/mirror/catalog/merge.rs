@@ -62,6 +62,8 @@ impl Catalog {
         overwrite: Overwrite,
     ) -> Result<bool, Diagnostic> {
         let mut entry = Entry::new(contents);
+        self.name_package(&mut entry.contents);
+
         if let Some(conflict) = self.conflict_with_removed(&entry) {
             if overwrite == Overwrite::Refuse {
                 return Err(replaced_error(&self.entry_name(&entry), &conflict));

@@ -46,6 +46,10 @@ pub struct ModulePackage {
     /// The directory of the module in the package, if the origin names one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub subdir: Option<String>,
+    /// Whether the file is named after `subdir`; see [`Self::file_name`]. It describes one mirror's
+    /// storage, so no transfer takes it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) named_by_subdir: bool,
     /// The commit that the origin served, if it was a repository.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub commit: Option<CommitId>,

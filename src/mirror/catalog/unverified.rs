@@ -113,8 +113,8 @@ fn keep_provider_package(stored: &ProviderPackage, new: &mut ProviderPackage) {
 }
 
 fn keep_module_package(stored: &ModulePackage, new: &mut ModulePackage, overwrite: Overwrite) {
-    // The merge treats another `subdir` as a replaced release.
-    let ModulePackage { sha256, size, subdir: _, commit, archive } = new;
+    // The merge treats another `subdir` as a replaced release, and chooses the name of the file.
+    let ModulePackage { sha256, size, subdir: _, named_by_subdir: _, commit, archive } = new;
     if *sha256 != stored.sha256 {
         return;
     }

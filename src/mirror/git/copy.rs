@@ -9,7 +9,7 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::hash::{CommitId, Sha256Digest};
 use provender_packages::context::RunContext;
 use provender_protocols::git::{
-    BRANCH_PREFIX, CommitLookup, GitClient, GitError, GitRepository, GitSource, GitWorkspace,
+    BRANCH_PREFIX, CommitLookup, GitClient, GitError, GitRepository, GitSource, GitWorkspace, Refs,
 };
 
 use crate::catalog::Repository;
@@ -86,6 +86,29 @@ impl RepositoryCopy {
         let mut copy = Self::empty(git, sample).await?;
         copy.update(mirror, catalog).await?;
         Ok(copy)
+    }
+
+    /// Whether the `origin` refs of `source` lead to all objects of the repository in `catalog`, so that it
+    /// could be fetched again. Makes a copy only if the origin lacks the object of a stored ref.
+    ///
+    /// Fails if the copy cannot be made, or the origin cannot be fetched from.
+    pub async fn is_contained_in_origin(
+        git: &GitClient,
+        mirror: &ReadOnlyMirror,
+        catalog: &Catalog,
+        source: &GitSource,
+        origin: &Refs,
+    ) -> Result<bool, Diagnostic> {
+        let tips: BTreeSet<CommitId> = origin.objects().map(|(_, object)| object.clone()).collect();
+        let stored = stored_repository(catalog).into_iter().flat_map(|stored| stored.refs.values());
+        let others: Vec<&CommitId> = stored.filter(|object| !tips.contains(*object)).collect();
+        if others.is_empty() {
+            return Ok(true);
+        }
+
+        let mut copy = Self::open(git, mirror, catalog).await?;
+        git.fetch_objects(&mut copy.repository, source, &tips).await?;
+        Ok(copy.repository.leads_to(&tips, others).await?)
     }
 
     /// Copies the repository of `catalog` into `slot`, or updates the copy that is already there.

@@ -7,7 +7,7 @@
 use std::path::Path;
 
 use provender_foundation::address::{Getter, ModuleAddr, PackageSubdir, RemoteModule};
-use provender_foundation::archive::{check_size, pack_module};
+use provender_foundation::archive::{SkippedEntries, check_size, pack_module};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs;
 use provender_foundation::fs::ConfinedPath;
@@ -36,6 +36,8 @@ pub(super) struct StagedModule {
     pub(crate) files: UnverifiedModule,
     /// The module's directory in the package, according to the registry.
     pub(crate) prefix: PackageSubdir,
+    /// What `file` has besides `files`.
+    pub(crate) skipped: SkippedEntries,
 }
 
 /// Downloads packages for one catalog of a mirror into an empty directory.
@@ -69,7 +71,7 @@ impl ModuleStager<'_> {
             package: Some(package),
         });
 
-        Ok(StagedModule { file, contents, files, prefix })
+        Ok(StagedModule { file, contents, files, prefix, skipped: SkippedEntries::default() })
     }
 
     pub(super) async fn archive(
@@ -80,33 +82,33 @@ impl ModuleStager<'_> {
         let has_bytes = module.module.getter() != Getter::Oci
             && archive_format(&module.module, self.origins.tool()).is_some();
 
-        let (files, (file, package)) = if has_bytes && self.origins.mirror.is_none() {
-            let (files, file) = self.fetch_archive(module).await?;
+        let (files, (file, package), skipped) = if has_bytes && self.origins.mirror.is_none() {
+            let (files, file, skipped) = self.fetch_archive(module).await?;
             let package = describe(&file, &files.identity);
-            (files, (file, package))
+            (files, (file, package), skipped)
         } else {
             let origin = ModulePackageSource::Source(module.clone());
             let fetched = self.origins.fetch(&origin, self.locked.as_ref(), self.dir).await?;
             let files = check_files(fetched, self.dir).await?;
             let packed = self.pack(&files, &format!("`{source}`")).await?;
-            (files, packed)
+            (files, packed, SkippedEntries::default())
         };
 
         let contents = EntryContents::Archive(Archive { source, package });
-        Ok(StagedModule { file, contents, files, prefix: PackageSubdir::root() })
+        Ok(StagedModule { file, contents, files, prefix: PackageSubdir::root(), skipped })
     }
 
     async fn fetch_archive(
         &self,
         module: &SpecifiedModule,
-    ) -> Result<(UnverifiedModule, StagedFile), ModuleInstallError> {
+    ) -> Result<(UnverifiedModule, StagedFile, SkippedEntries), ModuleInstallError> {
         let downloader = self.origins.downloader.clone();
         let dir = self.dir.clone();
         let (archive, digest) = downloader.fetch_archive(module, &dir).await?;
 
         let source = module.module.clone();
         let path = archive.path().to_owned();
-        run_blocking(move || downloader.unpack(&source, &path, &dir)).await?;
+        let skipped = run_blocking(move || downloader.unpack(&source, &path, &dir)).await?;
 
         let file = StagedFile::copy(self.mirror, self.catalog, archive.path()).await?;
         archive.discard();
@@ -115,7 +117,7 @@ impl ModuleStager<'_> {
             PackageIdentity::Archive(digest),
             self.dir.unchecked().to_owned(),
         );
-        Ok((files, file))
+        Ok((files, file, skipped))
     }
 
     async fn pack(
@@ -178,7 +180,14 @@ fn describe(file: &StagedFile, origin: &PackageIdentity) -> ModulePackage {
         }
         PackageIdentity::Directory => (None, None),
     };
-    ModulePackage { sha256: file.sha256, size: file.size, subdir: None, commit, archive }
+    ModulePackage {
+        sha256: file.sha256,
+        size: file.size,
+        subdir: None,
+        named_by_subdir: false,
+        commit,
+        archive,
+    }
 }
 
 /// The part of a package that is kept, and the module's directory in it. If the registry sends a
@@ -213,21 +222,30 @@ pub async fn release_subdir(
     Ok((!prefix.is_root() && !prefix.is_pattern()).then(|| prefix.to_string()))
 }
 
-/// Downloads a version without storing it, and returns which commit or archive it is now.
+/// Downloads a version without storing it, and returns whether it still has the files of `stored`.
 ///
 /// Fails if the version cannot be located or downloaded, or the temporary directory cannot be
 /// written.
-pub async fn release_identity(
+pub async fn is_release_unchanged(
     origins: &ModuleResolver,
     addr: &ModuleAddr,
     version: &ModuleVersion,
-) -> Result<PackageIdentity, Diagnostic> {
+    stored: &ModulePackage,
+) -> Result<bool, Diagnostic> {
     let scratch = ScratchDir::new(&origins.downloader.git.temp_dir);
     let dir = scratch.next_path().await?;
     fs::create_dir_all(&dir)?;
 
-    let (origin, _) = origins.locate(addr, version).await?;
-    Ok(origins.fetch_release((addr, version), &origin, None, &dir).await?.module.identity())
+    let (files, prefix) = Box::pin(fetch_release(origins, (addr, version), None, &dir)).await?;
+    let subdir = (!prefix.is_root()).then(|| prefix.to_string());
+
+    let limits = origins.downloader.limits;
+    let digest = run_blocking(move || {
+        let archive = fs::TempFile::create_beside(&dir)?;
+        pack_module(&files.root_dir, archive.file(), limits)?;
+        Ok::<_, Diagnostic>(fs::sha256_file(archive.path())?)
+    });
+    Ok(digest.await? == stored.sha256 && subdir == stored.subdir)
 }
 
 /// Fetches a missing or damaged package from its origin again. Never accepts other bytes than its

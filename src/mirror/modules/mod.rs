@@ -17,7 +17,7 @@ mod tree;
 mod writer;
 
 pub(crate) use download::{fetch_release, repair_module};
-pub use download::{release_identity, release_subdir};
+pub use download::{is_release_unchanged, release_subdir};
 pub(crate) use reader::archive_id;
 pub(crate) use reader::{MirrorModuleReader, unpack_package};
 pub use reader::{stored_package, url_archive_id};

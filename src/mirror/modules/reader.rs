@@ -18,7 +18,7 @@ use provender_packages::module::{
     ModuleDownload, ModuleDownloadError, ModuleDownloader, TagStatuses, archive_format,
     verify_checksum,
 };
-use provender_packages::provider::add_to_mirror_hint;
+use provender_packages::provider::{add_to_mirror_hint, restore_hint};
 use provender_protocols::git::{
     CommitLookup, GitCheckout, GitSource, LockedCommit, Refs, TagDates, no_such_ref_error,
     source_errors,
@@ -33,7 +33,9 @@ use crate::git::{
     stored_tag_statuses,
 };
 use crate::policy::check_denied_source;
-use crate::{Catalog, CatalogId, EntryContents, EntryId, PackageFile, ReadOnlyMirror};
+use crate::{
+    Catalog, CatalogId, Entry, EntryContents, EntryId, PackageFile, ReadOnlyMirror, Status,
+};
 
 /// The query keys that do not identify the package: options for the tools, and credentials for S3.
 const IGNORED_KEYS: [&str; 7] = [
@@ -220,9 +222,18 @@ impl MirrorModuleReader {
     fn require_listed(&self, catalog: &Catalog, name: &str) -> Result<(), Diagnostic> {
         check_denied_source(catalog, &ReleaseRules::none())?;
 
-        let is_listed =
-            catalog.get(&EntryId::Source).is_some_and(|entry| entry.status().is_listed());
-        if is_listed { Ok(()) } else { Err(self.not_mirrored(name)) }
+        match catalog.get(&EntryId::Source).map(Entry::status) {
+            Some(Status::Listed) => Ok(()),
+            Some(status @ Status::Pruned { .. }) => {
+                let mirror = self.mirror.backend().location();
+                Err(ErrorKind::NotFound
+                    .error(format!("`{name}` is {status} (in `{mirror}`)"))
+                    .hint(restore_hint(None, &mirror)))
+            }
+            Some(Status::Denied { .. } | Status::HeldBack { .. }) | None => {
+                Err(self.not_mirrored(name))
+            }
+        }
     }
 
     fn not_mirrored(&self, name: &str) -> Diagnostic {
@@ -280,7 +291,8 @@ pub(crate) async fn unpack_package(
 
     let unpack = move || -> Result<(), ModuleDownloadError> {
         verify_checksum(&archive, checksum.as_ref())?;
-        Ok(unpack_module(&archive, stored_format(&archive, declared)?, &dest, limits)?)
+        unpack_module(&archive, stored_format(&archive, declared)?, &dest, limits)?;
+        Ok(())
     };
     Ok(run_blocking(unpack).await?)
 }

@@ -10,7 +10,8 @@ use parking_lot::Mutex;
 
 use provender_configuration::lockfile::LockedModule;
 use provender_foundation::address::{Getter, ModuleAddr, PackageSubdir};
-use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::archive::SkippedEntries;
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
 use provender_foundation::fs;
 use provender_foundation::fs::{ConfinedPath, DiskError};
 use provender_foundation::hash::{CommitId, PackageIdentity};
@@ -161,11 +162,12 @@ impl<'w> MirrorModuleWriter<'w> {
             dir: &dir,
             locked: expected.commit(),
         };
-        let StagedModule { file, contents, files, prefix } = match package {
+        let StagedModule { file, mut contents, files, prefix, skipped } = match package {
             ModulePackage::Release(addr, version) => downloader.release(addr, version).await?,
             ModulePackage::Remote(module) => downloader.archive(module).await?,
         };
         expected.check(&files, &prefix).await?;
+        expected.check_skipped(&files, skipped)?;
 
         let is_new = catalog.clone().merge(contents.clone(), overwrite)?;
         if overwrite == Overwrite::Refuse {
@@ -177,6 +179,7 @@ impl<'w> MirrorModuleWriter<'w> {
             Some(_) | None => false,
         };
 
+        catalog.name_package(&mut contents);
         file.put(self.mirror, &catalog.id, &Entry::new(contents.clone()), overwrite).await?;
         self.pending.lock().entry(catalog.id.clone()).or_default().added.insert(position, contents);
 
@@ -378,6 +381,24 @@ impl ExpectedModule {
                 new_registry: None,
             })),
         }
+    }
+
+    /// Rejects an archive with files in `.git`, unless its bytes are the locked ones. The mirror stores the
+    /// bytes, and the settings in `.git` can name commands (promise 1).
+    fn check_skipped(
+        &self,
+        files: &UnverifiedModule,
+        skipped: SkippedEntries,
+    ) -> Result<(), Diagnostic> {
+        let is_repacked = self.0.iter().all(|locked| locked.identity != files.identity);
+        let Some(locked) = self.0.first().filter(|_| is_repacked && skipped.has_git_files) else {
+            return Ok(());
+        };
+
+        let relock = Suggestion::relock(locked.source.to_string());
+        Err(ErrorKind::Verification
+            .error("its archive differs from the locked one, and has files in `.git`, which the locked hash does not cover")
+            .hint(hint!("ask the publisher why it changed; if the change is legitimate, run ", relock, " to lock it again")))
     }
 
     /// Verifies a downloaded package against every lock entry. `prefix` is the module's directory

@@ -22,11 +22,13 @@ impl ProviderMirrorRun<'_> {
         let collects_key = options.collects_keys
             && (trust.new_keys == NewKeyPolicy::Accept
                 || trust.named.fingerprints(&id.addr).is_empty());
+        let stored = find_package(&provider.catalog, id);
         let must_ask = options.check == ExistingPackageCheck::Bytes
             || options.overwrite == Overwrite::Replace
-            || collects_key;
+            || collects_key
+            || stored.is_some_and(|(release, _)| self.locked.has_later_archives(id, release));
 
-        let is_verified = find_package(&provider.catalog, id).is_some_and(|(release, package)| {
+        let is_verified = stored.is_some_and(|(release, package)| {
             (release.has_checksums() && package.verdict != Verdict::Unauthenticated)
                 || source.accepts_cached_verdict(id, &package.verdict, &TrustSource::Mirror)
         });

@@ -259,7 +259,8 @@ impl ProviderMirrorRun<'_> {
         Ok(addition)
     }
 
-    /// Finds the `h1:` hashes of an archive, and checks that it does not contradict the catalog.
+    /// Finds the `h1:` hashes of an archive, and checks that it contradicts neither the catalog nor the
+    /// lock files.
     async fn inspect(
         &self,
         job: &PackageJob,
@@ -281,10 +282,18 @@ impl ProviderMirrorRun<'_> {
 
         let mut addition = addition(meta, digest, size, h1, verdict);
         addition.package.h1_reported = reported.is_some();
-        self.check(job, meta, addition, h1_directory)
+        let addition = self.check(job, meta, addition, h1_directory)?;
+
+        let stored = find_package(&job.provider.catalog, &job.id);
+        if stored.is_none_or(|(_, stored)| stored.sha256 != digest) {
+            self.locked.check_addition(&job.id).await?;
+        }
+
+        Ok(addition)
     }
 
-    /// Checks a package against the lock files, the project's rules and the catalog.
+    /// Checks a package against the project's rules and the catalog, and records its hashes for the
+    /// comparison with lock files.
     fn check(
         &self,
         job: &PackageJob,

@@ -118,9 +118,13 @@ pub(super) enum FileState {
 impl MirrorProviderWriter<'_> {
     /// Resolves `requirements`, and stores the packages that are missing. A failure does not stop
     /// the others. Also returns the keys with which registries have signed them.
+    ///
+    /// `all_in_run` has the requirements of all targets of the command, whose lock files a new package
+    /// must not contradict.
     pub(crate) async fn store_required(
         &self,
         requirements: &[ProviderRequirement],
+        all_in_run: &[&ProviderRequirement],
         platforms: &PlatformChoice,
         prereleases: Prereleases,
         temp_dir: &Path,
@@ -136,7 +140,7 @@ impl MirrorProviderWriter<'_> {
 
         let hasher = PackageHasher::new(self.source, self.downloader, temp_dir);
         let may_download = self.options.mode == WriteMode::Write;
-        let locked = HashesByVersion::new(requirements, may_download.then_some(hasher));
+        let locked = HashesByVersion::new(requirements, all_in_run, may_download.then_some(hasher));
 
         let mut omitted = passed_over(&resolution);
         self.skip_later_twins(&mut resolution, &mut omitted).await;
@@ -153,13 +157,16 @@ impl MirrorProviderWriter<'_> {
             skips_unpublished: true,
             ..ProviderMirrorRun::new(self, &locked)
         };
-        let summary = run.store_resolved(resolution).await;
+        let source = CachedProviderFetcher { source: self.source, downloader: self.downloader };
+        let summary = tokio::select! {
+            summary = Box::pin(run.store_resolved(resolution)) => summary,
+            never = Box::pin(locked.decide_additions(source)) => match never {},
+        };
         selected.retain(|id| !unindexed.kept.lock().contains(id));
 
         let mut summary = Summary { optional, matched: run.matched, ..summary };
         summary.suggest_denials();
 
-        let source = CachedProviderFetcher { source: self.source, downloader: self.downloader };
         summary.failures.extend(locked.find_errors(source, self.options.tool).await);
 
         let refused = run.refused.into_inner();

@@ -145,8 +145,10 @@ impl Fixture {
             kind: RequirementKind::Required,
         });
 
+        let all_in_run = Vec::from_iter(&requirements);
         let storing = writer.store_required(
             &requirements,
+            &all_in_run,
             &PlatformChoice::All,
             Prereleases::ExactOnly,
             self.dir.path(),

@@ -80,6 +80,7 @@ pub(super) fn check_module(
         sha256,
         size: archive.metadata().map_err(DiskError::wrap("read", archive))?.len(),
         subdir: (!subdir.is_root()).then(|| subdir.to_string()),
+        named_by_subdir: !subdir.is_root(),
         commit: None,
         archive: Some(sha256),
     };

@@ -64,7 +64,7 @@ impl CheckedRelease {
         // behind.
         let planned = self.added_to(&snapshot.catalog, trust).map_err(StoreError::Conflict)?;
         let entry = planned.get(&id).unwrap_or(&self.entry);
-        let staged = self.stage_missing(mirror, &snapshot.catalog, entry).await?;
+        let staged = self.stage_missing(mirror, &snapshot.catalog, &planned, entry).await?;
         let action = match (was_published, staged.is_empty()) {
             (false, _) => PublishAction::Published,
             (true, true) => PublishAction::Kept,
@@ -92,6 +92,7 @@ impl CheckedRelease {
             delete_files(mirror, &snapshot.catalog.id, &self.entry).await?;
         }
 
+        Box::pin(mirror.remove_leftovers()).await;
         added.map(|()| action)
     }
 
@@ -130,13 +131,14 @@ impl CheckedRelease {
         &self,
         mirror: &Mirror,
         stored: &Catalog,
+        planned: &Catalog,
         entry: &Entry,
     ) -> Result<Vec<(PackageFile, StagedFile)>, StoreError> {
         let files = self.entry.contents().files(&stored.id, entry.status());
 
         let mut missing = Vec::new();
         for (file, path) in files.into_iter().zip(&self.files.archives) {
-            let file = stored.stored_file(&file);
+            let file = planned.stored_file(&file);
             if let Some(found) = mirror.locate(&file).await? {
                 if mirror.digest(&found).await? == file.sha256 {
                     continue;

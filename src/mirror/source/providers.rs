@@ -218,6 +218,9 @@ fn available_versions(catalog: &Catalog, others: &AvailableVersions) -> Availabl
         .unlisted
         .extend(unlisted.map(|(status, release)| (release.version.clone(), status.to_string())));
 
+    let pruned = releases().filter(|(status, _)| status.is_pruned());
+    available.pruned.extend(pruned.map(|(_, release)| release.version.clone()));
+
     available
 }
 
@@ -229,7 +232,7 @@ fn with_cataloged(mut pullable: AvailableVersions, catalog: &Catalog) -> Availab
     pullable.versions.dedup_by(|a, b| a.version == b.version);
 
     cataloged.unlisted.retain(|version, _| pullable.get(version).is_none());
-    AvailableVersions { unlisted: cataloged.unlisted, ..pullable }
+    AvailableVersions { unlisted: cataloged.unlisted, pruned: cataloged.pruned, ..pullable }
 }
 
 #[async_trait]

@@ -12,7 +12,7 @@ use provender_foundation::fs::{TempFile, copy_hashed_to};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::json::JsonError;
 use provender_foundation::task::SingleFlightCache;
-use provender_packages::provider::StoredArchive;
+use provender_packages::provider::{StoredArchive, restore_hint};
 
 use crate::backend::PullTarget;
 use crate::catalog::{Catalog, CatalogId, Entry, EntryId, Status};
@@ -62,9 +62,13 @@ impl MirrorReader {
         version: impl fmt::Display,
         status: &Status,
     ) -> Diagnostic {
-        ErrorKind::NotFound
-            .error(format!("`{addr}` {version} is {status} (in `{}`)", self.location))
-            .hint("select another version, or ask the mirror's operator for this one")
+        let error = ErrorKind::NotFound
+            .error(format!("`{addr}` {version} is {status} (in `{}`)", self.location));
+
+        if status.is_pruned() {
+            return error.hint(restore_hint(Some(format!("{addr}@{version}")), &self.location));
+        }
+        error.hint("select another version, or ask the mirror's operator for this one")
     }
 
     /// The parsed `versions` document, if the mirror is a server that pulls through.

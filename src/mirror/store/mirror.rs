@@ -169,6 +169,7 @@ impl Mirror {
             if catalog != *snapshot.catalog {
                 snapshot.catalog.check_understood()?;
             }
+            Box::pin(self.copy_renamed(&catalog, &snapshot.catalog)).await?;
             Box::pin(self.leave_out_missing(&mut catalog, &snapshot.catalog)).await?;
 
             let changed = catalog.changed_since(&snapshot.catalog);
@@ -194,6 +195,27 @@ impl Mirror {
         }
 
         Err(self.contention_error(&snapshot.catalog))
+    }
+
+    /// Stores the module packages of an `earlier` catalog under the other names that `catalog` gives them.
+    /// The old files count as replaced.
+    async fn copy_renamed(&self, catalog: &Catalog, earlier: &Catalog) -> Result<(), Diagnostic> {
+        if !matches!(catalog.id, CatalogId::Module(_)) {
+            return Ok(());
+        }
+
+        for old in catalog.replaced_since(earlier) {
+            let new = catalog.get(&old.entry).and_then(|entry| entry.files(&catalog.id).pop());
+            if let Some(new) = new.filter(|new| new.is_same_package(&old))
+                && self.locate(&old).await?.is_some()
+            {
+                let original = self.fetch_verified(&old).await?;
+                let copy = StagedFile::copy(self, &catalog.id, &original).await?;
+                self.put(&new, copy.content, Overwrite::Refuse).await?;
+            }
+        }
+
+        Ok(())
     }
 
     /// The rule that a package is never listed without its file (promise 10). `mirror delete` and an

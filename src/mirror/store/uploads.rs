@@ -132,11 +132,13 @@ impl Mirror {
         Ok(())
     }
 
-    /// The last step of a command that writes: deletes what it has stored for entries that have failed,
-    /// and the leftovers of other writers.
+    /// The last step of a command that writes: migrates the mirror, and deletes what the command has stored
+    /// for entries that have failed, and the leftovers of other writers.
     ///
     /// Fails if one of its own files cannot be deleted.
     pub(crate) async fn finish_writing(&self) -> Result<(), Diagnostic> {
+        self.migrate().await;
+
         let own = self.uploads.0.lock().await.take();
         if let Some(writer) = own {
             let files = writer.markers.values().filter_map(Marker::file).collect();

@@ -63,6 +63,7 @@ pub(super) async fn write_export(
         let catalog = outgoing(&stored, Timestamp::now(), |_| true);
         packages.extend(packages_to_send(mirror, &catalog, since));
         if !catalog.is_empty() || catalog.has_own_releases() || catalog.records().next().is_some() {
+            let catalog = catalog.with_standard_names();
             writer = write(writer, move |writer| writer.add_catalog(&catalog)).await?;
         }
     }

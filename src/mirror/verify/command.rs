@@ -142,6 +142,12 @@ impl<'a> Verifier<'a> {
         mirror: Mirror,
         signatures: SignaturePolicy,
     ) -> Result<VerifyReport, Diagnostic> {
+        if self.fix {
+            mirror.migrate().await;
+        } else {
+            mirror.warn_about_unmigrated().await;
+        }
+
         let request = VerifyMirrorRequest {
             mirror,
             trust: Arc::clone(&self.trust),

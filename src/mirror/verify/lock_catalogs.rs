@@ -14,6 +14,8 @@ use crate::catalog::{Catalog, CatalogId, EntryContents, EntryId};
 use crate::store::mirror::Mirror;
 use crate::trust::{TrustPolicy, verify_release};
 
+const UNPUBLISHED_HINT: &str = "if the publisher has added a platform since, `provender mirror` with the same targets fetches the new document; otherwise look for the commit that added the hash, and remove it from the lock file if it was forged";
+
 /// Returns a finding for each locked `zh:` hash that the publisher's signed SHA256SUMS lacks.
 pub(super) async fn compare_with_catalogs(
     mirror: &Mirror,
@@ -75,9 +77,13 @@ fn unpublished(
     }
 
     let finding = |hash| {
-        Finding::new(FindingKind::UnpublishedHash, FindingSubject::version(addr, &lock.version))
-            .actual(hash)
-            .because("the publisher's signed SHA256SUMS document in the mirror does not contain it")
+        let finding = Finding::new(
+            FindingKind::UnpublishedHash,
+            FindingSubject::version(addr, &lock.version),
+        )
+        .actual(hash)
+        .because("the publisher's signed SHA256SUMS document in the mirror does not contain it");
+        Finding { hint: Some(UNPUBLISHED_HINT.into()), ..finding }
     };
     let hashes = locked.into_iter();
     hashes.filter(|hash| hash.is_well_formed() && !published.contains(hash)).map(finding).collect()

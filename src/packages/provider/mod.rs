@@ -50,6 +50,6 @@ pub use source::{
     HashTrust, MirrorUse, NetworkMirrorSource, OfflineSource, OriginPolicy, OriginSource,
     PackageLocation, PackageMeta, PackageSource, ReleaseChecksums, SourceChain, SourceError,
     SourceFilter, SourceTrust, StoredArchive, Supplier, add_to_mirror_hint, attribute_to_mirror,
-    find_packages,
+    find_packages, restore_hint,
 };
 pub(crate) use source::{NetworkMirrorMethods, OciMirrorSource, PolicySource, RoutingSource};

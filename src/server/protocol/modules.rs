@@ -60,10 +60,11 @@ pub(crate) async fn get(
         ModuleRoute::Release(version) => stored_date(catalog, &EntryId::Module(version.clone())),
         ModuleRoute::Location(version) => {
             let entry = listed_entry(catalog, &EntryId::Module(version.clone()))?;
-            let (package, file) =
+            let (package, _) =
                 stored_package(catalog, &entry.id()).ok_or_else(RequestError::not_found)?;
 
-            Ok(Reply::ModuleLocation(urls.module(&file.path, package.subdir.as_deref())))
+            let path = module_archive(&catalog.id, version);
+            Ok(Reply::ModuleLocation(urls.module(&path, package.subdir.as_deref())))
         }
         ModuleRoute::Package(version) => {
             send_version(state, catalog, version, request).await.map(Reply::Package)
@@ -79,7 +80,10 @@ pub(crate) async fn send_version(
     request: &Parts,
 ) -> Result<Response, RequestError> {
     let entry = EntryId::Module(version.clone());
-    let path = module_archive(&catalog.id, version);
+
+    // The archive may be stored under another name than it is served with.
+    let stored = stored_package(catalog, &entry).map(|(_, file)| file.path);
+    let path = stored.unwrap_or_else(|| module_archive(&catalog.id, version));
 
     send_listed(state, catalog, &entry, &path, request).await
 }
@@ -113,7 +117,13 @@ pub(crate) fn module_versions(
 
     let mut all: BTreeMap<_, _> = stored.collect();
     for version in upstream.keys() {
-        let status = match state.policy.status(catalog, &EntryId::Module(version.clone()), None) {
+        // Clients would take a later twin for the version that the mirror has, or had.
+        let id = EntryId::Module(version.clone());
+        if catalog.is_later_twin(&id) {
+            continue;
+        }
+
+        let status = match state.policy.status(catalog, &id, None) {
             Status::Pruned { .. } => Status::Listed,
             status @ (Status::Listed | Status::Denied { .. } | Status::HeldBack { .. }) => status,
         };

@@ -10,10 +10,10 @@ use tokio::sync::watch;
 use provender_foundation::address::{Hostname, encode_pairs};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
 use provender_foundation::hash::CommitId;
-use provender_mirror::catalog::{KEPT_TAG_PREFIX, Repository};
-use provender_mirror::git::{refresh_repository, stored_repository};
+use provender_mirror::catalog::Repository;
+use provender_mirror::git::{RepositoryCopy, refresh_repository, stored_repository};
 use provender_mirror::{Catalog, CatalogId, EntryId, Status};
-use provender_protocols::git::{GitSource, Refs, TAG_PREFIX};
+use provender_protocols::git::{GitSource, Refs};
 use provender_protocols::http::SpecifiedBy;
 
 use crate::capacity::Pull;
@@ -143,21 +143,41 @@ async fn refresh(monitor: &UpstreamMonitor, source: GitSource) -> Result<(), Req
 /// Compares the refs of a stored repository with its origin, without fetching. Returns whether the
 /// origin responds.
 pub(super) async fn check_origin(state: &Arc<ServerState>, catalog: &Arc<Catalog>) -> bool {
-    let Some(upstream) = &state.pull_through else { return false };
-    let Some(stored) = stored_repository(catalog) else { return false };
-    let Some(host) = parse_host(&stored.source) else { return false };
+    let Some((monitor, source)) = stored_origin(state, catalog) else { return false };
+    Box::pin(list_refs(&monitor, &source)).await.is_ok_and(|refs| refs.is_some())
+}
+
+/// Like [`check_origin`], but returns whether the origin still has every stored commit. One of a deleted
+/// or rewritten branch may be only in the mirror.
+pub(super) async fn has_stored_commits(
+    state: &Arc<ServerState>,
+    catalog: &Arc<Catalog>,
+) -> Result<bool, Diagnostic> {
+    let Some((monitor, source)) = stored_origin(state, catalog) else { return Ok(false) };
+    let Some(origin) = Box::pin(list_refs(&monitor, &source)).await? else { return Ok(false) };
+
+    let git = monitor.pull().origins(&monitor.host).modules.downloader.git;
+    Box::pin(RepositoryCopy::is_contained_in_origin(&git, &state.mirror, catalog, &source, &origin))
+        .await
+}
+
+/// The origin of a stored repository; `None` if the server may not ask it.
+fn stored_origin(
+    state: &Arc<ServerState>,
+    catalog: &Arc<Catalog>,
+) -> Option<(UpstreamMonitor, GitSource)> {
+    let upstream = state.pull_through.as_ref()?;
+    let stored = stored_repository(catalog)?;
+    let host = parse_host(&stored.source)?;
     if state.policy.current().releases.check_source(&stored.source).is_err() {
-        return false;
+        return None;
     }
 
     // Prefer a recorded URL, because `source` lacks the `.git` suffix that some hosts need.
     let spelling = stored.urls.iter().find_map(|url| url.strip_prefix("https://"));
-    let Some(source) = upstream_source(upstream, spelling.unwrap_or(&stored.source), None) else {
-        return false;
-    };
+    let source = upstream_source(upstream, spelling.unwrap_or(&stored.source), None)?;
 
-    let monitor = UpstreamMonitor::new(state, &host, catalog);
-    Box::pin(list_refs(&monitor, &source)).await.is_ok_and(|refs| refs.is_some())
+    Some((UpstreamMonitor::new(state, &host, catalog), source))
 }
 
 /// The host of `HOST/PATH`.
@@ -266,12 +286,13 @@ async fn list_refs(
 
 /// The stored tags that the origin has moved or deleted.
 fn moved_tags(stored: &Repository, origin: &Refs) -> BTreeSet<String> {
-    let current: BTreeSet<(&str, &CommitId)> = origin.objects().collect();
-    let lost = stored.refs.iter().filter(|(name, object)| {
-        !name.starts_with(KEPT_TAG_PREFIX) && !current.contains(&(name.as_str(), *object))
-    });
+    let moved = origin.objects().filter_map(|(name, object)| stored.moved_tag(name, object));
 
-    lost.filter_map(|(name, _)| name.strip_prefix(TAG_PREFIX)).map(str::to_owned).collect()
+    let offered: BTreeSet<String> = origin.tag_names().into_iter().collect();
+    let deleted =
+        stored.tags().into_iter().map(|(tag, _)| tag).filter(|tag| !offered.contains(*tag));
+
+    moved.chain(deleted).map(str::to_owned).collect()
 }
 
 /// Returns `None` if the origin lacks the repository or asks for a login. Hosts such as GitHub ask

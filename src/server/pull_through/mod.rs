@@ -16,6 +16,7 @@
 mod adoptions;
 mod cache;
 mod checksums;
+mod confirm;
 pub(super) mod git;
 mod health;
 mod lost;
@@ -36,9 +37,9 @@ use std::time::Duration;
 
 use axum::http::StatusCode;
 
+pub(super) use confirm::confirm_offered;
 pub(super) use health::UpstreamState;
 pub(super) use lost::pull_again;
-pub(super) use monitor::confirm_offered;
 pub(crate) use origins::{OriginClients, OriginFactory};
 pub(super) use tasks::SharedTasks;
 pub(crate) use upstreams::Upstreams;

@@ -206,31 +206,9 @@ impl UpstreamMonitor {
     }
 }
 
-/// Whether the upstream responds, and is not known to have changed or withdrawn `entry`.
-pub(crate) async fn confirm_offered(
-    state: &Arc<ServerState>,
-    catalog: &Catalog,
-    entry: &EntryId,
-) -> bool {
-    let catalog = Arc::new(catalog.clone());
-
-    // A cached list may be older than an outage or a withdrawal.
-    if let Some(pull) = &state.pull_through {
-        pull.providers.versions.expire(&catalog.id);
-        pull.modules.lists.expire(&catalog.id);
-    }
-
-    if !check_upstream(state, &catalog).await {
-        return false;
-    }
-
-    let Ok(current) = state.catalog_or_empty(&catalog.id).await else { return false };
-    current.get(entry).is_some_and(|entry| entry.upstream().is_empty())
-}
-
 /// Compares a catalog with its upstream, and records the differences. Returns whether the upstream
 /// has responded. A list within its time to live counts as a response.
-async fn check_upstream(state: &Arc<ServerState>, catalog: &Arc<Catalog>) -> bool {
+pub(super) async fn check_upstream(state: &Arc<ServerState>, catalog: &Arc<Catalog>) -> bool {
     match &catalog.id {
         CatalogId::Provider(addr) => match Provider::new(state, addr, catalog).await {
             Some(provider) => provider.versions(None).await.is_ok(),

@@ -178,7 +178,11 @@ fn apply_rules<'v>(
     let rules = policy.current();
 
     for offered in supported_versions(upstream) {
+        // Clients would take a later twin for the version that the mirror has, or had.
         let id = EntryId::Provider(offered.version.clone());
+        if provider.catalog.is_later_twin(&id) {
+            continue;
+        }
 
         match policy.status(&provider.catalog, &id, None) {
             Status::Listed | Status::Pruned { .. } => allowed.push(offered),

@@ -12,7 +12,7 @@ use futures_util::future::BoxFuture;
 use provender_foundation::address::PackageId;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_mirror::catalog::ModuleRelease;
-use provender_mirror::modules::release_identity;
+use provender_mirror::modules::is_release_unchanged;
 use provender_mirror::{Catalog, CatalogId, Entry, EntryContents, EntryId};
 use provender_protocols::registry::{AvailableVersions, ServiceId};
 
@@ -194,7 +194,7 @@ async fn request_files(monitor: &UpstreamMonitor, entry: &Entry) -> Result<(), D
         && let ModuleRelease { version, package: Some(package), .. } = release
     {
         let origins = monitor.pull().module_origins(addr);
-        if release_identity(&origins, addr, version).await? != package.identity() {
+        if !Box::pin(is_release_unchanged(&origins, addr, version, package)).await? {
             monitor.record_replaced(&entry.id()).await;
         }
     }

@@ -118,7 +118,7 @@ impl ClientSettings {
                         package.as_ref().filter(|package| package.subdir.is_some())
                     {
                         let files = index::entry_files(catalog, entry).into_iter();
-                        let location = index::module_location(package.subdir.as_deref());
+                        let location = index::module_location(package);
                         self.locations.extend(files.map(|file| (file.path, location.clone())));
                     }
                 }

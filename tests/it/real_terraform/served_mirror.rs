@@ -105,6 +105,39 @@ fn nginx_serves_a_directory_with_the_printed_settings() {
     }
 }
 
+#[test]
+fn stale_nginx_configuration_never_gives_the_top_of_an_archive() {
+    let Some(fixture) = filled_mirror() else { return };
+    let Some(program) = programs::find("nginx") else { return };
+
+    let port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
+    let url = format!("https://127.0.0.1:{port}");
+    let settings = |more: &[&str]| {
+        let arguments = [&["mirror", "settings", &url, "--mirror", "mirror"], more].concat();
+        let printed = fixture.provender(&arguments).stdout;
+        printed
+            .replace("[TEMP]/", fixture.context.path("").to_str().unwrap())
+            .replace("[PORT]", &port.to_string())
+    };
+    let dir = fixture.context.path("nginx");
+    let _nginx = Nginx::start(&program, &settings(&["--nginx"]), &[], port, &dir);
+
+    fixture.context.write("modules/new/main.tf", "");
+    let release = format!("{HOST}/acme/new/any@1.0.0");
+    fixture.provender(&["publish", &release, "modules//new", "--mirror", "mirror"]);
+
+    for tool in terraform::all() {
+        let client = TestContext::new();
+        fs::create_dir(client.home().join(".terraform.d")).unwrap();
+        fs::write(client.home().join(".terraform.d/provender.tfrc"), settings(&[])).unwrap();
+        client.write("main.tf", module("new"));
+
+        let outcome = client.run_program(&tool.program, ["get", "-no-color"]);
+        let is_right = outcome.stdout.contains("modules/new/new");
+        assert!(is_right || outcome.stderr.contains("404"), "{outcome}");
+    }
+}
+
 fn assert_tools_install(settings: &str) {
     for tool in terraform::all() {
         let client = TestContext::new();

@@ -33,5 +33,5 @@ pub use hash::{
 };
 pub use limits::ModuleLimits;
 pub use pack::{PackedFiles, pack_module};
-pub use unpack::unpack_module;
+pub use unpack::{SkippedEntries, unpack_module};
 pub use writer::ModuleWriter;

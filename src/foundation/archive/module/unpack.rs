@@ -36,6 +36,13 @@ use crate::fs::ConfinedPath;
 /// Held while an xz stream is read, because each stream may need up to 128 MiB of memory.
 static XZ_LOCK: Mutex<()> = Mutex::new(());
 
+/// What an archive has besides the files that were unpacked.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct SkippedEntries {
+    /// Whether it has files in `.git`. The tools unpack them, but no hash of a module covers them.
+    pub has_git_files: bool,
+}
+
 /// Unpacks the archive at `path` into the empty directory `dest`. Blocks, so call it on the
 /// blocking pool.
 ///
@@ -46,7 +53,7 @@ pub fn unpack_module(
     format: ModuleFormat,
     dest: &ConfinedPath,
     limits: ModuleLimits,
-) -> Result<(), ModuleArchiveError> {
+) -> Result<SkippedEntries, ModuleArchiveError> {
     let mut writer = ModuleWriter::new(dest, limits)?;
     let _guard = (format == ModuleFormat::TarXz).then(|| XZ_LOCK.lock());
 
@@ -57,5 +64,6 @@ pub fn unpack_module(
         }
     }
 
-    writer.finish()
+    let skipped = SkippedEntries { has_git_files: writer.has_git_files };
+    writer.finish().map(|()| skipped)
 }

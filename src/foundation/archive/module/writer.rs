@@ -21,6 +21,8 @@ pub struct ModuleWriter<'d> {
     entries: usize,
     bytes: u64,
     files: usize,
+    /// Whether a file in `.git` was skipped.
+    pub(super) has_git_files: bool,
 }
 
 impl<'d> ModuleWriter<'d> {
@@ -30,7 +32,7 @@ impl<'d> ModuleWriter<'d> {
     /// Fails if `dest` or one of its parents below the root is a symlink.
     pub fn new(dest: &'d ConfinedPath, limits: ModuleLimits) -> Result<Self, ModuleArchiveError> {
         let dest = dest.checked().map_err(|error| write_error(&error.path)(error.source))?;
-        Ok(Self { dest, limits, entries: 0, bytes: 0, files: 0 })
+        Ok(Self { dest, limits, entries: 0, bytes: 0, files: 0, has_git_files: false })
     }
 
     pub(super) fn byte_limit(&self) -> u64 {
@@ -113,6 +115,7 @@ impl<'d> ModuleWriter<'d> {
         mode: u32,
     ) -> Result<Option<(PathBuf, File)>, ModuleArchiveError> {
         let Some(path) = self.entry_path(name)? else {
+            self.has_git_files = true;
             return Ok(None);
         };
         if path == self.dest {

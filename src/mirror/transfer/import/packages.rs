@@ -51,9 +51,10 @@ impl Importer<'_> {
         let claimed = addition.incoming.provider_package(file);
 
         // An interrupted transfer may have stored the package already.
-        if addition.inventory.has_stray(file)
+        let target = &addition.merged.stored_file(file);
+        if addition.inventory.has_stray(target)
             && !matches!(pass, ImportPass::Verify(..))
-            && let Some(stray) = self.mirror.locate(file).await?
+            && let Some(stray) = self.mirror.locate(target).await?
             && self.mirror.backend().size(&stray).await? == Some(file.size)
             && let Ok(copy) = self.mirror.fetch_verified(&stray).await
         {
@@ -74,7 +75,7 @@ impl Importer<'_> {
             }
         };
 
-        let file = &addition.merged.stored_file(file);
+        let file = target;
 
         // Replace a package that the catalog already has: it is damaged, or `merge` has accepted
         // the change.

@@ -11,7 +11,7 @@
 use std::path::{Path, PathBuf};
 
 use provender_foundation::address::{Getter, PackageSubdir, RemoteModule, Tool};
-use provender_foundation::archive::{ModuleFormat, ModuleLimits, unpack_module};
+use provender_foundation::archive::{ModuleFormat, ModuleLimits, SkippedEntries, unpack_module};
 use provender_foundation::diagnostic::ErrorKind;
 use provender_foundation::fs::{ConfinedPath, TempDir, TempFile, move_entries};
 use provender_foundation::hash::{PackageIdentity, Sha256Digest};
@@ -244,7 +244,7 @@ impl ModuleDownloader {
         module: &RemoteModule,
         archive: &Path,
         dest: &ConfinedPath,
-    ) -> Result<(), ModuleDownloadError> {
+    ) -> Result<SkippedEntries, ModuleDownloadError> {
         let format = http::archive_format(module.url(), self.tool)?;
         Ok(unpack_module(archive, format, dest, self.limits)?)
     }

@@ -102,7 +102,7 @@ pub(super) fn unpack(
     dest: &ConfinedPath,
     limits: ModuleLimits,
 ) -> Result<Sha256Digest, ModuleDownloadError> {
-    let mut unpacked = unpack_module(&archive.path, archive.format, dest, limits);
+    let mut unpacked = unpack_module(&archive.path, archive.format, dest, limits).map(drop);
     if let Err(ModuleArchiveError::Corrupt { source, .. }) = &mut unpacked {
         *source = io::ErrorKind::InvalidData.into();
     }

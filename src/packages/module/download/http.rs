@@ -255,7 +255,9 @@ impl HttpModuleDownloader {
 
         run_blocking(move || {
             let result = verify_checksum(file.path(), checksum.as_ref()).and_then(|()| {
-                unpack_module(file.path(), format, &dest, limits).map_err(ModuleDownloadError::from)
+                unpack_module(file.path(), format, &dest, limits)
+                    .map(drop)
+                    .map_err(ModuleDownloadError::from)
             });
             file.discard();
             result

@@ -205,6 +205,16 @@ impl ProviderDownloader<'_> {
         })
     }
 
+    /// Whether the server that a registry has named offers the package.
+    ///
+    /// Fails if that server is not allowed, or does not respond.
+    pub async fn is_offered(&self, meta: &PackageMeta) -> Result<bool, PackageError> {
+        let PackageLocation::Url(download) = &meta.location else { return Ok(false) };
+
+        let http = self.http.with_specified_by(SpecifiedBy::ThirdParty);
+        Ok(http.has_package(&download.url, MAX_REDIRECTS).await?)
+    }
+
     /// Applies the policies for signatures and expired keys to the verdict of `package`.
     ///
     /// Fails like [`Self::enforce_verdict`].

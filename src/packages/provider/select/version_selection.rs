@@ -11,7 +11,7 @@ use provender_settings::{BlockedRelease, ReleaseName};
 use crate::provider::select::release_policy::ReleasePolicy;
 use crate::provider::select::requirement::RequirementKind;
 use crate::provider::source::{PackageSource, SourceError};
-use crate::provider::{add_to_mirror_hint, attribute_to_mirror};
+use crate::provider::{add_to_mirror_hint, attribute_to_mirror, restore_hint};
 use crate::report::{WarningMode, attribute_to_registry, deny_hint};
 
 /// Which of the matching versions to take.
@@ -442,15 +442,18 @@ pub(crate) fn no_matching_version(
     let unlisted =
         constraints.matching(available.unlisted.keys().rev(), Prereleases::ExactOnly).next();
     if let Some(version) = unlisted {
+        let error = error(format!("`{addr}` {version} is {}", available.unlisted[version]));
+        if let Some(mirror) = mirror.filter(|_| available.pruned.contains(version)) {
+            return error.hint(restore_hint(Some(format!("{addr}@{version}")), mirror));
+        }
+
         let mirror = if constraints.exact_version().is_none() { mirror } else { None };
         let add = mirror.map(|mirror| {
             add_to_mirror_hint(MirrorAddition::new(Some(addr.to_string()), mirror))
                 .with_constraints(&addr.to_string(), &constraints.to_string())
         });
         let hint = "allow another version, or ask the mirror's operator for this one";
-        return error(format!("`{addr}` {version} is {}", available.unlisted[version]))
-            .hint(hint)
-            .with_hints(add);
+        return error.hint(hint).with_hints(add);
     }
 
     let stable = available.versions.iter().rfind(|entry| !entry.version.is_prerelease());

@@ -296,6 +296,7 @@ impl MergedVersions {
 
         self.diagnostics.warnings.extend(available.warnings.iter().cloned());
         self.diagnostics.unlisted.extend(available.unlisted.clone());
+        self.diagnostics.pruned.extend(available.pruned.iter().cloned());
         self.diagnostics.warning_count += available.warning_count;
         let unparsable = available.unparsable.iter().cloned();
         self.diagnostics.unparsable.extend(unparsable);

@@ -57,6 +57,13 @@ pub fn add_to_mirror_hint(addition: MirrorAddition) -> Hint {
     hint!("update the mirror with ", addition).and(AIR_GAP_HINT)
 }
 
+/// The hint to list a package again that `mirror` has pruned. `package` is `ADDRESS@VERSION`, or `None` for
+/// a module that is not from a registry.
+pub fn restore_hint(package: Option<String>, mirror: &str) -> Hint {
+    let addition = MirrorAddition { is_pruned: true, ..MirrorAddition::new(package, mirror) };
+    hint!("until the grace period ends, the mirror's operator can bring it back with ", addition)
+}
+
 /// Completes an `error` that says that `mirror` lacks a provider or a registry module, so that all
 /// such errors are printed as one. `versions` is a version or a constraint, or empty for any.
 pub fn attribute_to_mirror(

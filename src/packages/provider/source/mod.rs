@@ -24,7 +24,7 @@ mod routing_source;
 
 pub(crate) use alias_source::AliasSource;
 pub use chain::{ChainedSource, SourceChain, SourceFilter};
-pub use error::{SourceError, add_to_mirror_hint, attribute_to_mirror};
+pub use error::{SourceError, add_to_mirror_hint, attribute_to_mirror, restore_hint};
 pub use filesystem_mirror::{AcceptedLayouts, FilesystemMirrorSource};
 pub use filesystem_search::find_packages;
 pub use network_mirror::NetworkMirrorSource;

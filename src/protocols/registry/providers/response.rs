@@ -113,6 +113,8 @@ pub struct AvailableVersions {
     pub mirror_location: Option<String>,
     /// The versions that a mirror does not offer, and why. The text completes "version 1.2.3 is".
     pub unlisted: BTreeMap<Version, String>,
+    /// Those of `unlisted` that the mirror has pruned, and can bring back without their registry.
+    pub pruned: Vec<Version>,
 }
 
 /// The versions of a list of packages.

@@ -25,6 +25,7 @@ mod later_names;
 mod leftovers;
 mod listings;
 mod location;
+mod lock_files;
 #[cfg(unix)]
 mod many_modules;
 #[cfg(unix)]
@@ -49,13 +50,18 @@ mod reported;
 mod repositories;
 #[cfg(unix)]
 mod required_packages;
+#[cfg(unix)]
+mod restore;
 mod selection;
 mod separate_checksums;
+#[cfg(unix)]
+mod stack_catalogs;
 mod stale;
 #[cfg(unix)]
 mod stopped_writers;
 mod storage;
 mod subcommands;
+mod subdirectories;
 mod tofu_index;
 #[cfg(unix)]
 mod transfer_losses;

@@ -178,7 +178,7 @@ fn module_in_a_subdirectory_keeps_its_sibling_directories() {
     let download = format!("modules/{HOST}/acme/part/any/1.0.0/download");
     assert_eq!(
         fixture.cx.read(&format!("mirror/{download}")),
-        "{\"location\":\"./module.zip//x\"}"
+        "{\"location\":\"./subdir-2d711642b726b044.zip//x\"}"
     );
 
     // Old registries send glob patterns, which the tools no longer support, so `mirror` resolves

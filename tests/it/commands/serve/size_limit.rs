@@ -3,7 +3,9 @@
 use std::fs;
 use std::path::PathBuf;
 
+use provender_test_support::archive::{archive_file, zip};
 use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::module_server::ModuleFixture;
 use provender_test_support::fixtures::names::{HOST, LINUX, NET};
 use provender_test_support::fixtures::pull_through::{
     VPC_SERVED_PATH, list_refs, publish_vpc_locations, pull_through_origins, serve_pull_through,
@@ -12,8 +14,9 @@ use provender_test_support::fixtures::served_mirror::{
     LARGE_PAYLOAD, mirror_to, served_archive_path,
 };
 use provender_test_support::registry::paths;
+use provender_test_support::repository::{commit_all, git};
 use provender_test_support::serve::{MirrorServer, RawResponse};
-use provender_test_support::{Fault, ProviderSpec, exit_code, tree};
+use provender_test_support::{Fault, ProviderSpec, Reply, exit_code, tree};
 use serde_json::{Value, json};
 
 const VERSIONS: [&str; 3] = ["1.0.0", "2.0.0", "3.0.0"];
@@ -255,4 +258,108 @@ fn repository_is_evicted_unless_a_tag_has_moved() {
     repository.commit([("main.tf", "# 4")], "v3");
     evict();
     assert_eq!(bundles(&origins.base).len(), 1);
+}
+
+/// Runs a server that has to evict all that it may.
+fn evict_all(origins: &ModuleFixture) {
+    stop_and_verify(&origins.base, serve_pull_through(origins, &["--max-size", "1B"]));
+}
+
+#[test]
+fn listed_provider_stays_if_its_download_is_gone() {
+    let fixture = fixture();
+    let server = start(&fixture, 2);
+    download(&server, &["1.0.0", "2.0.0"]);
+
+    fixture.registry.fault(&paths::archive("acme/net", "1.0.0", LINUX), Fault::status(404));
+    download(&server, &["3.0.0"]);
+
+    assert_eq!(stored(&fixture), ["1.0.0", "3.0.0"]);
+}
+
+#[test]
+fn listed_module_stays_if_its_download_is_gone_or_has_other_files() {
+    let archive = |names: [&str; 2]| Reply::body(zip(&names.map(|name| archive_file(name, ""))));
+
+    for (later, stays) in [
+        (Reply::status(404), true),
+        (archive(["a.tf", "c.tf"]), true),
+        (archive(["b.tf", "a.tf"]), false),
+    ] {
+        let origins = pull_through_origins();
+        let registry = &origins.base.registry;
+        registry.route("/vpc.zip", archive(["a.tf", "b.tf"]));
+        publish_vpc_locations(&origins, &[("1.0.0", "/vpc.zip")]);
+
+        let path = format!("{VPC_SERVED_PATH}/1.0.0/module.zip");
+        let server = serve_pull_through(&origins, &[]);
+        assert_eq!(server.get(&path).status(), 200);
+        stop_and_verify(&origins.base, server);
+
+        registry.route("/vpc.zip", later);
+        evict_all(&origins);
+        assert_eq!(in_mirror(&origins.base, &path).exists(), stays);
+    }
+}
+
+#[test]
+fn repository_stays_if_it_has_a_commit_that_its_origin_has_lost() {
+    for is_merged in [false, true] {
+        let origins = pull_through_origins();
+        let repository = origins.repository("vpc");
+        repository.commit([("main.tf", "# 1")], "v1");
+        git(&repository.work, &["switch", "--create", "fix"]);
+        fs::write(repository.work.join("fix.tf"), "").unwrap();
+        commit_all(&repository.work, "fix");
+        repository.publish();
+
+        let server = serve_pull_through(&origins, &[]);
+        assert_eq!(list_refs(&server, &format!("{}/vpc.git", origins.server.host())), 200);
+        stop_and_verify(&origins.base, server);
+
+        git(
+            &repository.work,
+            &["switch", "--force-create", "main", if is_merged { "fix" } else { "v1" }],
+        );
+        for dir in [&repository.work, &repository.bare] {
+            git(dir, &["branch", "-D", "fix"]);
+        }
+        repository.commit([("main.tf", "# 2")], "v2");
+
+        evict_all(&origins);
+        assert_eq!(in_mirror(&origins.base, "git").exists(), !is_merged);
+    }
+}
+
+#[test]
+fn version_lists_skip_a_later_twin_of_a_stored_or_evicted_version() {
+    let origins = pull_through_origins();
+    let registry = &origins.base.registry;
+    registry.route("/vpc.zip", Reply::body(zip(&[archive_file("main.tf", "")])));
+    let publish = |versions: &[&str]| {
+        registry.publish(&net(SMALL, versions));
+        publish_vpc_locations(
+            &origins,
+            &Vec::from_iter(versions.iter().map(|version| (*version, "/vpc.zip"))),
+        );
+    };
+
+    publish(&["1.0.0"]);
+    let server = serve_pull_through(&origins, &[]);
+    download(&server, &["1.0.0"]);
+    assert_eq!(server.get(&format!("{VPC_SERVED_PATH}/1.0.0/module.zip")).status(), 200);
+    stop_and_verify(&origins.base, server);
+
+    publish(&["1.0.0", "1.0.0+x", "2.0.0+x"]);
+    for is_stored in [true, false] {
+        assert_eq!(stored(&origins.base).len(), usize::from(is_stored));
+
+        let server = serve_pull_through(&origins, &[]);
+        for path in [format!("{VPC_SERVED_PATH}/versions"), format!("{NET}/index.json")] {
+            let list = server.get(&path).text();
+            assert!(list.contains("2.0.0+x") && !list.contains("1.0.0+x"), "{list}");
+        }
+        stop_and_verify(&origins.base, server);
+        evict_all(&origins);
+    }
 }

@@ -1,0 +1,108 @@
+//! Renames the archives that an earlier release has stored as `module.zip`, although their module is in a
+//! subdirectory; see `ModulePackage::file_name`.
+//!
+//! The rename is an ordinary update of the catalog, so the next run finishes an interrupted one. The
+//! catalog gains a field, which keeps an earlier release from changing it.
+
+use std::collections::BTreeMap;
+
+use provender_foundation::diagnostic::{Diagnostic, with_causes};
+
+use crate::index::PLAIN_DOWNLOAD_LEN;
+use crate::layout::MODULE_ARCHIVE;
+use crate::{Catalog, CatalogId, Mirror, MirrorPath, PackageFile};
+
+const SETTINGS_HINT: &str = "if nginx serves this mirror, generate its configuration again with `provender mirror settings --nginx`";
+
+impl Mirror {
+    /// Renames all such archives that clients are offered. Only warns if it cannot, since the command has
+    /// done its own work by then.
+    pub(crate) async fn migrate(&self) {
+        for (id, paths) in self.find_unmigrated().await {
+            let name = Catalog::new(id.clone()).name();
+            match Box::pin(self.migrate_catalog(&id, &paths)).await {
+                Ok(false) => {}
+                Ok(true) => tracing::warn!(
+                    "renamed the archives of `{name}`, whose module is in a subdirectory; {SETTINGS_HINT}"
+                ),
+                Err(error) => {
+                    tracing::warn!(
+                        "cannot rename the archives of `{name}`: {}",
+                        with_causes(&error)
+                    );
+                }
+            }
+        }
+    }
+
+    /// Warns about the modules that [`Self::migrate`] would change.
+    pub(crate) async fn warn_about_unmigrated(&self) {
+        for id in self.find_unmigrated().await.into_keys() {
+            tracing::warn!(
+                "behind a static web server, `terraform` may take the wrong directory of `{}`; `--fix` renames its archives",
+                Catalog::new(id).name()
+            );
+        }
+    }
+
+    /// Each `module.zip` whose `download` file names more than that. This takes one listing, and reads no
+    /// catalog. An OCI registry lists no files, and no web server serves it.
+    async fn find_unmigrated(&self) -> BTreeMap<CatalogId, Vec<MirrorPath>> {
+        // A publisher may lack the right to list all modules.
+        let listed = self.backend().list_files(&MirrorPath::modules_dir()).await;
+        let files = listed
+            .inspect_err(|error| tracing::info!("{}", with_causes(error)))
+            .unwrap_or_default();
+
+        let mut found = BTreeMap::<_, Vec<_>>::new();
+        for path in files.keys().filter(|path| path.as_str().ends_with(MODULE_ARCHIVE)) {
+            let download = files.get(&path.with_file_name("download"));
+            if download.is_some_and(|size| *size > PLAIN_DOWNLOAD_LEN)
+                && let Some(id) = CatalogId::from_module_package(path)
+            {
+                found.entry(id).or_default().push(path.clone());
+            }
+        }
+
+        found
+    }
+
+    /// Renames the archives at `paths`. Returns whether the catalog has changed.
+    async fn migrate_catalog(
+        &self,
+        id: &CatalogId,
+        paths: &[MirrorPath],
+    ) -> Result<bool, Diagnostic> {
+        let mut snapshot = self.read_for_update(id).await?;
+        let revision = snapshot.revision.clone();
+
+        let rename = |catalog: &mut Catalog| {
+            for old in old_files(catalog, paths) {
+                catalog.name_by_subdir(&old.entry);
+            }
+            Ok(())
+        };
+        self.update(&mut snapshot, rename).await?;
+
+        // An interrupted writer may have left a second copy, which a stale configuration would serve.
+        for old in old_files(&snapshot.catalog, paths) {
+            let new = snapshot.catalog.stored_file(&old);
+            if new != old
+                && self.backend().size(&old).await?.is_some()
+                && self.digest(&old).await? == old.sha256
+            {
+                self.fetch_verified(&new).await?;
+                self.backend().delete(id, &[old.path]).await?;
+            }
+        }
+
+        Ok(snapshot.revision != revision)
+    }
+}
+
+/// The packages of `catalog` whose standard paths are among `paths`.
+fn old_files(catalog: &Catalog, paths: &[MirrorPath]) -> Vec<PackageFile> {
+    let standard = catalog.with_standard_names();
+    let files = standard.entries().flat_map(|entry| entry.files(&catalog.id));
+    files.filter(|file| paths.contains(&file.path)).collect()
+}

@@ -1,0 +1,98 @@
+//! Confirms that an entry could be pulled again, before the size limit evicts it. A version list is no
+//! evidence of that, because a registry may go on listing a version whose download is gone.
+
+use std::sync::Arc;
+
+use provender_foundation::address::{PackageId, ProviderAddr};
+use provender_foundation::diagnostic::{Diagnostic, with_causes};
+use provender_mirror::catalog::ProviderRelease;
+use provender_mirror::modules::{is_release_unchanged, stored_package};
+use provender_mirror::providers::preview_package;
+use provender_mirror::{Catalog, CatalogId, Entry, EntryContents, EntryId};
+use provender_packages::report::SilentReporter;
+
+use crate::pull_through::monitor::{UpstreamMonitor, check_upstream};
+use crate::pull_through::{PullThrough, git};
+use crate::state::ServerState;
+
+/// Whether the upstream has all that the mirror has of `entry`, and is not known to have changed it.
+pub(crate) async fn confirm_offered(
+    state: &Arc<ServerState>,
+    catalog: &Catalog,
+    entry: &EntryId,
+) -> bool {
+    let catalog = Arc::new(catalog.clone());
+
+    let is_offered = Box::pin(ask_upstream(state, &catalog, entry)).await.unwrap_or_else(|error| {
+        tracing::info!(
+            "cannot confirm that {} is offered: {}",
+            catalog.name(),
+            with_causes(&error)
+        );
+        false
+    });
+
+    let Ok(current) = state.catalog_or_empty(&catalog.id).await else { return false };
+    is_offered && current.get(entry).is_some_and(|entry| entry.upstream().is_empty())
+}
+
+async fn ask_upstream(
+    state: &Arc<ServerState>,
+    catalog: &Arc<Catalog>,
+    entry: &EntryId,
+) -> Result<bool, Diagnostic> {
+    let Some(pull) = &state.pull_through else { return Ok(false) };
+    if matches!(catalog.id, CatalogId::Repository(_)) {
+        return git::has_stored_commits(state, catalog).await;
+    }
+
+    // A cached list may be older than an outage or a withdrawal.
+    pull.providers.versions.expire(&catalog.id);
+    pull.modules.lists.expire(&catalog.id);
+    if !check_upstream(state, catalog).await {
+        return Ok(false);
+    }
+
+    let contents = catalog.get(entry).map(Entry::contents);
+    if let (CatalogId::Provider(addr), Some(EntryContents::Provider(release))) =
+        (&catalog.id, contents)
+    {
+        return has_archives(state, pull, catalog, addr, release).await;
+    }
+
+    let (CatalogId::Module(addr), EntryId::Module(version), Some((package, _))) =
+        (&catalog.id, entry, stored_package(catalog, entry))
+    else {
+        return Ok(false);
+    };
+
+    let is_unchanged =
+        Box::pin(is_release_unchanged(&pull.module_origins(addr), addr, version, package)).await?;
+    if !is_unchanged {
+        UpstreamMonitor::new(state, addr.hostname(), catalog).record_replaced(entry).await;
+    }
+    Ok(is_unchanged)
+}
+
+/// Whether the upstream offers each stored archive of `release`. Fails if the mirror would refuse one.
+async fn has_archives(
+    state: &ServerState,
+    pull: &PullThrough,
+    catalog: &Catalog,
+    addr: &ProviderAddr,
+    release: &ProviderRelease,
+) -> Result<bool, Diagnostic> {
+    let origins = pull.origins(addr.hostname());
+
+    for platform in release.packages.keys().cloned() {
+        let id = PackageId { addr: addr.clone(), version: release.version.clone(), platform };
+        let meta = origins.source.package_meta(&id).await?;
+        preview_package(catalog, &meta, &state.policy.current().trust)?;
+
+        if !origins.downloader(&SilentReporter).is_offered(&meta).await? {
+            return Ok(false);
+        }
+    }
+
+    Ok(true)
+}

@@ -1,0 +1,82 @@
+//! `mirror`, `mirror verify` and `mirror prune` with the catalog of a Terragrunt stack.
+
+use provender_test_support::exit_code;
+use provender_test_support::fixtures::basic::{Fixture, run_line};
+use provender_test_support::fixtures::module_mirror::{repository_catalog, tagged_repository};
+use provender_test_support::fixtures::terragrunt::init_repository;
+use provender_test_support::module::call;
+
+const MIRROR: &str = "mirror --recursive --to mirror";
+
+/// A stack with one generated unit in `dir`. `arguments` complete its block, and `CATALOG` in them is a
+/// repository whose template would fail if it were read as a module.
+fn stack(arguments: &str, dir: &str) -> Fixture {
+    let fixture = Fixture::standard();
+    let broken = call("gone", "./gone");
+    let catalog = tagged_repository(&fixture, "catalog", &[("app/main.tf", &broken)]);
+
+    let arguments = arguments.replace("CATALOG", &format!("{catalog}//app?ref=v1"));
+    fixture.cx.write(
+        "prod/terragrunt.stack.hcl",
+        format!("unit \"app\" {{\npath = \"app\"\n{arguments}\n}}\n"),
+    );
+    fixture.cx.write(&format!("prod/{dir}/terragrunt.hcl"), "");
+    fixture.root_in(&format!("prod/{dir}"), [("acme/net", "")]);
+    fixture
+}
+
+fn stack_in_repository(arguments: &str, dir: &str) -> Fixture {
+    let mut fixture = stack(arguments, dir);
+    init_repository(&mut fixture, ".terragrunt-stack\nmirror\n");
+    fixture
+}
+
+fn remote_stack() -> Fixture {
+    stack_in_repository("source = \"CATALOG\"", ".terragrunt-stack/app")
+}
+
+#[test]
+fn catalog_is_required_stored_and_kept() {
+    let fixture = remote_stack();
+    let verify = || run_line(&fixture, "mirror verify mirror --recursive");
+    let prune =
+        || run_line(&fixture, "mirror prune mirror --recursive --unused-for 0d --grace 0d --yes");
+
+    run_line(&fixture, &format!("{MIRROR} --providers-only")).expect_code(0);
+    assert!(repository_catalog(&fixture, "catalog").is_none());
+    let missing = verify().expect_code(exit_code::DIFFERENCE);
+    assert!(missing.to_string().contains("git.example.test/catalog"), "{missing}");
+    prune().expect_code(0);
+
+    run_line(&fixture, MIRROR).expect_code(0);
+    prune().expect_code(0);
+    verify().expect_code(0);
+}
+
+#[test]
+fn catalog_is_stored_for_a_unit_beside_its_stack_file_or_outside_a_repository() {
+    let beside = stack_in_repository("source = \"CATALOG\"\nno_dot_terragrunt_stack = true", "app");
+    let outside = stack("source = \"CATALOG\"", ".terragrunt-stack/app");
+
+    for fixture in [beside, outside] {
+        run_line(&fixture, MIRROR).expect_code(0);
+        assert!(repository_catalog(&fixture, "catalog").is_some());
+    }
+}
+
+#[test]
+fn catalog_that_direct_matches_is_left_out() {
+    let fixture = remote_stack();
+    fixture.cx.write("provender.hcl", "direct = [\"git.example.test/**\"]\n");
+
+    run_line(&fixture, MIRROR).expect_code(0);
+    assert!(repository_catalog(&fixture, "catalog").is_none());
+}
+
+#[test]
+fn source_that_cannot_be_computed_is_named() {
+    let fixture = stack_in_repository("source = run_cmd(\"where\")", ".terragrunt-stack/app");
+
+    let outcome = run_line(&fixture, MIRROR).expect_code(0);
+    assert!(outcome.stderr.contains("cannot compute the source of `unit.app`"), "{outcome}");
+}
