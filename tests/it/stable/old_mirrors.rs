@@ -65,7 +65,7 @@ fn mirror_that_the_first_release_has_pruned_goes_on_working() {
     run_offline(&cx, "mirror verify");
 
     // The run brings back what is within its grace period, and the import what was deleted.
-    run_offline(&cx, "mirror");
+    run_offline(&cx, "mirror --root root");
     run_offline(&cx, "install --locked --platform linux_amd64");
 
     let digest = archive_digest_of_export(&cx);
