@@ -199,17 +199,21 @@ const ENVIRONMENT: &[(&str, &str)] = &[
         "`exec` unsets these, because its own cache replaces Terragrunt's provider cache.",
     ),
     (
+        "TG_SOURCE, TG_SOURCE_MAP, TG_CONFIG",
+        "With one of these, or its former name, `exec` accepts another source than a unit has.",
+    ),
+    (
         "TG_WORKING_DIR, TERRAGRUNT_WORKING_DIR",
         "Where Terragrunt starts. `exec` looks for units there.",
     ),
     (
         "TG_TF_PATH, TERRAGRUNT_TFPATH",
-        "The program that Terragrunt runs. Its name is a hint for `--tool`. `exec` warns if it \
-         bypasses the shims.",
+        "The program that Terragrunt runs. Its name is a hint for `--tool`. `exec` replaces \
+         the path of a tool with that of a shim.",
     ),
     (
         "ATMOS_COMPONENTS_TERRAFORM_COMMAND",
-        "The program that Atmos runs. `exec` warns if it bypasses the shims.",
+        "The program that Atmos runs. `exec` replaces the path of a tool with that of a shim.",
     ),
     (
         "TF_VAR_*",
@@ -465,7 +469,7 @@ const CACHE_FILES: &[(&str, &str)] = &[
 const MIRROR_FILES: &[(&str, &str)] = &[
     (
         "catalogs/providers/HOST/NAMESPACE/TYPE.json, catalogs/modules/..., catalogs/git/..., catalogs/archives/...",
-        "The catalogs, which are the only state: versions, digests, signed checksums, reported hashes, pinned keys, status, and who requested what. Do not serve them.",
+        "The catalogs, which are the only state beside the rules: versions, digests, signed checksums, reported hashes, pinned keys, status, and who requested what. Do not serve them.",
     ),
     (
         "HOST/NAMESPACE/TYPE/terraform-provider-TYPE_VERSION_OS_ARCH.zip",
@@ -491,10 +495,14 @@ const MIRROR_FILES: &[(&str, &str)] = &[
     ("archives/DIGEST/SHA256.bin", "A module from any other source."),
     (".../catalog.json", "The catalog without its requests, for `--mirror https://...`."),
     (".../unlisted/", "The packages of denied and pruned versions. Do not serve them."),
+    (
+        "catalogs/archives/000...0.json",
+        "The rules that the mirror has recorded or received. A release of `provender` that knows no rules refuses to write to such a mirror.",
+    ),
     ("catalogs/.lock", "Locked while `provender` changes a catalog."),
     (
         "catalogs/.lock-writers",
-        "Locked until the files agree with a changed catalog, so that `mirror verify` can wait for that.",
+        "Locked until the files agree with a changed catalog, so that `mirror verify` can wait for that. In a mirror with rules, it is a directory that holds the lock.",
     ),
 ];
 

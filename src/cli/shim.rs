@@ -171,7 +171,7 @@ impl<'s> Shim<'s> {
 
         let dir = WorkingDir::new(dir, &invocation, environment)?;
         cli.global.chdir = Some(dir.project_dir.clone());
-        cli.global.shim_start = invocation.run_start();
+        cli.global.shim_start = invocation.run_start(environment);
 
         let environment = call.environment(environment);
         let mut shim = Self { tool, call, cli, dir, environment, printer: printer.clone() };

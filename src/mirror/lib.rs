@@ -4,7 +4,7 @@
 //!
 //! - *Packages* never change under their names.
 //! - A [`Catalog`] describes one provider, registry module, git repository or archive. Catalogs are
-//!   the only stored state.
+//!   the only stored state, beside the operator's [`RecordedRules`].
 //! - *Index files* are the documents that the tools read. They are a pure function of a catalog
 //!   (`index`).
 //!
@@ -34,6 +34,7 @@ pub mod policy;
 pub mod providers;
 mod prune;
 pub mod publish;
+mod recorded;
 mod requirements;
 pub(crate) mod source;
 mod store;
@@ -51,6 +52,7 @@ pub use list::{ListRequest, list};
 pub use omitted::{MatchCount, OmissionGroup, OmissionReason, OmittedPackages, PackageName};
 pub use plan::{IndexScope, MirrorPlan};
 pub use prune::{Confirmation, PruneReport, PruneRequest, prune};
+pub use recorded::RecordedRules;
 pub use requirements::{LockFileRule, MirrorTargets, direct_summary};
 pub use store::mirror::{Mirror, Overwrite};
 pub(crate) use store::mirror::{StagedFile, today};

@@ -2,7 +2,7 @@
 //!
 //! The result is a [`Status`] in the catalog, so runs without the project file write the same index
 //! files. A denied version stays denied until a rule allows it. A mirror records only the blocks of
-//! a file that the user has named.
+//! a file that the user has named, and keeps them for later versions (`recorded`).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::slice;
@@ -11,7 +11,7 @@ use std::sync::Arc;
 use futures_util::TryStreamExt;
 use jiff::Timestamp;
 
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::secret::sanitize_server_text;
 use provender_packages::context::RunContext;
 use provender_packages::module::TagStatuses;
@@ -25,8 +25,10 @@ use provender_settings::{
 };
 
 use crate::add::update::MirrorUpdate;
+use crate::adopt::{UnindexedPackage, unread_file};
 use crate::catalog::{ModuleRelease, ProviderRelease, ReservationState};
 use crate::git::{recorded_tag_statuses, stored_tag_statuses};
+use crate::recorded::{IN_THIS_MIRROR, RecordedRules};
 use crate::{Catalog, CatalogId, CatalogSnapshot, Entry, EntryContents, EntryId, Mirror, Status};
 
 /// Applies the rules before and after a run of `mirror`.
@@ -34,6 +36,12 @@ use crate::{Catalog, CatalogId, CatalogSnapshot, Entry, EntryContents, EntryId, 
 pub(crate) struct PolicyApplier {
     mirror: Mirror,
     policy: Arc<ReleasePolicy>,
+    /// The rules of the source of a transfer.
+    source: RecordedRules,
+    /// The mirror's rules, with those that this run records.
+    pub(crate) recorded: RecordedRules,
+    /// Whether `recorded` differs from what the mirror had.
+    changes_rules: bool,
     mode: WriteMode,
     outcomes: BTreeSet<PolicyOutcome>,
     /// The errors of the damaged catalogs to which a block may apply.
@@ -51,12 +59,26 @@ impl PolicyApplier {
         mirror: &Mirror,
         mode: WriteMode,
     ) -> Result<Self, Diagnostic> {
+        Box::pin(Self::begin_transfer(context, mirror, &RecordedRules::default(), mode)).await
+    }
+
+    /// Like [`Self::write_initial_statuses`], and also records the rules of the `source` mirror.
+    pub(crate) async fn begin_transfer(
+        context: &RunContext<'_>,
+        mirror: &Mirror,
+        source: &RecordedRules,
+        mode: WriteMode,
+    ) -> Result<Self, Diagnostic> {
         let policy = context.for_mirroring().policy();
         policy.hide_warnings();
+        let recorded = mirror.planned_rules(source, &policy.rules).await?;
 
         let mut run = Self {
             mirror: mirror.clone(),
             policy,
+            source: source.clone(),
+            changes_rules: recorded != *mirror.known_rules().await?,
+            recorded,
             mode,
             outcomes: BTreeSet::new(),
             failures: Vec::new(),
@@ -70,7 +92,7 @@ impl PolicyApplier {
     /// failures to `update`.
     pub(crate) async fn write_final_statuses(mut self, update: &mut MirrorUpdate) {
         // Skipped versions are no change for `--check`, so look at the outcomes before adding them.
-        update.changes_status |= !self.outcomes.is_empty();
+        update.changes_status |= self.changes_rules || !self.outcomes.is_empty();
 
         let summary = &mut update.summary;
         let added = summary.count(Action::WouldFetch) + summary.count_modules(Action::WouldFetch);
@@ -98,7 +120,7 @@ impl PolicyApplier {
     /// lose every provider and module.
     async fn write_rule_statuses(&mut self, mut is_any_left: bool) -> Result<bool, Diagnostic> {
         let policy = Arc::clone(&self.policy);
-        if !policy.rules.can_change_mirror() {
+        if !policy.rules.can_change_mirror() && self.recorded.is_empty() {
             return Ok(true);
         }
 
@@ -113,14 +135,17 @@ impl PolicyApplier {
             apply_rules(&mut after, &policy.rules);
             was_any_listed |= lists_a_version(&catalog);
             is_any_left |= lists_a_version(&after);
+            if catalog.check_understood().is_ok() {
+                self.recorded.enforce(&mut after);
+            }
 
             // An interrupted run may have changed the catalog, but not the index files.
             let has_rule = |id: EntryId| {
                 find_rule(&catalog, &id, &policy.rules).is_some()
                     || find_deprecation(&catalog.id, &id, &policy.rules).is_some()
             };
-            let changes_tags = stored_tag_statuses(&after) != stored_tag_statuses(&catalog);
-            if changes_tags || catalog.entries().map(Entry::id).any(has_rule) {
+            let is_named = policy.rules.can_change_mirror();
+            if after != *catalog || (is_named && catalog.entries().map(Entry::id).any(has_rule)) {
                 affected.push(after.id);
             }
         }
@@ -134,10 +159,22 @@ impl PolicyApplier {
             return Ok(false);
         }
 
+        // The rules come first, so that another writer cannot list a version after its catalog's turn.
+        if self.mode == WriteMode::Write {
+            Box::pin(mirror.record_rules(&self.source, &policy.rules)).await?;
+        }
+
+        let recorded = self.recorded.clone();
+        let apply = |catalog: &mut Catalog| {
+            let mut outcomes = apply_rules(catalog, &policy.rules);
+            for id in recorded.enforce(catalog) {
+                let entry = catalog.get(&id).expect("the rules change only existing entries");
+                outcomes.push(outcome(catalog, &id, entry.status(), entry.deprecation_reason()));
+            }
+            outcomes
+        };
         for id in affected {
-            let mut snapshot = mirror.read(&id).await?;
-            self.write_catalog(&mut snapshot, |catalog| apply_rules(catalog, &policy.rules))
-                .await?;
+            self.write_catalog(&mut mirror.read(&id).await?, apply).await?;
         }
 
         Box::pin(self.write_unindexed_denials()).await?;
@@ -146,7 +183,7 @@ impl PolicyApplier {
     }
 
     /// Creates a catalog entry for each version that a block denies by its exact name, and that the
-    /// mirror lacks. A copy of the mirror may still have it, and transfers carry only entries.
+    /// mirror lacks. Clients read only catalogs, and one of them may have that version installed.
     async fn write_exact_denials(&mut self) -> Result<(), Diagnostic> {
         let policy = Arc::clone(&self.policy);
 
@@ -173,20 +210,61 @@ impl PolicyApplier {
         Ok(())
     }
 
-    /// Creates a catalog entry for each denied version that exists only as unindexed files, so that
-    /// copies and exports carry the denial.
+    /// Denies and hides the packages that no index lists, if a recorded rule denies their version.
     async fn write_unindexed_denials(&mut self) -> Result<(), Diagnostic> {
-        let packages = self.mirror.unindexed_packages().await;
-        let releases: BTreeSet<_> =
-            packages.into_iter().map(|package| (package.id.addr, package.id.version)).collect();
+        let mirror = self.mirror.clone();
 
-        for (addr, version) in releases {
-            if let Err(denied) = self.policy.rules.check_provider(&addr, &version) {
-                let Some((id, entry)) = skipped_entry(&denied) else { continue };
-                self.write_skipped(&id, &[entry]).await?;
+        for (id, dirs) in mirror.inventory().await?.provider_dirs {
+            let CatalogId::Provider(addr) = &id else { continue };
+            let may_deny =
+                |rule: &Rule| rule.action == RuleAction::Deny && rule.releases.names_provider(addr);
+            if !self.recorded.all().any(|list| list.blocks().any(may_deny)) {
+                continue;
+            }
+
+            let Some(mut snapshot) = mirror.read_intact(&id).await? else { continue };
+            for dir in dirs {
+                for found in mirror.find_by_path(addr, &dir).await? {
+                    Box::pin(self.write_unindexed_denial(&found, &mut snapshot)).await?;
+                }
             }
         }
 
+        Ok(())
+    }
+
+    async fn write_unindexed_denial(
+        &mut self,
+        found: &UnindexedPackage,
+        snapshot: &mut CatalogSnapshot,
+    ) -> Result<(), Diagnostic> {
+        let id = EntryId::Provider(found.id.version.clone());
+        let Some(rule) = self.recorded.denial(&snapshot.catalog, &id) else { return Ok(()) };
+
+        let status = Status::Denied { reason: rule.reason.clone() };
+        let deny = |catalog: &mut Catalog| {
+            if !catalog.get(&id).is_some_and(|entry| entry.status().is_denied()) {
+                catalog.apply_status(&id, status.clone());
+            }
+            vec![outcome(catalog, &id, &status, None)]
+        };
+        self.write_catalog(snapshot, deny).await?;
+
+        if self.mode == WriteMode::DryRun {
+            return Ok(());
+        }
+
+        // Writing the index files has moved an archive at its standard path to `unlisted`. The tools
+        // also find a directory, or an archive with another spelling.
+        let backend = self.mirror.backend();
+        for path in found.files.keys() {
+            let file = unread_file(&found.id, path.clone(), 0);
+            if found.link.is_some() || backend.size(&file).await?.is_some() {
+                let target = backend.quarantine(&file.catalog, path).await?;
+                let path = backend.display_path(path);
+                tracing::warn!("moved `{path}` to `{target}`, because its version is denied");
+            }
+        }
         Ok(())
     }
 
@@ -264,7 +342,7 @@ pub(crate) fn check_denied(
 }
 
 /// Fails if the mirror refuses to store a version, because the version is deleted or denied there.
-pub(crate) fn check_refused(
+fn check_refused(
     catalog: &Catalog,
     id: &EntryId,
     rules: &ReleaseRules,
@@ -276,6 +354,19 @@ pub(crate) fn check_refused(
     }
 
     check_denied(catalog, id, rules)
+}
+
+/// Like [`check_refused`], for a run with this `policy`. A version that the catalog lacks also has to
+/// pass the mirror's recorded rules.
+pub(crate) fn check_addition(
+    catalog: &Catalog,
+    id: &EntryId,
+    policy: &ReleasePolicy,
+) -> Result<(), Box<BlockedRelease>> {
+    check_refused(catalog, id, &policy.rules)?;
+
+    let name = release_name(&catalog.id, id).filter(|_| !catalog.is_published(id));
+    name.and_then(|name| policy.recorded_denial(&name)).map_or(Ok(()), Err)
 }
 
 /// The versions that the mirror refuses to store, because they are deleted or denied there.
@@ -313,7 +404,7 @@ fn stored_denial(catalog: &Catalog, id: &EntryId, rules: &ReleaseRules) -> Optio
         return None;
     }
 
-    Some(BlockReason::Denied { reason: reason.clone(), file: "in this mirror".to_owned() })
+    Some(BlockReason::Denied { reason: reason.clone(), file: IN_THIS_MIRROR.to_owned() })
 }
 
 /// Warns about `allow` and `deny` blocks that match nothing. `offered` has all versions of the
@@ -397,23 +488,6 @@ pub fn find_deprecation<'r>(
     } else {
         None
     }
-}
-
-/// The date to store for a release of `addr`. No registry protocol has dates, so a failed request
-/// does not keep the package out of the mirror.
-pub(crate) fn date_or_warn(
-    addr: &dyn std::fmt::Display,
-    date: Result<Option<Timestamp>, Diagnostic>,
-) -> Option<Timestamp> {
-    date.unwrap_or_else(|error| {
-        tracing::info!("{}", with_causes(&error));
-        if !error.is_permanent() {
-            tracing::warn!(
-                "cannot get a release date of `{addr}`; clients may accept that version at any age"
-            );
-        }
-        None
-    })
 }
 
 /// How old an entry has to be; `None` if it may have any age.
@@ -527,7 +601,7 @@ fn record_skipped(catalog: &mut Catalog, skipped: &[Entry], now: Timestamp) -> V
 
     let mut outcomes = Vec::new();
     for entry in skipped {
-        let stored = catalog.get(&entry.id()).map(|stored| stored.status());
+        let stored = catalog.get(&entry.id()).map(Entry::status);
         let is_new = stored.is_none_or(|status| matches!(status, Status::HeldBack { .. }));
         if is_new || stored == Some(entry.status()) {
             outcomes.push(outcome(catalog, &entry.id(), entry.status(), None));
@@ -574,7 +648,7 @@ pub(crate) fn skipped_entry(release: &BlockedRelease) -> Option<(CatalogId, Entr
     let status = match &release.reason {
         BlockReason::Denied { reason, .. } => Status::Denied { reason: reason.clone() },
         BlockReason::Deleted => Status::Denied { reason: None },
-        BlockReason::TooNew { .. } | BlockReason::AfterCutoff { .. } => {
+        BlockReason::TooNew { .. } | BlockReason::AfterCutoff { .. } | BlockReason::Undated => {
             Status::HeldBack { until: release.until() }
         }
     };
@@ -648,7 +722,7 @@ mod tests {
     }
 
     fn status(catalog: &Catalog) -> Option<Status> {
-        catalog.entries().next().map(|entry| entry.status.clone())
+        catalog.entries().next().map(|entry| entry.status().clone())
     }
 
     #[test]

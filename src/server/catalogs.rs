@@ -120,6 +120,7 @@ impl CatalogCache {
             return Ok(None);
         }
 
+        self.policy.refresh_recorded(&self.mirror).await;
         let slot = CatalogSlot { cached: self.accept(&snapshot), snapshot, checked };
         let mut slots = self.slots.lock();
         let slot = slots.entry(id.clone()).or_insert_with(|| Arc::new(slot.into()));
@@ -137,7 +138,10 @@ impl CatalogCache {
     async fn refresh(&self, slot: &mut CatalogSlot) {
         let began = Instant::now();
         match self.mirror.refresh(&mut slot.snapshot).await {
-            Ok(true) => slot.cached = self.accept(&slot.snapshot),
+            Ok(true) => {
+                self.policy.refresh_recorded(&self.mirror).await;
+                slot.cached = self.accept(&slot.snapshot);
+            }
             Ok(false) => {}
             Err(error) => tracing::warn!("serving the last good catalog: {}", with_causes(&error)),
         }

@@ -92,6 +92,9 @@ impl ServerState {
         &self,
         id: &CatalogId,
     ) -> Result<Arc<Catalog>, RequestError> {
+        if self.pull_through.is_some() {
+            self.policy.refresh_recorded(&self.mirror).await;
+        }
         Ok(Arc::clone(&self.catalogs.get_or_empty(id).await?.catalog))
     }
 }

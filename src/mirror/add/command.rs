@@ -139,6 +139,7 @@ impl AddRequest<'_> {
         all: &TargetGroups<'_>,
     ) -> Result<UpdateReport, Diagnostic> {
         let mode = self.destination.mode;
+        let mirror = &mirror.dating_new_versions();
 
         // First adopt what other programs have stored, so that the rules apply to those packages
         // too, and their platforms count as mirrored.
@@ -161,6 +162,7 @@ impl AddRequest<'_> {
         let mut required = Vec::new();
         for group in &all.groups {
             group.context.policy().hide_warnings();
+            group.context.policy().set_recorded_rules(policy.recorded.all().cloned().collect());
             required.push(
                 Box::pin(self.store_modules(group, from.as_ref(), mirror, &mut update)).await?,
             );

@@ -34,6 +34,10 @@ const LOCK_FILE: &str = ".lock";
 /// Writers hold a shared lock on this file while the mirror's files differ from their catalog.
 const WRITERS_LOCK_FILE: &str = ".lock-writers";
 
+/// In a mirror with recorded rules, [`WRITERS_LOCK_FILE`] is a directory, and this file in it is the
+/// lock.
+const INNER_WRITERS_LOCK_FILE: &str = ".lock-needs-newer-provender";
+
 /// The deepest temporary files of a catalog are in `VERSION/download/OS`.
 const MAX_TEMP_DEPTH: usize = 4;
 
@@ -75,6 +79,11 @@ impl DirectoryStore {
             swap_guard: tokio::sync::Mutex::default(),
             cleaned: parking_lot::Mutex::default(),
         }
+    }
+
+    fn writers_lock(&self) -> ConfinedPath {
+        let path = self.root.join(CATALOGS_DIR).join(WRITERS_LOCK_FILE);
+        if path.unchecked().is_dir() { path.join(INNER_WRITERS_LOCK_FILE) } else { path }
     }
 
     /// Runs `work` for the file at `path` on the blocking pool.
@@ -197,7 +206,7 @@ impl FileStore for DirectoryStore {
     }
 
     async fn lock_for_writing(&self) -> Result<Option<FileLock>, Diagnostic> {
-        let path = self.root.join(CATALOGS_DIR).join(WRITERS_LOCK_FILE);
+        let path = self.writers_lock();
         let lock = move || {
             path.parent_dir().as_ref().map_or(Ok(()), fs::create_dir_all)?;
             FileLock::shared(&path, || announce_wait(&path))
@@ -207,11 +216,25 @@ impl FileStore for DirectoryStore {
     }
 
     async fn exclude_writers(&self) -> Option<FileLock> {
-        let path = self.root.join(CATALOGS_DIR).join(WRITERS_LOCK_FILE);
+        let path = self.writers_lock();
         let lock = move || FileLock::exclusive_read_only(&path, || announce_wait(&path));
         // Continue without the lock on failure: NFS refuses an exclusive lock on a file that is
         // only open for reading.
         run_blocking(lock).await.inspect_err(|error| tracing::info!("{error}")).ok()
+    }
+
+    async fn exclude_older_writers(&self) -> Result<(), Diagnostic> {
+        let dir = self.root.join(CATALOGS_DIR).join(WRITERS_LOCK_FILE);
+        let replace = move || {
+            if dir.unchecked().is_dir() {
+                return Ok(());
+            }
+
+            fs::remove_dir_all(&dir)?;
+            fs::create_dir_all(&dir)?;
+            fs::write_atomically(&dir.join(INNER_WRITERS_LOCK_FILE), b"", Durability::Synced)
+        };
+        Ok(run_blocking(replace).await?)
     }
 
     async fn try_lock(&self, path: &MirrorPath) -> Result<LockAttempt, Diagnostic> {
@@ -345,7 +368,7 @@ fn metadata(path: &Path) -> Result<Option<std::fs::Metadata>, DiskError> {
 
 /// Whether a run has ever begun to write a mirror in `dir`.
 pub(crate) fn has_writers_lock(dir: &Path) -> bool {
-    dir.join(CATALOGS_DIR).join(WRITERS_LOCK_FILE).is_file()
+    dir.join(CATALOGS_DIR).join(WRITERS_LOCK_FILE).exists()
 }
 
 fn list_dir(dir: &Path) -> Result<DirListing, DiskError> {

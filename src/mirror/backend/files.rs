@@ -88,6 +88,10 @@ pub(crate) trait FileStore: fmt::Debug + Send + Sync {
         None
     }
 
+    async fn exclude_older_writers(&self) -> Result<(), Diagnostic> {
+        Ok(())
+    }
+
     async fn allows_concurrent_writers(&self) -> Result<bool, Diagnostic> {
         Ok(true)
     }
@@ -268,15 +272,15 @@ impl<S: FileStore> MirrorWrite for FileBackend<S> {
         Ok(self.store.read(path).await?.map(|(bytes, _)| bytes))
     }
 
-    async fn write_catalog(
+    async fn write_document(
         &self,
-        catalog: &Arc<Catalog>,
+        id: &CatalogId,
+        bytes: Vec<u8>,
         expected: Option<&Revision>,
     ) -> Result<Option<Revision>, Diagnostic> {
-        self.store.remove_leftovers(&catalog.id).await;
+        self.store.remove_leftovers(id).await;
 
-        let bytes = catalog.render_checked()?;
-        self.store.compare_and_swap(&catalog.id.path(), bytes, expected).await
+        self.store.compare_and_swap(&id.path(), bytes, expected).await
     }
 
     async fn lock_for_writing(&self) -> Result<Option<FileLock>, Diagnostic> {
@@ -285,6 +289,10 @@ impl<S: FileStore> MirrorWrite for FileBackend<S> {
 
     async fn exclude_writers(&self) -> Option<FileLock> {
         self.store.exclude_writers().await
+    }
+
+    async fn exclude_older_writers(&self) -> Result<(), Diagnostic> {
+        self.store.exclude_older_writers().await
     }
 
     async fn allows_concurrent_writers(&self) -> Result<bool, Diagnostic> {

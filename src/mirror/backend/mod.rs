@@ -190,15 +190,36 @@ pub trait MirrorWrite: MirrorRead {
         Ok(None)
     }
 
-    /// Compare-and-swap: stores `catalog` if the stored one has the `expected` revision, or if
-    /// neither exists. Returns the new revision, or `None` if another writer came first.
+    /// Compare-and-swap: stores `bytes` as the catalog `id` if the stored one has the `expected`
+    /// revision, or if neither exists. Returns the new revision, or `None` if another writer came
+    /// first.
     ///
     /// Fails if the storage cannot be read or written.
+    async fn write_document(
+        &self,
+        id: &CatalogId,
+        bytes: Vec<u8>,
+        expected: Option<&Revision>,
+    ) -> Result<Option<Revision>, Diagnostic>;
+
+    /// [`Self::write_document`] for a catalog.
+    ///
+    /// Also fails if the catalog is too large, or has parts that this version does not know.
     async fn write_catalog(
         &self,
         catalog: &Arc<Catalog>,
         expected: Option<&Revision>,
-    ) -> Result<Option<Revision>, Diagnostic>;
+    ) -> Result<Option<Revision>, Diagnostic> {
+        self.write_document(&catalog.id, catalog.render_checked()?, expected).await
+    }
+
+    /// Moves [`Self::lock_for_writing`] to where a release that knows no recorded rules cannot take
+    /// it. Does nothing if the storage has no locks.
+    ///
+    /// Fails if the storage cannot be written.
+    async fn exclude_older_writers(&self) -> Result<(), Diagnostic> {
+        Ok(())
+    }
 
     /// Takes a shared lock that tells `mirror verify` that a write is in progress, so files may
     /// differ from their catalog. Any number of writers can hold it. `None` if the storage has no

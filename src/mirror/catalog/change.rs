@@ -79,6 +79,15 @@ impl Catalog {
         }
     }
 
+    /// Sets when a version was released.
+    pub(crate) fn set_release_date(&mut self, id: &EntryId, date: Timestamp) {
+        match self.get_mut(id).map(|entry| &mut entry.contents) {
+            Some(EntryContents::Provider(release)) => release.released = Some(date),
+            Some(EntryContents::Module(release)) => release.released = Some(date),
+            Some(EntryContents::Repository(_) | EntryContents::Archive(_)) | None => {}
+        }
+    }
+
     /// Records that the entry `id`, if it exists, was requested on `day`. A pruned entry is listed
     /// again, and a pulled entry becomes [`EntryOrigin::Added`]. An adopted entry stays adopted,
     /// because it may still have unknown users.

@@ -7,6 +7,8 @@ use provender_foundation::address::{ModuleAddr, ProviderAddr, Tool};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::version::{ModuleVersion, Version};
 
+use crate::recorded::is_rules_id;
+
 /// Identifies a catalog by its provider or module source. The text form is a relative path that is
 /// safe to use: `providers/HOST/NAMESPACE/TYPE`, `modules/HOST/NAMESPACE/NAME/SYSTEM`, `git/DIGEST`
 /// or `archives/DIGEST`.
@@ -97,7 +99,7 @@ impl FromStr for CatalogId {
             _ => None,
         });
 
-        id.filter(|id| id.to_string() == text)
+        id.filter(|id| id.to_string() == text && !is_rules_id(id))
             .ok_or_else(|| CatalogIdError(text.chars().take(200).collect()))
     }
 }
@@ -146,6 +148,7 @@ mod tests {
             ("providers/../acme/net", false),
             ("modules/example.com/../vpc/aws", false),
             ("archives/../x", false),
+            (&format!("archives/{digest}"), false),
         ] {
             assert_eq!(text.parse::<CatalogId>().is_ok(), is_valid, "{text}");
         }

@@ -97,6 +97,9 @@ pub struct Catalog {
     pub id: CatalogId,
     /// Whether the registry's host is known to offer further services, such as `tfe.v2`.
     pub host_has_other_services: bool,
+    /// Whether the mirror has recorded rules. A release that knows no rules does not know this field
+    /// either, and so refuses to change the catalog.
+    pub(crate) has_rules: bool,
     keys: PinnedKeys,
     entries: BTreeMap<EntryId, Arc<Entry>>,
     /// The module versions that may have a twin, in the order of their arrival; see `twins`.
@@ -133,6 +136,8 @@ struct CatalogDocument<K, E, V> {
     id: CatalogId,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     host_has_other_services: bool,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    has_rules: bool,
     keys: K,
     entries: E,
     #[serde(default = "Vec::new", skip_serializing_if = "Vec::is_empty")]
@@ -147,6 +152,7 @@ impl Catalog {
         Self {
             id,
             host_has_other_services: false,
+            has_rules: false,
             keys: PinnedKeys::default(),
             entries: BTreeMap::new(),
             twin_order: Vec::new(),
@@ -166,6 +172,7 @@ impl Catalog {
             format,
             id,
             host_has_other_services,
+            has_rules,
             keys,
             entries,
             evicted,
@@ -175,7 +182,8 @@ impl Catalog {
             return Err(JsonError::FormatVersion { found: format.to_string() });
         }
 
-        let mut catalog = Self { host_has_other_services, keys, unknown, ..Self::new(id) };
+        let mut catalog =
+            Self { host_has_other_services, has_rules, keys, unknown, ..Self::new(id) };
         for entry in entries {
             let checked = entry.contents.check_readable(&catalog.id);
             checked.map_err(|reason| JsonError::invalid("entries", &reason))?;
@@ -252,7 +260,8 @@ impl Catalog {
             } = entry;
             PublicEntry { status, deprecation: deprecation.as_deref(), tags, contents }
         });
-        self.render_entries(entries.collect::<Vec<_>>(), Vec::new(), Vec::new())
+        let public = Self { has_rules: false, ..self.clone() };
+        public.render_entries(entries.collect::<Vec<_>>(), Vec::new(), Vec::new())
     }
 
     fn render_entries(
@@ -266,6 +275,7 @@ impl Catalog {
             format: FORMAT,
             id: self.id.clone(),
             host_has_other_services: self.host_has_other_services,
+            has_rules: self.has_rules,
             keys,
             entries,
             evicted,

@@ -26,7 +26,6 @@ use provender_protocols::registry::SpecifiedModule;
 use crate::catalog::{Archive, ModulePackage, ModuleRelease};
 use crate::git::repair_repository;
 use crate::modules::reader::stored_package;
-use crate::policy::date_or_warn;
 use crate::{CatalogId, Entry, EntryContents, EntryId, Mirror, Overwrite, PackageFile, StagedFile};
 
 /// A package that is ready to be stored.
@@ -67,7 +66,7 @@ impl ModuleStager<'_> {
         package.subdir = (!prefix.is_root()).then(|| prefix.to_string());
         let contents = EntryContents::Module(ModuleRelease {
             version: version.normalized(),
-            released: date_or_warn(addr, date),
+            released: self.mirror.date_to_store(addr, date),
             package: Some(package),
         });
 

@@ -62,6 +62,18 @@ impl ModuleMirror for PanickingOrigin {
         Ok(BTreeMap::new())
     }
 
+    async fn release_denial(
+        &self,
+        _: &ModuleAddr,
+        _: &ModuleVersion,
+    ) -> Result<Option<Diagnostic>, Diagnostic> {
+        Ok(None)
+    }
+
+    async fn source_denial(&self, _: &SpecifiedModule) -> Result<Option<Diagnostic>, Diagnostic> {
+        Ok(None)
+    }
+
     async fn release_date(
         &self,
         _: &ModuleAddr,

@@ -6,10 +6,11 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use futures_util::{StreamExt as _, stream};
+use jiff::Timestamp;
 use parking_lot::Mutex;
 
 use provender_configuration::lockfile::LockedModule;
-use provender_foundation::address::{Getter, ModuleAddr, PackageSubdir};
+use provender_foundation::address::{Getter, ModuleAddr, PackageSubdir, Tool};
 use provender_foundation::archive::SkippedEntries;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
 use provender_foundation::fs;
@@ -30,7 +31,7 @@ use crate::git::{RepositoryCopies, RepositoryWriter, source_id};
 use crate::modules::ModuleOptions;
 use crate::modules::download::{ModuleStager, StagedModule};
 use crate::modules::reader::{archive_id, stored_package, unpack_package};
-use crate::policy::{check_denied_source, check_refused};
+use crate::policy::{check_addition, check_denied_source};
 use crate::{
     Catalog, CatalogId, CatalogSnapshot, Entry, EntryContents, EntryId, Mirror, Overwrite, today,
 };
@@ -69,6 +70,8 @@ pub(crate) struct StoredPackage {
 struct CatalogChange {
     /// The new packages, in the order in which they were asked for.
     added: BTreeMap<usize, EntryContents>,
+    /// The release dates that replace those of stored versions.
+    dates: BTreeMap<EntryId, Timestamp>,
     /// The root modules and files that need each entry.
     requests: BTreeMap<EntryId, BTreeSet<String>>,
 }
@@ -100,6 +103,12 @@ impl<'w> MirrorModuleWriter<'w> {
         expected: &ExpectedModule,
     ) -> Result<Option<StoredPackage>, ModuleInstallError> {
         let position = self.count.fetch_add(1, Ordering::Relaxed);
+        if let ModulePackage::Remote(SpecifiedModule { module, .. }) = package
+            && !module.is_local_path()
+        {
+            self.origins.policy.check_recorded_source(module)?;
+        }
+
         let (catalog, entry) = match package {
             ModulePackage::Release(addr, version) => {
                 (CatalogId::Module(addr.clone()), EntryId::Module(version.normalized()))
@@ -119,7 +128,7 @@ impl<'w> MirrorModuleWriter<'w> {
             .snapshots
             .get_or_try_init(catalog.clone(), async || self.mirror.read_for_update(&catalog).await);
         let catalog = Arc::clone(&snapshot.await?.catalog);
-        check_refused(&catalog, &entry, &self.origins.policy.rules)?;
+        check_addition(&catalog, &entry, &self.origins.policy)?;
         check_denied_source(&catalog, &self.origins.policy.rules)?;
 
         let stored = self.store_file((package, position), &catalog, &entry, expected).await?;
@@ -142,6 +151,10 @@ impl<'w> MirrorModuleWriter<'w> {
 
         if !asks_origin && let Some(kept) = self.read_stored(package, catalog, entry).await? {
             expected.check(&kept.files, &kept.prefix).await?;
+
+            if may_fetch && let ModulePackage::Release(addr, version) = package {
+                Box::pin(self.correct_date(addr, version, catalog)).await;
+            }
 
             let action = match (catalog.is_unlisted(entry), mode) {
                 (false, _) => kept.action,
@@ -208,6 +221,26 @@ impl<'w> MirrorModuleWriter<'w> {
         let earlier = self.earlier.get_or_try_init(id.clone(), read).await?;
 
         earlier.iter().try_for_each(|catalog| catalog.check_later_name(id, new))
+    }
+
+    /// Asks Terraform's public registry again for a date that an earlier run may have failed to get.
+    /// Other registries need no request of its own for a date.
+    async fn correct_date(&self, addr: &ModuleAddr, version: &ModuleVersion, catalog: &Catalog) {
+        let id = EntryId::Module(version.normalized());
+        let Some(entry) = catalog.get(&id) else { return };
+        if addr.hostname().for_comparison() != Tool::Terraform.default_host()
+            || !self.mirror.may_correct_date(entry)
+        {
+            return;
+        }
+
+        match self.origins.release_date(addr, version).await {
+            Ok(Some(date)) if Some(date) != entry.released() => {
+                self.pending.lock().entry(catalog.id.clone()).or_default().dates.insert(id, date);
+            }
+            Ok(_) => {}
+            Err(error) => tracing::info!("cannot get a release date of `{addr}`: {error}"),
+        }
     }
 
     /// Unpacks the file of an entry, if the mirror has it.
@@ -346,6 +379,9 @@ impl<'w> MirrorModuleWriter<'w> {
         let update = |catalog: &mut Catalog| {
             for contents in change.added.values() {
                 catalog.merge(contents.clone(), self.options.overwrite)?;
+            }
+            for (entry, date) in &change.dates {
+                catalog.set_release_date(entry, *date);
             }
             for (entry, required_by) in &change.requests {
                 catalog.request(entry, today, required_by);

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use jiff::Timestamp;
 
 use provender_foundation::address::{PackageId, Platform};
-use provender_foundation::diagnostic::{Classify, Diagnostic, ErrorKind, shell};
+use provender_foundation::diagnostic::{Classify, Diagnostic, ErrorKind, shell, with_causes};
 use provender_foundation::fs::sha256_file;
 use provender_foundation::hash::{PackageHash, Sha256Digest};
 use provender_foundation::task::run_cpu_bound;
@@ -23,7 +23,6 @@ use provender_protocols::signature::{GpgEnforcement, Verdict};
 use crate::backend::LocalCopy;
 use crate::catalog::{AdoptedArchivePath, Checksums, ProviderPackage, VerifiedKey};
 use crate::layout::{provider_archive, stored_archive};
-use crate::policy::date_or_warn;
 use crate::providers::batch::{PendingPackage, find_package};
 use crate::providers::run::{FileState, JobResult, PackageJob, ProviderMirrorRun};
 use crate::providers::separate::with_separate_platforms;
@@ -68,7 +67,15 @@ impl ProviderMirrorRun<'_> {
         let PackageId { addr, version, .. } = &meta.id;
         let date = self.writer.source.release_date(addr, version).await;
 
-        date_or_warn(addr, date.map_err(Diagnostic::from)).max(meta.signed_at())
+        match (date, meta.signed_at()) {
+            (Err(error), Some(signed)) => {
+                tracing::info!("{}", with_causes(&error));
+                Some(signed)
+            }
+            (date, signed) => {
+                self.writer.mirror.date_to_store(addr, date.map_err(Diagnostic::from)).max(signed)
+            }
+        }
     }
 
     /// Authenticates an archive that the catalog lists as `unauthenticated`, such as one that

@@ -29,7 +29,7 @@ use provender_settings::BlockedRelease;
 
 use crate::adopt::UnindexedPackage;
 use crate::layout::provider_archive;
-use crate::policy::{check_refused, refused_releases, warn_about_typos};
+use crate::policy::{check_addition, refused_releases, warn_about_typos};
 use crate::providers::batch::{
     CatalogBatch, PendingPackage, RequestedEntries, find_package, record_requests,
 };
@@ -355,9 +355,9 @@ impl<'a> ProviderMirrorRun<'a> {
     }
 
     fn remove_refused(&self, catalog: &Catalog, requests: &mut RequestedEntries) {
-        let rules = &self.writer.source.policy().rules;
+        let policy = self.writer.source.policy();
         requests.retain(|id, required_by| {
-            let Err(mut denied) = check_refused(catalog, id, rules) else { return true };
+            let Err(mut denied) = check_addition(catalog, id, policy) else { return true };
             denied.needed_by.clone_from(required_by);
             self.refused.lock().push(*denied);
             false

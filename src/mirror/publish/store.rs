@@ -58,6 +58,13 @@ impl CheckedRelease {
             self.check_spelling(mirror).await?;
         }
 
+        if !was_published
+            && let Some(reason) = mirror.recorded_rules().await?.own_denial(&snapshot.catalog, &id)
+        {
+            let hint = "publish another version, or ask the mirror's operator to allow this one";
+            return Err(StoreError::Conflict(invalid(format!("it is {reason}")).hint(hint)));
+        }
+
         mirror.adopt(&mut snapshot).await?;
 
         // Copy the archives before reserving the version, so that a full disk leaves no reservation

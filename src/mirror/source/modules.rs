@@ -7,7 +7,7 @@ use async_trait::async_trait;
 use jiff::Timestamp;
 use tokio::sync::OnceCell;
 
-use provender_foundation::address::{ModuleAddr, PackageSubdir};
+use provender_foundation::address::{Getter, ModuleAddr, PackageSubdir};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::ConfinedPath;
 use provender_foundation::hash::PackageIdentity;
@@ -19,12 +19,14 @@ use provender_packages::module::{
 use provender_packages::provider::attribute_to_mirror;
 use provender_protocols::git::{GitSource, LockedCommit, Refs, TagDates, source_errors};
 use provender_protocols::registry::{AvailableModuleVersions, SpecifiedModule};
+use provender_settings::ReleaseRules;
 
 use crate::backend::PullTarget;
-use crate::catalog::{Catalog, CatalogId, Entry, EntryContents, EntryId, ModulePackage};
+use crate::catalog::{Catalog, CatalogId, Entry, EntryContents, EntryId, ModulePackage, Status};
 use crate::git::source_id;
 use crate::layout::PackageFile;
 use crate::modules::{MirrorModuleReader, archive_id, stored_package, unpack_package};
+use crate::policy::check_denied_source;
 use crate::source::reader::MirrorReader;
 
 /// Reads registry modules, repositories and archives from the catalogs of a mirror.
@@ -149,7 +151,10 @@ impl ModuleMirror for MirrorModules {
 
         let mut versions: BTreeMap<_, _> = catalog.entries().filter_map(version).collect();
         versions.extend(pullable.versions.into_iter().map(|version| (version, None)));
-        Ok(versions.into_iter().collect())
+
+        let mut versions: Vec<_> = versions.into_iter().collect();
+        versions.sort_by(|(one, _), (other, _)| catalog.cmp_list_order(one, other));
+        Ok(versions)
     }
 
     async fn deprecations(
@@ -180,6 +185,39 @@ impl ModuleMirror for MirrorModules {
             Some((version, entry.released()?))
         });
         Ok(dates.collect())
+    }
+
+    async fn release_denial(
+        &self,
+        addr: &ModuleAddr,
+        version: &ModuleVersion,
+    ) -> Result<Option<Diagnostic>, Diagnostic> {
+        let catalog = self.reader.catalog(&CatalogId::Module(addr.clone())).await?;
+        let entry = catalog.get(&EntryId::Module(version.normalized()));
+
+        let denied = entry.filter(|entry| entry.status().is_denied());
+        Ok(denied.and_then(|entry| self.unlisted(addr, version, entry)))
+    }
+
+    async fn source_denial(
+        &self,
+        module: &SpecifiedModule,
+    ) -> Result<Option<Diagnostic>, Diagnostic> {
+        let (id, reference) = if module.module.getter() == Getter::Git {
+            let source = GitSource::from_module(module)?;
+            (source_id(&source)?.0, source.reference)
+        } else {
+            (archive_id(&module.module).ok_or_else(source_errors::bad_url)?, None)
+        };
+
+        let catalog = self.reader.catalog(&id).await?;
+        let denied_tag = || {
+            let tag = reference.as_deref()?;
+            let tag = tag.strip_prefix("refs/tags/").unwrap_or(tag);
+            let reason = catalog.get(&EntryId::Source)?.tags().denied.get(tag)?.clone();
+            Some(self.reader.unlisted(catalog.name(), tag, &Status::Denied { reason }))
+        };
+        Ok(check_denied_source(&catalog, &ReleaseRules::none()).err().or_else(denied_tag))
     }
 
     async fn release_date(

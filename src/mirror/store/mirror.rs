@@ -20,12 +20,14 @@ use crate::backend::{MAX_CONCURRENT_REQUESTS, MirrorWrite};
 use crate::catalog::{Catalog, CatalogId, Entry, EntryId, Removal};
 use crate::layout::PackageFile;
 use crate::plan::{IndexScope, MirrorPlan};
+use crate::recorded::{RecordedRules, RulesCache};
+use crate::store::dates::EarlierVersions;
 use crate::store::pulled::{Quota, mark_pulled};
 use crate::store::read_only::{CatalogSnapshot, ReadOnlyMirror};
 use crate::store::uploads::OwnUploads;
 
 /// How often a catalog update is attempted when it keeps losing the race against other writers.
-const MAX_ATTEMPTS: u32 = 200;
+pub(crate) const MAX_ATTEMPTS: u32 = 200;
 
 /// Without locks, a writer counts as gone if the files of its catalog do not change for this long.
 const WRITER_TIMEOUT: Duration = Duration::from_secs(2);
@@ -43,6 +45,9 @@ pub struct Mirror {
     /// The size limit of a pull-through server; `None` for other writers. See [`Self::for_pull`].
     quota: Option<Arc<dyn Quota>>,
     pub(super) uploads: Arc<OwnUploads>,
+    pub(crate) rules: Arc<RulesCache>,
+    /// `None` unless this writer dates new versions; see [`Self::dating_new_versions`].
+    pub(super) earlier_versions: Option<Arc<EarlierVersions>>,
 }
 
 /// What to do if a package exists with other bytes.
@@ -76,7 +81,14 @@ impl Deref for Mirror {
 impl Mirror {
     pub(crate) fn new(backend: Arc<dyn MirrorWrite>) -> Self {
         let read_only = ReadOnlyMirror::new(Arc::clone(&backend));
-        Self { backend, read_only, quota: None, uploads: Arc::default() }
+        Self {
+            backend,
+            read_only,
+            quota: None,
+            uploads: Arc::default(),
+            rules: Arc::default(),
+            earlier_versions: None,
+        }
     }
 
     /// Returns a handle for a pull-through server: each package must reserve space from `quota`,
@@ -84,6 +96,13 @@ impl Mirror {
     #[must_use]
     pub fn for_pull(&self, quota: Arc<dyn Quota>) -> Self {
         Self { quota: Some(quota), uploads: Arc::default(), ..self.clone() }
+    }
+
+    /// Returns a handle for one run of `mirror`, which gives a version without a date the time at
+    /// which it has appeared.
+    #[must_use]
+    pub(crate) fn dating_new_versions(&self) -> Self {
+        Self { earlier_versions: Some(Arc::default()), ..self.clone() }
     }
 
     /// The storage. Writing to it directly does not update catalogs or index files.
@@ -102,6 +121,7 @@ impl Mirror {
         id: &CatalogId,
     ) -> Result<CatalogSnapshot, Diagnostic> {
         id.check_dirs()?;
+        Box::pin(self.known_rules()).await?;
 
         let snapshot = self.read(id).await?;
         snapshot.catalog.check_understood()?;
@@ -143,6 +163,9 @@ impl Mirror {
             if self.quota.is_some() {
                 mark_pulled(catalog, earlier, Timestamp::now());
             }
+            if let Some(versions) = &self.earlier_versions {
+                versions.date_new_versions(catalog, earlier, Timestamp::now());
+            }
             Ok(result)
         };
         let swapped = self.swap(snapshot, &mut change).await?;
@@ -155,9 +178,37 @@ impl Mirror {
         Ok(swapped.result)
     }
 
-    /// The compare-and-swap of [`Self::update`]. `change` also gets the stored catalog.
+    /// The compare-and-swap of [`Self::update`]. `change` also gets the stored catalog. The
+    /// recorded rules apply to its result, so no writer lists a version that they deny.
     pub(crate) async fn swap<T>(
         &self,
+        snapshot: &mut CatalogSnapshot,
+        change: &mut impl FnMut(&mut Catalog, &Catalog) -> Result<T, Diagnostic>,
+    ) -> Result<UnindexedCatalog<T>, Diagnostic> {
+        // Rules that were read long ago may deny what their operator has allowed since.
+        let mut rules = Box::pin(self.known_rules()).await?;
+        if !rules.is_empty() {
+            rules = Box::pin(self.recorded_rules()).await?;
+        }
+
+        let mut swapped = Box::pin(self.swap_under(&rules, snapshot, change)).await?;
+        if swapped.changed.is_empty() {
+            return Ok(swapped);
+        }
+
+        // An operator who has recorded rules meanwhile may have read the catalog before this write.
+        let current = Box::pin(self.recorded_rules()).await?;
+        if current != rules {
+            let mut keep = |_: &mut Catalog, _: &Catalog| Ok(());
+            let again = Box::pin(self.swap_under(&current, snapshot, &mut keep)).await?;
+            swapped.changed.extend(again.changed);
+        }
+        Ok(swapped)
+    }
+
+    async fn swap_under<T>(
+        &self,
+        rules: &RecordedRules,
         snapshot: &mut CatalogSnapshot,
         change: &mut impl FnMut(&mut Catalog, &Catalog) -> Result<T, Diagnostic>,
     ) -> Result<UnindexedCatalog<T>, Diagnostic> {
@@ -166,6 +217,9 @@ impl Mirror {
 
             let mut catalog = Catalog::clone(&snapshot.catalog);
             let result = change(&mut catalog, &snapshot.catalog)?;
+            if snapshot.catalog.check_understood().is_ok() {
+                rules.enforce(&mut catalog);
+            }
             if catalog != *snapshot.catalog {
                 snapshot.catalog.check_understood()?;
             }
@@ -435,7 +489,7 @@ impl StagedFile {
 }
 
 /// A random wait that grows with the attempts, so that writers do not collide again.
-fn backoff(attempt: u32) -> Duration {
+pub(crate) fn backoff(attempt: u32) -> Duration {
     let limit = 10 << attempt.min(6);
     Duration::from_millis(u64::from(getrandom::u32().unwrap_or(attempt) % limit))
 }

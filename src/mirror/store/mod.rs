@@ -4,6 +4,7 @@
 //! `health` are for the server. `recognize` tells mirrors from other directories. `uploads` cleans
 //! up after interrupted writers, and `migrate` renames what earlier releases have stored.
 
+mod dates;
 mod evict;
 mod health;
 mod migrate;

@@ -4,6 +4,7 @@
 //! `--chdir`.
 
 use std::path::Path;
+use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
 use serde::Serialize;
@@ -153,7 +154,7 @@ pub async fn import(
     request: &ImportRequest<'_>,
 ) -> Result<UpdateReport, Diagnostic> {
     let location = context.required_mirror(request.mirror, MirrorAccess::Write, "--mirror")?;
-    let file = open_export(context, request).await?;
+    let file = Arc::new(open_export(context, request).await?);
     let mirror = open_mirror(context, &location).await?;
 
     // Accept new keys: the exporting mirror has already pinned them, and the confirmed digest shows
@@ -165,13 +166,16 @@ pub async fn import(
 
     let mode = request.mode.write_mode();
     let reporter = context.reporter();
+    let named = &context.for_mirroring().policy().rules;
+    let source_rules = file.rules()?;
     let importer = Importer {
         mirror: &mirror,
         trust: &trust,
         unsigned: request.unsigned,
         filter: &CopyFilter::default(),
         signatures: SignaturePolicy::SourceDefault,
-        rules: &context.for_mirroring().policy().rules,
+        rules: named,
+        recorded: &mirror.planned_rules(&source_rules, named).await?,
         reporter: &*reporter,
         overwrite: request.overwrite,
         mode,
@@ -182,12 +186,15 @@ pub async fn import(
 
     let receipt = file.receipt().cloned();
     let scratch = TempDir::create_scratch_in(&context.temp_dir())?;
-    let mut update = Box::pin(importer.import(file, scratch.path())).await;
-
-    if update.summary.error_kind().is_none() {
-        let policy = PolicyApplier::write_initial_statuses(context, &mirror, mode).await?;
+    let mut update = if let Some(refused) = Box::pin(importer.verify(&file, scratch.path())).await {
+        refused
+    } else {
+        // The source's rules come first, because its earlier ones may deny what it sends now.
+        let policy = PolicyApplier::begin_transfer(context, &mirror, &source_rules, mode).await?;
+        let mut update = Box::pin(importer.import(&file)).await;
         policy.write_final_statuses(&mut update).await;
-    }
+        update
+    };
 
     if let Some(receipt) = &receipt {
         let checked = check_complete(&update.omitted, receipt, &location.to_string());

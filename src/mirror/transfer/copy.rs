@@ -42,7 +42,8 @@ pub async fn copy(
     let source = existing_mirror(context, source).await?;
     let source = SourceMirror::open(source, filter.clone(), context).await?;
 
-    let policy = PolicyApplier::write_initial_statuses(context, &mirror, mode).await?;
+    let source_rules = source.recorded_rules().await?;
+    let policy = PolicyApplier::begin_transfer(context, &mirror, &source_rules, mode).await?;
     let reporter = context.reporter();
     let importer = Importer {
         mirror: &mirror,
@@ -51,6 +52,7 @@ pub async fn copy(
         filter: &filter,
         signatures: destination.signatures,
         rules: &context.for_mirroring().policy().rules,
+        recorded: &policy.recorded,
         reporter: &*reporter,
         overwrite: destination.overwrite,
         mode,

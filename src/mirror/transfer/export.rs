@@ -46,6 +46,11 @@ pub(super) async fn write_export(
 ) -> Result<Export, Diagnostic> {
     let mut writer = run_blocking(move || ExportWriter::create(target)).await?;
 
+    let rules = mirror.recorded_rules().await?;
+    if !rules.is_empty() {
+        writer = write(writer, move |writer| writer.add_rules(&rules)).await?;
+    }
+
     let mut packages: Vec<PackageFile> = Vec::new();
     let read = |id| async move { (mirror.read_for_transfer(&id).await, id) };
     let mut catalogs = stream::iter(mirror.ids()).map(read).buffered(jobs);

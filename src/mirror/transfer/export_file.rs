@@ -1,5 +1,5 @@
 //! The format of an export: a tar file with `export.json`, `catalogs/NUMBER.json` and
-//! `packages/SHA256`. The catalogs describe the whole source. An export that is based on a receipt
+//! `packages/SHA256`, and with `rules.json` if the source has recorded rules. The catalogs describe the whole source. An export that is based on a receipt
 //! assumes that the importing mirror has the packages that they list and the file lacks.
 //!
 //! The file is untrusted. Its names never become paths: packages are found by their computed
@@ -20,10 +20,14 @@ use provender_foundation::hash::{Sha256Digest, Sha256Hasher};
 use provender_foundation::json::JsonError;
 
 use crate::catalog::{MAX_CATALOG_LEN, UPGRADE_HINT};
+use crate::recorded::{MAX_RULES_LEN, RecordedRules};
 use crate::transfer::receipt::ReceiptLabel;
 use crate::{Catalog, PackageFile};
 
 const FORMAT: u32 = 1;
+/// The format of an export with rules, which a release that knows none must not import.
+const FORMAT_WITH_RULES: u32 = 2;
+const RULES: &str = "rules.json";
 const MANIFEST: &str = "export.json";
 const MAX_MANIFEST_LEN: u64 = 64 << 10;
 const BUFFER_LEN: usize = 128 << 10;
@@ -53,6 +57,7 @@ pub(super) struct ExportWriter {
     target: ConfinedPath,
     tar: tar::Builder<BufWriter<HashingStream<TempFile>>>,
     catalogs: usize,
+    format: u32,
 }
 
 /// An export whose members were found and hashed.
@@ -67,6 +72,7 @@ pub(crate) struct ExportFile {
 struct ExportMembers {
     since: Option<ReceiptLabel>,
     catalogs: Vec<TarMember>,
+    rules: Option<TarMember>,
     packages: BTreeMap<Sha256Digest, TarMember>,
 }
 
@@ -81,13 +87,19 @@ impl ExportWriter {
     pub(super) fn create(target: ConfinedPath) -> Result<Self, DiskError> {
         let file = HashingStream::new(TempFile::create_beside(&target)?);
         let tar = tar::Builder::new(BufWriter::with_capacity(BUFFER_LEN, file));
-        Ok(Self { target, tar, catalogs: 0 })
+        Ok(Self { target, tar, catalogs: 0, format: FORMAT })
     }
 
     pub(super) fn add_catalog(&mut self, catalog: &Catalog) -> Result<(), DiskError> {
         self.catalogs += 1;
         let bytes = catalog.render();
         self.add(&format!("catalogs/{}.json", self.catalogs), bytes.len() as u64, &*bytes)
+    }
+
+    pub(super) fn add_rules(&mut self, rules: &RecordedRules) -> Result<(), DiskError> {
+        self.format = FORMAT_WITH_RULES;
+        let bytes = rules.render();
+        self.add(RULES, bytes.len() as u64, &*bytes)
     }
 
     pub(super) fn add_package(
@@ -101,7 +113,7 @@ impl ExportWriter {
 
     /// Moves the file into place, and returns its digest.
     pub(super) fn finish(mut self, since: Option<ReceiptLabel>) -> Result<Sha256Digest, DiskError> {
-        let manifest = serde_json::to_vec(&ExportManifest { format: FORMAT, since });
+        let manifest = serde_json::to_vec(&ExportManifest { format: self.format, since });
         let manifest = manifest.expect("texts and numbers make JSON");
         self.add(MANIFEST, manifest.len() as u64, &*manifest)?;
 
@@ -180,6 +192,20 @@ impl ExportFile {
         }
     }
 
+    /// Reads the rules of the source. Blocks the thread.
+    pub(super) fn rules(&self) -> Result<RecordedRules, Diagnostic> {
+        let Some(member) = self.members.rules else { return Ok(RecordedRules::default()) };
+        let mut bytes = Vec::new();
+        self.copy(member, &mut bytes)?;
+
+        RecordedRules::parse(&bytes).map_err(|error| {
+            if let JsonError::FormatVersion { .. } = error {
+                return newer_format(&self.path);
+            }
+            damaged(&self.path).caused_by(&error)
+        })
+    }
+
     /// Writes the package with this digest and size to `to`. Blocks the thread.
     pub(super) fn copy_package(
         &self,
@@ -232,7 +258,8 @@ impl ExportMembers {
             if name == MANIFEST {
                 let mut bytes = Vec::new();
                 entry.take(MAX_MANIFEST_LEN).read_to_end(&mut bytes)?;
-                if serde_json::from_slice::<ManifestHeader>(&bytes)?.format != FORMAT {
+                let ManifestHeader { format } = serde_json::from_slice(&bytes)?;
+                if ![FORMAT, FORMAT_WITH_RULES].contains(&format) {
                     return Ok(None);
                 }
 
@@ -249,6 +276,8 @@ impl ExportMembers {
                 members.packages.insert(member.sha256, member);
             } else if name.starts_with("catalogs/") && size <= MAX_CATALOG_LEN {
                 members.catalogs.push(member);
+            } else if name == RULES && size <= MAX_RULES_LEN {
+                members.rules = Some(member);
             } else if invalid.is_none() {
                 invalid = Some(io::Error::other(format!("`{}` is invalid", name.escape_debug())));
             }

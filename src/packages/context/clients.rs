@@ -98,7 +98,11 @@ impl RunContext<'_> {
         }
 
         Ok(Clients {
-            source: Box::new(PolicySource { source: providers, policy: Arc::clone(&policy) }),
+            source: Box::new(PolicySource::new(
+                providers,
+                sources.registries(),
+                Arc::clone(&policy),
+            )),
             mirror_option: sources.mirror_option(),
             dev_overrides: dev_overrides(sources.dev_overrides(), self.environment, sources.tool),
             plugin_cache: self.plugin_cache(&sources.config, sources.tool),

@@ -139,7 +139,7 @@ impl PackageSources {
                 return Ok(self.mirror(location, *layouts));
             }
             (SourceKind::NetworkMirror(url), _) => {
-                self.resolving_alias(self.network_mirror(url.clone(), HashTrust::Matching))
+                self.resolving_alias(self.network_mirror_with_catalogs(url, HashTrust::Matching))
             }
             (SourceKind::OciMirror(template), _) => self.oci_mirror(template),
             (SourceKind::InstallationMethods, _) => Box::new(self.installation_chain()?),
@@ -304,7 +304,7 @@ impl PackageSources {
         ListingClient::new(&self.http, &self.discovery, self.retry)
     }
 
-    fn registries(&self) -> Box<dyn PackageSource> {
+    pub(super) fn registries(&self) -> Box<dyn PackageSource> {
         if self.network_mode == NetworkMode::Offline {
             return Box::new(OfflineSource::for_origin(
                 self.tool,
@@ -341,9 +341,24 @@ impl PackageSources {
             return Box::new(OfflineSource::for_network_mirror(self.cache_limitation));
         }
 
+        Box::new(self.online_network_mirror(url, trust))
+    }
+
+    /// Like [`Self::network_mirror`], with the dates and denials in the mirror's catalogs.
+    fn network_mirror_with_catalogs(&self, url: &Url, trust: HashTrust) -> Box<dyn PackageSource> {
+        if self.network_mode == NetworkMode::Offline {
+            return self.network_mirror(url.clone(), trust);
+        }
+
+        let location = MirrorLocation::Http(url.clone());
+        let catalogs = self.mirrors.mirror(self, &location, AcceptedLayouts::Any).providers;
+        Box::new(self.online_network_mirror(url.clone(), trust).with_catalogs(catalogs))
+    }
+
+    fn online_network_mirror(&self, url: Url, trust: HashTrust) -> NetworkMirrorSource {
         let credentials = Arc::clone(&self.credentials);
         let client = NetworkMirrorClient::new(self.http.clone(), url, credentials, self.retry);
-        Box::new(NetworkMirrorSource::new(client, trust))
+        NetworkMirrorSource::new(client, trust)
     }
 
     /// A source for the OCI repositories that `template` names. When offline, all its queries fail.
@@ -392,7 +407,7 @@ impl PackageSources {
             }
             InstallationMethodKind::NetworkMirror { url, trust_all_hashes } => {
                 let trust = if *trust_all_hashes { HashTrust::All } else { HashTrust::Matching };
-                self.network_mirror(url.clone(), trust)
+                self.network_mirror_with_catalogs(url, trust)
             }
             InstallationMethodKind::OciMirror { template } => self.oci_mirror(template),
         };

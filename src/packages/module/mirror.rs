@@ -113,6 +113,21 @@ pub trait ModuleMirror: fmt::Debug + Send + Sync {
         addr: &ModuleAddr,
     ) -> Result<BTreeMap<ModuleVersion, Timestamp>, Diagnostic>;
 
+    /// The error for a version that the mirror denies; `None` for any other.
+    ///
+    /// Fails if the mirror cannot be read.
+    async fn release_denial(
+        &self,
+        addr: &ModuleAddr,
+        version: &ModuleVersion,
+    ) -> Result<Option<Diagnostic>, Diagnostic>;
+
+    /// Like [`Self::release_denial`], for a repository or an archive.
+    async fn source_denial(
+        &self,
+        module: &SpecifiedModule,
+    ) -> Result<Option<Diagnostic>, Diagnostic>;
+
     /// When a version was released; `None` if the mirror does not know.
     ///
     /// Fails if the mirror cannot be read.

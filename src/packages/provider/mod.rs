@@ -48,8 +48,8 @@ pub(crate) use source::AliasSource;
 pub use source::{
     AcceptedLayouts, ChainedSource, DownloadUrl, ExpectedChecksums, FilesystemMirrorSource,
     HashTrust, MirrorUse, NetworkMirrorSource, OfflineSource, OriginPolicy, OriginSource,
-    PackageLocation, PackageMeta, PackageSource, ReleaseChecksums, SourceChain, SourceError,
-    SourceFilter, SourceTrust, StoredArchive, Supplier, add_to_mirror_hint, attribute_to_mirror,
-    find_packages, restore_hint,
+    PackageLocation, PackageMeta, PackageSource, RegistryDate, ReleaseChecksums, SourceChain,
+    SourceError, SourceFilter, SourceTrust, StoredArchive, Supplier, add_to_mirror_hint,
+    attribute_to_mirror, find_packages, restore_hint,
 };
 pub(crate) use source::{NetworkMirrorMethods, OciMirrorSource, PolicySource, RoutingSource};

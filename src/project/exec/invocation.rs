@@ -163,13 +163,14 @@ impl Invocation {
         self.user_dir.as_deref()
     }
 
-    /// Where the command that has called the shim was started. Without `exec`, that is the current
-    /// directory. Blocks the thread.
+    /// Where the command that has called the shim was started. Without `exec`, that is the
+    /// caller's `PWD`, or else the current directory. Blocks the thread.
     ///
     /// `None` for a working copy of Terragrunt, because its project file has come with the unit's
     /// source, which may be untrusted.
-    pub fn run_start(&self) -> Option<RunStart> {
-        let command_dir = self.dir.clone().or_else(|| std::env::current_dir().ok())?;
+    pub fn run_start(&self, environment: &Environment) -> Option<RunStart> {
+        let command_dir = self.dir.clone().or_else(|| self.start_dirs(environment).pop());
+        let command_dir = command_dir.or_else(|| std::env::current_dir().ok())?;
         if is_working_copy(&command_dir) {
             return None;
         }

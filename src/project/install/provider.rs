@@ -15,7 +15,7 @@ use provender_packages::cache::NeededContent;
 use provender_packages::provider::verify::LockMatch;
 use provender_packages::provider::{
     CachedProviderFetcher, LockMode, LockedHashes, PackageError, PackageMeta, ProviderDownloader,
-    Supplier, WorkerSlot,
+    SourceError, Supplier, WorkerSlot,
 };
 use provender_packages::report::{Action, PackageOutcome};
 
@@ -56,9 +56,23 @@ impl<'p> ProviderInRoot<'p> {
         Self { install, id, downloader: install.root().downloader(downloader) }
     }
 
-    /// Looks for the nearest copy of the package on this machine. Each place costs disk reads, so
-    /// the search ends with the first copy. Changes nothing in the root module.
+    /// Decides how the package gets into its destination. Changes nothing in the root module.
+    ///
+    /// Fails if the mirror denies a package that would not be requested from it.
     pub(super) async fn plan(&self) -> Result<ProviderPlan, PackageError> {
+        let plan = self.find_nearest_copy().await?;
+        if matches!(plan, ProviderPlan::Keep | ProviderPlan::Link(_))
+            && let Some(denied) = self.cached_fetcher().mirror_denial(self.id).await
+        {
+            return Err(SourceError::NotFound(denied).into());
+        }
+
+        Ok(plan)
+    }
+
+    /// Looks for the package on this machine. Each place costs disk reads, so the search ends with
+    /// the first copy.
+    async fn find_nearest_copy(&self) -> Result<ProviderPlan, PackageError> {
         let Self { install, id, downloader } = self;
         let root = install.root();
         let locked = self.locked_hashes();

@@ -1,6 +1,7 @@
 //! The files from which a server reads its rules.
 
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::time::Duration;
 
 use provender_foundation::diagnostic::Diagnostic;
@@ -50,6 +51,6 @@ impl PolicyFiles {
             ..self.trust.clone()
         };
 
-        Ok(Rules { releases, trust })
+        Ok(Rules { releases, recorded: Arc::default(), trust })
     }
 }

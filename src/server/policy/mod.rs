@@ -24,9 +24,9 @@ use tokio::task::JoinSet;
 pub(crate) use files::PolicyFiles;
 pub(super) use rules::{Rules, provider_release};
 
-use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::diagnostic::{Diagnostic, with_causes};
 use provender_mirror::git::tag_statuses;
-use provender_mirror::{Catalog, CatalogId, Entry, EntryId, Status};
+use provender_mirror::{Catalog, CatalogId, Entry, EntryId, Mirror, Status};
 
 use crate::reload::{Reloadable, StaleValue};
 
@@ -44,11 +44,20 @@ pub(crate) struct ReloadablePolicy(Arc<PolicyState>);
 #[derive(Debug)]
 struct PolicyState {
     rules: Reloadable<Rules>,
+    combined: Mutex<CombinedRules>,
     /// The release dates of upstream versions. A value is `None` if the origin reports no date.
     dates: Mutex<LruCache<(CatalogId, EntryId), Option<Timestamp>>>,
     /// A counter that invalidates each [`CatalogWithPolicy`]. It grows whenever new rules or a new
     /// release date can change a status.
     generation: AtomicU64,
+}
+
+/// The rules of the files, together with those that the mirror has recorded.
+#[derive(Debug)]
+struct CombinedRules {
+    /// The rules of the files from which `rules` was made.
+    files: Arc<Rules>,
+    rules: Arc<Rules>,
 }
 
 /// A catalog with the statuses that the rules give it. It must not be written to the mirror.
@@ -65,13 +74,39 @@ impl ReloadablePolicy {
     pub(crate) fn load(files: PolicyFiles) -> Result<Self, Diagnostic> {
         let rules = Reloadable::load("rules", files.paths(), move || files.read())?;
         let dates = Mutex::new(LruCache::sparse(MAX_DATES));
-        let shared = PolicyState { rules, dates, generation: AtomicU64::default() };
+        let combined = Mutex::new(CombinedRules { files: rules.current(), rules: rules.current() });
+        let shared = PolicyState { rules, combined, dates, generation: AtomicU64::default() };
 
         Ok(Self(Arc::new(shared)))
     }
 
     pub(super) fn current(&self) -> Arc<Rules> {
-        self.0.rules.current()
+        let files = self.0.rules.current();
+
+        let mut combined = self.0.combined.lock();
+        if !Arc::ptr_eq(&files, &combined.files) {
+            let recorded = Arc::clone(&combined.rules.recorded);
+            let rules = Arc::new(Rules { recorded, ..Rules::clone(&files) });
+            *combined = CombinedRules { files, rules };
+        }
+        Arc::clone(&combined.rules)
+    }
+
+    /// Reads the rules that `mirror` has recorded, which also cover the versions that only an
+    /// upstream has. If that fails, the previous ones stay in effect.
+    pub(super) async fn refresh_recorded(&self, mirror: &Mirror) {
+        let recorded = match mirror.recorded_rules().await {
+            Ok(recorded) => recorded,
+            Err(error) => {
+                return tracing::warn!("keeping the last good rules: {}", with_causes(&error));
+            }
+        };
+
+        let mut combined = self.0.combined.lock();
+        if combined.rules.recorded != recorded {
+            combined.rules = Arc::new(Rules { recorded, ..Rules::clone(&combined.rules) });
+            self.invalidate_catalogs();
+        }
     }
 
     /// Starts the task that reloads the rules when their files change.

@@ -1,17 +1,21 @@
 //! [`Rules`]: decides the status of a version from the project file and the key lists.
 
+use std::sync::Arc;
+
 use jiff::Timestamp;
 
+use provender_foundation::diagnostic::Diagnostic;
 use provender_mirror::catalog::ProviderRelease;
 use provender_mirror::policy::{age_limit, find_deprecation, find_rule, is_old_enough};
 use provender_mirror::trust::TrustPolicy;
-use provender_mirror::{Catalog, CatalogId, Entry, EntryContents, EntryId, Status};
+use provender_mirror::{Catalog, CatalogId, Entry, EntryContents, EntryId, RecordedRules, Status};
 use provender_settings::{ReleaseRules, RuleAction};
 
-/// A snapshot of the project file's rules and of the key lists.
-#[derive(Debug)]
+/// A snapshot of the project file's rules, of the mirror's, and of the key lists.
+#[derive(Debug, Clone)]
 pub(crate) struct Rules {
     pub(crate) releases: ReleaseRules,
+    pub(crate) recorded: Arc<RecordedRules>,
     pub(crate) trust: TrustPolicy,
 }
 
@@ -35,7 +39,8 @@ impl Rules {
         let stored = catalog.get(id).filter(|entry| !is_lifted(entry));
         let status = stored.map(|entry| entry.status().clone());
 
-        match (&status, rule.filter(|rule| rule.action == RuleAction::Deny)) {
+        let denial = rule.filter(|rule| rule.action == RuleAction::Deny);
+        match (&status, denial.or_else(|| self.recorded.denial(catalog, id))) {
             (Some(Status::Denied { .. }), _) | (Some(Status::HeldBack { .. }), None) => {
                 return status;
             }
@@ -58,7 +63,16 @@ impl Rules {
     /// Why a version, which need not be in `catalog`, is deprecated.
     pub(crate) fn deprecation(&self, catalog: &Catalog, id: &EntryId) -> Option<String> {
         let stored = || catalog.get(id)?.deprecation();
-        find_deprecation(&catalog.id, id, &self.releases).or_else(stored).map(str::to_owned)
+        find_deprecation(&catalog.id, id, &self.releases)
+            .or_else(stored)
+            .or_else(|| self.recorded.deprecation(catalog, id))
+            .map(str::to_owned)
+    }
+
+    /// Fails if the repository at `url`, which need not be stored, is denied.
+    pub(crate) fn check_repository(&self, url: &str) -> Result<(), Diagnostic> {
+        self.releases.check_source(url)?;
+        self.recorded.all().try_for_each(|list| list.check_source(url))
     }
 
     /// Returns `Denied` for a stored provider version whose signer is not trusted. The server would
@@ -134,7 +148,7 @@ mod tests {
             }
 
             let releases = ProjectFile::parse(text, "provender.hcl").unwrap().rules;
-            let rules = Rules { releases, trust: TrustPolicy::default() };
+            let rules = Rules { releases, recorded: Arc::default(), trust: TrustPolicy::default() };
 
             let status = rules.status(&catalog, &id, released.map(day), day(10));
 

@@ -100,12 +100,13 @@ pub(super) async fn update(
     let Some(upstream) = &state.pull_through else { return Ok(false) };
     let Some(source) = upstream_source(upstream, address, reference) else { return Ok(false) };
 
+    let catalog = state.catalog_or_empty(&id).await?;
+
     // Check the rules directly, because a repository that is not stored yet has no catalog entry
     // that could be denied.
-    let checked = state.policy.current().releases.check_source(&source.url);
+    let checked = state.policy.current().check_repository(&source.url);
     checked.map_err(|denied| RequestError::new(StatusCode::GONE, denied.to_string()))?;
 
-    let catalog = state.catalog_or_empty(&id).await?;
     let status = catalog.get(&EntryId::Source).map(|entry| entry.status());
     if let Some(status) = status {
         RequestError::blocked(&catalog, &EntryId::Source, status)?;

@@ -146,6 +146,8 @@ pub enum BlockReason {
     TooNew { until: Timestamp, scope: AgeScope },
     /// Released after `not_after`.
     AfterCutoff { released: Timestamp, not_after: Timestamp },
+    /// An age rule applies to a public package, and its date cannot be found.
+    Undated,
 }
 
 /// For which releases a minimum age was set.
@@ -211,7 +213,7 @@ impl BlockReason {
     pub fn until(&self) -> Option<Timestamp> {
         match self {
             Self::TooNew { until, .. } => Some(*until),
-            Self::Denied { .. } | Self::Deleted | Self::AfterCutoff { .. } => None,
+            Self::Denied { .. } | Self::Deleted | Self::AfterCutoff { .. } | Self::Undated => None,
         }
     }
 }
@@ -263,6 +265,9 @@ impl fmt::Display for BlockReason {
             Self::TooNew { until, .. } => {
                 write!(f, "held back until {}, because it is too new", format_utc_minute(*until))
             }
+            Self::Undated => f.write_str(
+                "held back, because neither its source nor its registry has given its date",
+            ),
             Self::AfterCutoff { released, not_after } => write!(
                 f,
                 "held back, because it was released on {}, after {} (`not_after`)",
@@ -304,6 +309,12 @@ impl Classify for BlockedRelease {
             BlockReason::TooNew { scope: AgeScope::All, .. } => vec![hint!(
                 "to use it now, add {allow} to the project file, or pass `--min-age 0d`"
             )],
+            BlockReason::Undated => vec![
+                hint!("to use it anyway, add {allow} to the project file"),
+                hint!(
+                    "in an air gap, check the age where the mirror is filled, and here set `min_age = \"0d\"` without `not_after`"
+                ),
+            ],
             BlockReason::TooNew { scope: AgeScope::SomePackages, .. }
             | BlockReason::AfterCutoff { .. } => {
                 vec![hint!("to use it now, add {allow} to the project file")]

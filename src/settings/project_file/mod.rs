@@ -16,6 +16,7 @@ mod loaded;
 mod nested;
 mod partly_known_source;
 mod read;
+mod recorded;
 mod release_pattern;
 mod release_rules;
 mod scope;

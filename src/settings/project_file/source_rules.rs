@@ -184,7 +184,7 @@ impl ReleaseRules {
         self.files().find_map(|file| Some((file, file.find_denial(|rule| rule.decides(source))?)))
     }
 
-    pub(super) fn denied_by(&self, rule: &Rule) -> BlockReason {
+    pub fn denied_by(&self, rule: &Rule) -> BlockReason {
         BlockReason::Denied { reason: rule.reason.clone(), file: self.file.clone() }
     }
 }

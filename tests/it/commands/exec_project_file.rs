@@ -278,3 +278,18 @@ fn dependency_in_a_download_directory_gets_only_the_shared_files() {
         }
     }
 }
+
+/// Terragrunt passes its own `PWD` on to the tool.
+#[test]
+fn shim_without_exec_takes_the_files_of_its_caller_to_a_download_directory() {
+    let mut fixture = fixture();
+    check_out(&fixture, Checkout::Clone, &[(".", &deny("at the top"))]);
+    fixture.root_in("../downloads/1", [("acme/net", "")]);
+    let shim = write_shim(&fixture);
+
+    let top = fixture.cx.work_dir();
+    fixture.cx.env("PWD", top.join("live/app"));
+    fixture.cx.set_work_dir(top.join("../downloads/1"));
+
+    fixture.cx.run_program(&shim, ["init"]).expect_failure(exit_code::TOOL_ERROR, "at the top");
+}

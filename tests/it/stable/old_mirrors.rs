@@ -80,3 +80,15 @@ fn archive_digest_of_export(cx: &TestContext) -> String {
         serde_json::from_str(&cx.read("json/mirror-export.json")).unwrap();
     export["result"]["digest"].as_str().unwrap().to_owned()
 }
+
+#[test]
+fn recorded_range_covers_what_an_export_of_the_first_release_brings() {
+    let cx = with_mirror("recorded-rules");
+
+    let digest = archive_digest_of_export(&cx);
+    run_offline(&cx, &format!("mirror import export.tar --digest {digest}"));
+
+    let providers = cx.work_dir().join("mirror/registry.terraform.io/acme");
+    assert!(providers.join("net/1.0.0.json").exists());
+    assert!(!providers.join("dns/1.0.0.json").exists());
+}

@@ -159,20 +159,20 @@ impl MirrorWrite for OciBackend {
         Ok(try_map(tags, path).await?.into_iter().flatten().collect())
     }
 
-    async fn write_catalog(
+    async fn write_document(
         &self,
-        catalog: &Arc<Catalog>,
+        id: &CatalogId,
+        bytes: Vec<u8>,
         expected: Option<&Revision>,
     ) -> Result<Option<Revision>, Diagnostic> {
         // Upload first, so that only one request follows the comparison.
-        let tag = catalog_tag(&catalog.id);
-        let path = catalog.id.path();
-        let manifest =
-            self.catalogs().upload(&tag, path.as_str(), catalog.render_checked()?).await?;
+        let tag = catalog_tag(id);
+        let path = id.path();
+        let manifest = self.catalogs().upload(&tag, path.as_str(), bytes).await?;
 
         let guard = self.swap_guard.lock().await;
         let compared = Instant::now();
-        if self.revision(&catalog.id).await?.as_ref() != expected {
+        if self.revision(id).await?.as_ref() != expected {
             return Ok(None);
         }
         let written = Some(Revision(self.catalogs().push(&manifest).await?.to_string()));
@@ -181,7 +181,7 @@ impl MirrorWrite for OciBackend {
         // A writer that has compared before this push needs about as long to overwrite it. The caller
         // then applies its change again.
         tokio::time::sleep(MIN_SETTLING_TIME.max(2 * compared.elapsed())).await;
-        Ok(self.revision(&catalog.id).await?.filter(|stored| Some(stored) == written.as_ref()))
+        Ok(self.revision(id).await?.filter(|stored| Some(stored) == written.as_ref()))
     }
 
     fn owns_strays(&self) -> bool {

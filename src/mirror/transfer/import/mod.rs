@@ -31,6 +31,7 @@ use crate::catalog::VerifiedKey;
 use crate::catalog::transfer::{add_entry, add_records};
 use crate::policy::apply_rules;
 use crate::providers::find_package;
+use crate::recorded::RecordedRules;
 use crate::transfer::diff::TransferDiff;
 use crate::transfer::export_file::ExportFile;
 use crate::transfer::filter::CopyFilter;
@@ -55,6 +56,8 @@ pub(crate) struct Importer<'a> {
     pub(crate) signatures: SignaturePolicy,
     /// The `deny` and `allow` blocks. They count only if the user has named their file.
     pub(crate) rules: &'a ReleaseRules,
+    /// The mirror's recorded rules, with those of the source.
+    pub(crate) recorded: &'a RecordedRules,
     pub(crate) reporter: &'a dyn Reporter,
     pub(crate) overwrite: Overwrite,
     pub(crate) mode: WriteMode,
@@ -75,7 +78,7 @@ enum ImportPass<'p> {
     Copy(&'p SourceMirror),
 }
 
-impl<'p> ImportPass<'p> {
+impl ImportPass<'_> {
     /// Whether the export leaves out this package, because a receipt says that the destination has
     /// it.
     fn omits(self, file: &PackageFile) -> bool {
@@ -107,30 +110,27 @@ struct CatalogImport {
 }
 
 impl Importer<'_> {
-    /// Adds an export, but only if it passes verification. `temporary` is a private directory.
-    pub(crate) async fn import(
+    /// Verifies an export without adding anything. `temporary` is a private directory. Returns the
+    /// report of the import if that must not take place.
+    pub(crate) async fn verify(
         &self,
-        export: ExportFile,
+        export: &Arc<ExportFile>,
         temporary: &ConfinedPath,
-    ) -> MirrorUpdate {
-        let export = Arc::new(export);
-        let read = |index| {
-            let export = Arc::clone(&export);
-            run_blocking(move || export.catalog(index))
-        };
-        let catalogs = || (0..export.count_catalogs()).map(read);
+    ) -> Option<MirrorUpdate> {
+        let pass = ImportPass::Verify(export, temporary);
+        let verified = self.run(pass, catalogs_of(export)).await.summary;
+        verified.error_kind()?;
 
-        let verified = self.run(ImportPass::Verify(&export, temporary), catalogs()).await.summary;
-        if verified.error_kind().is_some() {
-            let failures = verified.errors().cloned().collect();
-            return MirrorUpdate::from_transfer(
-                Summary { failures, ..Summary::default() },
-                OmittedPackages::default(),
-            );
-        }
+        let failures = verified.errors().cloned().collect();
+        Some(MirrorUpdate::from_transfer(
+            Summary { failures, ..Summary::default() },
+            OmittedPackages::default(),
+        ))
+    }
 
-        drop(verified);
-        self.run(ImportPass::Store(&export), catalogs()).await
+    /// Adds an export that has passed [`Self::verify`].
+    pub(crate) async fn import(&self, export: &Arc<ExportFile>) -> MirrorUpdate {
+        self.run(ImportPass::Store(export), catalogs_of(export)).await
     }
 
     /// Adds the catalogs of `source`. An entry that fails does not stop the others.
@@ -287,4 +287,13 @@ impl CatalogImport {
         self.needed.retain(|file| file.entry != *id);
         self.failed.insert(id.clone());
     }
+}
+
+fn catalogs_of(
+    export: &Arc<ExportFile>,
+) -> impl Iterator<Item = impl Future<Output = Result<Catalog, Diagnostic>>> {
+    (0..export.count_catalogs()).map(|index| {
+        let export = Arc::clone(export);
+        run_blocking(move || export.catalog(index))
+    })
 }

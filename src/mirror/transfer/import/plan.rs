@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use futures_util::StreamExt;
 use jiff::Timestamp;
 
 use provender_foundation::diagnostic::{Diagnostic, shell};
@@ -82,10 +81,11 @@ impl Importer<'_> {
             false
         });
         apply_rules(&mut merged, self.rules);
+        self.recorded.enforce(&mut merged);
 
         // A version that the rules deny is recorded without its packages, unless it came from
         // `provender publish`.
-        for id in Vec::from_iter(incoming.entries().map(Entry::id)) {
+        for id in incoming.entries().map(Entry::id).collect::<Vec<_>>() {
             if let Some(Status::Denied { reason }) = merged.get(&id).map(Entry::status) {
                 incoming.deny(&id, reason.clone());
             }
@@ -152,7 +152,7 @@ impl Importer<'_> {
         stored: &Catalog,
         inventory: &StoredPackages,
     ) -> Result<(), Diagnostic> {
-        let mut retired = Vec::from_iter(source.retired_entries().cloned());
+        let mut retired: Vec<_> = source.retired_entries().cloned().collect();
         retired.retain(|entry| {
             let id = entry.id();
             id != EntryId::Source && stored.get(&id).is_none() && stored.removed(&id).is_none()

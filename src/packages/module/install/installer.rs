@@ -25,6 +25,7 @@ use provender_foundation::fs;
 use provender_foundation::fs::ConfinedPath;
 use provender_foundation::hash::CommitId;
 use provender_foundation::task::run_blocking;
+use provender_foundation::version::ModuleVersion;
 
 use crate::cache::PackageCache;
 use crate::module::error::ModuleInstallError;
@@ -455,18 +456,34 @@ impl TreeInstaller<'_, '_> {
 
     /// Whether the locked version of `call`, or else the installed one, is denied.
     async fn is_denied(&self, call: &UnresolvedCall) -> bool {
-        let version = match self.lock_check.lock_entry(call) {
-            Some(locked) => locked.version.as_ref(),
-            None => self.manifest.records.get(&call.key).and_then(|record| record.version.as_ref()),
-        };
-
+        let version = self.current_version(call);
         let resolver = self.installer.resolver();
         resolver.policy.rules.check_call(&call.source, version).is_err()
             || resolver.check_pin(call).await.is_err()
     }
 
+    /// The locked version of `call`, or else the installed one.
+    fn current_version(&self, call: &UnresolvedCall) -> Option<&ModuleVersion> {
+        match self.lock_check.lock_entry(call) {
+            Some(locked) => locked.version.as_ref(),
+            None => self.manifest.records.get(&call.key).and_then(|record| record.version.as_ref()),
+        }
+    }
+
     /// The state of a call, after making its directory ready to be kept or replaced.
     async fn prepare(&self, call: &UnresolvedCall) -> Result<InstallState, ModuleInstallError> {
+        // Neither an installed nor a cached package is requested from the mirror, so ask it first.
+        let version = self.current_version(call);
+        if let Some(denied) = Box::pin(self.installer.resolver().mirror_denial(call, version)).await
+        {
+            let may_select_another =
+                version.is_some() && self.lock_check.lock_entry(call).is_none();
+            if !may_select_another {
+                return Err(ModuleInstallError::Call(denied));
+            }
+            return Ok(InstallState::Outdated);
+        }
+
         // The tool never uses modules in the data directory of a unit or a stack.
         if self.root.is_cache_only() {
             return Ok(InstallState::Missing);

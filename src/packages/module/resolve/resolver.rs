@@ -471,7 +471,57 @@ impl ModuleResolver {
             ModuleInstallError::Call(with_min_age_hint(error).context(message))
         })?;
 
+        let released = match released {
+            Some(released) => Some(released),
+            None => self.registry_date(addr, version).await?,
+        };
+
         Ok(self.policy.check_age(ReleaseName::module(addr, version), limit, released))
+    }
+
+    /// Asks Terraform's public registry for a date that the mirror lacks. No other registry has a
+    /// date for every module.
+    ///
+    /// Without an answer the version counts as undated: the run that stored it has asked already,
+    /// and mirrors of the first release must go on working in an air gap.
+    async fn registry_date(
+        &self,
+        addr: &ModuleAddr,
+        version: &ModuleVersion,
+    ) -> Result<Option<Timestamp>, Diagnostic> {
+        let Some(registry) = &self.registry else { return Ok(None) };
+        if addr.hostname().for_comparison() != Tool::Terraform.default_host()
+            || self.supplying_mirror(addr).await?.is_none()
+        {
+            return Ok(None);
+        }
+
+        Ok(registry.published_at(addr, version).await.unwrap_or_else(|error| {
+            tracing::info!("cannot ask the registry for a date: {error}");
+            None
+        }))
+    }
+
+    /// Why the mirror refuses the module of `call`, which may already be on this machine. `None` if
+    /// it does not, or cannot be reached.
+    pub(crate) async fn mirror_denial(
+        &self,
+        call: &UnresolvedCall,
+        version: Option<&ModuleVersion>,
+    ) -> Option<Diagnostic> {
+        match &call.source {
+            ModuleSource::Registry(RegistryModule { addr, .. }) => {
+                self.policy
+                    .ask_mirror(self.registry_mirror(addr)?.release_denial(addr, version?))
+                    .await
+            }
+            ModuleSource::Remote(module) => {
+                let specified_by = SpecifiedBy::from(call.origin);
+                let module = SpecifiedModule { module: module.with_subdir(""), specified_by };
+                self.policy.ask_mirror(self.mirror_for(&module)?.source_denial(&module)).await
+            }
+            ModuleSource::Local(_) => None,
+        }
     }
 
     /// When a version was released; `None` if the mirror or the registry does not report it.

@@ -4,6 +4,7 @@
 use std::sync::Arc;
 
 use provender_foundation::address::PackageId;
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs;
 use provender_foundation::fs::{ConfinedPath, TempFile};
 use provender_foundation::hash::Sha256Digest;
@@ -130,10 +131,7 @@ impl CachedProviderFetcher<'_> {
 
         let candidates = self.cached_digests(id, locked_hashes, needed).await?;
         // A denied version is not taken from the cache, so that the source reports the reason.
-        let is_denied = !candidates.is_empty()
-            && matches!(self.source.denial_reason(&id.addr, &id.version).await, Ok(Some(_)));
-
-        if is_denied {
+        if !candidates.is_empty() && self.mirror_denial(id).await.is_some() {
             return Ok(None);
         }
 
@@ -161,6 +159,16 @@ impl CachedProviderFetcher<'_> {
         }
 
         Ok(None)
+    }
+
+    /// Why the mirror refuses a package that is already on this machine; `None` if it does not, or
+    /// cannot be reached.
+    pub async fn mirror_denial(&self, id: &PackageId) -> Option<Diagnostic> {
+        let request = self.source.denial_reason(&id.addr, &id.version);
+        let denied = self.source.policy().ask_mirror(request).await?;
+
+        let error = ErrorKind::NotFound.error(denied.to_string());
+        Some(error.hint("select another version, or ask the mirror's operator for this one"))
     }
 
     fn accepts_cached(&self, package: &VerifiedPackage, trust_source: &TrustSource) -> bool {

@@ -1,18 +1,26 @@
 //! Applies the rules for releases: denied versions, minimum age and cut-off date.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
 
 use jiff::Timestamp;
 use parking_lot::Mutex;
 
-use provender_foundation::address::{Hostname, ProviderAddr};
+use provender_foundation::address::{Hostname, ModuleSource, ProviderAddr, RemoteModule};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::version::Version;
-use provender_settings::{AgeLimit, BlockedRelease, ReleaseName, ReleaseRules};
+use provender_settings::{
+    AgeLimit, BlockReason, BlockedRelease, ReleaseName, ReleaseRules, RuleAction,
+};
 
 use crate::provider::source::{PackageMeta, SourceError};
 use crate::report::WarningMode;
+
+/// How long a package that is already on this machine waits for its mirror to deny it.
+const DENIAL_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The rules for releases, and a record of the decisions made with them in this run.
 ///
@@ -26,6 +34,8 @@ pub struct ReleasePolicy {
     rejected: Mutex<BTreeSet<BlockedRelease>>,
     /// The releases that the destination mirror does not accept, even if the rules allow them.
     refused: Mutex<BTreeMap<ReleaseName, BlockedRelease>>,
+    /// The lists of blocks that the destination mirror has recorded.
+    recorded: Mutex<Vec<Arc<ReleaseRules>>>,
     /// The releases in `refused` that version selection has actually skipped.
     skipped: Mutex<BTreeSet<BlockedRelease>>,
     /// The versions that were old enough, and how old they had to be.
@@ -33,6 +43,8 @@ pub struct ReleasePolicy {
     /// The hashes in lock files, by version. Only these packages may have any age.
     locked: Mutex<BTreeMap<(ProviderAddr, Version), BTreeSet<PackageHash>>>,
     hides_warnings: AtomicBool,
+    /// Whether a mirror has failed to say what it denies, so that no other package waits for it.
+    is_mirror_unreachable: AtomicBool,
 }
 
 impl ReleasePolicy {
@@ -48,10 +60,12 @@ impl ReleasePolicy {
             undated_hosts: Mutex::new(BTreeSet::new()),
             rejected: Mutex::new(BTreeSet::new()),
             refused: Mutex::new(BTreeMap::new()),
+            recorded: Mutex::new(Vec::new()),
             skipped: Mutex::new(BTreeSet::new()),
             accepted: Mutex::new(BTreeMap::new()),
             locked: Mutex::new(BTreeMap::new()),
             hides_warnings: AtomicBool::new(false),
+            is_mirror_unreachable: AtomicBool::new(false),
         }
     }
 
@@ -137,6 +151,30 @@ impl ReleasePolicy {
         Some(BlockedRelease::new(ReleaseName::provider(&id.addr, &id.version), reason))
     }
 
+    /// Awaits the `request` for a mirror's denial of a package that is installed or cached. Such a
+    /// package works without its mirror, so a failure is only a warning.
+    pub(crate) async fn ask_mirror<T>(
+        &self,
+        request: impl Future<Output = Result<Option<T>, impl Into<Diagnostic>>>,
+    ) -> Option<T> {
+        if self.is_mirror_unreachable.load(Ordering::Relaxed) {
+            return None;
+        }
+
+        let error = match tokio::time::timeout(DENIAL_TIMEOUT, request).await {
+            Ok(Ok(denial)) => return denial,
+            Ok(Err(error)) => error.into(),
+            Err(_) => ErrorKind::Remote.error("the mirror does not respond"),
+        };
+
+        if error.kind() == ErrorKind::Remote && !error.is_permanent() {
+            self.is_mirror_unreachable.store(true, Ordering::Relaxed);
+        }
+        tracing::info!("{}", with_causes(&error));
+        tracing::warn!("cannot ask the mirror which versions it denies; `--verbose` shows why");
+        None
+    }
+
     /// Records denied versions that a registry offers, so that a mirror can store their status.
     pub fn record_denied(&self, denied: impl Iterator<Item = Box<BlockedRelease>>) {
         denied
@@ -150,10 +188,43 @@ impl ReleasePolicy {
         self.refused.lock().extend(by_name);
     }
 
+    /// Makes version selection skip what these lists of the destination mirror deny.
+    pub fn set_recorded_rules(&self, lists: Vec<Arc<ReleaseRules>>) {
+        *self.recorded.lock() = lists;
+    }
+
+    /// The denial of a version by a rule that the destination mirror has recorded.
+    pub fn recorded_denial(&self, name: &ReleaseName) -> Option<Box<BlockedRelease>> {
+        self.recorded.lock().iter().find_map(|list| {
+            let rule = match name {
+                ReleaseName::Provider(addr, version) => list.provider_rule(addr, version),
+                ReleaseName::Module(addr, version) => list.module_rule(addr, version),
+                ReleaseName::Tag(repository, tag) => list.tag_rule(repository, tag),
+            };
+            let denial = rule.filter(|rule| rule.action == RuleAction::Deny)?;
+            Some(BlockedRelease::new(name.clone(), list.denied_by(denial)))
+        })
+    }
+
+    /// Fails if a rule that the destination mirror has recorded denies a repository or an archive.
+    pub fn check_recorded_source(&self, module: &RemoteModule) -> Result<(), Diagnostic> {
+        let source = ModuleSource::Remote(module.clone());
+        self.recorded.lock().iter().try_for_each(|list| list.check_call(&source, None))
+    }
+
+    /// Holds back a release of a public registry whose date neither its mirror nor that registry
+    /// has given.
+    pub(crate) fn hold_back_undated(&self, name: ReleaseName) -> Box<BlockedRelease> {
+        let rejected = BlockedRelease::new(name, BlockReason::Undated);
+        self.record_rejected(&rejected);
+        rejected
+    }
+
     /// Why the destination mirror does not accept a release, which is then recorded as skipped;
     /// `None` if it does.
     pub(crate) fn check_destination(&self, name: &ReleaseName) -> Option<Box<BlockedRelease>> {
-        let refused = self.refused.lock().get(name)?.clone();
+        let refused = self.refused.lock().get(name).cloned();
+        let refused = refused.or_else(|| self.recorded_denial(name).map(|denied| *denied))?;
         self.skipped.lock().insert(refused.clone());
         Some(Box::new(refused))
     }

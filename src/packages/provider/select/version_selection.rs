@@ -10,7 +10,7 @@ use provender_settings::{BlockedRelease, ReleaseName};
 
 use crate::provider::select::release_policy::ReleasePolicy;
 use crate::provider::select::requirement::RequirementKind;
-use crate::provider::source::{PackageSource, SourceError};
+use crate::provider::source::{MirrorUse, PackageSource, RegistryDate, SourceError};
 use crate::provider::{add_to_mirror_hint, attribute_to_mirror, restore_hint};
 use crate::report::{WarningMode, attribute_to_registry, deny_hint};
 
@@ -284,7 +284,12 @@ impl<'a> VersionCandidates<'a> {
 
     async fn select_exactly(&self, version: &Version) -> Result<ChosenVersions, ChoiceError> {
         self.policy.rules.check_provider(self.addr, version)?;
-        let denial = self.source.denial_reason(self.addr, version).await;
+        let mut denial = self.source.denial_reason(self.addr, version).await;
+
+        // A mirror among the installation methods works without its catalogs.
+        if denial.is_err() && self.source.mirror_use(self.addr).await != MirrorUse::Always {
+            denial = Ok(None);
+        }
 
         match denial.map_err(|error| versions_error(self.addr, error))? {
             Some(denied) => Err(denied.into()),
@@ -387,7 +392,18 @@ pub async fn check_provider_release(
         with_min_age_hint(error)
             .context(format!("cannot find out when `{addr}` {version} was released"))
     })?;
-    Ok(policy.check_provider_age(addr, version, limit, released))
+
+    let date = match released {
+        Some(released) => RegistryDate::Known(released),
+        None => source.registry_date(addr, version).await,
+    };
+    Ok(match date {
+        RegistryDate::Known(date) => policy.check_provider_age(addr, version, limit, Some(date)),
+        RegistryDate::Undated => policy.check_provider_age(addr, version, limit, None),
+        RegistryDate::Unavailable => {
+            Some(policy.hold_back_undated(ReleaseName::provider(addr, version)))
+        }
+    })
 }
 
 /// The error for a source that cannot list the versions of a provider.

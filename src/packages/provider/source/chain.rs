@@ -17,7 +17,7 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, UserDi
 use provender_foundation::version::Version;
 use provender_protocols::registry::{AvailableVersion, AvailableVersions};
 use provender_protocols::signature::Verdict;
-use provender_settings::{InstallationMethod, InstallationMethodKind};
+use provender_settings::{BlockedRelease, InstallationMethod, InstallationMethodKind};
 
 use crate::provider::source::error::SourceError;
 use crate::provider::source::filesystem_mirror::{AcceptedLayouts, FilesystemMirrorSource};
@@ -36,6 +36,16 @@ pub struct ChainedSource {
     pub source: Box<dyn PackageSource>,
     /// Whether the source is a directory in the checkout, whose packages must not be cached.
     pub trust: SourceTrust,
+}
+
+impl ChainedSource {
+    async fn offers(&self, addr: &ProviderAddr, version: &Version) -> Result<bool, SourceError> {
+        match self.source.available_versions(addr).await {
+            Ok(available) => Ok(available.get(version).is_some()),
+            Err(error) if error.is_not_found() => Ok(false),
+            Err(error) => Err(error),
+        }
+    }
 }
 
 /// Which providers a method serves.
@@ -169,17 +179,39 @@ impl SourceChain {
     ) -> Result<Option<Timestamp>, SourceError> {
         let mut latest = None;
         for source in self.matching_sources(addr).await? {
-            let has_version = match source.source.available_versions(addr).await {
-                Ok(available) => available.get(version).is_some(),
-                Err(error) if error.is_not_found() => false,
-                Err(error) => return Err(error),
-            };
-            if has_version {
+            if source.offers(addr, version).await? {
                 latest = latest.max(source.source.release_date(addr, version).await?);
             }
         }
 
         Ok(latest)
+    }
+
+    /// The denial of a mirror, unless another source offers the version.
+    async fn find_denial(
+        &self,
+        addr: &ProviderAddr,
+        version: &Version,
+    ) -> Result<Option<Box<BlockedRelease>>, SourceError> {
+        if self.find_mirror_use(addr).await != MirrorUse::InsteadOfRegistry {
+            return Ok(None);
+        }
+
+        let mut denial = None;
+        let mut others = Vec::new();
+        for source in self.matching_sources(addr).await? {
+            match source.source.denial_reason(addr, version).await? {
+                Some(denied) => denial = Some(denied),
+                None => others.push(source),
+            }
+        }
+
+        for source in others {
+            if denial.is_some() && source.offers(addr, version).await? {
+                return Ok(None);
+            }
+        }
+        Ok(denial)
     }
 
     async fn find_meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
@@ -391,6 +423,14 @@ impl PackageSource for SourceChain {
         version: &Version,
     ) -> Result<Option<Timestamp>, SourceError> {
         self.latest_release_date(addr, version).await
+    }
+
+    async fn denial_reason(
+        &self,
+        addr: &ProviderAddr,
+        version: &Version,
+    ) -> Result<Option<Box<BlockedRelease>>, SourceError> {
+        self.find_denial(addr, version).await
     }
 
     async fn mirror_use(&self, addr: &ProviderAddr) -> MirrorUse {

@@ -3,14 +3,17 @@
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use jiff::Timestamp;
 use url::Url;
 
 use provender_foundation::address::{PackageId, ProviderAddr};
-use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::diagnostic::{Diagnostic, with_causes};
 use provender_foundation::hash::PackageHash;
+use provender_foundation::version::Version;
 use provender_protocols::http::UrlRenewal;
 use provender_protocols::registry::{AvailableVersion, AvailableVersions, NetworkMirrorClient};
 use provender_protocols::signature::Verdict;
+use provender_settings::BlockedRelease;
 
 use crate::provider::source::error::SourceError;
 use crate::provider::source::package_meta::{
@@ -28,12 +31,20 @@ const MAX_REPORTED_VERSIONS: usize = 5;
 pub struct NetworkMirrorSource {
     client: Arc<NetworkMirrorClient>,
     trust: HashTrust,
+    /// Reads the dates and denials that the mirror has if `provender` has filled it. The protocol of
+    /// network mirrors has neither.
+    catalogs: Option<Box<dyn PackageSource>>,
 }
 
 impl NetworkMirrorSource {
     /// Creates a source whose `trust` decides which of the mirror's hashes may be locked.
     pub fn new(client: NetworkMirrorClient, trust: HashTrust) -> Self {
-        Self { client: Arc::new(client), trust }
+        Self { client: Arc::new(client), trust, catalogs: None }
+    }
+
+    /// The same source, which takes dates and denials from `catalogs`.
+    pub(crate) fn with_catalogs(self, catalogs: Box<dyn PackageSource>) -> Self {
+        Self { catalogs: Some(catalogs), ..self }
     }
 
     async fn versions(&self, addr: &ProviderAddr) -> Result<Arc<AvailableVersions>, SourceError> {
@@ -112,6 +123,29 @@ impl PackageSource for NetworkMirrorSource {
 
     async fn package_meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
         self.meta(id).await
+    }
+
+    async fn release_date(
+        &self,
+        addr: &ProviderAddr,
+        version: &Version,
+    ) -> Result<Option<Timestamp>, SourceError> {
+        let Some(catalogs) = &self.catalogs else { return Ok(None) };
+
+        // Another program's mirror may fail for the name of a catalog. The registry is asked next.
+        Ok(catalogs.release_date(addr, version).await.unwrap_or_else(|error| {
+            tracing::info!("cannot read the mirror's catalog: {}", with_causes(&error));
+            None
+        }))
+    }
+
+    async fn denial_reason(
+        &self,
+        addr: &ProviderAddr,
+        version: &Version,
+    ) -> Result<Option<Box<BlockedRelease>>, SourceError> {
+        let Some(catalogs) = &self.catalogs else { return Ok(None) };
+        catalogs.denial_reason(addr, version).await
     }
 
     /// A mirror need not list any hashes, so any cached verdict is at least as good.

@@ -30,6 +30,16 @@ pub enum MirrorUse {
     Always,
 }
 
+/// What a public registry says about a version for which a mirror has no date.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum RegistryDate {
+    Known(Timestamp),
+    /// The package has no date anywhere, as on a private host.
+    Undated,
+    /// The registry cannot be reached, or no longer has the version.
+    Unavailable,
+}
+
 /// A registry or mirror that lists the versions of providers and describes their packages.
 ///
 /// `RunContext::clients` builds the source of a command. Some implementations query one registry or
@@ -65,6 +75,11 @@ pub trait PackageSource: Send + Sync + fmt::Debug {
         _version: &Version,
     ) -> Result<Option<Timestamp>, SourceError> {
         Ok(None)
+    }
+
+    /// Asks a public registry for the date that [`Self::release_date`] does not know.
+    async fn registry_date(&self, _addr: &ProviderAddr, _version: &Version) -> RegistryDate {
+        RegistryDate::Undated
     }
 
     /// Why this source does not offer a version; `None` if the version is not denied there.

@@ -9,7 +9,9 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use jiff::Timestamp;
 
-use provender_foundation::address::{PackageId, ProviderAddr};
+use provender_foundation::address::{PackageId, ProviderAddr, Tool};
+use provender_foundation::diagnostic::with_causes;
+use provender_foundation::task::SingleFlightCache;
 use provender_foundation::version::Version;
 use provender_protocols::registry::AvailableVersions;
 use provender_protocols::signature::Verdict;
@@ -18,15 +20,45 @@ use provender_settings::BlockedRelease;
 use crate::provider::select::release_policy::ReleasePolicy;
 use crate::provider::source::error::SourceError;
 use crate::provider::source::package_meta::PackageMeta;
-use crate::provider::source::package_source::{MirrorUse, PackageSource};
+use crate::provider::source::package_source::{MirrorUse, PackageSource, RegistryDate};
 use crate::provider::verify::TrustSource;
 
 /// A source with a release policy. Version selection applies the policy to versions, since it knows
 /// which are locked. This type checks the age of each package.
 #[derive(Debug)]
 pub(crate) struct PolicySource {
-    pub(crate) source: Box<dyn PackageSource>,
-    pub(crate) policy: Arc<ReleasePolicy>,
+    source: Box<dyn PackageSource>,
+    policy: Arc<ReleasePolicy>,
+    /// The registries, which are only asked for the dates that a mirror lacks.
+    registries: Box<dyn PackageSource>,
+    /// Keeps failures, too, so that an air gap costs one attempt for each provider.
+    listings: SingleFlightCache<ProviderAddr, Result<Arc<AvailableVersions>, RegistryDate>>,
+}
+
+impl PolicySource {
+    pub(crate) fn new(
+        source: Box<dyn PackageSource>,
+        registries: Box<dyn PackageSource>,
+        policy: Arc<ReleasePolicy>,
+    ) -> Self {
+        Self { source, policy, registries, listings: SingleFlightCache::default() }
+    }
+
+    /// The versions in the registry, or else the result for all of them.
+    async fn list_in_registry(
+        &self,
+        addr: &ProviderAddr,
+    ) -> Result<Arc<AvailableVersions>, RegistryDate> {
+        self.registries.available_versions(addr).await.map_err(|error| {
+            // In-house providers often have an address on a public host.
+            if error.is_unknown_provider() {
+                return RegistryDate::Undated;
+            }
+
+            tracing::info!("cannot ask the registry for dates: {}", with_causes(&error));
+            RegistryDate::Unavailable
+        })
+    }
 }
 
 #[async_trait]
@@ -49,6 +81,29 @@ impl PackageSource for PolicySource {
         version: &Version,
     ) -> Result<Option<Timestamp>, SourceError> {
         self.source.release_date(addr, version).await
+    }
+
+    async fn registry_date(&self, addr: &ProviderAddr, version: &Version) -> RegistryDate {
+        let is_public =
+            Tool::ALL.map(Tool::default_host).contains(&addr.hostname().for_comparison());
+        if !is_public || self.source.mirror_use(addr).await == MirrorUse::Never {
+            return RegistryDate::Undated;
+        }
+
+        let listing = self.listings.get_or_init(addr.clone(), || self.list_in_registry(addr)).await;
+        match &*listing {
+            Ok(available) if available.get(version).is_some() => {}
+            Ok(_) => return RegistryDate::Unavailable,
+            Err(result) => return *result,
+        }
+
+        match self.registries.release_date(addr, version).await {
+            Ok(date) => date.map_or(RegistryDate::Undated, RegistryDate::Known),
+            Err(error) => {
+                tracing::info!("cannot ask the registry for a date: {}", with_causes(&error));
+                RegistryDate::Unavailable
+            }
+        }
     }
 
     async fn denial_reason(

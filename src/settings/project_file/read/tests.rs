@@ -133,6 +133,7 @@ allow "example.com/evil/net@1.0.0" {}
         BlockReason::TooNew { until, .. } => Some(until.to_string()),
         other @ (BlockReason::Denied { .. }
         | BlockReason::Deleted
+        | BlockReason::Undated
         | BlockReason::AfterCutoff { .. }) => {
             panic!("{other:?}")
         }

@@ -44,6 +44,7 @@ mod patterns;
 mod policy;
 mod prune;
 mod prune_evidence;
+mod recorded_rules;
 mod removed;
 mod reported;
 #[cfg(unix)]

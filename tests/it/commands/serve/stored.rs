@@ -185,7 +185,13 @@ fn denied_versions_are_refused_with_the_reason() {
     }
 
     // The list omits the denied 3.0.0, because a call without a constraint would select it and fail.
-    assert_snapshot!(server.get(&format!("{module}/versions")).text(), @r#"{"modules":[{"versions":[{"version":"1.0.0"},{"version":"2.0.0"}]}]}"#);
+    let list: serde_json::Value =
+        serde_json::from_str(&server.get(&format!("{module}/versions")).text()).unwrap();
+    let listed = list["modules"][0]["versions"].as_array().unwrap();
+    assert_eq!(
+        listed.iter().map(|entry| &entry["version"]).collect::<Vec<_>>(),
+        ["1.0.0", "2.0.0"]
+    );
 
     assert_eq!(server.get(&format!("{NET}/versions")).status(), 200);
     fixture.cx.write("provender.hcl", format!("deny \"{NET}\" {{ reason = \"abandoned\" }}\n"));

@@ -16,6 +16,8 @@ mod large_packages;
 mod many_roots;
 mod methods;
 mod minimum_age;
+mod mirror_dates;
+mod mirror_denials;
 #[cfg(unix)]
 mod modules;
 #[cfg(unix)]

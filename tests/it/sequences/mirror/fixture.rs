@@ -70,6 +70,14 @@ impl<'a> MirrorFixture<'a> {
                 self.project.deny(release);
                 self.apply_rule(release)
             }
+            MirrorStep::DenyRange(release) => {
+                let mut transcript = self.apply_rule(release);
+                transcript.append(self.storage.deny_range(release));
+                if transcript.last().code == 0 {
+                    self.project.note_range(release);
+                }
+                transcript
+            }
             MirrorStep::Allow(release) => {
                 self.project.allow(release);
                 let mut transcript = self.apply_rule(release);

@@ -26,6 +26,7 @@ pub(super) fn check_mirror_laws(
 ) -> Result<(), String> {
     match step {
         MirrorStep::Mirror(scope, options) if transcript.is_success() => {
+            offers_no_recorded_range(fixture, &fixture.storage.source)?;
             mirror_leaves_nothing_missing(fixture, scope, options)?;
             mirror_stores_project_packages(fixture, scope, options)?;
 
@@ -51,7 +52,11 @@ pub(super) fn check_mirror_laws(
         MirrorStep::Deny(release) if transcript.is_success() => {
             denial_is_recorded(fixture, release)
         }
+        MirrorStep::DenyRange(_) | MirrorStep::MirrorAddress(..) if transcript.is_success() => {
+            offers_no_recorded_range(fixture, &fixture.storage.source)
+        }
         MirrorStep::Mirror(..)
+        | MirrorStep::DenyRange(_)
         | MirrorStep::AddUnpacked(_)
         | MirrorStep::Allow(_)
         | MirrorStep::Require(..)
@@ -118,6 +123,17 @@ fn denial_is_recorded(fixture: &MirrorFixture<'_>, release: PackageVersion) -> R
     let missing = &BTreeSet::from([release.address()]) - &storage.denials(&storage.source);
 
     is_empty("the mirror has not recorded a denial", &missing)
+}
+
+/// Holds whether the version was in the mirror when the range was recorded, or has arrived since.
+pub(super) fn offers_no_recorded_range(
+    fixture: &MirrorFixture<'_>,
+    mirror: &MirrorDir,
+) -> Result<(), String> {
+    let mut offers = mirror.offers();
+    offers.retain(|offer| offer.is_among(&fixture.project.ranges));
+
+    is_empty("the mirror offers versions that a recorded range denies", &offers)
 }
 
 /// The blocks of the project file that no offered version matches, and no denied one either.

@@ -40,6 +40,8 @@ pub(super) struct Project<'a> {
     pub(super) checkout: Checkout,
     /// What the project file denies. There is no such file until it has a block.
     pub(super) denied: BTreeSet<PackageVersion>,
+    /// Those of `denied` that only the mirror's recorded rules deny, and not the project file.
+    pub(super) ranges: BTreeSet<PackageVersion>,
     /// What it has allowed at any time. A later denial takes precedence.
     allowed: BTreeSet<PackageVersion>,
     /// Its `provider` and `module` blocks.
@@ -56,6 +58,7 @@ impl<'a> Project<'a> {
         let project = Self {
             checkout,
             denied: BTreeSet::new(),
+            ranges: BTreeSet::new(),
             allowed: BTreeSet::new(),
             packages: BTreeMap::new(),
             tool,
@@ -133,11 +136,23 @@ impl<'a> Project<'a> {
 
     pub(super) fn deny(&mut self, release: PackageVersion) {
         self.denied.insert(release);
+        self.ranges.remove(&release);
         self.write_project_file();
+    }
+
+    /// Notes that the mirror has recorded a range with `release`.
+    pub(super) fn note_range(&mut self, release: PackageVersion) {
+        if self.denied.insert(release) {
+            self.ranges.insert(release);
+        }
+        if self.allowed.remove(&release) {
+            self.write_project_file();
+        }
     }
 
     pub(super) fn allow(&mut self, release: PackageVersion) {
         self.denied.remove(&release);
+        self.ranges.remove(&release);
         self.allowed.insert(release);
         self.write_project_file();
     }
@@ -158,7 +173,7 @@ impl<'a> Project<'a> {
         let rule =
             |kind, release: &PackageVersion| format!("{kind} \"{}\" {{}}\n", release.address());
         blocks.extend(self.allowed.difference(&self.denied).map(|release| rule("allow", release)));
-        blocks.extend(self.denied.iter().map(|release| rule("deny", release)));
+        blocks.extend(self.denied.difference(&self.ranges).map(|release| rule("deny", release)));
 
         self.checkout.context.write("provender.hcl", blocks.concat());
     }

@@ -23,6 +23,9 @@ pub(super) enum MirrorStep {
     PassDays(i64),
     /// Adds a `deny` block, and runs `mirror` to apply it. Publishes an own release first.
     Deny(PackageVersion),
+    /// Records a range that has only this version, from a file that no later step names. Publishes an
+    /// own release first.
+    DenyRange(PackageVersion),
     /// Like `Deny`, with an `allow` block in place of the `deny` block. Then allows it at each copy.
     Allow(PackageVersion),
     /// Adds a `provider` or `module` block to the project file, or replaces it.

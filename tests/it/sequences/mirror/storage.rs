@@ -167,6 +167,16 @@ impl Storage {
         entries.iter().map(release_address).collect()
     }
 
+    /// Records a range that has only `release`. Unlike an exact version, it gives the source no entry
+    /// for a version that it lacks.
+    pub(super) fn deny_range(&self, PackageVersion(name, version): PackageVersion) -> Transcript {
+        let block = format!("deny \"{}@>= {version}, <= {version}\" {{}}\n", name.address());
+        self.operator.context.write("rules/range.hcl", block);
+
+        let command = format!("mirror --config range.hcl --to {}", self.source);
+        self.operator.provender_in("rules", &command)
+    }
+
     /// Allows `release` at each copy that denies it, because no transfer lifts a denial.
     pub(super) fn allow_at_copies(&self, release: PackageVersion) -> Transcript {
         let address = release.address();

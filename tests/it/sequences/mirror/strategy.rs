@@ -90,6 +90,7 @@ fn operations() -> impl Strategy<Value = MirrorStep> {
         2 => own_releases().prop_map(MirrorStep::Publish),
         2 => own_releases().prop_map(MirrorStep::Delete),
         2 => deniable_releases().prop_map(MirrorStep::Deny),
+        2 => deniable_releases().prop_map(MirrorStep::DenyRange),
     ]
 }
 

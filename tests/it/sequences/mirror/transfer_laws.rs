@@ -6,7 +6,7 @@ use provender_test_support::exit_code;
 
 use super::directory::{MirrorDir, Offer};
 use super::fixture::MirrorFixture;
-use super::laws::{current_roots, is_empty, lost_offers, still_installs};
+use super::laws::{current_roots, is_empty, lost_offers, offers_no_recorded_range, still_installs};
 use super::step::{Destination, MirrorStep, Name, PackageVersion, Scope};
 use super::storage::{Content, release_address};
 use crate::sequences::checkout::Transcript;
@@ -32,6 +32,7 @@ pub(super) fn transfer_is_complete(
     let lost = lost_offers(fixture, &storage.source, &target);
     is_empty("the destination lacks packages of the source", &lost)?;
     repeats_denials(fixture, &storage.denials(&storage.source), &target)?;
+    offers_no_recorded_range(fixture, &target)?;
 
     // Only a new mirror has to be equal, because a transfer removes nothing.
     if destination == Destination::New {

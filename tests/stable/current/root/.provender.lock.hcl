@@ -17,13 +17,13 @@ module "nested" {
 }
 
 module "network" {
-  source  = "https://localhost:39859/downloads/network.zip"
+  source  = "https://localhost:35215/downloads/network.zip"
   archive = "sha256:6496df6e73bbf9ec054aff1185c54d4a746461c1f92f7d3d0c4e0d1fd17bb98a"
   hash    = "h1:xgs/21ailyMVxpopVa+jSnmLcw9O+lHfHkjU6yyANU0="
 }
 
 module "vpc" {
   source = "git::https://git.example.test/vpc?ref=v1"
-  commit = "cba38e42d8737b60a8bf3ff649ded53f52138804"
+  commit = "40e6db554adf167e1117a1859f1d6caf98f86d02"
   hash   = "h1:PA9HBWeXEK6xjBzUxYB5rKJUhksSzQnGAd0baB3fc2c="
 }

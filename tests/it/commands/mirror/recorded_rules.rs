@@ -1,0 +1,210 @@
+//! A mirror keeps the rules that its operator has recorded, so they cover what arrives later.
+
+use std::fs;
+
+use provender_test_support::fixtures::air_gap::{
+    export_delta, import_delta, indexed_versions, mirrored_archive, transfer,
+};
+use provender_test_support::fixtures::basic::{Fixture, net_with_versions};
+use provender_test_support::fixtures::names::{HOST, LINUX, NET};
+use provender_test_support::fixtures::provider_mirror::{assert_verifies, assert_visible};
+use provender_test_support::fixtures::pull_through::serve_with_upstream;
+use provender_test_support::{Outcome, ProviderSpec, exit_code};
+
+const DENY_RANGE: &str = "deny \"NET@~> 1.1.0\" { reason = \"deletes buckets\" }";
+const ALLOW_LIST: &str = "deny \"**\" {}\nallow \"NET\" {}";
+
+/// The registry has `acme/net` up to 1.1.1 and `acme/dns`. `mirror` has `acme/net` up to 1.1.0.
+fn fixture() -> Fixture {
+    let dns = ProviderSpec::new("acme/dns").version("1.0.0");
+    let fixture = Fixture::with_providers([net_with_versions(["1.0.0", "1.1.0", "1.1.1"]), dns]);
+    fixture.mirror([&format!("{NET}@1.0.0"), &format!("{NET}@1.1.0")]).expect_code(0);
+    fixture
+}
+
+/// Records `blocks`, in which `NET` stands for the provider.
+fn record(fixture: &Fixture, mirror: &str, blocks: &str) -> Outcome {
+    fixture.cx.write("rules.hcl", blocks.replace("NET", NET));
+    fixture.run(["mirror", "--config=rules.hcl", "--to", mirror]).expect_code(0)
+}
+
+fn add(fixture: &Fixture, mirror: &str, address: &str) -> Outcome {
+    fixture.run(["mirror", address, "--all-versions", "--platform", LINUX, "--to", mirror])
+}
+
+fn copy(fixture: &Fixture, from: &str, to: &str) -> Outcome {
+    fixture.run(["mirror", "copy", "--from", from, "--to", to]).expect_code(0)
+}
+
+fn has_dns(fixture: &Fixture, mirror: &str) -> bool {
+    fixture.cx.work_dir().join(format!("{mirror}/{HOST}/acme/dns/1.0.0.json")).exists()
+}
+
+#[test]
+fn range_covers_a_version_however_it_arrives() {
+    let ways: [&dyn Fn(&Fixture) -> Outcome; 3] = [
+        &|fixture| add(fixture, "mirror", NET).expect_code(0),
+        &|fixture| copy(fixture, "outside", "mirror"),
+        &|fixture| transfer(fixture, "outside", "mirror"),
+    ];
+
+    for arrive in ways {
+        let fixture = fixture();
+        add(&fixture, "outside", NET).expect_code(0);
+        record(&fixture, "mirror", DENY_RANGE);
+
+        arrive(&fixture);
+
+        assert_visible(&fixture, &["1.0.0"]);
+        assert_verifies(&fixture);
+    }
+}
+
+#[test]
+fn named_version_is_refused_until_it_is_allowed() {
+    let fixture = fixture();
+    record(&fixture, "mirror", DENY_RANGE);
+    let later = format!("{NET}@1.1.1");
+
+    fixture.mirror([&later]).expect_failure(exit_code::NOT_FOUND, "deletes buckets");
+    assert_eq!(fixture.downloads("acme/net", "1.1.1"), 0);
+
+    record(&fixture, "mirror", "allow \"NET@1.1.1\" {}");
+    fixture.mirror([&later]).expect_code(0);
+    assert_visible(&fixture, &["1.0.0", "1.1.1"]);
+}
+
+#[test]
+fn running_server_obeys_a_new_rule_for_upstream_versions() {
+    let fixture = fixture();
+    let server = serve_with_upstream(&fixture, &[]);
+    let versions = || server.get(&format!("{NET}/index.json")).text();
+    assert!(versions().contains("1.1.1"));
+
+    record(&fixture, "mirror", "deny \"NET@> 1.1.0\" {}");
+
+    assert!(versions().contains("1.1.0") && !versions().contains("1.1.1"));
+    assert_ne!(server.get(&format!("{NET}/1.1.1.json")).status(), 200);
+}
+
+#[test]
+fn file_that_nobody_has_named_records_nothing() {
+    let fixture = fixture();
+    fixture.cx.write("provender.hcl", format!("deny \"{NET}@> 1.1.0\" {{}}"));
+    add(&fixture, "mirror", NET).expect_code(0);
+    fs::remove_file(fixture.cx.work_dir().join("provender.hcl")).unwrap();
+
+    add(&fixture, "mirror", NET).expect_code(0);
+    assert_visible(&fixture, &["1.0.0", "1.1.0", "1.1.1"]);
+}
+
+#[test]
+fn copy_follows_the_allow_list_of_its_source() {
+    let dns = format!("{HOST}/acme/dns");
+
+    for carry in [copy, transfer] {
+        let fixture = fixture();
+        record(&fixture, "mirror", ALLOW_LIST);
+        carry(&fixture, "mirror", "far");
+        assert_eq!(indexed_versions(&fixture, "far"), ["1.0.0", "1.1.0"]);
+        add(&fixture, "far", &format!("{dns}@1.0.0")).expect_code(exit_code::NOT_FOUND);
+
+        record(&fixture, "mirror", &format!("allow \"{dns}\" {{}}"));
+        add(&fixture, "mirror", &dns).expect_code(0);
+        carry(&fixture, "mirror", "far");
+        assert!(has_dns(&fixture, "far"));
+    }
+}
+
+#[test]
+fn transfer_lifts_no_rule_of_the_destination() {
+    let fixture = fixture();
+    copy(&fixture, "mirror", "far");
+    record(&fixture, "far", DENY_RANGE);
+    record(&fixture, "mirror", ALLOW_LIST);
+    add(&fixture, "mirror", NET).expect_code(0);
+
+    transfer(&fixture, "mirror", "far");
+
+    assert_eq!(indexed_versions(&fixture, "far"), ["1.0.0"]);
+}
+
+#[test]
+fn only_its_own_rules_apply_to_the_releases_of_a_mirror() {
+    let fixture = fixture();
+    record(&fixture, "mirror", ALLOW_LIST);
+    fixture.cx.write("own/main.tf", "");
+    let publish = |mirror: &str, version: &str| {
+        let release = format!("tf.example.test/acme/own/any@{version}");
+        fixture.run(["publish", &release, "own", "--mirror", mirror])
+    };
+
+    publish("far", "1.0.0").expect_code(0);
+    transfer(&fixture, "mirror", "far");
+    publish("far", "1.1.0").expect_code(0);
+
+    let versions = fixture.cx.read("far/modules/tf.example.test/acme/own/any/versions");
+    assert!(versions.contains("1.0.0") && versions.contains("1.1.0"), "{versions}");
+
+    let refused = publish("mirror", "1.0.0");
+    assert!(refused.code != 0 && refused.stderr.contains("denied"), "{refused}");
+}
+
+#[test]
+fn late_export_does_not_bring_back_an_earlier_rule() {
+    let fixture = fixture();
+    record(&fixture, "mirror", ALLOW_LIST);
+    let digest = export_delta(&fixture, "mirror", "far");
+
+    record(&fixture, "mirror", &format!("allow \"{HOST}/acme/dns\" {{}}"));
+    add(&fixture, "mirror", &format!("{HOST}/acme/dns")).expect_code(0);
+    copy(&fixture, "mirror", "far");
+    import_delta(&fixture, &digest, "far").expect_code(0);
+
+    assert!(has_dns(&fixture, "far"));
+}
+
+#[test]
+fn denied_package_without_an_index_is_hidden() {
+    let fixture = fixture();
+    let archive = fixture.registry.archive_bytes("acme/net", "1.1.1", LINUX);
+    let unpacked = format!("mirror/{NET}/1.1.2");
+    fixture.cx.write(&mirrored_archive("mirror", "1.1.1"), archive);
+    fixture.cx.write(&format!("{unpacked}/{LINUX}/terraform-provider-net"), "");
+
+    record(&fixture, "mirror", DENY_RANGE);
+    assert_visible(&fixture, &["1.0.0"]);
+    assert!(!fixture.cx.work_dir().join(unpacked).exists());
+
+    record(&fixture, "mirror", "allow \"NET@1.1.1\" {}");
+    assert!(fixture.cx.work_dir().join(mirrored_archive("mirror", "1.1.1")).exists());
+}
+
+#[test]
+fn damaged_rules_stop_every_writer() {
+    let fixture = fixture();
+    record(&fixture, "mirror", DENY_RANGE);
+    fixture.cx.write(&format!("mirror/catalogs/archives/{}.json", "0".repeat(64)), "{");
+
+    add(&fixture, "mirror", NET).expect_failure(exit_code::LOCAL, "cannot read the mirror's rules");
+    assert_visible(&fixture, &["1.0.0"]);
+}
+
+/// A release that knows no rules refuses a catalog with an unknown field, and cannot lock a
+/// directory.
+#[test]
+fn only_a_mirror_with_rules_keeps_older_releases_out() {
+    let fixture = fixture();
+    let marks = || {
+        let catalog = fixture.cx.read(&format!("mirror/catalogs/providers/{NET}.json"));
+        let lock = fixture.cx.work_dir().join("mirror/catalogs/.lock-writers");
+        [catalog.contains("\"has_rules\""), lock.is_dir()]
+    };
+
+    record(&fixture, "mirror", "allow \"NET\" {}");
+    assert_eq!(marks(), [false, false]);
+
+    record(&fixture, "mirror", &format!("deny \"{HOST}/other/*\" {{}}"));
+    assert_eq!(marks(), [true, true]);
+    assert!(!fixture.cx.read(&format!("mirror/{NET}/catalog.json")).contains("has_rules"));
+}

@@ -1,0 +1,62 @@
+//! A mirror's denial reaches the packages that are already installed.
+
+use provender_test_support::fixtures::air_gap::fill_with_modules;
+use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::module_mirror::registry_with_app_module;
+use provender_test_support::fixtures::names::{HOST, NET};
+use provender_test_support::fixtures::provider_mirror::with_mirrored_versions;
+use provender_test_support::{Reply, TestServer, exit_code};
+
+/// Runs in a directory without root modules, which would need the denied release.
+fn deny(fixture: &Fixture, mirror: &str, label: &str) {
+    fixture
+        .cx
+        .write("operator/rules.hcl", format!("deny \"{label}\" {{ reason = \"withdrawn\" }}"));
+    let to = format!("--to=../{mirror}");
+    fixture.run(["--chdir=operator", "mirror", "--config=rules.hcl", &to]).expect_code(0);
+}
+
+/// `acme/net` 1.0.0 is installed from `mirror`, which a `network_mirror` block names.
+fn installed_from_network_mirror() -> (Fixture, TestServer) {
+    let mut fixture = with_mirrored_versions(&["1.0.0", "1.1.0"]);
+    let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
+    fixture.methods(&format!("network_mirror {{ url = \"{}\" }}", server.url("/")));
+
+    fixture.root([("acme/net", "1.0.0")]);
+    fixture.install([]).expect_code(0);
+    (fixture, server)
+}
+
+#[test]
+fn installed_provider_is_refused() {
+    let (fixture, _server) = installed_from_network_mirror();
+
+    deny(&fixture, "mirror", &format!("{NET}@2.0.0"));
+    fixture.install([]).expect_code(0);
+
+    deny(&fixture, "mirror", &format!("{NET}@< 1.1"));
+    fixture.install([]).expect_failure(exit_code::NOT_FOUND, "withdrawn");
+    fixture.install(["--mirror=mirror"]).expect_failure(exit_code::NOT_FOUND, "withdrawn");
+}
+
+#[test]
+fn installed_provider_works_while_its_mirror_is_down() {
+    let (fixture, server) = installed_from_network_mirror();
+    server.intercept(|_| Some(Reply::status(503)));
+
+    let outcome = fixture.install([]).expect_code(0);
+    assert!(outcome.stderr.contains("cannot ask the mirror"), "{outcome}");
+}
+
+#[test]
+fn installed_modules_are_refused() {
+    for label in [format!("{HOST}/acme/app/any"), "**/vpc".to_owned(), "**/a.zip".to_owned()] {
+        let fixture = registry_with_app_module();
+        fill_with_modules(&fixture);
+        fixture.run(["lock", "--modules-only", "--mirror=near"]).expect_code(0);
+        fixture.install(["--mirror=near"]).expect_code(0);
+
+        deny(&fixture, "near", &label);
+        fixture.install(["--mirror=near"]).expect_failure(exit_code::NOT_FOUND, "withdrawn");
+    }
+}
