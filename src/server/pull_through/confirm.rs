@@ -7,7 +7,7 @@ use provender_foundation::address::{PackageId, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, with_causes};
 use provender_mirror::catalog::ProviderRelease;
 use provender_mirror::modules::{is_release_unchanged, stored_package};
-use provender_mirror::providers::preview_package;
+
 use provender_mirror::{Catalog, CatalogId, Entry, EntryContents, EntryId};
 use provender_packages::report::SilentReporter;
 
@@ -74,7 +74,7 @@ async fn ask_upstream(
     Ok(is_unchanged)
 }
 
-/// Whether the upstream offers each stored archive of `release`. Fails if the mirror would refuse one.
+/// Whether the upstream offers each stored archive of `release`. Fails if its signer is not trusted.
 async fn has_archives(
     state: &ServerState,
     pull: &PullThrough,
@@ -84,12 +84,20 @@ async fn has_archives(
 ) -> Result<bool, Diagnostic> {
     let origins = pull.origins(addr.hostname());
 
-    for platform in release.packages.keys().cloned() {
-        let id = PackageId { addr: addr.clone(), version: release.version.clone(), platform };
-        let meta = origins.source.package_meta(&id).await?;
-        preview_package(catalog, &meta, &state.policy.current().trust)?;
+    let trust = state.policy.current().trust.for_adding_to(catalog);
 
-        if !origins.downloader(&SilentReporter).is_offered(&meta).await? {
+    for (platform, package) in &release.packages {
+        let id = PackageId {
+            addr: addr.clone(),
+            version: release.version.clone(),
+            platform: platform.clone(),
+        };
+        let meta = origins.source.package_meta(&id).await?;
+        trust.check_signer(addr, meta.shasums().and_then(|sums| sums.verified.signer()))?;
+
+        if meta.announced_digest() != Some(package.sha256)
+            || !origins.downloader(&SilentReporter).is_offered(&meta).await?
+        {
             return Ok(false);
         }
     }
