@@ -12,7 +12,7 @@ use crate::index::PLAIN_DOWNLOAD_LEN;
 use crate::layout::MODULE_ARCHIVE;
 use crate::{Catalog, CatalogId, Mirror, MirrorPath, PackageFile};
 
-const SETTINGS_HINT: &str = "if nginx serves this mirror, generate its configuration again with `provender mirror settings --nginx`";
+const SETTINGS_HINT: &str = "if nginx serves this mirror, generate its configuration again with `provender mirror settings URL --nginx`";
 
 impl Mirror {
     /// Renames all such archives that clients are offered. Only warns if it cannot, since the command has

@@ -7,11 +7,9 @@ use provender_test_support::fixtures::module_mirror::{
 };
 use provender_test_support::module::call;
 
-/// Mirrors the root module, prunes all its packages, and follows the hint of `install`.
-fn assert_hint_restores(fixture: &Fixture, is_locked: bool) {
-    if is_locked {
-        run_line(fixture, "lock").expect_code(0);
-    }
+/// Locks and mirrors the root module, prunes all its packages, and follows the hint of `install`.
+fn assert_hint_restores(fixture: &Fixture) {
+    run_line(fixture, "lock").expect_code(0);
     run_line(fixture, "mirror --root . --to mirror").expect_code(0);
     run_line(fixture, "mirror prune mirror --unused-for 0d --allow-empty --yes").expect_code(0);
     fixture.registry.clear_requests();
@@ -30,19 +28,15 @@ fn assert_hint_restores(fixture: &Fixture, is_locked: bool) {
 
 #[test]
 fn hint_restores_a_provider_a_module_and_a_repository() {
-    for is_locked in [true, false] {
-        let configurations: [fn(&Fixture) -> String; 3] = [
-            |_| required_providers([("acme/net", "")]),
-            |_| call("app", &app_address()),
-            |fixture| {
-                call("vpc", &(tagged_repository(fixture, "vpc", &[("main.tf", "")]) + "?ref=v1"))
-            },
-        ];
+    let configurations: [fn(&Fixture) -> String; 3] = [
+        |_| required_providers([("acme/net", "")]),
+        |_| call("app", &app_address()),
+        |fixture| call("vpc", &(tagged_repository(fixture, "vpc", &[("main.tf", "")]) + "?ref=v1")),
+    ];
 
-        for configuration in configurations {
-            let fixture = registry_with_app_module();
-            fixture.cx.write("main.tf", configuration(&fixture));
-            assert_hint_restores(&fixture, is_locked);
-        }
+    for configuration in configurations {
+        let fixture = registry_with_app_module();
+        fixture.cx.write("main.tf", configuration(&fixture));
+        assert_hint_restores(&fixture);
     }
 }

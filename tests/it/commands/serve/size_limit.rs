@@ -338,10 +338,8 @@ fn version_lists_skip_a_later_twin_of_a_stored_or_evicted_version() {
     registry.route("/vpc.zip", Reply::body(zip(&[archive_file("main.tf", "")])));
     let publish = |versions: &[&str]| {
         registry.publish(&net(SMALL, versions));
-        publish_vpc_locations(
-            &origins,
-            &Vec::from_iter(versions.iter().map(|version| (*version, "/vpc.zip"))),
-        );
+        let locations: Vec<_> = versions.iter().map(|version| (*version, "/vpc.zip")).collect();
+        publish_vpc_locations(&origins, &locations);
     };
 
     publish(&["1.0.0"]);
