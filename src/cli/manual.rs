@@ -499,6 +499,8 @@ const MIRROR_FILES: &[(&str, &str)] = &[
         "catalogs/archives/000...0.json",
         "The rules that the mirror has recorded or received. A release of `provender` that knows no rules refuses to write to such a mirror.",
     ),
+    ("catalogs/quarantine/", "Doubtful packages that were moved aside. Nothing reads them."),
+    ("catalogs/.upload-*", "Marks a package that a writer has stored, until a catalog lists it."),
     ("catalogs/.lock", "Locked while `provender` changes a catalog."),
     (
         "catalogs/.lock-writers",
@@ -590,8 +592,8 @@ const JSON_RESULTS: &[(&str, &str)] = &[
          `address`, `reason`, and if they apply, `version`, `platform` and `detail`. The reason \
          is `denied`, `held_back`, `pruned`, `deleted`, `filtered`, `unrunnable`, `unpublished`, \
          `blocked`, `built_in`, `unknown`, `no_release`, `direct`, \
-         `external`, `local`, `not_exported`, `superseded` or `missing`. Only `missing` fails the \
-         command. Packages that could not be fetched are in `packages` instead. With patterns, \
+         `twin`, `invalid`, `local`, `superseded`, `not_exported` or `missing`. Only the last two fail \
+         the command. Packages that could not be fetched are in `packages` instead. With patterns, \
          `matches` has the numbers `total` and `skipped`. If `mirror` adopts \
          packages, `adopted` is a list of objects with `address`, `size` (bytes), and the numbers of \
          `packages` and of `external` ones.",
@@ -609,7 +611,9 @@ const JSON_RESULTS: &[(&str, &str)] = &[
     (
         "mirror prune",
         "As for `mirror list`, for the unused versions with their status before the run. Also \
-         `dry_run`, and `empties_mirror` (whether nothing remains).",
+         `dry_run`, and `empties_mirror` (whether nothing remains). If unused versions stay, \
+         `kept_for` lists them by the unread root module or file that has asked for them, and \
+         `kept_withdrawn` lists those that their origin has withdrawn.",
     ),
     ("mirror delete", "`address`, `version` (null for a source), `denied` and `dry_run`."),
     (

@@ -55,7 +55,7 @@ pub use scan::{
     clear_parse_cache, find_unpaired_tofu_file, has_unread_tests, is_configuration_file,
     is_override_file, literal_call_sources, scan_module,
 };
-pub use stack_catalogs::StackCatalogs;
+pub use stack_catalogs::{CatalogCalls, StackCatalogs};
 pub use state::{
     STATE_FILE, read_state_providers, read_workspace_providers, saved_backend_type, state_files,
 };

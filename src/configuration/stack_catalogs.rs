@@ -18,26 +18,34 @@ pub struct StackCatalogs {
     stacks: BTreeMap<PathBuf, Option<Stack>>,
 }
 
+/// The catalogs that a root module needs.
+#[derive(Default)]
+pub struct CatalogCalls {
+    pub calls: Vec<UnresolvedCall>,
+    /// Whether a source cannot be computed, so that there may be another catalog.
+    pub has_unknown: bool,
+}
+
 impl StackCatalogs {
     /// A call for each catalog of the stacks that have generated `root`, unless an earlier root module has
     /// led to that stack. Terragrunt generates a stack as a whole, so the catalogs of its other units
     /// count, too. Warns about a source that cannot be computed. Blocks the thread.
-    pub fn take_for(&mut self, root: &RootModule) -> Vec<UnresolvedCall> {
-        let RootModuleKind::Unit(environment) = &root.kind else { return Vec::new() };
-        let Ok(unit_dir) = fs::canonicalize(&root.dir) else { return Vec::new() };
+    pub fn take_for(&mut self, root: &RootModule) -> CatalogCalls {
+        let mut found = CatalogCalls::default();
+        let RootModuleKind::Unit(environment) = &root.kind else { return found };
+        let Ok(unit_dir) = fs::canonicalize(&root.dir) else { return found };
 
-        let mut calls = Vec::new();
         for dir in unit_dir.ancestors().skip(1).filter(|dir| has_stack_file(dir)) {
             let read =
                 || Some(Stack::read_for(root.tool, dir, dir, read_root(dir, root), environment));
             let known = self.stacks.entry(dir.to_owned()).or_insert_with(read);
 
             if let Some(stack) = known.take_if(|stack| stack.generates(&unit_dir)) {
-                calls.extend(catalog_calls(&stack, &dir.join(STACK_FILE), root));
+                add_calls(&mut found, &stack, &dir.join(STACK_FILE), root);
             }
         }
 
-        calls
+        found
     }
 }
 
@@ -49,14 +57,13 @@ fn read_root(dir: &Path, unit: &RootModule) -> ReadRoot {
     ReadRoot::for_checkout(dir).with_denied_from(unit.repository.clone())
 }
 
-/// One call for each package that the stack in `file` names. `root` is one of its units.
-fn catalog_calls(stack: &Stack, file: &Path, root: &RootModule) -> Vec<UnresolvedCall> {
+/// Adds one call for each package that the stack in `file` names. `root` is one of its units.
+fn add_calls(found: &mut CatalogCalls, stack: &Stack, file: &Path, root: &RootModule) {
     // A stack in a downloaded package must not direct the user's logins (promise 6).
     let origin =
         if root.is_first_party { SourceAuthor::FirstParty } else { SourceAuthor::ThirdParty };
 
     let mut packages = BTreeSet::new();
-    let mut calls = Vec::new();
     for (name, source) in stack.remote_sources() {
         let UnitSource::Package { source, version, .. } = source else {
             let block = name
@@ -65,6 +72,7 @@ fn catalog_calls(stack: &Stack, file: &Path, root: &RootModule) -> Vec<Unresolve
                 "cannot compute the source of {block} in `{}`; if it is remote, the mirror may lack it",
                 file.user_display()
             );
+            found.has_unknown = true;
             continue;
         };
 
@@ -74,8 +82,8 @@ fn catalog_calls(stack: &Stack, file: &Path, root: &RootModule) -> Vec<Unresolve
         };
         if packages.insert((package, version)) {
             let key = name.and_then(|name| name.parse().ok());
-            calls.push(UnresolvedCall {
-                key: key.unwrap_or_else(|| CallKey::numbered(calls.len())),
+            found.calls.push(UnresolvedCall {
+                key: key.unwrap_or_else(|| CallKey::numbered(found.calls.len())),
                 source: source.clone(),
                 alias: None,
                 constraints: version.as_ref().and_then(|version| version.parse().ok()),
@@ -85,6 +93,4 @@ fn catalog_calls(stack: &Stack, file: &Path, root: &RootModule) -> Vec<Unresolve
             });
         }
     }
-
-    calls
 }

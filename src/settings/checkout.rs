@@ -98,11 +98,17 @@ fn nearest_repository_root<'a>(dir: &'a Path, home: Option<&Path>) -> Option<&'a
 }
 
 /// A path that is meaningful on other machines: the name of the repository's directory, followed by
-/// the path inside it.
+/// the path inside it. Without a repository, the current directory takes its place if it contains `path`.
 pub fn display_path_in_repository(path: &Path) -> String {
     let path = provender_foundation::fs::canonicalize(path).unwrap_or_else(|_| path.to_owned());
     let dir = if path.is_dir() { &path } else { path.parent().unwrap_or(&path) };
-    let root = find_repository_root(dir, None).unwrap_or_else(|| dir.to_owned());
+    let current_dir = || {
+        let current = provender_foundation::fs::canonicalize(Path::new(".")).ok();
+        current.filter(|current| dir.starts_with(current))
+    };
+
+    let root =
+        find_repository_root(dir, None).or_else(current_dir).unwrap_or_else(|| dir.to_owned());
     let relative = path.strip_prefix(root.parent().unwrap_or(&root));
     relative.unwrap_or(&path).display().to_string()
 }
@@ -122,7 +128,7 @@ pub fn is_linked_worktree(dir: &Path) -> bool {
 }
 
 /// Whether git may have left files out of the work tree at `root` (git-sparse-checkout(1)).
-pub(crate) fn may_be_sparse(root: &Path) -> bool {
+pub fn may_be_sparse(root: &Path) -> bool {
     let git_dir = linked_git_dir(root).unwrap_or_else(|| root.join(".git"));
     git_dir.join("info/sparse-checkout").exists()
 }

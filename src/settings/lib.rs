@@ -27,6 +27,7 @@ mod user_dirs;
 
 pub use checkout::{
     UntrustedDirs, display_path_in_repository, find_repository_root, is_linked_worktree,
+    may_be_sparse,
 };
 pub use cli_config::{
     CliConfig, CliConfigProblem, CliConfigWarning, CredentialsEntry, HelperInstallDir,

@@ -137,7 +137,9 @@ impl PackagesToKeep {
             && !mem::replace(&mut self.has_all_modules, true)
         {
             let name = display_path_in_repository(&root.module.dir);
-            tracing::warn!("keeping all modules, because no module lock says which `{name}` needs");
+            tracing::warn!(
+                "keeping all modules, because it is unknown which of them `{name}` needs"
+            );
         }
     }
 }

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use provender_foundation::address::{ModuleAddr, Tool};
 use provender_foundation::fs;
-use provender_settings::display_path_in_repository;
+use provender_settings::{display_path_in_repository, find_repository_root, may_be_sparse};
 
 use crate::CatalogId;
 use crate::requirements::TargetGroup;
@@ -24,16 +24,20 @@ pub(super) struct ReadRequesters {
 impl ReadRequesters {
     pub(super) fn add_group(&mut self, group: &TargetGroup<'_>) {
         for root in &group.roots {
-            let name = name_of(&root.module.dir);
-            self.names.extend([format!("{name}/{LOCK_FILE_NAME}"), name]);
+            for name in names_of(&root.module.dir) {
+                self.names.extend([format!("{name}/{LOCK_FILE_NAME}"), name]);
+            }
         }
 
         let lock_files = group.lock_files.iter().map(|file| file.path.as_path());
-        self.names.extend(lock_files.chain(group.project_files()).map(name_of));
+        self.names.extend(lock_files.chain(group.project_files()).flat_map(names_of));
     }
 
     pub(super) fn add_search(&mut self, dir: &Path) {
-        self.searched.push((name_of(dir), dir.to_owned()));
+        // What a sparse checkout lacks has not vanished.
+        if !find_repository_root(dir, None).is_some_and(|root| may_be_sparse(&root)) {
+            self.searched.extend(names_of(dir).into_iter().map(|name| (name, dir.to_owned())));
+        }
     }
 
     /// Whether the run knows all that the requester `name` needs from `catalog`. A lock file stands
@@ -70,7 +74,16 @@ pub(super) fn is_module(name: &str) -> bool {
     })
 }
 
-/// Windows records names with backslashes.
-fn name_of(path: &Path) -> String {
-    display_path_in_repository(path).replace('\\', "/")
+/// The names under which a catalog may record `path`. Outside a repository, the directory in which a
+/// name begins is unknown, so each end of the path counts.
+fn names_of(path: &Path) -> Vec<String> {
+    // Windows records names with backslashes.
+    let with_slashes = |name: String| name.replace('\\', "/");
+    if find_repository_root(path, None).is_some() {
+        return vec![with_slashes(display_path_in_repository(path))];
+    }
+
+    let path = fs::canonicalize(path).unwrap_or_else(|_| path.to_owned());
+    let ends = path.ancestors().skip(1).filter_map(|start| path.strip_prefix(start).ok());
+    ends.map(|end| with_slashes(end.display().to_string())).collect()
 }

@@ -54,7 +54,7 @@ pub(crate) struct MirrorRequirements<'g> {
     pub(crate) calls: Vec<(&'g NamedRoot, ResolvedCall)>,
     /// The packages of all modules, and the failures of the named ones.
     pub(crate) modules: MirroredModules,
-    /// The root modules that have neither configuration nor a module lock.
+    /// The root modules that have neither configuration nor a module lock, or an unknown catalog.
     pub(crate) may_call_any_module: Vec<&'g NamedRoot>,
     /// The addresses and sources that are left out because `direct` matches them.
     pub(crate) direct: BTreeSet<String>,

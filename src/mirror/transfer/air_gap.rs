@@ -33,6 +33,8 @@ use crate::{
     existing_mirror, open_mirror,
 };
 
+const PRUNED_HINT: &str = "to restore what only this mirror has pruned, export without `--since`";
+
 const DIGEST_HINT: &str = "pass the digest that `mirror export` printed with `--digest sha256:…`; carry it separately from the file";
 
 /// Which mirror `mirror receipt` describes, and where the receipt goes.
@@ -197,6 +199,7 @@ pub async fn import(
     };
 
     if let Some(receipt) = &receipt {
+        update.omitted.hint(OmissionReason::Pruned, PRUNED_HINT);
         let checked = check_complete(&update.omitted, receipt, &location.to_string());
         update.summary.failures.extend(checked.err());
     }

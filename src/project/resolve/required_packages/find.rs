@@ -86,7 +86,10 @@ pub async fn find_required_packages(
 
         // No provider depends on a catalog, so only a run that wants the modules needs it.
         if reading.files == ModuleReadMode::Mirrored {
-            for call in catalogs.take_for(&root.module) {
+            let found = catalogs.take_for(&root.module);
+            required_packages.may_call_any_module |= found.has_unknown;
+
+            for call in found.calls {
                 if reading.is_direct(&call.source, None) {
                     required_packages.direct_modules.push(call.source.id().as_str().to_owned());
                 } else {

@@ -41,8 +41,8 @@ pub struct RequiredPackages {
     /// The sources of the modules that are not in `modules` because `direct` matches them, without
     /// secrets.
     pub direct_modules: Vec<String>,
-    /// Whether no configuration was read and there is no module lock, so that only the providers
-    /// are known.
+    /// Whether a catalog cannot be computed, or there is neither configuration nor a module lock. Only the
+    /// providers are known then.
     pub may_call_any_module: bool,
     /// How the dependency lock file differs from the configuration, one clause each. If a lock file
     /// is stale, both the locked and the newly selected packages are needed.

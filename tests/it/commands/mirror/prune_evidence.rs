@@ -87,6 +87,40 @@ fn vanished_root_module_counts_as_read() {
 }
 
 #[test]
+fn root_module_that_a_sparse_checkout_lacks_is_not_read() {
+    let fixture = with_two_teams();
+    fs::remove_dir_all(fixture.cx.work_dir().join("shop/test")).unwrap();
+    fixture.cx.write("shop/.git/info/sparse-checkout", "/*\n!/test/\n");
+
+    prune(&fixture, "shop", "--recursive");
+
+    assert_visible(&fixture, &["2.0.0", "3.0.0", "4.0.0"]);
+}
+
+#[test]
+fn copy_without_git_speaks_for_its_clone() {
+    let fixture = with_two_teams();
+    fs::remove_dir_all(fixture.cx.work_dir().join("shop/.git")).unwrap();
+
+    prune(&fixture, "shop", "--recursive");
+
+    assert_visible(&fixture, &["2.0.0", "3.0.0", "4.0.0"]);
+}
+
+#[test]
+fn teams_without_git_are_told_apart() {
+    let fixture = Fixture::with_providers([net_with_versions(["1.0.0", "2.0.0", "4.0.0"])]);
+    for (root, version) in [("shop/prod", "1.0.0"), ("shop/prod", "2.0.0"), ("data/prod", "4.0.0")]
+    {
+        require(&fixture, root, version);
+    }
+
+    prune(&fixture, "shop", "--recursive");
+
+    assert_visible(&fixture, &["2.0.0", "4.0.0"]);
+}
+
+#[test]
 fn shared_version_goes_once_each_team_has_pruned() {
     let fixture = with_two_teams();
     require(&fixture, "data/prod", "1.0.0");

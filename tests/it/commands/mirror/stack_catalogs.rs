@@ -74,6 +74,20 @@ fn catalog_that_direct_matches_is_left_out() {
 }
 
 #[test]
+fn catalog_stays_if_a_prune_cannot_compute_its_source() {
+    let fixture = remote_stack();
+    run_line(&fixture, MIRROR).expect_code(0);
+    let unknown = "unit \"app\" {\npath = \"app\"\nsource = run_cmd(\"where\")\n}\n";
+    fixture.cx.write("prod/terragrunt.stack.hcl", unknown);
+
+    let outcome =
+        run_line(&fixture, "mirror prune mirror --recursive --unused-for 0d --yes").expect_code(0);
+
+    assert!(outcome.stderr.contains("keeping all modules"), "{outcome}");
+    assert!(!outcome.stdout.contains("git.example.test/catalog"), "{outcome}");
+}
+
+#[test]
 fn source_that_cannot_be_computed_is_named() {
     let fixture = stack_in_repository("source = run_cmd(\"where\")", ".terragrunt-stack/app");
 
