@@ -151,6 +151,8 @@ impl Downloads {
             ("delete", hook("before", "init", "rm -f policy.json"), "policy.json"),
             ("copy", hook("before", "init", "cp -p ${get_repo_root()}/extra.txt a.tf"), "a.tf"),
             ("link", hook("before", "init", "ln -sf ${get_repo_root()}/extra.txt a.tf"), "a.tf"),
+            ("hard", hook("before", "init", "ln -f ${get_repo_root()}/extra.txt a.tf"), "a.tf"),
+            ("twice", hook("before", "init", "ln -f main.tf a.tf"), "a.tf"),
         ] {
             self.live.base.context.write(&format!("{dir}/terragrunt.hcl"), unit(&source, &hook));
             self.lock(dir);
@@ -161,6 +163,12 @@ impl Downloads {
             assert!(!outcome.stderr.contains("warning:"), "{outcome}");
             self.live.base.provender(&["verify", "-C", dir]);
         }
+
+        let rename = hook("before", "validate", "mv main.tf a.tf");
+        self.live.base.context.write("rename/terragrunt.hcl", unit(&source, &rename));
+        self.lock("rename");
+        self.live.exec("rename", "-- validate").expect_code(0);
+        assert!(self.has_file("rename", "a.tf"));
     }
 }
 

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use provender_configuration::lockfile::LOCK_FILE_NAME;
 use provender_configuration::{
-    COPY_MANIFEST_FILE, GenerateEffect, SOURCE_VERSION_FILE, STATE_FILE, UnitDownload,
+    COPY_MANIFEST_FILE, GenerateEffect, HookScope, SOURCE_VERSION_FILE, STATE_FILE, UnitDownload,
     has_configuration, is_configuration_file,
 };
 use provender_foundation::address::PackageSubdir;
@@ -132,7 +132,38 @@ impl UnitDownloadDiffer<'_> {
             }
         }
 
+        if self.download.hooks != HookScope::None {
+            self.find_moved_files(&mut differences, expected);
+        }
         differences
+    }
+
+    /// Corrects the origins of the files that a hook may have renamed or linked, which keeps them in the
+    /// store. Setting such a file aside would destroy its resources.
+    fn find_moved_files(&self, differences: &mut [FileDifference], expected: &FileList) {
+        let mut former_names = BTreeSet::new();
+
+        for file in differences.iter_mut().filter(|file| file.change == FileChange::Added) {
+            let path = self.dir.join(&file.name);
+            let times = path.symlink_metadata().ok().as_ref().and_then(FileTimes::new);
+            if file.origin != FileOrigin::OtherRelease
+                || !times.is_some_and(|times| self.clock.is_relinked(times))
+            {
+                continue;
+            }
+
+            let digest = fs::sha256_file(&path).ok();
+            let names: Vec<_> =
+                digest.into_iter().flat_map(|own| expected.names_with(own)).collect();
+            file.origin = if names.is_empty() { FileOrigin::Tie } else { FileOrigin::Later };
+            former_names.extend(names);
+        }
+
+        for file in differences.iter_mut() {
+            if file.change == FileChange::Removed && former_names.contains(&file.name) {
+                file.origin = FileOrigin::Later;
+            }
+        }
     }
 
     /// Where the file at `path` comes from, as far as its times show.

@@ -14,7 +14,7 @@ pub(super) enum FileOrigin {
     OtherRelease,
     /// It is older than the marker.
     Download,
-    /// It has the time of the marker, which an earlier run has written.
+    /// It has the time of the marker, which an earlier run has written. Or a hook may have linked it.
     Tie,
     /// It has the time of the marker, which this run has written. Or it is missing, and has no time.
     Unclear,
@@ -26,8 +26,8 @@ pub(super) enum FileOrigin {
 pub(super) struct FileTimes {
     /// An archive or `cp -p` can set this time.
     pub(super) modified: SystemTime,
-    /// When the entry last changed on this disk. `None` if the system does not say, and for a file
-    /// with several hard links, each of which changes it.
+    /// When the entry last changed on this disk. `None` if the system does not say. Each new hard link
+    /// changes it, too.
     changed: Option<SystemTime>,
     is_read_only: bool,
     has_hard_links: bool,
@@ -39,10 +39,15 @@ impl FileTimes {
 
         Some(Self {
             modified: metadata.modified().ok()?,
-            changed: changed.filter(|_| !has_hard_links),
+            changed,
             is_read_only: metadata.permissions().readonly(),
             has_hard_links,
         })
+    }
+
+    /// Terragrunt 1.1 links its downloads to the read-only files of its store.
+    fn is_in_store(self) -> bool {
+        self.is_read_only && self.has_hard_links
     }
 
     /// Whether nothing has touched the entry since it was written, unlike a restored one.
@@ -80,9 +85,9 @@ impl DownloadClock {
     pub(super) fn origin(self, file: FileTimes) -> FileOrigin {
         let Some(marker) = self.marker else { return FileOrigin::Download };
 
-        // Terragrunt 1.1 links its downloads to the read-only files of its store.
-        if file.is_read_only && file.has_hard_links && file.modified <= marker.modified {
-            return FileOrigin::OtherRelease;
+        if file.is_in_store() {
+            let is_written = file.modified > marker.modified;
+            return if is_written { FileOrigin::Later } else { FileOrigin::OtherRelease };
         }
 
         // Restoring a download changes all of its files, and emptying the store changes the
@@ -110,10 +115,20 @@ impl DownloadClock {
         }
     }
 
+    /// Whether a file of the store was renamed or linked after the download. A hook does that, but so does
+    /// the download of another unit.
+    pub(super) fn is_relinked(self, file: FileTimes) -> bool {
+        let Some((marker, changed)) = self.marker.zip(file.changed) else { return false };
+
+        file.is_in_store()
+            && changed > marker.modified
+            && (marker.is_original() || self.is_in_run(changed))
+    }
+
     /// Whether `file` was written during this run, and after the download.
     pub(super) fn is_new_edit(self, file: FileTimes) -> bool {
-        self.origin(file) == FileOrigin::Later
-            && self.is_in_run(file.changed.unwrap_or(file.modified))
+        let changed = file.changed.filter(|_| !file.is_in_store());
+        self.origin(file) == FileOrigin::Later && self.is_in_run(changed.unwrap_or(file.modified))
     }
 
     /// Whether this run of Terragrunt may have made the download.
@@ -167,6 +182,7 @@ mod tests {
             ("in the same tick of an old run", old, file(50, 50), Tie),
             ("edited", old, file(51, 51), Later),
             ("copied with its date", old, file(10, 51), Later),
+            ("linked by a hook", new, FileTimes { has_hard_links: true, ..file(10, 51) }, Later),
             ("linked to the store", new, in_store(50), OtherRelease),
             ("written through that link", new, in_store(51), Later),
             ("left by an emptied store", old, read_only(file(10, 70)), Download),
