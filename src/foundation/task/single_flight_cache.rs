@@ -62,6 +62,11 @@ impl<K: Eq + Hash, V> SingleFlightCache<K, V> {
         value
     }
 
+    /// The value for `key`, if it is finished.
+    pub fn get(&self, key: &K) -> Option<Arc<V>> {
+        self.cells.lock().get(key)?.get().cloned()
+    }
+
     /// The keys of the finished values that meet `condition`.
     pub fn keys_where(&self, condition: impl Fn(&V) -> bool) -> Vec<K>
     where

@@ -83,6 +83,7 @@ pub async fn add(
     let mirror = request.destination.open(context).await?;
     match Box::pin(find_groups(context, targets, &mirror)).await {
         Ok(groups) => Box::pin(request.add_groups(context, &mirror, &groups)).await,
+        Err(error) if Box::pin(mirror.existing_inventory()).await.is_err() => Err(error),
         Err(error) => {
             // Write the `deny` rules even though the targets are invalid, so that clients lose a
             // denied version at once.

@@ -66,7 +66,7 @@ impl Catalog {
             self.twin_order.iter().position(|twin| *twin == id).unwrap_or(usize::MAX)
         };
 
-        one.cmp_precedence(other).then_with(|| arrival(one).cmp(&arrival(other)))
+        one.total_cmp(other).then_with(|| arrival(one).cmp(&arrival(other)))
     }
 
     /// Notes the order of a module version that is about to be inserted, if it may have a twin.
@@ -195,7 +195,7 @@ mod tests {
             ("1.0.0+a 1.0.0 0.9.0", "0.9.0 1.0.0+a 1.0.0"),
             ("1.0.0 2.0.0+b 1.0.0+a 2.0.0+a", "1.0.0 1.0.0+a 2.0.0+b 2.0.0+a"),
         ] {
-            let written = catalog(&Vec::from_iter(arrived.split(' '))).render();
+            let written = catalog(&arrived.split(' ').collect::<Vec<_>>()).render();
             let read = Catalog::parse(&written).unwrap();
 
             let entries = read.entries_in_list_order().into_iter();

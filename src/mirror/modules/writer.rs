@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
 
 use futures_util::{StreamExt as _, stream};
 use jiff::Timestamp;
@@ -49,8 +48,6 @@ pub(crate) struct MirrorModuleWriter<'w> {
     snapshots: SingleFlightCache<CatalogId, CatalogSnapshot>,
     /// For each address with a download, the catalogs of all its spellings before the first one.
     earlier: SingleFlightCache<CatalogId, Vec<Arc<Catalog>>>,
-    /// How many packages were asked for. Versions are asked for in the order of their origin.
-    count: AtomicUsize,
     copies: RepositoryCopies,
     pending: Mutex<BTreeMap<CatalogId, CatalogChange>>,
 }
@@ -68,8 +65,7 @@ pub(crate) struct StoredPackage {
 
 #[derive(Default)]
 struct CatalogChange {
-    /// The new packages, in the order in which they were asked for.
-    added: BTreeMap<usize, EntryContents>,
+    added: Vec<EntryContents>,
     /// The release dates that replace those of stored versions.
     dates: BTreeMap<EntryId, Timestamp>,
     /// The root modules and files that need each entry.
@@ -89,7 +85,6 @@ impl<'w> MirrorModuleWriter<'w> {
             scratch: ScratchDir::new(&options.temp_dir),
             snapshots: SingleFlightCache::default(),
             earlier: SingleFlightCache::default(),
-            count: AtomicUsize::new(0),
             copies: RepositoryCopies::default(),
             pending: Mutex::default(),
         }
@@ -102,7 +97,6 @@ impl<'w> MirrorModuleWriter<'w> {
         package: &ModulePackage,
         expected: &ExpectedModule,
     ) -> Result<Option<StoredPackage>, ModuleInstallError> {
-        let position = self.count.fetch_add(1, Ordering::Relaxed);
         if let ModulePackage::Remote(SpecifiedModule { module, .. }) = package
             && !module.is_local_path()
         {
@@ -131,7 +125,7 @@ impl<'w> MirrorModuleWriter<'w> {
         check_addition(&catalog, &entry, &self.origins.policy)?;
         check_denied_source(&catalog, &self.origins.policy.rules)?;
 
-        let stored = self.store_file((package, position), &catalog, &entry, expected).await?;
+        let stored = self.store_file(package, &catalog, &entry, expected).await?;
         Ok(stored
             .map(|stored| StoredPackage { entries: vec![(catalog.id.clone(), entry)], ..stored }))
     }
@@ -139,7 +133,7 @@ impl<'w> MirrorModuleWriter<'w> {
     /// Stores a package that is one file.
     async fn store_file(
         &self,
-        (package, position): (&ModulePackage, usize),
+        package: &ModulePackage,
         catalog: &Catalog,
         entry: &EntryId,
         expected: &ExpectedModule,
@@ -194,7 +188,7 @@ impl<'w> MirrorModuleWriter<'w> {
 
         catalog.name_package(&mut contents);
         file.put(self.mirror, &catalog.id, &Entry::new(contents.clone()), overwrite).await?;
-        self.pending.lock().entry(catalog.id.clone()).or_default().added.insert(position, contents);
+        self.pending.lock().entry(catalog.id.clone()).or_default().added.push(contents);
 
         let action = if is_kept { Action::Kept } else { Action::Mirrored };
         Ok(Some(StoredPackage { files, prefix, action, entries: Vec::new() }))
@@ -368,6 +362,25 @@ impl<'w> MirrorModuleWriter<'w> {
         results.into_iter().filter_map(Result::err).collect()
     }
 
+    /// Sorts new versions as their registry lists them, because the tools take the first of two twins.
+    fn in_order_of_origin<'c>(
+        &self,
+        id: &CatalogId,
+        added: &'c [EntryContents],
+    ) -> Vec<&'c EntryContents> {
+        let mut added: Vec<_> = added.iter().collect();
+
+        if let CatalogId::Module(addr) = id
+            && let Some(listed) = self.origins.version_cache.get(addr)
+        {
+            let ids = listed.iter().map(|version| EntryId::Module(version.normalized()));
+            let positions: BTreeMap<_, _> = ids.zip(0_usize..).collect();
+            added.sort_by_cached_key(|contents| positions.get(&contents.id()));
+        }
+
+        added
+    }
+
     async fn write_catalog(
         &self,
         id: &CatalogId,
@@ -376,8 +389,10 @@ impl<'w> MirrorModuleWriter<'w> {
         let mut snapshot = self.mirror.read(id).await?;
         let today = today();
 
+        let added = self.in_order_of_origin(id, &change.added);
+
         let update = |catalog: &mut Catalog| {
-            for contents in change.added.values() {
+            for &contents in &added {
                 catalog.merge(contents.clone(), self.options.overwrite)?;
             }
             for (entry, date) in &change.dates {

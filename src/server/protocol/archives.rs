@@ -13,7 +13,7 @@ use url::Url;
 
 use provender_foundation::address::Getter;
 use provender_mirror::modules::url_archive_id;
-use provender_mirror::{CatalogId, EntryContents, EntryId};
+use provender_mirror::{CatalogId, Entry, EntryContents, EntryId};
 
 use crate::error::RequestError;
 use crate::protocol::download::send_package;
@@ -57,7 +57,7 @@ pub(crate) async fn is_from_requested_host(
     let requested = requested_origin(request)?;
     let catalog = state.catalog_or_empty(id).await?;
 
-    let contents = catalog.get(&EntryId::Source).map(|entry| entry.contents());
+    let contents = catalog.get(&EntryId::Source).map(Entry::contents);
     let Some(EntryContents::Archive(archive)) = contents else { return Ok(false) };
 
     // A source may force its getter, as in `https::https://…`.

@@ -12,7 +12,7 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
 use provender_foundation::hash::CommitId;
 use provender_mirror::catalog::Repository;
 use provender_mirror::git::{RepositoryCopy, refresh_repository, stored_repository};
-use provender_mirror::{Catalog, CatalogId, EntryId, Status};
+use provender_mirror::{Catalog, CatalogId, Entry, EntryId, Status};
 use provender_protocols::git::{GitSource, Refs};
 use provender_protocols::http::SpecifiedBy;
 
@@ -107,7 +107,7 @@ pub(super) async fn update(
     let checked = state.policy.current().check_repository(&source.url);
     checked.map_err(|denied| RequestError::new(StatusCode::GONE, denied.to_string()))?;
 
-    let status = catalog.get(&EntryId::Source).map(|entry| entry.status());
+    let status = catalog.get(&EntryId::Source).map(Entry::status);
     if let Some(status) = status {
         RequestError::blocked(&catalog, &EntryId::Source, status)?;
     }

@@ -154,7 +154,7 @@ async fn list_or_empty<V: VersionList>(
 
 /// Whether a provider came without a registry's SHA256SUMS, as a private build does.
 fn is_unpublished(catalog: &Catalog, entry: &EntryId) -> bool {
-    let contents = catalog.get(entry).map(|entry| entry.contents());
+    let contents = catalog.get(entry).map(Entry::contents);
     matches!(contents, Some(EntryContents::Provider(release)) if !release.has_checksums())
 }
 

@@ -228,7 +228,7 @@ fn hints_for_a_denied_locked_version_name_what_repairs_it() {
     fixture.mirror(["-r"]).expect_code(0);
     fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/net@2.0.0\" {{}}\n"));
 
-    let upgrade = format!("lock --root prod --upgrade {HOST}/acme/net");
+    let upgrade = format!("upgrade --root prod {HOST}/acme/net");
     let outcome = fixture.mirror(["-r", CONFIG]).expect_code(exit_code::NOT_FOUND);
     assert!(outcome.stderr.contains(&upgrade), "{outcome}");
 

@@ -63,12 +63,17 @@ fn pruned_provider_is_not_replaced() {
 fn pruned_module_is_not_replaced() {
     let fixture = registry_with_app_module();
     let publish = |text| {
-        publish_module_files(&fixture, "acme/vpc/any", &["1.0.0"], &[archive_file("main.tf", text)])
+        publish_module_files(
+            &fixture,
+            "acme/vpc/any",
+            &["1.0.0"],
+            &[archive_file("main.tf", text)],
+        );
     };
     publish("# genuine");
 
     assert_only_the_same_files_return(&fixture, &format!("mirror {HOST}/acme/vpc/any"), || {
-        publish("# other")
+        publish("# other");
     });
 }
 

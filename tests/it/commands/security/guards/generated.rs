@@ -319,7 +319,7 @@ fn remove_packages(cx: &TestContext, dir: &Path, step: usize) {
     tokio::runtime::Runtime::new().unwrap().block_on(async {
         for id in mirror.backend().catalog_ids().await.unwrap().iter().step_by(2) {
             let mut snapshot = mirror.read(id).await.unwrap();
-            for entry in Vec::from_iter(snapshot.catalog.entries().map(Entry::id)) {
+            for entry in snapshot.catalog.entries().map(Entry::id).collect::<Vec<_>>() {
                 mirror.evict(&mut snapshot, &entry, &may_evict).await.unwrap();
             }
         }
