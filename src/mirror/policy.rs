@@ -20,15 +20,15 @@ use provender_packages::report::{
     Action, PackageOutcome, PolicyDecision, PolicyOutcome, Summary, WriteMode,
 };
 use provender_settings::{
-    AgeLimit, BlockReason, BlockedRelease, KnownProviders, ReleaseName, ReleaseRules, Rule,
-    RuleAction,
+    AgeLimit, BlockReason, BlockedRelease, IN_THIS_MIRROR, KnownProviders, ReleaseName,
+    ReleaseRules, Rule, RuleAction,
 };
 
 use crate::add::update::MirrorUpdate;
 use crate::adopt::{UnindexedPackage, unread_file};
 use crate::catalog::{ModuleRelease, ProviderRelease, ReservationState};
 use crate::git::{recorded_tag_statuses, stored_tag_statuses};
-use crate::recorded::{IN_THIS_MIRROR, RecordedRules};
+use crate::recorded::RecordedRules;
 use crate::{Catalog, CatalogId, CatalogSnapshot, Entry, EntryContents, EntryId, Mirror, Status};
 
 /// Applies the rules before and after a run of `mirror`.

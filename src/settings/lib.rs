@@ -41,9 +41,9 @@ pub use environment::{Environment, TF_TOKEN_PREFIX};
 pub use implied_mirrors::{implied_mirror_dirs, system_data_dirs};
 pub use netrc::{NetrcEntry, netrc_passwords, read_netrc};
 pub use project_file::{
-    AgeLimit, BlockReason, BlockedRelease, DirectSources, KnownProviders, LoadedProjectFile,
-    PROJECT_FILE_NAME, PartlyKnownSource, ProjectFile, ProjectFiles, ProjectSettings, ReleaseName,
-    ReleaseRules, Rule, RuleAction, RunStart, format_utc_minute,
+    AgeLimit, BlockReason, BlockedRelease, DirectSources, IN_THIS_MIRROR, KnownProviders,
+    LoadedProjectFile, PROJECT_FILE_NAME, PartlyKnownSource, ProjectFile, ProjectFiles,
+    ProjectSettings, ReleaseName, ReleaseRules, Rule, RuleAction, RunStart, format_utc_minute,
 };
 pub use retry::{RetrySettings, find_invalid_duration_variable};
 pub use user_dirs::{default_cache_dir, home_dir, implied_mirror_dir, temp_dir, user_data_dir};

@@ -12,8 +12,8 @@ mod sanitize;
 mod value;
 
 pub use known::{excerpt, redact_known_secrets, register_path_tokens, sent_path_tokens};
-pub use redact::{Redacted, may_have_secrets, redact, redact_url};
-pub(crate) use redact::{is_unmasked_in_quotes, without_credentials};
+pub(crate) use redact::is_unmasked_in_quotes;
+pub use redact::{Redacted, may_have_secrets, redact, redact_url, without_credentials};
 pub use redacted_url::RedactedUrl;
 pub use sanitize::{is_deceptive, sanitize_server_text};
 pub use value::{Secret, looks_like_token, redact_ranges};

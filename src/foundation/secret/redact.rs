@@ -132,7 +132,7 @@ pub(crate) fn is_unmasked_in_quotes(word: &str, quote: char) -> bool {
 
 /// The URL without its login and its known credentials. Other values that may be secrets are
 /// masked.
-pub(crate) fn without_credentials(url: &str) -> String {
+pub fn without_credentials(url: &str) -> String {
     remove_secrets(url, "", &CREDENTIAL_QUERY_KEYS)
 }
 

@@ -5,6 +5,9 @@ use std::fmt;
 use crate::version::module_constraints::ModuleConstraints;
 use crate::version::tag::VersionTag;
 
+/// The length to which git abbreviates a commit id.
+const MIN_COMMIT_ID_LEN: usize = 7;
+
 /// The name of one tag, or a constraint on the version in a tag. `Display` prints it as written.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TagConstraint {
@@ -16,7 +19,11 @@ impl TagConstraint {
     /// `None` if `text` is neither a constraint nor a tag with a version.
     pub fn parse(text: &str) -> Option<Self> {
         let text = text.trim();
-        let versions = text.parse().ok();
+
+        // A commit id such as `2734b8e` would pass for a prerelease, and match nothing.
+        let is_commit_id =
+            text.len() >= MIN_COMMIT_ID_LEN && text.chars().all(|c| c.is_ascii_hexdigit());
+        let versions = text.parse().ok().filter(|_| !is_commit_id);
 
         // A mistyped constraint must not pass for the name of a tag, which would match nothing.
         let is_plain = text.chars().all(|c| c.is_alphanumeric() || "-_./+@".contains(c));
@@ -44,5 +51,20 @@ impl TagConstraint {
 impl fmt::Display for TagConstraint {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.text)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn commit_id_is_no_constraint() {
+        for id in ["2734b8e", "ef81c29", "1234567", &"1a".repeat(20)] {
+            assert_eq!(TagConstraint::parse(id), None, "{id}");
+        }
+        for text in ["2", "v2", "2.0.0-beef", ">= 20240101.0"] {
+            assert!(TagConstraint::parse(text).is_some(), "{text}");
+        }
     }
 }

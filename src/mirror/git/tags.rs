@@ -7,7 +7,7 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::module::{TagStatuses, tags_of_commit};
 use provender_protocols::git::{BRANCH_PREFIX, GitSource, TAG_PREFIX};
 use provender_settings::{
-    BlockReason, BlockedRelease, ReleaseName, ReleaseRules, Rule, RuleAction,
+    BlockReason, BlockedRelease, IN_THIS_MIRROR, ReleaseName, ReleaseRules, Rule, RuleAction,
 };
 
 use crate::catalog::KEPT_TAG_PREFIX;
@@ -95,7 +95,7 @@ impl RepositoryCopy {
         let repository = catalog.name();
         for name in names.iter().filter(|name| allow_block(&repository, name, rules).is_none()) {
             if let Some(reason) = denied.get(name) {
-                let file = "in this mirror".to_owned();
+                let file = IN_THIS_MIRROR.to_owned();
                 let reason = BlockReason::Denied { reason: reason.clone(), file };
                 return Err(BlockedRelease::new(ReleaseName::tag(&source.url, name), reason).into());
             }

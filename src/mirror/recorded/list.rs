@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use provender_foundation::address::split_versions;
 use provender_foundation::hash::Sha256Digest;
-use provender_foundation::secret::redact_url;
+use provender_foundation::secret::without_credentials;
 use provender_settings::{Rule, RuleAction};
 
 /// The blocks of one mirror, in the order of a project file: the last match decides.
@@ -108,7 +108,7 @@ impl Block {
 
         let mut label = rule.label().to_owned();
         if address.contains("://") {
-            label.replace_range(..address.len(), &redact_url(address).to_string());
+            label.replace_range(..address.len(), &without_credentials(address));
         }
 
         Self { action: rule.action, label, reason: rule.reason.clone() }

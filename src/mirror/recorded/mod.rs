@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 pub(crate) use store::{RulesCache, is_rules_id};
 
 use provender_foundation::json::JsonError;
-use provender_settings::{BlockReason, ReleaseRules, Rule, RuleAction};
+use provender_settings::{BlockReason, IN_THIS_MIRROR, ReleaseRules, Rule, RuleAction};
 
 use crate::git::{stored_tag_statuses, tag_statuses};
 use crate::policy::{find_deprecation, find_rule};
@@ -29,9 +29,6 @@ const FORMAT: u32 = 2;
 
 /// The size limit in bytes. Every block is compared with every version that a writer changes.
 pub(crate) const MAX_RULES_LEN: u64 = 2 << 20;
-
-/// How messages name the origin of a denial that a mirror has stored.
-pub(crate) const IN_THIS_MIRROR: &str = "in this mirror";
 
 /// The `allow`, `deny` and `deprecate` blocks of a mirror. The default has none.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

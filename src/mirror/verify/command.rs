@@ -10,11 +10,13 @@ use provender_foundation::secret::RedactedUrl;
 use provender_foundation::version::Prereleases;
 use provender_packages::context::{FetchRules, MirrorAccess, MirrorLocation};
 use provender_packages::provider::{SignaturePolicy, VersionLimit};
-use provender_packages::report::{FindingKind, FixState, Reporter, VerifyReport};
+use provender_packages::report::{FindingKind, FixState, Reporter, VerifyReport, WriteMode};
 use provender_project::{LockFileSet, hashing_jobs};
 
+use crate::add::update::MirrorUpdate;
 use crate::adopt::MirrorScan;
 use crate::git::local_git;
+use crate::policy::PolicyApplier;
 use crate::providers::{
     ExistingPackageCheck, MirrorProviderWriter, ProviderOptions, mirrored_platforms,
 };
@@ -67,6 +69,9 @@ pub async fn verify(
             .hint("on the server, run `provender mirror verify --mirror DIR --fix` with the directory that it serves"));
     }
 
+    let rule_failures =
+        if request.fix { Box::pin(record_rules(context, &location)).await? } else { Vec::new() };
+
     let mut report = match request.scope {
         VerifyScope::Everything { .. } if !location.has_file_access() => Err(ErrorKind::Usage
             .error(format!("`{location}` is a URL, which can only be verified against a lock file"))
@@ -84,8 +89,28 @@ pub async fn verify(
         }
     }?;
 
+    report.summary.failures.extend(rule_failures);
     suggest_network_mirror(context, &location, &mut report);
     Ok(report)
+}
+
+/// Records the rules of a named project file, even if nothing needs a repair. Returns the errors of
+/// single catalogs.
+async fn record_rules(
+    context: &MirrorContext<'_>,
+    location: &MirrorLocation,
+) -> Result<Vec<Diagnostic>, Diagnostic> {
+    if context.for_mirroring().policy().rules.recordable_blocks().next().is_none() {
+        return Ok(Vec::new());
+    }
+
+    let mirror = existing_mirror(context, location).await?;
+    mirror.existing_inventory().await?;
+
+    let mut update = MirrorUpdate::default();
+    let policy = PolicyApplier::write_initial_statuses(context, &mirror, WriteMode::Write).await?;
+    policy.write_final_statuses(&mut update).await;
+    Ok(update.summary.failures)
 }
 
 /// Advises to add missing providers from the user's network mirror, if there is one. `--fix` would

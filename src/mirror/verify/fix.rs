@@ -78,7 +78,8 @@ impl MirrorRepairer<'_> {
         backend.delete_files(&repairs.partial_downloads).await?;
 
         for (id, path) in &repairs.unexplained {
-            // A writer may have listed it since the verification.
+            // A writer may have listed it since the verification, or be about to.
+            let _lock = backend.exclude_writers().await;
             let catalog = self.mirror.read_for_update(id).await?.catalog;
             if !cataloged_paths(&catalog).contains(path) {
                 let location = backend.quarantine(id, path).await?;

@@ -18,6 +18,9 @@ use provender_foundation::version::{ModuleVersion, Version};
 
 use crate::project_file::release_rules::Rule;
 
+/// Stands in place of a file for a denial that a mirror has stored.
+pub const IN_THIS_MIRROR: &str = "in this mirror";
+
 /// A release that is denied or held back. It is also the error for requiring that release.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct BlockedRelease {
@@ -294,12 +297,15 @@ impl Classify for BlockedRelease {
         let needed = (!needed_by.is_empty()).then(|| hint!("it is needed by {needed_by}"));
 
         let hints = match &self.reason {
-            BlockReason::Denied { .. } => {
+            BlockReason::Denied { file, .. } => {
                 let other = (self.remedy == Remedy::OtherVersion)
                     .then(|| Self::other_version_hint(addr.to_string()));
-                let exception = hint!("to use it anyway, add ")
-                    .item(allow)
-                    .text(" to the end of the project file");
+                let place = if file == IN_THIS_MIRROR {
+                    " to the operator's file of rules, and record that in the mirror with `--config`"
+                } else {
+                    " to the end of the project file"
+                };
+                let exception = hint!("to use it anyway, add ").item(allow).text(place);
                 other.into_iter().chain([exception]).collect()
             }
             BlockReason::Deleted => vec![hint!(

@@ -25,7 +25,9 @@ mod source_rules;
 mod suggestion;
 
 pub use age_rules::AgeLimit;
-pub use blocked_release::{BlockReason, BlockedRelease, ReleaseName, format_utc_minute};
+pub use blocked_release::{
+    BlockReason, BlockedRelease, IN_THIS_MIRROR, ReleaseName, format_utc_minute,
+};
 pub use direct::DirectSources;
 pub use file::{PROJECT_FILE_NAME, ProjectFile};
 pub use find::{ProjectFiles, RunStart};

@@ -22,7 +22,7 @@ impl RepositoryRequest {
     /// provider and of a module, so they count only if the tools' shorthand or `.git` says so.
     pub fn looks_like(text: &str) -> bool {
         let (address, _) = split_versions(text);
-        if PackagePattern::looks_like(address) {
+        if PackagePattern::looks_like(address) || address.trim().contains(char::is_whitespace) {
             return false;
         }
 

@@ -171,7 +171,9 @@ impl ReleasePolicy {
             self.is_mirror_unreachable.store(true, Ordering::Relaxed);
         }
         tracing::info!("{}", with_causes(&error));
-        tracing::warn!("cannot ask the mirror which versions it denies; `--verbose` shows why");
+        tracing::warn!(
+            "cannot ask the mirror which versions it denies; `--verbose` shows why, and `--offline` does not wait for it"
+        );
         None
     }
 
