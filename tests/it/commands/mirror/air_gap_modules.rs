@@ -32,7 +32,9 @@ impl AirGappedSide {
         // A static file server needs routes only for the `X-Terraform-Get` header.
         for (name, inner) in [("zip", ""), ("git", "//modules/a")] {
             let path = format!("/modules/{HOST}/acme/{name}/any/1.0.0/download");
-            let location = format!("./module.zip{inner}");
+            let mut files = fixture.names(&format!("mirror/modules/{HOST}/acme/{name}/any/1.0.0"));
+            files.retain(|file| file != "download");
+            let location = format!("./{}{inner}", files[0]);
             let reply = Reply::status(204).header("X-Terraform-Get", &location);
             server.route(&path, reply);
         }

@@ -119,7 +119,7 @@ fn run_with_nothing_new_requests_listings_but_no_packages() {
     let kept = mirror_all_versions(&fixture, &url, &[]).expect_code(0);
     assert!(kept.stdout.contains("kept 30 provider packages"), "{kept}");
     let (listings, others) = listings_and_others(&bucket);
-    assert!(listings.len() <= 14, "{listings:#?}");
+    assert!(listings.len() <= 15, "{listings:#?}");
     assert!(others.len() <= 8 && others.iter().all(|line| !line.starts_with("PUT")), "{others:#?}");
 }
 

@@ -207,7 +207,7 @@ fn destination_with_a_broken_ref_takes_new_commits_and_is_named() {
             json!("1".repeat(40));
     });
 
-    fixture.cx.write("lib/main.tf", "# second");
+    fs::write(fixture.cx.path("lib/main.tf"), "# second").unwrap();
     commit_changes(&fixture.cx.path("lib"));
     git(&fixture.cx.path("lib"), &["tag", "v2"]);
     mirror_source(&fixture, &format!("{source}?ref=v2"), &[]).expect_code(0);

@@ -212,10 +212,10 @@ fn lock_without_checksums_tells_a_replaced_release_from_another_platform() {
     let rebuilt = TestRegistry::new([net().payload_size(77)]);
     fixture.cx.config(&rebuilt.host_block(HOST));
 
-    // The second run finds the package in the mirror.
+    // The first run stores nothing that the second could accept.
     for _ in 0..2 {
         let outcome = fixture.mirror(["--root", "."]).expect_code(exit_code::VERIFICATION);
-        assert!(outcome.stderr.contains("error: none of the hashes"), "{outcome}");
+        assert!(outcome.stderr.contains("so it is not stored"), "{outcome}");
     }
 }
 

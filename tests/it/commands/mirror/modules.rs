@@ -93,12 +93,10 @@ fn several_versions_come_with_their_own_dependencies() {
     fixture.mirror([&app_address(), "--include-prereleases"]).expect_code(0);
     assert_eq!(versions(), ["0.9.0", "1.0.0", "2.0.0-rc1"]);
     let listed = fixture.cx.read(&format!("mirror/modules/{HOST}/acme/app/any/versions"));
-    assert!(
-        listed.contains(
-            "[{\"version\":\"0.9.0\"},{\"version\":\"1.0.0\"},{\"version\":\"2.0.0-rc1\"}]"
-        ),
-        "{listed}"
-    );
+    let listed: serde_json::Value = serde_json::from_str(&listed).unwrap();
+    let listed = listed["modules"][0]["versions"].as_array().unwrap();
+    let listed: Vec<_> = listed.iter().map(|one| &one["version"]).collect();
+    assert_eq!(listed, ["0.9.0", "1.0.0", "2.0.0-rc1"]);
 
     let outcome =
         fixture.mirror([&format!("{}@>= 3", app_address())]).expect_code(exit_code::NOT_FOUND);

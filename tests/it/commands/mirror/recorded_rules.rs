@@ -66,12 +66,25 @@ fn named_version_is_refused_until_it_is_allowed() {
     record(&fixture, "mirror", DENY_RANGE);
     let later = format!("{NET}@1.1.1");
 
-    fixture.mirror([&later]).expect_failure(exit_code::NOT_FOUND, "deletes buckets");
+    let refused = fixture.mirror([&later]).expect_failure(exit_code::NOT_FOUND, "deletes buckets");
+    assert!(!refused.stderr.contains("the project file"), "{refused}");
     assert_eq!(fixture.downloads("acme/net", "1.1.1"), 0);
 
     record(&fixture, "mirror", "allow \"NET@1.1.1\" {}");
     fixture.mirror([&later]).expect_code(0);
     assert_visible(&fixture, &["1.0.0", "1.1.1"]);
+}
+
+#[test]
+fn repair_of_a_healthy_mirror_records_the_rules() {
+    let fixture = fixture();
+    fixture.cx.write("rules.hcl", DENY_RANGE.replace("NET", NET));
+
+    fixture.run(["mirror", "verify", "mirror", "--config=rules.hcl"]).expect_code(0);
+    assert_visible(&fixture, &["1.0.0", "1.1.0"]);
+
+    fixture.run(["mirror", "verify", "mirror", "--config=rules.hcl", "--fix"]).expect_code(0);
+    assert_visible(&fixture, &["1.0.0"]);
 }
 
 #[test]

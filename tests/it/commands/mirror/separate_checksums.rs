@@ -193,7 +193,7 @@ fn replaced_package_still_fails_beside_a_platform_that_is_not_locked() {
     let failure = run_line(&fixture, "mirror --root . --to mirror --platform all --no-cache")
         .expect_code(exit_code::VERIFICATION);
 
-    assert!(failure.stderr.contains("`linux_amd64`, so it cannot be installed"), "{failure}");
+    assert!(failure.stderr.contains("`linux_amd64`\n  caused by: none of the hashes"), "{failure}");
 }
 
 #[test]

@@ -126,6 +126,13 @@ fn repository_waits_for_the_bundle_of_a_lost_delta() {
     assert_eq!(installed_vpc(&fixture), "# three\n");
 }
 
+/// The files of a mirror, except for its rules, which tell its own from those that it has received.
+fn without_rules(fixture: &Fixture, mirror: &str) -> Vec<String> {
+    let mut files = mirror_files(fixture, mirror);
+    files.retain(|line| !line.starts_with("catalogs/archives/00000000"));
+    files
+}
+
 #[test]
 fn transfer_repeats_denials_and_lifts_none() {
     let allow = format!("allow \"{NET}@1.1.0\" {{}}\n");
@@ -147,7 +154,7 @@ fn transfer_repeats_denials_and_lifts_none() {
         expect_denial_from("near");
 
         record_rules(&fixture, "far", &allow);
-        assert_eq!(mirror_files(&fixture, "far"), mirror_files(&fixture, "near"), "{method:?}");
+        assert_eq!(without_rules(&fixture, "far"), without_rules(&fixture, "near"), "{method:?}");
 
         expect_denial_from("backup");
     }

@@ -326,8 +326,8 @@ fn interrupted_release_is_hidden_until_the_same_content_finishes_it() {
     let publish = format!("publish {PUBLISHED_NET}@1.0.0 --key key.asc --mirror {mirror}");
     write_dist(&cx, "1.0.0", 10, Signer::publisher());
 
-    // Two requests test conditional puts, one reserves the version, and one stores a package.
-    bucket.reject_after("PUT", 4, 403, "AccessDenied");
+    // Two requests test conditional puts, one reserves the version, and two mark and store a package.
+    bucket.reject_after("PUT", 5, 403, "AccessDenied");
     run_words(&cx, &publish).expect_failure(exit_code::AUTHENTICATION, "AccessDenied");
     bucket.stop_rejecting();
     assert_eq!(

@@ -154,7 +154,7 @@ fn module_page_says_what_it_cannot_read() {
     }
 
     let stored = tree::names(&fixture.cx.work_dir().join("mirror"));
-    let package = stored.iter().find(|path| path.contains("/1.0.0/module.zip"));
+    let package = stored.iter().find(|path| path.contains("/1.0.0/subdir-"));
     fixture.cx.write(&format!("mirror/{}", package.unwrap()), "damaged");
 
     let server = MirrorServer::start(&fixture.cx, "mirror");

@@ -141,7 +141,7 @@ fn mirror_verify_accepts_a_stored_version_of_any_age() {
     fixture.cx.write("provender.hcl", format!("min_age = \"7d\"\n{blocks}"));
     fixture.cx.write("main.tf", "terraform {\n  backend \"local\" {}\n}\n");
     fixture.mirror(["--recursive", "--min-age", "0d"]).expect_code(0);
-    assert!(fixture.names("mirror").iter().any(|name| name.ends_with("1.1.0/module.zip")));
+    assert!(fixture.names("mirror").iter().any(|name| name.contains("1.1.0/subdir-")));
 
     fixture.run(["mirror", "verify", "mirror", "--recursive", "--platform", LINUX]).expect_code(0);
 }

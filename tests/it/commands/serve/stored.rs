@@ -47,11 +47,18 @@ fn responses_are_the_files_of_a_directory_mirror_with_absolute_urls() {
     });
     assert!(names.len() > 15, "{names:?}");
 
-    for name in names {
-        let response = server.get(&name);
-        let stored = fs::read(root.join(&name)).unwrap();
+    // Only the stored name of an archive depends on its subdirectory.
+    let archive = names.iter().find_map(|name| Some(&name[name.find("subdir-")?..])).unwrap();
 
-        if let Ok(mut expected) = serde_json::from_slice::<Value>(&stored) {
+    for name in &names {
+        let response = server.get(&name.replace(archive, "module.zip"));
+        let stored = fs::read(root.join(name)).unwrap();
+        let text = String::from_utf8_lossy(&stored).replace(archive, "module.zip");
+
+        if let Ok(mut expected) = text.parse::<Value>() {
+            if let Some(package) = expected.pointer_mut("/entries/0/contents/module/package") {
+                package.as_object_mut().unwrap().remove("named_by_subdir");
+            }
             resolve_urls(&mut expected, &format!("{}{name}", server.url).parse().unwrap());
             assert_eq!(response.text().parse::<Value>().unwrap(), expected, "{name}");
         } else {

@@ -282,7 +282,7 @@ fn archive_that_cannot_be_read_is_not_verified() {
 }
 
 #[test]
-fn offline_fix_deletes_damaged_packages_so_that_they_are_mirrored_again() {
+fn offline_fix_moves_damaged_packages_aside_so_that_they_are_mirrored_again() {
     let fixture = mirrored();
     let healthy = digests(&fixture);
     let name = archive("1.0.0", LINUX);
@@ -293,7 +293,7 @@ fn offline_fix_deletes_damaged_packages_so_that_they_are_mirrored_again() {
     assert!(outcome.stderr.contains(hint), "{outcome}");
 
     let outcome = verify(&fixture, &["--fix", "--offline", "--no-cache"]);
-    assert!(outcome.stderr.contains("deleted the damaged package"), "{outcome}");
+    assert!(outcome.stderr.contains("to `mirror/catalogs/quarantine/"), "{outcome}");
     assert!(outcome.stderr.contains("import an export that has this package"), "{outcome}");
     assert!(outcome.code == exit_code::NOT_FOUND && !outcome.stderr.contains(hint), "{outcome}");
     assert_eq!(reported_problems(&verify(&fixture, &["--json"])), ["missing 1.0.0 linux_amd64"]);

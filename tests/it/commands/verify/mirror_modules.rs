@@ -83,6 +83,15 @@ const DAMAGES: &[ModuleDamage] = &[
     ),
     (
         |dir| fs::write(find_file(dir, ".bundle").with_file_name("0.bundle"), "").unwrap(),
+        "stray",
+        "0.bundle",
+        exit_code::DIFFERENCE,
+    ),
+    (
+        |dir| {
+            let name = format!("{}.bundle", "0".repeat(64));
+            fs::write(find_file(dir, ".bundle").with_file_name(name), "").unwrap();
+        },
         "leftover",
         "0.bundle",
         exit_code::DIFFERENCE,
@@ -147,7 +156,7 @@ fn every_damage_is_found_and_fix_leaves_only_unknown_files() {
 }
 
 #[test]
-fn offline_fix_deletes_damaged_packages() {
+fn offline_fix_moves_damaged_packages_aside() {
     let fixture = with_filled_mirror();
     let files = [MODULE, ".bin", ".bundle"].map(|suffix| find_file(&mirror_dir(&fixture), suffix));
     for file in &files {

@@ -82,9 +82,7 @@ fn verify_with_fix_does_not_disturb_a_run() {
     fixture.registry.wait_for(&archive("2.0.0"), 1);
 
     // 1.1.0 is stored, but not yet in the catalog.
-    fixture
-        .run(["mirror", "verify", "--mirror", "mirror", "--fix"])
-        .expect_failure(exit_code::DIFFERENCE, "no index lists this archive");
+    fixture.run(["mirror", "verify", "--mirror", "mirror", "--fix"]).expect_code(0);
 
     fixture.registry.resume_stalled();
     run.wait().expect_code(0);

@@ -186,14 +186,11 @@ fn republished_release_fails_a_new_mirror_if_all_platforms_are_locked() {
 
     for _ in 0..2 {
         let outcome = fixture.mirror(["--root", "."]).expect_code(exit_code::VERIFICATION);
-        assert!(outcome.stderr.contains("so it cannot be installed"), "{outcome}");
+        assert!(outcome.stderr.contains("so it is not stored"), "{outcome}");
     }
 
-    // The mirror keeps that package when the registry has the locked one again.
+    // So nothing is in the way when the registry has the locked package again.
     switch_registry(&mut fixture, net().version("1.0.0").platforms([LINUX, MACOS]));
-    fixture
-        .mirror(["--root", "."])
-        .expect_failure(exit_code::VERIFICATION, "`provender mirror --replace`");
-    fixture.mirror(["--root", ".", "--replace"]).expect_code(0);
+    fixture.mirror(["--root", "."]).expect_code(0);
     verify(&fixture, &["--root", "."]).expect_code(0);
 }
