@@ -39,6 +39,7 @@ fn check_file(fixture: &InterruptionFixture, root: &Path, name: &str) -> Verdict
 
     match name.rsplit('/').next().unwrap_or_default() {
         ".lock" | ".lock-writers" => Ok(()),
+        last if last.starts_with(".upload-") => Ok(()),
         _ if name.starts_with("catalogs/") => check_catalog(root, &bytes),
         "catalog.json" => check_catalog(root, &bytes),
         "index.json" => check_index(dir, &bytes),
