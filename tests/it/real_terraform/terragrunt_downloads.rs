@@ -168,7 +168,7 @@ impl Downloads {
         self.live.base.context.write("rename/terragrunt.hcl", unit(&source, &rename));
         self.lock("rename");
         self.live.exec("rename", "-- validate").expect_code(0);
-        assert!(self.has_file("rename", "a.tf"));
+        assert!(!self.live.copied_file("rename", "app/a.tf").contains("provender/changed"));
     }
 }
 

@@ -69,7 +69,7 @@ fn usual_workflow_succeeds_and_prunes_the_old_version() {
         MirrorStep::Delete(PackageVersion(Name::OwnModule, "1.0.0")),
         MirrorStep::ExportSinceReceipt,
         MirrorStep::PassDays(100),
-        MirrorStep::Prune(Scope::One(Root::Dev), Retention::Default, Variables::Given),
+        MirrorStep::Prune(Scope::One(Root::Dev), Retention::FilesOnly, Variables::Given),
         MirrorStep::Copy(Destination::New),
     ];
     let repository = GitRepository::create();
