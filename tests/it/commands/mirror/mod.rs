@@ -60,6 +60,7 @@ mod stack_catalogs;
 mod stale;
 #[cfg(unix)]
 mod stopped_writers;
+#[cfg(unix)]
 mod storage;
 mod subcommands;
 mod subdirectories;
