@@ -262,7 +262,7 @@ fn unit_without_a_module_lock_runs_its_pinned_commit() {
 
 #[test]
 fn generated_file_is_no_difference_in_a_copy_without_git() {
-    let Some(downloads) = Downloads::new(Download::Store) else { return };
+    let Some(downloads) = Downloads::new(Download::Clone) else { return };
     let Downloads { live, .. } = &downloads;
     let context = &live.base.context;
     let generate = "generate \"g\" {\n  path = \"main.tf\"\n  if_exists = \"overwrite\"\n  contents = \"\"\n}\n";
