@@ -281,7 +281,7 @@ mod tests {
         release.packages.insert("linux_amd64".parse().unwrap(), package);
 
         let mut catalog = Catalog::new("providers/example.com/acme/net".parse().unwrap());
-        catalog.insert_unchecked(Entry::withheld(EntryContents::Provider(release), status));
+        catalog.insert_unchecked(Entry::with_status(EntryContents::Provider(release), status));
         catalog
     }
 

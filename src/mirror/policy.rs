@@ -653,7 +653,7 @@ pub(crate) fn skipped_entry(release: &BlockedRelease) -> Option<(CatalogId, Entr
         }
     };
 
-    Some((id, Entry::withheld(contents, status)))
+    Some((id, Entry::with_status(contents, status)))
 }
 
 /// Reports that the entry `id` gets `status`. `deprecation` must be safe to print.
@@ -709,7 +709,7 @@ mod tests {
         let package: ModulePackage = serde_json::from_value(package).unwrap();
         let package = (!matches!(status, Status::HeldBack { .. })).then_some(package);
         let release = ModuleRelease { version: "1.0.0".parse().unwrap(), released: None, package };
-        Entry::withheld(EntryContents::Module(release), status)
+        Entry::with_status(EntryContents::Module(release), status)
     }
 
     fn catalog(status: Option<Status>) -> Catalog {

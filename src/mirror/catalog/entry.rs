@@ -113,7 +113,7 @@ impl Entry {
     }
 
     /// An entry without packages, which only says why its version is not offered.
-    pub(crate) fn withheld(contents: EntryContents, status: Status) -> Self {
+    pub(crate) fn with_status(contents: EntryContents, status: Status) -> Self {
         Self { status, ..Self::new(contents) }
     }
 

@@ -86,7 +86,7 @@ fn without_packages(entry: &Entry) -> Entry {
         upstream: _,
     } = entry;
 
-    Entry::withheld(contents.without_packages(), status.clone())
+    Entry::with_status(contents.without_packages(), status.clone())
 }
 
 impl Entry {

@@ -205,7 +205,7 @@ fn begin_deletion(catalog: &mut Catalog, id: &EntryId, rules: &ReleaseRules) -> 
     let Some(published) = catalog.immutable_entry(id) else { return denied };
     let deleted = match denied {
         Some(denied) if !denied.is_published() => {
-            Entry::withheld(published.contents().clone(), denied.status().clone())
+            Entry::with_status(published.contents().clone(), denied.status().clone())
         }
         Some(_) | None => published.clone(),
     };

@@ -1,7 +1,7 @@
 //! Applies the rules to repositories, their tags, and archives.
 //!
 //! If it is open which tag or directory is wanted, a source passes as long as any of them could.
-//! Whoever learns the tag asks again.
+//! The caller checks again once the tag is known.
 
 use provender_foundation::address::{RemoteModule, RepositoryName, short_repository};
 use provender_foundation::diagnostic::Diagnostic;
