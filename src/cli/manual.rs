@@ -309,7 +309,7 @@ const ENVIRONMENT: &[(&str, &str)] = &[
     ),
     (
         "BROWSER, DISPLAY, WAYLAND_DISPLAY, SSH_CONNECTION, PATH, PATHEXT",
-        "`BROWSER` is the command that opens a browser for `login`, unless that browser runs in the terminal. An absolute path without arguments may have spaces. If it is unset, `login` \
+        "`BROWSER` is the command that opens a browser for `login`, unless that browser runs in the terminal. An absolute path without arguments may have spaces. Of a list such as `firefox:chromium`, the first installed one is used. If it is unset, `login` \
          opens the default browser, but not over SSH or without a display.",
     ),
     (

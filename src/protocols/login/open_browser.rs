@@ -27,6 +27,7 @@ impl Browser {
         }
 
         let command = match environment.non_empty(environment::BROWSER) {
+            Some(list) if is_browser_list(list) => first_installed_browser(list, environment, url),
             Some(command_line) => configured_browser(command_line, url),
             None => system_launcher(environment, url),
         };
@@ -51,6 +52,22 @@ impl Browser {
         });
         Ok(())
     }
+}
+
+/// Whether `BROWSER` lists alternatives as for `xdg-open`, such as `firefox:chromium`. A colon in
+/// an argument separates nothing.
+fn is_browser_list(value: &str) -> bool {
+    let value = value.replace(" %s", "");
+    cfg!(unix) && value.split_whitespace().next().is_some_and(|program| program.contains(':'))
+}
+
+fn first_installed_browser(list: &str, environment: &Environment, url: &Url) -> Option<Command> {
+    let mut browsers = list.split(':').filter_map(|entry| configured_browser(entry, url));
+    browsers.find(|browser| is_installed(browser, environment))
+}
+
+fn is_installed(command: &Command, environment: &Environment) -> bool {
+    environment.find_program(&command.get_program().to_string_lossy()).is_some()
 }
 
 #[expect(clippy::disallowed_methods, reason = "starts the browser of the user")]
@@ -93,9 +110,7 @@ fn system_launcher(environment: &Environment, url: &Url) -> Option<Command> {
         return None;
     }
 
-    launchers.find(|launcher| {
-        environment.find_program(&launcher.get_program().to_string_lossy()).is_some()
-    })
+    launchers.find(|launcher| is_installed(launcher, environment))
 }
 
 /// Gives the browser its own process group, so that Ctrl-C stops the login but not the browser.
@@ -134,6 +149,25 @@ mod tests {
     fn configured_browser_keeps_its_arguments() {
         let command = command(&[("BROWSER", "firefox --private-window %s")], PAGE);
         assert_eq!(command, Some(format!("firefox --private-window {PAGE}")));
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn first_installed_browser_of_a_list_is_started() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = ("PATH", directory.path().to_str().unwrap());
+        for name in ["w3m", "chromium"] {
+            std::fs::write(directory.path().join(name), "").unwrap();
+        }
+
+        for (value, expected) in [
+            ("firefox:w3m:chromium", "chromium"),
+            ("firefox %s:chromium --incognito %s", "chromium --incognito"),
+            ("chromium --proxy-server=proxy:80", "chromium --proxy-server=proxy:80"),
+        ] {
+            let command = command(&[path, ("BROWSER", value)], PAGE);
+            assert_eq!(command, Some(format!("{expected} {PAGE}")), "{value}");
+        }
     }
 
     #[test]
