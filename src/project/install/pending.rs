@@ -25,8 +25,8 @@ use crate::resolve::{
     VersionOverrides, contradiction_error, lock_again,
 };
 use crate::roots::{
-    ConfigRequirements, ConfiguredRoot, LockingCommand, LockingSettings, LockingState,
-    root_requirements,
+    ConfigRequirements, ConfiguredRoot, DependencyScope, LockingCommand, LockingSettings,
+    LockingState, installed_requirements,
 };
 
 /// A root module whose packages are being installed.
@@ -65,7 +65,11 @@ impl<'a> PendingInstall<'a> {
                     .extend(would_write_manifest.then(|| difference("modules.json")));
 
                 let mut required = ConfigRequirements::from_walk(walk, module, WarningMode::Show)?;
-                required.add_state(module, WarningMode::Show)?;
+                if options.scope == DependencyScope::Modules {
+                    required.add_state_if_readable(module);
+                } else {
+                    required.add_state(module, WarningMode::Show)?;
+                }
                 required
             }
         };
@@ -343,7 +347,9 @@ fn exclude_dev_overrides(
 
 /// The requirements of `root` and its installed modules, with a warning for each other module.
 fn read_installed_requirements(root: &RootModule) -> Result<ConfigRequirements, Diagnostic> {
-    let required = root_requirements(root, WarningMode::Show)?;
+    let mut required = installed_requirements(root, WarningMode::Show)?;
+    required.add_state(root, WarningMode::Show)?;
+
     for UnresolvedCall { key, source, location, .. } in &required.not_installed {
         tracing::warn!(
             "module `{key}` from `{}` is not installed, so providers that only it requires are left out ({location})",

@@ -64,8 +64,6 @@ pub(crate) struct ConfigRequirements {
     pub(crate) unresolved: UnresolvedConfig,
     /// Whether there is a state that was not read, and may need further providers.
     pub(crate) has_unread_state: bool,
-    /// Why a local state could not be read.
-    pub(crate) state_error: Option<Diagnostic>,
     /// The sources and requirements that cannot be evaluated, unless the lock file is used instead.
     pub(crate) failures: Vec<Diagnostic>,
     /// The calls of modules that are not installed, if only installed modules were read.
@@ -208,12 +206,12 @@ impl ConfigRequirements {
         allow_locked_prereleases(self, root)
     }
 
-    /// Like [`Self::add_state`], but only records the error for a state that it cannot read.
+    /// Like [`Self::add_state`], for commands for which the tools do not read the state. One that
+    /// cannot be read counts as encrypted.
     pub(crate) fn add_state_if_readable(&mut self, root: &RootModule) {
         if let Err(error) = self.add_state(root, WarningMode::Hide) {
             tracing::info!("{error}");
             self.has_unread_state = true;
-            self.state_error = Some(error);
         }
     }
 
@@ -305,7 +303,7 @@ pub(crate) fn root_requirements(
     warnings: WarningMode,
 ) -> Result<ConfigRequirements, Diagnostic> {
     let mut required = installed_requirements(root, warnings)?;
-    required.add_state(root, warnings)?;
+    required.add_state_if_readable(root);
     Ok(required)
 }
 

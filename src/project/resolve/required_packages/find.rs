@@ -155,7 +155,6 @@ fn derive_required_packages(
     let (mut covered, mut unknown) = rules.unknown_sources(has_lock_file);
     // Units have their own warning.
     covered.retain(|error| required.failures.contains(error));
-    if has_lock_file { &mut covered } else { &mut unknown }.extend(required.state_error.clone());
 
     let dir = root.dir.user_display();
     for error in &covered {

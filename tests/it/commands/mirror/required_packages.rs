@@ -126,19 +126,16 @@ fn lock_files_stand_in_for_a_source_that_cannot_be_computed() {
 }
 
 #[test]
-fn only_a_lock_file_stands_in_for_an_unreadable_state_or_absent_configuration() {
+fn unreadable_state_is_skipped_and_a_lock_file_stands_in_for_absent_configuration() {
     let fixture = Fixture::standard();
     fixture.root([("acme/net", "1.0.0")]);
     fixture.cx.write("terraform.tfstate", "{");
     let mirror = || fixture.mirror(["--root", ".", "--allow-host", "localhost"]);
 
-    let outcome = mirror().expect_code(exit_code::LOCAL);
-    assert!(outcome.stderr.contains("add it to `exclude`"), "{outcome}");
+    let outcome = mirror().expect_code(0);
+    assert!(has(&fixture, "1.0.0_linux_amd64.zip"), "{outcome}");
 
     lock(&fixture, &[]);
-    let outcome = mirror().expect_code(0);
-    assert!(outcome.stderr.contains("warning: using the lock files in `.`"), "{outcome}");
-
     for file in ["terraform.tfstate", "main.tf"] {
         fs::remove_file(fixture.cx.work_dir().join(file)).unwrap();
     }
