@@ -17,6 +17,7 @@ use provender_foundation::fs;
 use provender_foundation::fs::{LinkedFile, ReadRoot, ResolvedPath};
 use provender_foundation::hcl;
 use provender_foundation::hcl::MAX_CONFIG_BYTES;
+use provender_foundation::text;
 
 use crate::eval::{InputValue, ModuleInputs, ValueRestriction, is_state_file, parse_tfvars};
 
@@ -38,7 +39,7 @@ pub(crate) fn load_var_file(file: &Path, repository: &ReadRoot, inputs: &mut Mod
     }
 
     let bytes = fs::read_capped(file, MAX_CONFIG_BYTES).map_err(|error| error.source.to_string());
-    merge_values(file, bytes.and_then(|bytes| parse_values(file, bytes)), inputs);
+    merge_values(file, bytes.and_then(|bytes| parse_values(file, &bytes)), inputs);
 }
 
 fn load_tfvars_in_repository(file: &Path, repository: &ReadRoot, inputs: &mut ModuleInputs) {
@@ -46,7 +47,7 @@ fn load_tfvars_in_repository(file: &Path, repository: &ReadRoot, inputs: &mut Mo
         repository.read_following_links(file, MAX_CONFIG_BYTES).map_err(|error| error.to_string());
     let parsed = read.and_then(|LinkedFile { bytes, outside }| {
         let is_secret = outside.is_some() || (file.is_symlink() && is_state_file(&bytes));
-        let mut values = parse_values(file, bytes)?;
+        let mut values = parse_values(file, &bytes)?;
         if is_secret {
             for value in values.values_mut() {
                 *value = InputValue::restricted(ValueRestriction::ExternalFile {
@@ -92,10 +93,11 @@ fn is_auto_tfvars(name: &str) -> bool {
 }
 
 /// The values in a file, or the reason why it is invalid.
-fn parse_values(file: &Path, bytes: Vec<u8>) -> Result<BTreeMap<String, InputValue>, String> {
+fn parse_values(file: &Path, bytes: &[u8]) -> Result<BTreeMap<String, InputValue>, String> {
     let is_json = file.extension().is_some_and(|extension| extension == "json");
-    let text = if is_json { String::from_utf8(bytes).ok() } else { hcl::decode(bytes) };
-    let values = parse_tfvars(&text.ok_or("it is not UTF-8 text")?, is_json)?;
+    let text = if is_json { text::decode_utf8(bytes) } else { hcl::decode(bytes) };
+    let text = text.map_err(|error| format!("line {}: {error}", error.position().line))?;
+    let values = parse_tfvars(&text, is_json)?;
 
     let name = file.file_name().unwrap_or_default().to_string_lossy();
     let with_file_name = |(variable, value)| match value {

@@ -16,6 +16,7 @@ use provender_foundation::address::{Hostname, Tool};
 use provender_foundation::diagnostic::{UserDisplay, shell};
 use provender_foundation::fs::{self, ReadRoot};
 use provender_foundation::hcl::MAX_HCL_BYTES;
+use provender_foundation::text;
 use provender_settings::{
     Environment, ProjectSettings, environment, find_repository_root, tofu_only_config_file,
 };
@@ -213,7 +214,7 @@ fn lock_file_hints(dir: &Path) -> ToolIndicators {
         return ToolIndicators::default();
     };
 
-    let text = String::from_utf8_lossy(&bytes);
+    let text = text::decode(&bytes);
     let is_mentioned = |tool: &Tool| text.contains(&format!("\"{}/", tool.default_host()));
     let tools = match parse_header_tool(&text) {
         Some(tool) => vec![tool],
@@ -254,9 +255,9 @@ fn version_file_hints_in_dir(dir: &Path) -> ToolIndicators {
 
     let shared = [".tool-versions", "mise.toml", ".mise.toml"];
     let shared = shared.into_iter().flat_map(|name| {
-        let bytes = fs::read_capped(&dir.join(name), MAX_VERSION_FILE_BYTES);
-        let text = String::from_utf8(bytes.unwrap_or_default()).unwrap_or_default();
-        let tools: Vec<Tool> = text.lines().filter_map(parse_tool_line).collect();
+        let bytes = fs::read_capped(&dir.join(name), MAX_VERSION_FILE_BYTES).unwrap_or_default();
+        let tools: Vec<Tool> =
+            text::lines(&text::decode(&bytes)).filter_map(parse_tool_line).collect();
         tools.into_iter().map(move |tool| (tool, name))
     });
 

@@ -10,6 +10,7 @@
 //! | [`address`], [`hash`], [`version`] | values that are always valid: addresses, module sources, platforms, digests, constraints |
 //! | [`diagnostic`] | errors, hints and error kinds |
 //! | [`secret`] | tokens, and masking them in messages |
+//! | [`text`] | decoding the bytes of a file, and the limit on its parts |
 //! | [`hcl`], [`json`] | the two syntaxes, without Terraform's meaning |
 //! | [`fs`] | atomic writes, file locks, paths that follow no symlink |
 //! | [`archive`] | unpacking zip and tar, and computing `h1:` hashes |
@@ -30,4 +31,5 @@ pub mod json;
 pub mod process;
 pub mod secret;
 pub mod task;
+pub mod text;
 pub mod version;

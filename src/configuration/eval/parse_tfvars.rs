@@ -3,11 +3,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use serde_json::value::RawValue;
+use serde::de::IgnoredAny;
 
 use provender_foundation::diagnostic::SourceText;
 use provender_foundation::hcl;
+use provender_foundation::json::json_members;
 use provender_foundation::task::with_large_stack;
+use provender_foundation::text::PartCount;
 
 use crate::eval::cost_limit::CostLimit;
 use crate::eval::error::EvalError;
@@ -23,17 +25,12 @@ pub(crate) fn parse_tfvars(
     is_json: bool,
 ) -> Result<BTreeMap<String, InputValue>, String> {
     if is_json {
-        let members: BTreeMap<String, &RawValue> = serde_json::from_str(text)
-            .map_err(|error| line_message(error.line(), "it is not a JSON object"))?;
-        let values = members
-            .into_iter()
-            .map(|(key, value)| (key, InputValue::Evaluated(decode_json(value.get()))));
-        return Ok(values.collect());
+        return parse_json(text);
     }
 
     let read = || {
         let body = hcl::scan(text).map_err(|error| {
-            line_message(SourceText::new(text).position(error.offset).line, error.message)
+            line_message(SourceText::new(text).position(error.offset).line, &error.message)
         })?;
 
         let limit = CostLimit::for_text(text);
@@ -50,6 +47,20 @@ pub(crate) fn parse_tfvars(
     };
 
     with_large_stack(read).map_err(|error| error.to_string())?
+}
+
+fn parse_json(text: &str) -> Result<BTreeMap<String, InputValue>, String> {
+    let parts = PartCount::default();
+    let members =
+        serde_json::from_str(text).and_then(|IgnoredAny| json_members(text.as_bytes(), &parts));
+
+    let values = members.map(|members| {
+        let decode = |raw: &str| InputValue::Evaluated(decode_json(raw, &parts));
+        members.into_iter().map(|(name, value)| (name, decode(value.get()))).collect()
+    });
+
+    parts.check().map_err(|error| error.to_string())?;
+    values.map_err(|error| line_message(error.line(), "it is not a JSON object"))
 }
 
 /// Adds advice to a syntax error in a variables file, whose usual cause is a version without

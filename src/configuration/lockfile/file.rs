@@ -9,7 +9,9 @@ use provender_foundation::diagnostic::{
 use provender_foundation::fs;
 use provender_foundation::fs::{DiskError, LinkedFile, ReadRoot, ReadRootError};
 use provender_foundation::hcl::{HclFileError, MAX_HCL_BYTES};
+use provender_foundation::text;
 
+use crate::lockfile::modules::MODULE_LOCK_NAME;
 use crate::lockfile::providers::LOCK_FILE_NAME;
 
 /// Why a lock file of either kind cannot be used.
@@ -74,7 +76,8 @@ pub struct LockFileText {
 impl LockFileText {
     /// Reads the file, if it exists. `read_root` is its repository, unless the user named the file.
     ///
-    /// Fails if the file is unreadable or too large, or `read_root` refuses its path.
+    /// Fails if the file is unreadable or too large, or `read_root` refuses its path. Only the module
+    /// lock may be in UTF-16, because the tools read the other one.
     pub fn read(path: &Path, read_root: Option<&ReadRoot>) -> Result<Option<Self>, DiskError> {
         // A symlink through `/proc` does not count as a missing file. It may resolve in the tool's
         // process, which would then use a lock file that was never verified (promise 3).
@@ -90,10 +93,14 @@ impl LockFileText {
             None => LinkedFile { bytes: fs::read_capped(path, MAX_HCL_BYTES)?, outside: None },
         };
 
-        Ok(Some(Self {
-            text: String::from_utf8_lossy(&bytes).replace("\r\n", "\n"),
-            outside_error,
-        }))
+        let text = if path.ends_with(MODULE_LOCK_NAME) {
+            text::decode(&bytes)
+        } else {
+            text::decode_utf8(&bytes)
+                .map_err(|error| DiskError::wrap("read", path)(io::Error::other(error)))?
+        };
+
+        Ok(Some(Self { text: text.replace("\r\n", "\n"), outside_error }))
     }
 
     /// The error for the lock file at `path`, which cannot be parsed. A file outside the repository

@@ -63,7 +63,7 @@ impl ModuleInterface {
         let mut problems = ConfigProblems::default();
         for (index, file) in set.primary.iter().chain(&set.overrides).enumerate() {
             let bytes = files.remove(&file.name).unwrap_or_default();
-            let source = match SourceFile::from_bytes(&file.path, file.syntax, bytes) {
+            let source = match SourceFile::from_bytes(&file.path, file.syntax, &bytes) {
                 Ok(source) => source,
                 Err(problem) => {
                     problems.push(*problem);

@@ -12,7 +12,8 @@ use serde_json::value::RawValue;
 
 use provender_foundation::diagnostic::{Location, Position};
 use provender_foundation::hcl::{Constant, Expression, MAX_VALUE_DEPTH};
-use provender_foundation::json::json_members;
+use provender_foundation::json::{json_items, json_members};
+use provender_foundation::text::PartCount;
 
 use crate::eval::{ExpressionText, JsonStringMode};
 use crate::scan::problem::{ConfigProblem, ConfigProblems, escape_for_message};
@@ -23,10 +24,6 @@ use crate::scan::unknown_block::{SourceArguments, UnknownBlock};
 
 const COMMENT: &str = "//";
 
-/// The maximum number of objects and values read from one file. Each needs up to a hundred times
-/// the memory of its text. Generated files have thousands.
-const MAX_NODES: usize = 200_000;
-
 /// The maximum length of a label in bytes. Each block below a label stores a copy of the label.
 const MAX_LABEL_LEN: usize = 1000;
 
@@ -36,8 +33,9 @@ pub(super) fn read(
     schema: &'static BodySchema,
     problems: &mut ConfigProblems,
 ) -> Content {
+    let parts = PartCount::default();
     let root = match serde_json::from_str::<&RawValue>(file.text()) {
-        Ok(root) => RawJson { file, raw: root.get() },
+        Ok(root) => RawJson { file, parts: &parts, raw: root.get() },
         Err(error) => {
             let location =
                 file.location_at(Position { line: error.line(), column: error.column() });
@@ -46,9 +44,15 @@ pub(super) fn read(
         }
     };
 
-    let mut reader = JsonReader { problems, node_count: 0 };
+    let mut reader = JsonReader { problems, parts: &parts };
     let bodies = reader.objects(root, "the file");
-    reader.content(&bodies, schema, JsonStringMode::Literal)
+    let content = reader.content(&bodies, schema, JsonStringMode::Literal);
+
+    if let Err(error) = parts.check() {
+        problems.push(ConfigProblem::new(&root.location(), error.to_string()));
+        return Content::default();
+    }
+    content
 }
 
 /// A value that has not been parsed yet. It is a slice of the file's text, so its location is
@@ -56,10 +60,11 @@ pub(super) fn read(
 #[derive(Clone, Copy)]
 struct RawJson<'f> {
     file: &'f SourceFile,
+    parts: &'f PartCount,
     raw: &'f str,
 }
 
-impl<'f> RawJson<'f> {
+impl RawJson<'_> {
     fn location(self) -> Location {
         let offset = self.raw.as_ptr().addr() - self.file.text().as_ptr().addr();
         self.file.location(offset)
@@ -71,7 +76,7 @@ impl<'f> RawJson<'f> {
 
     /// The members, including duplicate keys, or `None` if this is not an object.
     fn members(self) -> Option<Vec<(String, Self)>> {
-        let pairs = json_members(self.raw.as_bytes()).ok()?;
+        let pairs = json_members(self.raw.as_bytes(), self.parts).ok()?;
         Some(
             pairs.into_iter().map(|(key, raw)| (key, RawJson { raw: raw.get(), ..self })).collect(),
         )
@@ -79,32 +84,22 @@ impl<'f> RawJson<'f> {
 
     /// The items, or `None` if this is not a list.
     fn items(self) -> Option<Vec<Self>> {
-        let items: Vec<&'f RawValue> = serde_json::from_str(self.raw).ok()?;
+        let items = json_items(self.raw.as_bytes(), self.parts).ok()?;
         Some(items.into_iter().map(|raw| RawJson { raw: raw.get(), ..self }).collect())
     }
 }
 
 struct JsonReader<'r> {
     problems: &'r mut ConfigProblems,
-    /// How many objects and values have been read.
-    node_count: usize,
+    parts: &'r PartCount,
 }
 
 impl JsonReader<'_> {
     fn report(&mut self, location: &Location, text: String) {
-        self.problems.push(ConfigProblem::new(location, text));
-    }
-
-    /// Adds `node_count` to the file's total. Beyond `MAX_NODES`, reports a problem at `json` and
-    /// returns `false`.
-    fn count_nodes(&mut self, json: RawJson<'_>, node_count: usize) -> bool {
-        self.node_count += node_count;
-        let is_within_limit = self.node_count <= MAX_NODES;
-        if !is_within_limit {
-            let text = format!("the file has more than {MAX_NODES} objects and values");
-            self.report(&json.location(), text);
+        // Beyond the limit, valid objects and lists cannot be read either.
+        if self.parts.check().is_ok() {
+            self.problems.push(ConfigProblem::new(location, text));
         }
-        is_within_limit
     }
 
     /// The members of an object, or of each object in a list.
@@ -118,9 +113,6 @@ impl JsonReader<'_> {
         }
 
         let candidates = json.items().unwrap_or_else(|| vec![json]);
-        if !self.count_nodes(json, candidates.len()) {
-            return Vec::new();
-        }
 
         let mut objects = Vec::new();
         for candidate in candidates {
@@ -208,6 +200,11 @@ impl JsonReader<'_> {
                 continue;
             }
 
+            // The block copies its labels, so they count again.
+            if self.parts.add(labels.len()).is_err() {
+                return;
+            }
+
             let location = object.location();
             let content = self.content(&[(object, members)], &schema.body, schema.json);
             blocks.push(Block { kind: schema.kind, labels: labels.clone(), content, location });
@@ -220,22 +217,19 @@ impl JsonReader<'_> {
         }
 
         if let Some(members) = json.members() {
-            if !self.count_nodes(json, members.len()) {
-                return Constant::Dynamic;
-            }
             let members = members.into_iter().filter(|(key, _)| key != COMMENT);
             let members = members.map(|(key, inner)| (key, self.value(inner, strings, depth + 1)));
             return Constant::Object(members.collect());
         }
 
         if let Some(items) = json.items() {
-            if !self.count_nodes(json, items.len()) {
-                return Constant::Dynamic;
-            }
             let items = items.into_iter().map(|inner| self.value(inner, strings, depth + 1));
             return Constant::List(items.collect());
         }
 
+        if self.parts.check().is_err() {
+            return Constant::Dynamic;
+        }
         scalar(json.raw, strings)
     }
 }

@@ -6,6 +6,7 @@ use std::{fmt, io};
 use provender_foundation::diagnostic::{
     Classification, Classify, ErrorKind, Location, Problems, UserDisplay,
 };
+use provender_foundation::version::VersionConstraints;
 
 /// One error in a configuration file.
 #[derive(Debug)]
@@ -133,17 +134,26 @@ impl Classify for ScanError {
     }
 }
 
+/// The message has the advice, because a module may have many invalid constraints.
 pub(super) fn invalid_constraint_message(text: &str) -> String {
-    format!("`{}` is not a version constraint", escape_for_message(text))
+    let message = format!("`{}` is not a version constraint", escape_for_message(text));
+
+    let error = text.parse::<VersionConstraints>().err();
+    match error.and_then(|error| error.hints().first()?.plain_text()) {
+        Some(advice) => format!("{message}; {advice}"),
+        None => message,
+    }
 }
 
-/// The start of a text from a configuration for messages, with control characters escaped.
+/// The start of a text from a configuration for messages. Control characters and unusual spaces
+/// are escaped.
 pub(crate) fn escape_for_message(text: &str) -> String {
     /// The maximum number of quoted characters. A module can repeat a problem thousands of times.
     const MAX_LEN: usize = 200;
 
+    let is_invisible = |c: char| c.is_control() || (c.is_whitespace() && c != ' ');
     text.chars()
         .take(MAX_LEN)
-        .flat_map(|c| if c.is_control() { c.escape_default().collect() } else { vec![c] })
+        .flat_map(|c| if is_invisible(c) { c.escape_default().collect() } else { vec![c] })
         .collect()
 }

@@ -687,6 +687,9 @@ mod tests {
         std::fs::write(directory.path().join("a.tf"), b"a = \"\xff\"").unwrap();
 
         let error = scan_module(directory.path(), Tool::Terraform, ModuleKind::Root).unwrap_err();
-        assert_eq!(error.problems()[0].message, "the file is not UTF-8 text");
+        assert_eq!(
+            error.problems()[0].message,
+            "this line is not UTF-8 text; save the file as UTF-8"
+        );
     }
 }

@@ -8,6 +8,7 @@ use provender_foundation::fs;
 use provender_foundation::fs::{LinkedFile, ReadRoot};
 use provender_foundation::hcl;
 use provender_foundation::hcl::MAX_CONFIG_BYTES;
+use provender_foundation::text;
 
 use crate::scan::file_set::{ConfigFile, Syntax};
 use crate::scan::problem::ConfigProblem;
@@ -58,7 +59,7 @@ impl SourceFile {
         let LinkedFile { bytes, outside } = read.map_err(|error| {
             ConfigProblem::new(&location, format!("cannot read the file: {}", with_causes(&error)))
         })?;
-        let source = Self::from_bytes(&display_path, file.syntax, bytes)?;
+        let source = Self::from_bytes(&display_path, file.syntax, &bytes)?;
 
         let is_external = outside.is_some();
         let is_quotable =
@@ -70,26 +71,26 @@ impl SourceFile {
     pub(super) fn from_bytes(
         path: &Path,
         syntax: Syntax,
-        bytes: Vec<u8>,
+        bytes: &[u8],
     ) -> Result<Self, Box<ConfigProblem>> {
         let path: Arc<Path> = Arc::from(path);
         let text = match syntax {
             Syntax::Native => hcl::decode(bytes),
-            Syntax::Json => String::from_utf8(bytes).ok(),
+            Syntax::Json => text::decode_utf8(bytes),
         };
-        let Some(text) = text else {
-            let location = Location { column: Some(1), ..Location::new(&path, 1) };
-            return Err(Box::new(ConfigProblem::new(&location, "the file is not UTF-8 text")));
-        };
+        let text = text.map_err(|error| {
+            let Position { line, column } = error.position();
+            let location = Location { column: Some(column), ..Location::new(&path, line) };
+            ConfigProblem::new(&location, error.to_string())
+        })?;
 
-        let text = SourceText::new(text.strip_prefix('\u{feff}').unwrap_or(&text));
-        Ok(Self { path, text, is_external: false, is_quotable: false })
+        Ok(Self { path, text: SourceText::new(text), is_external: false, is_quotable: false })
     }
 
     /// A file that Terragrunt would generate at `path`. Errors do not show its lines, which may
     /// contain secrets from the environment (promise 5).
     pub(super) fn generated(path: &Path, text: &str) -> Self {
-        let text = SourceText::new(text);
+        let text = SourceText::new(text::decode(text.as_bytes()));
         Self { path: Arc::from(path), text, is_external: false, is_quotable: false }
     }
 

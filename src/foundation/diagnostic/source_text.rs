@@ -60,6 +60,18 @@ impl SourceText {
         }
     }
 
+    /// The byte offset of a position that [`Self::position`] has returned.
+    pub fn offset(&self, position: Position) -> Option<usize> {
+        let start = *self.0.line_starts.get(position.line.checked_sub(1)?)?;
+        let before = position.column.checked_sub(1)?;
+        if before > LONG_LINE_BYTES {
+            return Some(start + before);
+        }
+
+        let (offset, _) = self.0.text[start..].char_indices().nth(before)?;
+        Some(start + offset)
+    }
+
     /// The line at `position`, for an error to show.
     pub fn snippet(&self, position: Position) -> Snippet {
         Snippet { source: self.clone(), position }

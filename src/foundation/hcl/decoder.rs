@@ -20,6 +20,7 @@ use crate::hcl::expression::Expression;
 use crate::hcl::lexer::SyntaxError;
 use crate::hcl::structure::{Attribute, Body};
 use crate::task::with_large_stack;
+use crate::text;
 
 /// An HCL file has at least one problem, and is rejected as a whole (facts/providers 5.7).
 /// Contains all problems, in the order of the file.
@@ -98,7 +99,7 @@ pub fn read_hcl_file<T: Send>(
     conflict_hint: Hint,
     read: impl FnOnce(&Body<'_>, &mut HclDecoder) -> T + Send,
 ) -> Result<T, HclFileError> {
-    let text = text.strip_prefix('\u{feff}').unwrap_or(text);
+    let text = &*text::decode(text.as_bytes());
     let source = SourceText::new(text);
     let new_decoder = || HclDecoder { source: source.clone(), problems: Vec::new() };
     let single_error = |(offset, message): (usize, HclMessage)| {
@@ -109,7 +110,7 @@ pub fn read_hcl_file<T: Send>(
 
     let result = with_large_stack(|| {
         let body = hcl::scan(text)
-            .map_err(|error| single_error((error.offset, syntax_message(error.message))))?;
+            .map_err(|error| single_error((error.offset, syntax_message(&error.message))))?;
 
         let mut decoder = new_decoder();
         let result = read(&body, &mut decoder);
@@ -174,7 +175,7 @@ impl HclDecoder {
     /// Parses the expression of an argument.
     pub fn parse_expression(&mut self, argument: &Attribute<'_>) -> Option<Expression> {
         let report = |error: SyntaxError| {
-            self.add(argument.expression_offset + error.offset, syntax_message(error.message));
+            self.add(argument.expression_offset + error.offset, syntax_message(&error.message));
         };
         hcl::parse_expression(argument.expression).map_err(report).ok()
     }

@@ -6,7 +6,10 @@
 //! - *Text that is read again and again*: each byte is read once, except for the lines of heredocs,
 //!   which are also compared with the marker.
 
+use std::borrow::Cow;
+
 use crate::address::identifier_length;
+use crate::text::{EncodingError, decode_utf8};
 
 /// The maximum nesting of brackets and templates, and the maximum depth of an expression tree.
 pub(crate) const MAX_DEPTH: usize = 200;
@@ -17,7 +20,13 @@ pub(crate) const MAX_DEPTH: usize = 200;
 pub struct SyntaxError {
     /// The byte offset of the problem.
     pub offset: usize,
-    pub message: &'static str,
+    pub message: Cow<'static, str>,
+}
+
+impl SyntaxError {
+    pub(super) fn new(offset: usize, message: impl Into<Cow<'static, str>>) -> Self {
+        Self { offset, message: message.into() }
+    }
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -62,7 +71,7 @@ impl Token<'_> {
     }
 
     pub(super) fn error(&self, message: &'static str) -> SyntaxError {
-        SyntaxError { offset: self.offset, message }
+        SyntaxError::new(self.offset, message)
     }
 }
 
@@ -83,20 +92,31 @@ enum OpenDelimiter<'t> {
 }
 
 /// Decodes a file as UTF-8. Like the tools, accepts invalid bytes in comments only.
-pub fn decode(bytes: Vec<u8>) -> Option<String> {
-    let text = match String::from_utf8(bytes) {
-        Ok(text) => return Some(text),
-        Err(error) => String::from_utf8_lossy(error.as_bytes()).into_owned(),
-    };
+pub fn decode(bytes: &[u8]) -> Result<Cow<'_, str>, EncodingError> {
+    let text = decode_utf8(bytes)?;
+    if str::from_utf8(bytes).is_err()
+        && let Some(offset) = find_replacement_in_code(&text)
+    {
+        return Err(EncodingError::after(&text[..offset]));
+    }
+    Ok(text)
+}
 
-    let mut lexer = Lexer::new(text.strip_prefix('\u{feff}').unwrap_or(&text));
+/// The offset of the first U+FFFD outside of comments, unless a syntax error comes before it.
+fn find_replacement_in_code(text: &str) -> Option<usize> {
+    let mut lexer = Lexer::new(text);
     loop {
-        let token = lexer.next_token().ok()?;
-        if token.kind == TokenKind::End {
-            return Some(text);
-        }
-        if token.kind != TokenKind::Newline && token.text.contains(char::REPLACEMENT_CHARACTER) {
-            return None;
+        match lexer.next_token() {
+            Ok(token) if token.kind == TokenKind::End => return None,
+            Ok(token) if token.kind == TokenKind::Newline => {}
+            Ok(token) => {
+                if let Some(offset) = token.text.find(char::REPLACEMENT_CHARACTER) {
+                    return Some(token.offset + offset);
+                }
+            }
+            Err(SyntaxError { offset, .. }) => {
+                return text[offset..].starts_with(char::REPLACEMENT_CHARACTER).then_some(offset);
+            }
         }
     }
 }
@@ -159,8 +179,8 @@ impl<'t> Lexer<'t> {
         Token { kind, text: &self.text[offset..self.offset], offset }
     }
 
-    fn error<T>(&self, message: &'static str) -> Result<T, SyntaxError> {
-        Err(SyntaxError { offset: self.offset, message })
+    fn error<T>(&self, message: impl Into<Cow<'static, str>>) -> Result<T, SyntaxError> {
+        Err(SyntaxError::new(self.offset, message))
     }
 
     fn push_open(&mut self, delimiter: OpenDelimiter<'t>) -> Result<(), SyntaxError> {
@@ -190,9 +210,7 @@ impl<'t> Lexer<'t> {
         let Some(first) = rest.chars().next() else {
             return match self.open.last() {
                 None => Ok(self.take(TokenKind::End, 0)),
-                Some((_, offset)) => {
-                    Err(SyntaxError { offset: *offset, message: "this bracket is not closed" })
-                }
+                Some((_, offset)) => Err(SyntaxError::new(*offset, "this bracket is not closed")),
             };
         };
 
@@ -211,6 +229,14 @@ impl<'t> Lexer<'t> {
             ')' | ']' | '}' => self.close(1),
             '0'..='9' => Ok(self.take(TokenKind::Number, number_length(rest))),
             '~' if rest.starts_with("~}") => self.close(2),
+            '<' if rest.starts_with("<<<<<<<") => {
+                self.error("the file has an unresolved merge conflict")
+            }
+            // The code point identifies a character that is invisible, or looks like another one.
+            _ if !first.is_ascii_graphic() => self.error(format!(
+                "the character U+{:04X} is not part of the language",
+                u32::from(first)
+            )),
             _ => match operator_length(rest) {
                 Some(length) => Ok(self.take(TokenKind::Symbol, length)),
                 None => self.error("this character is not part of the language"),
@@ -284,10 +310,8 @@ impl<'t> Lexer<'t> {
 
         if let Some((open, offset)) = self.open.last_mut() {
             if rest.is_empty() {
-                return Err(SyntaxError {
-                    offset: *offset,
-                    message: "this heredoc must end with a line that contains only its marker",
-                });
+                let message = "this heredoc must end with a line that contains only its marker";
+                return Err(SyntaxError::new(*offset, message));
             }
             *open = OpenDelimiter::Heredoc { marker, is_line_start: false };
         }
@@ -403,7 +427,7 @@ mod tests {
             (b"a = <<E\n# \xe9\nE\n", false),
             (b"/* */ \xe9 = 1", false),
         ] {
-            assert_eq!(decode(bytes.to_vec()).is_some(), is_accepted, "{}", bytes.escape_ascii());
+            assert_eq!(decode(bytes).is_ok(), is_accepted, "{}", bytes.escape_ascii());
         }
     }
 

@@ -5,6 +5,7 @@ use std::ops::Range;
 
 use crate::hcl::lexer::{Lexer, TokenKind};
 use crate::hcl::structure::scan;
+use crate::text;
 
 /// The byte range of each argument's expression in a file, keyed by the line of the argument's
 /// name. Lines are counted from 1.
@@ -14,7 +15,7 @@ impl ArgumentSpans {
     /// Finds the arguments in the text `file`, including those in blocks; none if it is invalid.
     /// The text may start with a byte order mark.
     pub fn scan(file: &str) -> Self {
-        let text = file.strip_prefix('\u{feff}').unwrap_or(file);
+        let text = &*text::decode(file.as_bytes());
         let line_ends: Vec<usize> = text.match_indices('\n').map(|(offset, _)| offset).collect();
 
         let body = scan(text);

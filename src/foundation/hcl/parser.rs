@@ -10,6 +10,7 @@ use crate::hcl::expression::{
     UnaryOperator,
 };
 use crate::hcl::lexer::{Lexer, MAX_DEPTH, SyntaxError, Token, TokenKind};
+use crate::text;
 
 /// Parses a text that consists of one expression, apart from whitespace, empty lines and comments.
 ///
@@ -17,7 +18,7 @@ use crate::hcl::lexer::{Lexer, MAX_DEPTH, SyntaxError, Token, TokenKind};
 /// `MAX_HCL_BYTES`.
 pub fn parse_expression(text: &str) -> Result<Expression, SyntaxError> {
     if text.len() as u64 > MAX_HCL_BYTES {
-        return Err(SyntaxError { offset: 0, message: "the expression is too long" });
+        return Err(SyntaxError::new(0, "the expression is too long"));
     }
 
     let mut parser = Parser::new(Lexer::new(text));
@@ -36,8 +37,8 @@ pub fn parse_expression(text: &str) -> Result<Expression, SyntaxError> {
 ///
 /// Fails if an interpolation or directive has a syntax error.
 pub fn parse_template(text: &str) -> Result<Expression, SyntaxError> {
-    let text = text.strip_prefix('\u{feff}').unwrap_or(text);
-    Parser::new(Lexer::for_template(text)).bare_template()
+    let text = text::decode(text.as_bytes());
+    Parser::new(Lexer::for_template(&text)).bare_template()
 }
 
 pub(super) type ParseResult<T = Expression> = Result<T, SyntaxError>;

@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 
 use crate::hcl::lexer::{Lexer, SyntaxError, Token, TokenKind};
 use crate::hcl::template::{Quoting, unescape};
+use crate::text::PartCount;
 
 /// A file, or the content of a block.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
@@ -49,10 +50,11 @@ pub struct Block<'t> {
 /// Parses the structure of a file, and stops at the first syntax error. Expressions are only
 /// tokenised, so an invalid one is not always an error.
 ///
-/// Fails if the text is not a sequence of arguments and blocks. The error has the byte offset.
+/// Fails if the text is not a sequence of arguments and blocks, or has too many. The error has the
+/// byte offset.
 pub fn scan(text: &str) -> Result<Body<'_>, SyntaxError> {
     let lexer = Lexer::new(text);
-    Scanner { lexer }.body()
+    Scanner { lexer, parts: PartCount::default() }.body()
 }
 
 /// The offsets of the items in the text of a list expression.
@@ -80,9 +82,15 @@ pub fn list_item_offsets(list: &str) -> Vec<usize> {
 
 struct Scanner<'t> {
     lexer: Lexer<'t>,
+    parts: PartCount,
 }
 
 impl<'t> Scanner<'t> {
+    /// Counts the argument, block or label that begins with `first`.
+    fn count_part(&self, first: Token<'t>) -> Result<(), SyntaxError> {
+        self.parts.add(1).map_err(|error| SyntaxError::new(first.offset, error.to_string()))
+    }
+
     /// Reads up to the end of the file or the `}` of the block.
     fn body(&mut self) -> Result<Body<'t>, SyntaxError> {
         let mut body = Body::default();
@@ -120,6 +128,8 @@ impl<'t> Scanner<'t> {
 
     /// Reads an expression and the token after it: the end of the line, or the `}` of the block.
     fn attribute(&mut self, name: Token<'t>) -> Result<(Attribute<'t>, Token<'t>), SyntaxError> {
+        self.count_part(name)?;
+
         let depth = self.lexer.depth();
         let first = self.lexer.next_token()?;
 
@@ -149,9 +159,12 @@ impl<'t> Scanner<'t> {
 
     /// Reads a block, starting with its second token.
     fn block(&mut self, kind: Token<'t>, second: Token<'t>) -> Result<Block<'t>, SyntaxError> {
+        self.count_part(kind)?;
+
         let mut labels = Vec::new();
         let mut next = second;
         while !next.is_symbol("{") {
+            self.count_part(next)?;
             labels.push(if next.kind == TokenKind::Name {
                 Cow::Borrowed(next.text)
             } else if next.kind == TokenKind::Quote {

@@ -232,9 +232,8 @@ pub(super) fn unescape(token: Token<'_>, quoting: Quoting) -> Result<Cow<'_, str
         text.push_str(&rest[..offset]);
         rest = &rest[offset..];
 
-        let (c, length) = parse_escape(rest).ok_or(SyntaxError {
-            offset: token.end() - rest.len(),
-            message: "this is not an escape sequence",
+        let (c, length) = parse_escape(rest).ok_or_else(|| {
+            SyntaxError::new(token.end() - rest.len(), "this is not an escape sequence")
         })?;
         text.push(c);
         rest = &rest[length..];

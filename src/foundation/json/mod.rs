@@ -13,7 +13,7 @@
 mod case_insensitive;
 mod tree;
 
-pub use tree::{JsonTree, JsonTreeError, json_members};
+pub use tree::{JsonTree, JsonTreeError, json_items, json_members};
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer, Serialize};

@@ -1,16 +1,18 @@
 //! An untyped JSON document, for rewriting files as Terraform does and for evaluating JSON values.
 //! Keys are sorted, and numbers are kept as they are written.
 //!
-//! Nesting that would exhaust the stack is refused.
+//! Nesting that would exhaust the stack is refused, and so are more values than a [`PartCount`]
+//! allows.
 
 use std::collections::BTreeMap;
 use std::fmt;
 
-use serde::de::{Error as _, MapAccess, Visitor};
+use serde::de::{Error as _, MapAccess, SeqAccess, Visitor};
 use serde::{Deserializer as _, Serialize, Serializer, ser};
 use serde_json::value::RawValue;
 
 use crate::json::escape_like_go;
+use crate::text::PartCount;
 
 /// The maximum nesting, which real documents never reach.
 const MAX_DEPTH: usize = 64;
@@ -29,7 +31,7 @@ pub enum JsonTree {
 /// Why a text cannot be parsed into a tree.
 #[derive(Debug, thiserror::Error)]
 pub enum JsonTreeError {
-    /// The text is not JSON, or there is more text after the first value.
+    /// The text is not JSON, continues after the first value, or has too many parts.
     #[error(transparent)]
     Syntax(#[from] serde_json::Error),
     #[error("the document is too deeply nested")]
@@ -46,22 +48,27 @@ enum DuplicateKeys {
 impl JsonTree {
     /// Parses the only value in `text`.
     pub fn parse(text: &[u8]) -> Result<Self, JsonTreeError> {
-        Self::read(text, DuplicateKeys::LastWins)
+        Self::read(text, DuplicateKeys::LastWins, &PartCount::default())
     }
 
-    /// Like [`Self::parse`], but refuses repeated names.
-    pub fn parse_unambiguous(text: &[u8]) -> Result<Self, JsonTreeError> {
-        Self::read(text, DuplicateKeys::Reject)
+    /// Like [`Self::parse`], but refuses repeated names. Adds to the `parts` of a larger document.
+    pub fn parse_unambiguous(text: &[u8], parts: &PartCount) -> Result<Self, JsonTreeError> {
+        Self::read(text, DuplicateKeys::Reject, parts)
     }
 
-    fn read(text: &[u8], duplicates: DuplicateKeys) -> Result<Self, JsonTreeError> {
-        Self::from_raw(serde_json::from_slice(text)?, MAX_DEPTH, duplicates)
+    fn read(
+        text: &[u8],
+        duplicates: DuplicateKeys,
+        parts: &PartCount,
+    ) -> Result<Self, JsonTreeError> {
+        Self::from_raw(serde_json::from_slice(text)?, MAX_DEPTH, duplicates, parts)
     }
 
     fn from_raw(
         raw: &RawValue,
         depth: usize,
         duplicates: DuplicateKeys,
+        parts: &PartCount,
     ) -> Result<Self, JsonTreeError> {
         let remaining_depth = depth.checked_sub(1).ok_or(JsonTreeError::TooDeep)?;
         let text = raw.get();
@@ -69,17 +76,19 @@ impl JsonTree {
         match text.as_bytes().first() {
             Some(b'"') => Ok(Self::String(serde_json::from_str(text)?)),
             Some(b'[') => {
-                let elements: Vec<&RawValue> = serde_json::from_str(text)?;
-                let elements = elements
+                let elements = json_items(text.as_bytes(), parts)?
                     .into_iter()
-                    .map(|raw| Self::from_raw(raw, remaining_depth, duplicates));
+                    .map(|raw| Self::from_raw(raw, remaining_depth, duplicates, parts));
                 Ok(Self::List(elements.collect::<Result<_, _>>()?))
             }
             Some(b'{') => {
-                let members = json_members(text.as_bytes())?;
+                let members = json_members(text.as_bytes(), parts)?;
                 let count = members.len();
                 let members = members.into_iter().map(|(key, raw)| {
-                    Ok::<_, JsonTreeError>((key, Self::from_raw(raw, remaining_depth, duplicates)?))
+                    Ok::<_, JsonTreeError>((
+                        key,
+                        Self::from_raw(raw, remaining_depth, duplicates, parts)?,
+                    ))
                 });
                 let members: BTreeMap<_, _> = members.collect::<Result<_, _>>()?;
 
@@ -114,14 +123,25 @@ impl Serialize for JsonTree {
 
 /// The members of the object in `text`, in order and with repeated keys. Values stay unparsed.
 ///
-/// Fails if `text` does not start with a valid JSON object.
-pub fn json_members(text: &[u8]) -> Result<Vec<(String, &RawValue)>, serde_json::Error> {
-    serde_json::Deserializer::from_slice(text).deserialize_map(MembersVisitor)
+/// Fails if `text` does not start with a valid JSON object, or `parts` exceeds its limit.
+pub fn json_members<'t>(
+    text: &'t [u8],
+    parts: &PartCount,
+) -> Result<Vec<(String, &'t RawValue)>, serde_json::Error> {
+    serde_json::Deserializer::from_slice(text).deserialize_map(MembersVisitor(parts))
 }
 
-struct MembersVisitor;
+/// Like [`json_members`], for the items of a list.
+pub fn json_items<'t>(
+    text: &'t [u8],
+    parts: &PartCount,
+) -> Result<Vec<&'t RawValue>, serde_json::Error> {
+    serde_json::Deserializer::from_slice(text).deserialize_seq(ItemsVisitor(parts))
+}
 
-impl<'de> Visitor<'de> for MembersVisitor {
+struct MembersVisitor<'p>(&'p PartCount);
+
+impl<'de> Visitor<'de> for MembersVisitor<'_> {
     type Value = Vec<(String, &'de RawValue)>;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -129,8 +149,34 @@ impl<'de> Visitor<'de> for MembersVisitor {
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Self::Value, A::Error> {
-        std::iter::from_fn(|| map.next_entry().transpose()).collect()
+        collect_counted(self.0, || map.next_entry())
     }
+}
+
+struct ItemsVisitor<'p>(&'p PartCount);
+
+impl<'de> Visitor<'de> for ItemsVisitor<'_> {
+    type Value = Vec<&'de RawValue>;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a list")
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Result<Self::Value, A::Error> {
+        collect_counted(self.0, || list.next_element())
+    }
+}
+
+fn collect_counted<T, E: serde::de::Error>(
+    parts: &PartCount,
+    mut next: impl FnMut() -> Result<Option<T>, E>,
+) -> Result<Vec<T>, E> {
+    let mut values = Vec::new();
+    while let Some(value) = next()? {
+        parts.add(1).map_err(E::custom)?;
+        values.push(value);
+    }
+    Ok(values)
 }
 
 #[cfg(test)]

@@ -9,6 +9,7 @@ use provender_foundation::address::ProviderAddr;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay as _, shell};
 use provender_foundation::fs::{file_names, read_capped};
 use provender_foundation::hash::Sha256Digest;
+use provender_foundation::text;
 use provender_foundation::version::Version;
 use provender_protocols::signature::Shasums;
 
@@ -54,7 +55,7 @@ impl DistDirectory {
         let key = self.key.as_ref().ok_or_else(|| {
             ErrorKind::Usage.error("a provider needs its public key").hint(EXPORT_HINT)
         })?;
-        let key = String::from_utf8_lossy(&read_capped(key, Shasums::MAX_BYTES)?).into_owned();
+        let key = text::decode(&read_capped(key, Shasums::MAX_BYTES)?).into_owned();
 
         let mut names = self.signed_archives(&shasums, &present)?;
         let archives = names.iter().map(|name| self.dir.join(name)).collect();

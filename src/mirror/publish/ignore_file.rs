@@ -10,6 +10,7 @@ use unicode_normalization::UnicodeNormalization as _;
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay as _};
 use provender_foundation::fs::read_capped;
+use provender_foundation::text;
 
 const MAX_FILE_LEN: u64 = 1 << 20;
 
@@ -26,7 +27,7 @@ impl IgnoreFile {
         }
 
         let bytes = read_capped(&path, MAX_FILE_LEN)?;
-        Self::parse(&String::from_utf8_lossy(&bytes)).map_err(|line| {
+        Self::parse(&text::decode(&bytes)).map_err(|line| {
             let path = path.user_display();
             ErrorKind::Local.error(format!("line {line} of `{path}` is not a valid pattern"))
         })
@@ -34,7 +35,7 @@ impl IgnoreFile {
 
     /// Parses the text of a `.terraformignore`. Fails with the number of an invalid line.
     fn parse(text: &str) -> Result<Self, usize> {
-        let text: String = text.trim_start_matches('\u{feff}').nfc().collect();
+        let text: String = text.nfc().collect();
 
         let mut rules = Vec::new();
         for (line, number) in text.lines().map(str::trim).zip(1_usize..) {

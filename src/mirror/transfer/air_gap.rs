@@ -13,6 +13,7 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay, shell
 use provender_foundation::fs::{ConfinedPath, Durability, TempDir, read_capped, write_atomically};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::task::run_blocking;
+use provender_foundation::text;
 use provender_packages::context::{MirrorAccess, RunContext};
 use provender_packages::provider::SignaturePolicy;
 use provender_packages::report::pluralize;
@@ -121,7 +122,7 @@ fn read_receipt(path: &Path) -> Result<Receipt, Diagnostic> {
 
     let document =
         read_capped(path, Receipt::MAX_LEN).map_err(|error| unusable().caused_by(&error))?;
-    Receipt::parse(&document).map_err(|error| unusable().caused_by(&error))
+    Receipt::parse(text::decode(&document).as_bytes()).map_err(|error| unusable().caused_by(&error))
 }
 
 /// Which exported file `mirror import` adds to which mirror, and how its digest is confirmed.

@@ -14,6 +14,7 @@ use aws_types::os_shim_internal::{Env, Fs};
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
 use provender_foundation::fs;
+use provender_foundation::text;
 use provender_settings::{Environment, environment, home_dir};
 
 use crate::bucket::aws_container::ContainerSettings;
@@ -232,7 +233,7 @@ async fn read_profiles(
 fn read(file: &Path) -> String {
     let bytes = fs::read_capped(file, MAX_FILE_BYTES);
     let bytes = bytes.inspect_err(|error| tracing::debug!("{error}")).unwrap_or_default();
-    String::from_utf8_lossy(&bytes).trim_start_matches('\u{feff}').to_owned()
+    text::decode(&bytes).into_owned()
 }
 
 /// Removes the indentation of each section, and keeps that of nested settings. The tools and the

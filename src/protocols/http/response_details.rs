@@ -8,6 +8,7 @@ use reqwest::header::{CONTENT_TYPE, HeaderMap, PROXY_AUTHENTICATE, WWW_AUTHENTIC
 use url::Url;
 
 use provender_foundation::diagnostic::{Hint, RequestFailure, hint};
+use provender_foundation::text;
 
 use crate::http::access::host_and_port;
 use crate::http::challenge::{Challenges, Scheme};
@@ -232,7 +233,10 @@ impl ResponseDetails {
 /// Whether a body starts with `<`, like HTML. No archive, checksum file, signature or JSON document
 /// does.
 pub(crate) fn starts_like_web_page(body: &[u8]) -> bool {
-    body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(body).trim_ascii_start().starts_with(b"<")
+    const MAX_PREFIX_BYTES: usize = 4096;
+
+    let prefix = body.get(..MAX_PREFIX_BYTES).unwrap_or(body);
+    text::decode(prefix).trim_ascii_start().starts_with('<')
 }
 
 #[cfg(test)]

@@ -17,6 +17,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use provender_foundation::address::ProviderAddr;
+use provender_foundation::text;
 
 const HEADER: &str =
     "# Signing keys of providers: address, fingerprints, date when they were first seen.\n";
@@ -45,7 +46,7 @@ impl KnownSigners {
     /// Parses the list. Fails at the first malformed line.
     pub(crate) fn parse(text: &str) -> Result<Self, KnownSignersError> {
         let mut known = Self::default();
-        for (index, line) in text.lines().enumerate() {
+        for (index, line) in text::lines(text).enumerate() {
             if line.trim().is_empty() || line.starts_with('#') {
                 continue;
             }

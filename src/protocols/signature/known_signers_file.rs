@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
 use provender_foundation::fs;
 use provender_foundation::fs::{ConfinedPath, Durability, FileLock};
+use provender_foundation::text;
 
 use crate::signature::known_signers::KnownSigners;
 
@@ -63,7 +64,7 @@ impl KnownSignersFile {
     /// Fails if the file is missing, unreadable, too large or malformed.
     pub fn read_existing(&self) -> Result<KnownSigners, Diagnostic> {
         let bytes = fs::read_capped(&self.path, MAX_FILE_BYTES)?;
-        let known = KnownSigners::parse(&String::from_utf8_lossy(&bytes));
+        let known = KnownSigners::parse(&text::decode(&bytes));
         known.map_err(|error| {
             let path = self.path.user_display();
             let message = format!("cannot use the list of signing keys `{path}`");

@@ -8,6 +8,7 @@ use sha2::{Digest as _, Sha256};
 use subtle::ConstantTimeEq as _;
 
 use provender_foundation::secret::Secret;
+use provender_foundation::text;
 
 use crate::access::grant::parse_grant;
 use crate::routing::request::header_text;
@@ -95,7 +96,7 @@ impl std::fmt::Debug for Token {
 impl TokenFile {
     pub(crate) fn parse(text: &str) -> Self {
         let mut file = Self { lines: Vec::new(), error: None };
-        for (line, number) in text.lines().zip(1..) {
+        for (line, number) in text::lines(text).zip(1..) {
             match parse_line(line, number) {
                 Ok(line) => file.lines.extend(line),
                 Err(error) => file.error = file.error.or(Some(error)),

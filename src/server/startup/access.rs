@@ -8,6 +8,7 @@ use ring::rand::SystemRandom;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay as _};
 use provender_foundation::fs::read_capped;
 use provender_foundation::secret::Secret;
+use provender_foundation::text;
 use provender_packages::context::RunContext;
 use provender_protocols::http::is_https_or_loopback;
 use provender_settings::environment::{
@@ -101,7 +102,7 @@ fn load_tokens(path: &Path, has_sign_in: bool) -> Result<Reloadable<Vec<TokenLin
 }
 
 fn read_token_file(path: &Path) -> Result<TokenFile, Diagnostic> {
-    Ok(TokenFile::parse(&String::from_utf8_lossy(&read_capped(path, MAX_FILE_LEN)?)))
+    Ok(TokenFile::parse(&text::decode(&read_capped(path, MAX_FILE_LEN)?)))
 }
 
 fn token_file_error(path: &Path) -> Diagnostic {
@@ -133,7 +134,7 @@ fn load_signing_secret(
 ) -> Result<Reloadable<Vec<u8>>, Diagnostic> {
     let paths = Vec::from_iter(source.file.clone());
     let read = move || {
-        let secret = source.read()?;
+        let secret = source.read()?.trim_ascii().to_vec();
         if has_sign_in && secret.len() < MIN_SIGNING_SECRET_LEN {
             let error =
                 format!("sign-in needs a signing secret of {MIN_SIGNING_SECRET_LEN} or more bytes");
@@ -157,27 +158,28 @@ fn random_secret() -> Vec<u8> {
 
 fn load_client_secret(source: SecretSource) -> Result<Reloadable<Secret>, Diagnostic> {
     Reloadable::load("client secret", Vec::from_iter(source.file.clone()), move || {
-        let secret = source.read()?;
-        if secret.is_empty() {
+        let bytes = source.read()?;
+        let secret = text::decode(&bytes);
+        if secret.trim().is_empty() {
             return Err(ErrorKind::Usage.error("sign-in needs the client secret").hint(format!(
                 "add `--oidc-client-secret-file FILE`, or set `{PROVENDER_SERVE_OIDC_CLIENT_SECRET}`"
             )));
         }
-        Ok(Secret::new(String::from_utf8_lossy(&secret)))
+        Ok(Secret::new(secret.trim_ascii()))
     })
 }
 
 impl SecretSource {
-    /// The secret without surrounding whitespace; empty if there is none.
+    /// The bytes of the secret, which need not be text; empty if there is none.
     ///
     /// Fails if its file is empty.
     fn read(&self) -> Result<Vec<u8>, Diagnostic> {
         let Some(path) = &self.file else {
-            return Ok(self.variable.expose().trim_ascii().into());
+            return Ok(self.variable.expose().into());
         };
 
-        let secret = read_capped(path, MAX_FILE_LEN)?.trim_ascii().to_vec();
-        if secret.is_empty() {
+        let secret = read_capped(path, MAX_FILE_LEN)?;
+        if secret.trim_ascii().is_empty() {
             let error = format!("the secret in `{}` is empty", path.user_display());
             return Err(ErrorKind::Usage.error(error).hint("write the secret into the file"));
         }

@@ -200,10 +200,8 @@ fn unexpected_char_message(character: char) -> String {
     match character {
         '\u{feff}' => "a byte order mark is not allowed".to_owned(),
         '\'' => "strings must be in double quotes".to_owned(),
-        control if control.is_control() => {
-            format!("the control character U+{:04X} is not allowed", u32::from(control))
-        }
-        other => format!("unexpected `{other}`"),
+        visible if visible.is_ascii_graphic() => format!("unexpected `{visible}`"),
+        other => format!("the character U+{:04X} is not allowed", u32::from(other)),
     }
 }
 

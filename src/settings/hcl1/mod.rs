@@ -29,7 +29,8 @@ mod tree;
 pub(crate) use lexer::Dialect;
 pub use tree::{Body, Item, Key, Value, ValueKind};
 
-use provender_foundation::diagnostic::{Position, SourceText};
+use provender_foundation::diagnostic::Position;
+use provender_foundation::text::{EncodingError, decode_utf8};
 
 use crate::hcl1::parser::Parser;
 use crate::hcl1::syntax_error::SyntaxError;
@@ -61,9 +62,8 @@ pub fn parse(bytes: &[u8]) -> Result<Body, SyntaxError> {
                 return Ok(body);
             }
 
-            let position =
-                SourceText::new(String::from_utf8_lossy(bytes)).position(error.valid_up_to());
-            return Err(SyntaxError::new(position, "the file is not UTF-8 text"));
+            let error = decode_utf8(bytes).err().unwrap_or_else(|| EncodingError::after(&valid));
+            return Err(SyntaxError::new(error.position(), error.to_string()));
         }
     };
 

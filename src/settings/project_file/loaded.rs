@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
 use provender_foundation::fs::{LinkedFile, ReadRoot};
+use provender_foundation::text;
 
 use crate::checkout::find_repository_root;
 use crate::project_file::file::ProjectFile;
@@ -57,7 +58,7 @@ impl LoadedProjectFile {
     }
 
     fn parse(path: PathBuf, bytes: &[u8]) -> Result<Self, Diagnostic> {
-        let text = String::from_utf8_lossy(bytes);
+        let text = text::decode(bytes);
         match ProjectFile::parse(&text, &path.user_display().to_string()) {
             Ok(file) => Ok(Self { path, file }),
             Err(error) => {

@@ -11,6 +11,7 @@ use sha2::{Digest, Sha256, Sha512};
 
 use provender_foundation::address::escape_query;
 use provender_foundation::json::{JsonTree, to_go_string};
+use provender_foundation::text::PartCount;
 
 use crate::eval::error::EvalError;
 use crate::eval::functions::arguments::Arguments;
@@ -56,7 +57,7 @@ pub(super) fn hex(bytes: &[u8]) -> Value {
 fn jsondecode(arguments: &Arguments<'_>) -> EvalResult {
     let text = arguments.string(0)?;
     arguments.limit.charge(text.len().saturating_mul(6))?;
-    decode_json(&text)
+    decode_json(&text, &PartCount::default())
 }
 
 /// The error for JSON that the tools may read differently: Go accepts some documents that other
@@ -65,8 +66,8 @@ const AMBIGUOUS_JSON: EvalError =
     EvalError::Unsupported("invalid JSON, or JSON with repeated names,");
 
 /// The value of a JSON document.
-pub(crate) fn decode_json(text: &str) -> EvalResult {
-    let tree = JsonTree::parse_unambiguous(text.as_bytes());
+pub(crate) fn decode_json(text: &str, parts: &PartCount) -> EvalResult {
+    let tree = JsonTree::parse_unambiguous(text.as_bytes(), parts);
     json_to_value(tree.map_err(|_| AMBIGUOUS_JSON)?)
 }
 

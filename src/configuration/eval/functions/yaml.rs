@@ -15,6 +15,7 @@ use serde_saphyr::{
 };
 
 use provender_foundation::hcl::Number;
+use provender_foundation::text;
 
 use crate::eval::cost_limit::CostLimit;
 use crate::eval::error::EvalError;
@@ -36,7 +37,7 @@ fn yamldecode(arguments: &Arguments<'_>) -> EvalResult {
     let text = arguments.string(0)?;
     arguments.limit.charge(text.len().saturating_mul(6))?;
 
-    let text = text.strip_prefix('\u{feff}').unwrap_or(&text);
+    let text = &*text::decode(text.as_bytes());
     let root = parse(text)?;
     let converter = YamlConverter { text, limit: arguments.limit };
 

@@ -74,6 +74,9 @@ impl Classify for ModuleSourceError {
 }
 
 fn unrecognised_hint(text: &str) -> String {
+    if text.starts_with(char::is_whitespace) {
+        return "remove the space at its start".to_owned();
+    }
     if text.starts_with("gitlab.com/") {
         return format!("write it as `git::https://{text}.git`");
     }

@@ -18,6 +18,7 @@ use provender_foundation::address::Hostname;
 use provender_foundation::json;
 use provender_foundation::json::{JsonTree, JsonTreeError, json_members};
 use provender_foundation::secret::Secret;
+use provender_foundation::text::PartCount;
 use provender_settings::hcl1;
 
 /// The contents of `credentials.tfrc.json`: `{"credentials": {"HOST": {"token": "…"}}}`, and any
@@ -67,7 +68,8 @@ impl CredentialsFile {
         let JsonTree::Object(members) = JsonTree::parse(bytes)? else {
             return Err(CredentialsFileError::NotAnObject);
         };
-        let pairs = json_members(bytes).map_err(CredentialsFileError::Syntax)?;
+        let pairs =
+            json_members(bytes, &PartCount::default()).map_err(CredentialsFileError::Syntax)?;
         if pairs.iter().filter(|(key, _)| key == CREDENTIALS).count() > 1 {
             return Err(CredentialsFileError::SeveralCredentials);
         }

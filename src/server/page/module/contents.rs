@@ -7,6 +7,7 @@ use std::path::Path;
 use provender_configuration::{ModuleInterface, is_configuration_file};
 use provender_foundation::archive::{ZipEntry, ZipReader};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
+use provender_foundation::text;
 
 const MAX_README_BYTES: u64 = 1 << 20;
 
@@ -99,8 +100,7 @@ fn read_readme(archive: &ZipReader, files: &Files<'_>) -> Result<Readme, Diagnos
     }
 
     let bytes = archive.read_to_vec(entry)?;
-    let text = String::from_utf8_lossy(&bytes);
-    Ok(Readme::Markdown(text.trim_start_matches('\u{feff}').to_owned()))
+    Ok(Readme::Markdown(text::decode(&bytes).into_owned()))
 }
 
 fn read_interface(

@@ -5,10 +5,11 @@ use std::io::{ErrorKind, Read};
 use std::net::{TcpListener, TcpStream};
 use std::time::Duration;
 
+use provender_foundation::text::MAX_PARTS;
+use provender_test_support::fixtures::basic::Fixture;
 use provender_test_support::fixtures::git::mirror_root_a;
 use provender_test_support::fixtures::login::{LoginFixture, with_token_response};
 use provender_test_support::fixtures::module_server::ModuleFixture;
-use provender_test_support::fixtures::remote_module::registry_with_remote_module;
 use provender_test_support::oauth::{TOKEN_PATH, browse};
 use provender_test_support::process::with_timeout;
 use provender_test_support::repository::git;
@@ -89,19 +90,26 @@ fn silent_git_server_times_out_and_no_helper_survives() {
 }
 
 #[test]
-fn json_files_that_would_fill_the_memory_are_refused() {
-    let fixture = registry_with_remote_module();
-    let objects = "{},".repeat(200_000);
+fn files_that_would_fill_the_memory_are_refused() {
+    const TOO_MANY: &str = "the file has more than 1000000 blocks and values";
+    let objects = "{},".repeat(MAX_PARTS);
+    let half = "0,".repeat(MAX_PARTS / 2);
     let label = "l".repeat(2000);
 
-    for (text, problem) in [
-        (format!(r#"{{"resource":{{"a_b":{{"c":[{objects}{{}}]}}}}}}"#), "objects and values"),
-        (format!(r#"{{"resource":{{"a_b":{{"{label}":[{{}},{{}}]}}}}}}"#), "a name has more than"),
-        (format!(r#"{{"module":{{"a":{{"source":[{objects}{{}}]}}}}}}"#), "objects and values"),
+    for (name, text, problem) in [
+        ("a.tf", "a{}\n".repeat(MAX_PARTS + 1), TOO_MANY),
+        ("a.tf", format!("a {}{{}}", "b ".repeat(MAX_PARTS)), TOO_MANY),
+        ("a.tf.json", format!(r#"{{"resource":{{"a_b":{{"c":[{objects}{{}}]}}}}}}"#), TOO_MANY),
+        ("a.tf.json", format!(r#"{{"module":{{"a":{{"source":[{objects}{{}}]}}}}}}"#), TOO_MANY),
+        ("a.tf.json", format!(r#"{{"resource":{{"a_b":{{"{label}":{{}}}}}}}}"#), "a name has more"),
+        ("terraform.tfvars.json", format!(r#"{{"a":[{half}0],"b":[{half}0]}}"#), TOO_MANY),
     ] {
-        fixture.cx.write("main.tf.json", text);
-        let refused = fixture.install([""; 0]).expect_code(exit_code::LOCAL);
-        assert!(refused.stderr.contains(problem), "{refused}");
+        let fixture = Fixture::standard();
+        fixture.cx.write("main.tf", "variable \"a\" {}\nmodule \"m\" { source = var.a }\n");
+        fixture.cx.write(name, text);
+
+        let refused = fixture.install(["--tool", "tofu"]);
+        assert!(refused.code != 0 && refused.stderr.contains(problem), "{name}: {refused}");
     }
 }
 
