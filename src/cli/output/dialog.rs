@@ -1,19 +1,20 @@
 //! Asks the user at the terminal during a login, or reads the answers of a script from standard
 //! input.
 
-use std::io::{self, BufRead, IsTerminal};
+use std::io::{self, BufRead, IsTerminal, Read};
 
 use tokio::sync::mpsc;
 use url::Url;
 
 use provender_foundation::secret::Secret;
+use provender_foundation::text;
 use provender_protocols::login::LoginDialog;
 
 use crate::output::printer::Printer;
 use crate::output::prompt;
 
-/// The limit for a line of standard input, which is far longer than any real answer.
-const MAX_LINE_BYTES: u64 = 64 << 10;
+/// The limit for an answer on standard input, which is far longer than any real one.
+const MAX_ANSWER_BYTES: u64 = 64 << 10;
 
 /// Prompts the user on the terminal. Without a terminal, each line of standard input answers one
 /// prompt.
@@ -63,6 +64,16 @@ impl LoginDialog for TerminalDialog {
         secret
     }
 
+    fn read_secret(&self, question: &str) -> io::Result<Secret> {
+        if io::stdin().is_terminal() {
+            return self.prompt_secret(question);
+        }
+
+        let mut input = Vec::new();
+        io::stdin().take(MAX_ANSWER_BYTES).read_to_end(&mut input)?;
+        decode_answer(&input).map(Secret::new)
+    }
+
     fn stdin_lines(&self) -> mpsc::Receiver<Secret> {
         let (sender, lines) = mpsc::channel(1);
 
@@ -82,24 +93,23 @@ impl LoginDialog for TerminalDialog {
     }
 }
 
-/// Reads a line, without the line ending and the byte order mark that some shells write. Returns
-/// `None` at the end of input. A line that is too long or not UTF-8 is an error, because part of a
-/// token would be a different token.
+/// Reads a line without its ending. Returns `None` at the end of input.
 fn read_line(input: &mut impl BufRead) -> io::Result<Option<String>> {
     let mut line = Vec::new();
-    let mut limited = io::Read::take(&mut *input, MAX_LINE_BYTES);
-    if limited.read_until(b'\n', &mut line)? == 0 {
+    if input.by_ref().take(MAX_ANSWER_BYTES).read_until(b'\n', &mut line)? == 0 {
         return Ok(None);
     }
+    decode_answer(&line).map(Some)
+}
 
-    let is_complete = line.ends_with(b"\n") || (line.len() as u64) < MAX_LINE_BYTES;
-    if !is_complete {
+/// The text without its last line ending. Fails if it has reached the limit or has invalid bytes,
+/// because part of a token would be a different token.
+fn decode_answer(bytes: &[u8]) -> io::Result<String> {
+    let text = text::decode(bytes);
+    if bytes.len() as u64 >= MAX_ANSWER_BYTES || text.contains(char::REPLACEMENT_CHARACTER) {
         return Err(io::ErrorKind::InvalidData.into());
     }
-
-    let line = String::from_utf8(line).map_err(|_| io::ErrorKind::InvalidData)?;
-    let line = line.strip_prefix('\u{feff}').unwrap_or(&line);
-    Ok(Some(line.trim_end_matches(['\n', '\r']).to_owned()))
+    Ok(text.trim_end_matches(['\n', '\r']).to_owned())
 }
 
 #[cfg(test)]

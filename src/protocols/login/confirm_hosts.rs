@@ -120,6 +120,9 @@ mod tests {
         fn prompt_secret(&self, _: &str) -> io::Result<Secret> {
             Err(io::ErrorKind::Unsupported.into())
         }
+        fn read_secret(&self, question: &str) -> io::Result<Secret> {
+            self.prompt_secret(question)
+        }
         fn stdin_lines(&self) -> mpsc::Receiver<Secret> {
             mpsc::channel(1).1
         }

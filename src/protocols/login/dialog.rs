@@ -26,6 +26,8 @@ pub trait LoginDialog: Send + Sync {
     ///
     /// Fails if the input cannot be read, or ends before a line.
     fn prompt_secret(&self, question: &str) -> io::Result<Secret>;
+    /// Like [`Self::prompt_secret`], but reads to the end of an input that is not a terminal.
+    fn read_secret(&self, question: &str) -> io::Result<Secret>;
     /// The lines of standard input from now on. The channel closes at the end of the input.
     fn stdin_lines(&self) -> mpsc::Receiver<Secret>;
 }

@@ -50,17 +50,24 @@ pub(crate) async fn prompt_for_token(
         }
     }
 
-    read_token(host, dialog).await
+    let question = token_question(host);
+    let entered = spawn_prompt(dialog, move |dialog| dialog.prompt_secret(&question)).await;
+    parse_token_input(host, entered)
 }
 
-/// Reads the token from the first line of standard input. A terminal does not show it.
+/// Reads all of standard input as the token, so that a wrapped token is refused and not cut. On a
+/// terminal, reads one line without showing it.
 pub(crate) async fn read_token(
     host: &Hostname,
     dialog: &Arc<dyn LoginDialog>,
 ) -> Result<Secret, Diagnostic> {
-    let question = format!("token for {host} (not shown): ");
-    let entered = spawn_prompt(dialog, move |dialog| dialog.prompt_secret(&question)).await;
+    let question = token_question(host);
+    let entered = spawn_prompt(dialog, move |dialog| dialog.read_secret(&question)).await;
     parse_token_input(host, entered)
+}
+
+fn token_question(host: &Hostname) -> String {
+    format!("token for {host} (not shown): ")
 }
 
 /// Trims and validates the token that the user entered. Fails if the input is empty or is not text.

@@ -168,6 +168,7 @@ fn tofu_still_sees_its_tokens_after_the_helper_is_installed() {
     let mut login =
         fixture.context.spawn_interactive(["login", &host, "--token-stdin", "--offline"]);
     login.send_line(REGISTRY_TOKEN);
+    login.close_stdin();
     login.wait().expect_code(0);
 
     fixture.root("a", &[(&format!("{host}/acme/net"), "")]);

@@ -181,6 +181,7 @@ fn hint_logs_in_to_a_private_registry() {
     let arguments = hinted_command(&failure).split(' ').chain(["--token-stdin"]);
     let mut login = fixture.cx.spawn_interactive(arguments);
     login.send_line("secret-token");
+    login.close_stdin();
     login.wait().expect_code(0);
 
     fixture.run(["versions", NET]).expect_code(0);

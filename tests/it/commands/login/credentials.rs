@@ -14,6 +14,7 @@ fn store_token(fixture: &LoginFixture) -> Outcome {
     let host = fixture.host();
     let mut login = fixture.cx.spawn_interactive(["login", &host, "--token-stdin", "--offline"]);
     login.send_line(REGISTRY_TOKEN);
+    login.close_stdin();
     fixture.cx.apply_filters(&login.wait())
 }
 

@@ -55,8 +55,8 @@ fn with_token_reads_standard_input() {
 #[test]
 fn token_from_standard_input_is_kept_trimmed() {
     let fixture = LoginFixture::new();
-    let outcome =
-        send_input(&fixture, &["--token-stdin"], &format!("  {REGISTRY_TOKEN} \r")).expect_code(0);
+    let outcome = send_input(&fixture, &["--token-stdin"], &format!("  {REGISTRY_TOKEN} \r\n\r"))
+        .expect_code(0);
     assert_eq!(fs::read_to_string(fixture.file()).unwrap(), fixture.expected_file(REGISTRY_TOKEN));
     assert!(!outcome.to_string().contains(REGISTRY_TOKEN), "{outcome}");
 }
@@ -64,7 +64,7 @@ fn token_from_standard_input_is_kept_trimmed() {
 #[test]
 fn empty_or_broken_token_is_refused() {
     let fixture = LoginFixture::new();
-    for line in ["", "   ", "a\u{7}b"] {
+    for line in ["", "   ", "a\u{7}b", "wrapped\ntoken", "token\n\nmore"] {
         let outcome =
             send_input(&fixture, &["--token-stdin"], line).expect_code(exit_code::AUTHENTICATION);
         assert!(outcome.stderr.contains("is not a token"), "{outcome}");
@@ -239,6 +239,7 @@ fn wait_for_another_edit_can_be_interrupted() {
     let host = fixture.host();
     let mut login = fixture.cx.spawn_interactive(["login", &host, "--token-stdin"]);
     login.send_line(REGISTRY_TOKEN);
+    login.close_stdin();
     login.wait_for_line(|line| line.contains("waiting for another process"));
 
     login.interrupt();

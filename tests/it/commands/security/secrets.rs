@@ -178,6 +178,7 @@ fn no_secret_is_shown_or_left_anywhere() {
 
     let mut login = fixture.cx.spawn_interactive(["login", "-vv", HOST, "--token-stdin"]);
     login.send_line(PLANTED_TOKEN);
+    login.close_stdin();
     let login = login.wait().expect_code(0);
     let logout = fixture.cx.run(["logout", "-vv", HOST]).expect_code(0);
     assert!(logout.to_string().contains("removed the token"), "{logout}");
