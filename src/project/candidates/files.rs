@@ -6,8 +6,6 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
-use serde::de::IgnoredAny;
-
 use provender_configuration::{
     GENERATED_UNITS_DIR, RootModule, RootModuleKind, STACK_MANIFEST_FILE, TemplateOriginals,
     UnitEnvironment,
@@ -15,7 +13,10 @@ use provender_configuration::{
 use provender_foundation::diagnostic::Location;
 use provender_foundation::fs;
 use provender_foundation::hcl::{ArgumentSpans, MAX_CONFIG_BYTES, leading_comments};
+use provender_foundation::text;
 use provender_foundation::version::VersionTag;
+
+use crate::candidates::json_strings::{find_unescaped, json_literals, unescape};
 
 /// Phrases with which generators mark their files, in lower case.
 const GENERATED_MARKERS: [&str; 10] = [
@@ -148,8 +149,11 @@ impl ConfigFiles {
 }
 
 impl ConfigFile {
-    pub(super) fn text(&self, span: &TextSpan) -> &str {
-        &self.text[span.start..span.end]
+    /// The text at `span`, without the escapes of JSON.
+    pub(super) fn text(&self, span: &TextSpan) -> String {
+        let written = &self.text[span.start..span.end];
+        let unescaped = if self.arguments.is_none() { unescape(written) } else { None };
+        unescaped.unwrap_or_else(|| written.to_owned())
     }
 
     /// The version in the argument at `location`. `find_version` is called for each string literal
@@ -165,7 +169,11 @@ impl ConfigFile {
         };
 
         let mut found = literals.into_iter().filter_map(|literal| {
-            let range = find_version(&self.text[literal.clone()])?;
+            let written = &self.text[literal.clone()];
+            let range = match self.arguments {
+                Some(_) => find_version(written)?,
+                None => find_unescaped(written, &find_version)?,
+            };
             Some(TextSpan::new(&self.path, literal.start + range.start..literal.start + range.end))
         });
 
@@ -207,7 +215,7 @@ pub(super) fn with_originals(
 /// Whether the comments at the start of a file say that a program writes it. In JSON, the comment
 /// is the member `//`, where CDKTF puts its metadata.
 fn has_generated_marker(text: &str, is_json: bool) -> bool {
-    let text = text.trim_start_matches('\u{feff}');
+    let text = &*text::decode(text.as_bytes());
 
     let header = if is_json {
         let document: serde_json::Value = serde_json::from_str(text).unwrap_or_default();
@@ -234,27 +242,6 @@ pub(super) fn find_in_query(source: &str, version: &str, suffix: &str) -> Option
     let value = source[offset..].split('&').next()?;
     let start = offset + value.strip_suffix(suffix).unwrap_or(value).rfind(version)?;
     Some(start..start + version.len())
-}
-
-/// The strings in the JSON value at `location`. `None` if escapes or multi-byte characters make
-/// their offsets uncertain.
-fn json_literals(file: &str, location: &Location) -> Option<Vec<Range<usize>>> {
-    let text = file.strip_prefix('\u{feff}').unwrap_or(file);
-    let lines = text.split_inclusive('\n').take(location.line - 1);
-    let line_start = file.len() - text.len() + lines.map(str::len).sum::<usize>();
-
-    let start = line_start + location.column? - 1;
-    file.get(line_start..start).filter(|before| before.is_ascii())?;
-
-    let mut values = serde_json::Deserializer::from_str(&file[start..]).into_iter::<IgnoredAny>();
-    values.next()?.ok()?;
-    let value = &file[start..start + values.byte_offset()];
-    if value.contains('\\') {
-        return None;
-    }
-
-    let quotes: Vec<usize> = value.match_indices('"').map(|(at, _)| start + at).collect();
-    Some(quotes.chunks_exact(2).map(|pair| pair[0] + 1..pair[1]).collect())
 }
 
 #[cfg(test)]
@@ -292,7 +279,11 @@ mod tests {
 
             let tags = file.commented_tags(&Location::new("", 2));
             let found = tags.first().map(|(tag, span)| (tag.to_string(), file.text(span)));
-            assert_eq!(found, expected.map(|tag| (tag.to_owned(), "1.2.3")), "{comment}");
+            assert_eq!(
+                found,
+                expected.map(|tag| (tag.to_owned(), "1.2.3".to_owned())),
+                "{comment}"
+            );
         }
     }
 }

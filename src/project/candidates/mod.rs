@@ -23,6 +23,7 @@ mod dependency;
 mod document;
 mod files;
 mod goals;
+mod json_strings;
 mod planner;
 mod release;
 mod replacement;

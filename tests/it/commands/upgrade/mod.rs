@@ -290,6 +290,23 @@ fn conflict_with_a_named_version_lists_only_what_excludes_it() {
 }
 
 #[test]
+fn json_with_escapes_and_accents_is_edited() {
+    let long = "é".repeat(600);
+    for (comment, operator) in [("", r"~\u003e"), ("é", "~>"), (long.as_str(), r"~\u003e")] {
+        let json = |version: &str| {
+            let net = format!(r#"{{"source":"{HOST}\/acme\/net","version":"{version}"}}"#);
+            format!(r#"{{"//":"{comment}","terraform":{{"required_providers":{{"net":{net}}}}}}}"#)
+        };
+        let fixture = with_module("");
+        fixture.cx.write("repo/.git/HEAD", "");
+        fixture.cx.write("repo/versions.tf.json", json(&format!("{operator} 1.0.0")));
+
+        run_upgrade(&fixture, &["-C", "repo"]).expect_code(0);
+        assert_eq!(fixture.cx.read("repo/versions.tf.json"), json("~> 1.2.0"));
+    }
+}
+
+#[test]
 fn json_is_edited_but_computed_and_outside_versions_are_reported() {
     let fixture = with_module("");
     let json = |version: &str| {
