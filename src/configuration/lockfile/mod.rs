@@ -1,12 +1,14 @@
 //! The dependency lock file, `.terraform.lock.hcl`, and the module lock, `.provender.lock.hcl`.
 //!
 //! `providers` parses and renders the first ([`ProviderLocks`]), and `modules` the second ([`ModuleLock`]).
-//! `location` says where they are, and `file` reads either from disk.
+//! `location` says where they are, `file` reads either from disk, and `update` decides on its new
+//! text.
 
 mod file;
 mod location;
 mod modules;
 mod providers;
+mod update;
 
 pub use file::{LockFileError, LockFileText, no_lock_file};
 pub use location::{LockFilePath, LockFiles, LockOwner};
@@ -15,3 +17,4 @@ pub use providers::{
     LOCK_FILE_NAME, NonCanonicalConstraints, ProviderLock, ProviderLocks, UnknownLockBlocks,
     parse_header_tool,
 };
+pub use update::updated_lock_text;

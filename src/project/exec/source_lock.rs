@@ -22,7 +22,7 @@ use crate::exec::unit_source::has_local_source;
 use crate::exec::working_dir::WorkingDir;
 use crate::resolve::source_version_error;
 use crate::roots::{
-    ConfigRequirements, has_entry, read_locks_leniently, root_requirements, write_if_changed,
+    ConfigRequirements, has_entry, read_locks_leniently, root_requirements, update_lock_file,
 };
 
 /// The name of the file while it is hidden from Terragrunt.
@@ -111,6 +111,6 @@ pub(super) async fn apply_release_policy(
 
     // After a failed move, the entries are still the other tool's, and so is the header.
     let text = locks.render(locks.header.unwrap_or(root.tool));
-    write_if_changed(&root.lock_files.providers.own, &text, WriteMode::Write)?;
+    update_lock_file(&root.lock_files.providers.own, &text, WriteMode::Write)?;
     Ok(())
 }

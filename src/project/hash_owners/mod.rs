@@ -321,7 +321,8 @@ impl HashOwners {
 /// Whether a lock entry is taken to have the publisher's checksums, which cover every platform. A
 /// single `zh:` hash does not show that, because `tofu init` writes one behind a network mirror.
 pub fn has_checksums(locked: &[PackageHash]) -> bool {
-    locked.iter().filter(|hash| hash.scheme() == HashScheme::Zh).count() > 1
+    let checksums = locked.iter().filter(|hash| hash.scheme() == HashScheme::Zh);
+    checksums.collect::<BTreeSet<_>>().len() > 1
 }
 
 /// Whether `hash` can match a package: it is well-formed, and has a scheme that the tools know.

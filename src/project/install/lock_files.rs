@@ -17,7 +17,7 @@ use crate::install::options::LockUpdate;
 use crate::install::pending::{PendingInstall, difference, postpones_move};
 use crate::lock::{apply_module_changes, change_action};
 use crate::resolve::LockDiff;
-use crate::roots::{DependencyScope, LockingState, write_if_changed};
+use crate::roots::{DependencyScope, LockingState, update_lock_file};
 
 /// Writes the lock files that change, once, when no package is pending and none has failed.
 pub(super) async fn write_locks_if_finished(install: &PendingInstall<'_>) {
@@ -65,7 +65,7 @@ async fn write_provider_locks(install: &PendingInstall<'_>, changed: Option<&Pro
     let path = install.module().lock_files.providers.own.clone();
     let write = move || {
         providers_dir.remove_ambiguous_dirs()?;
-        text.map(|text| write_if_changed(&path, &text, WriteMode::Write)).transpose()
+        text.map(|text| update_lock_file(&path, &text, WriteMode::Write)).transpose()
     };
 
     if let Err(error) = run_blocking(write).await {
@@ -125,9 +125,8 @@ async fn write_module_lock(state: &LockingState<'_>, diff: &LockDiff) {
 /// hashes, so an unpublished platform can look like a missing one.
 fn is_incomplete(state: &LockingState<'_>, locks: &ProviderLocks) -> bool {
     let has_all_platforms = |lock: &ProviderLock| {
-        let count = |scheme| lock.hashes.iter().filter(|hash| hash.scheme() == scheme).count();
-        let locked = count(HashScheme::H1);
-        locked >= state.root.platforms.len() || locked == count(HashScheme::Zh)
+        let locked = lock.count_hashes(HashScheme::H1);
+        locked >= state.root.platforms.len() || locked == lock.count_hashes(HashScheme::Zh)
     };
 
     !state.resolved.required().requirements.iter().all(|(addr, constraints)| {

@@ -103,7 +103,7 @@ async fn write_module_lock(
     let mut facts = diff.module_facts(&state.resolved);
     if changes.is_empty() {
         let exists = file.own.unchecked().exists();
-        let problem = if exists { "differs in its formatting" } else { "does not exist" };
+        let problem = if exists { "has other entries" } else { "does not exist" };
         changes.push(format!("it {problem}"));
         facts.push(ReasonDetail::new(format!("`{MODULE_LOCK_NAME}`"), problem));
     }

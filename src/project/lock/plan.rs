@@ -201,7 +201,9 @@ impl<'r> LockPlan<'r> {
         if facts.is_empty() && resolved.tool_change().is_move() {
             facts.push(file_fact("has the header of the other tool"));
         } else if facts.is_empty() {
-            facts.push(file_fact("differs in its formatting or in a `constraints` line"));
+            facts.push(file_fact(
+                "differs in a `constraints` line, or has unsorted or repeated hashes",
+            ));
         }
 
         let changes = facts.iter().map(ToString::to_string).collect::<Vec<_>>().join("; ");

@@ -6,7 +6,7 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
 use provender_foundation::task::run_blocking;
 use provender_packages::report::{Reporter, WriteMode};
 
-use crate::roots::{WriteOutcome, write_if_changed};
+use crate::roots::{WriteOutcome, update_lock_file};
 
 /// Writes `text` to the root module's own file, or compares it. If the file that applies belongs to
 /// the source of a unit, and `is_covered` finds all of the new locks in it, nothing changes.
@@ -36,7 +36,7 @@ pub(super) async fn write_lock_file(
 
     let path = file.own.clone();
     let is_new = !path.unchecked().exists();
-    let outcome = run_blocking(move || write_if_changed(&path, &text, write_mode)).await?;
+    let outcome = run_blocking(move || update_lock_file(&path, &text, write_mode)).await?;
 
     let is_in_stack = file.own.unchecked().starts_with(file.own.root().join(STACK_LOCKS_DIR));
     if is_new && is_in_stack && outcome == WriteOutcome::Written {

@@ -5,6 +5,7 @@ use std::path::Path;
 use provender_configuration::RootModule;
 use provender_configuration::lockfile::{
     LockFileError, LockFileText, NonCanonicalConstraints, ProviderLocks, UnknownLockBlocks,
+    updated_lock_text,
 };
 use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::Diagnostic;
@@ -70,12 +71,25 @@ fn read(
     Ok(locks)
 }
 
-/// The result of [`write_if_changed`].
+/// What has happened to a lock file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum WriteOutcome {
     Unchanged,
     Written,
     WouldChange,
+}
+
+/// Gives the lock file at `path` the entries of the `rendered` text, or compares them. See
+/// [`updated_lock_text`]. Blocks the thread.
+pub(crate) fn update_lock_file(
+    path: &ConfinedPath,
+    rendered: &str,
+    write_mode: WriteMode,
+) -> Result<WriteOutcome, DiskError> {
+    match updated_lock_text(path.unchecked(), rendered) {
+        Some(text) => write(path, &text, write_mode),
+        None => Ok(WriteOutcome::Unchanged),
+    }
 }
 
 /// Writes `text`, or compares the file with it. Line ends make no difference. Blocks the thread.
@@ -85,25 +99,28 @@ pub(crate) fn write_if_changed(
     write_mode: WriteMode,
 ) -> Result<WriteOutcome, DiskError> {
     let on_disk = LockFileText::read(path.unchecked(), None);
-    let is_same = on_disk.is_ok_and(|file| file.is_some_and(|file| file.text == text));
+    if on_disk.is_ok_and(|file| file.is_some_and(|file| file.text == text)) {
+        return Ok(WriteOutcome::Unchanged);
+    }
+    write(path, text, write_mode)
+}
 
-    match (is_same, write_mode) {
-        (true, _) => Ok(WriteOutcome::Unchanged),
-        (false, WriteMode::DryRun) => Ok(WriteOutcome::WouldChange),
-        (false, WriteMode::Write) => {
-            if let Some(dir) = path.parent_dir() {
-                fs::create_dir_all(&dir)?;
+fn write(path: &ConfinedPath, text: &str, mode: WriteMode) -> Result<WriteOutcome, DiskError> {
+    if mode == WriteMode::DryRun {
+        return Ok(WriteOutcome::WouldChange);
+    }
 
-                // A run that was killed while it wrote this file has left its temporary file here.
-                if let Err(error) = fs::remove_stale_temps(&dir) {
-                    tracing::info!("{error}: {}", error.source);
-                }
-            }
+    if let Some(dir) = path.parent_dir() {
+        fs::create_dir_all(&dir)?;
 
-            fs::write_atomically(path, text.as_bytes(), Durability::Synced)?;
-            Ok(WriteOutcome::Written)
+        // A run that was killed while it wrote this file has left its temporary file here.
+        if let Err(error) = fs::remove_stale_temps(&dir) {
+            tracing::info!("{error}: {}", error.source);
         }
     }
+
+    fs::write_atomically(path, text.as_bytes(), Durability::Synced)?;
+    Ok(WriteOutcome::Written)
 }
 
 #[cfg(test)]

@@ -441,9 +441,7 @@ impl<'r> LockingState<'r> {
     pub(crate) fn record_written_locks(&self, new: &ProviderLocks) {
         self.note_removed_providers(new);
 
-        let platforms = |lock: &ProviderLock| {
-            lock.hashes.iter().filter(|hash| hash.scheme() == HashScheme::H1).count()
-        };
+        let platforms = |lock: &ProviderLock| lock.count_hashes(HashScheme::H1);
         let on_disk = &self.resolved.locks().on_disk.providers;
         let has_lost_any = new.providers.iter().any(|(addr, new)| {
             let counterpart = || on_disk.get(&addr.with_default_registry(self.tool().other())?);

@@ -35,7 +35,7 @@ pub(crate) use ignored::find_ignored_files;
 pub(crate) use lock_copy::{CopyRecord, record_unit_copy};
 pub use lock_file::read_lock_file;
 pub(crate) use lock_file::{
-    WriteOutcome, read_locks, read_locks_leniently, read_locks_with, write_if_changed,
+    WriteOutcome, read_locks, read_locks_leniently, read_locks_with, update_lock_file,
 };
 pub(crate) use lock_hashes::{
     EntryUpdate, HashCommand, HashRules, HashedPackage, PackageMatch, replaced_error,

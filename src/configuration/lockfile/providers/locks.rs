@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use provender_foundation::address::{ProviderAddr, Tool};
-use provender_foundation::hash::PackageHash;
+use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::version::{Version, VersionConstraints};
 
 /// The lock file, which is in the root module's directory, not in `TF_DATA_DIR` (facts/providers
@@ -37,7 +37,7 @@ pub const LOCK_FILE_NAME: &str = ".terraform.lock.hcl";
 pub struct ProviderLocks {
     /// One entry for each `provider` block, by its label.
     pub providers: BTreeMap<ProviderAddr, Arc<ProviderLock>>,
-    /// The tool that the header of the file names; `None` if it has another first line.
+    /// The tool that the header of the file names; `None` if it has no such comment.
     pub header: Option<Tool>,
     /// Text that is not interpreted, and is written back as it was read.
     pub other_blocks: UnknownLockBlocks,
@@ -84,6 +84,11 @@ impl ProviderLock {
         hashes.sort();
         hashes.dedup();
         hashes
+    }
+
+    /// The number of distinct hashes with this scheme.
+    pub fn count_hashes(&self, scheme: HashScheme) -> usize {
+        self.sorted_hashes().iter().filter(|hash| hash.scheme() == scheme).count()
     }
 }
 

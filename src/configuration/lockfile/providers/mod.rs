@@ -11,4 +11,5 @@ mod render;
 pub use locks::{LOCK_FILE_NAME, ProviderLock, ProviderLocks, UnknownLockBlocks};
 pub use read::NonCanonicalConstraints;
 pub(crate) use render::HclString;
+pub(super) use render::is_header;
 pub use render::parse_header_tool;

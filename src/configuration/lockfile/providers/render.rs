@@ -3,8 +3,12 @@
 use std::fmt::{self, Display, Formatter, Write};
 
 use provender_foundation::address::{ProviderAddr, Tool};
+use provender_foundation::hcl::leading_comments;
 
 use crate::lockfile::providers::locks::{ProviderLock, ProviderLocks};
+
+/// The start of the comment that names the command which writes the file.
+const HEADER_PREFIX: &str = "# This file is maintained automatically by ";
 
 impl ProviderLocks {
     /// The exact text that `tool` would write, with the other blocks as they were read.
@@ -38,13 +42,18 @@ fn header(tool: Tool) -> String {
 }
 
 fn header_of_command(command: &str) -> String {
-    format!("# This file is maintained automatically by \"{command}\".")
+    format!("{HEADER_PREFIX}\"{command}\".")
 }
 
-/// The tool that wrote `text` according to its first line, or `None` if it was neither.
+/// Whether `line` names the command that has written the file.
+pub(crate) fn is_header(line: &str) -> bool {
+    line.starts_with(HEADER_PREFIX)
+}
+
+/// The tool that wrote `text` according to the comments at its top, or `None` if it was neither.
 pub fn parse_header_tool(text: &str) -> Option<Tool> {
-    let first = text.lines().next()?;
-    [Tool::Terraform, Tool::Tofu].into_iter().find(|tool| header(*tool) == first)
+    let line = leading_comments(text).lines().find(|line| is_header(line))?;
+    Tool::ALL.into_iter().find(|tool| header(*tool) == line)
 }
 
 /// A block with the blank line before it. The equals signs of `version` and `constraints` are

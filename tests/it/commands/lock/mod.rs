@@ -5,7 +5,7 @@ mod failed_runs;
 mod fresh_clone;
 mod hash_rules;
 mod ignored;
-mod line_endings;
+mod layout;
 mod minimal;
 mod module_tree;
 mod modules;

@@ -263,19 +263,6 @@ fn module_that_is_no_longer_called_is_removed_and_reported() {
 }
 
 #[test]
-fn change_of_only_the_text_is_reported() {
-    let fixture = registry_with_remote_module();
-    fixture.cx.write("main.tf", remote_module_call());
-    run_lock(&fixture, &["--modules-only"]).expect_code(0);
-    let text = module_lock(&fixture).unwrap();
-    fixture.cx.write(MODULE_LOCK, format!("{text}# a comment\n"));
-
-    let outcome = run_lock(&fixture, &["--modules-only"]).expect_code(0);
-    assert_eq!(outcome.stdout, "wrote .provender.lock.hcl\nkept 1 module\n");
-    assert_eq!(module_lock(&fixture).unwrap(), text);
-}
-
-#[test]
 fn check_accepts_a_missing_lock_file_without_providers() {
     let fixture = registry_with_remote_module();
     fixture.cx.write("main.tf", "locals {}\n");

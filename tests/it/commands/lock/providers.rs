@@ -109,13 +109,6 @@ fn check_writes_nothing_and_reports_what_would_change() {
 
     lock(&fixture, []).expect_code(0);
     lock(&fixture, ["--check"]).expect_code(0);
-
-    let path = fixture.cx.work_dir().join(".terraform.lock.hcl");
-    let commented = format!("# mine\n{}", fixture.lock_file().unwrap());
-    fs::write(path, &commented).unwrap();
-    let odd = lock(&fixture, ["--check"]).expect_code(exit_code::DIFFERENCE);
-    assert!(odd.stderr.contains("differs in its formatting"), "{odd}");
-    assert_eq!(fixture.lock_file(), Some(commented));
 }
 
 #[test]

@@ -1,0 +1,60 @@
+//! Decides whether a lock file of either kind is rewritten, and with which text.
+//!
+//! Only the entries and the tool matter. Teams add a licence to every file, and other programs lay
+//! the entries out differently.
+
+use std::path::Path;
+
+use provender_foundation::hcl::leading_comments;
+
+use crate::lockfile::file::LockFileText;
+use crate::lockfile::modules::{MODULE_LOCK_NAME, ModuleLock};
+use crate::lockfile::providers::{ProviderLocks, is_header, parse_header_tool};
+
+/// The text that gives the lock file at `path` the entries of `rendered`, below the comments that
+/// it has at its top. `None` if it has these entries already. Blocks the thread.
+pub fn updated_lock_text(path: &Path, rendered: &str) -> Option<String> {
+    let Ok(Some(LockFileText { text: old, .. })) = LockFileText::read(path, None) else {
+        return Some(rendered.to_owned());
+    };
+    if old == rendered {
+        return None;
+    }
+
+    let old_comments = leading_comments(&old);
+    let comments = with_header_of(old_comments, rendered);
+    if comments == old_comments && has_same_entries(path, &old, rendered) {
+        return None;
+    }
+
+    // A symlink must not bring the text of another file into the repository (promise 5).
+    if comments.trim().is_empty() || path.is_symlink() {
+        return Some(rendered.to_owned());
+    }
+
+    let entries = &rendered[leading_comments(rendered).len()..];
+    let separator = if entries.is_empty() { "\n" } else { "\n\n" };
+    Some([comments.trim_end(), separator, entries].concat())
+}
+
+/// Replaces the line of `comments` that names a tool with that line of `rendered`.
+fn with_header_of(comments: &str, rendered: &str) -> String {
+    let old = comments.lines().find(|line| is_header(line));
+    let new = rendered.lines().find(|line| is_header(line));
+
+    match (old, new) {
+        (Some(old), Some(new)) => comments.replace(old, new),
+        _ => comments.to_owned(),
+    }
+}
+
+/// Hashes that are unsorted or repeated make a difference, because `init` rewrites such a file.
+fn has_same_entries(path: &Path, old: &str, rendered: &str) -> bool {
+    if path.ends_with(MODULE_LOCK_NAME) {
+        return ModuleLock::parse(old).is_ok_and(|old| ModuleLock::parse(rendered) == Ok(old));
+    }
+
+    let tool = parse_header_tool(rendered).unwrap_or_default();
+    let entries = |text| ProviderLocks::parse(text, tool).map(|locks| locks.providers);
+    entries(old).is_ok_and(|old| entries(rendered) == Ok(old))
+}
