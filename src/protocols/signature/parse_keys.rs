@@ -15,6 +15,7 @@
 //!   dropped;
 //! - a revocation moved to a position where a reader would overlook it: it counts anywhere in the
 //!   certificate;
+//! - a first block that the tools skip, before a second one with the revoked key: refused;
 //! - a key of version 3 or older, whose id an attacker can choose: dropped;
 //! - control characters or raw bytes in an error message: errors contain no byte of the text.
 
@@ -32,6 +33,9 @@ use pgp::types::{Mpi, Tag};
 use crate::signature::lenient_key::LenientKey;
 use crate::signature::packet::is_malformed;
 use crate::signature::work_limit::WorkLimit;
+
+/// The start of the first line of an armor block.
+const BEGIN_PREFIX: &str = "-----BEGIN ";
 
 /// The maximum length of a key text. The largest real ones are below 100 KiB.
 const MAX_ARMOR_SIZE: usize = 4 << 20;
@@ -199,6 +203,9 @@ fn has_usable_dsa_numbers(mut numbers: &[u8]) -> bool {
 /// Decodes the first armor block of a text.
 fn dearmor(text: &str) -> Result<Vec<u8>, KeyParseError> {
     let block = normalize_armor(text).ok_or(KeyParseError::NoArmor)?;
+    if may_read_later_block(text) {
+        return Err(KeyParseError::DamagedArmor);
+    }
 
     let mut dearmor = Dearmor::new(block.as_bytes());
     dearmor.read_header().map_err(|_| KeyParseError::DamagedArmor)?;
@@ -211,6 +218,24 @@ fn dearmor(text: &str) -> Result<Vec<u8>, KeyParseError> {
     Ok(packets)
 }
 
+/// Whether the tools may skip the first block of `text`, and read a later one.
+///
+/// They skip a block if one of its headers has no colon, and see only the start of a long line.
+fn may_read_later_block(text: &str) -> bool {
+    const MAX_LINE_LEN: usize = 98;
+
+    let is_begin = |line: &str| line.trim().starts_with(BEGIN_PREFIX);
+    let mut lines = text.lines().skip_while(|line| !is_begin(line));
+    let Some(begin) = lines.next() else { return false };
+    if !lines.clone().any(is_begin) {
+        return false;
+    }
+
+    let has_name = |header: &str| header.find(':').is_some_and(|colon| colon < MAX_LINE_LEN);
+    let mut headers = lines.take_while(|line| !line.trim().is_empty());
+    begin.len() > MAX_LINE_LEN || !headers.all(has_name)
+}
+
 /// Drops the text before the first block, the block's headers, and the whitespace around lines.
 ///
 /// `terraform` and `tofu` trim every line, including Unicode whitespace: one published key has a
@@ -218,7 +243,7 @@ fn dearmor(text: &str) -> Result<Vec<u8>, KeyParseError> {
 /// `Version:1`. The decoder is stricter, so the text is cleaned first.
 fn normalize_armor(text: &str) -> Option<String> {
     let mut lines = text.lines().map(str::trim);
-    let begin = lines.find(|line| line.starts_with("-----BEGIN "))?;
+    let begin = lines.find(|line| line.starts_with(BEGIN_PREFIX))?;
 
     // The headers end at the first empty line (RFC 9580, 6.2), which the decoder needs, too.
     let body = lines.skip_while(|line| !line.is_empty());

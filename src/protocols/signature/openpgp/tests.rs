@@ -1172,3 +1172,24 @@ fn armor_headers_are_no_reason_to_refuse_a_key() {
         assert_eq!(result, Ok(acme.signer()), "{name}");
     }
 }
+
+#[test]
+fn first_of_two_blocks_counts_only_if_the_tools_read_it() {
+    let acme = TestKey::new(1);
+    let armor = acme.block(vec![]).armored().ascii_armor;
+    let with_header = |header: &str| armor.replacen('\n', &format!("\n{header}\n"), 1);
+    let padding = " ".repeat(100);
+
+    for (first, is_read) in [
+        (armor.clone(), true),
+        (with_header(&format!("Comment: {padding}ours")), true),
+        (with_header("Comment: the key of\nour releases"), false),
+        (with_header(&format!("Comment{padding}: ours")), false),
+        (armor.replacen("\n\n", "\n", 1), false),
+        (format!("{padding}{armor}"), false),
+    ] {
+        let result = parse_certificates(&format!("{first}{armor}"), &WorkLimit::default());
+
+        assert_eq!(result.err(), (!is_read).then_some(KeyParseError::DamagedArmor), "{first}");
+    }
+}
