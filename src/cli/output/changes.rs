@@ -55,8 +55,8 @@ struct PackageChange {
 /// The platforms, root modules and number of module calls that a change affects.
 #[derive(Default)]
 struct ChangeLocations {
-    platforms: BTreeSet<Platform>,
-    roots: BTreeSet<String>,
+    /// The platforms in each root module, by its name. A module has no platforms.
+    roots: BTreeMap<Option<String>, BTreeSet<Platform>>,
     calls: usize,
 }
 
@@ -79,8 +79,7 @@ impl PackageChanges {
         };
 
         let locations = self.0.entry(change).or_default();
-        locations.platforms.insert(id.platform.clone());
-        locations.roots.extend(root.clone());
+        locations.roots.entry(root.clone()).or_default().insert(id.platform.clone());
     }
 
     /// Takes `root` out of the lines for locked providers, and drops those that have no other root
@@ -91,7 +90,7 @@ impl PackageChanges {
                 return true;
             }
 
-            locations.roots.retain(|other| Some(other.as_str()) != root);
+            locations.roots.retain(|other, _| other.as_deref() != root);
             !locations.roots.is_empty()
         });
     }
@@ -127,7 +126,7 @@ impl PackageChanges {
 
         let locations = self.0.entry(change).or_default();
         locations.calls += 1;
-        locations.roots.extend(outcome.root.clone());
+        locations.roots.entry(outcome.root.clone()).or_default();
     }
 
     pub(super) fn into_lines(self) -> Vec<String> {
@@ -178,8 +177,9 @@ impl PackageChange {
     /// for this machine's platform, in one root module.
     fn details(&self, locations: &ChangeLocations) -> Vec<String> {
         let mut details = Vec::new();
-        if locations.platforms.iter().any(|platform| *platform != Platform::current()) {
-            let platforms: Vec<_> = locations.platforms.iter().map(ToString::to_string).collect();
+        let platforms: BTreeSet<_> = locations.roots.values().flatten().collect();
+        if platforms.iter().any(|platform| **platform != Platform::current()) {
+            let platforms: Vec<_> = platforms.iter().map(ToString::to_string).collect();
             details.push(platforms.join(", "));
         }
 
@@ -187,11 +187,12 @@ impl PackageChange {
         details.extend(
             (self.action == Action::WouldInstall && !self.is_module).then(|| "cached".to_owned()),
         );
-        match Vec::from_iter(&locations.roots)[..] {
+        let roots: Vec<_> = locations.roots.keys().flatten().collect();
+        match roots[..] {
             // A root module has a name only if the run has several.
             [root] if self.previous.is_some() => details.push(format!("in `{root}`")),
             [_, _, ..] if !self.is_module => {
-                details.push(pluralize(locations.roots.len(), "root module"));
+                details.push(pluralize(roots.len(), "root module"));
             }
             _ => {}
         }

@@ -100,6 +100,20 @@ fn missing_package_changes_no_lock_file_of_its_root_module() {
 }
 
 #[test]
+fn line_of_a_change_names_no_platform_of_a_failed_root_module() {
+    let fixture = monorepo("terraform");
+    fixture.cx.write("app/provender.hcl", format!("platforms = [\"{LINUX}\", \"{MACOS}\"]\n"));
+    fixture.cx.write("other/provender.hcl", format!("platforms = [\"{LINUX}\"]\n"));
+    fixture.registry.fault(&paths::archive(NET, "1.1.0", LINUX), Fault::status(400));
+
+    let outcome = run_line(&fixture, "lock --recursive --upgrade").expect_code(exit_code::REMOTE);
+
+    let changes: Vec<_> = outcome.stderr.lines().filter(|line| line.starts_with('~')).collect();
+    assert_eq!(changes.len(), 1, "{outcome}");
+    assert!(!changes[0].contains(MACOS), "{outcome}");
+}
+
+#[test]
 fn failed_first_lock_names_every_missing_package_and_writes_nothing() {
     let mut fixture = monorepo("terraform");
     fixture.cx.write("new/main.tf", fixture.cx.read("app/main.tf"));
