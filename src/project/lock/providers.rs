@@ -411,7 +411,10 @@ impl<'a> LockRun<'a, '_> {
                     .warn();
                 record_skipped(state, id);
             }
-            PackageMatch::Refused => state.record_failure(id, contradiction_error(state, id)),
+            PackageMatch::Refused => {
+                let problem = "the mirror's package is not one of the archives in the lock file";
+                state.record_failure(id, untrusted_mirror_error(state, id, problem));
+            }
         }
     }
 
@@ -501,15 +504,20 @@ impl<'a> LockRun<'a, '_> {
             }
 
             let update = state.hash_rules(self.command, &id).apply(&hashed);
-            if update.package == PackageMatch::Believed
-                && self.options.write_mode == WriteMode::Write
-            {
-                warn_about_believed_mirror(&id, owners, locked);
-            } else if coverage == LockCoverage::Unknown {
+            let is_from_mirror = update.package == PackageMatch::Believed;
+            if coverage != LockCoverage::PlatformNotLocked {
+                if is_from_mirror {
+                    let problem = "the mirror's package matches no locked hash, and may have replaced a locked package that the mirror lacks";
+                    state.record_failure(&id, untrusted_mirror_error(state, &id, problem));
+                    continue;
+                }
+
                 let reason = owners.describe_unknown();
                 hint!("could not compare {id} with the locked hashes, because {reason}")
                     .and(hint!("run ", Suggestion::VerifyPublished, " before you commit its hash"))
                     .warn();
+            } else if is_from_mirror && self.options.write_mode == WriteMode::Write {
+                warn_about_believed_mirror(&id);
             }
             self.record_hashes(state, &id, &hashed, update.added);
         }
@@ -585,19 +593,12 @@ fn record_skipped(state: &LockingState<'_>, id: &PackageId) {
     state.record(PackageOutcome::new(id.clone(), Action::Skipped, None, None), None);
 }
 
-/// Warns that an entry gains the hash of a mirror's package, which matches none of the `locked`
-/// hashes.
+/// Warns that an entry gains the hash of a mirror's package, which matches no locked hash.
 ///
 /// The warning never calls the platform new. A mirror can hide a replacement by offering the locked
 /// package under another platform.
-fn warn_about_believed_mirror(id: &PackageId, owners: &HashOwners, locked: &[PackageHash]) {
-    let mut warning = hint!("believed the mirror for {id}, which matches no locked hash");
-    if !owners.unowned(locked).is_empty() {
-        warning = warning.and(
-            "it may have replaced a locked package, because a locked hash belongs to none of the mirror's packages",
-        );
-    }
-
+fn warn_about_believed_mirror(id: &PackageId) {
+    let warning = hint!("believed the mirror for {id}, which matches no locked hash");
     warning.and(registry_check_hint()).warn();
 }
 
@@ -626,8 +627,9 @@ fn check_coverage(
     }
 }
 
-/// The error for a mirror's package that the locked checksums exclude (promise 3).
-fn contradiction_error(state: &LockingState<'_>, id: &PackageId) -> Diagnostic {
+/// The error for a package that a mirror may add to the entry only if the user names that mirror
+/// (promise 3).
+fn untrusted_mirror_error(state: &LockingState<'_>, id: &PackageId, problem: &str) -> Diagnostic {
     let mirror_option = state.root.mirror_option.cloned();
     let command = Suggestion::LockFromMirror {
         provider: id.addr.to_string(),
@@ -636,7 +638,7 @@ fn contradiction_error(state: &LockingState<'_>, id: &PackageId) -> Diagnostic {
     };
 
     let error = ErrorKind::Verification
-        .error("the mirror's package is not one of the archives in the lock file")
+        .error(problem)
         .hint(
             "the package may be forged; if you can reach its registry, lock it with `--no-mirror`",
         )

@@ -12,7 +12,7 @@
 //!    package that it delivers, and to an entry with checksums only the `h1:` of its directory
 //!    (promise 3).
 //! 5. That package must match the entry. Only `lock` may add another one, with a warning, to an
-//!    entry without checksums.
+//!    entry without checksums, and only if the mirror has every package that is locked.
 //! 6. An entry is complete if it has the `h1:` of each requested platform and, from a registry,
 //!    every `zh:` that `init` would lock.
 //! 7. `lock --check` demands only that, and `install` leaves a complete entry alone.
@@ -104,7 +104,8 @@ pub(crate) enum PackageMatch {
     /// The package matches no locked hash, but comes from a registry or a trusted mirror. The
     /// caller must check that it has not replaced a locked package.
     Unmatched,
-    /// Like [`Self::Unmatched`], for any other mirror. The caller must also warn.
+    /// Like [`Self::Unmatched`], for any other mirror. The caller must also check that the mirror
+    /// has the package of every locked hash, and warn.
     Believed,
     /// The package adds nothing, although `lock` would accept it.
     NeedsLock,

@@ -91,7 +91,6 @@ fn lock_warns_when_it_believes_a_mirror() {
     let outcome = run_line(&fixture, &format!("lock {options}")).expect_code(0);
 
     assert!(outcome.stderr.contains("warning: believed the mirror"), "{outcome}");
-    assert!(!outcome.stderr.contains("may have replaced"), "{outcome}");
     assert_ne!(fixture.cx.read(LOCK), before);
     assert_eq!(remove_hashes(&fixture, &fixture.registry.h1("acme/net", "1.0.0", MACOS)), before);
 }

@@ -100,27 +100,37 @@ fn platform_is_added_to_an_honest_entry_without_a_warning() {
 }
 
 #[test]
-fn mirror_that_lacks_the_locked_platform_adds_the_hash_with_a_warning() {
+fn mirror_that_lacks_the_locked_platform_has_to_be_named() {
     let fixture = locked(net_for_two_platforms(), &["h1:"]);
+    let before = fixture.lock_file();
     let address = format!("{HOST}/acme/net");
     fixture.run(["mirror", "--to", "mirror", "--platform", MACOS, &address]).expect_code(0);
+    let hinted = format!("providers lock -fs-mirror=mirror -platform={MACOS} {address}");
 
-    let outcome = fixture.run(["lock", "--mirror", "mirror", "--platform", MACOS]).expect_code(0);
+    fixture
+        .run(["lock", "--mirror", "mirror", "--platform", MACOS])
+        .expect_failure(exit_code::VERIFICATION, &format!("`provender {hinted}`"));
+    assert_eq!(fixture.lock_file(), before);
 
-    assert!(outcome.stderr.contains("warning: believed the mirror"), "{outcome}");
+    fixture.cx.run(hinted.split(' ')).expect_code(0);
     assert!(fixture.cx.read(LOCK_FILE).contains(&fixture.registry.h1("acme/net", "1.0.0", MACOS)));
 }
 
 #[test]
-fn mirror_that_replaces_a_locked_package_gets_a_stronger_warning() {
+fn mirror_that_replaces_a_locked_package_is_refused() {
     let mut fixture = locked(net_for_two_platforms(), &["h1:"]);
+    let before = fixture.lock_file();
     let plugin = format!("mirror/{HOST}/acme/net/1.0.0/{LINUX}/terraform-provider-net");
     fixture.cx.write(&plugin, "another program");
     fixture.methods(&fixture.filesystem_mirror(""));
 
-    let outcome = lock(&fixture, LINUX).expect_code(0);
+    for option in ["--quiet", "--upgrade", "--check"] {
+        fixture
+            .run(["lock", "--no-cache", "--platform", LINUX, option])
+            .expect_failure(exit_code::VERIFICATION, "may have replaced a locked package");
 
-    assert!(outcome.stderr.contains("it may have replaced a locked package"), "{outcome}");
+        assert_eq!(fixture.lock_file(), before, "{option}");
+    }
 }
 
 #[test]
