@@ -248,7 +248,6 @@ impl RunContext<'_> {
         self.shared.revocations.extend(self.signer_files(None).read_revoked()?);
 
         let environment = self.environment;
-        let working_dir = &self.settings.working_dir;
         let credentials = Arc::new(credentials);
         let discovery = self.discovery(tool, &http, &config, Arc::clone(&credentials));
         let cache_limitation = if self.is_online() {
@@ -281,7 +280,7 @@ impl RunContext<'_> {
             mirrors: Arc::clone(&self.shared.mirrors),
             checkout: self.settings.checkout.clone(),
             plugin_dirs: plugin_dirs(environment),
-            implied_dirs: PackageSources::implied_dirs(&config, tool, environment, working_dir),
+            implied_dirs: PackageSources::implied_dirs(&config, tool, environment, &self.start_dir),
             config,
         })
     }

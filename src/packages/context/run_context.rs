@@ -38,6 +38,8 @@ pub struct RunContext<'e> {
 
     /// Base of the relative paths in arguments, and the directory of the root module.
     pub dir: PathBuf,
+    /// Where the tool would be started, which is where it looks for `terraform.d/plugins`.
+    pub start_dir: PathBuf,
     pub tool: Tool,
     tool_choice: ToolChoice,
     pub project: ProjectSettings,
@@ -105,6 +107,7 @@ impl<'e> RunContext<'e> {
             cache_dirs: OnceLock::new(),
             shared: Arc::new(shared),
             dir,
+            start_dir: working_dir.to_owned(),
             settings: Arc::new(settings),
         };
 

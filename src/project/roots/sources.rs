@@ -1,6 +1,6 @@
 //! The package sources of several root modules. Root modules with equal settings share sources.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -14,6 +14,7 @@ use provender_packages::cache::PackageCache;
 use provender_packages::context::{Clients, FetchRules, IgnoredSettings, RunContext, SourceKind};
 use provender_packages::provider::{ProviderDownloader, ReleasePolicy};
 use provender_packages::report::Reporter;
+use provender_settings::{InstallationMethodKind, implied_mirror_dirs};
 
 use crate::{ConfiguredRoot, NamedRoot, SourceId};
 
@@ -41,6 +42,7 @@ struct SourceKey {
     policy: *const ReleasePolicy,
     /// The base of relative paths.
     dir: PathBuf,
+    implied_dirs: Vec<PathBuf>,
     backend_host: Option<Hostname>,
 }
 
@@ -53,9 +55,6 @@ impl SourcePool {
         roots: impl IntoIterator<Item = (&'d Path, Tool)>,
         fetch_rules: FetchRules<'_>,
     ) -> Result<Self, Diagnostic> {
-        let has_relative_plugin_dir = plugin_dirs(context.environment)
-            .is_ok_and(|dirs| dirs.iter().any(|dir| dir.is_relative()));
-
         let roots: Vec<_> = roots.into_iter().collect();
         let environment = context.environment;
         let find_host = if fetch_rules.ignored_settings == IgnoredSettings::FromCheckout {
@@ -67,16 +66,31 @@ impl SourcePool {
 
         let mut sources = Self { clients: Vec::new(), roots: Vec::new() };
         let mut keys = Vec::new();
+        let mut has_relative_paths = BTreeMap::new();
         for ((dir, tool), backend_host) in roots.into_iter().zip(hosts) {
             let context = context.for_root(dir, ToolChoice { tool, ..context.tool_choice() })?;
             let mut context = context.with_backend_host(backend_host.clone());
             let kind = context.source_kind(fetch_rules)?;
-            if has_relative_plugin_dir && kind == SourceKind::InstallationMethods {
+
+            // Each root module gets the local packages that a run in its directory would find.
+            if dir != context.dir {
+                context.start_dir = dir.to_owned();
+            }
+            if kind == SourceKind::InstallationMethods
+                && *has_relative_paths.entry(tool).or_insert_with(|| has_relative_mirror(&context))
+            {
                 context = context.with_dir(dir);
             }
 
             let policy = Arc::as_ptr(&context.policy());
-            let key = SourceKey { tool, kind, policy, dir: context.dir.clone(), backend_host };
+            let key = SourceKey {
+                tool,
+                kind,
+                policy,
+                dir: context.dir.clone(),
+                implied_dirs: implied_mirror_dirs(tool, environment, &context.start_dir),
+                backend_host,
+            };
             let index = keys.iter().position(|known| *known == key).unwrap_or(keys.len());
             if index == keys.len() {
                 keys.push(key);
@@ -123,4 +137,18 @@ impl SourcePool {
     ) -> ProviderDownloader<'r> {
         self.clients[0].downloader(reporter, cache)
     }
+}
+
+/// Whether a `-plugin-dir` or a `filesystem_mirror` has a relative path.
+fn has_relative_mirror(context: &RunContext<'_>) -> bool {
+    let mut dirs = plugin_dirs(context.environment).unwrap_or_default();
+
+    let blocks = context.cli_config().provider_installations;
+    for method in blocks.iter().take(1).flat_map(|block| &block.methods) {
+        if let InstallationMethodKind::FilesystemMirror { path } = &method.kind {
+            dirs.push(path.clone());
+        }
+    }
+
+    dirs.iter().any(|dir| dir.is_relative())
 }

@@ -602,3 +602,31 @@ fn directory_with_only_tests_is_a_root_module_for_terraform() {
     recursive(&fixture, ["--locked"]).expect_code(0);
     assert!(fixture.cx.work_dir().join(".terraform/providers").is_dir());
 }
+
+#[test]
+fn each_root_module_gets_the_packages_of_its_own_local_mirror() {
+    let relative_mirror = "filesystem_mirror { path = \"vendor\" }";
+
+    for (dir, methods) in [("terraform.d/plugins", None), ("vendor", Some(relative_mirror))] {
+        let mut fixture = Fixture::standard();
+        if let Some(methods) = methods {
+            fixture.methods(methods);
+        }
+
+        // The directory in which the command starts has a package, too.
+        let plugin = format!("{dir}/{HOST}/acme/net/1.0.0/{LINUX}/terraform-provider-net");
+        fixture.cx.write(&plugin, "top");
+        for root in ["a", "b"] {
+            fixture.root_in(root, [("acme/net", "1.0.0")]);
+            fixture.cx.write(&format!("{root}/{plugin}"), root);
+        }
+
+        fixture.install(["--recursive"]).expect_code(0);
+        fixture.run(["lock", "--recursive", "--check", "--platform", LINUX]).expect_code(0);
+
+        for root in ["a", "b"] {
+            let installed = fixture.installed_in(root, "1.0.0", "terraform-provider-net");
+            assert_eq!(fs::read_to_string(installed).unwrap(), root, "{dir}");
+        }
+    }
+}
