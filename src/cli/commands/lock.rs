@@ -35,7 +35,7 @@ pub(crate) struct LockArgs {
     #[arg(long)]
     pub(crate) upgrade: bool,
 
-    /// Let a provider go back to an older version, if its constraints allow no other
+    /// Let a provider or a module go back to an older version, if no other is allowed and available
     #[arg(long, conflicts_with = "like_tool", hide_short_help = true)]
     pub(crate) allow_downgrade: bool,
 

@@ -424,13 +424,7 @@ impl ExpectedModule {
         let identity = PackageIdentity::Commit(commit.clone());
         match self.0.iter().find(|locked| locked.identity != identity) {
             None => Ok(()),
-            Some(locked) => Err(Box::new(ModuleMismatch {
-                locked: locked.clone(),
-                identity: Some(identity),
-                hash: None,
-                is_checkout: false,
-                new_registry: None,
-            })),
+            Some(locked) => Err(Box::new(ModuleMismatch::new(locked, Some(&identity), None))),
         }
     }
 

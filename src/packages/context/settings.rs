@@ -83,6 +83,8 @@ pub struct Settings {
     pub project_files: ProjectFiles,
     /// The tool for root modules that do not indicate one.
     pub default_tool: ToolChoice,
+    /// Whether the command line has `--tool`.
+    pub has_tool_option: bool,
     /// The second tool of `--tool both`.
     pub second_tool: Option<Tool>,
 
@@ -151,6 +153,7 @@ impl Settings {
         Ok(Self {
             checkout: UntrustedDirs::from_working_dirs(&working_dirs, home.as_deref()),
             default_tool: default_tool(options, environment, project)?,
+            has_tool_option: !options.tools.is_empty(),
             second_tool: options.tools.get(1).copied(),
             is_recursive: is_recursive(options, project)?,
             has_recursive_option: options.recursion == Recursion::On,

@@ -63,6 +63,16 @@ impl ModuleJob {
         }
     }
 
+    /// The same job, which keeps the `installed` version if it can, or else its major version.
+    #[must_use]
+    pub fn preferring(self, installed: &ModuleVersion) -> Self {
+        Self {
+            preferred: Some(installed.clone()),
+            preferred_major: Some(installed.clone()),
+            ..self
+        }
+    }
+
     /// The version of the [`Self::previous`] entry.
     pub(crate) fn previous_version(&self) -> Option<&ModuleVersion> {
         self.previous.as_ref()?.version.as_ref()

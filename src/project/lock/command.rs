@@ -5,13 +5,13 @@ use std::collections::BTreeSet;
 use serde::Serialize;
 
 use provender_foundation::address::{ModuleRequest, ProviderAddr, RepositoryTemplate};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ReasonKind, Suggestion, hint};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
 use provender_packages::context::{FetchRules, RunContext, SourceChoice};
 use provender_packages::report::WriteMode;
 
 use crate::lock::request::{LockOptions, LockRequest};
 use crate::lock::run::lock_roots;
-use crate::resolve::{ModuleSelector, RejectedVersions, UnusedEntries};
+use crate::resolve::{ModuleSelector, RejectedVersions, UnusedEntries, as_downgrade};
 use crate::roots::{
     DependencyScope, HashCommand, RunSummary, SearchMode, SelectedRoots, explain_other_tool,
     reject_directories, update_copies,
@@ -25,7 +25,7 @@ pub struct LockSelection<'a> {
     pub scope: DependencyScope,
     /// `--upgrade`: selects the newest versions that the constraints allow.
     pub is_upgrade: bool,
-    /// `--allow-downgrade`: a provider gets an older version if its constraints need one.
+    /// `--allow-downgrade`: a provider or a module gets an older version if no other is possible.
     pub allows_downgrade: bool,
     pub rules: LockRules<'a>,
 }
@@ -117,7 +117,14 @@ pub async fn lock(
             let sources =
                 oci_mirror.map_or(SourceChoice::MirrorOrRegistries, SourceChoice::OciMirror);
             let works_from_cache = oci_mirror.is_none();
-            (FetchRules { sources, works_from_cache, ..FetchRules::RESOLVE }, UnusedEntries::Ignore)
+
+            // The tools' command has no `--tool`, so that option asks for a whole move.
+            let unused = if context.settings.has_tool_option {
+                UnusedEntries::Ignore
+            } else {
+                UnusedEntries::KeepForBothTools
+            };
+            (FetchRules { sources, works_from_cache, ..FetchRules::RESOLVE }, unused)
         }
     };
     let mode = SearchMode::strict_if(options.is_check);
@@ -184,8 +191,7 @@ pub async fn lock(
 fn explain_downgrades(roots: &mut RunSummary) {
     let errors = roots.roots.iter_mut().flat_map(|root| &mut root.summary.failures);
     for error in errors.filter(|error| error.is_outdated_lock()) {
-        let reason = error.reason().map(|reason| ReasonKind::Downgrade.with(reason.facts.clone()));
-        *error = error.clone().with_reason(reason);
+        *error = as_downgrade(error.clone());
     }
 }
 

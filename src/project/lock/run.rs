@@ -74,7 +74,7 @@ pub(super) async fn lock_roots(
     // Skip the warning after a passed check, which should not start git, and when imitating the
     // tools' `providers lock`, which does not warn.
     let is_passed_check = request.options.is_check && summary.error_kind().is_none();
-    if !is_passed_check && request.unused_entries != UnusedEntries::Ignore {
+    if !is_passed_check && !request.unused_entries.are_ignored() {
         warn_about_ignored_lock_files(&needed).await;
     }
 
@@ -149,7 +149,7 @@ fn providers_to_lock(resolved: &ResolvedRoot, request: &LockRequest<'_>) -> Prov
     for (addr, _) in resolved.unselectable_providers() {
         constraints.remove(&addr);
     }
-    if request.unused_entries == UnusedEntries::Ignore {
+    if request.unused_entries.are_ignored() {
         // The tools' `providers lock` does not read the state.
         constraints.retain(|addr, _| !resolved.required().state_only.contains(addr));
     }
@@ -169,7 +169,11 @@ fn plan<'r>(
     let keep = ToleratedFailures::default();
     if !locks_everything(&resolved, request) {
         let has_named_provider = !resolved.constraints().is_empty();
-        let plan = LockPlan::new(root, resolved, UnusedEntries::Ignore, &keep, options);
+        let unused = match request.unused_entries {
+            UnusedEntries::RemoveIfSafe | UnusedEntries::Remove => UnusedEntries::Ignore,
+            ignored @ (UnusedEntries::Ignore | UnusedEntries::KeepForBothTools) => ignored,
+        };
+        let plan = LockPlan::new(root, resolved, unused, &keep, options);
         if has_named_provider && let Some(error) = plan.state.resolved.blocked_move_error() {
             plan.state.fail(error);
         }

@@ -15,6 +15,7 @@
 
 mod conflict;
 mod diff;
+mod downgrade;
 mod driver;
 mod loader;
 mod module_selector;
@@ -34,10 +35,12 @@ pub(crate) use conflict::{
 };
 pub use diff::UnusedEntries;
 pub(crate) use diff::{KeptProviders, LockDiff, ModuleChange, ProviderChange};
+pub(crate) use downgrade::as_downgrade;
 pub(crate) use driver::{Batch, RootBatcher};
 pub use loader::{CachedPackageLoader, LoadedPackage, PackageLoader};
 pub(crate) use module_selector::ModuleSelector;
 pub use modules::ModuleReadOptions;
+pub(crate) use old_entry::names_release;
 pub use options::ModuleReadMode;
 pub(crate) use options::ResolveOptions;
 pub(crate) use overrides::{RejectedVersions, UnlockedDependencies, VersionOverrides};

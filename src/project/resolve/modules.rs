@@ -17,18 +17,19 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs;
 use provender_foundation::version::ModuleVersion;
 use provender_packages::module::{
-    FetchedModulePackage, ModuleInstallError, ModuleJob, ModuleRecord, ModuleResolver,
-    ModuleVisitor, ModulesDir, ModulesManifest, ResolvedModuleJob, UnverifiedModule, VisitDriver,
-    check_directory, check_downloaded, check_files, find_counterpart_entry, find_entry_of_source,
-    find_lock_entry, pins_package, prerelease_syntax, visit_modules,
+    FetchedModulePackage, ModuleInstallError, ModuleJob, ModuleRecord, ModuleVisitor, ModulesDir,
+    ModulesManifest, ResolvedModuleJob, UnverifiedModule, VisitDriver, check_directory,
+    check_downloaded, check_files, find_counterpart_entry, find_entry_of_source, find_lock_entry,
+    pins_package, prerelease_syntax, visit_modules,
 };
 use provender_packages::report::WarningMode;
 use provender_protocols::git::CommitScope;
 
+use crate::resolve::downgrade::{LackingSource, unavailable_error};
 use crate::resolve::loader::PackageLoader;
 use crate::resolve::old_entry::OldEntry;
 use crate::resolve::options::ModuleReadMode;
-use crate::resolve::overrides::VersionOverrides;
+use crate::resolve::overrides::{RejectedVersions, VersionOverrides};
 use crate::resolve::parsed_root::ParsedRoot;
 use crate::resolve::resolved::{CallPackage, LoadedLocks, ResolvedCall, ResolvedRoot};
 use crate::roots::{ConfigRequirements, DependencyScope};
@@ -121,11 +122,7 @@ impl<'r> ModuleReadOptions<'r> {
         let mut results = Vec::new();
         for (job, loaded) in self.loader.load(calls).await {
             let result = match loaded {
-                Ok(Some(package)) => {
-                    hash_module(self.loader.resolver(), &job, package, old_entry(&job))
-                        .await
-                        .map(Some)
-                }
+                Ok(Some(package)) => hash_module(&job, package, old_entry(&job)).await.map(Some),
                 Ok(None) => Ok(None),
                 Err(error) => Err(error),
             };
@@ -235,6 +232,10 @@ impl<'t> ModuleTree<'t> {
             return Some(job);
         }
 
+        if let Some(installed) = self.manifest.counterpart_version(&call) {
+            return Some(ModuleJob::new(call, None).preferring(installed));
+        }
+
         let Some(record) = self.usable_record(&call).cloned() else {
             let old = self.locks.module(&call.key).filter(|old| old.source == call.source.id());
             let preferred_major = old.and_then(|old| old.version.clone());
@@ -284,12 +285,52 @@ impl<'t> ModuleTree<'t> {
         newest.cmp_precedence(installed).is_gt().then(|| newest.clone())
     }
 
+    /// Fails if `job` has selected a version below a locked one that could stay.
+    async fn refuse_downgrade(&self, job: &ModuleJob) -> Result<(), Diagnostic> {
+        let writes_lock = matches!(
+            self.reading.files,
+            ModuleReadMode::Packages | ModuleReadMode::ChangedPackages
+        );
+        if !writes_lock || self.overrides.rejected_versions == RejectedVersions::RaiseOrLower {
+            return Ok(());
+        }
+
+        let call = &job.call;
+        let (ModuleSource::Registry(module), Some(previous)) = (&call.source, &job.previous) else {
+            return Ok(());
+        };
+        let (Some(locked), Some(selected)) = (&previous.version, &job.version) else {
+            return Ok(());
+        };
+        if selected.cmp_precedence(locked).is_ge() {
+            return Ok(());
+        }
+
+        let resolver = self.reading.loader.resolver();
+        let is_allowed = call.constraints.as_ref().is_none_or(|allowed| allowed.allows(locked))
+            && resolver.policy.rules.check_module(&module.addr, locked).is_ok();
+        if !is_allowed || resolver.mirror_denial(call, Some(locked)).await.is_some() {
+            return Ok(());
+        }
+
+        let source = if previous.source != call.source.id() {
+            LackingSource::NewTool(self.root.tool)
+        } else if resolver.registry_mirror(&module.addr).is_some() {
+            LackingSource::Mirror
+        } else {
+            LackingSource::Registry
+        };
+        Err(unavailable_error(&module.addr, locked, selected, source))
+    }
+
     fn add_call(&mut self, job: ModuleJob, package: CallPackage) {
         let ModuleJob { call, version, locked, .. } = job;
         let locked_commit = locked.and_then(|locked| locked.identity.commit().cloned());
 
         let record = self.manifest.records.get(&call.key);
-        let record = record.filter(|record| record.source == call.written_source().to_string());
+        let record = record.filter(|record| {
+            record.source == call.written_source().to_string() || record.is_counterpart_of(&call)
+        });
         let installed = record.and_then(|record| record.version.clone());
 
         // With another package, `init` also selects the modules below it again (facts/modules 3).
@@ -389,6 +430,10 @@ impl ModuleVisitor for ModuleTrees<'_, '_> {
         if let Ok(tree) = &mut self.trees[job.tree_index] {
             let key = job.call.key.clone();
             let newer = tree.find_newer_version(&job).await;
+            let result = match tree.refuse_downgrade(&job).await {
+                Ok(()) => result,
+                Err(error) => Err(ModuleInstallError::Call(error)),
+            };
 
             tree.record(job, result);
             tree.calls.entry(key).and_modify(|called| called.newer = newer);
@@ -399,7 +444,6 @@ impl ModuleVisitor for ModuleTrees<'_, '_> {
 /// Hashes the package of a call. If the call is locked, or selects a locked release again, it has
 /// to be the locked package.
 async fn hash_module(
-    resolver: &ModuleResolver,
     job: &ModuleJob,
     FetchedModulePackage { downloaded, subdir }: FetchedModulePackage,
     old: Option<OldEntry<'_>>,
@@ -410,12 +454,8 @@ async fn hash_module(
     let old = old.filter(|old| !old.is_counterpart);
 
     let mut locked = job.locked.clone();
-    if let Some(old) = old {
-        let entry = old.entry_for(job);
-        let has_changed = check_downloaded(&downloaded, hashes, &entry).is_err();
-        if Box::pin(old.is_binding(resolver, job, has_changed)).await? {
-            locked = Some(entry);
-        }
+    if let Some(old) = old.filter(|old| old.is_binding(job)) {
+        locked = Some(old.entry_for(job));
     }
 
     if let Some(locked) = &mut locked {
@@ -437,14 +477,19 @@ async fn hash_module(
         check_directory(&locked, &directory)?;
         locked
     } else {
+        let may_be_packed = job.version.is_some() && downloaded.identity.commit().is_some();
         let new = LockedModule {
             source: job.call.source.id(),
             version: job.version.clone(),
             identity: downloaded.identity.clone(),
             hash: hashes.for_package(&downloaded.identity).clone(),
+            exact_hash: may_be_packed.then(|| hashes.exact().clone()),
             directory,
         };
+
+        // A named module gets the new archive in any case, since the hash does not cover modes.
         let old = old
+            .filter(|old| !old.is_named)
             .map(|old| old.entry_for(job))
             .filter(|old| is_equivalent(old, &job.call, &new, &downloaded, hashes));
         old.unwrap_or(new)

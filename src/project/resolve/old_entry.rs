@@ -1,13 +1,12 @@
 //! Decides whether a module that is selected again may get other content than the module lock has.
 //!
 //! A release may only if the user names the module (promise 4). A release is a registry version, or
-//! a git tag that contains three numbers joined by dots. All other sources are expected to move.
+//! a git `ref` that contains three numbers joined by dots. The name alone decides, since a publisher
+//! can replace a tag with a branch. All other sources are expected to move.
 
 use provender_configuration::lockfile::{LockedModule, ModuleLock};
 use provender_foundation::version::ModuleVersion;
-use provender_packages::module::{
-    GitModule, ModuleInstallError, ModuleJob, ModuleResolver, RefsCache, find_counterpart_entry,
-};
+use provender_packages::module::{GitModule, ModuleJob, find_counterpart_entry};
 
 use crate::resolve::options::ModuleReadMode;
 use crate::resolve::overrides::VersionOverrides;
@@ -18,7 +17,7 @@ use crate::resolve::overrides::VersionOverrides;
 pub(super) struct OldEntry<'l> {
     entry: &'l LockedModule,
     /// Whether the user has named the module, and so accepts other content.
-    is_named: bool,
+    pub(super) is_named: bool,
     /// Whether the entry is in the other tool's registry, so that the call needs a new one.
     pub(super) is_counterpart: bool,
 }
@@ -68,33 +67,12 @@ impl<'l> OldEntry<'l> {
     }
 
     /// Whether the package of `job` has to match this entry.
-    ///
-    /// Fails if the refs of a repository cannot be listed. They are only needed if the package
-    /// `has_changed`.
-    pub(super) async fn is_binding(
-        self,
-        resolver: &ModuleResolver,
-        job: &ModuleJob,
-        has_changed: bool,
-    ) -> Result<bool, ModuleInstallError> {
-        if self.is_named {
-            return Ok(false);
-        }
-        let Some(module) = GitModule::from_call(&job.call) else {
-            return Ok(self.entry.version.is_some());
+    pub(super) fn is_binding(self, job: &ModuleJob) -> bool {
+        let is_release = match GitModule::from_call(&job.call) {
+            Some(module) => names_release(module.reference()),
+            None => self.entry.version.is_some(),
         };
-
-        if !has_three_numbers(module.reference()) {
-            return Ok(false);
-        }
-        if !has_changed || resolver.is_offline() {
-            return Ok(true);
-        }
-
-        // A branch may have a version in its name, too, such as `release/1.2.3`.
-        let refs = RefsCache::default().get(resolver, &module).await;
-        let refs = refs.map_err(ModuleInstallError::Call)?;
-        Ok(module.branch_head(&refs).is_none())
+        is_release && !self.is_named
     }
 }
 
@@ -108,7 +86,7 @@ fn is_same_release(locked: Option<&ModuleVersion>, selected: Option<&ModuleVersi
 }
 
 /// Whether a git ref contains three numbers that are joined by dots, whatever surrounds them.
-fn has_three_numbers(reference: &str) -> bool {
+pub(crate) fn names_release(reference: &str) -> bool {
     let is_digit = |c: char| c.is_ascii_digit();
     let is_number = |text: &str| !text.is_empty() && text.chars().all(is_digit);
 
@@ -125,10 +103,10 @@ mod tests {
     #[test]
     fn release_tag_has_three_numbers_anywhere() {
         for tag in ["1.2.3", "v.1.2.3", "vpc1.2.3", "v1.2.3.RELEASE", "1.2.3/v2", "2026.01.02-a"] {
-            assert!(has_three_numbers(tag), "{tag}");
+            assert!(names_release(tag), "{tag}");
         }
         for tag in ["", "main", "v1", "v1.2", "1.2.x", "1..3", "1.2-3.4", "v.1.2"] {
-            assert!(!has_three_numbers(tag), "{tag}");
+            assert!(!names_release(tag), "{tag}");
         }
     }
 }

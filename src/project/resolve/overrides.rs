@@ -30,7 +30,8 @@ pub(crate) enum RejectedVersions {
     Refuse,
     /// The provider gets a newer version, within the same major version if possible.
     Raise,
-    /// Like `Raise`, but the provider gets an older version if no newer version fits.
+    /// Like `Raise`, but the provider gets an older version if no newer version fits. A provider or
+    /// a module also does if its source has only older ones.
     RaiseOrLower,
 }
 

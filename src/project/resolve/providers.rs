@@ -14,7 +14,8 @@ use provender_foundation::diagnostic::{
 };
 use provender_foundation::version::{Prereleases, Version, VersionConstraints};
 use provender_packages::provider::{
-    SourceError, VersionCandidates, VersionChoice, report_registry_warnings, versions_error,
+    MirrorUse, SourceError, VersionCandidates, VersionChoice, report_registry_warnings,
+    versions_error,
 };
 use provender_packages::report::{outdated_lock_error, provider_span, update_locks_hint};
 use provender_protocols::registry::AvailableVersions;
@@ -22,6 +23,7 @@ use provender_settings::ReleaseRules;
 
 use crate::resolve::conflict::{contradiction_error, explain_conflict, explain_missing};
 use crate::resolve::diff::ProviderChange;
+use crate::resolve::downgrade::{LackingSource, as_downgrade, unavailable_error};
 use crate::resolve::overrides::{RejectedVersions, VersionOverrides};
 use crate::resolve::resolved::{ProviderConstraints, ResolvedRoot, SelectedProviders};
 use crate::roots::{ConfiguredRoot, SourceId, UnresolvedConfig};
@@ -90,7 +92,8 @@ impl ProviderSelection<'_> {
             // A missing module may have constraints of its own, so locked versions stay then.
             let is_unpinned = self.overrides.unpins_provider(addr) && !required.lacks_constraints();
             let may_move = is_unpinned && self.may_upgrade(addr);
-            let (kept, nearest) = match self.resolved.locks.locked_version(addr) {
+            let locked_by_tool = self.resolved.locks.locked_version(addr);
+            let (kept, nearest) = match locked_by_tool {
                 Some(LockedVersion::Own(version)) if !may_move => (Some(version), None),
                 Some(LockedVersion::OtherTool(version)) if !may_move => (None, Some(version)),
                 Some(_) | None => (None, None),
@@ -123,6 +126,7 @@ impl ProviderSelection<'_> {
                 graph: &required.graph,
                 locked: locked_version(addr, constraints, locked, rules),
                 previous,
+                is_from_other_tool: matches!(locked_by_tool, Some(LockedVersion::OtherTool(_))),
                 rejected,
                 nearest,
                 policy,
@@ -166,6 +170,8 @@ struct VersionQuery<'r> {
     locked: Result<Option<Version>, Diagnostic>,
     /// The version that is locked now, whether it stays or not.
     previous: Option<&'r Version>,
+    /// Whether `previous` is locked for the other tool.
+    is_from_other_tool: bool,
     /// The locked version, if it no longer fits and `policy` lets another one replace it.
     rejected: Option<&'r Version>,
     /// The version that is locked for the other tool, if it is to stay.
@@ -327,9 +333,8 @@ async fn select_for_provider<'r>(
 
             let mut selected = SelectedVersions::new();
             for query in queries {
-                let version = query.select(&available).await;
-                if let Ok(version) = &version {
-                    warn_about_downgrade(&query, version);
+                let version = query.select_without_downgrade(&available).await;
+                if version.is_ok() {
                     warn_about_unchecked_replacement(&query);
                 }
 
@@ -367,25 +372,6 @@ async fn warn_about_held_version(query: &VersionQuery<'_>) {
         .warn();
 }
 
-/// Warns if a root module goes back to an older release, because the registry withdrew or hid the
-/// newer one.
-fn warn_about_downgrade(query: &VersionQuery<'_>, selected: &Version) {
-    let rules = &query.root.source.policy().rules;
-    let is_allowed = |version: &&Version| {
-        query.constraints.allows(version, Prereleases::ExactOnly)
-            && rules.check_provider(query.addr, version).is_ok()
-    };
-
-    if let Some(previous) = query.previous.filter(is_allowed)
-        && selected < previous
-    {
-        tracing::warn!(
-            "`{}` is downgraded from {previous} to {selected}, because the locked version is no longer available",
-            query.addr
-        );
-    }
-}
-
 /// Warns if a locked version is replaced although some constraints are unknown. The text names no
 /// version or root module, so that it is printed once for each provider.
 fn warn_about_unchecked_replacement(query: &VersionQuery<'_>) {
@@ -398,6 +384,53 @@ fn warn_about_unchecked_replacement(query: &VersionQuery<'_>) {
 }
 
 impl VersionQuery<'_> {
+    /// Like [`Self::select`], but fails for a version below a locked one that could stay. The state
+    /// may need the locked version, whichever tool has written it.
+    async fn select_without_downgrade(
+        &self,
+        available: &AvailableVersions,
+    ) -> Result<Version, Diagnostic> {
+        let selected = self.select(available).await?;
+
+        let Some(locked) = self.previous else { return Ok(selected) };
+        if selected >= *locked || self.policy == RejectedVersions::RaiseOrLower {
+            return Ok(selected);
+        }
+
+        if !self.constraints.allows(locked, Prereleases::ExactOnly) {
+            if self.nearest.is_none() {
+                return Ok(selected);
+            }
+
+            // The new tool does not know the locked versions, so it would not refuse this itself.
+            return Err(as_downgrade(downgrade_error(
+                self.addr,
+                self.constraints,
+                locked,
+                &selected,
+            )));
+        }
+        if self.nearest.is_none() && self.is_denied(locked).await {
+            return Ok(selected);
+        }
+
+        let source = if self.is_from_other_tool {
+            LackingSource::NewTool(self.root.module.tool)
+        } else if self.root.source.mirror_use(self.addr).await == MirrorUse::Never {
+            LackingSource::Registry
+        } else {
+            LackingSource::Mirror
+        };
+        Err(unavailable_error(self.addr, locked, &selected, source))
+    }
+
+    /// Whether the project file or the mirror denies `version`.
+    async fn is_denied(&self, version: &Version) -> bool {
+        let source = self.root.source;
+        source.policy().rules.check_provider(self.addr, version).is_err()
+            || matches!(source.denial_reason(self.addr, version).await, Ok(Some(_)))
+    }
+
     async fn select(&self, available: &AvailableVersions) -> Result<Version, Diagnostic> {
         let Self { root, addr, constraints, previous, .. } = *self;
         let successors = self.rejected.and_then(|rejected| self.successors(rejected, available));
@@ -410,11 +443,7 @@ impl VersionQuery<'_> {
         }
         if let Some(locked) = self.nearest {
             let choice = VersionChoice::Nearest(locked.clone());
-            let version = candidates.select_one(constraints, &choice).await?;
-            if version < *locked && self.policy != RejectedVersions::RaiseOrLower {
-                return Err(self.downgrade_in_move_error(locked, &version));
-            }
-            return Ok(version);
+            return candidates.select_one(constraints, &choice).await;
         }
 
         let version = candidates.select_newest(constraints).await?;
@@ -433,24 +462,6 @@ impl VersionQuery<'_> {
             }
             Some(_) | None => Ok(version),
         }
-    }
-
-    /// The error for a move that would lower the provider from the version that the other tool has
-    /// `locked`. The state may need that version, whichever tool has written it.
-    fn downgrade_in_move_error(&self, locked: &Version, selected: &Version) -> Diagnostic {
-        let Self { addr, constraints, .. } = *self;
-        if !constraints.allows(locked, Prereleases::ExactOnly) {
-            return downgrade_error(addr, constraints, locked, selected);
-        }
-
-        let tool = self.root.module.tool;
-        let message = format!(
-            "`{addr}` {locked} is not available for `{tool}`, and {selected} would be a downgrade"
-        );
-        ErrorKind::NotFound
-            .error(message)
-            .hint("if a mirror lacks that version, fill the mirror with `--tool both`")
-            .hint(hint!("if your state works with the older version, run ", lock_again(true)))
     }
 
     /// The newer versions with the major version of `rejected`; `None` unless one of them fits. The

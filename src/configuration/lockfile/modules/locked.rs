@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use provender_foundation::address::{CallKey, ModuleSourceId, PackageSubdir};
-use provender_foundation::hash::{ModuleHash, PackageIdentity};
+use provender_foundation::hash::{ModuleHash, PackageHash, PackageIdentity};
 use provender_foundation::version::ModuleVersion;
 
 /// The module lock, which is in the root module's directory, next to the tools' lock file.
@@ -26,6 +26,10 @@ pub struct LockedModule {
     /// The commit or archive digest that the package had when it was downloaded.
     pub identity: PackageIdentity,
     pub hash: ModuleHash,
+    /// The hash of all files with their line ends as they are, for a registry module from a
+    /// repository. Such a module may arrive as an archive, and its `hash` reads CRLF as LF. An entry
+    /// without this hash accepts either line end.
+    pub exact_hash: Option<PackageHash>,
     /// The module's directory in the package. The lock file records it only if it differs from the
     /// source's `//SUBDIR`: a registry may choose the directory, and a source may have a pattern.
     pub directory: PackageSubdir,

@@ -68,6 +68,7 @@ struct ModuleArguments {
     archive: Option<PackageIdentity>,
     hash: Option<PackageHash>,
     with_hidden: Option<PackageHash>,
+    exact_hash: Option<PackageHash>,
     directory: Option<PackageSubdir>,
 }
 
@@ -128,6 +129,7 @@ impl LockReader<'_> {
             "hash_with_hidden" => {
                 arguments.with_hidden = self.read(argument, read_hash);
             }
+            "exact_hash" => arguments.exact_hash = self.read(argument, read_hash),
             "directory" => arguments.directory = self.read(argument, read_directory),
             name => self.reject_unknown("argument", name, argument.offset),
         }
@@ -188,6 +190,7 @@ impl LockReader<'_> {
                 all: arguments.with_hidden.unwrap_or_else(|| visible.clone()),
                 visible,
             },
+            exact_hash: arguments.exact_hash,
             directory,
         })
     }

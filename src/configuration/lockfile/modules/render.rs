@@ -57,6 +57,9 @@ fn arguments(module: &LockedModule) -> Vec<(&'static str, String)> {
     if all != visible {
         arguments.push(("hash_with_hidden", all.to_string()));
     }
+    if let Some(exact) = &module.exact_hash {
+        arguments.push(("exact_hash", exact.to_string()));
+    }
 
     if PackageSubdir::from_source(module.source.as_str()).as_ref() != Ok(&module.directory) {
         arguments.push(("directory", module.directory.to_string()));
@@ -86,6 +89,7 @@ mod tests {
                     visible: "h1:x".parse().unwrap(),
                     all: if key == "B" { "h1:y" } else { "h1:x" }.parse().unwrap(),
                 },
+                exact_hash: None,
                 directory: if key == "vpc" { "a/b" } else { "" }.parse().unwrap(),
             };
             lock.calls.insert(key.parse().unwrap(), module);

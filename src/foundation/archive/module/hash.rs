@@ -28,7 +28,7 @@ use std::path::{Path, PathBuf};
 
 use crate::diagnostic::{Classification, Classify, Diagnostic, ErrorKind};
 use crate::fs::{ReadBuffer, is_owner_executable, open_file, real_path};
-use crate::hash::{ModuleHash, PackageIdentity, Sha256Digest};
+use crate::hash::{ModuleHash, PackageHash, PackageIdentity, Sha256Digest};
 
 use crate::archive::h1::{DirectoryHashError, digest_lines, hash_lines, read_file, relative_name};
 use crate::archive::module::files::{ModuleFiles, ModuleFilesError};
@@ -65,9 +65,20 @@ impl Classify for ModuleHashError {
 pub struct ModuleHashes {
     exact: ModuleHash,
     with_lf: ModuleHash,
+    has_directory_link: bool,
 }
 
 impl ModuleHashes {
+    /// The hash of all files as they are.
+    pub fn exact(&self) -> &PackageHash {
+        &self.exact.all
+    }
+
+    /// Whether the package has a symlink to a directory, which hashes like a copy of that directory.
+    pub fn has_directory_link(&self) -> bool {
+        self.has_directory_link
+    }
+
     /// The hash to compare with a lock entry: the exact one for an archive, and the one with LF for
     /// a commit or a local directory.
     pub fn for_package(&self, identity: &PackageIdentity) -> &ModuleHash {
@@ -89,7 +100,8 @@ pub(super) struct HashLine {
 /// Computes the hashes of the module package in the directory `path`, which may be a link. Blocks,
 /// and reads all files.
 pub fn hash_module(path: &Path) -> Result<ModuleHashes, ModuleHashError> {
-    Ok(combine_lines(&read_lines(path, None)?))
+    let root = real_path(path).map_err(read_error(path))?;
+    hash_listing(&root, ModuleFiles::list(&root, ModuleLimits::default())?)
 }
 
 /// Does the work of `check_installable` and [`hash_module`] with one listing of the files.
@@ -98,7 +110,7 @@ pub fn hash_installable(path: &Path) -> Result<ModuleHashes, ModuleHashError> {
     let listing = ModuleFiles::list(&root, ModuleLimits::default())?;
     listing.reject_repository(&root)?;
 
-    Ok(combine_lines(&read_listed_lines(&root, listing, None)?))
+    hash_listing(&root, listing)
 }
 
 /// Checks that the hash covers everything in a package, for when nothing else verifies it. The hash
@@ -138,7 +150,11 @@ fn is_executable_data(path: &Path) -> io::Result<bool> {
     Ok(start != b"#!")
 }
 
-fn combine_lines(lines: &[HashLine]) -> ModuleHashes {
+fn hash_listing(root: &Path, listing: ModuleFiles) -> Result<ModuleHashes, ModuleHashError> {
+    let has_directory_link =
+        listing.files.iter().any(|file| file.kind.is_symlink() && file.path.is_dir());
+    let lines = read_listed_lines(root, listing, None)?;
+
     let hash = |content: fn(&HashLine) -> Sha256Digest| {
         let h1 = |with_hidden: bool| {
             let included = lines.iter().filter(|line| with_hidden || !line.is_hidden);
@@ -147,7 +163,11 @@ fn combine_lines(lines: &[HashLine]) -> ModuleHashes {
         ModuleHash { visible: h1(false), all: h1(true) }
     };
 
-    ModuleHashes { exact: hash(|line| line.exact), with_lf: hash(|line| line.with_lf) }
+    Ok(ModuleHashes {
+        exact: hash(|line| line.exact),
+        with_lf: hash(|line| line.with_lf),
+        has_directory_link,
+    })
 }
 
 /// The digest in the `h1:` hash of all files. It identifies a package that has neither an archive

@@ -425,7 +425,12 @@ impl TreeInstaller<'_, '_> {
 
         let locked = self.entry_to_install(&call).cloned();
         let previous = self.lock_check.previous_entry(&call).cloned().map(Box::new);
-        ModuleJob { previous, ..ModuleJob::new(call, locked) }
+        let job = ModuleJob { previous, ..ModuleJob::new(call, locked) };
+
+        match self.tree.manifest.counterpart_version(&job.call) {
+            Some(installed) if self.lock_mode != LockMode::Upgrade => job.preferring(installed),
+            Some(_) | None => job,
+        }
     }
 
     /// The lock entry of a call, or else the one that `lock` would give it.

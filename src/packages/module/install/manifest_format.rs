@@ -13,6 +13,7 @@ use std::ops::Bound;
 
 use serde::{Deserialize, Serialize};
 
+use provender_configuration::UnresolvedCall;
 use provender_foundation::address::{
     CallKey, ModuleSource, ModuleSourceId, Tool, clean_path, split_subdir,
 };
@@ -76,6 +77,11 @@ impl ModuleRecord {
         };
         self.source == source.to_string() && self.version.as_ref().is_none_or(is_allowed)
     }
+
+    /// Whether this is the module of `call`, but from the other tool's registry.
+    pub fn is_counterpart_of(&self, call: &UnresolvedCall) -> bool {
+        ModuleSourceId::from_locked(&self.source).is_counterpart_of(&call.source.id())
+    }
 }
 
 #[derive(Default, Serialize, Deserialize)]
@@ -101,6 +107,13 @@ struct RawRecord {
 }
 
 impl ModulesManifest {
+    /// The version that the other tool has installed for `call`, if the call still allows it.
+    pub fn counterpart_version(&self, call: &UnresolvedCall) -> Option<&ModuleVersion> {
+        let record = self.records.get(&call.key).filter(|record| record.is_counterpart_of(call))?;
+        let version = record.version.as_ref()?;
+        call.constraints.as_ref().is_none_or(|allowed| allowed.allows(version)).then_some(version)
+    }
+
     /// Reads the contents of the file. An empty file is an empty manifest.
     ///
     /// Fails if the JSON is invalid, a key is repeated, or a record has an invalid directory or

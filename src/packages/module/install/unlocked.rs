@@ -102,6 +102,7 @@ impl InstalledTree<'_> {
             source: call.source.id(),
             version: None,
             hash: downloaded.hash().await?.for_package(&downloaded.identity).clone(),
+            exact_hash: None,
             directory: subdir.locate(&downloaded.root_dir).await?,
             identity: downloaded.identity.clone(),
         };

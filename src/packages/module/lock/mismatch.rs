@@ -20,11 +20,20 @@ pub struct ModuleMismatch {
     pub identity: Option<PackageIdentity>,
     /// The actual hash of the files; `None` if only the commit was compared.
     pub hash: Option<ModuleHash>,
+    /// How the files differ although they have the locked hash.
+    pub difference: Option<UnhashedDifference>,
     /// Whether git wrote the files on this machine, so that its settings may explain the mismatch.
     pub is_checkout: bool,
     /// In a move to the other tool, the registry that the package comes from. `locked` is then from
     /// the old tool's registry.
     pub new_registry: Option<Hostname>,
+}
+
+/// A difference between two packages that their hash does not show.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum UnhashedDifference {
+    LineEnds,
+    DirectoryLink,
 }
 
 /// The command that accepts another package than `locked` for the call `key`. It names every call
@@ -114,7 +123,14 @@ impl ModuleMismatch {
         let mut details: Vec<_> = self.differences().into_iter().flat_map(lines).collect();
 
         if self.hash.as_ref() == Some(&self.locked.hash) {
-            details.push("its files have the locked hash".to_owned());
+            let detail = match self.difference {
+                Some(UnhashedDifference::LineEnds) => "its files have other line ends",
+                Some(UnhashedDifference::DirectoryLink) => {
+                    "it has a symlink to a directory, which the locked archive does not have"
+                }
+                None => "its files have the locked hash",
+            };
+            details.push(detail.to_owned());
         }
         details
     }
@@ -144,23 +160,20 @@ impl ModuleMismatch {
             .and("check that here and wherever you lock")
     }
 
-    /// Returns how a package differs from its lock entry, if it does.
-    pub(crate) fn find(
+    /// A package with this `identity` and `hash`, as far as they are known, that is not `locked`.
+    pub fn new(
         locked: &LockedModule,
         identity: Option<&PackageIdentity>,
-        hash: &ModuleHash,
-    ) -> Option<Self> {
-        if identity.is_none_or(|identity| *identity == locked.identity) && *hash == locked.hash {
-            return None;
-        }
-
-        Some(Self {
+        hash: Option<&ModuleHash>,
+    ) -> Self {
+        Self {
             locked: locked.clone(),
             identity: identity.cloned(),
-            hash: Some(hash.clone()),
+            hash: hash.cloned(),
+            difference: None,
             is_checkout: false,
             new_registry: None,
-        })
+        }
     }
 }
 
@@ -193,6 +206,7 @@ mod tests {
             version: Some("1.0.0".parse().unwrap()),
             identity,
             hash: module_hash("h1:old"),
+            exact_hash: None,
             directory: PackageSubdir::root(),
         }
     }
@@ -218,25 +232,19 @@ mod tests {
         let other = "got hash `h1:new`; expected hash `h1:old`";
 
         for (identity, hash, expected) in [
-            (Some(commit("a")), &old, None),
-            (None, &old, None),
-            (
-                Some(commit("b")),
-                &old,
-                Some(format!("{prefix}{moved}its files have the locked hash")),
-            ),
-            (Some(commit("b")), &new, Some(format!("{prefix}{moved}{other}"))),
-            (Some(commit("a")), &new, Some(format!("{prefix}{other}"))),
+            (Some(commit("b")), &old, format!("{prefix}{moved}its files have the locked hash")),
+            (Some(commit("b")), &new, format!("{prefix}{moved}{other}")),
+            (Some(commit("a")), &new, format!("{prefix}{other}")),
             (
                 None,
                 &new,
-                Some(format!(
+                format!(
                     "`a.b/c/d/e` 1.0.0 is installed, but its files differ from the locked ones: {other}"
-                )),
+                ),
             ),
         ] {
-            let mismatch = ModuleMismatch::find(&locked, identity.as_ref(), hash);
-            assert_eq!(mismatch.map(|mismatch| mismatch.to_string()), expected);
+            let mismatch = ModuleMismatch::new(&locked, identity.as_ref(), Some(hash));
+            assert_eq!(mismatch.to_string(), expected);
         }
     }
 }

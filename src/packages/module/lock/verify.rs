@@ -20,7 +20,7 @@ use provender_foundation::task::run_blocking;
 use crate::module::error::ModuleInstallError;
 use crate::module::install::modules_dir::ModulesDir;
 use crate::module::job::ModuleJob;
-use crate::module::lock::mismatch::{ModuleMismatch, changed_hint};
+use crate::module::lock::mismatch::{ModuleMismatch, UnhashedDifference, changed_hint};
 
 /// A fetched package on disk. Clones share its hash, which is computed on first use.
 #[derive(Debug, Clone)]
@@ -92,7 +92,9 @@ pub fn check_files(
     locked: &LockedModule,
     source: &ModuleSource,
 ) -> Result<(), Box<ModuleMismatch>> {
-    if *hashes.for_package(&locked.identity) == locked.hash {
+    if *hashes.for_package(&locked.identity) == locked.hash
+        && find_unhashed_difference(hashes, locked).is_none()
+    {
         return Ok(());
     }
 
@@ -116,12 +118,12 @@ pub(crate) async fn check_installed_files(
     let hashes = run_blocking(move || hash_module(&files)).await?;
     let hash = hashes.for_package(&locked.identity);
 
-    match ModuleMismatch::find(locked, None, hash) {
-        Some(mismatch) if !is_locked_package(&dir, hash, modules_dir, lock, locked).await => {
-            Err(ModuleInstallError::LockMismatch(Box::new(mismatch)))
-        }
-        Some(_) | None => Ok(()),
+    if is_locked_package(&dir, hash, modules_dir, lock, locked).await {
+        return Ok(());
     }
+
+    let mismatch = ModuleMismatch::new(locked, None, Some(hash));
+    Err(ModuleInstallError::LockMismatch(Box::new(mismatch)))
 }
 
 /// Whether the package installed in `dir`, whose files have `hash`, is the locked one.
@@ -164,14 +166,34 @@ pub fn check_downloaded(
     locked: &LockedModule,
 ) -> Result<(), Box<ModuleMismatch>> {
     let hash = hashes.for_package(&locked.identity);
-    let Some(mismatch) = ModuleMismatch::find(locked, Some(&downloaded.identity), hash) else {
-        return Ok(());
-    };
-    if *hash == locked.hash && may_be_repacked(&downloaded.identity, locked) {
+    let has_hash = *hash == locked.hash;
+    let difference = if has_hash { find_unhashed_difference(hashes, locked) } else { None };
+
+    let identity = &downloaded.identity;
+    let may_be_locked = *identity == locked.identity || may_be_repacked(identity, locked);
+    if has_hash && may_be_locked && difference.is_none() {
         return Ok(());
     }
 
-    Err(Box::new(ModuleMismatch { is_checkout: downloaded.is_checkout, ..mismatch }))
+    Err(Box::new(ModuleMismatch {
+        is_checkout: downloaded.is_checkout,
+        difference,
+        ..ModuleMismatch::new(locked, Some(identity), Some(hash))
+    }))
+}
+
+/// How a package with the locked hash can still give another plan (promise 4).
+fn find_unhashed_difference(
+    hashes: &ModuleHashes,
+    locked: &LockedModule,
+) -> Option<UnhashedDifference> {
+    if locked.exact_hash.as_ref().is_some_and(|exact| exact != hashes.exact()) {
+        return Some(UnhashedDifference::LineEnds);
+    }
+
+    // An archive unpacks to no symlinks. In place of a directory, one would change where `..` leads.
+    let was_archive = matches!(locked.identity, PackageIdentity::Archive(_));
+    (was_archive && hashes.has_directory_link()).then_some(UnhashedDifference::DirectoryLink)
 }
 
 /// Fails if the module's directory in the package is not the locked one.

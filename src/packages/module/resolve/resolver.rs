@@ -504,7 +504,7 @@ impl ModuleResolver {
 
     /// Why the mirror refuses the module of `call`, which may already be on this machine. `None` if
     /// it does not, or cannot be reached.
-    pub(crate) async fn mirror_denial(
+    pub async fn mirror_denial(
         &self,
         call: &UnresolvedCall,
         version: Option<&ModuleVersion>,

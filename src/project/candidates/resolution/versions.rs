@@ -18,6 +18,7 @@ use crate::candidates::replacement::find_denial;
 use crate::candidates::resolution::declared::{DeclaredDependency, DeclaredGitSource};
 use crate::candidates::sources::{ReleaseLists, apply_rules, denial, newest_releases};
 use crate::list::installed_versions;
+use crate::resolve::names_release;
 use crate::roots::ConfiguredRoot;
 
 /// Looks up releases for all root modules of a run, each list once.
@@ -163,6 +164,13 @@ fn add_git_releases(
         tracing::warn!("the comment in `{}` names no tag of the pinned commit", git.location);
         dependency.unchecked = Some("the comment names no tag of the pinned commit");
     } else if let Some(head) = git.module.branch_head(refs) {
+        if git.locked.is_some() && names_release(reference) {
+            dependency.unchecked = Some(
+                "a branch that is named like a release moves only with `lock --upgrade module.NAME`",
+            );
+            return;
+        }
+
         if let Some(LockedModule { identity: PackageIdentity::Commit(commit), .. }) = &git.locked
             && locked_reference.as_deref() == Some(reference)
         {

@@ -1,7 +1,9 @@
 //! Decides whether the tool may run after an installation has failed.
 
 use provender_configuration::ModuleWalk;
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint, hint, with_causes};
+use provender_foundation::diagnostic::{
+    Diagnostic, ErrorKind, Hint, ReasonKind, hint, with_causes,
+};
 use provender_packages::report::{Summary, WarningMode};
 use provender_settings::{CliConfigProblem, CliConfigWarning, InstallationProblem};
 
@@ -46,8 +48,8 @@ impl CallInstaller<'_> {
     }
 
     /// Decides whether the tool may run after failures. It may retry what we could not read or
-    /// write, and it reports an outdated lock file itself. After any other failure it would bypass
-    /// a check.
+    /// write, and it reports an outdated lock file itself, except for a downgrade in a move. After any
+    /// other failure it would bypass a check.
     pub(super) fn after_failures(&self, summary: &Summary) -> NextStep {
         let mut errors: Vec<Diagnostic> = summary.errors().cloned().collect();
         let unevaluated =
@@ -58,7 +60,10 @@ impl CallInstaller<'_> {
                 || unevaluated.as_ref().is_ok_and(|failures| failures.contains(error))
                 || (error.kind() == ErrorKind::NotFound && self.has_unknown_method())
         };
-        if !errors.iter().all(tool_may_succeed) {
+        let is_downgrade = |error: &Diagnostic| {
+            error.reason().is_some_and(|reason| reason.kind == ReasonKind::Downgrade)
+        };
+        if !errors.iter().all(tool_may_succeed) || errors.iter().any(is_downgrade) {
             return NextStep::Stop(errors);
         }
         if let Some(restriction) =

@@ -26,10 +26,20 @@ pub enum UnusedEntries {
     /// Keep the entry silently, as the tools' `providers lock` does (facts/providers 5.13). Also if
     /// the tool runs next and decides, since it may read another state.
     Ignore,
+    /// Like `Ignore`, and a move keeps the other tool's entries, too. Without them, a colleague who
+    /// goes on with that tool would get the newest versions.
+    KeepForBothTools,
     /// Remove the entry if nothing else can need it. Otherwise keep it and print a note.
     RemoveIfSafe,
     /// `--prune`: remove the entry even if something unread, such as a remote state, may need it.
     Remove,
+}
+
+impl UnusedEntries {
+    /// Whether the entries stay without a note.
+    pub(crate) fn are_ignored(self) -> bool {
+        matches!(self, Self::Ignore | Self::KeepForBothTools)
+    }
 }
 
 /// The entries that must change so that the lock files of a root module match its configuration.
@@ -166,7 +176,7 @@ impl LockDiff {
         let locked = &resolved.locks.on_disk.providers;
 
         // A module that is missing from this run may require any provider.
-        if required.unresolved.has_modules() {
+        if required.unresolved.has_modules() || unused == UnusedEntries::KeepForBothTools {
             return;
         }
 

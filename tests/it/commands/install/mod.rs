@@ -2,6 +2,7 @@
 
 mod after_edit;
 mod directory;
+mod downgrades;
 #[cfg(unix)]
 mod from_mirror;
 mod git_history;

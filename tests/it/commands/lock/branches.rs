@@ -141,21 +141,44 @@ fn moved_release_is_locked_again_only_by_name() {
 }
 
 #[test]
-fn upgrade_follows_a_short_tag_and_a_branch_with_a_version() {
+fn upgrade_follows_a_short_tag_and_a_branch() {
     let fixture = ModuleFixture::new();
     let net = fixture.repository("net");
-    git(&net.work, &["checkout", "--quiet", "-b", "release/1.2.3"]);
+    git(&net.work, &["checkout", "--quiet", "-b", "release/1.2"]);
     net.commit([("main.tf", "# one")], "v1.2");
     git(&net.work, &["branch", "main"]);
     net.publish();
     lock(&fixture, "tag", &net.source("?ref=v1.2"));
-    lock(&fixture, "branch", &net.source("?ref=release/1.2.3"));
+    lock(&fixture, "branch", &net.source("?ref=release/1.2"));
 
     net.commit([("main.tf", "# two")], "v1.2");
     let output = run(&fixture, "install --upgrade --recursive").expect_code(0).to_string();
 
     assert_eq!(output.matches("~ module").count(), 2, "{output}");
     assert!(!output.contains("+ module"), "{output}");
+}
+
+#[test]
+fn branch_in_place_of_a_release_is_locked_only_by_name() {
+    let fixture = ModuleFixture::new();
+    let net = fixture.repository("net");
+    net.commit([("main.tf", "# one")], "v1.0.0");
+    lock(&fixture, ".", &net.source("?ref=v1.0.0"));
+    let before = fixture.base.cx.read(MODULE_LOCK);
+
+    net.commit([("main.tf", "# two")], "other");
+    git(&net.bare, &["tag", "--delete", "v1.0.0"]);
+    git(&net.bare, &["branch", "v1.0.0", "other"]);
+    git(&net.bare, &["update-server-info"]);
+
+    for line in ["lock --upgrade", "install --upgrade"] {
+        run(&fixture, line).expect_failure(exit_code::VERIFICATION, CHANGED);
+    }
+    run(&fixture, "upgrade").expect_code(0);
+    assert_eq!(fixture.base.cx.read(MODULE_LOCK), before);
+
+    run(&fixture, "lock --upgrade module.x").expect_code(0);
+    assert_eq!(install(&fixture, ".", "--locked"), "# two");
 }
 
 #[test]

@@ -266,29 +266,6 @@ fn upgrade_takes_the_newest_and_forgets_hashes_of_the_old() {
 }
 
 #[test]
-fn upgrade_to_an_older_version_is_never_silent() {
-    let fixture = Fixture::standard();
-    fixture.root([("acme/net", "< 2.0.0")]);
-    lock(&fixture, []).expect_code(0);
-    fixture.registry.publish(&ProviderSpec::new("acme/net").version("1.0.0"));
-
-    let check = lock(&fixture, ["--upgrade", "--check"]).expect_code(exit_code::DIFFERENCE);
-    let upgrade = lock(&fixture, ["--upgrade"]).expect_code(0);
-
-    let warning = format!(
-        "warning: `{HOST}/acme/net` is downgraded from 1.1.0 to 1.0.0, because the locked version is no longer available"
-    );
-    for outcome in [check, upgrade] {
-        assert!(outcome.stderr.contains(&warning), "{outcome}");
-    }
-
-    // There is no warning if the user's own constraint forbids the locked version.
-    fixture.root([("acme/net", "< 1.0.0")]);
-    let outcome = lock(&fixture, ["--upgrade"]);
-    assert!(!outcome.stderr.contains("is downgraded"), "{outcome}");
-}
-
-#[test]
 fn mirrors_give_the_same_lock_file_as_the_registry() {
     let fixture = Fixture::standard();
     let address = format!("{HOST}/acme/net@1.0.0");

@@ -755,3 +755,56 @@ fn hint_of_a_mirror_for_the_old_tool_leads_to_a_move_that_keeps_the_versions() {
     let is_kept = |entry: &String| entry.contains("opentofu") && entry.ends_with(LOCKED);
     assert_eq!(entries.iter().filter(|entry| is_kept(entry)).count(), 3, "{entries:?}");
 }
+
+#[test]
+fn providers_lock_keeps_the_other_tools_entries_unless_the_option_names_the_tool() {
+    let mut fixture = MoveFixture::new(Tool::Terraform, &ALL_VERSIONS);
+    fixture.repo.cx.write("plain/main.tf", PROVIDERS);
+    fixture.copy_lock_file("plain");
+    fixture.repo.cx.env("PROVENDER_TOOL", "tofu");
+    let [old, new] = [fixture.old, fixture.new].map(|tool| entries_of(tool, &[DNS, NET], LOCKED));
+
+    for line in ["providers lock hashicorp/net -C plain", "providers lock -C plain"] {
+        fixture.run(line).expect_code(0);
+
+        let entries = fixture.entries("plain");
+        assert!(old.iter().all(|entry| entries.contains(entry)), "{line}: {entries:?}");
+    }
+
+    fixture.copy_lock_file("plain");
+    fixture.run("providers lock -C plain --tool tofu").expect_code(0);
+    assert_eq!(fixture.entries("plain"), new);
+}
+
+#[test]
+fn move_keeps_the_installed_version_of_a_module_that_is_not_locked() {
+    for command in ["lock", "install"] {
+        let fixture = MoveFixture::new(Tool::Terraform, &ALL_VERSIONS);
+        fixture.run("install -C app").expect_code(0);
+        fixture.remove(&format!("app/{MODULE_LOCK}"));
+
+        fixture.run_for_new(command).expect_code(0);
+        fixture.run("lock -C app").expect_code(0);
+
+        let expected = entries_of(fixture.new, &[DNS, NET, FAR], LOCKED);
+        assert_eq!(fixture.entries("app"), expected, "{command}");
+    }
+}
+
+#[cfg(unix)]
+#[test]
+fn exec_does_not_leave_a_downgrade_in_a_move_to_the_tool() {
+    use provender_test_support::fixtures::basic::write_program;
+
+    let fixture = MoveFixture::new(Tool::Terraform, &ALL_VERSIONS);
+    let lowered = PROVIDERS.replace("\"acme/dns\"", "\"acme/dns\", version = \"1.0.0\"");
+    fixture.repo.cx.write("plain/main.tf", lowered);
+    fixture.copy_lock_file("plain");
+    let before = fixture.lock_files("plain");
+    write_program(&fixture.repo, "bin/tofu", "exit 0");
+
+    run_line(&fixture.repo, "exec -- tofu -chdir=plain init")
+        .expect_failure(exit_code::LOCAL, "--allow-downgrade");
+
+    assert_eq!(fixture.lock_files("plain"), before);
+}

@@ -2,6 +2,7 @@
 
 mod forged_mirror;
 mod mutations;
+mod same_hash;
 
 use std::fs;
 use std::os::unix::fs::symlink;
