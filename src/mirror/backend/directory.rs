@@ -21,7 +21,7 @@ use provender_foundation::task::run_blocking;
 
 use crate::Overwrite;
 use crate::backend::files::{FileBackend, FileStore, ListedFile, Listing};
-use crate::backend::local::stream_file;
+use crate::backend::local::stream_opened;
 use crate::backend::{ByteStream, DirListing, LocalCopy, LockAttempt, Revision};
 use crate::catalog::{CatalogId, MAX_CATALOG_LEN};
 use crate::index::IndexFile;
@@ -338,16 +338,20 @@ impl FileStore for DirectoryStore {
     }
 
     async fn fetch(&self, path: &MirrorPath) -> Result<LocalCopy, Diagnostic> {
-        self.with_file(path, |path| {
-            FileFingerprint::read(path.checked()?)?;
-            Ok(LocalCopy::from_original(path.unchecked()))
-        })
-        .await
+        self.with_file(path, local_file).await
     }
 
     async fn open(&self, path: &MirrorPath, range: Range<u64>) -> Result<ByteStream, Diagnostic> {
-        stream_file(self.fetch(path).await?, range).await
+        // Stay on this thread: a trip to the blocking pool takes longer than sending a small package.
+        let copy = local_file(&self.root.join(path))?;
+        stream_opened(std::fs::File::open(&*copy), copy, range)
     }
+}
+
+/// Fails unless `path` is a regular file, with no link on the way.
+fn local_file(path: &ConfinedPath) -> Result<LocalCopy, DiskError> {
+    FileFingerprint::read(path.checked()?)?;
+    Ok(LocalCopy::from_original(path.unchecked()))
 }
 
 fn announce_wait(lock: &ConfinedPath) {

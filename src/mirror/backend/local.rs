@@ -60,6 +60,15 @@ pub(super) async fn stream_file(
     range: Range<u64>,
 ) -> Result<ByteStream, Diagnostic> {
     let (file, copy) = run_blocking(move || (File::open(&*copy), copy)).await;
+    stream_opened(file, copy, range)
+}
+
+/// Like [`stream_file`], with the result of opening `copy`.
+pub(super) fn stream_opened(
+    file: std::io::Result<File>,
+    copy: LocalCopy,
+    range: Range<u64>,
+) -> Result<ByteStream, Diagnostic> {
     let reader = ChunkReader::new(file.map_err(DiskError::wrap("read", &copy))?, range);
 
     let chunks = stream::try_unfold((reader, copy), |(mut reader, copy)| async move {

@@ -1,25 +1,26 @@
 //! [`Server`]: accepts connections, and lets running requests finish when it stops.
 
+use std::convert::Infallible;
 use std::error::Error;
 use std::net::IpAddr;
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use axum::Router;
+use axum::body::Body;
 use hyper::Request;
 use hyper::body::Incoming;
 use hyper::server::conn::http1;
-use hyper::service::{Service as _, service_fn};
+use hyper::service::service_fn;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::server::graceful::{GracefulShutdown, Watcher};
-use hyper_util::service::TowerToHyperService;
 use rustls::ServerConfig;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio_rustls::TlsAcceptor;
+use tower_http::timeout::TimeoutBody;
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_mirror::Mirror;
@@ -28,7 +29,7 @@ use crate::capacity::maintain;
 use crate::connection::write_timeout::WriteTimeout;
 use crate::options::ServerOptions;
 use crate::reload::Reloadable;
-use crate::routing::pipeline::router;
+use crate::routing::pipeline::serve_request;
 use crate::routing::request::Connection;
 use crate::settings::BaseUrl;
 use crate::state::ServerState;
@@ -47,10 +48,10 @@ pub(crate) struct Server {
     state: Arc<ServerState>,
 }
 
-/// The router and settings that each connection gets a copy of.
+/// The state and settings that each connection gets a copy of.
 #[derive(Clone)]
 struct HttpService {
-    router: Router,
+    state: Arc<ServerState>,
     tls: Option<Reloadable<ServerConfig>>,
     timeout: Duration,
 }
@@ -72,9 +73,9 @@ impl Server {
         let url = BaseUrl::from_socket(address, tls.is_some());
 
         let state = Arc::new(ServerState::new(mirror, options, address.port()));
-        let router = router(Arc::clone(&state), timeout);
+        let service = HttpService { state: Arc::clone(&state), tls, timeout };
 
-        Ok(Self { listener, url, state, service: HttpService { router, tls, timeout } })
+        Ok(Self { listener, url, state, service })
     }
 
     /// Where a client on this machine reaches the server.
@@ -161,15 +162,18 @@ impl HttpService {
         watcher: Watcher,
     ) -> hyper::Result<()> {
         let origin = Connection { peer: peer.to_canonical(), is_encrypted: self.tls.is_some() };
-        let router = TowerToHyperService::new(self.router);
-        let service = service_fn(move |mut request: Request<Incoming>| {
+        let Self { state, timeout, .. } = self;
+        let service = service_fn(move |request: Request<Incoming>| {
+            let mut request = request.map(|body| Body::new(TimeoutBody::new(timeout, body)));
             request.extensions_mut().insert(origin);
-            router.call(request)
+
+            let state = Arc::clone(&state);
+            async move { Ok::<_, Infallible>(serve_request(&state, request).await) }
         });
 
         let connection = http1::Builder::new()
             .timer(TokioTimer::new())
-            .header_read_timeout(self.timeout)
+            .header_read_timeout(timeout)
             .max_buf_size(MAX_BUFFER_LEN)
             .serve_connection(TokioIo::new(socket), service);
         watcher.watch(connection).await

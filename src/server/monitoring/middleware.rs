@@ -1,27 +1,23 @@
-//! Records the metrics and the access log for every request. Both share one middleware layer,
-//! since each layer costs time.
+//! Records the metrics and the access log for every request.
 
-use std::sync::Arc;
 use std::time::Instant;
 
 use axum::body::{Body, HttpBody as _};
-use axum::extract::{Request, State};
+use axum::extract::Request;
 use axum::http::header::X_CONTENT_TYPE_OPTIONS;
 use axum::http::{HeaderValue, Method, StatusCode};
-use axum::middleware::Next;
 use axum::response::Response;
 use bytes::Bytes;
-use futures_util::stream;
 use http_body_util::BodyExt as _;
 
 use crate::monitoring::access_log::LogEntry;
 use crate::monitoring::metrics::{CacheResult, Metrics};
 use crate::state::ServerState;
 
-pub(crate) async fn around_request(
-    State(state): State<Arc<ServerState>>,
+pub(crate) async fn around_request<F: Future<Output = Response>>(
+    state: &ServerState,
     mut request: Request,
-    next: Next,
+    handler: impl FnOnce(Request) -> F,
 ) -> Response {
     let began = Instant::now();
     if let Some(url) = &state.public_url {
@@ -32,7 +28,7 @@ pub(crate) async fn around_request(
     let uri = request.uri().clone();
     let log = state.access_log.map(|format| LogEntry::new(format, &mut request));
 
-    let mut response = next.run(request).await;
+    let mut response = handler(request).await;
     response.headers_mut().insert(X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
 
     let status = response.status();
@@ -42,9 +38,8 @@ pub(crate) async fn around_request(
     let transfer =
         ResponseMeter { metrics: state.metrics.clone(), began, log, status, cache, bytes: 0 };
     if method == Method::HEAD {
-        // Use a body of unknown size. For an empty body, the router would add `Content-Length: 0`
-        // to a response that has no length (facts/serving 2.4).
-        return response.map(|_| Body::from_stream(stream::empty::<std::io::Result<Bytes>>()));
+        // Hyper sends no body, and states a length only if it has one (facts/serving 2.4).
+        return response;
     }
     response.map(|body| transfer.measure(body))
 }

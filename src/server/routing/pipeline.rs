@@ -1,16 +1,15 @@
 //! The steps of every request: parse its route, check its host and its token, and call the handler.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use axum::body::Body;
-use axum::extract::{Request, State};
+use axum::extract::Request;
 use axum::http::request::Parts;
 use axum::http::{StatusCode, Uri};
 use axum::response::{IntoResponse, Redirect, Response};
-use axum::{Router, middleware};
-use tower_http::catch_panic::CatchPanicLayer;
-use tower_http::timeout::RequestBodyTimeoutLayer;
+use futures_util::FutureExt as _;
+
+use provender_foundation::task::contain_panic;
 
 use crate::access::{Identity, host_check};
 use crate::error::RequestError;
@@ -25,19 +24,17 @@ use crate::sign_in::{self, browser};
 use crate::state::ServerState;
 use crate::{page, upload};
 
-pub(crate) fn router(state: Arc<ServerState>, timeout: Duration) -> Router {
-    Router::new()
-        .fallback(respond)
-        .layer(RequestBodyTimeoutLayer::new(timeout))
-        .layer(CatchPanicLayer::new())
-        .layer(middleware::from_fn_with_state(Arc::clone(&state), around_request))
-        .with_state(state)
+/// Responds to a request. These are plain calls, since a router with a layer for each step takes a
+/// quarter of the time of a small response.
+pub(crate) async fn serve_request(state: &Arc<ServerState>, request: Request) -> Response {
+    let handler = |request| async move {
+        let result = contain_panic(respond(state, request).boxed()).await;
+        result.unwrap_or_else(|panic| Err(panic.into())).into_response()
+    };
+    around_request(state, request, handler).await
 }
 
-async fn respond(
-    State(state): State<Arc<ServerState>>,
-    request: Request,
-) -> Result<Response, RequestError> {
+async fn respond(state: &Arc<ServerState>, request: Request) -> Result<Response, RequestError> {
     let (mut request, body) = request.into_parts();
     let original = request.uri.clone();
     let route = parse_route(state.public_url.as_ref(), &mut request);
@@ -49,7 +46,7 @@ async fn respond(
         access.admit(None, &request)?;
 
         let route = route.as_ref().ok();
-        return Box::pin(host_check::get_foreign(&state, route, &original, &request)).await;
+        return Box::pin(host_check::get_foreign(state, route, &original, &request)).await;
     }
 
     let identity = match access.admit(route.as_ref().ok(), &request) {
@@ -60,8 +57,8 @@ async fn respond(
     };
 
     let response = match &route {
-        Ok(route) => dispatch(&state, route, identity.as_ref(), &request, body).await,
-        Err(error) => redirect_to_home(&state, &original).ok_or_else(|| error.clone()),
+        Ok(route) => dispatch(state, route, identity.as_ref(), &request, body).await,
+        Err(error) => redirect_to_home(state, &original).ok_or_else(|| error.clone()),
     };
     let error = match response {
         Err(error) if error.is_unknown_path() => error,
@@ -71,7 +68,7 @@ async fn respond(
     // The original URL of a module archive can have any path, even the path of a route that needs
     // no token. So check access again, without a route.
     let archive = match access.admit(None, &request) {
-        Ok(_) => Box::pin(archives::get(&state, &original, &request)).await,
+        Ok(_) => Box::pin(archives::get(state, &original, &request)).await,
         Err(_) => Err(RequestError::not_found()),
     };
 
