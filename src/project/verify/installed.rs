@@ -23,7 +23,7 @@ use provender_foundation::diagnostic::{
 use provender_foundation::fs;
 use provender_foundation::fs::{ConfinedPath, FileFingerprint};
 use provender_foundation::hash::{HashScheme, PackageHash};
-use provender_foundation::task::run_blocking;
+use provender_foundation::task::{parallel_map, run_blocking};
 use provender_foundation::version::{Prereleases, VersionConstraints};
 use provender_packages::provider::{
     PackageError, PreparedWork, ProviderDownloader, ProvidersDir, WorkerSlot, run_largest_first,
@@ -36,13 +36,17 @@ use provender_packages::report::{
 use crate::lock::PackageHasher;
 use crate::resolve::{ProviderChange, lock_again};
 use crate::roots::{
-    ConfiguredRoot, HashedPackage, read_lock_file, read_locks_leniently, root_requirements,
+    ConfigRequirements, ConfiguredRoot, HashedPackage, read_lock_file, read_locks_leniently,
+    root_requirements,
 };
 use crate::verify::lock_file::{
     LockFileLocation, ParsedLockFile, comparable_hashes, format_hashes,
 };
-use crate::verify::modules::verify_modules;
+use crate::verify::modules::InstalledModules;
 use crate::verify::registry_hashes::hash_package;
+
+/// How many root modules are read at once. Their configurations stay in memory until they are checked.
+const BATCH_SIZE: usize = 64;
 
 /// The root modules whose installed packages to verify.
 #[derive(Debug)]
@@ -68,11 +72,15 @@ pub(crate) async fn verify_installed(
     let mut checks = Vec::new();
     let mut modules = Vec::new();
     let ProviderDownloader { cache, reporter, .. } = *downloader;
-    for (root_index, root) in request.roots.iter().enumerate() {
+
+    let configurations = request.roots.chunks(BATCH_SIZE).flat_map(read_configurations);
+    for (root_index, (installed, required)) in configurations.enumerate() {
+        let root = &request.roots[root_index];
         reporter.on_root_start(root_index, request.roots.len());
 
         let name = root.name.as_deref();
-        let verified = verify_modules(root, cache, reporter, &request.temp_dir, request.jobs).await;
+        let verified =
+            installed.verify(root, cache, reporter, &request.temp_dir, request.jobs).await;
         let lacks_modules = verified.findings.iter().any(|finding| {
             matches!(
                 finding.kind,
@@ -84,7 +92,8 @@ pub(crate) async fn verify_installed(
         modules.extend(verified.outcomes);
         has_unchecked |= verified.has_unchecked;
 
-        match plan_checks(root_index, root, &request.platforms, lacks_modules) {
+        let required = RequiredProviders::new(root, required);
+        match plan_checks(root_index, root, &required, &request.platforms, lacks_modules) {
             Ok(plan) => {
                 findings.extend(plan.findings);
                 checks.extend(plan.checks);
@@ -139,6 +148,17 @@ pub(crate) async fn verify_installed(
     verification
 }
 
+/// Parses the modules of `roots` on all cores, since that takes longer than hashing them. Blocks the
+/// thread.
+fn read_configurations(
+    roots: &[ConfiguredRoot<'_>],
+) -> Vec<(InstalledModules, Result<ConfigRequirements, Diagnostic>)> {
+    let modules: Vec<_> = roots.iter().map(|root| &root.module).collect();
+    parallel_map(&modules, |root| {
+        (InstalledModules::read(root), root_requirements(root, WarningMode::Hide))
+    })
+}
+
 /// The packages of a root module, before their files are read.
 #[derive(Default)]
 struct VerifyPlan {
@@ -166,8 +186,7 @@ struct RequiredProviders {
 }
 
 impl RequiredProviders {
-    fn for_root(root: &ConfiguredRoot<'_>) -> Self {
-        let required = root_requirements(&root.module, WarningMode::Hide);
+    fn new(root: &ConfiguredRoot<'_>, required: Result<ConfigRequirements, Diagnostic>) -> Self {
         match required
             .inspect(|required| required.unresolved.warn_if_unsupported(WarningMode::Show))
         {
@@ -221,11 +240,11 @@ impl RequiredProviders {
 fn plan_checks(
     root_index: usize,
     root: &ConfiguredRoot<'_>,
+    required: &RequiredProviders,
     platforms: &BTreeSet<Platform>,
     lacks_modules: bool,
 ) -> Result<VerifyPlan, Diagnostic> {
     let location = LockFileLocation::for_root(root.name.clone(), &root.module);
-    let required = RequiredProviders::for_root(root);
     let has_module_lock = || root.module.lock_files.modules.exists();
     let needs_nothing =
         required.providers.is_empty() && (!required.is_incomplete || has_module_lock());

@@ -49,50 +49,92 @@ pub(crate) struct ModuleVerification {
     pub(crate) has_unchecked: bool,
 }
 
-/// Compares the module lock of a root module with what is installed. To name the files that differ,
-/// it may fetch a package to `temp_dir`.
-pub(crate) async fn verify_modules(
-    context: &ConfiguredRoot<'_>,
-    cache: Option<&PackageCache>,
-    reporter: &dyn Reporter,
-    temp_dir: &Path,
-    jobs: usize,
-) -> ModuleVerification {
-    let root = &context.module;
+/// The modules of a root module, after the calls were followed and before the files are hashed.
+pub(crate) enum InstalledModules {
+    /// There is no valid module lock, so the result is complete.
+    Unlocked(ModuleVerification),
+    Locked {
+        lock: ModuleLock,
+        /// The directory with the modules; `None` for a unit that has not run yet.
+        copy: Option<Box<RootModule>>,
+        calls: Result<Option<InstalledCalls>, Diagnostic>,
+    },
+}
 
-    let mut verified = ModuleVerification::default();
-    match (read_module_lock(root), root.working_copy()) {
-        (Ok(None), None) => {}
-        (Ok(None), Some(installed)) => match verify_local_calls(&installed) {
-            Ok(local) => verified = local,
-            Err(error) => verified.failures.push(error),
-        },
-        (Ok(Some(lock)), installed) => {
-            let finder = ChangeFinder {
-                fetcher: &CachedModuleFetcher::new(context.module_resolver, cache),
-                scratch: &ScratchDir::new(temp_dir),
-                modules_dir: &ModulesDir::for_root(installed.as_ref().unwrap_or(root)),
-                lock: &lock,
-            };
+/// The calls of a root module, and the records of what is installed for them.
+pub(crate) struct InstalledCalls {
+    manifest: ModulesManifest,
+    found: TreeFindings,
+}
 
-            if let Some(installed) = &installed
-                && let Err(error) = verified.compare(installed, finder, reporter, jobs).await
-            {
-                verified.failures.push(error);
+impl InstalledModules {
+    /// Reads the module lock and the configuration of all installed modules. Blocks the thread.
+    pub(crate) fn read(root: &RootModule) -> Self {
+        let mut verified = ModuleVerification::default();
+        match (read_module_lock(root), root.working_copy()) {
+            (Ok(None), None) => {}
+            (Ok(None), Some(installed)) => match verify_local_calls(&installed) {
+                Ok(local) => verified = local,
+                Err(error) => verified.failures.push(error),
+            },
+            (Ok(Some(lock)), copy) => {
+                let calls = copy.as_ref().map(|copy| InstalledCalls::read(copy, &lock)).transpose();
+                return Self::Locked { lock, copy: copy.map(Box::new), calls };
             }
-            if root.is_unit() {
-                explain_old_working_copy(root, &lock, &mut verified.findings);
+            (Err(LockFileError::Invalid { path, source, .. }), _) => {
+                let problems = source.problems.iter();
+                verified.findings.extend(problems.map(|problem| parse_finding(problem, &path)));
             }
-            verified.failures.extend(Box::pin(check_unit_values(root, finder)).await.err());
+            (Err(LockFileError::Other(error)), _) => verified.failures.push(error),
         }
-        (Err(LockFileError::Invalid { path, source, .. }), _) => {
-            let problems = source.problems.iter();
-            verified.findings.extend(problems.map(|problem| parse_finding(problem, &path)));
-        }
-        (Err(LockFileError::Other(error)), _) => verified.failures.push(error),
+        Self::Unlocked(verified)
     }
 
-    verified.label(context.name.as_deref())
+    /// Compares the files of the modules with the module lock. To name the files that differ, it may
+    /// fetch a package to `temp_dir`.
+    pub(crate) async fn verify(
+        self,
+        context: &ConfiguredRoot<'_>,
+        cache: Option<&PackageCache>,
+        reporter: &dyn Reporter,
+        temp_dir: &Path,
+        jobs: usize,
+    ) -> ModuleVerification {
+        let root = &context.module;
+        let (lock, copy, calls) = match self {
+            Self::Unlocked(verified) => return verified.label(context.name.as_deref()),
+            Self::Locked { lock, copy, calls } => (lock, copy, calls),
+        };
+
+        let finder = ChangeFinder {
+            fetcher: &CachedModuleFetcher::new(context.module_resolver, cache),
+            scratch: &ScratchDir::new(temp_dir),
+            modules_dir: &ModulesDir::for_root(copy.as_deref().unwrap_or(root)),
+            lock: &lock,
+        };
+
+        let mut verified = ModuleVerification::default();
+        match calls {
+            Ok(Some(calls)) => verified.compare(calls, finder, reporter, jobs).await,
+            Ok(None) => {}
+            Err(error) => verified.failures.push(error),
+        }
+        if root.is_unit() {
+            explain_old_working_copy(root, &lock, &mut verified.findings);
+        }
+        verified.failures.extend(Box::pin(check_unit_values(root, finder)).await.err());
+
+        verified.label(context.name.as_deref())
+    }
+}
+
+impl InstalledCalls {
+    fn read(root: &RootModule, lock: &ModuleLock) -> Result<Self, Diagnostic> {
+        let modules_dir = &ModulesDir::for_root(root);
+        let manifest = modules_dir.read_manifest(root.tool)?;
+        let found = TreeVerifier { root, lock, manifest: &manifest, modules_dir }.walk()?;
+        Ok(Self { manifest, found })
+    }
 }
 
 /// Corrects the findings about calls that match `lock` in `unit`, but not in its working copy.
@@ -168,14 +210,13 @@ fn verify_local_calls(root: &RootModule) -> Result<ModuleVerification, Diagnosti
 impl ModuleVerification {
     async fn compare(
         &mut self,
-        root: &RootModule,
+        installed: InstalledCalls,
         finder: ChangeFinder<'_>,
         reporter: &dyn Reporter,
         jobs: usize,
-    ) -> Result<(), Diagnostic> {
+    ) {
         let ChangeFinder { modules_dir, lock, .. } = finder;
-        let manifest = modules_dir.read_manifest(root.tool)?;
-        let mut calls = TreeVerifier { root, lock, manifest: &manifest, modules_dir }.walk()?;
+        let InstalledCalls { manifest, found: mut calls } = installed;
 
         self.has_unchecked = calls.has_unlocked;
         self.findings.append(&mut calls.findings);
@@ -203,8 +244,6 @@ impl ModuleVerification {
             }
             self.outcomes.push(check.outcome(is_ok));
         }
-
-        Ok(())
     }
 
     /// Adds the name of the root module to all results.
