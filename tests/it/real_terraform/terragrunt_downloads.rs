@@ -196,6 +196,28 @@ fn only_a_hook_may_change_an_archive() {
 }
 
 #[test]
+fn deleted_file_is_no_edit_in_a_download_that_has_lost_its_dates() {
+    let Some(downloads) = Downloads::new(Download::Archive) else { return };
+    let context = &downloads.live.base.context;
+    let hook = hook("before", "validate", ":");
+
+    let with_old_file = [LOCKED, &[("old.tf", "# old\n")]].concat();
+    for (name, files) in [("v1", &with_old_file[..]), ("v2", LOCKED)] {
+        context.write("unit/terragrunt.hcl", unit(&downloads.publish(name, files), &hook));
+        downloads.run_alone("unit", &["init"]);
+    }
+    downloads.lock("unit");
+
+    // As after a copy that has taken Terragrunt's own file first.
+    let copy = context.work_dir().join(downloads.working_copy("unit"));
+    let marker = fs::File::open(copy.with_file_name(".terragrunt-source-version")).unwrap();
+    marker.set_modified(std::time::UNIX_EPOCH).unwrap();
+
+    let outcome = downloads.live.exec("unit", "-- validate").expect_code(exit_code::TOOL_ERROR);
+    assert!(outcome.stderr.contains("`app/old.tf`"), "{outcome}");
+}
+
+#[test]
 fn hook_on_init_excuses_no_missing_file_that_it_cannot_have_removed() {
     let echo = "  before_hook \"h\" {\n    commands = [\"init\"]\n    execute = [\"echo\"]\n  }\n";
     let old = [("main.tf", ""), ("files/old", "")];

@@ -200,6 +200,7 @@ impl<'c> UnitSourceVerifier<'c> {
 
         let is_confirmed = has_commit || self.was_accepted();
         self.correct_origins(files, &mut differences, is_confirmed);
+        self.distrust_lost_dates(files, &mut differences, &expected);
         Ok(Some(Comparison { package, expected, differences, is_confirmed, fingerprint }))
     }
 
@@ -322,6 +323,32 @@ impl<'c> UnitSourceVerifier<'c> {
                 file.origin = FileOrigin::OtherRelease;
             } else if is_recorded_edit || is_output || (is_confirmed && file.is_package_file()) {
                 file.origin = FileOrigin::Later;
+            }
+        }
+    }
+
+    /// A copy without `-p` dates the files of a download in any order. Then an added file may as well
+    /// be one that the release has deleted, unless an earlier check or this run shows otherwise.
+    fn distrust_lost_dates(
+        &self,
+        files: &UnitDownloadDiffer<'_>,
+        differences: &mut [FileDifference],
+        expected: &FileList,
+    ) {
+        if self.record.is_some() || self.clock.is_new_download() {
+            return;
+        }
+
+        // Files that are still those of the package have no other reason to be newer than it.
+        let is_intact = |name: &String| !differences.iter().any(|file| file.name == *name);
+        if !expected.names().filter(is_intact).any(|name| files.is_old_edit(&name)) {
+            return;
+        }
+
+        for file in differences.iter_mut().filter(|file| file.change == FileChange::Added) {
+            let is_loaded = matches!(file.kind, FileKind::Configuration | FileKind::Input);
+            if is_loaded && file.origin == FileOrigin::Later && !files.is_new_edit(&file.name) {
+                file.origin = FileOrigin::Tie;
             }
         }
     }

@@ -189,6 +189,12 @@ impl UnitDownloadDiffer<'_> {
         metadata.as_ref().and_then(FileTimes::new).is_some_and(|file| self.clock.is_new_edit(file))
     }
 
+    /// Whether the file `name` seems written after the download, but before this run.
+    pub(super) fn is_old_edit(&self, name: &str) -> bool {
+        let origin = self.origin(&self.dir.join(name), FileChange::Added);
+        origin == FileOrigin::Later && !self.is_new_edit(name)
+    }
+
     /// The digest of the file `name`; `None` if it is missing or unreadable.
     pub(super) fn digest(&self, name: &str) -> Option<String> {
         Some(fs::sha256_file(&fs::real_path(&self.dir.join(name)).ok()?).ok()?.to_string())
