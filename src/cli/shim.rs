@@ -8,12 +8,12 @@ use std::process::{self, ExitStatus};
 
 use clap::Parser as _;
 
-use provender_foundation::address::Tool;
+use provender_foundation::address::{PackageId, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_packages::context::resolve_mirror;
 use provender_project::{
     InstallCheckpoint, Invocation, NextStep, RealTool, ShimProgress, ToolCall, ToolProgram,
-    WorkingDir, exec_terragrunt, install_for_call,
+    ToolRun, WorkingDir, exec_terragrunt, install_for_call, remove_damaged_providers,
 };
 use provender_settings::Environment;
 
@@ -34,6 +34,9 @@ const RETRY_HINT: &str =
 /// The tools' summary for a module that needs `init`. Wrappers such as pre-commit-terraform run
 /// that command only if they find this text.
 const MODULE_SUMMARY: &str = "Module not installed";
+
+/// The tools' exit code after an error. With `-detailed-exitcode`, 2 means that a plan has changes.
+const TOOL_ERROR: i32 = 1;
 
 /// Runs as the shim for `tool` at `path`, with its arguments. Returns only if the tool is not
 /// started.
@@ -68,7 +71,7 @@ fn shim(
     args: &[OsString],
     environment: &Environment,
 ) -> Result<ErrorKind, Diagnostic> {
-    let mut real_tool = RealTool::for_call(tool, path, args, environment)?;
+    let real_tool = RealTool::for_call(tool, path, args, environment)?;
     let tool = real_tool.tool;
 
     let mut printer = plain_printer(Format::Text);
@@ -90,21 +93,7 @@ fn shim(
     }
 
     match step {
-        Ok(NextStep::RunTool { args: added, implied_mirror, checkpoint }) => {
-            let args = call.with_flags(args, &added);
-            if implied_mirror.is_none() && checkpoint.is_none() {
-                return Err(real_tool.replace_process(&args));
-            }
-
-            if let Some(mirror) = &implied_mirror {
-                real_tool.set_data_dirs(&mirror.data_dirs);
-            }
-            Err(real_tool.run(&args, |status| {
-                // The process exits next, without running destructors.
-                drop(implied_mirror);
-                checkpoint.and_then(|checkpoint| shim.finish(*checkpoint, status))
-            }))
-        }
+        Ok(NextStep::RunTool(run)) => Err(shim.run_tool(real_tool, args, run)),
         Ok(NextStep::Restart(_)) => unreachable!("the program is asked only once"),
         Ok(NextStep::Stop(errors)) => Ok(shim.fail(errors, None)),
         Ok(NextStep::StopForModules(errors)) => Ok(shim.fail(errors, Some(MODULE_SUMMARY))),
@@ -204,6 +193,58 @@ impl<'s> Shim<'s> {
             self.printer.print_changes();
             next
         })
+    }
+
+    /// Runs the tool with the user's `args`, and exits as it does. Returns only if it cannot start.
+    fn run_tool(&self, mut program: RealTool, args: &[OsString], run: ToolRun) -> Diagnostic {
+        let ToolRun { args: added, skipped, implied_mirror, checkpoint } = run;
+        let args = self.call.with_flags(args, &added);
+
+        program.skip_providers(&skipped);
+        self.name_skipped(&skipped);
+        if let Some(mirror) = &implied_mirror {
+            program.set_data_dirs(&mirror.data_dirs);
+        }
+
+        let may_find_damage = skipped.is_empty()
+            && self.call.hashes_providers()
+            && self.dir.has_providers(&self.environment);
+        if !may_find_damage && implied_mirror.is_none() && checkpoint.is_none() {
+            return program.replace_process(&args);
+        }
+
+        program.run(&args, |status| {
+            // The process exits next, without running destructors.
+            drop(implied_mirror);
+
+            if may_find_damage && status.code() == Some(TOOL_ERROR) {
+                self.remove_damaged_providers();
+            }
+            checkpoint.and_then(|checkpoint| self.finish(*checkpoint, status))
+        })
+    }
+
+    /// Names the providers that the tool will not mention.
+    fn name_skipped(&self, skipped: &[PackageId]) {
+        for PackageId { addr, version, .. } in skipped {
+            let line = format!("Using {addr} {version}, which matches the lock file");
+
+            // Terragrunt labels every line on stderr as an error.
+            if !self.dir.is_for_terragrunt() || self.call.has_json_errors() {
+                self.printer.note(&line);
+            } else if self.printer.verbosity() >= Verbosity::Normal {
+                self.printer.output(line);
+            }
+        }
+    }
+
+    fn remove_damaged_providers(&self) {
+        let result = with_session(&self.cli, &self.environment, &self.printer, async |session| {
+            remove_damaged_providers(session, &self.dir)
+        });
+        if let Err(error) = result {
+            self.printer.error(&error.context("cannot check the installed providers"));
+        }
     }
 
     /// Checks the packages that the real tool has installed, even if the tool has failed. If the

@@ -33,8 +33,8 @@ pub use candidates::{
 };
 pub use exec::{
     ExecRequest, ImpliedMirror, InstallCheckpoint, Invocation, NextStep, PostRunAudit, RealTool,
-    ShimFiles, ShimProgress, ToolCall, ToolProgram, Violation, WorkingDir, create_shims, exec,
-    exec_terragrunt, install_for_call, is_terragrunt,
+    ShimFiles, ShimProgress, ToolCall, ToolProgram, ToolRun, Violation, WorkingDir, create_shims,
+    exec, exec_terragrunt, install_for_call, is_terragrunt, remove_damaged_providers,
 };
 pub use explain::{ExplainReport, HostReport, explain_provider};
 pub use hash_owners::{COMMON_PLATFORMS, HashOwners, LockCoverage, has_checksums};

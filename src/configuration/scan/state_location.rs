@@ -13,8 +13,10 @@ pub enum StateLocation {
     Unknown,
     /// In HCP Terraform, or in a service with the same API.
     Service(ServiceBackend),
-    /// In another backend, or in a state store.
+    /// In another backend.
     Remote,
+    /// In a `state_store`, which a provider implements.
+    Store,
 }
 
 /// The blocks that select HCP Terraform, each with its `hostname` if that is a constant.
@@ -44,6 +46,7 @@ impl StateLocation {
             ("backend", Some("local")) => Self::from_local_backend(backend),
             ("backend", Some("remote")) => Self::Service(ServiceBackend::Remote { hostname }),
             ("cloud", _) => Self::Service(ServiceBackend::Cloud { hostname }),
+            ("state_store", _) => Self::Store,
             (_, _) => Self::Remote,
         })
     }

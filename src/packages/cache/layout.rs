@@ -10,6 +10,7 @@
 //! v1/modules/SHA256/                the files of modules, see `modules`
 //! v1/module-sources/                pointers to them, see `module_sources`
 //! v1/module-releases/               the sources of registry versions, see `module_releases`
+//! v1/tools/SHA256.json              versions of `terraform` and `tofu`, see `tool_versions`
 //! v1/locks/SHA256.lock              locks of entries; the modification time is the last use
 //! ```
 //!
@@ -58,6 +59,11 @@ impl CacheLayout {
 
     pub(crate) fn records(&self) -> ConfinedPath {
         self.root.join("records")
+    }
+
+    /// The file with the version of the tool at the real path `program`.
+    pub(crate) fn tool_version(&self, program: &Path) -> ConfinedPath {
+        self.root.join("tools").join(format!("{}.json", fs::sha256_path_text(program)))
     }
 
     pub(crate) fn locks(&self) -> ConfinedPath {

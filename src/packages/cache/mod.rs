@@ -9,7 +9,8 @@
 //! - Modules: `modules` stores their files, `module_sources` maps sources to them, and
 //!   `module_releases` maps registry versions to sources.
 //! - `limitation` explains why a cache cannot serve `--offline`.
-//! - `dir_hashes` caches the `h1:` hashes of installed directories.
+//! - `dir_hashes` caches the `h1:` hashes of installed directories, and `tool_versions` the output
+//!   of the tools' `version`.
 //! - `commands` has the `cache` commands, which use `contents`, `compact`, `gc` and `verify`.
 
 mod commands;
@@ -31,6 +32,7 @@ mod packages;
 mod queries;
 mod record;
 mod summary;
+mod tool_versions;
 mod unpacked;
 mod verify;
 

@@ -104,20 +104,24 @@ pub(crate) async fn verify_cache(
 }
 
 /// Deletes the damaged cache files of `packages`, whose installed files were found damaged. The
-/// installed files may be hard links to the cache, with unchanged fingerprints. Blocks the thread.
+/// installed files may be hard links to the cache, with unchanged fingerprints. Returns the packages
+/// that were damaged in the cache, too. Blocks the thread.
 ///
 /// Fails if the cache cannot be read, or an entry cannot be locked or deleted.
 pub fn remove_damaged_packages(
     cache: &PackageCache,
     packages: &[PackageId],
-) -> Result<(), CacheError> {
+) -> Result<Vec<PackageId>, CacheError> {
+    let mut damaged = Vec::new();
     for archive in cache.contents()?.archives {
         if archive.packages.iter().any(|(id, _)| packages.contains(id)) {
-            verify_archive(cache, archive)?;
+            let findings = verify_archive(cache, archive)?;
+            damaged.extend(findings.into_iter().flat_map(|finding| finding.packages));
         }
     }
 
-    Ok(cache.dir_hashes().map_or(Ok(()), DirHashCache::clear)?)
+    cache.dir_hashes().map_or(Ok(()), DirHashCache::clear)?;
+    Ok(damaged)
 }
 
 fn verify_module(

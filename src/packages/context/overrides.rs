@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::path::PathBuf;
 
-use serde_json::{Map, Value};
-
 use provender_foundation::address::{ProviderAddr, Tool};
 use provender_foundation::diagnostic::UserDisplay;
 use provender_settings::Environment;
 use provender_settings::environment::TF_REATTACH_PROVIDERS;
+
+use crate::context::reattach::ReattachProviders;
 
 /// Where the tools get a provider under development. Displays as the reason not to install it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -42,12 +42,11 @@ pub(super) fn dev_overrides(
     environment: &Environment,
     tool: Tool,
 ) -> BTreeMap<ProviderAddr, DevOverride> {
-    let text = environment.non_empty(TF_REATTACH_PROVIDERS).unwrap_or("{}");
-    let running: Map<String, Value> = serde_json::from_str(text).unwrap_or_default();
+    let running = ReattachProviders::from_environment(environment).unwrap_or_default();
 
     let mut all = BTreeMap::new();
     all.extend(dirs.into_iter().map(|(addr, dir)| (addr, DevOverride::Directory(dir))));
-    for addr in running.keys().flat_map(|name| ProviderAddr::parse(name, tool)) {
+    for addr in running.names().flat_map(|name| ProviderAddr::parse(name, tool)) {
         all.insert(addr, DevOverride::Running);
     }
     all

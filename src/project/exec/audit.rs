@@ -7,16 +7,15 @@ use std::sync::Arc;
 
 use provender_configuration::lockfile::{LockedModule, ModuleLock, ProviderLock, ProviderLocks};
 use provender_configuration::{RootModule, find_backend_host};
-use provender_foundation::address::{
-    CallKey, ModuleSource, PackageId, Platform, ProviderAddr, Tool,
-};
+use provender_foundation::address::{CallKey, ModuleSource, ProviderAddr, Tool};
 use provender_foundation::archive::hash_module;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint, with_causes};
 use provender_foundation::task::run_blocking;
+use provender_foundation::version::Version;
 use provender_packages::cache::PackageCache;
 use provender_packages::context::{Clients, FetchRules, RunContext};
 use provender_packages::module::{ModuleRecord, ModulesDir, is_locked_package};
-use provender_packages::provider::check_provider_release;
+use provender_packages::provider::{ProvidersDir, check_provider_release};
 use provender_packages::report::WarningMode;
 use provender_settings::ReleaseRules;
 
@@ -60,15 +59,15 @@ pub struct Violation {
 }
 
 pub(super) enum InstalledPackage {
-    Provider(PackageId),
+    /// A version of a provider, for whichever platform the tool has installed it.
+    Provider(ProviderAddr, Version),
     /// A module, identified by its key in `modules.json`.
     Module(String),
 }
 
 impl InstalledPackage {
     pub(super) fn provider(addr: &ProviderAddr, lock: &ProviderLock) -> Self {
-        let version = lock.version.clone();
-        Self::Provider(PackageId { addr: addr.clone(), version, platform: Platform::current() })
+        Self::Provider(addr.clone(), lock.version.clone())
     }
 }
 
@@ -124,21 +123,23 @@ impl DependencySnapshot {
     pub(super) fn mark_used(
         self,
         cache: &PackageCache,
-        tool: Tool,
+        root: &RootModule,
         module_lock: Option<&ModuleLock>,
         rules: &ReleaseRules,
     ) {
         let cache = cache.with_backend_host(rules.backend_host());
-        for (addr, lock) in self.providers {
-            let version = lock.version.clone();
-            cache.keep_provider(&PackageId { addr, version, platform: Platform::current() });
+        let providers_dir = ProvidersDir::new(root.data_dir.join("providers"));
+        for (addr, lock) in &self.providers {
+            for id in providers_dir.packages(addr, &lock.version) {
+                cache.keep_provider(&id);
+            }
         }
 
         for (key, record) in self.modules {
-            let Some(source) = recorded_source(&record, tool, rules) else { continue };
+            let Some(source) = recorded_source(&record, root.tool, rules) else { continue };
             let locked = module_lock.and_then(|lock| lock.calls.get(key.as_str()));
             let identity = locked.map(|locked| &locked.identity);
-            cache.keep_module(tool, &source, record.version.as_ref(), identity);
+            cache.keep_module(root.tool, &source, record.version.as_ref(), identity);
         }
     }
 

@@ -121,8 +121,12 @@ impl InstallCheckpoint {
 
     fn remove(&self, package: &InstalledPackage) -> Result<(), Diagnostic> {
         match package {
-            InstalledPackage::Provider(id) => {
-                Ok(fs::remove_dir_all(&self.providers_dir().dir(id))?)
+            InstalledPackage::Provider(addr, version) => {
+                let providers_dir = self.providers_dir();
+                for id in providers_dir.packages(addr, version) {
+                    fs::remove_dir_all(&providers_dir.dir(&id))?;
+                }
+                Ok(())
             }
             InstalledPackage::Module(key) => ModulesDir::for_root(&self.root).uninstall(key),
         }

@@ -12,12 +12,9 @@ use provender_foundation::address::PackageId;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::{self, TempDir};
 use provender_packages::context::RunContext;
-use provender_packages::provider::ProvidersDir;
-use provender_packages::report::{Action, PackageOutcome};
 use provender_settings::system_data_dirs;
 
 use crate::exec::tool_call::ToolCall;
-use crate::roots::read_locks;
 
 /// The path to `providers` in the data directory, from the directory of a link:
 /// `TEMP_DIR/terraform/plugins/HOST/NAMESPACE/TYPE/VERSION`.
@@ -31,25 +28,21 @@ pub struct ImpliedMirror {
     _dir: TempDir,
 }
 
-/// Creates the mirror with the `packages` that this `call` has installed or checked. Returns `None`
-/// if the tool would not use it. Blocks the thread.
+/// Creates the mirror with the packages `ids`, whose `h1:` hashes are locked. The tool would install
+/// any other package again, and replace its directory with a link to itself. Returns `None` if the
+/// tool would not use the mirror. Blocks the thread.
 ///
-/// Fails if the lock file or a package cannot be read, or the links cannot be written.
+/// Fails if the links cannot be written.
 pub(super) fn create_implied_mirror(
     context: &RunContext<'_>,
     call: &ToolCall,
     root: &RootModule,
-    packages: &[PackageOutcome],
+    ids: &[PackageId],
 ) -> Result<Option<ImpliedMirror>, Diagnostic> {
     let is_searched = cfg!(target_os = "linux")
         && context.cli_config().provider_installations.is_empty()
         && call.value("plugin-dir").is_none();
-    if !is_searched {
-        return Ok(None);
-    }
-
-    let ids = with_locked_h1(context, call, root, packages)?;
-    if ids.is_empty() {
+    if !is_searched || ids.is_empty() {
         return Ok(None);
     }
 
@@ -67,34 +60,6 @@ pub(super) fn create_implied_mirror(
 
     let data_dirs = format!("{}:{entry}", system_data_dirs(context.environment));
     Ok(Some(ImpliedMirror { data_dirs, _dir: dir }))
-}
-
-/// The packages whose `h1:` hash is in the lock file. The tool would install any other package
-/// again, and replace its directory with a link to itself.
-fn with_locked_h1<'p>(
-    context: &RunContext<'_>,
-    call: &ToolCall,
-    root: &RootModule,
-    packages: &'p [PackageOutcome],
-) -> Result<Vec<&'p PackageId>, Diagnostic> {
-    let locks = read_locks(root)?;
-    let cache = context.existing_cache();
-    let providers_dir = ProvidersDir::new(root.data_dir.join("providers"));
-
-    let mut ids = Vec::new();
-    for PackageOutcome { id, action, .. } in packages {
-        let Some(lock) = locks.providers.get(&id.addr) else { continue };
-
-        // The installation has found or written the hash, unless the lock file is read-only.
-        let is_locked = *action == Action::Kept
-            || !call.is_read_only()
-            || providers_dir.hash(id, cache.as_ref())?.is_some_and(|h1| lock.hashes.contains(&h1));
-        if is_locked {
-            ids.push(id);
-        }
-    }
-
-    Ok(ids)
 }
 
 /// The directory of a package in the unpacked layout, as a relative path.

@@ -8,6 +8,7 @@
 //! - `terragrunt` reads Terragrunt's command line, and `guessed_tool` keeps its default program from
 //!   moving a lock file.
 //! - `tool_call` reads the tool's command line, and `real_tool` finds and starts the tool.
+//!   `tool_version` reads what it says about itself.
 //! - `install` installs packages in the `working_dir`. `from_module` handles `-from-module`.
 //! - `unit` prepares the working copy of a Terragrunt unit: `unit_source` checks its source, and
 //!   `lock_sync` copies its lock file. `source_lock` checks the lock file that comes with the source.
@@ -16,12 +17,13 @@
 //! - `restrictions` decides whether the tool may download what is left.
 //! - `denied` applies the `deny` rules to everything that would run.
 //! - `audit` checks what the tool has added. `checkpoint` undoes that, or the shim's changes if the
-//!   tool fails.
+//!   tool fails. `damaged` then looks for providers that have changed.
 
 mod audit;
 mod bypass;
 mod checkpoint;
 mod command;
+mod damaged;
 mod denied;
 mod files;
 mod from_module;
@@ -40,6 +42,7 @@ mod restrictions;
 mod source_lock;
 mod terragrunt;
 mod tool_call;
+mod tool_version;
 mod unit;
 mod unit_source;
 mod working_dir;
@@ -47,8 +50,9 @@ mod working_dir;
 pub use audit::{PostRunAudit, Violation};
 pub use checkpoint::InstallCheckpoint;
 pub use command::{ExecRequest, ShimFiles, create_shims, exec, exec_terragrunt};
+pub use damaged::remove_damaged_providers;
 pub use implied_mirror::ImpliedMirror;
-pub use install::{NextStep, ShimProgress, install_for_call};
+pub use install::{NextStep, ShimProgress, ToolRun, install_for_call};
 pub use invocation::Invocation;
 pub use program::{ToolProgram, is_terragrunt};
 pub use real_tool::RealTool;

@@ -2,28 +2,38 @@
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
-use std::process::{Command, ExitStatus, Stdio};
+use std::process::{Command, ExitStatus};
 use std::sync::OnceLock;
 
-use provender_foundation::address::Tool;
+use provender_foundation::address::{PackageId, Tool};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::canonicalize;
 use provender_foundation::process::{replace_with, run_and_exit, user_command};
+use provender_packages::context::{ReattachProviders, RunContext};
 use provender_settings::{Environment, environment};
 
 use crate::exec::files::{ToolSearchPath, shim_target};
 use crate::exec::invocation::Invocation;
 use crate::exec::program::ToolProgram;
 use crate::exec::redirect::is_script;
+use crate::exec::tool_version::{ToolVersion, version_output};
+
+/// Each release of the tools is larger than this. The scripts and proxies of version managers are
+/// much smaller.
+const MIN_TOOL_BYTES: u64 = 50_000_000;
 
 /// The `terraform` or `tofu` that a shim stands for.
 pub struct RealTool {
     /// The tool that the name of the program's file suggests. It may differ from the shim's name,
     /// since some systems have `terraform` as a symlink to `tofu`.
     pub tool: Tool,
-    /// The tool that the program says it is, once it has been asked.
-    reported_tool: OnceLock<Tool>,
+    /// What the program has said about itself, once it has been asked.
+    version: OnceLock<Option<ToolVersion>>,
     program: PathBuf,
+    /// Whether the program is a script that runs with the shims on `PATH`, and so may call one.
+    keeps_shims: bool,
+    /// The providers that the tool takes as running; `None` if the user's variable is invalid.
+    reattach: Option<ReattachProviders>,
     /// The variables that differ from those of this process.
     variables: Vec<(&'static str, OsString)>,
 }
@@ -65,14 +75,45 @@ impl RealTool {
 
         let target = canonicalize(&program).ok().and_then(|path| ToolProgram::parse(&path));
         let tool = target.as_ref().unwrap_or(tool).tool;
-        Ok(Self { tool, reported_tool: OnceLock::new(), program, variables })
+        let reattach = ReattachProviders::from_environment(environment);
+        Ok(Self { tool, version: OnceLock::new(), program, keeps_shims, reattach, variables })
     }
 
-    /// The tool that the program names in the output of `version`, or else [`Self::tool`]. A wrapper
-    /// or a copy may have the name of the other tool. Starts the program only once, and blocks the
-    /// thread.
-    pub(super) fn identify(&self) -> Tool {
-        *self.reported_tool.get_or_init(|| reported_tool(self.command(&[])).unwrap_or(self.tool))
+    /// What the program says about itself. A wrapper or a copy may have the name of the other tool.
+    /// Starts the program at most once, and blocks the thread.
+    pub(super) fn version(&self, context: &RunContext<'_>) -> Option<&ToolVersion> {
+        let ask = || version_output(self.command(&[]));
+
+        let version = self.version.get_or_init(|| {
+            let output = match (self.real_file(), context.writable_cache()) {
+                (Some(file), Some(cache)) => cache.tool_version(&file, ask),
+                (None, _) | (_, None) => ask(),
+            };
+            ToolVersion::parse(&output?)
+        });
+        version.as_ref()
+    }
+
+    /// Whether the program may run the tool elsewhere, or with other arguments. It then reaches a
+    /// shim again.
+    pub(super) fn keeps_shims(&self) -> bool {
+        self.keeps_shims
+    }
+
+    /// The file of the program if that is the tool itself. The version that a version manager
+    /// starts depends on the directory, so it cannot be remembered.
+    fn real_file(&self) -> Option<PathBuf> {
+        let file = canonicalize(&self.program).ok()?;
+        let is_large = file.metadata().ok()?.len() >= MIN_TOOL_BYTES;
+        (is_large && ToolProgram::parse(&file).is_some()).then_some(file)
+    }
+
+    /// Makes the tool's `init` skip the providers of `packages`.
+    pub fn skip_providers(&mut self, packages: &[PackageId]) {
+        let Some(reattach) = &mut self.reattach else { return };
+        for id in packages {
+            reattach.add_checked(&id.addr);
+        }
     }
 
     /// Sets `XDG_DATA_DIRS` for the tool.
@@ -98,51 +139,13 @@ impl RealTool {
     fn command(&self, args: &[OsString]) -> Command {
         let mut command = user_command(self.program.as_os_str());
         command.args(args).envs(self.variables.iter().cloned());
+
+        if let Some(reattach) = self.reattach.as_ref().filter(|reattach| reattach.is_changed()) {
+            match reattach.to_value() {
+                Some(value) => command.env(environment::TF_REATTACH_PROVIDERS, value),
+                None => command.env_remove(environment::TF_REATTACH_PROVIDERS),
+            };
+        }
         command
-    }
-}
-
-/// The tool that the program of `command` names in the output of `version`. Blocks the thread.
-pub(super) fn reported_tool(mut command: Command) -> Option<Tool> {
-    // Terraform would ask its maker for the newest version, and the user's arguments for all
-    // commands may not suit this one.
-    command.arg("version").env("CHECKPOINT_DISABLE", "1").env_remove("TF_CLI_ARGS");
-
-    // The real call reports a program that cannot start.
-    let output = command.stdin(Stdio::null()).output().ok()?;
-    parse_version_output(&String::from_utf8_lossy(&output.stdout))
-}
-
-/// The tool of a line such as `OpenTofu v1.11.5`. A version manager or a wrapper may print other
-/// lines first.
-fn parse_version_output(output: &str) -> Option<Tool> {
-    output.lines().find_map(|line| {
-        let (name, version) = line.split_once(" v")?;
-        if !version.starts_with(|c: char| c.is_ascii_digit()) {
-            return None;
-        }
-
-        match name {
-            "Terraform" => Some(Tool::Terraform),
-            "OpenTofu" => Some(Tool::Tofu),
-            _ => None,
-        }
-    })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn only_a_line_with_a_version_names_the_tool() {
-        for (output, expected) in [
-            ("Terraform v1.11.4\non linux_amd64\n", Some(Tool::Terraform)),
-            ("Terraform variables loaded\nOpenTofu v1.12.0-rc1\n", Some(Tool::Tofu)),
-            ("OpenTofu version manager\nTerraform v1.5.7\n", Some(Tool::Terraform)),
-            ("Terraform validation is off\n", None),
-        ] {
-            assert_eq!(parse_version_output(output), expected, "{output}");
-        }
     }
 }

@@ -12,8 +12,8 @@ use provender_settings::{Environment, environment};
 
 use crate::exec::files::{ShimLocation, ToolSearchPath, has_shims, is_own_program, is_program};
 use crate::exec::program::ToolProgram;
-use crate::exec::real_tool::reported_tool;
 use crate::exec::terragrunt::{TOOL_OPTIONS, option_name};
+use crate::exec::tool_version::{ToolVersion, version_output};
 
 /// The variables that tell other programs where the tool is.
 const TOOL_VARIABLES: [&str; 3] = [
@@ -169,8 +169,9 @@ impl ToolRedirector<'_> {
             NamedProgram::Tool(tool, path) => (tool, path),
             NamedProgram::Binary(path) => {
                 let command = user_command(self.dir.join(&path).as_os_str());
-                let Some(tool) = reported_tool(command) else { return Ok(None) };
-                (tool.into(), path)
+                let version = version_output(command).as_deref().and_then(ToolVersion::parse);
+                let Some(version) = version else { return Ok(None) };
+                (version.tool.into(), path)
             }
         };
 

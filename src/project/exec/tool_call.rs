@@ -229,6 +229,11 @@ impl ToolCall {
         self.command == ToolCommand::Output
     }
 
+    /// Whether the tool may compare the installed providers with the lock file.
+    pub fn hashes_providers(&self) -> bool {
+        matches!(self.command, ToolCommand::Init | ToolCommand::Run | ToolCommand::ReadSchemas)
+    }
+
     /// Whether Terragrunt copies the lock file back into the unit after this call.
     pub(super) fn writes_lock_file(&self) -> bool {
         matches!(self.command, ToolCommand::Init | ToolCommand::ProvidersLock)

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use provender_configuration::{
-    COPY_MANIFEST_FILE, DownloadedSource, enclosing_unit, has_unit_file, is_working_copy,
+    COPY_MANIFEST_FILE, DownloadedSource, data_dir, enclosing_unit, has_unit_file, is_working_copy,
 };
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay as _};
 use provender_settings::Environment;
@@ -48,6 +48,11 @@ impl WorkingDir {
 
         let project_dir = unit.as_deref().filter(|_| is_copy).unwrap_or(&path).to_owned();
         Ok(Self { path, unit, downloaded, invocation: invocation.clone(), project_dir })
+    }
+
+    /// Whether providers may be installed here.
+    pub fn has_providers(&self, environment: &Environment) -> bool {
+        self.path.join(data_dir(environment)).join("providers").is_dir()
     }
 
     /// Whether Terragrunt has called the tool, as far as that is known.

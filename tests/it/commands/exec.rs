@@ -1,6 +1,7 @@
 //! `provender exec` and its shims, with a script in place of the real tool.
 
 mod checks_stay_on;
+mod tool_version;
 
 use std::fs;
 use std::os::unix::process::{CommandExt as _, ExitStatusExt as _};
@@ -379,7 +380,11 @@ fn failing_tool_gets_its_lock_file_back_unless_it_wrote_one() {
     exec(&fixture, "terraform init").expect_code(3);
     assert!(lock.is_symlink());
 
-    write_program(&fixture, "bin/terraform", "echo '# own' >.terraform.lock.hcl; exit 3");
+    write_program(
+        &fixture,
+        "bin/terraform",
+        "[ $1 = init ] && echo '# own' >.terraform.lock.hcl; exit 3",
+    );
     exec(&fixture, "terraform init").expect_code(3);
     assert_eq!(fixture.cx.read(".terraform.lock.hcl"), "# own\n");
 }

@@ -46,6 +46,8 @@ mod served_mirror;
 #[cfg(target_os = "linux")]
 mod sign_in;
 #[cfg(unix)]
+mod skipped_providers;
+#[cfg(unix)]
 mod ssh_sources;
 #[cfg(unix)]
 mod terragrunt;

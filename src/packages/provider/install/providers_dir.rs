@@ -13,6 +13,7 @@ use provender_foundation::archive::hash_directory;
 use provender_foundation::fs;
 use provender_foundation::fs::{ConfinedPath, CopyOptions, DiskError, Durability, TempDir};
 use provender_foundation::hash::PackageHash;
+use provender_foundation::version::Version;
 
 use crate::cache::{CacheEntry, CacheError, CachedPackage, LinkMode, PackageCache};
 use crate::provider::install::providers_dir_scan::ProvidersDirScan;
@@ -176,6 +177,17 @@ impl ProvidersDir {
         }
 
         Ok(ProvidersDirScan::read(&self.root)?.providers)
+    }
+
+    /// The packages of one version of a provider that are here, for any platform. Blocks the thread.
+    pub fn packages(&self, addr: &ProviderAddr, version: &Version) -> Vec<PackageId> {
+        let dir = self.provider_dir(addr).join(version.to_string());
+        let names = fs::file_names(dir.unchecked()).unwrap_or_default();
+
+        let platforms = names.iter().filter_map(|name| name.parse().ok());
+        platforms
+            .map(|platform| PackageId { addr: addr.clone(), version: version.clone(), platform })
+            .collect()
     }
 
     /// Whether any package of the provider may be installed.

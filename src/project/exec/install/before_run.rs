@@ -130,7 +130,7 @@ impl CallInstaller<'_> {
         let (selections, _) = DependencySnapshot::read(&self.root);
         selections.mark_used(
             &cache,
-            self.root.tool,
+            &self.root,
             self.module_lock.as_ref(),
             &self.context.policy().rules,
         );

@@ -1,19 +1,21 @@
 //! Installs the packages that `init` or `get` would download, and decides whether and how the tool
 //! runs afterwards.
 //!
-//! `passes` installs. Then `tool_args` has the arguments for the tool, or `failures` decides whether
-//! it may run at all. `before_run` has the checks for commands that install nothing.
+//! `passes` installs. Then `tool_args` has the arguments for the tool and `skip` the providers that
+//! it need not check again, or `failures` decides whether it may run at all.
+//! `before_run` has the checks for commands that install nothing.
 
 mod before_run;
 mod failures;
 mod passes;
+mod skip;
 mod tool_args;
 
 use std::ffi::OsString;
 
 use provender_configuration::lockfile::{LOCK_FILE_NAME, LockOwner, ModuleLock};
 use provender_configuration::{RootModule, RootModuleKind, ToolChoice, find_backend_host};
-use provender_foundation::address::Tool;
+use provender_foundation::address::{PackageId, Tool};
 use provender_foundation::diagnostic::{Diagnostic, Hint};
 use provender_foundation::fs::ConfinedPath;
 use provender_packages::context::RunContext;
@@ -29,6 +31,7 @@ use crate::exec::lock_file_state::LockFileState;
 use crate::exec::real_tool::RealTool;
 use crate::exec::source_lock::{WorkingCopyLockFile, apply_release_policy};
 use crate::exec::tool_call::{ToolCall, ToolCommand};
+use crate::exec::tool_version::ToolVersion;
 use crate::exec::unit::{find_unit, prepare_unit};
 use crate::exec::working_dir::WorkingDir;
 use crate::tool_change::may_start_move;
@@ -38,14 +41,7 @@ use failures::ModuleFallback;
 /// What a shim does after the installation.
 pub enum NextStep {
     /// Runs the tool.
-    RunTool {
-        /// The arguments to add after the user's.
-        args: Vec<OsString>,
-        /// The links to offer to the tool, and to remove after it has run.
-        implied_mirror: Option<ImpliedMirror>,
-        /// The state to check or restore after the tool has run.
-        checkpoint: Option<Box<InstallCheckpoint>>,
-    },
+    RunTool(ToolRun),
     /// Fails with these errors, without starting the tool.
     Stop(Vec<Diagnostic>),
     /// Like [`Self::Stop`], for modules that `init` would install or replace.
@@ -57,8 +53,21 @@ pub enum NextStep {
 impl NextStep {
     /// Runs the tool with the additional `args`, and checks nothing afterwards.
     pub fn run_tool(args: Vec<OsString>) -> Self {
-        Self::RunTool { args, implied_mirror: None, checkpoint: None }
+        Self::RunTool(ToolRun { args, ..ToolRun::default() })
     }
+}
+
+/// How the tool runs.
+#[derive(Default)]
+pub struct ToolRun {
+    /// The arguments to add after the user's.
+    pub args: Vec<OsString>,
+    /// The providers that the shim has checked, and that the tool skips.
+    pub skipped: Vec<PackageId>,
+    /// The links to offer to the tool, and to remove after it has run.
+    pub implied_mirror: Option<ImpliedMirror>,
+    /// The state to check or restore after the tool has run.
+    pub checkpoint: Option<Box<InstallCheckpoint>>,
 }
 
 /// Whether a shim shows the progress of its installation.
@@ -71,6 +80,7 @@ pub enum ShimProgress {
 /// The installation for one call of the tool.
 struct CallInstaller<'a> {
     context: RunContext<'a>,
+    program: &'a RealTool,
     call: &'a ToolCall,
     root: RootModule,
     /// The Terragrunt unit that `root` belongs to.
@@ -101,10 +111,14 @@ pub async fn install_for_call(
     let unit = unit.as_ref();
     let source_lock = WorkingCopyLockFile::restore(call, dir, unit)?;
 
-    // A move drops the locked hashes. If the program is really the old tool, it would then install
-    // its own packages without any (promise 3).
-    if may_move_lock_files(context, dir, unit) && program.identify() != context.tool {
-        return Ok(NextStep::Restart(program.identify()));
+    // The providers depend on the tool. And a move drops the locked hashes: if the program is
+    // really the old tool, it would then install its own packages without any (promise 3).
+    let installs_providers = call.command == ToolCommand::Init && !program.keeps_shims();
+    if (installs_providers || may_move_lock_files(context, dir, unit))
+        && let Some(version) = program.version(context)
+        && version.tool != context.tool
+    {
+        return Ok(NextStep::Restart(version.tool));
     }
 
     if let Some(unit) = unit {
@@ -119,7 +133,7 @@ pub async fn install_for_call(
     }
 
     let owner = if source_lock.is_some() { LockOwner::RemoteSource } else { LockOwner::Itself };
-    let new_installer = || CallInstaller::new(context, call, dir, unit, owner, progress);
+    let new_installer = || CallInstaller::new(context, program, call, dir, unit, owner, progress);
 
     let step = Box::pin(prepare_call(context, call, dir, unit, new_installer)).await;
     let Some(source_lock) = source_lock else { return step };
@@ -131,7 +145,7 @@ pub async fn install_for_call(
         source_lock.hide()?;
     }
 
-    let Ok(run @ NextStep::RunTool { .. }) = step else { return step };
+    let Ok(run @ NextStep::RunTool(_)) = step else { return step };
     checked?;
 
     // A failure of the tool must not restore the unchecked file.
@@ -196,8 +210,8 @@ async fn prepare_call<'a>(
     }
 
     let mut step = new_installer()?.install().await?;
-    if let NextStep::RunTool { args, .. } = &mut step {
-        args.push("-from-module=".into());
+    if let NextStep::RunTool(run) = &mut step {
+        run.args.push("-from-module=".into());
     }
 
     Ok(step)
@@ -207,6 +221,7 @@ impl<'a> CallInstaller<'a> {
     /// Fails if the module lock is broken, because the tool would ignore it (promise 4).
     fn new(
         context: &RunContext<'a>,
+        program: &'a RealTool,
         call: &'a ToolCall,
         dir: &WorkingDir,
         unit: Option<&RootModule>,
@@ -227,7 +242,12 @@ impl<'a> CallInstaller<'a> {
 
         let module_lock = read_module_lock(&root)?.filter(|lock| !lock.calls.is_empty());
         let unit = unit.map(|unit| unit.dir.display().to_string());
-        Ok(Self { context, call, root, unit, module_lock, progress })
+        Ok(Self { context, program, call, root, unit, module_lock, progress })
+    }
+
+    /// The version of the tool; `None` for a script, which leaves that to the shim that it calls.
+    fn version(&self) -> Option<&'a ToolVersion> {
+        if self.program.keeps_shims() { None } else { self.program.version(&self.context) }
     }
 
     /// Makes the commands in `hint` name the unit, since Terragrunt may have started elsewhere.
@@ -249,7 +269,7 @@ impl<'a> CallInstaller<'a> {
         original: Option<LockFileState>,
         installed: Vec<ConfinedPath>,
     ) -> NextStep {
-        let NextStep::RunTool { args, implied_mirror, .. } = step else { return step };
+        let NextStep::RunTool(mut run) = step else { return step };
 
         let has_rules = self.module_lock.is_some() || self.context.policy().rules.can_block();
         let is_init = self.call.command == ToolCommand::Init;
@@ -268,10 +288,7 @@ impl<'a> CallInstaller<'a> {
             },
             checks_kept_packages: is_init && self.context.policy().rules.can_deny(),
         };
-        NextStep::RunTool {
-            args,
-            implied_mirror,
-            checkpoint: checkpoint.is_needed().then(|| Box::new(checkpoint)),
-        }
+        run.checkpoint = checkpoint.is_needed().then(|| Box::new(checkpoint));
+        NextStep::RunTool(run)
     }
 }

@@ -2,20 +2,21 @@
 
 use std::collections::BTreeSet;
 
+use provender_foundation::address::{PackageId, Platform};
 use provender_foundation::diagnostic::{Diagnostic, with_causes};
 use provender_foundation::fs::ConfinedPath;
 use provender_packages::context::{FetchRules, SourceChoice};
 use provender_packages::module::{ModulesDir, locked_versions_note};
 use provender_packages::provider::{LockMode, ProvidersDir};
-use provender_packages::report::{Action, Reporter, Summary, WarningMode};
+use provender_packages::report::{Action, PackageOutcome, Reporter, Summary, WarningMode};
 
 use crate::exec::implied_mirror::create_implied_mirror;
 use crate::exec::install::failures::ModuleFallback;
-use crate::exec::install::{CallInstaller, NextStep, ShimProgress};
+use crate::exec::install::{CallInstaller, NextStep, ShimProgress, ToolRun};
 use crate::exec::reporter::LockChangeReporter;
 use crate::exec::tool_call::ToolCommand;
 use crate::install::unlocked_modules_note;
-use crate::roots::root_requirements;
+use crate::roots::{read_locks, root_requirements};
 use crate::{
     ConfiguredRoot, DependencyScope, InstallOptions, LockUpdate, StateProviders, UnusedEntries,
     install_roots,
@@ -64,16 +65,57 @@ impl<'a> CallInstaller<'a> {
         }
 
         let mut step = self.after_success();
-        if let NextStep::RunTool { implied_mirror, .. } = &mut step
+        if let NextStep::RunTool(run) = &mut step
             && self.has_selected_providers()
-            && !self.forbids_registry()
+            && let Err(error) = self.offer_providers(run, &packages)
         {
-            match create_implied_mirror(&self.context, self.call, &self.root, &packages) {
-                Ok(created) => *implied_mirror = created,
-                Err(error) => tracing::info!("`init` asks the registry: {}", with_causes(&error)),
-            }
+            tracing::info!("`init` asks the registry: {}", with_causes(&error));
         }
         Ok(step)
+    }
+
+    /// Lets the tool skip the installed `packages`, or else find them without a registry.
+    fn offer_providers(
+        &self,
+        run: &mut ToolRun,
+        packages: &[PackageOutcome],
+    ) -> Result<(), Diagnostic> {
+        let checked = self.with_locked_h1(packages)?;
+        if checked.is_empty() {
+            return Ok(());
+        }
+
+        if checked.len() == packages.len() && self.may_skip(&checked) {
+            run.skipped = checked;
+        } else if !self.forbids_registry() {
+            run.implied_mirror =
+                create_implied_mirror(&self.context, self.call, &self.root, &checked)?;
+        }
+        Ok(())
+    }
+
+    /// Those `packages` whose `h1:` hash is in the lock file.
+    fn with_locked_h1(&self, packages: &[PackageOutcome]) -> Result<Vec<PackageId>, Diagnostic> {
+        let locks = read_locks(&self.root)?;
+        let cache = self.context.existing_cache();
+        let providers_dir = ProvidersDir::new(self.root.data_dir.join("providers"));
+
+        let mut ids = Vec::new();
+        for PackageOutcome { id, action, .. } in packages {
+            let Some(lock) = locks.providers.get(&id.addr) else { continue };
+
+            // The installation has found or written the hash, unless the lock file is read-only.
+            let is_locked = *action == Action::Kept
+                || !self.call.is_read_only()
+                || providers_dir
+                    .hash(id, cache.as_ref())?
+                    .is_some_and(|h1| lock.hashes.contains(&h1));
+            if is_locked {
+                ids.push(id.clone());
+            }
+        }
+
+        Ok(ids)
     }
 
     fn passes(&self) -> Vec<InstallPass<'a>> {
@@ -146,8 +188,12 @@ impl<'a> CallInstaller<'a> {
             ShimProgress::Hidden => Box::new(LockChangeReporter(context.reporter())),
         };
 
-        let roots = [ConfiguredRoot::new(&clients, self.root.clone())];
+        let platform = self.tool_platform();
+        let mut root = ConfiguredRoot::new(&clients, self.root.clone());
+        root.platforms = BTreeSet::from([platform.clone()]);
+
         let options = InstallOptions {
+            platform,
             lock_mode: pass.lock_mode,
             lock_update: LockUpdate::LikeInit,
             unused_entries: UnusedEntries::Ignore,
@@ -156,7 +202,7 @@ impl<'a> CallInstaller<'a> {
             ..InstallOptions::new(context)
         };
         let downloader = clients.downloader(&*reporter, cache.as_ref());
-        let result = install_roots(&roots, &options, &downloader).await.remove(0);
+        let result = install_roots(&[root], &options, &downloader).await.remove(0);
 
         if self.root.lock_files.modules.exists()
             && let Ok(summary) = &result
@@ -168,6 +214,12 @@ impl<'a> CallInstaller<'a> {
             self.note_skipped_providers(summary);
         }
         Ok(result)
+    }
+
+    /// The platform whose providers the tool runs. It differs from ours under an emulator.
+    fn tool_platform(&self) -> Platform {
+        let platform = self.version().and_then(|version| version.platform.clone());
+        platform.unwrap_or_else(Platform::current)
     }
 
     /// Names the providers that are left out, in a fixed order. The tool fails if it needs one.

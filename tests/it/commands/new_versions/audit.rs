@@ -43,8 +43,13 @@ fn add_module(key: &str) -> String {
     format!("mkdir -p {dir}\necho '{{\"Modules\":[{record},{other}]}}' >{MANIFEST}")
 }
 
+/// Installs a `terraform` that runs `script` for `init`.
+fn write_tool(fixture: &Fixture, script: &str) {
+    write_program(fixture, "bin/terraform", &format!("[ \"$1\" != version ] || exit\n{script}"));
+}
+
 fn init(fixture: &Fixture, script: &str) -> Outcome {
-    write_program(fixture, "bin/terraform", script);
+    write_tool(fixture, script);
     fixture.run(["exec", "terraform", "init"])
 }
 
@@ -85,7 +90,7 @@ fn minimum_age_alone_does_not_stop_a_configuration_that_cannot_be_read() {
 fn too_new_provider_that_only_a_remote_state_needs_stays() {
     let fixture = fixture("min_age = \"7d\"\n");
     fixture.cx.write("backend.tf", "terraform {\n  backend \"s3\" {}\n}\n");
-    write_program(&fixture, "bin/terraform", &add_provider());
+    write_tool(&fixture, &add_provider());
     fixture
         .run(["exec", "terraform", "init", "-backend=false"])
         .expect_failure(exit_code::LOCAL, "it is too new");
@@ -143,7 +148,7 @@ fn providers_lock_cannot_add_a_release_that_is_too_new() {
     init(&fixture, "").expect_code(0);
     let before = fixture.lock_file();
 
-    write_program(&fixture, "bin/terraform", &add_provider());
+    write_tool(&fixture, &add_provider());
     let outcome = fixture
         .run(["exec", "terraform", "-chdir=.", "providers", "lock"])
         .expect_code(exit_code::LOCAL);
