@@ -557,7 +557,7 @@ fn exec_believes_the_program_and_not_its_name() {
     use provender_test_support::fixtures::basic::write_program;
 
     // Both programs are really OpenTofu, for which the lock files are.
-    for (name, calls) in [("terraform", "version\n-chdir=app\n"), ("tofu", "-chdir=app\n")] {
+    for name in ["terraform", "tofu"] {
         let fixture = MoveFixture::new(Tool::Tofu, &ALL_VERSIONS);
         let script = "echo \"$1\" >>calls; echo 'Switching versions'; echo 'OpenTofu v1.11.5'";
         write_program(&fixture.repo, &format!("bin/{name}"), script);
@@ -568,7 +568,7 @@ fn exec_believes_the_program_and_not_its_name() {
         assert_eq!(count_lines(&outcome.expect_code(0), &["moving"]), 0);
         assert_eq!(fixture.entries("app"), entries_of(Tool::Tofu, &[DNS, NET, FAR], LOCKED));
         assert_eq!(fixture.lock_files("app")[1], before[1]);
-        assert_eq!(fixture.repo.cx.read("calls"), calls);
+        assert_eq!(fixture.repo.cx.read("calls"), "version\n-chdir=app\n");
     }
 }
 
