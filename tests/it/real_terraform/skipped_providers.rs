@@ -73,8 +73,11 @@ impl<'f> Twins<'f> {
         let dir = self.fixture.context.work_dir().join(dir);
         let providers = dir.join(".terraform/providers");
 
+        // Only the tool writes a manifest without any module, after `-from-module`.
         let mut files = tree::tree(&dir);
-        files.retain(|line| !line.starts_with(".terraform/providers/"));
+        files.retain(|line| {
+            !line.contains(".terraform/providers/") && !line.contains("modules.json")
+        });
 
         // The tools may link to a package, and `tofu` leaves an empty lock beside it.
         let mut digests = Vec::new();
