@@ -54,7 +54,7 @@ pub(super) async fn upload(
 ) -> Result<PublishAction, Diagnostic> {
     let id = &release.files.id;
     let url = upload_url(&*discovery.services(id.host()).await?, id)?;
-    let token = discovery.token(id.host()).await;
+    let token = discovery.token(id.host(), &url).await;
 
     // Follow no redirects, which could send private code to another host.
     let request = DocumentRequest {

@@ -5,6 +5,7 @@
 //!
 //! Specification: <https://docs.aws.amazon.com/sdkref/latest/guide/feature-container-credentials.html>
 
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::path::PathBuf;
 use std::time::SystemTime;
 
@@ -22,13 +23,20 @@ use provender_settings::{Environment, environment};
 
 use crate::bucket::connector::check_metadata_access;
 use crate::bucket::location::is_endpoint_url;
-use crate::http::{Client, DocumentRequest, RetryPolicy};
+use crate::http::{Client, DocumentRequest, RetryPolicy, resolve_host};
 
 /// The size limit for the file with the token and for the response, far above any real one.
 const MAX_BYTES: u64 = 1 << 20;
 
 /// The endpoint to which a relative URI refers.
 const ECS_ENDPOINT: &str = "http://169.254.170.2";
+
+/// The addresses of the agents of ECS and EKS, which run on the container's own machine.
+const AGENT_ADDRESSES: [IpAddr; 3] = [
+    IpAddr::V4(Ipv4Addr::new(169, 254, 170, 2)),
+    IpAddr::V4(Ipv4Addr::new(169, 254, 170, 23)),
+    IpAddr::V6(Ipv6Addr::new(0xfd00, 0xec2, 0, 0, 0, 0, 0, 0x23)),
+];
 
 /// The container's variables. Empty ones count as unset, as they do for the tools.
 #[derive(Debug, Clone)]
@@ -86,6 +94,18 @@ fn parse_full_uri(text: &str) -> Result<Url, &'static str> {
     }
 }
 
+/// Whether a token and a key stay secret on their way: `url` has TLS, or leads to this machine. The
+/// AWS SDKs have the same rule (promise 5).
+async fn is_confidential(url: &Url) -> bool {
+    if url.scheme() == "https" {
+        return true;
+    }
+
+    let addresses = resolve_host(url).await;
+    let is_local = |address: &IpAddr| address.is_loopback() || AGENT_ADDRESSES.contains(address);
+    !addresses.is_empty() && addresses.iter().all(is_local)
+}
+
 /// The response of the endpoint.
 #[derive(Deserialize)]
 #[serde(rename_all = "PascalCase")]
@@ -109,6 +129,10 @@ impl ContainerCredentials {
         let url =
             self.settings.url.clone().ok_or("no variable names the container's endpoint")??;
         check_metadata_access(&self.http, &url)?;
+        if !is_confidential(&url).await {
+            let problem = "`AWS_CONTAINER_CREDENTIALS_FULL_URI` names another machine, so it needs `https://`";
+            return Err(problem.into());
+        }
 
         let token = self.settings.read_token()?;
         let header = token.map(|token| ("authorization", token.expose().to_owned()));
@@ -141,5 +165,24 @@ impl ProvideCredentials for ContainerCredentials {
         future::ProvideCredentials::new(async {
             self.fetch().await.map_err(CredentialsError::provider_error)
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn plain_http_is_only_for_this_machine() {
+        for (url, expected) in [
+            ("https://192.0.2.7/key", true),
+            ("http://192.0.2.7/key", false),
+            ("http://localhost:1/key", true),
+            ("http://[::1]/key", true),
+            (ECS_ENDPOINT, true),
+            ("http://[fd00:ec2::23]/key", true),
+        ] {
+            assert_eq!(is_confidential(&url.parse().unwrap()).await, expected, "{url}");
+        }
     }
 }

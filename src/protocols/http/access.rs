@@ -314,7 +314,7 @@ impl AccessRules {
             && host_and_port(url).is_some_and(|host| self.hosts_with_token.contains(&host))
     }
 
-    fn is_user_origin(&self, url: &Url) -> bool {
+    pub(super) fn is_user_origin(&self, url: &Url) -> bool {
         contains_origin(&self.user_origins, url)
     }
 }

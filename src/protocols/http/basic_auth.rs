@@ -8,8 +8,9 @@ use provender_foundation::address::unescape;
 use provender_foundation::diagnostic::shell;
 use provender_foundation::secret::Secret;
 
-use crate::http::access::{AccessLevel, host_and_port};
+use crate::http::access::{AccessLevel, SpecifiedBy, host_and_port};
 use crate::http::client::Client;
+use crate::http::loopback::is_https_or_loopback;
 use crate::http::options::BasicCredentials;
 use crate::http::response_details::SentAuthentication;
 
@@ -108,13 +109,23 @@ impl Client {
         self.denies_credentials(target) && !self.denies_credentials(url)
     }
 
-    /// Adds the login for its host to `url`, for requests that are part of a download.
+    /// Adds the login for its host to `url`, for requests that are part of a download. A login
+    /// crosses the network in the clear only to an address that the user has written (promise 5).
     pub fn url_with_credentials(&self, url: &Url) -> Url {
-        with_credentials(
-            url,
-            self.netrc_credentials(),
-            self.access_rules().access(self.specified_by(), url),
-        )
+        let access = self.access_rules().access(self.specified_by(), url);
+        let with_login = with_credentials(url, self.netrc_credentials(), access);
+
+        let is_written =
+            self.specified_by() == SpecifiedBy::User || self.access_rules().is_user_origin(url);
+        if is_written || is_https_or_loopback(url) || with_login == *url {
+            return with_login;
+        }
+
+        let host = host_and_port(url).unwrap_or_default();
+        tracing::warn!(
+            "not sending the login for `{host}`, because you did not name this `http://` URL yourself"
+        );
+        url.clone()
     }
 }
 

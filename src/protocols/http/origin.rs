@@ -11,9 +11,24 @@ pub(crate) fn is_same_origin(one: &Url, other: &Url) -> bool {
     one.origin() == other.origin()
 }
 
+/// The address `to`, with https if the server at `from` refers to itself with `http://`, as servers
+/// behind a load balancer do. `to` may be relative, and may start with a getter such as `git::`.
+pub fn upgrade_reference(from: &Url, to: &str) -> String {
+    let Some((getter, rest)) = to.split_once("http://") else { return to.to_owned() };
+    let (authority, path) = rest.split_at(rest.find(['/', '?', '#']).unwrap_or(rest.len()));
+    let authority = authority.strip_suffix(":80").unwrap_or(authority);
+
+    let is_at_start = getter.trim_end_matches("::").chars().all(|c| c.is_ascii_alphanumeric());
+    let upgraded = Url::parse(&format!("https://{authority}"));
+    if is_at_start && upgraded.is_ok_and(|upgraded| is_same_origin(from, &upgraded)) {
+        return format!("{getter}https://{authority}{path}");
+    }
+    to.to_owned()
+}
+
 /// Whether the server at `from` may refer to `to`. From https, it may only lead to plain http on
-/// its own host, as servers behind a load balancer do; that logs a warning. Elsewhere, anyone on
-/// the network could replace a package or read a token (promises 3 to 5).
+/// another port of its own host; that logs a warning, and gets no token. Elsewhere, anyone on the
+/// network could replace a package (promises 3 and 4).
 pub fn is_safe_reference(from: &Url, to: &Url) -> bool {
     if from.scheme() != "https" || to.scheme() == "https" {
         return true;
@@ -39,8 +54,12 @@ pub(crate) fn check_scheme(url: &Url) -> Result<(), HttpError> {
 
 /// Resolves the `Location` of a response relative to `base`.
 pub(crate) fn redirect_target(base: &Url, location: &[u8]) -> Result<Url, HttpError> {
-    let target = std::str::from_utf8(location).ok().and_then(|text| base.join(text).ok());
-    let Some(target) = target else {
+    // A server that redirects a request to the same URL with `http://` has the file only there.
+    let resolve = |text| match base.join(&upgrade_reference(base, text)) {
+        Ok(upgraded) if upgraded != *base => Some(upgraded),
+        Ok(_) | Err(_) => base.join(text).ok(),
+    };
+    let Some(target) = std::str::from_utf8(location).ok().and_then(resolve) else {
         return Err(HttpError::BadRedirect { from: RedactedUrl::new(base) });
     };
 
@@ -70,6 +89,22 @@ mod tests {
             ("https://example.com.evil.test", false),
         ] {
             assert_eq!(is_same_origin(&base, &url(other)), same, "{other}");
+        }
+    }
+
+    #[test]
+    fn only_references_to_the_same_server_are_upgraded() {
+        for (from, to, expected) in [
+            ("https://h.test/", "http://H.test/a?b", "https://H.test/a?b"),
+            ("https://h.test/", "git::http://h.test:80/a", "git::https://h.test/a"),
+            ("https://h.test:8443/", "http://h.test:8443", "https://h.test:8443"),
+            ("https://h.test:8443/", "http://h.test/", "http://h.test/"),
+            ("https://h.test/", "http://h.test:8080/", "http://h.test:8080/"),
+            ("https://h.test/", "http://other.test/", "http://other.test/"),
+            ("https://h.test/", "./a?b=http://h.test/", "./a?b=http://h.test/"),
+            ("http://h.test/", "http://h.test/", "http://h.test/"),
+        ] {
+            assert_eq!(upgrade_reference(&url(from), to), expected);
         }
     }
 

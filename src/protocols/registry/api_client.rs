@@ -61,6 +61,8 @@ pub(crate) struct ApiResponse {
     description: String,
     /// Whether the access rules allow sending the host its token.
     allows_token: bool,
+    /// Whether the token was left out, because the connection is not encrypted.
+    is_unencrypted: bool,
     credentials: Arc<Credentials>,
 }
 
@@ -112,7 +114,7 @@ impl ApiClient {
             self.http.access_rules().add_user_origin(&base);
         }
 
-        let token = self.discovery.token(api_request.host).await;
+        let token = self.discovery.token(api_request.host, &request_url).await;
         let request = DocumentRequest {
             accept: Some("application/json"),
             bearer: token.as_ref(),
@@ -124,6 +126,7 @@ impl ApiClient {
             .map_err(|error| error.with_hints(self.alternative.clone()))?;
 
         Ok(ApiResponse {
+            is_unencrypted: self.discovery.exposes_token(api_request.host, &request_url),
             request_url,
             response,
             host: api_request.host.clone(),
@@ -219,6 +222,13 @@ impl ApiResponse {
         let response = format!("{} from `{}`", self.response.status, self.url());
         let error = |problem| ErrorKind::Authentication.error(format!("host `{host}` {problem}"));
 
+        if self.is_unencrypted {
+            let problem =
+                format!("requires credentials ({response}), but none are sent without TLS");
+            return error(problem).hint(
+                "ask its operator for https, or name that URL in a `host` block of your CLI configuration",
+            );
+        }
         if !self.allows_token {
             let problem = format!(
                 "requires credentials ({response}), but none are sent to addresses that come from a mirror or its clients"

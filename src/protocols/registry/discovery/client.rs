@@ -19,7 +19,7 @@ use provender_settings::{HostServices, ServiceValue};
 use crate::credentials::{Credentials, CredentialsSource};
 use crate::http::{
     Client, DocumentRequest, RequestedResource, Response, RetryPolicy, SpecifiedBy,
-    TransportErrorKind, allow_host_hint,
+    TransportErrorKind, allow_host_hint, is_https_or_loopback,
 };
 use crate::registry::blocked::{
     blocked_error, is_public_registry, reject_firewall_response, reject_public_refusal,
@@ -136,9 +136,15 @@ impl DiscoveryClient {
         self.cache.keys_where(|result| result.as_deref().is_ok_and(Services::has_other_services))
     }
 
-    /// The token for the registry of `host`, if it may be sent.
-    pub async fn token(&self, host: &Hostname) -> Option<Secret> {
-        if !self.http.access_rules().allows_token(&host.url("/")) {
+    /// Whether a token for `host` would cross the network in the clear on its way to `url`, an
+    /// address that the user has not written (promise 5).
+    pub(crate) fn exposes_token(&self, host: &Hostname, url: &Url) -> bool {
+        !is_https_or_loopback(url) && !self.has_override(host)
+    }
+
+    /// The token of `host` for a request to `url`, one of its services, if it may be sent.
+    pub async fn token(&self, host: &Hostname, url: &Url) -> Option<Secret> {
+        if !self.http.access_rules().allows_token(&host.url("/")) || self.exposes_token(host, url) {
             return None;
         }
 
@@ -171,7 +177,7 @@ impl DiscoveryClient {
     }
 
     async fn fetch_document(&self, host: &Hostname, url: Url) -> Result<Response, Diagnostic> {
-        let token = self.token(host).await;
+        let token = self.token(host, &url).await;
         let request = DocumentRequest {
             accept: Some("application/json"),
             bearer: token.as_ref(),

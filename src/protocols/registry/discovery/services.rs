@@ -11,7 +11,7 @@ use provender_foundation::json;
 use provender_foundation::json::JsonError;
 use provender_foundation::secret::{RedactedUrl, excerpt};
 
-use crate::http::{is_https_or_loopback, is_safe_reference};
+use crate::http::{is_https_or_loopback, is_safe_reference, upgrade_reference};
 use crate::registry::discovery::login_service::{LoginService, LoginServiceError};
 use crate::registry::discovery::service_url::resolve_service_url;
 
@@ -175,14 +175,14 @@ impl Services {
             )
         };
 
-        let url = resolve_service_url(&self.base, value).map_err(|bad| url_error(bad.reason()))?;
         // A user may configure a service without TLS in a `host` block. A document received over
-        // https may only announce one on its own host, because the token would otherwise travel
-        // unencrypted to another host (promise 5).
-        if !self.redirect_chain.is_empty()
-            && !is_https_or_loopback(&url)
-            && !is_safe_reference(&self.host.url("/"), &url)
-        {
+        // https may only announce one on its own host.
+        let is_announced = !self.redirect_chain.is_empty();
+        let host_url = self.host.url("/");
+        let value = if is_announced { &upgrade_reference(&host_url, value) } else { value };
+
+        let url = resolve_service_url(&self.base, value).map_err(|bad| url_error(bad.reason()))?;
+        if is_announced && !is_https_or_loopback(&url) && !is_safe_reference(&host_url, &url) {
             return Err(url_error("it leads from https to an unencrypted connection"));
         }
 

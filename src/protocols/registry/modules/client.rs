@@ -25,7 +25,10 @@ use provender_foundation::secret::{RedactedUrl, Secret, excerpt, redact_url};
 use provender_foundation::task::SingleFlightCache;
 use provender_foundation::version::ModuleVersion;
 
-use crate::http::{Client, Response, RetryPolicy, SpecifiedBy, is_safe_reference, is_same_origin};
+use crate::http::{
+    Client, Response, RetryPolicy, SpecifiedBy, is_safe_reference, is_same_origin,
+    upgrade_reference,
+};
 use crate::registry::api_client::{ApiClient, ApiRequest, ApiResponse};
 use crate::registry::discovery::{DiscoveryClient, RegistryKind};
 use crate::registry::modules::response::{AvailableModuleVersions, ModuleDownloadResponse};
@@ -310,7 +313,7 @@ impl ModuleRegistryClient {
             return None;
         }
 
-        self.api.discovery.token(addr.hostname()).await
+        self.api.discovery.token(addr.hostname(), location).await
     }
 
     /// Makes a call for `addr`; `path` is the part after the module's name.
@@ -390,7 +393,7 @@ fn resolve_location(
     let text = if is_relative {
         request_url.join(location).map_err(|_| Invalid("it is not a URL"))?.to_string()
     } else {
-        location.to_owned()
+        upgrade_reference(final_url, location)
     };
 
     let source =
@@ -410,7 +413,8 @@ fn resolve_direct_url(
     final_url: &Url,
     location: &str,
 ) -> Result<Url, RefusedLocation> {
-    let url = request_url.join(location).map_err(|_| Invalid("it is not a URL"))?;
+    let location = upgrade_reference(final_url, location);
+    let url = request_url.join(&location).map_err(|_| Invalid("it is not a URL"))?;
     match (url.scheme(), url.fragment()) {
         ("http", None) if !is_safe_reference(final_url, &url) => Err(Unencrypted),
         ("http" | "https", None) => Ok(url),

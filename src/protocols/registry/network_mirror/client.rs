@@ -27,6 +27,7 @@ use provender_foundation::task::SingleFlightCache;
 use crate::credentials::Credentials;
 use crate::http::{
     Client, DocumentRequest, RequestedResource, Response, RetryPolicy, is_safe_reference,
+    upgrade_reference,
 };
 use crate::registry::discovery::parse_media_type;
 use crate::registry::network_mirror::index::MirrorIndex;
@@ -324,7 +325,7 @@ fn malformed_error(response: &Response, description: &str, cause: &JsonError) ->
 }
 
 fn archive_url(id: &PackageId, base: &Url, entry: &ArchiveEntry) -> Result<Url, Diagnostic> {
-    let url = base.join(&entry.url).ok();
+    let url = base.join(&upgrade_reference(base, &entry.url)).ok();
     // An empty URL would refer to the document itself.
     let url = url.filter(|url| matches!(url.scheme(), "http" | "https") && !entry.url.is_empty());
     let url = url.ok_or_else(|| {

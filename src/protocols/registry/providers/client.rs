@@ -19,7 +19,7 @@ use provender_foundation::secret::excerpt;
 use provender_foundation::task::SingleFlightCache;
 use provender_foundation::version::Version;
 
-use crate::http::{Client, DocumentRequest, RetryPolicy};
+use crate::http::{Client, DocumentRequest, RetryPolicy, upgrade_reference};
 use crate::registry::api_client::{ApiClient, ApiRequest, ApiResponse};
 use crate::registry::discovery::{DiscoveryClient, RegistryKind};
 use crate::registry::providers::error::{ProviderRegistryError, protocol_violation};
@@ -442,7 +442,7 @@ fn resolve_url(
     // A missing URL would resolve to the response itself, which `terraform` and `tofu` then treat
     // as an archive. Refuse it early instead.
     if !value.is_empty()
-        && let Ok(url) = base.join(value)
+        && let Ok(url) = base.join(&upgrade_reference(base, value))
         && matches!(url.scheme(), "http" | "https")
     {
         return Ok(url);
