@@ -9,6 +9,7 @@ use clap::{CommandFactory as _, Parser};
 
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::process::run_if_detaching;
+use provender_foundation::secret::register_address;
 use provender_project::{ToolProgram, is_terragrunt};
 use provender_settings::Environment;
 
@@ -51,6 +52,7 @@ pub fn run(
         }
     }
 
+    register_addresses(&args);
     let args = translate_args(args);
     let format = requested_format(&args);
     let args = match add_serve_variables(args, environment) {
@@ -121,5 +123,13 @@ async fn dispatch(session: &Session<'_>, cli: &Cli) -> Result<AnyReport, Diagnos
             Ok(AnyReport::new(()))
         }
         Command::Man(args) => args.run(session, Cli::command()).map(AnyReport::new),
+    }
+}
+
+/// Any argument may be an address with a typo, whose password no message may show (promise 5).
+fn register_addresses(args: &[OsString]) {
+    for arg in args.iter().skip(1).filter_map(|arg| arg.to_str()) {
+        let option = arg.strip_prefix('-').and_then(|option| option.split_once('='));
+        register_address(option.map_or(arg, |(_, value)| value));
     }
 }

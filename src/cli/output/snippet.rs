@@ -7,7 +7,7 @@
 use annotate_snippets::{AnnotationKind, Group, Level, Renderer};
 
 use provender_foundation::diagnostic::Snippet;
-use provender_foundation::secret::redact_url;
+use provender_foundation::secret::{redact, redact_url};
 
 use crate::output::lines::sanitize_line;
 
@@ -180,7 +180,7 @@ impl<'t> SnippetRedactor<'t> {
         let is_whole = !content.contains("${") && rest.chars().next().is_none_or(is_separator);
         if is_name || content.is_empty() || (is_whole && self.shows_strings) || self.quotes(content)
         {
-            return format!("\"{}\"", redact_url(content));
+            return format!("\"{}\"", redact_url(&redact(content)));
         }
 
         format!("\"{MASK}\"")

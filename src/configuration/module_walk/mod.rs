@@ -45,6 +45,7 @@ use provender_foundation::address::{
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Location, UserDisplay};
 use provender_foundation::fs;
 use provender_foundation::fs::{ReadRoot, ReadRootError, SafePath};
+use provender_foundation::secret::register_address;
 use provender_foundation::task::share_large_stack;
 use provender_foundation::version::{ModuleConstraints, ModuleVersion, VersionConstraints};
 
@@ -773,6 +774,7 @@ fn parse_call(
         }
     };
 
+    register_address(text);
     let source = match call.version {
         Some(_) => ModuleSource::parse_versioned(text, tool),
         None => ModuleSource::parse(text, tool),

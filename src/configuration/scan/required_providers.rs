@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use provender_foundation::address::{ProviderAddr, ProviderSource, Tool};
 use provender_foundation::diagnostic::{Location, with_causes};
 use provender_foundation::hcl::Constant;
+use provender_foundation::secret::register_address;
 use provender_foundation::version::{ConstraintsError, ModuleConstraints, VersionConstraints};
 
 use crate::eval::{EvalError, EvalScope, Value};
@@ -230,6 +231,7 @@ fn parse_provider_source(
         ));
     }
 
+    register_address(text);
     match ProviderSource::parse(text, tool) {
         Ok(ProviderSource::Legacy(address)) => Err(format!(
             "the provider source of `{name}` is the legacy address `{address}`, which cannot be installed"

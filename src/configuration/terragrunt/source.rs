@@ -11,7 +11,7 @@ use provender_foundation::address::{
     split_query, split_subdir,
 };
 use provender_foundation::fs::{ReadRoot, normalize_path};
-use provender_foundation::secret::redact_url;
+use provender_foundation::secret::{redact_url, register_address};
 
 use crate::eval::EvalError;
 use crate::terragrunt::scope::UnitContext;
@@ -51,6 +51,7 @@ impl UnitSource {
             return Ok(Self::None);
         }
 
+        register_address(text);
         let split = split_subdir(text);
         // `///dir` and `//.` are common ways to silence a warning of Terragrunt.
         let subdir = split.subdir.trim_start_matches('/');

@@ -1,5 +1,5 @@
-//! A process-wide list of secrets that no syntax identifies: a token that a server repeats, or one
-//! in the path of a URL (promise 5).
+//! A process-wide list of secrets that no syntax identifies: a token that a server repeats, one
+//! in the path of a URL, or the password of a malformed address (promise 5).
 //!
 //! The data stays as it is. These secrets are masked when a text is printed or recorded.
 
@@ -9,11 +9,17 @@ use std::ops::Range;
 use parking_lot::RwLock;
 use url::Url;
 
-use crate::secret::path_token::PathToken;
+use crate::secret::malformed::find_secrets;
+use crate::secret::path_token::{PathToken, signature_ranges, signature_segments};
 use crate::secret::value::{Secret, redact_ranges};
 
 static KNOWN_SECRETS: RwLock<BTreeSet<String>> = RwLock::new(BTreeSet::new());
 static PATH_TOKENS: RwLock<BTreeSet<PathToken>> = RwLock::new(BTreeSet::new());
+/// In lower case, because parsers change the case of what they take for a host or a scheme.
+static ADDRESS_SECRETS: RwLock<BTreeSet<String>> = RwLock::new(BTreeSet::new());
+
+/// How many secrets one address can add. This keeps the run time linear for hostile text.
+const MAX_ADDRESS_SECRETS: usize = 16;
 
 /// In the download URLs of HCP Terraform and Terraform Enterprise, the next segment is the secret.
 const OBJECT_PATH: &str = "/v1/object/";
@@ -30,18 +36,40 @@ impl Secret {
     }
 }
 
+/// Masks the secrets of an address in all later output, even if the address is malformed. Call it
+/// before the address is parsed.
+pub fn register_address(address: &str) {
+    for secret in find_secrets(address).into_iter().rev().take(MAX_ADDRESS_SECRETS) {
+        ADDRESS_SECRETS.write().insert(secret.to_ascii_lowercase());
+    }
+}
+
+/// Masks what [`register_address`] has found. An untrusted configuration chooses these texts, so
+/// they are never masked in what is stored.
+pub(super) fn redact_address_secrets(text: &str) -> String {
+    let lower = text.to_ascii_lowercase();
+
+    let mut ranges = Vec::new();
+    for secret in ADDRESS_SECRETS.read().iter() {
+        let length = secret.rfind('@').unwrap_or(secret.len());
+        ranges.extend(lower.match_indices(secret).map(|(start, _)| start..start + length));
+    }
+    redact_ranges(text, ranges)
+}
+
 /// Masks the possible tokens in the path of a configured URL wherever later output has that URL.
 /// Some repository managers expect tokens there.
 pub fn register_path_tokens(url: &Url) {
     PATH_TOKENS.write().extend(PathToken::all_in(url));
 }
 
-/// The registered tokens in the path of `url`, except tokens that look like ordinary names. The
-/// response to a request for `url` may repeat them in any form.
+/// The signatures and the registered tokens in the path of `url`, except tokens that look like
+/// ordinary names. The response to a request for `url` may repeat them in any form.
 pub fn sent_path_tokens(url: &Url) -> Vec<Secret> {
     let tokens = PATH_TOKENS.read();
     let sent = tokens.iter().filter(|token| token.is_random() && url.path().contains(&token.text));
-    sent.map(|token| Secret::new(&token.text)).collect()
+    let sent = sent.map(|token| token.text.as_str());
+    sent.chain(signature_segments(url.path())).map(Secret::new).collect()
 }
 
 /// Masks the known secrets in a text, and the possible tokens in its URLs.
@@ -49,11 +77,12 @@ pub fn redact_known_secrets(text: &str) -> String {
     redact_ranges(text, known_ranges(text))
 }
 
-/// Like [`redact_known_secrets`], but masks random tokens outside of URLs, too. That is safe for
-/// text from a server, which has no local paths that could be masked by mistake.
+/// Like [`redact_known_secrets`], but also masks signatures, and random tokens outside of URLs.
+/// That is safe for text from a server, which has no local paths that could be masked by mistake.
 fn redact_server_text(text: &str) -> String {
     let mut ranges = known_ranges(text);
     ranges.extend(object_secret_ranges(text));
+    ranges.extend(signature_ranges(text));
     for token in PATH_TOKENS.read().iter().filter(|token| token.is_random()) {
         ranges.extend(Secret::new(&token.text).find_ranges(text));
     }

@@ -1,5 +1,5 @@
-//! Segments in the path of a configured URL that may be tokens, which messages would otherwise
-//! print (promise 5).
+//! Segments in the path of a URL that may be secrets, which messages would otherwise print
+//! (promise 5): the token in a configured URL, or the signature in that of a download.
 //!
 //! Such a segment may also be the name of a team, which directories and addresses share. So it is
 //! masked only in URLs and in text from a server.
@@ -8,7 +8,7 @@ use std::ops::Range;
 
 use url::Url;
 
-use crate::secret::value::Secret;
+use crate::secret::value::{Secret, redact_ranges};
 
 /// The length from which a text that is not a word may be a token.
 const MIN_TOKEN_LEN: usize = 12;
@@ -36,8 +36,7 @@ impl PathToken {
 
     /// Whether the token looks random, unlike a name such as `k8s-platform`.
     pub(super) fn is_random(&self) -> bool {
-        let irregular = self.text.split(['-', '_', '.']).filter(|part| !is_word(part));
-        irregular.map(str::len).sum::<usize>() >= MIN_TOKEN_LEN
+        is_random(&self.text)
     }
 
     /// The byte ranges of `text` that have this token as a part of its URL.
@@ -94,6 +93,63 @@ fn find_tokens(path: &str) -> impl Iterator<Item = &str> {
     start.split('/').filter(looks_random).chain(appended)
 }
 
+/// Masks the signatures in the paths of all web addresses in `text`.
+pub fn redact_signatures(text: &str) -> String {
+    redact_ranges(text, signature_ranges(text))
+}
+
+/// The byte ranges that [`redact_signatures`] masks.
+pub(super) fn signature_ranges(text: &str) -> Vec<Range<usize>> {
+    let mut ranges = Vec::new();
+    let mut offset = 0;
+    for word in text.split_inclusive(|c: char| c.is_whitespace() || "?#`'\"<>".contains(c)) {
+        let url = word.split_once("https://").or_else(|| word.split_once("http://"));
+        if let Some((_, path)) = url.and_then(|(_, url)| url.split_once('/')) {
+            let start = offset + word.len() - path.len();
+            let path = path.trim_end_matches(|c: char| !c.is_ascii_alphanumeric() && c != '=');
+            ranges
+                .extend(random_segments(path).map(|range| start + range.start..start + range.end));
+        }
+        offset += word.len();
+    }
+    ranges
+}
+
+/// The segments of a path that may be a signature, or a part of one.
+pub(super) fn signature_segments(path: &str) -> impl Iterator<Item = &str> {
+    random_segments(path).map(|range| &path[range])
+}
+
+/// The byte ranges of the segments that look random. Neighbours count together, because a signature
+/// in base64 can have slashes. The digest of an OCI blob is no secret.
+fn random_segments(path: &str) -> impl Iterator<Item = Range<usize>> {
+    let mut runs: Vec<Range<usize>> = Vec::new();
+    let mut start = 0;
+    for segment in path.split('/') {
+        let end = start + segment.len();
+        if irregular_len(segment) > 0 && segment != "***" && !segment.starts_with("sha256:") {
+            match runs.last_mut() {
+                Some(run) if run.end + 1 == start => run.end = end,
+                Some(_) | None => runs.push(start..end),
+            }
+        }
+        start = end + 1;
+    }
+
+    runs.into_iter().filter(|run| is_random(&path[run.clone()]))
+}
+
+/// Whether the text looks like a token, unlike a name such as `k8s-platform`.
+pub(super) fn is_random(text: &str) -> bool {
+    irregular_len(text) >= MIN_TOKEN_LEN
+}
+
+/// The total length of the parts of `text` that are not words.
+pub(super) fn irregular_len(text: &str) -> usize {
+    let parts = text.split(['-', '_', '.', '/', ':', '=']);
+    parts.filter(|part| !is_word(part) && *part != "SHA256SUMS").map(str::len).sum()
+}
+
 /// Whether the text reads like `terraform`, `MyCompany`, `PROD` or `team12`.
 fn is_word(text: &str) -> bool {
     let letters = text.trim_end_matches(|c: char| c.is_ascii_digit());
@@ -120,6 +176,23 @@ mod tests {
             ("/api/v4/packages/terraform/modules/v1/", None),
         ] {
             assert!(find_tokens(path).eq(token), "{path}");
+        }
+    }
+
+    #[test]
+    fn signatures_are_distinguished_from_names() {
+        for (path, expected) in [
+            ("signed/Zq81LmPak3J9sLq0.3xW9zQ/modules/b.zip", "signed/***/modules/b.zip"),
+            ("files/Zq81Lm/Pa+k3J/9sLq0=", "files/***"),
+            ("0f8fad5b-d9cb-469f-a165-70867728950e/a.zip?b", "***/a.zip?b"),
+            ("acme/k8s/terraform-provider-k8s_1.0.0_SHA256SUMS.sig", ""),
+            ("v2/acme/net/blobs/sha256:0a1b2c3d4e5f60718293a4b5c6d7e8f9", ""),
+        ] {
+            let expected = if expected.is_empty() { path } else { expected };
+            assert_eq!(
+                redact_signatures(&format!("404 from `https://h.test/{path}`")),
+                format!("404 from `https://h.test/{expected}`")
+            );
         }
     }
 

@@ -8,7 +8,7 @@ use std::fmt;
 
 use url::form_urlencoded;
 
-use crate::secret::known::{object_secret_ranges, redact_known_secrets};
+use crate::secret::known::{object_secret_ranges, redact_address_secrets, redact_known_secrets};
 use crate::secret::value::redact_ranges;
 
 /// Query keys whose values are not secret. Module locks have these values, so adding a key here
@@ -35,7 +35,7 @@ const CREDENTIAL_QUERY_KEYS: [&str; 4] =
     ["sshkey", "aws_access_key_id", "aws_access_key_secret", "aws_access_token"];
 
 /// The characters that end the host part of a URL. A backslash does so only for some parsers.
-const AUTHORITY_ENDS: [char; 3] = ['/', '?', '#'];
+pub(super) const AUTHORITY_ENDS: [char; 3] = ['/', '?', '#'];
 
 /// Limits on the length of `USER:PASSWORD`, and on the quotation marks in a password. They keep the
 /// run time linear for hostile text.
@@ -69,7 +69,7 @@ impl From<Redacted> for String {
 /// Masks the secrets of all URLs in a text, e.g. the output of another program, known secrets, and
 /// quoted bytes.
 pub fn redact(text: &str) -> String {
-    let text = redact_urls(&redact_known_secrets(text));
+    let text = redact_urls(&redact_address_secrets(&redact_known_secrets(text)));
 
     let mut parts = text.split('[');
     let start = parts.next().unwrap_or_default().to_owned();
@@ -176,7 +176,7 @@ fn is_pair(text: &str) -> bool {
 }
 
 /// Whether the character can be part of a scheme, user or host name.
-fn is_name_char(c: char) -> bool {
+pub(super) fn is_name_char(c: char) -> bool {
     c.is_ascii_alphanumeric() || "+-._%".contains(c)
 }
 
@@ -252,7 +252,7 @@ fn is_url_terminator(c: char) -> bool {
 }
 
 /// The length of all getters, such as `git::`, before a URL.
-fn getter_length(url: &str) -> usize {
+pub(super) fn getter_length(url: &str) -> usize {
     let mut length = 0;
     loop {
         let name = name_length(&url[length..]);
@@ -265,7 +265,7 @@ fn getter_length(url: &str) -> usize {
 
 /// The length of `SCHEME://` or `//`, or 0 if there is none. After `https:`, URL parsers accept any
 /// number of slashes and backslashes.
-fn scheme_length(url: &str) -> usize {
+pub(super) fn scheme_length(url: &str) -> usize {
     let name = name_length(url);
     let after_colon = if name > 0 { url[name..].strip_prefix(':') } else { None };
     let Some(rest) = after_colon else {
@@ -318,7 +318,7 @@ fn is_host(text: &str) -> bool {
 }
 
 /// Whether the text is clearly a host, and not just possibly one.
-fn is_definitely_host(text: &str) -> bool {
+pub(super) fn is_definitely_host(text: &str) -> bool {
     let name = text.rsplit_once(':').map_or(text, |(name, _)| name);
     let (_, last) = name.rsplit_once('.').unwrap_or_default();
     let is_top_level = last.len() > 1 && last.bytes().all(|byte| byte.is_ascii_alphabetic());

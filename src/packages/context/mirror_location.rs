@@ -7,7 +7,7 @@ use url::Url;
 
 use provender_foundation::address::OciNameError;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
-use provender_foundation::secret::{RedactedUrl, excerpt, register_path_tokens};
+use provender_foundation::secret::{RedactedUrl, excerpt, register_address, register_path_tokens};
 use provender_protocols::bucket::{BucketLocation, BucketLocationError};
 use provender_protocols::http::is_https_or_loopback;
 use provender_protocols::oci::OciMirrorLocation;
@@ -30,6 +30,7 @@ impl MirrorLocation {
     ///
     /// Fails if the URL is malformed or has an unknown scheme.
     pub fn parse(text: &str, base: &Path) -> Result<Self, Diagnostic> {
+        register_address(text);
         match text.split_once("://") {
             None => Ok(Self::Dir(base.join(text))),
             Some(("oci", _)) => Ok(Self::Oci(Box::new(parse_oci_url(text)?))),

@@ -13,7 +13,7 @@ use url::Url;
 use provender_foundation::address::{ProviderAddr, ProviderPattern, RepositoryTemplate, Tool};
 use provender_foundation::diagnostic::Position;
 use provender_foundation::fs::normalize_path;
-use provender_foundation::secret::RedactedUrl;
+use provender_foundation::secret::{RedactedUrl, register_address};
 
 use crate::cli_config::arguments::{BlockArguments, IgnoredSetting};
 use crate::cli_config::decode::{as_string, type_mismatch_message};
@@ -253,6 +253,7 @@ fn bodies(value: &Value) -> Option<Vec<&Body>> {
 }
 
 fn parse_https_url(text: &str) -> Result<Url, InstallationProblem> {
+    register_address(text);
     let url = Url::parse(text).ok();
     let is_valid = |url: &Url| url.scheme() == "https" && url.has_host() && text.contains("://");
     match url {

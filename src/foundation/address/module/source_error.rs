@@ -80,5 +80,9 @@ fn unrecognised_hint(text: &str) -> String {
     if text.starts_with("gitlab.com/") {
         return format!("write it as `git::https://{text}.git`");
     }
+    if text.contains([':', '@', '?']) {
+        return "check it for a typo; a repository is written as `git::https://HOST/PATH`"
+            .to_owned();
+    }
     format!("for a directory next to the calling module, write `./{text}`")
 }

@@ -11,7 +11,9 @@ use std::path::Path;
 use html5gum::{Token, Tokenizer};
 use url::Url;
 
-use provender_foundation::address::{RemoteModule, Tool, encode_pairs, query_pairs, unescape};
+use provender_foundation::address::{
+    RemoteModule, Tool, encode_pairs, query_pairs, split_query, unescape,
+};
 use provender_foundation::archive::{
     ChecksumSource, ModuleChecksum, ModuleFormat, ModuleLimits, UrlFormat, unpack_module,
 };
@@ -24,7 +26,7 @@ use provender_foundation::task::{WaitGuard, run_blocking};
 use provender_protocols::git::source_errors;
 use provender_protocols::http::{
     Client, DocumentRequest, DownloadRequest, HttpError, NoProgress, OverflowPolicy,
-    RequestedResource, Response, RetryPolicy, SpecifiedBy, is_safe_reference,
+    RequestedResource, Response, RetryPolicy, SpecifiedBy, is_safe_reference, upgrade_reference,
 };
 use provender_protocols::registry::{DirectArchive, SpecifiedModule};
 
@@ -72,7 +74,7 @@ impl HttpModuleDownloader {
         let mut url = self.http.url_with_credentials(&source.url);
         let (location, final_url) = self.fetch_location(&mut url).await?;
 
-        let module = RemoteModule::parse_url(&location, tool);
+        let module = RemoteModule::parse_url(&upgrade_reference(&final_url, &location), tool);
         let module = module.map_err(|_| {
             let to = redact_and_truncate(&location);
             ErrorKind::Remote
@@ -278,8 +280,8 @@ impl HttpModuleDownloader {
 
         let no_checksum = || {
             let file = redact_and_truncate(checksum_file);
-            let path = redact_url(url.path()).to_string();
-            let name = path.rsplit('/').next().unwrap_or_default();
+            let address = RedactedUrl::new(url).to_string();
+            let name = split_query(&address).0.rsplit('/').next().unwrap_or_default();
             ErrorKind::Remote.error(format!("`{file}` has no checksum for `{name}`"))
         };
 
@@ -374,7 +376,7 @@ fn validate_redirect(
     let request_url = Url::parse(url).map_err(|_| ModuleDownloadError::bad_url())?;
     match next.module.redirect_refusal_reason(|to| is_safe_reference(&request_url, to)) {
         Some(reason) => {
-            let target = next.module.redacted().to_string();
+            let target = redact_and_truncate(&next.module.to_string());
             Err(source_errors::refused_redirect(&target, &reason.to_string()).into())
         }
         None => Ok(next),

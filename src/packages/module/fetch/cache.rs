@@ -184,7 +184,7 @@ impl ModuleCacheClient {
         };
 
         let key = origin.cache_key(&resolved.package);
-        let source = origin.redacted();
+        let source = origin.cache_label(&resolved.package);
         let may_be_old = resolved.job.is_locked_commit(&identity);
         let tree = tree.to_owned();
 

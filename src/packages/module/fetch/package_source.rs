@@ -2,7 +2,8 @@
 
 use provender_foundation::address::{Getter, RemoteModule};
 use provender_foundation::archive::ModuleChecksum;
-use provender_foundation::secret::{RedactedUrl, redact_known_secrets};
+use provender_foundation::secret::{RedactedUrl, redact_known_secrets, redact_signatures};
+use provender_protocols::http::SpecifiedBy;
 use provender_protocols::registry::{DirectArchive, SpecifiedModule};
 
 use crate::cache::ModuleCacheKey;
@@ -55,12 +56,37 @@ impl ModulePackageSource {
     /// The source without secrets, for messages.
     pub(crate) fn redacted(&self) -> String {
         match self {
-            Self::Source(module) => redact_known_secrets(&module.module.redacted().to_string()),
+            Self::Source(source) => {
+                let text = redact_known_secrets(&source.module.redacted().to_string());
+                if self.is_download_url() { redact_signatures(&text) } else { text }
+            }
             Self::Direct(archive) => RedactedUrl::new(&archive.url).to_string(),
             Self::Mirrored(release) => {
                 format!("{} {} from a mirror", release.addr, release.version)
             }
             Self::Cached { source, .. } => source.clone(),
+        }
+    }
+
+    /// The name under which the cache lists `package`. It is never a registry's download URL, any
+    /// part of which may be a signature (promise 5).
+    pub(crate) fn cache_label(&self, package: &ModulePackage) -> String {
+        match package {
+            ModulePackage::Release(addr, version) if self.is_download_url() => {
+                format!("{addr} {version}")
+            }
+            ModulePackage::Release(..) | ModulePackage::Remote(_) => self.redacted(),
+        }
+    }
+
+    /// Whether this is the URL of a file that somebody else than the user has named.
+    fn is_download_url(&self) -> bool {
+        match self {
+            Self::Source(SpecifiedModule { module, specified_by }) => {
+                *specified_by == SpecifiedBy::ThirdParty && is_archive(module)
+            }
+            Self::Direct(_) => true,
+            Self::Mirrored(_) | Self::Cached { .. } => false,
         }
     }
 
@@ -75,9 +101,12 @@ impl ModulePackageSource {
     }
 }
 
-/// Whether a source is on a web server or in a bucket, and has no checksum. Only a download shows
-/// which package it has.
-fn is_unchecked_archive(source: &RemoteModule) -> bool {
+/// Whether a source is on a web server or in a bucket.
+fn is_archive(source: &RemoteModule) -> bool {
     matches!(source.getter(), Getter::Http | Getter::Https | Getter::S3 | Getter::Gcs)
-        && ModuleChecksum::from_url(source.url()).is_none()
+}
+
+/// Whether a source is an archive without a checksum. Only a download shows which package it has.
+fn is_unchecked_archive(source: &RemoteModule) -> bool {
+    is_archive(source) && ModuleChecksum::from_url(source.url()).is_none()
 }

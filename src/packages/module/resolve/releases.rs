@@ -100,9 +100,10 @@ pub(crate) async fn record_release(
     origin: &ModulePackageSource,
     subdir: &PackageSubdir,
 ) {
+    let package = ModulePackage::Release(addr.clone(), version.clone());
     let release = CachedRelease {
-        key: origin.cache_key(&ModulePackage::Release(addr.clone(), version.clone())),
-        source: origin.redacted(),
+        key: origin.cache_key(&package),
+        source: origin.cache_label(&package),
         subdir: subdir.clone(),
     };
 
