@@ -222,9 +222,6 @@ impl Login<'_> {
                 self.storage
             );
         }
-        if edited.replaced_link {
-            tracing::warn!("{} was a symbolic link and is now a regular file", self.storage);
-        }
     }
 }
 

@@ -36,11 +36,6 @@ pub async fn log_out(auth: &AuthSession, host: &Hostname) -> Result<LogoutOutcom
     } else {
         crate::credentials::EditOutcome::default()
     };
-    if edited.replaced_link {
-        tracing::warn!(
-            "{storage} was a symbolic link and is now a regular file; its old target still has the token"
-        );
-    }
 
     // Read all sources again, since the deleted token may have hidden another one.
     let credentials = auth.reload_credentials();

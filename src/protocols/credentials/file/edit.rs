@@ -1,15 +1,17 @@
 //! Edits the credentials file, one process at a time (facts/login 4.4).
 //!
-//! If the file is a symbolic link, it is read, as the tools do. Writing replaces the link with a
-//! file instead of changing the link's target.
+//! If the file is a symbolic link, its target is edited. A new file in place of the link would leave
+//! the old tokens in that target, even after a logout (promise 5).
 
 use std::io::{self, Write as _};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use provender_foundation::address::Hostname;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
 use provender_foundation::fs;
-use provender_foundation::fs::{ConfinedPath, DiskError, Durability, FileLock, TempDir, TempFile};
+use provender_foundation::fs::{
+    ConfinedPath, DiskError, Durability, FileLock, ResolvedPath, TempDir, TempFile,
+};
 use provender_foundation::secret::Secret;
 use provender_foundation::task::poll_until_ready;
 
@@ -25,8 +27,6 @@ pub(crate) struct EditOutcome {
     pub(crate) changed: bool,
     /// The reason why the tools cannot read the file, if any.
     pub(crate) unreadable_reason: Option<String>,
-    /// Whether the file replaced a symbolic link.
-    pub(crate) replaced_link: bool,
 }
 
 /// Reads the credentials file at `path`. A missing file is treated as empty.
@@ -49,6 +49,7 @@ pub(crate) fn read(path: &Path) -> Result<CredentialsFile, Diagnostic> {
 /// Checks before a login that the token can be stored: creates the directory with mode 0700 if
 /// needed, and checks that it is writable and that the file can be edited.
 pub(crate) fn check_writable(path: &Path) -> Result<(), Diagnostic> {
+    let path = &link_target(path)?;
     fs::create_private_dir_all(path.parent().unwrap_or(Path::new(".")))?;
 
     // Write a few bytes, because creating an empty file succeeds even on a full disk.
@@ -85,7 +86,7 @@ pub(crate) async fn store(
 pub(crate) async fn forget(path: &Path, host: &Hostname) -> Result<EditOutcome, Diagnostic> {
     // A killed run may have left a temporary copy of the file that still contains the token.
     if let Some(Err(error)) =
-        path.parent().map(|dir| fs::remove_stale_temps(&ConfinedPath::new(dir)))
+        link_target(path)?.parent().map(|dir| fs::remove_stale_temps(&ConfinedPath::new(dir)))
     {
         tracing::debug!("{error}");
     }
@@ -104,13 +105,20 @@ pub(crate) async fn forget(path: &Path, host: &Hostname) -> Result<EditOutcome, 
 }
 
 fn write(path: &Path, file: &CredentialsFile) -> Result<EditOutcome, Diagnostic> {
-    let replaced_link = path.is_symlink();
     fs::write_atomically_private(
-        &ConfinedPath::from_file(path),
+        &ConfinedPath::from_file(&link_target(path)?),
         file.render().as_bytes(),
         Durability::Synced,
     )?;
-    Ok(EditOutcome { changed: true, unreadable_reason: file.unreadable_reason(), replaced_link })
+    Ok(EditOutcome { changed: true, unreadable_reason: file.unreadable_reason() })
+}
+
+/// The file to which the symbolic link at `path` leads, or else `path`.
+fn link_target(path: &Path) -> Result<PathBuf, DiskError> {
+    if !path.is_symlink() {
+        return Ok(path.to_owned());
+    }
+    Ok(ResolvedPath::resolve(path).map_err(DiskError::wrap("follow", path))?.target)
 }
 
 /// Locks the credentials file, so that two simultaneous logins do not overwrite each other's token.
@@ -180,7 +188,7 @@ mod tests {
 
     #[cfg(unix)]
     #[tokio::test]
-    async fn symlink_is_replaced_and_its_target_is_unchanged() {
+    async fn symlink_stays_and_its_target_is_edited() {
         use std::os::unix::fs::PermissionsExt;
 
         let root = tempfile::tempdir().unwrap();
@@ -190,12 +198,12 @@ mod tests {
         std::fs::write(&link_target, text).unwrap();
         std::os::unix::fs::symlink(&link_target, &path).unwrap();
 
-        assert!(store(&path, &host(), &Secret::new("t")).await.unwrap().replaced_link);
-        assert_eq!(std::fs::read_to_string(&link_target).unwrap(), text);
+        store(&path, &host(), &Secret::new("t")).await.unwrap();
+        assert!(path.is_symlink());
 
-        let stored = read(&path).unwrap();
+        let stored = read(&link_target).unwrap();
         assert!(stored.contains(&host()) && stored.contains(&"b.example".parse().unwrap()));
-        let metadata = path.symlink_metadata().unwrap();
+        let metadata = link_target.metadata().unwrap();
         assert_eq!(metadata.permissions().mode() & 0o7777, 0o600);
     }
 

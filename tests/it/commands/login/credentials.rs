@@ -144,16 +144,15 @@ fn file_and_new_directories_are_private() {
     assert_eq!(mode(&fixture.file()), 0o600);
     assert_eq!(mode(fixture.file().parent().unwrap()), 0o700);
 
-    // A symlink is replaced, and its target stays unchanged.
+    // A symlink stays, and its target is private.
     let elsewhere = fixture.cx.path("elsewhere");
     fs::rename(fixture.file(), &elsewhere).unwrap();
     std::os::unix::fs::symlink(&elsewhere, fixture.file()).unwrap();
-    let before = fs::read(&elsewhere).unwrap();
+    fs::set_permissions(&elsewhere, PermissionsExt::from_mode(0o644)).unwrap();
 
-    let outcome = store_token(&fixture).expect_code(0);
-    assert!(outcome.stderr.contains("was a symbolic link"), "{outcome}");
-    assert!(fixture.file().symlink_metadata().unwrap().is_file());
-    assert_eq!(fs::read(&elsewhere).unwrap(), before);
+    store_token(&fixture).expect_code(0);
+    assert!(fixture.file().is_symlink());
+    assert_eq!(mode(&elsewhere), 0o600);
 }
 
 #[test]

@@ -110,15 +110,16 @@ fn failing_helper_is_called_once() {
 }
 
 #[test]
-fn logout_reports_the_token_behind_a_link() {
+fn logout_removes_the_token_behind_a_link() {
     let fixture = LoginFixture::new();
     fixture.log_in();
     let target = fixture.cx.path("elsewhere.json");
     fs::rename(fixture.file(), &target).unwrap();
-    symlink(target, fixture.file()).unwrap();
+    symlink(&target, fixture.file()).unwrap();
 
-    let outcome = fixture.run(["logout", &fixture.host()]).expect_code(0);
-    assert!(outcome.stderr.contains("its old target still has the token"), "{outcome}");
+    fixture.run(["logout", &fixture.host()]).expect_code(0);
+    assert!(!fs::read_to_string(target).unwrap().contains(&fixture.host()));
+    assert!(fixture.file().is_symlink());
 }
 
 #[test]
