@@ -2,8 +2,11 @@
 //!
 //! For files that stay on this machine, git always has the user's settings and applies its own
 //! rules about which host gets a login (promise 5). `mirror` uses these settings only for sources
-//! that the user names or allows, and treats each redirect as a new source. Otherwise a third-party
-//! module could get a private repository copied into the mirror (promise 6).
+//! that the user names or allows. Otherwise a third-party module could get a private repository
+//! copied into the mirror (promise 6).
+//!
+//! Each redirect is a new source. If git followed it, git would store a login in its target with
+//! the user's own logins (promise 2).
 
 use std::net::{IpAddr, Ipv4Addr};
 
@@ -17,7 +20,9 @@ use provender_foundation::task::WaitGuard;
 use crate::git::client::{GitClient, UrlRewrites};
 use crate::git::command::{CommandKind, GitInput};
 use crate::git::error::GitError;
-use crate::git::remote::{FOREIGN_URL_MARKER, GitCredentials, GitRemote, is_http};
+use crate::git::remote::{
+    FOREIGN_URL_MARKER, GitCredentials, GitRemote, NO_CREDENTIAL_HELPERS, is_http,
+};
 use crate::git::source::{GitSource, SCHEMES};
 use crate::git::source_errors;
 use crate::git::user_config::{GitUserConfig, keep_url_config, quote};
@@ -50,7 +55,7 @@ impl FetchAttempts<'_> {
 
     /// Prepares the next attempt after `error`, or returns the error if none would help.
     pub(crate) async fn retry(&mut self, mut error: GitError) -> Result<(), GitError> {
-        if error.is_redirect() && self.git.mirroring_client().is_some() {
+        if error.is_redirect() {
             match self.follow_redirect(error).await {
                 Ok(()) => return Ok(()),
                 Err(failure) => error = failure,
@@ -98,8 +103,21 @@ impl FetchAttempts<'_> {
             return Err(source_errors::too_many_redirects(MAX_REDIRECTS).into());
         }
 
-        let target = self.git.redirect_target(&self.remote).await?.ok_or(error)?;
-        self.remote = self.git.prepare_remote(&self.remote.source.redirected_to(&target)?).await?;
+        let is_local_use = self.git.mirroring_client().is_none();
+        let setting = self.git.user_config().await?.value("http.followredirects");
+        if is_local_use && setting == Some("false") {
+            return Err(error);
+        }
+
+        let source = &self.remote.source;
+        self.remote = match self.git.redirect_target(&self.remote, &error).await? {
+            Some(target) => self.git.prepare_remote(&source.redirected_to(&target)?).await?,
+            // Git can follow other redirects, such as those for single objects, if the user lets it.
+            None if is_local_use && self.redirects == 0 => {
+                GitRemote::with_user_credentials(source).with_config(NO_CREDENTIAL_HELPERS)
+            }
+            None => return Err(error),
+        };
         self.redirects += 1;
         Ok(())
     }
@@ -129,7 +147,9 @@ impl GitClient {
 
         let user_remote = GitRemote::with_user_credentials(source);
         let Some(http) = self.mirroring_client() else {
-            return Ok(user_remote);
+            return Ok(
+                user_remote.with_config(&no_redirects_config(Some(self.user_config().await?)))
+            );
         };
 
         if source.is_local() {
@@ -264,8 +284,12 @@ impl GitClient {
         Err(ErrorKind::Local.error(error).hint(hint).into())
     }
 
-    /// The repository to which the server of `remote` redirects.
-    async fn redirect_target(&self, remote: &GitRemote) -> Result<Option<Url>, GitError> {
+    /// The repository to which the server of `remote` redirects, after git has failed with `error`.
+    async fn redirect_target(
+        &self,
+        remote: &GitRemote,
+        error: &GitError,
+    ) -> Result<Option<Url>, GitError> {
         let Ok(mut url) = Url::parse(self.apply_instead_of(remote).await?.expose()) else {
             return Ok(None);
         };
@@ -275,8 +299,10 @@ impl GitClient {
         let _ = url.set_username("");
         let _ = url.set_password(None);
 
-        let workspace = self.create_workspace(Some(remote)).await?;
-        let location = workspace.redirect_location().await?;
+        let location = match error.location() {
+            Some(location) => Some(location.to_owned()),
+            None => self.create_workspace(Some(remote)).await?.redirect_location().await?,
+        };
         let next = location.and_then(|location| url.join(&location).ok());
         let Some(mut next) = next.filter(|next| next.path().ends_with(INFO_REFS_PATH)) else {
             return Ok(None);
@@ -305,19 +331,12 @@ impl GitClient {
 
 /// The settings that make git fail before it sends a request to another address than `address`.
 ///
-/// Redirects are left to [`FetchAttempts`]. A server can also list addresses of further packs
+/// Besides redirecting, a server can list addresses of further packs
 /// (`packfile-uris`), which git downloads even if it has not asked for them, and no setting turns
 /// that off. So a setting for FTP gets an invalid value, which git only skips if it has already
 /// read one for a matching URL.
 fn restrict_to_url_config(address: &str, user_config: Option<&GitUserConfig>) -> String {
-    // Git prefers the setting with the longest matching URL.
-    let scopes =
-        user_config.into_iter().flat_map(|config| config.http_urls_with("followredirects"));
-    let sections = scopes.map(|url| format!("http {}", quote(url))).chain(["http".to_owned()]);
-    let lines =
-        sections.flat_map(|section| ["[".into(), section, "]\n\tfollowRedirects = false\n".into()]);
-    let redirects: String = lines.collect();
-
+    let redirects = no_redirects_config(user_config);
     if uses_remote_helper(address) {
         // The user's remote helper chooses its own URLs, so git cannot be restricted to `address`.
         return redirects;
@@ -327,6 +346,17 @@ fn restrict_to_url_config(address: &str, user_config: Option<&GitUserConfig>) ->
     format!(
         "{redirects}[http {address}]\n\tnoEPSV = false\n[http]\n\tnoEPSV = {FOREIGN_URL_MARKER}\n"
     )
+}
+
+/// The settings that leave redirects to [`FetchAttempts`].
+fn no_redirects_config(user_config: Option<&GitUserConfig>) -> String {
+    // Git prefers the setting with the longest matching URL.
+    let scopes =
+        user_config.into_iter().flat_map(|config| config.http_urls_with("followredirects"));
+    let sections = scopes.map(|url| format!("http {}", quote(url))).chain(["http".to_owned()]);
+    let lines =
+        sections.flat_map(|section| ["[".into(), section, "]\n\tfollowRedirects = false\n".into()]);
+    lines.collect()
 }
 
 fn is_local_path(address: &str) -> bool {

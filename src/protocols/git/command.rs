@@ -100,6 +100,10 @@ const MAX_OUTPUT_LEN: usize = 64 << 20;
 /// Limits the number of git commands that talk to servers at once. An ssh server drops connections
 /// if more than ten begin together.
 static CONNECTIONS: Semaphore = Semaphore::const_new(8);
+/// When any git command last received objects from a server, or finished with one.
+static LAST_PROGRESS: Mutex<Option<Instant>> = Mutex::new(None);
+/// For how many stall timeouts an ssh may stay for the other commands that share its connection.
+const MAX_SHARED_STALLS: u32 = 60;
 /// How often a running fetch is checked against the size limit and the stall timeout.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
@@ -446,6 +450,9 @@ impl GitWorkspace {
         }
 
         if status.success() {
+            if is_remote {
+                record_progress();
+            }
             return Ok(());
         }
         Err(self.failure(kind, subcommand_name, status, stderr.into_inner()))
@@ -505,7 +512,9 @@ impl GitWorkspace {
                 is_unanswered: message.contains("fatal: could not read "),
             }),
         };
-        GitError::from_failure(subcommand_name, message, login_hint, self.dir.path().unchecked())
+        let workspace = self.dir.path().unchecked();
+        let error = GitError::from_failure(subcommand_name, message, login_hint, workspace);
+        error.with_location(self.trace().last_exchange().location)
     }
 
     /// Returns an error once the server has sent too many objects, or neither output nor objects
@@ -529,13 +538,27 @@ impl GitWorkspace {
             if current_size != size {
                 size = current_size;
                 last_activity.touch();
+                record_progress();
             }
-            if last_activity.last().elapsed() >= self.stall_timeout {
+            if self.is_stalled(last_activity.last().elapsed()) {
                 return self.stall_error(subcommand_name);
             }
 
             tokio::time::sleep(POLL_INTERVAL.min(self.stall_timeout)).await;
         }
+    }
+
+    /// Whether a command is stalled after this much `silence`. With `ControlMaster`, the first ssh
+    /// ends only after all others that share its connection, so their progress counts, too.
+    fn is_stalled(&self, silence: Duration) -> bool {
+        if silence < self.stall_timeout {
+            return false;
+        }
+
+        let others_progress =
+            LAST_PROGRESS.lock().is_some_and(|at| at.elapsed() < self.stall_timeout);
+        let may_be_shared = silence < self.stall_timeout.saturating_mul(MAX_SHARED_STALLS);
+        !(others_progress && may_be_shared && self.trace().uses_ssh())
     }
 
     /// The disk space of the repository's objects and refs, in bytes. Each file and directory below
@@ -581,6 +604,10 @@ impl LastActivity {
     pub(super) fn touch(&self) {
         *self.0.lock() = Instant::now();
     }
+}
+
+fn record_progress() {
+    *LAST_PROGRESS.lock() = Some(Instant::now());
 }
 
 /// The total size of all readable files below a directory, plus `extra` for each entry.

@@ -12,6 +12,7 @@ use provender_foundation::diagnostic::{
     Classification, Classify, Diagnostic, ErrorKind, RequestFailure, UserDisplay, shell,
 };
 use provender_foundation::fs::DiskError;
+use provender_foundation::secret::Secret;
 
 use crate::git::source_errors;
 use crate::http::{host_and_port, is_transient_status};
@@ -53,6 +54,8 @@ pub enum GitError {
         stderr: String,
         /// The hint about credentials, if a web server or a proxy has refused git's request.
         login_hint: Option<String>,
+        /// The `Location` of a redirect that git has not followed, if its trace shows one.
+        location: Option<Secret>,
     },
     /// The path of a submodule is unsafe, or its directory already has files.
     #[error(transparent)]
@@ -107,7 +110,7 @@ impl GitError {
         // A plain web server also responds with 404 for a missing commit, where a hint about the
         // login would mislead.
         let login_hint = if kind == GitErrorKind::NoRef { None } else { login_hint };
-        let error = Self::Failed { subcommand, stderr, login_hint };
+        let error = Self::Failed { subcommand, stderr, login_hint, location: None };
         if kind != GitErrorKind::Disk {
             return error;
         }
@@ -122,6 +125,7 @@ impl GitError {
             subcommand: subcommand.to_owned(),
             stderr: PROMPTS_DISABLED.to_owned(),
             login_hint: None,
+            location: None,
         }
     }
 
@@ -205,6 +209,20 @@ impl GitError {
             "Host key verification failed",
         ];
         matches!(self, Self::Failed { stderr, .. } if PATTERNS.iter().any(|pattern| stderr.contains(pattern)))
+    }
+
+    /// This error with the `Location` of the redirect that has caused it.
+    pub(super) fn with_location(mut self, header: Option<String>) -> Self {
+        if let Self::Failed { location, .. } = &mut self {
+            *location = header.map(Secret::new);
+        }
+        self
+    }
+
+    /// The `Location` from [`Self::with_location`].
+    pub(super) fn location(&self) -> Option<&str> {
+        let Self::Failed { location, .. } = self else { return None };
+        location.as_ref().map(Secret::expose)
     }
 
     /// Whether a git server sent a redirect that was not followed.

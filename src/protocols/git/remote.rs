@@ -13,6 +13,10 @@ use crate::git::user_config::quote;
 /// address, see `restrict_to_url_config`.
 pub(crate) const FOREIGN_URL_MARKER: &str = "beyond-the-fence";
 
+/// Turns off the user's credential helpers. Git would store the password of a source or a redirect
+/// in them, which is a write outside our directories (promise 2).
+pub(super) const NO_CREDENTIAL_HELPERS: &str = "[credential]\n\thelper =\n";
+
 /// The credentials that git may use.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum GitCredentials {
@@ -43,9 +47,7 @@ impl GitRemote {
         // every command, and not only to `git clone`.
         let mut config = format!("[remote \"source\"]\n\turl = {}\n", quote(address.expose()));
         if source.credentials.as_ref().is_some_and(|login| login.password.is_some()) {
-            // Turn off the user's credential helpers. Git would store the source's password in
-            // them, which is a write outside our directories (promise 2).
-            config.push_str("[credential]\n\thelper =\n");
+            config.push_str(NO_CREDENTIAL_HELPERS);
         }
 
         Self {

@@ -125,8 +125,15 @@ impl GitClient {
     /// Fails if git cannot run, the source is not allowed, or the repository is unreachable,
     /// missing or denies access.
     pub async fn current_commit(&self, source: &GitSource) -> Result<Option<CommitId>, GitError> {
-        let remote = self.prepare_remote(source).await?;
-        Ok(self.remote_refs(&remote).await?.resolve(source))
+        let mut attempts = self.start_attempts(source).await?;
+        loop {
+            match self.remote_refs(attempts.remote()).await {
+                Ok(refs) => return Ok(refs.resolve(source)),
+                Err(error) if error.is_redirect() => attempts.retry(error).await?,
+                // The clone that follows retries after other failures.
+                Err(error) => return Err(error),
+            }
+        }
     }
 }
 

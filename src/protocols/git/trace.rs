@@ -52,6 +52,8 @@ struct ChildEvent {
     child_id: u64,
     /// The command line of the child. Only the start event has it.
     argv: Option<Vec<String>>,
+    /// The purpose of the child. Only the start event has it.
+    child_class: Option<String>,
 }
 
 /// A summary of git's HTTP trace: the kinds of credentials that git sent, and the last response.
@@ -110,6 +112,12 @@ impl Trace {
             helpers.record(event);
         }
         helpers
+    }
+
+    /// Whether git has started ssh, whatever the address and the user's settings are.
+    pub(super) fn uses_ssh(&self) -> bool {
+        let mut events = read_lines(&self.events).flat_map(|line| serde_json::from_str(&line));
+        events.any(|event: ChildEvent| event.child_class.as_deref() == Some("transport/ssh"))
     }
 
     pub(super) fn last_exchange(&self) -> HttpExchange {

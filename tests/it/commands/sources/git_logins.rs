@@ -3,11 +3,11 @@
 use std::fs;
 use std::process::Command;
 
-use provender_test_support::exit_code;
 use provender_test_support::fixtures::git::require_password;
 use provender_test_support::fixtures::module_server::ModuleFixture;
 use provender_test_support::programs;
 use provender_test_support::terminal::run_answering;
+use provender_test_support::{Reply, exit_code};
 
 /// Fails if another helper is asking.
 const HELPER: &str = r#"
@@ -183,4 +183,26 @@ fn renamed_program_can_be_replaced_while_it_runs() {
     let Some(command) = script_in_terminal(&fixture, SCRIPT) else { return };
 
     run_answering(command, "Code: ", "hunter2\n").expect_code(0);
+}
+
+#[test]
+fn redirect_is_followed_with_one_request_and_stores_no_login() {
+    for login in ["", "stranger:pw@"] {
+        let fixture = ModuleFixture::new();
+        fixture.repository("net").commit([("main.tf", "# moved")], "v1");
+        let target = format!(
+            "http://{login}{}/net.git/info/refs?service=git-upload-pack",
+            fixture.server.host()
+        );
+        fixture.server.route("/old.git/info/refs", Reply::redirect(&target));
+        fixture.root("a", [("m", &format!("git::{}", fixture.server.url("/old.git")))]);
+
+        let home = fixture.base.cx.home();
+        fs::write(home.join(".gitconfig"), "[credential]\nhelper = store\n").unwrap();
+
+        fixture.install("a", []).expect_code(0);
+        assert_eq!(fixture.content("a", "m/main.tf"), "# moved");
+        assert_eq!(fixture.server.requests_for("/old.git/info/refs").len(), 1);
+        assert!(!home.join(".git-credentials").exists(), "{login}");
+    }
 }
