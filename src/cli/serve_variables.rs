@@ -56,14 +56,33 @@ pub(super) fn add_serve_variables(
     Ok(args)
 }
 
-/// The `PROVENDER_SERVE_*` variables that name no option, usually because of a typo.
+/// The variables that seem to be meant for `serve` but name no option, usually because of a typo.
 pub(super) fn unknown_serve_variables(environment: &Environment) -> Vec<&str> {
     let serve = serve_command();
     let is_known = |name: &str| {
         SECRETS.contains(&name) || variables(&serve).any(|variable| variable.name == name)
     };
 
-    names_with_prefix(environment).filter(|name| !is_known(name)).collect()
+    let meant = environment.iter().filter(|(name, value)| is_meant_for_serve(name, value));
+    meant.map(|(name, _)| name).filter(|name| !is_known(name)).collect()
+}
+
+/// The variables of `serve` without a value, which a template may have failed to fill in.
+pub(super) fn empty_serve_variables(environment: &Environment) -> impl Iterator<Item = &str> {
+    names_with_prefix(environment).filter(|name| environment.non_empty(name).is_none())
+}
+
+fn is_meant_for_serve(name: &str, value: &str) -> bool {
+    // Kubernetes sets these for a service that is named `provender-serve`.
+    let is_service_link =
+        name.contains("_SERVICE_") || name.contains("_PORT_") || value.starts_with("tcp://");
+
+    // With a typo in the prefix, only the options that require tokens are recognised.
+    let name = name.to_uppercase();
+    let requires_tokens = name.ends_with("_TOKEN_FILE") || name.ends_with("_OIDC_ISSUER");
+    let has_prefix = name.starts_with(PROVENDER_SERVE_PREFIX);
+
+    !is_service_link && (has_prefix || (requires_tokens && name.starts_with("PROVENDER_")))
 }
 
 fn names_with_prefix(environment: &Environment) -> impl Iterator<Item = &str> {

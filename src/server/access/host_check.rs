@@ -1,5 +1,4 @@
-//! Keeps web pages away from a server on loopback that has private sources, and that serves
-//! packages without a token.
+//! Keeps web pages away from a server on loopback that serves packages without a token.
 //!
 //! A page can make its own name resolve to 127.0.0.1 (DNS rebinding), and then read the server's
 //! responses. Only the `Host` header tells its requests from those of local tools (promise 6).
@@ -10,8 +9,6 @@ use axum::http::header::HOST;
 use axum::http::request::Parts;
 use axum::http::{Method, StatusCode, Uri};
 use axum::response::Response;
-
-use provender_protocols::http::is_loopback;
 
 use crate::error::RequestError;
 use crate::protocol::{archives, files};
@@ -24,7 +21,7 @@ use crate::state::ServerState;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum HostPolicy {
     AnyName,
-    /// Loopback names, and the name in the public URL.
+    /// IP addresses, names that public DNS does not have, and the name in the public URL.
     OwnNames,
 }
 
@@ -39,11 +36,11 @@ impl HostPolicy {
         let Ok(origin) = requested_origin(request) else { return false };
         let origin = origin.as_url();
 
-        // All names below `localhost` are reserved for loopback (RFC 6761, section 6.3).
+        // Nobody can register a name below `localhost` (RFC 6761, section 6.3) or `internal`.
+        // Containers and virtual machines reach their host as `host.docker.internal`, or by address.
         let last_label = origin.domain().and_then(|name| name.rsplit_terminator('.').next());
 
-        is_loopback(origin)
-            || last_label == Some("localhost")
+        matches!(last_label, None | Some("localhost" | "internal"))
             || public_url.is_some_and(|url| url.as_url().host() == origin.host())
     }
 }
@@ -71,7 +68,7 @@ pub(crate) async fn get_foreign(
 }
 
 fn foreign_host() -> RequestError {
-    let reason = "this server has private sources and no tokens, so it accepts only loopback names; \
-                  use `localhost`, or start it with `--token-file`";
+    let reason = "this server has no tokens, so it accepts only local names; use `localhost`, \
+                  or start it with `--public-url` or `--token-file`";
     RequestError::new(StatusCode::FORBIDDEN, reason)
 }

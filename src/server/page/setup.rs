@@ -63,7 +63,8 @@ pub(super) async fn get(
                 @if let Some(settings) = settings {
                     h2 { "What the files contain" }
                     @if setup.requires_token { p { "The downloaded files also contain your token." } }
-                    (code_block("provender.tfrc", &settings.cli_config(&url)))
+                    @let placeholders = if setup.requires_token { String::new() } else { settings.placeholder_credentials(&url) };
+                    (code_block("provender.tfrc", &(settings.cli_config(&url) + &placeholders)))
                     (code_block("provender.gitconfig", &settings.git_config(&url)))
                 } @else {
                     a href="?show=files#files" { "Show what the files contain →" }

@@ -9,11 +9,36 @@ use provender_foundation::secret::Secret;
 use provender_protocols::registry::mirror_host;
 
 use crate::access::{AccessControl, Identity};
-use crate::settings::{BaseUrl, ClientSettings, HostKind};
+use crate::settings::{BaseUrl, ClientSettings, HostKind, is_public_registry};
 
 const HEADER: &str = "\n# Your token for the mirror. Keep this file private.\n";
 
+/// The token that hides a registry's real one. It opens nothing.
+const PLACEHOLDER: &str = "none";
+
 impl ClientSettings {
+    /// Renders the `credentials` blocks for a mirror that needs no token. Without them, the tools
+    /// would send a private registry's token to the mirror that stands in for it (promise 5).
+    pub(crate) fn placeholder_credentials(&self, url: &BaseUrl) -> String {
+        let private = self.redirected_hosts(url).filter(|host| !is_public_registry(host));
+        let blocks: String =
+            private.map(|host| credentials_block(host, &Secret::new(PLACEHOLDER))).collect();
+        if blocks.is_empty() {
+            return blocks;
+        }
+
+        format!(
+            "\n# These keep your tokens for the real registries away from the mirror.\n{blocks}"
+        )
+    }
+
+    /// The registries that have a `host` block, other than the mirror's own host.
+    fn redirected_hosts(&self, url: &BaseUrl) -> impl Iterator<Item = &Hostname> {
+        let own_host = mirror_host(url.as_url());
+        let redirected = self.registries.iter().filter(|(_, kind)| **kind == HostKind::Registry);
+        redirected.map(|(host, _)| host).filter(move |host| Some(*host) != own_host.as_ref())
+    }
+
     /// Renders the `credentials` blocks of the CLI configuration.
     ///
     /// For a redirected registry, the tools send the token stored under that registry's name
@@ -36,13 +61,8 @@ impl ClientSettings {
         }
 
         let mut derived = String::new();
-        for (host, kind) in &self.registries {
-            if *kind == HostKind::Registry
-                && Some(host) != own_host.as_ref()
-                && !access.is_open(host)
-            {
-                derived.push_str(&credentials_block(host, &identity.for_host(host)));
-            }
+        for host in self.redirected_hosts(url).filter(|host| !access.is_open(host)) {
+            derived.push_str(&credentials_block(host, &identity.for_host(host)));
         }
         if derived.is_empty() {
             return text;

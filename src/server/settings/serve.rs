@@ -34,10 +34,12 @@ pub(crate) async fn cli_config(
     }
 
     let access = state.access.current();
-    let mut text = settings.cli_config(url);
-    text.extend(identity.map(|identity| settings.cli_credentials(url, &access, identity)));
+    let credentials = match identity {
+        Some(identity) => settings.cli_credentials(url, &access, identity),
+        None => settings.placeholder_credentials(url),
+    };
 
-    Ok(private_file(text))
+    Ok(private_file(settings.cli_config(url) + &credentials))
 }
 
 /// Serves the git configuration. The query parameter `exclude=HOST[/OWNER]` may be repeated.

@@ -64,7 +64,9 @@ pub async fn mirror_settings(
     }
 
     let content = match request.kind {
-        SettingsKind::CliConfig => settings.cli_config(request.url),
+        SettingsKind::CliConfig => {
+            settings.cli_config(request.url) + &settings.placeholder_credentials(request.url)
+        }
         SettingsKind::Nginx => {
             let dir = mirror.backend().local_dir().and_then(|dir| std::path::absolute(dir).ok());
             let root = dir.as_deref().and_then(Path::to_str).unwrap_or(EXAMPLE_ROOT);

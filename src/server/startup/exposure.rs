@@ -12,8 +12,8 @@ use crate::settings::BaseUrl;
 use crate::startup::request::ServeRequest;
 
 /// Fails if clients would send tokens without TLS (promise 5), or if other machines could read
-/// private sources without a token (promise 6). Otherwise returns the host names under which the
-/// server may respond.
+/// private sources without a token (promise 6), or could read the mirror because of a typo (promise
+/// 9). Otherwise returns the host names under which the server may respond.
 pub(super) async fn check_exposure(
     context: &RunContext<'_>,
     request: &ServeRequest,
@@ -36,18 +36,37 @@ pub(super) async fn check_exposure(
     }
 
     let private_access = if pulls { find_private_access(context, request).await } else { None };
-    let Some(private_access) = private_access else {
-        return Ok(HostPolicy::AnyName);
-    };
-
     if !listens_locally || !public_url.is_none_or(is_loopback) {
+        check_open_server(request, private_access.as_deref())?;
+    }
+
+    // A web page could otherwise read the mirror through a server on loopback. With TLS, browsers
+    // refuse a certificate that is not for the page's name.
+    let checks_name = private_access.is_some() || (listens_locally && request.tls.is_none());
+    Ok(if checks_name { HostPolicy::OwnNames } else { HostPolicy::AnyName })
+}
+
+/// Checks a server that accepts other machines without a token, and says that it does.
+fn check_open_server(
+    request: &ServeRequest,
+    private_access: Option<&str>,
+) -> Result<(), Diagnostic> {
+    if let Some(private_access) = private_access {
         return Err(ErrorKind::Usage
             .error(format!("other machines could use {private_access} without a token"))
             .hint("add `--token-file FILE`, or accept only this machine"));
     }
 
-    // A web page could otherwise read private sources through a server on loopback.
-    Ok(HostPolicy::OwnNames)
+    if let Some(name) = request.unused_variables.first() {
+        return Err(ErrorKind::Usage
+            .error(format!("`{name}` sets no option, and the server would be open to other machines without a token"))
+            .hint("correct the variable's name or value, or unset it"));
+    }
+
+    tracing::warn!(
+        "this server is open to other machines without a token; `--token-file` requires one"
+    );
+    Ok(())
 }
 
 /// Describes the first private source that clients could read through the server.

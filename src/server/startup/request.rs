@@ -27,6 +27,8 @@ pub struct ServeRequest {
     pub max_upload_size: u64,
     pub has_public_fallback: bool,
     pub pull: PullThroughRequest,
+    /// The environment variables that look like options, but are misspelt or empty.
+    pub unused_variables: Vec<String>,
 }
 
 /// The options for pull-through.

@@ -18,7 +18,7 @@ use crate::commands::serve::access::AccessArgs;
 use crate::commands::serve::pull_through::PullThroughArgs;
 use crate::interrupt::{OnHangup, wait_for_signal};
 use crate::output::print_server_start;
-use crate::serve_variables::unknown_serve_variables;
+use crate::serve_variables::{empty_serve_variables, unknown_serve_variables};
 use crate::session::Session;
 
 #[derive(Debug, Args)]
@@ -104,6 +104,9 @@ impl ServeArgs {
             key: session.resolve_path(key),
         });
 
+        let mut unused_variables = unknown_serve_variables(session.environment);
+        unused_variables.extend(empty_serve_variables(session.environment));
+
         ServeRequest {
             mirror: self.mirror.as_ref().or(self.mirror_option.as_ref()).cloned(),
             listen: self.listen,
@@ -115,6 +118,7 @@ impl ServeArgs {
             max_upload_size: self.max_upload_size,
             has_public_fallback: self.public_fallback,
             pull: self.pull.request(),
+            unused_variables: unused_variables.into_iter().map(str::to_owned).collect(),
         }
     }
 }

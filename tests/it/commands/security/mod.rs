@@ -11,9 +11,15 @@ mod interruptions;
 #[cfg(unix)]
 mod limits;
 #[cfg(unix)]
+mod malformed_addresses;
+#[cfg(unix)]
 mod modules;
 #[cfg(unix)]
+mod open_server;
+#[cfg(unix)]
 mod pasting;
+#[cfg(unix)]
+mod plain_http;
 mod providers;
 #[cfg(unix)]
 mod publishing;

@@ -50,7 +50,7 @@ fn hostile_paths_and_methods_are_refused() {
         assert_eq!(response.status(), status, "{request}: {}", response.text());
     }
 
-    let injected = server.send("GET /settings/gitconfig", &["Host: a\"]$(id)"]);
+    let injected = server.send("GET /settings/gitconfig", &["Host: a\"]$(id).internal"]);
     assert_eq!(injected.status(), 400);
 
     assert_eq!(fixture.registry.request_lines(), [""; 0]);

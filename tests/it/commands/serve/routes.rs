@@ -69,8 +69,8 @@ fn own_namespace_never_comes_from_a_public_registry() {
     ]);
     mirror_to(&fixture, "mirror", &format!("{NET}@1.0.0"));
     fixture.cx.config(&fixture.registry.host_block("registry.terraform.io"));
-    let command = fixture.cx.command(["serve", "mirror", "--pull-through"]);
-    let server = MirrorServer::from_command(command);
+    let server = MirrorServer::start_with_token(&fixture.cx, &["mirror", "--pull-through"]);
+    let login = format!("Authorization: Bearer {TOKEN}");
 
     for (host, release, status) in [
         (HOST, "acme/net/1.0.0", 200),
@@ -80,7 +80,7 @@ fn own_namespace_never_comes_from_a_public_registry() {
         ("mirror.example", "acme/net/2.0.0", 200),
     ] {
         let request = format!("GET /_default/{release}/download/linux/amd64");
-        let response = server.send(&request, &[&format!("Host: {host}")]);
+        let response = server.send(&request, &[&login, &format!("Host: {host}")]);
         assert_eq!(response.status(), status, "{host} {release}");
     }
 }

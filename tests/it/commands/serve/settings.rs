@@ -52,6 +52,19 @@ fn derived_token_is_limited_to_its_host_and_revoked_with_its_parent() {
 }
 
 #[test]
+fn settings_without_tokens_hide_the_token_of_a_private_registry() {
+    let fixture = Fixture::standard();
+    mirror_to(&fixture, "mirror", NET);
+
+    let served = MirrorServer::start(&fixture.cx, "mirror").get(SETTINGS_PATH).text();
+    let printed =
+        fixture.run(["mirror", "settings", "https://mirror.example", "--mirror", "mirror"]);
+    for settings in [served, printed.expect_code(0).stdout] {
+        assert_eq!(stored_token(&settings, HOST), "none");
+    }
+}
+
+#[test]
 fn server_ignores_its_own_settings_under_any_name() {
     let mut fixture = Fixture::standard();
     fixture.cx.env_remove("TF_CLI_CONFIG_FILE");

@@ -260,39 +260,42 @@ fn settings_have_the_address_of_the_request() {
         .expect_code(0);
 
     let server = MirrorServer::start(&fixture.cx, "mirror");
-    let headers = ["Host: mirror.example", "X-Forwarded-Proto: https"];
+    let headers = ["Host: mirror.internal", "X-Forwarded-Proto: https"];
     let served = server.send("GET /settings/provender.tfrc", &headers).text();
     assert_snapshot!(served, @r#"
-    # Makes `terraform` and `tofu` use the mirror at https://mirror.example/.
+    # Makes `terraform` and `tofu` use the mirror at https://mirror.internal/.
     # Save as ~/.terraform.d/provender.tfrc.
 
     host "registry.example.test" {
       services = {
-        "providers.v1" = "https://mirror.example/registry.example.test/"
-        "modules.v1"   = "https://mirror.example/modules/registry.example.test/"
+        "providers.v1" = "https://mirror.internal/registry.example.test/"
+        "modules.v1"   = "https://mirror.internal/modules/registry.example.test/"
       }
     }
 
     host "registry.opentofu.org" {
       services = {
-        "providers.v1" = "https://mirror.example/registry.opentofu.org/"
-        "modules.v1"   = "https://mirror.example/modules/registry.opentofu.org/"
+        "providers.v1" = "https://mirror.internal/registry.opentofu.org/"
+        "modules.v1"   = "https://mirror.internal/modules/registry.opentofu.org/"
       }
     }
 
     # These providers have versions that are not signed:
     #   registry.opentofu.org/acme/dns
-    # If `init` does not find or refuses one, run `provender install --mirror https://mirror.example/`.
+    # If `init` does not find or refuses one, run `provender install --mirror https://mirror.internal/`.
     # Or add this to your own CLI configuration, which takes all providers from the mirror:
     #   provider_installation {
     #     network_mirror {
-    #       url = "https://mirror.example/"
+    #       url = "https://mirror.internal/"
     #     }
     #   }
+
+    # These keep your tokens for the real registries away from the mirror.
+    credentials "registry.example.test" { token = "none" }
     "#);
 
     let printed =
-        fixture.run(["mirror", "settings", "https://mirror.example", "--mirror", "mirror"]);
+        fixture.run(["mirror", "settings", "https://mirror.internal", "--mirror", "mirror"]);
     assert_eq!(printed.expect_code(0).stdout, served);
 
     let plain = server.get("settings/provender.tfrc").text();

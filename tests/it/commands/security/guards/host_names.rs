@@ -11,7 +11,7 @@ use serde_json::Value;
 use super::Destination;
 
 /// The name that a proxy sends as `Host`.
-const INNER_HOST: &str = "inner.example.test";
+const INNER_HOST: &str = "inner.example.internal";
 
 /// Copies a provider of `host` into a new mirror.
 fn copy_provider_of(host: &str, claim: Claim) -> (TestContext, i32) {
