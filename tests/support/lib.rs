@@ -20,7 +20,7 @@
 //! | `module_origins` | a registry module, an archive and a git repository |
 //! | `vectors` | registries described by the conformance vectors |
 //! | `bucket` | an object store that speaks the protocol of S3 |
-//! | `oci` | an OCI registry |
+//! | `oci`, `oci_profile` | an OCI registry, and the ways of hosted ones |
 //! | `oauth` | an authorization server that checks PKCE, and a browser for it |
 //! | `oidc` | an OIDC issuer |
 //! | `interactive` | a running program that prompts for input |
@@ -60,6 +60,7 @@ pub mod module_origins;
 pub mod nginx;
 pub mod oauth;
 pub mod oci;
+pub mod oci_profile;
 pub mod oidc;
 pub mod probe;
 pub mod process;

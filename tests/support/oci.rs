@@ -10,6 +10,7 @@ use bytes::Bytes;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
+use super::oci_profile::{HostedService, OciProfile};
 use super::reply::{Reply, hex};
 use super::request::Request;
 use super::server::TestServer;
@@ -42,6 +43,8 @@ struct OciState {
     /// The bytes received so far, by upload id.
     uploads: BTreeMap<String, Vec<u8>>,
     auth: OciAuth,
+    /// Takes the place of `auth`.
+    hosted: Option<HostedService>,
     base: String,
     /// The status for the next upload of a package, of which only a part arrives.
     upload_failure: Option<u16>,
@@ -73,6 +76,14 @@ impl TestOciRegistry {
         let shared = Arc::clone(&state);
         server.intercept(move |request| Some(lock_oci_state(&shared).respond(request)));
         Self { server, state }
+    }
+
+    /// Starts an empty registry that behaves like a hosted one.
+    pub fn hosted(profile: OciProfile) -> Self {
+        let registry = Self::start(OciAuth::None);
+        let service = HostedService::new(profile, registry.server.url("/token"));
+        lock_oci_state(&registry.state).hosted = Some(service);
+        registry
     }
 
     /// The URL of the mirror at `prefix` in this registry.
@@ -265,7 +276,10 @@ impl OciState {
     fn respond(&mut self, request: &Request) -> Reply {
         let path = request.path().to_owned();
         if path == "/token" {
-            return self.token(request);
+            return match &mut self.hosted {
+                Some(hosted) => hosted.issue_token(request),
+                None => self.token(request),
+            };
         }
         if let Some(rejection) = self.check_auth(request) {
             return rejection;
@@ -289,11 +303,18 @@ impl OciState {
             ("/tags/list", Self::list),
         ] {
             if let Some((name, reference)) = rest.split_once(route) {
-                return handler(self, name, reference, request);
+                let refusal = self.hosted_refusal(name, reference, request);
+                return refusal.unwrap_or_else(|| handler(self, name, reference, request));
             }
         }
 
         oci_error(404, "NOT_FOUND")
+    }
+
+    fn hosted_refusal(&mut self, name: &str, reference: &str, request: &Request) -> Option<Reply> {
+        let mut digests = self.repositories.get(name).into_iter().flat_map(|own| own.tags.values());
+        let is_tagged_digest = digests.any(|digest| digest == reference);
+        self.hosted.as_mut()?.refusal(request, name, is_tagged_digest)
     }
 
     fn check_auth(&self, request: &Request) -> Option<Reply> {
@@ -431,7 +452,7 @@ impl OciState {
             "DELETE" if self.forbids_delete => oci_error(405, "UNSUPPORTED"),
             "DELETE" => {
                 repository.manifests.remove(reference);
-                repository.tags.retain(|_, digest| digest != reference);
+                repository.tags.retain(|tag, digest| tag != reference && digest != reference);
                 Reply::status(202)
             }
             _ => match repository.manifest(reference) {
@@ -475,16 +496,16 @@ fn oci_digest(bytes: &[u8]) -> String {
     format!("sha256:{}", hex(&Sha256::digest(bytes)))
 }
 
-fn basic(login: &str) -> String {
+pub(super) fn basic(login: &str) -> String {
     format!("Basic {}", STANDARD.encode(login))
 }
 
-fn oci_error(status: u16, code: &str) -> Reply {
+pub(super) fn oci_error(status: u16, code: &str) -> Reply {
     Reply::json(&json!({ "errors": [{ "code": code, "message": "the test says so" }] }))
         .with_status(status)
 }
 
-fn query_value(request: &Request, name: &str) -> Option<String> {
+pub(super) fn query_value(request: &Request, name: &str) -> Option<String> {
     let url = url::Url::parse(&format!("https://test{}", request.target)).ok()?;
     url.query_pairs().find(|(key, _)| key == name).map(|(_, value)| value.into_owned())
 }

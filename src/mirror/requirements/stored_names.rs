@@ -3,7 +3,7 @@
 use tokio::sync::OnceCell;
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
-use provender_packages::context::MirrorLocation;
+use provender_packages::context::{MirrorAccess, MirrorLocation};
 
 use crate::adopt::MirrorInventory;
 use crate::catalog::ReservationState;
@@ -54,7 +54,10 @@ impl<'a> StoredNames<'a> {
         }
 
         let http = context.http_client()?;
-        let mirror = context.mirrors().open(location, &context.shared.remote, &http).await?;
+        let mirror = context
+            .mirrors()
+            .open(location, MirrorAccess::Read, &context.shared.remote, &http)
+            .await?;
 
         let mut inventory = mirror.inventory().await?;
         match inventory.unreadable.pop_first() {

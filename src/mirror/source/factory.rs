@@ -7,7 +7,7 @@ use std::sync::Arc;
 use provender_foundation::diagnostic::UserDisplay;
 use provender_foundation::fs::file_names;
 use provender_packages::context::{
-    MirrorLocation, MirrorSourceFactory, NetworkMode, PackageSources, Sources,
+    MirrorAccess, MirrorLocation, MirrorSourceFactory, NetworkMode, PackageSources, Sources,
 };
 use provender_packages::module::ModuleMirror;
 use provender_packages::provider::{
@@ -160,7 +160,7 @@ impl SourceBuilder<'_> {
         let http = self.sources.http.clone();
 
         ListedArchives::new(Arc::clone(reader), async move {
-            mirrors.open(&location, &remote, &http).await
+            mirrors.open(&location, MirrorAccess::Read, &remote, &http).await
         })
     }
 }

@@ -8,7 +8,7 @@ use tokio::sync::Mutex;
 use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, hint};
 use provender_packages::context::{
-    Console, MirrorLocation, RemoteAccess, RunContext, RunOptions, not_a_directory,
+    Console, MirrorAccess, MirrorLocation, RemoteAccess, RunContext, RunOptions, not_a_directory,
 };
 use provender_protocols::bucket::BucketSettings;
 use provender_protocols::credentials::Credentials;
@@ -62,9 +62,17 @@ pub async fn open_mirror(
     context: &MirrorContext<'_>,
     location: &MirrorLocation,
 ) -> Result<Mirror, Diagnostic> {
+    open_with_access(context, location, MirrorAccess::Write).await
+}
+
+async fn open_with_access(
+    context: &MirrorContext<'_>,
+    location: &MirrorLocation,
+    access: MirrorAccess,
+) -> Result<Mirror, Diagnostic> {
     let MirrorLocation::Dir(dir) = location else {
         let http = context.http_client()?;
-        return context.mirrors.open(location, &context.shared.remote, &http).await;
+        return context.mirrors.open(location, access, &context.shared.remote, &http).await;
     };
 
     context.choose_temp_dir_for_mirror(dir)?;
@@ -88,7 +96,7 @@ pub async fn existing_mirror(
         return Err(not_a_directory(dir).hint(hint));
     }
 
-    open_mirror(context, location).await
+    open_with_access(context, location, MirrorAccess::Read).await
 }
 
 /// Identifies an open mirror. The tool is a part of the key, because each tool has its own logins.
@@ -97,7 +105,7 @@ type MirrorKey = (Tool, MirrorLocation);
 /// The mirrors that a run has opened. Clones share them.
 #[derive(Clone, Default)]
 pub(crate) struct OpenMirrors {
-    mirrors: Arc<Mutex<Vec<(MirrorKey, Mirror)>>>,
+    mirrors: Arc<Mutex<Vec<(MirrorKey, MirrorAccess, Mirror)>>>,
     servers: Arc<Mutex<Vec<(MirrorKey, ReadOnlyMirror)>>>,
 }
 
@@ -111,7 +119,10 @@ impl OpenMirrors {
         credentials: &Arc<Credentials>,
     ) -> Result<ReadOnlyMirror, Diagnostic> {
         let MirrorLocation::Http(url) = location else {
-            return Ok(self.open(location, remote, http).await?.into_read_only());
+            return Ok(self
+                .open(location, MirrorAccess::Read, remote, http)
+                .await?
+                .into_read_only());
         };
 
         let key = (remote.tool, location.clone());
@@ -134,30 +145,36 @@ impl OpenMirrors {
         Ok(mirror)
     }
 
-    /// Opens a directory, bucket or OCI mirror.
+    /// Opens a directory, bucket or OCI mirror. Only with [`MirrorAccess::Write`] may a read create a
+    /// repository in an OCI registry.
     ///
     /// Fails if it cannot be accessed, or is a web server.
     pub(crate) async fn open(
         &self,
         location: &MirrorLocation,
+        access: MirrorAccess,
         remote: &RemoteAccess,
         http: &Client,
     ) -> Result<Mirror, Diagnostic> {
         let key = (remote.tool, location.clone());
         let mut mirrors = self.mirrors.lock().await;
-        if let Some((_, mirror)) = mirrors.iter().find(|(known, _)| *known == key) {
+        let suffices = |opened| opened == access || opened == MirrorAccess::Write;
+        if let Some((.., mirror)) =
+            mirrors.iter().find(|(known, opened, _)| *known == key && suffices(*opened))
+        {
             return Ok(mirror.clone());
         }
 
-        let mirror = connect(location, remote, http).await?;
+        let mirror = connect(location, access, remote, http).await?;
         mirror.backend().check().await?;
-        mirrors.push((key, mirror.clone()));
+        mirrors.push((key, access, mirror.clone()));
         Ok(mirror)
     }
 }
 
 async fn connect(
     location: &MirrorLocation,
+    access: MirrorAccess,
     remote: &RemoteAccess,
     http: &Client,
 ) -> Result<Mirror, Diagnostic> {
@@ -169,7 +186,8 @@ async fn connect(
             Arc::new(FileBackend { store })
         }
         MirrorLocation::Oci(registry) => {
-            Arc::new(OciBackend::new(*registry, remote.registry(http), remote.temp_dir())?)
+            let client = remote.registry(http).with_writing(access == MirrorAccess::Write);
+            Arc::new(OciBackend::new(*registry, client, remote.temp_dir())?)
         }
         MirrorLocation::Http(_) => {
             return Err(ErrorKind::Usage

@@ -13,9 +13,10 @@ use provender_foundation::secret::RedactedUrl;
 
 use crate::http::{
     DownloadRequest, DownloadedFile, HttpError, Method, NoProgress, RequestBody, Response,
-    ResponseDetails, RetryPolicy,
+    RetryPolicy,
 };
-use crate::oci::client::{OciClient, OciRequest, apply_auth, repository_url};
+use crate::oci::auth::{AuthAttempts, Operation};
+use crate::oci::client::{OciClient, OciRequest, repository_url};
 use crate::oci::error::OciError;
 
 /// The size limit for a provider or module package.
@@ -60,13 +61,24 @@ impl OciClient {
         (digest, size): (Sha256Digest, u64),
         target: &TempFile,
     ) -> Result<(), OciError> {
-        let mut result = self.download_blob(repository, (digest, size), target).await;
-        // The token may have expired. A second attempt authenticates again.
-        if matches!(result, Err(OciError::Http(HttpError::UnexpectedStatus { status: 401, .. }))) {
-            result = self.download_blob(repository, (digest, size), target).await;
+        let url = repository_url(repository, &blob_path(digest));
+        if size > MAX_BLOB_SIZE {
+            let url = RedactedUrl::new(&url);
+            return Err(HttpError::TooLarge { url, max_size: MAX_BLOB_SIZE }.into());
         }
 
-        let result = result?;
+        let mut auth = AuthAttempts::new(self, repository, Operation::Pull).await;
+        let result = loop {
+            match self.download_blob(url.clone(), &auth, (digest, size), target).await {
+                Err(HttpError::UnexpectedStatus { status: 401, details, .. })
+                    if !details.is_redirected =>
+                {
+                    Box::pin(auth.renew(&details)).await?;
+                }
+                result => break result?,
+            }
+        };
+
         if result.digest == digest {
             return Ok(());
         }
@@ -75,27 +87,12 @@ impl OciClient {
 
     async fn download_blob(
         &self,
-        repository: &OciRepository,
+        url: Url,
+        auth: &AuthAttempts<'_>,
         (digest, size): (Sha256Digest, u64),
         target: &TempFile,
-    ) -> Result<DownloadedFile, OciError> {
-        if size > MAX_BLOB_SIZE {
-            let url = RedactedUrl::new(&repository_url(repository, &blob_path(digest)));
-            return Err(HttpError::TooLarge { url, max_size: MAX_BLOB_SIZE }.into());
-        }
-
-        // This request authenticates if necessary, which the download cannot do itself.
-        if !self.has_blob(repository, digest).await? {
-            let url = RedactedUrl::new(&repository_url(repository, &blob_path(digest)));
-            let details = Box::new(ResponseDetails { status: 404, ..ResponseDetails::default() });
-            return Err(
-                HttpError::UnexpectedStatus { url, status: 404, details, attempts: 1 }.into()
-            );
-        }
-
-        let auth = self.cached_auth(repository).await;
-        let (url, bearer) =
-            apply_auth(repository_url(repository, &blob_path(digest)), auth.as_ref());
+    ) -> Result<DownloadedFile, HttpError> {
+        let (url, bearer) = auth.apply(url);
         let request = DownloadRequest {
             url,
             renewal: None,
@@ -107,23 +104,29 @@ impl OciClient {
             retry: RetryPolicy::new(MAX_FAILURES),
         };
 
-        Ok(self.http.download(&request, target, &NoProgress).await?)
+        self.http.download(&request, target, &NoProgress).await
     }
 
-    /// Whether the repository has the blob, according to a `HEAD` request.
+    /// Whether the repository has the blob.
     ///
-    /// Fails if the request fails, or its status is neither 200 nor 404.
+    /// Fails if the request fails, or its status is neither a success nor 404.
     pub async fn has_blob(
         &self,
         repository: &OciRepository,
         digest: Sha256Digest,
     ) -> Result<bool, OciError> {
-        let response = self
-            .send_authenticated(self.request(Method::HEAD, repository, &blob_path(digest)))
-            .await?;
+        let head = self.request(Method::HEAD, repository, &blob_path(digest));
+        let response = match self.send_authenticated(head.clone()).await {
+            // Amazon's public registry refuses `HEAD` for blobs, so ask for the first byte.
+            Err(OciError::Unauthorized(_)) => {
+                let headers = vec![("range", "bytes=0-0".to_owned())];
+                self.send_authenticated(OciRequest { method: Method::GET, headers, ..head }).await?
+            }
+            response => response?,
+        };
 
         match response.status {
-            200 => Ok(true),
+            200 | 206 => Ok(true),
             404 => Ok(false),
             _ => Err(OciError::from_response("to look for a file", &response)),
         }

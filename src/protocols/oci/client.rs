@@ -1,26 +1,23 @@
-//! The client for OCI registries: tags, manifests, and authentication with a password or bearer
-//! token. Its methods for blobs are in `blobs`.
+//! The client for OCI registries: tags and manifests. Its methods for blobs are in `blobs`, and
+//! `auth` logs in.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use futures_util::FutureExt as _;
-use parking_lot::Mutex as SyncMutex;
 use serde::Deserialize;
-use tokio::sync::Mutex;
 use url::Url;
 
 use provender_foundation::address::OciRepository;
 use provender_foundation::diagnostic::ErrorKind;
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::json;
-use provender_foundation::secret::{RedactedUrl, Secret};
+use provender_foundation::secret::RedactedUrl;
 
 use crate::http::{
-    Challenge, Client, DocumentRequest, Method, PostRequest, RequestBody, Response, RetryPolicy,
-    Scheme, SentAuthentication, SpecifiedBy, allow_host_hint, is_same_origin, set_userinfo,
+    Client, DocumentRequest, Method, RequestBody, Response, RetryPolicy, SpecifiedBy,
+    is_same_origin,
 };
-use crate::oci::credentials::{OciCredential, OciCredentialStore, OciLogin};
+use crate::oci::auth::{AuthAttempts, AuthCache, Operation};
+use crate::oci::credentials::OciCredentialStore;
 use crate::oci::error::{MOVE_TAG, OciError};
 use crate::oci::manifest::{ArtifactType, MAX_MANIFEST_BYTES, OciManifest};
 
@@ -29,13 +26,11 @@ const MAX_PAGE_SIZE: u64 = 8 << 20;
 /// The limit on the tags of one repository, far above any real number.
 const MAX_LIST_ENTRIES: usize = 500_000;
 const MAX_TAG_LEN: usize = 128;
-const MAX_TOKEN_RESPONSE_SIZE: u64 = 1 << 20;
-const CLIENT_ID: &str = "provender";
 /// The number of attempts to push a manifest that another process pushes at the same time.
 const MAX_ATTEMPTS: u32 = 5;
 
 /// A client for OCI registries. It authenticates when a registry responds with 401, and caches the
-/// result for each repository. Clones share the cache.
+/// result for each repository and operation. Clones share the cache.
 ///
 /// The caller creates it with the store of the user's logins. A login is sent only over TLS, and
 /// only to its registry and that registry's token server. Blobs, and manifests that are requested
@@ -43,20 +38,11 @@ const MAX_ATTEMPTS: u32 = 5;
 #[derive(Debug, Clone)]
 pub struct OciClient {
     pub(super) http: Client,
-    retry: RetryPolicy,
-    credentials: Arc<OciCredentialStore>,
-    auth_cache: Arc<SyncMutex<BTreeMap<OciRepository, AuthSlot>>>,
-}
-
-/// The cached authorization for one repository. It is locked during authentication. The number
-/// counts the logins that were tried for it.
-type AuthSlot = Arc<Mutex<Option<(usize, Authorization)>>>;
-
-/// The content of an `Authorization` header.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Authorization {
-    Password { username: String, password: Secret },
-    Token(Secret),
+    pub(super) retry: RetryPolicy,
+    pub(super) credentials: Arc<OciCredentialStore>,
+    pub(super) auth_cache: Arc<AuthCache>,
+    /// Whether the client may ask for permission to push in order to read.
+    pub(super) is_writer: bool,
 }
 
 /// A manifest as the registry sends it.
@@ -71,6 +57,7 @@ pub struct PulledManifest {
 #[derive(Debug, Clone)]
 pub(super) struct OciRequest<'a> {
     pub(super) method: Method,
+    pub(super) operation: Operation,
     pub(super) repository: &'a OciRepository,
     pub(super) url: Url,
     pub(super) headers: Vec<(&'static str, String)>,
@@ -82,7 +69,20 @@ pub(super) struct OciRequest<'a> {
 impl OciClient {
     /// Creates a client with no cached authorizations. Makes no request.
     pub fn new(http: &Client, retry: RetryPolicy, credentials: Arc<OciCredentialStore>) -> Self {
-        Self { http: http.with_machine_logins(), retry, credentials, auth_cache: Arc::default() }
+        Self {
+            http: http.with_machine_logins(),
+            retry,
+            credentials,
+            auth_cache: Arc::default(),
+            is_writer: false,
+        }
+    }
+
+    /// Sets whether the caller is going to write. Quay refuses to read a repository that does not
+    /// exist, until a request for permission to push has created it.
+    #[must_use]
+    pub fn with_writing(&self, is_writer: bool) -> Self {
+        Self { is_writer, ..self.clone() }
     }
 
     /// A client for repositories that `specified_by` chose. It shares cached authorizations only if
@@ -113,7 +113,12 @@ impl OciClient {
 
             let before = tags.len();
             let request = self.request(Method::GET, repository, "");
-            let request = OciRequest { url, max_size: MAX_PAGE_SIZE, ..request };
+            let request = OciRequest {
+                url,
+                operation: Operation::ListTags,
+                max_size: MAX_PAGE_SIZE,
+                ..request
+            };
             let response = self.send_authenticated(request).await?;
             match response.status {
                 200 => {}
@@ -240,16 +245,17 @@ impl OciClient {
         Ok(PulledManifest { digest, manifest })
     }
 
-    /// Deletes a manifest with all its tags. A missing manifest is not an error.
+    /// Deletes a tag, or the manifest with a digest and all its tags. Most registries accept only one
+    /// kind of `reference`. A missing manifest is not an error.
     ///
     /// Fails if the request fails, or the registry refuses the login or the deletion.
     pub async fn delete_manifest(
         &self,
         repository: &OciRepository,
-        digest: Sha256Digest,
+        reference: &str,
     ) -> Result<(), OciError> {
         let oci_request =
-            self.request(Method::DELETE, repository, &format!("manifests/sha256:{digest}"));
+            self.request(Method::DELETE, repository, &format!("manifests/{reference}"));
         let response = self.send_authenticated(oci_request).await?;
 
         if response.is_success() || response.status == 404 {
@@ -265,6 +271,7 @@ impl OciClient {
         path: &str,
     ) -> OciRequest<'a> {
         OciRequest {
+            operation: Operation::from_method(&method),
             method,
             repository,
             url: repository_url(repository, path),
@@ -280,45 +287,32 @@ impl OciClient {
         &self,
         oci_request: OciRequest<'_>,
     ) -> Result<Response, OciError> {
-        let repository = oci_request.repository;
-        let mut auth = self.cached_auth(repository).await;
-        let mut response = self.send(&oci_request, auth.as_ref()).await?;
+        let registry_url = repository_url(oci_request.repository, "");
+        let mut auth = AuthAttempts::new(self, oci_request.repository, oci_request.operation).await;
+        loop {
+            let response = self.send(&oci_request, &auth).await?;
 
-        // Servers that the registry redirects to get no credentials.
-        let registry_url = repository_url(repository, "");
-        let mut attempts = 0;
-        while response.status == 401 && is_same_origin(&registry_url, &response.final_url) {
-            attempts += 1;
-            let logins = self.find_logins(repository, attempts).await?;
-
-            // Without a login, there is one attempt to get an anonymous token.
-            if attempts > logins.len().max(1) {
-                return Err(self.unauthorized_error(repository, &response, &logins));
+            // Servers that the registry redirects to get no credentials.
+            if response.status != 401 || !is_same_origin(&registry_url, &response.final_url) {
+                return Ok(response);
             }
-
-            let renewed = self.authenticate(repository, &response, auth.as_ref(), &logins).await?;
-            if renewed.is_some() {
-                auth = renewed;
-                response = self.send(&oci_request, auth.as_ref()).await?;
-            }
+            Box::pin(auth.renew(&response.details)).await?;
         }
-
-        Ok(response)
     }
 
     async fn send(
         &self,
         oci_request: &OciRequest<'_>,
-        auth: Option<&Authorization>,
+        auth: &AuthAttempts<'_>,
     ) -> Result<Response, OciError> {
         // Uploads may go to another server, which gets no login and no certificate.
         let is_registry_origin =
             is_same_origin(&repository_url(oci_request.repository, ""), &oci_request.url);
         let specified_by =
             if is_registry_origin { self.http.specified_by() } else { SpecifiedBy::ThirdParty };
-        let auth = if is_registry_origin { auth } else { None };
 
-        let (url, bearer) = apply_auth(oci_request.url.clone(), auth);
+        let url = oci_request.url.clone();
+        let (url, bearer) = if is_registry_origin { auth.apply(url) } else { (url, None) };
         let request = DocumentRequest {
             bearer,
             headers: oci_request.headers.clone(),
@@ -330,226 +324,30 @@ impl OciClient {
         let mut response =
             http.send(oci_request.method.clone(), oci_request.content.clone(), &request).await?;
 
-        if auth.is_some() && !response.is_success() {
-            self.record_logins(oci_request.repository, &mut response).await?;
+        if is_registry_origin && !response.is_success() {
+            auth.record_logins(&mut response).await?;
         }
 
         Ok(response)
     }
-
-    /// Records the source of the login in `response.details` for hints, and masks the login's
-    /// secret in the body. An error response may repeat the secret that was sent to the token
-    /// server.
-    async fn record_logins(
-        &self,
-        repository: &OciRepository,
-        response: &mut Response,
-    ) -> Result<(), OciError> {
-        let count = self.auth_slot(repository).lock().await.as_ref().map_or(0, |(count, _)| *count);
-
-        response.details.sent = SentAuthentication::Nothing;
-        for OciLogin { credential, source } in self.find_logins(repository, count).await? {
-            response.details.sent = SentAuthentication::Login(source);
-            if let OciCredential::Password { password: secret, .. }
-            | OciCredential::Token { refresh: Some(secret), .. } = credential
-            {
-                response.body = secret.redact_bytes(std::mem::take(&mut response.body));
-            }
-        }
-        Ok(())
-    }
-
-    /// The authorization from earlier requests to this repository, if any.
-    pub(super) async fn cached_auth(&self, repository: &OciRepository) -> Option<Authorization> {
-        self.auth_slot(repository).lock().await.clone().map(|(_, auth)| auth)
-    }
-
-    fn auth_slot(&self, repository: &OciRepository) -> AuthSlot {
-        let mut slots = self.auth_cache.lock();
-        Arc::clone(slots.entry(repository.clone()).or_default())
-    }
-
-    /// Answers the challenge in `response` with the last of `logins`, after the registry has
-    /// rejected the authorization `old`. `None` if that gives no new authorization.
-    async fn authenticate(
-        &self,
-        repository: &OciRepository,
-        response: &Response,
-        old: Option<&Authorization>,
-        logins: &[OciLogin],
-    ) -> Result<Option<Authorization>, OciError> {
-        // Concurrent requests wait for the lock and reuse the result.
-        let slot = self.auth_slot(repository);
-        let mut cached = slot.lock().await;
-        if let Some((count, auth)) = &*cached
-            && *count >= logins.len()
-            && Some(auth) != old
-        {
-            return Ok(Some(auth.clone()));
-        }
-
-        let credential = logins.last().map(|login| login.credential.clone());
-        let auth = match (token_challenge(response), credential) {
-            (Some(_), Some(OciCredential::Token { access: Some(token), .. })) => {
-                Some(Authorization::Token(token))
-            }
-            (Some(challenge), credential) => {
-                self.fetch_token(repository, challenge, credential).await?.map(Authorization::Token)
-            }
-            (_, Some(OciCredential::Password { username, password })) => {
-                Some(Authorization::Password { username, password })
-            }
-            (_, _) => None,
-        };
-
-        let auth = auth.filter(|auth| old != Some(auth));
-        if let Some(auth) = &auth {
-            *cached = Some((logins.len(), auth.clone()));
-        }
-        Ok(auth)
-    }
-
-    /// The user's first `count` logins for `repository`. Empty if the access rules deny them, since
-    /// a third party could otherwise get a private package mirrored (promise 6).
-    async fn find_logins(
-        &self,
-        repository: &OciRepository,
-        count: usize,
-    ) -> Result<Vec<OciLogin>, OciError> {
-        if self.http.denies_credentials(&repository_url(repository, "")) {
-            return Ok(Vec::new());
-        }
-        Ok(self.credentials.find(repository.registry(), repository.name(), count).boxed().await?)
-    }
-
-    /// The error for a registry that rejects all `logins`, or requires a missing one.
-    fn unauthorized_error(
-        &self,
-        repository: &OciRepository,
-        response: &Response,
-        logins: &[OciLogin],
-    ) -> OciError {
-        let registry = repository.registry();
-        let error = |problem| ErrorKind::Authentication.error(format!("`{registry}` {problem}"));
-        let log_in = self.credentials.login_hint(registry, repository.name());
-
-        OciError::Unauthorized(if self.http.denies_credentials(&repository_url(repository, "")) {
-            error("requires a login, which is sent only to registries that you specified")
-                .hint(allow_host_hint(registry))
-        } else if response.details.challenges.are_unsupported() {
-            error("accepts neither passwords nor tokens")
-                .hint(response.details.unsupported_login_hint())
-        } else if logins.is_empty() {
-            error("requires a login").hint(log_in)
-        } else {
-            let sources: Vec<_> = logins.iter().map(|login| login.source.as_str()).collect();
-            let sources = sources.join(" and ");
-            error("does not accept the login")
-                .hint(format!("the login from {sources} may have expired or lack access; {log_in}"))
-        })
-    }
-
-    /// A token from the server that the registry names; `None` if the server refuses.
-    async fn fetch_token(
-        &self,
-        repository: &OciRepository,
-        challenge: &Challenge,
-        credential: Option<OciCredential>,
-    ) -> Result<Option<Secret>, OciError> {
-        let realm = challenge.parameter("realm").unwrap_or_default();
-        let Some(mut url) = Url::parse(realm).ok().filter(|url| url.scheme() == "https") else {
-            let url = RedactedUrl::new(&repository_url(repository, ""));
-            let message = format!("the token server of `{url}` does not have an https address");
-            let hint = "logins are only sent over TLS; ask the operator of the registry to change its `realm`";
-            return Err(ErrorKind::Authentication.error(message).hint(hint).into());
-        };
-
-        let http = self.http.on_behalf_of(repository_url(repository, ""));
-        let pull = format!("repository:{}:pull", repository.name());
-        let scope = challenge.parameter("scope").unwrap_or(&pull);
-        let service = challenge.parameter("service").unwrap_or_default();
-
-        let response = if let Some(OciCredential::Token { refresh: Some(refresh), .. }) =
-            &credential
-        {
-            let fields = [
-                ("grant_type", "refresh_token"),
-                ("service", service),
-                ("client_id", CLIENT_ID),
-                ("scope", scope),
-                ("refresh_token", refresh.expose()),
-            ];
-            let response = http
-                .post_form(&PostRequest {
-                    url,
-                    fields: &fields,
-                    client_login: None,
-                    max_size: MAX_TOKEN_RESPONSE_SIZE,
-                })
-                .await?;
-            if response.is_success() {
-                response
-            } else {
-                Response { body: refresh.redact_bytes(response.body), ..response }
-            }
-        } else {
-            url.query_pairs_mut().append_pair("service", service).append_pair("scope", scope);
-            if let Some(OciCredential::Password { username, password }) = credential {
-                (url, _) = apply_auth(url, Some(&Authorization::Password { username, password }));
-            }
-            let request = DocumentRequest {
-                retry: self.retry,
-                ..DocumentRequest::new(url, MAX_TOKEN_RESPONSE_SIZE)
-            };
-            http.get(&request).await?
-        };
-
-        match response.status {
-            200 => {
-                // The parser's error is dropped, because it could quote the token.
-                let parsed = json::from_slice::<TokenResponse>(&response.body);
-                let parsed =
-                    parsed.map_err(|_| OciError::from_response("to issue a token", &response))?;
-                let token = parsed.token.or(parsed.access_token);
-                Ok(token.filter(|token| !token.is_empty()).map(Secret::new))
-            }
-            400..=403 => Ok(None),
-            _ => Err(OciError::from_response("to issue a token", &response)),
-        }
-    }
 }
 
-/// The challenge that names a token server. It also works without a password, unlike `Basic`.
-fn token_challenge(response: &Response) -> Option<&Challenge> {
-    let mut challenges = response.details.challenges.iter();
-    challenges.find(|offer| offer.scheme == Scheme::Bearer && offer.parameter("realm").is_some())
-}
-
-pub(super) fn apply_auth(mut url: Url, auth: Option<&Authorization>) -> (Url, Option<&Secret>) {
-    match auth {
-        Some(Authorization::Token(token)) => (url, Some(token)),
-        Some(Authorization::Password { username, password }) => {
-            set_userinfo(&mut url, username, password);
-            (url, None)
-        }
-        None => (url, None),
+/// The server of a repository. `docker.io` is only the name of Docker Hub, and leads to a web site.
+pub(super) fn registry_host(repository: &OciRepository) -> &str {
+    match repository.registry() {
+        "docker.io" => "registry-1.docker.io",
+        host => host,
     }
 }
 
 pub(super) fn repository_url(repository: &OciRepository, path: &str) -> Url {
-    let text = format!("https://{}/v2/{}/{path}", repository.registry(), repository.name());
+    let text = format!("https://{}/v2/{}/{path}", registry_host(repository), repository.name());
     text.parse().expect("a repository has a valid registry and name")
 }
 
 #[derive(Deserialize)]
 struct TagsResponse {
     tags: Option<Vec<String>>,
-}
-
-#[derive(Deserialize)]
-struct TokenResponse {
-    token: Option<String>,
-    access_token: Option<String>,
 }
 
 fn parse_json<'a, T: Deserialize<'a>>(response: &'a Response) -> Result<T, OciError> {
@@ -565,4 +363,19 @@ fn next_page(response: &Response) -> Option<Url> {
     let (url, rest) = response.header("link")?.trim().strip_prefix('<')?.split_once('>')?;
     let next = response.final_url.join(url).ok()?;
     (rest.contains("next") && is_same_origin(&next, &response.final_url)).then_some(next)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_docker_hub_has_another_server_than_its_name() {
+        for (repository, expected) in [
+            ("docker.io/acme/net", "https://registry-1.docker.io/v2/acme/net/"),
+            ("quay.io/acme/net", "https://quay.io/v2/acme/net/"),
+        ] {
+            assert_eq!(repository_url(&repository.parse().unwrap(), "").as_str(), expected);
+        }
+    }
 }

@@ -26,6 +26,12 @@ impl OciMirrorLocation {
         &self.template
     }
 
+    /// Whether the template has no slash between its names. Some registries limit how deeply
+    /// repositories are nested.
+    pub fn is_flat(&self) -> bool {
+        self.text.split_once("${").is_some_and(|(_, names)| !names.contains('/'))
+    }
+
     /// The repository that holds the mirror's catalogs.
     pub fn catalogs(&self) -> &OciRepository {
         &self.catalogs

@@ -1,8 +1,9 @@
 //! A client for OCI registries (the distribution protocol, version 1.1).
 //!
-//! `client` and `blobs` make the requests, `manifest` has OpenTofu's artifact formats, and
-//! `credentials` finds logins. The `oci-client` crate is not used because it brings its own HTTP
-//! client, which would ignore this program's certificates, proxies, limits and `--offline`.
+//! `client` and `blobs` make the requests, `manifest` has OpenTofu's artifact formats,
+//! `credentials` finds logins, and `auth` uses them. The `oci-client` crate is not used because it
+//! brings its own HTTP client, which would ignore this program's certificates, proxies, limits and
+//! `--offline`.
 //!
 //! Attacks and defences:
 //! - *A token server or upload URL on another host, to steal the login*: as in OpenTofu, the login
@@ -15,6 +16,7 @@
 //! Specification:
 //! <https://github.com/opencontainers/distribution-spec/blob/v1.1.0/spec.md>
 
+mod auth;
 mod blobs;
 mod client;
 mod credentials;

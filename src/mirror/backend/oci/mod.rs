@@ -30,7 +30,8 @@ use provender_foundation::address::OciRepository;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::{ConfinedPath, TempFile};
 use provender_foundation::hash::Sha256Digest;
-use provender_protocols::oci::{OciClient, OciManifest, OciMirrorLocation};
+use provender_foundation::task::SingleFlightCache;
+use provender_protocols::oci::{OciClient, OciError, OciManifest, OciMirrorLocation};
 
 use crate::backend::local::{RemoteStagingDir, stream_file};
 use crate::backend::oci::repository::{Repository, try_map};
@@ -48,6 +49,7 @@ pub(crate) struct OciBackend {
     location: OciMirrorLocation,
     client: OciClient,
     scratch: RemoteStagingDir,
+    repositories: SingleFlightCache<CatalogId, OciRepository>,
     with_config: Mutex<BTreeSet<OciRepository>>,
     /// The path of each catalog by its tag. A tag is the digest of a name, so its path never
     /// changes.
@@ -68,6 +70,7 @@ impl OciBackend {
             location,
             client,
             scratch,
+            repositories: SingleFlightCache::default(),
             with_config: Mutex::default(),
             paths_by_tag: Mutex::default(),
             swap_guard: Mutex::default(),
@@ -96,8 +99,31 @@ impl OciBackend {
         Ok(path)
     }
 
-    fn packages(&self, id: &CatalogId) -> Result<Repository<'_>, Diagnostic> {
-        Ok(self.repository(location::package_repository(&self.location, id)?))
+    async fn packages(&self, id: &CatalogId) -> Result<Repository<'_>, Diagnostic> {
+        let find = || Box::pin(self.find_repository(id));
+        let name = self.repositories.get_or_try_init(id.clone(), find).await?;
+        Ok(self.repository(name.as_ref().clone()))
+    }
+
+    /// The repository for the packages of `id`. One that exists only under its nested name stays there.
+    async fn find_repository(&self, id: &CatalogId) -> Result<OciRepository, Diagnostic> {
+        let name = location::package_repository(&self.location, id)?;
+        let nested = location::nested_repository(&self.location, id)?;
+
+        let is_nested =
+            nested != name && !self.has_tags(&name).await? && self.has_tags(&nested).await?;
+        Ok(if is_nested { nested } else { name })
+    }
+
+    /// Whether a repository has tags. Registries refuse names that they do not have or allow.
+    async fn has_tags(&self, name: &OciRepository) -> Result<bool, Diagnostic> {
+        match self.client.with_writing(false).list_tags(name).await {
+            Ok(tags) => Ok(tags.is_some_and(|tags| !tags.is_empty())),
+            Err(OciError::Unauthorized(_) | OciError::Rejected { status: 400 | 403, .. }) => {
+                Ok(false)
+            }
+            Err(error) => Err(error.into()),
+        }
     }
 }
 
@@ -126,11 +152,11 @@ impl MirrorRead for OciBackend {
 
     async fn size(&self, file: &PackageFile) -> Result<Option<u64>, Diagnostic> {
         let tag = package_tag(&file.catalog, &file.path);
-        Ok(self.packages(&file.catalog)?.stored_layer(&tag).await?.map(|layer| layer.size))
+        Ok(self.packages(&file.catalog).await?.stored_layer(&tag).await?.map(|layer| layer.size))
     }
 
     async fn fetch(&self, file: &PackageFile) -> Result<LocalCopy, Diagnostic> {
-        let repository = self.packages(&file.catalog)?;
+        let repository = self.packages(&file.catalog).await?;
         let tag = package_tag(&file.catalog, &file.path);
         let Some((layer, _)) = repository.layer(&tag).await? else {
             return Err(ErrorKind::NotFound
@@ -193,7 +219,7 @@ impl MirrorWrite for OciBackend {
         catalog: &Arc<Catalog>,
         check: &IndexScope,
     ) -> Result<MirrorPlan, Diagnostic> {
-        plan::plan(&self.packages(&catalog.id)?, catalog, check).await
+        plan::plan(&self.packages(&catalog.id).await?, catalog, check).await
     }
 
     async fn write_index(
@@ -201,7 +227,7 @@ impl MirrorWrite for OciBackend {
         catalog: &Arc<Catalog>,
         plan: &MirrorPlan,
     ) -> Result<(), Diagnostic> {
-        plan::write_index(&self.packages(&catalog.id)?, catalog, plan).await
+        plan::write_index(&self.packages(&catalog.id).await?, catalog, plan).await
     }
 
     fn staging_path(&self, path: &MirrorPath) -> ConfinedPath {
@@ -209,7 +235,7 @@ impl MirrorWrite for OciBackend {
     }
 
     async fn put(&self, file: &PackageFile, content: TempFile) -> Result<bool, Diagnostic> {
-        let repository = self.packages(&file.catalog)?;
+        let repository = self.packages(&file.catalog).await?;
         repository.upload_package(file, &content).await?;
         content.discard();
 
@@ -222,7 +248,7 @@ impl MirrorWrite for OciBackend {
     }
 
     async fn quarantine(&self, id: &CatalogId, path: &MirrorPath) -> Result<String, Diagnostic> {
-        let repository = self.packages(id)?;
+        let repository = self.packages(id).await?;
         let tag = package_tag(id, path);
         let Some(manifest) = repository.manifest(&tag).await?.and_then(|pulled| pulled.manifest)
         else {
@@ -238,7 +264,7 @@ impl MirrorWrite for OciBackend {
     }
 
     async fn delete(&self, id: &CatalogId, paths: &[MirrorPath]) -> Result<(), Diagnostic> {
-        let repository = &self.packages(id)?;
+        let repository = &self.packages(id).await?;
         let tags: BTreeSet<_> = paths.iter().map(|path| package_tag(id, path)).collect();
         try_map(tags, |tag| async move { repository.delete(&tag).await }).await.map(drop)
     }

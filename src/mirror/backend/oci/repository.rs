@@ -17,6 +17,11 @@ use crate::backend::MAX_CONCURRENT_REQUESTS;
 use crate::catalog::MAX_CATALOG_LEN;
 use crate::layout::PackageFile;
 
+/// The most parts that GitLab allows in a repository's name, for a project in a top-level group.
+const GITLAB_MAX_DEPTH: usize = 4;
+
+const FLAT_TEMPLATE_HINT: &str = "if the registry limits how deeply names are nested, as GitLab does, end the mirror's URL with `/${hostname}.${namespace}.${type}`, and put it in single quotes";
+
 pub(super) struct Repository<'a> {
     pub(super) client: &'a OciClient,
     pub(super) name: OciRepository,
@@ -126,9 +131,14 @@ impl Repository<'_> {
         Ok(())
     }
 
-    /// Names this repository in a server error. After a full disk, a registry may keep empty files,
-    /// and fail for their objects until its operator removes them.
+    /// Adds the causes that a registry does not name. GitLab refuses the login for a name that is too
+    /// deep. After a full disk, a registry may keep empty files, and fail for their objects until its
+    /// operator removes them.
     fn error(&self, error: OciError) -> Diagnostic {
+        let is_deep = self.name.name().split('/').count() > GITLAB_MAX_DEPTH;
+        if is_deep && matches!(error, OciError::Unauthorized(_)) {
+            return Diagnostic::from(error).hint(FLAT_TEMPLATE_HINT);
+        }
         if !matches!(error, OciError::Rejected { status: 500, .. }) {
             return error.into();
         }
@@ -143,13 +153,31 @@ impl Repository<'_> {
     pub(super) async fn delete(&self, tag: &str) -> Result<(), Diagnostic> {
         let Some(pulled) = self.manifest(tag).await? else { return Ok(()) };
 
-        match (self.client.delete_manifest(&self.name, pulled.digest).await, pulled.manifest) {
-            (Err(OciError::Rejected { .. }), Some(manifest)) => {
-                let empty =
-                    OciManifest { content: Vec::new(), tag: Some(tag.to_owned()), ..manifest };
-                self.push(&empty).await.map(drop)
-            }
-            (result, _) => Ok(result?),
+        let digest = format!("sha256:{}", pulled.digest);
+        let refusal = match self.client.delete_manifest(&self.name, &digest).await {
+            Err(refusal @ OciError::Rejected { .. }) => refusal,
+            result => return Ok(result?),
+        };
+
+        // Google's Artifact Registry deletes a manifest only after its tags.
+        if self.try_delete(tag).await? && self.manifest(tag).await?.is_none() {
+            return self.try_delete(&digest).await.map(drop);
+        }
+
+        let Some(manifest) = pulled.manifest else { return Err(refusal.into()) };
+        let empty = OciManifest { content: Vec::new(), tag: Some(tag.to_owned()), ..manifest };
+        self.push(&empty).await.map(drop).map_err(|error| {
+            tracing::info!("{error}");
+            Diagnostic::from(refusal).context(format!("cannot remove `{}:{tag}`", self.name))
+        })
+    }
+
+    /// Whether the registry has accepted the deletion of a tag or digest.
+    async fn try_delete(&self, reference: &str) -> Result<bool, Diagnostic> {
+        match self.client.delete_manifest(&self.name, reference).await {
+            Ok(()) => Ok(true),
+            Err(OciError::Rejected { .. }) => Ok(false),
+            Err(error) => Err(error.into()),
         }
     }
 }

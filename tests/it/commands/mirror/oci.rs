@@ -44,7 +44,7 @@ fn mirror(fixture: &Fixture, to: &str, more: &[&str]) -> Outcome {
 }
 
 /// Does what `docker login` does, as `robot` with the password `secret`.
-fn log_in(fixture: &Fixture, oci: &TestOciRegistry) {
+pub(super) fn log_in(fixture: &Fixture, oci: &TestOciRegistry) {
     store_login(fixture, oci, &json!({ "auth": "cm9ib3Q6c2VjcmV0" }));
 }
 
