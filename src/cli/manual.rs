@@ -175,6 +175,11 @@ const ENVIRONMENT: &[(&str, &str)] = &[
         "The profile of the AWS CLI that is used without these, and its files.",
     ),
     ("AWS_CA_BUNDLE", "A PEM file with further CA certificates, for S3 and the logins of AWS."),
+    ("AWS_EC2_METADATA_DISABLED", "If `true`, the role of the EC2 instance is not used."),
+    (
+        "IDENTITY_ENDPOINT, IDENTITY_HEADER",
+        "The managed identity, as Azure's App Service and Container Apps set it.",
+    ),
     (
         "TF_TOKEN_*",
         "The token of a host, e.g. `TF_TOKEN_example_com`. Write a hyphen as two underscores. Takes precedence \

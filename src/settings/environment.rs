@@ -252,6 +252,12 @@ pub const AWS_DEFAULT_PROFILE: &str = "AWS_DEFAULT_PROFILE";
 /// A PEM file with further CA certificates, for S3 and the logins of AWS. Ignored if empty.
 pub const AWS_CA_BUNDLE: &str = "AWS_CA_BUNDLE";
 
+/// If `true`, the role of the EC2 instance is not used.
+pub const AWS_EC2_METADATA_DISABLED: &str = "AWS_EC2_METADATA_DISABLED";
+
+/// The endpoint of the managed identity in Azure's App Service and Container Apps. Ignored if empty.
+pub const IDENTITY_ENDPOINT: &str = "IDENTITY_ENDPOINT";
+
 /// The file with the credentials of profiles, instead of `~/.aws/credentials`. Ignored if empty.
 pub const AWS_SHARED_CREDENTIALS_FILE: &str = "AWS_SHARED_CREDENTIALS_FILE";
 

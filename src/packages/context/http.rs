@@ -42,6 +42,7 @@ impl RunContext<'_> {
             access: Arc::new(access),
             request_timeout: Some(self.settings.retry.registry_timeout),
             stall_timeout: self.settings.retry.stall_timeout,
+            retry_delay: self.settings.retry.retry_delay,
             proxies: self.proxies(),
             is_offline: !self.is_online(),
             ..ClientOptions::default()

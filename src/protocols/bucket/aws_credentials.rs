@@ -113,6 +113,20 @@ pub(super) struct SdkCredentials {
     pub(super) http: Client,
 }
 
+/// Takes the place of the EC2 instance's role if the user has turned that off.
+#[derive(Debug)]
+pub(super) struct NoCredentials;
+
+#[async_trait]
+impl CredentialProvider for NoCredentials {
+    type Credential = AwsCredential;
+
+    async fn get_credential(&self) -> object_store::Result<Arc<AwsCredential>> {
+        let source = HttpError::NoBucketCredentials.into();
+        Err(object_store::Error::Generic { store: "S3", source })
+    }
+}
+
 /// An error and its causes in one line, without the SDK's generic ones.
 fn describe_sdk_error(error: &(dyn Error + 'static)) -> String {
     let causes = std::iter::successors(Some(error), |cause| (*cause).source());

@@ -34,7 +34,8 @@ use provender_foundation::task::WaitGuard;
 use crate::bucket::object_listing::{has_valid_continuation_token, remove_directory_markers};
 use crate::http::{
     AttemptError, Client, HttpError, MIN_UPLOAD_BYTES_PER_SEC, ProxyUrl, SpecifiedBy,
-    TransportErrorKind, is_https_or_loopback, is_metadata_url, name_proxy, receive_with_timeout,
+    TransportErrorKind, is_https_or_loopback, is_metadata_url, is_transient_status, name_proxy,
+    receive_with_timeout,
 };
 
 /// The timeout for a request to an instance metadata endpoint. It is short, because the endpoint
@@ -44,6 +45,9 @@ const METADATA_TIMEOUT: Duration = Duration::from_secs(2);
 /// The size limit for a response that is read into memory. The largest is a page of a listing, with
 /// up to 5000 names of 1 KiB each.
 const MAX_RESPONSE_SIZE: u64 = 32 << 20;
+
+/// The header that marks a request for the token of a managed identity in Azure.
+const AZURE_IDENTITY_HEADER: &str = "metadata";
 
 /// Makes the stores of `object_store` send their requests with this client.
 #[derive(Debug)]
@@ -87,12 +91,21 @@ impl HttpConnector for BucketConnector {
 impl HttpService for Service {
     async fn call(&self, request: HttpRequest) -> Result<HttpResponse, StoreHttpError> {
         let lists_objects = request.uri().to_string().parse().is_ok_and(|url| is_listing(&url));
+        let asks_azure_identity = request.headers().contains_key(AZURE_IDENTITY_HEADER);
         let _waiting =
             WaitGuard::new(format!("waiting for {}", request.uri().host().unwrap_or_default()));
         let response = self.send(request).await.map_err(|error| {
             let error = error.into_error(1);
             StoreHttpError::new(store_error_kind(&error), error)
         })?;
+
+        if asks_azure_identity && is_identity_pending(response.status()) {
+            // The library retries errors of this kind.
+            return Err(StoreHttpError::new(
+                HttpErrorKind::Request,
+                HttpError::NoBucketCredentials,
+            ));
+        }
 
         // The library has its own errors for missing objects and failed conditions.
         match response.status() {
@@ -104,13 +117,24 @@ impl HttpService for Service {
     }
 }
 
+/// Whether Azure's endpoint for identities asks for a retry with this status. It does so while it is
+/// updated, and while a new identity is assigned.
+fn is_identity_pending(status: StatusCode) -> bool {
+    matches!(status, StatusCode::NOT_FOUND | StatusCode::GONE)
+}
+
 /// Replaces the body with a stream that fails with an [`ErrorResponse`]. The library's errors hide
 /// the status, but keep the error of a body as their cause. Retries still follow the status.
 async fn with_failing_body(response: HttpResponse) -> Result<HttpResponse, StoreHttpError> {
-    let (head, body) = response.into_parts();
+    let (mut head, body) = response.into_parts();
     let body = String::from_utf8_lossy(&body.bytes().await?).into_owned();
 
     let error = ErrorResponse { status: head.status.as_u16(), body };
+    if error.status >= 600 {
+        // The tools retry these, but the library knows only 5xx.
+        head.status = StatusCode::SERVICE_UNAVAILABLE;
+    }
+
     let frames = stream::iter([Err(StoreHttpError::new(HttpErrorKind::Unknown, error))]);
     Ok(HttpResponse::from_parts(head, HttpResponseBody::new(StreamBody::new(frames))))
 }
@@ -138,6 +162,7 @@ impl Service {
             client.client_for(client.package_pool(), &url, client.specified_by()).await?;
         tracing::info!("{} `{}`", head.method, RedactedUrl::new(&url));
         let is_get = head.method == Method::GET;
+        let asks_azure_identity = head.headers.contains_key(AZURE_IDENTITY_HEADER);
         let form = if head.method == Method::POST { body.as_bytes() } else { None };
         let mut secrets = request_secrets(&url, &head.headers, form.map_or(&[], |bytes| bytes));
         secrets.extend(client.proxy_for(&url).into_iter().flat_map(ProxyUrl::secrets));
@@ -160,7 +185,9 @@ impl Service {
         let status = response.status();
         let headers = response.headers().clone();
         tracing::info!("{} from `{}`", status.as_u16(), RedactedUrl::new(&url));
-        if is_metadata_url(&url) && !status.is_success() {
+        let is_retried = is_transient_status(status.as_u16())
+            || (asks_azure_identity && is_identity_pending(status));
+        if is_metadata_url(&url) && !status.is_success() && !is_retried {
             return Err(HttpError::NoBucketCredentials.into());
         }
         if status.is_redirection() {
@@ -226,7 +253,9 @@ fn request_secrets(url: &Url, headers: &HeaderMap, form: &[u8]) -> Vec<Secret> {
         "refresh_token",
     ];
 
-    let fields = ["authorization", "x-amz-security-token", "x-amz-sso_bearer_token"].into_iter();
+    let fields =
+        ["authorization", "x-amz-security-token", "x-amz-sso_bearer_token", "x-identity-header"]
+            .into_iter();
     let fields = fields.filter_map(|name| headers.get(name)?.to_str().ok()?.rsplit(' ').next());
     let pairs = url.query_pairs().chain(url::form_urlencoded::parse(form));
     let pairs = pairs.filter(|(key, _)| KEYS.contains(&key.as_ref()));

@@ -11,13 +11,13 @@ use object_store::aws::AmazonS3Builder;
 use object_store::azure::MicrosoftAzureBuilder;
 use object_store::gcp::GoogleCloudStorageBuilder;
 use object_store::path::Path as Key;
-use object_store::{ObjectStore, RetryConfig};
+use object_store::{BackoffConfig, ObjectStore, RetryConfig};
 use url::{Host, Url};
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_settings::{Environment, environment};
 
-use crate::bucket::aws_credentials::{AwsLogin, SdkCredentials};
+use crate::bucket::aws_credentials::{AwsLogin, NoCredentials, SdkCredentials};
 use crate::bucket::aws_profile::AwsProfile;
 use crate::bucket::connector::BucketConnector;
 use crate::bucket::google_credentials::GoogleCredentials;
@@ -148,6 +148,15 @@ impl BucketSettings {
         Ok(options)
     }
 
+    /// Whether the library would ask for the role of the EC2 instance, which the user has turned off.
+    fn has_only_disabled_role(&self) -> bool {
+        let disabled = self.variables.get(environment::AWS_EC2_METADATA_DISABLED);
+        let others = [environment::AWS_ACCESS_KEY_ID, environment::AWS_WEB_IDENTITY_TOKEN_FILE];
+
+        disabled.is_some_and(|value| value.eq_ignore_ascii_case("true"))
+            && !others.iter().any(|name| self.variables.contains_key(*name))
+    }
+
     /// Whether another setting takes the place of the variable `name`, so that its value cannot
     /// matter.
     fn is_unused(&self, name: &str) -> bool {
@@ -250,6 +259,7 @@ impl BucketLocation {
     ) -> object_store::Result<Arc<dyn ObjectStore>> {
         let http = settings.client(self.kind, http)?;
         let connector = BucketConnector(http.clone());
+        let retry = retry_config(http.retry_delay());
 
         Ok(match self.kind {
             BucketKind::S3 => {
@@ -260,9 +270,11 @@ impl BucketLocation {
                 if let Some(login) = settings.aws_login.clone() {
                     let credentials = SdkCredentials { login, http };
                     builder = builder.with_credentials(Arc::new(credentials));
+                } else if settings.has_only_disabled_role() {
+                    builder = builder.with_credentials(Arc::new(NoCredentials));
                 }
 
-                let builder = builder.with_bucket_name(&self.bucket).with_retry(retry_config());
+                let builder = builder.with_bucket_name(&self.bucket).with_retry(retry);
                 Arc::new(builder.with_http_connector(connector).build()?)
             }
             BucketKind::Google => {
@@ -277,16 +289,20 @@ impl BucketLocation {
                 // A batch reports its failed deletions inside a response with status 200, where they
                 // would be neither retried nor masked.
                 let builder = builder.with_disable_bulk_delete(true);
-                let builder = builder.with_bucket_name(&self.bucket).with_retry(retry_config());
+                let builder = builder.with_bucket_name(&self.bucket).with_retry(retry);
                 Arc::new(builder.with_http_connector(connector).build()?)
             }
             BucketKind::Azure => {
                 let mut builder = MicrosoftAzureBuilder::new();
+                if let Some(endpoint) = settings.variables.get(environment::IDENTITY_ENDPOINT) {
+                    check_variable(&(environment::IDENTITY_ENDPOINT, endpoint))?;
+                    builder = builder.with_msi_endpoint(endpoint);
+                }
                 for (key, value) in settings.options("AZURE_")? {
                     builder = builder.with_config(key, value);
                 }
 
-                let builder = builder.with_container_name(&self.bucket).with_retry(retry_config());
+                let builder = builder.with_container_name(&self.bucket).with_retry(retry);
                 Arc::new(builder.with_http_connector(connector).build()?)
             }
         })
@@ -313,8 +329,8 @@ fn check_variable((name, value): &(&str, &str)) -> object_store::Result<()> {
     ];
 
     let mut endpoints = ENDPOINT_VARIABLES.iter().chain(&environment::AWS_ENDPOINTS);
-    let is_endpoint =
-        *name == environment::GOOGLE_BASE_URL || endpoints.any(|endpoint| endpoint == name);
+    let is_endpoint = [environment::GOOGLE_BASE_URL, environment::IDENTITY_ENDPOINT].contains(name)
+        || endpoints.any(|endpoint| endpoint == name);
     let is_region = [environment::AWS_REGION, environment::AWS_DEFAULT_REGION].contains(name);
     let is_key = HEADER_VARIABLES.contains(name);
 
@@ -357,9 +373,13 @@ fn check_web_identity(environment: &Environment) -> Result<(), Diagnostic> {
         .hint("correct the variables, or unset them to use the machine's role"))
 }
 
-/// Few retries, so that an unreachable server is reported after a few seconds.
-fn retry_config() -> RetryConfig {
-    RetryConfig { max_retries: 4, retry_timeout: Duration::from_mins(1), ..RetryConfig::default() }
+/// Few retries, so that an unreachable server is reported after a few seconds. They must span more
+/// than one second, because Google Cloud Storage allows one write to an object in that time.
+fn retry_config(first_delay: Duration) -> RetryConfig {
+    // The library panics for a delay of zero.
+    let init_backoff = first_delay.max(Duration::from_millis(1));
+    let backoff = BackoffConfig { init_backoff, ..BackoffConfig::default() };
+    RetryConfig { backoff, max_retries: 4, retry_timeout: Duration::from_mins(1) }
 }
 
 #[cfg(test)]

@@ -386,6 +386,11 @@ impl Client {
         self.uses_netrc.then_some(self.inner.options.netrc_name.as_str())
     }
 
+    /// See [`ClientOptions::retry_delay`].
+    pub(crate) fn retry_delay(&self) -> Duration {
+        self.inner.options.retry_delay
+    }
+
     /// The timeouts of one attempt.
     pub fn timeouts(&self) -> AttemptTimeouts {
         let options = &self.inner.options;

@@ -46,6 +46,8 @@ pub struct ClientOptions {
     pub connect_timeout: Duration,
     /// How long a server may send nothing.
     pub stall_timeout: Duration,
+    /// The wait before the first retry, for libraries that retry by themselves.
+    pub retry_delay: Duration,
     /// If the rest of a package would take longer than this, it is fetched over several
     /// connections.
     pub parallel_threshold: Duration,
@@ -71,6 +73,7 @@ impl Default for ClientOptions {
             netrc_name: ".netrc".to_owned(),
             connect_timeout: Duration::from_secs(10),
             stall_timeout: Duration::from_secs(30),
+            retry_delay: Duration::from_secs(1),
             parallel_threshold: Duration::from_secs(2),
             request_timeout: Some(Duration::from_secs(10)),
             proxies: Proxies::default(),

@@ -20,9 +20,10 @@ const PAGES: [(&str, &str, &str); 6] = [
 ];
 
 /// The pages that are not generated.
-const HAND_WRITTEN: [&str; 8] = [
+const HAND_WRITTEN: [&str; 9] = [
     "benchmarks.md",
     "glossary.md",
+    "hosted-services.md",
     "limits.md",
     "output.md",
     "settings.md",

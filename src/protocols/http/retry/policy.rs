@@ -100,9 +100,10 @@ impl RetryPolicy {
     }
 }
 
-/// Whether a status may be temporary: 429, and 5xx except 501.
+/// Whether a status may be temporary: 429, and all from 500 on except 501. GitHub responds with 618
+/// if the signed URL of a release has expired.
 pub(crate) fn is_transient_status(status: u16) -> bool {
-    status == 429 || (500..=599).contains(&status) && status != 501
+    status == 429 || (status >= 500 && status != 501)
 }
 
 /// Whether a status refuses one URL, and will do so later too: 4xx, except for a proxy's login, a
@@ -190,11 +191,11 @@ mod tests {
     }
 
     #[test]
-    fn only_429_and_most_5xx_are_transient() {
-        for status in [429, 500, 502, 503, 504, 599] {
+    fn only_429_and_most_statuses_from_500_are_transient() {
+        for status in [429, 500, 502, 503, 504, 599, 618] {
             assert!(is_transient_status(status), "{status}");
         }
-        for status in [200, 204, 302, 400, 404, 410, 501, 600] {
+        for status in [200, 204, 302, 400, 404, 410, 501] {
             assert!(!is_transient_status(status), "{status}");
         }
     }

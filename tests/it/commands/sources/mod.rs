@@ -5,6 +5,7 @@ mod aws_container;
 mod aws_profiles;
 mod buckets;
 mod cli_config_syntax;
+mod cloud_identities;
 mod expired_urls;
 #[cfg(target_os = "linux")]
 mod git_logins;
