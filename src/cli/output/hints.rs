@@ -368,7 +368,7 @@ fn combine_locks(suggestions: &Suggestions) -> Suggestions {
         }
     }
 
-    let sources = upgrades_by_source(by_root.values().map(|own| &own.upgrades).collect());
+    let sources = upgrades_by_source(&by_root.values().map(|own| &own.upgrades).collect());
     let mut combined = Suggestions::new();
     for (root, own) in by_root {
         let upgrades = sources.clone().unwrap_or(own.upgrades);
@@ -379,16 +379,17 @@ fn combine_locks(suggestions: &Suggestions) -> Suggestions {
 }
 
 /// Names module calls by their sources, so that one command serves root modules whose calls have
-/// different names. `None` if all root modules have the same `upgrades`, or a call has no source.
+/// different names, and names a package once. `None` if that gains nothing, or a call has no source.
 fn upgrades_by_source(
-    upgrades: BTreeSet<&BTreeSet<UpgradeTarget>>,
+    upgrades: &BTreeSet<&BTreeSet<UpgradeTarget>>,
 ) -> Option<BTreeSet<UpgradeTarget>> {
-    if upgrades.len() == 1 {
-        return None;
+    let mut sources = BTreeSet::new();
+    for target in upgrades.iter().copied().flatten() {
+        sources.insert(UpgradeTarget { name: target.source.clone()?, source: None });
     }
 
-    let sources = upgrades.into_iter().flatten().map(|target| target.source.clone());
-    sources.map(|source| Some(UpgradeTarget { name: source?, source: None })).collect()
+    let is_as_short = upgrades.len() == 1 && upgrades.first()?.len() == sources.len();
+    if is_as_short { None } else { Some(sources) }
 }
 
 #[cfg(test)]

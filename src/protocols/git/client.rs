@@ -16,6 +16,7 @@ use crate::git::command::{
     CLONE_DIR, CommandKind, GitInput, GitWorkspace, ServerAccess, write_private,
 };
 use crate::git::error::GitError;
+use crate::git::expected_tags::ExpectedTags;
 use crate::git::listing::ListedRefs;
 use crate::git::local_repository::{create_sanitized_view, view_url};
 use crate::git::remote::{GitCredentials, GitRemote};
@@ -66,6 +67,7 @@ pub struct GitClient {
     /// The user's git settings, loaded on first use. Clones share them.
     pub user_config: Arc<OnceCell<GitUserConfig>>,
     pub listed_refs: ListedRefs,
+    pub expected_tags: ExpectedTags,
     /// The directory for temporary repositories.
     pub temp_dir: PathBuf,
     /// How long a server may send nothing.
@@ -90,6 +92,7 @@ impl Default for GitClient {
             secrets: Vec::new(),
             user_config: Arc::default(),
             listed_refs: ListedRefs::default(),
+            expected_tags: ExpectedTags::default(),
             temp_dir: std::env::temp_dir(),
             stall_timeout: Duration::from_secs(30),
             retry: RetryPolicy::none(),

@@ -23,7 +23,7 @@ pub struct ListedRefs(Arc<SingleFlightCache<RemoteKey, Option<Arc<Refs>>>>);
 /// credentials in the key, a third party's source could get private refs that were listed with the
 /// user's login (promise 6).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-struct RemoteKey {
+pub(super) struct RemoteKey {
     address: Sha256Digest,
     config: Sha256Digest,
     ssh_key: Option<Sha256Digest>,
@@ -31,7 +31,7 @@ struct RemoteKey {
 }
 
 impl RemoteKey {
-    fn new(remote: &GitRemote) -> Self {
+    pub(super) fn new(remote: &GitRemote) -> Self {
         let digest = |secret: &Secret| Sha256Digest::compute(secret.expose().as_bytes());
 
         Self {

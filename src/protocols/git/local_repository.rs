@@ -29,7 +29,7 @@ const SUFFIXES: [&str; 4] = ["/.git", "", ".git/.git", ".git"];
 const LFS_OBJECTS_DIR: &str = "lfs/objects";
 
 /// The list of other directories in which git looks for objects.
-const ALTERNATES_FILE: &str = "objects/info/alternates";
+pub(super) const ALTERNATES_FILE: &str = "objects/info/alternates";
 
 /// The files in a repository that list refs or commits.
 const REF_LIST_FILES: [&str; 2] = ["packed-refs", "shallow"];

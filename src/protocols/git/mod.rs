@@ -10,6 +10,7 @@
 //! - `repository` clones and resolves refs; `refs` holds branches and tags as values.
 //! - `listing` asks a server for its branches and tags, once in a run.
 //! - `tag_dates` fetches tags to learn their dates.
+//! - `expected_tags` fetches the candidates of an upgrade together.
 //! - `locked_commit` selects the locked commit of a branch that has moved.
 //! - `bundle` fills a private repository from bundles and from its origin, and writes bundles.
 //! - `access` decides which credentials and settings git gets, and follows redirects.
@@ -30,6 +31,7 @@ mod checkout_job;
 mod client;
 mod command;
 mod error;
+mod expected_tags;
 mod git_dir;
 mod head;
 mod ignore;
@@ -58,6 +60,7 @@ pub use checkout_job::CheckoutJob;
 pub use client::{GitClient, LfsPointers, UrlRewrites};
 pub use command::GitWorkspace;
 pub use error::GitError;
+pub use expected_tags::ExpectedTags;
 pub use head::checked_out_commit;
 pub use ignore::IgnoredFile;
 pub use lfs::LFS_POINTER_START;

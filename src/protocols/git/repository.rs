@@ -66,6 +66,9 @@ impl GitClient {
         job: &CheckoutJob,
     ) -> Result<(GitRepository, CommitId), GitError> {
         let remote = attempts.remote();
+        if let Some(cloned) = Box::pin(self.clone_expected(remote, &job.source)).await? {
+            return Ok(cloned);
+        }
 
         // The last retry makes a complete clone, because a server without shallow clones may
         // respond to each one with a server error.

@@ -109,12 +109,8 @@ impl GitClient {
             return Ok(None);
         }
 
-        let expected = match requested {
-            RequestedRef::Commit(commit) => Some(commit),
-            RequestedRef::DefaultBranch | RequestedRef::Tag(_) | RequestedRef::TagOrBranch(_) => {
-                source.locked.as_ref().map(|locked| locked.id.clone())
-            }
-        };
+        // A tag that has left its locked commit needs no history: the module lock rejects it anyway.
+        let expected = job.source.commit();
         let commit = match repository.look_up(&source).await? {
             CommitLookup::Found(commit) => commit,
             CommitLookup::MissingLocked { tip, locked }

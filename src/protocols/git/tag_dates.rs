@@ -8,6 +8,7 @@ use crate::git::client::GitClient;
 use crate::git::command::{CommandKind, GitInput};
 use crate::git::error::GitError;
 use crate::git::refs::{Refs, TAG_PREFIX};
+use crate::git::remote::GitRemote;
 use crate::git::repository::GitRepository;
 use crate::git::source::GitSource;
 
@@ -29,30 +30,40 @@ impl GitClient {
         refs: &Refs,
         tags: &[String],
     ) -> Result<TagDates, GitError> {
+        let mut attempts = self.start_attempts(source).await?;
+        loop {
+            match self.fetch_tags(attempts.remote(), refs, tags, &ONLY_COMMITS).await {
+                Ok(repository) => return repository.tag_dates().await,
+                Err(error) => attempts.retry(error).await?,
+            }
+        }
+    }
+
+    /// Fetches `tags` into a new repository, with `shallow_options` if the server supports them.
+    pub(super) async fn fetch_tags(
+        &self,
+        remote: &GitRemote,
+        refs: &Refs,
+        tags: &[String],
+        shallow_options: &[&str],
+    ) -> Result<GitRepository, GitError> {
         let sample = refs.objects().next().map(|(_, object)| object);
         let refspecs: Vec<_> =
             tags.iter().map(|tag| format!("+{TAG_PREFIX}{tag}:{TAG_PREFIX}{tag}")).collect();
 
-        let mut attempts = self.start_attempts(source).await?;
-        loop {
-            let fetch = async |options| {
-                let mut repository = self.create_repository(sample).await?;
-                self.prepare(&mut repository.workspace, attempts.remote()).await?;
-                repository.fetch(options, &refspecs).await?;
-                Ok::<_, GitError>(repository)
-            };
+        let fetch = async |options| {
+            let mut repository = self.create_repository(sample).await?;
+            self.prepare(&mut repository.workspace, remote).await?;
+            repository.fetch(options, &refspecs).await?;
+            Ok::<_, GitError>(repository)
+        };
 
-            let fetched = match fetch(&ONLY_COMMITS).await {
-                Err(error) if error.may_be_about_shallow_clone() => {
-                    tracing::info!("fetching the whole history, since {error}");
-                    fetch(&[]).await
-                }
-                fetched => fetched,
-            };
-            match fetched {
-                Ok(repository) => return repository.tag_dates().await,
-                Err(error) => attempts.retry(error).await?,
+        match fetch(shallow_options).await {
+            Err(error) if error.may_be_about_shallow_clone() => {
+                tracing::info!("fetching the whole history, since {error}");
+                fetch(&[]).await
             }
+            fetched => fetched,
         }
     }
 }

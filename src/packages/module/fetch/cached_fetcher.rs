@@ -7,6 +7,7 @@ use std::sync::Arc;
 use parking_lot::Mutex as SyncMutex;
 use tokio::sync::Mutex;
 
+use provender_configuration::lockfile::LockedModule;
 use provender_foundation::address::{ModuleAddr, PackageSubdir};
 use provender_foundation::archive::check_installable;
 use provender_foundation::fs;
@@ -14,6 +15,7 @@ use provender_foundation::fs::{ConfinedPath, TempDir};
 use provender_foundation::hash::PackageIdentity;
 use provender_foundation::task::run_blocking;
 use provender_foundation::version::ModuleVersion;
+use provender_protocols::git::LockedCommit;
 
 use crate::cache::{ModuleReleaseIndex, PackageCache};
 use crate::module::download::{ModuleDownload, Subdir};
@@ -24,6 +26,7 @@ use crate::module::fetch::package_source::ModulePackageSource;
 use crate::module::fetch::scratch_dir::ScratchDir;
 use crate::module::install::persist::{copy_package, persist_package};
 use crate::module::job::{ModuleJob, ModulePackage, ResolvedModuleJob};
+use crate::module::lock::mismatch::ModuleMismatch;
 use crate::module::lock::verify::{UnverifiedModule, check_directory, check_package_of_job};
 use crate::module::resolve::releases::{OfflineVersions, lookup_release, record_release};
 use crate::module::resolve::resolver::ModuleResolver;
@@ -35,6 +38,8 @@ struct PackageCopy {
     downloaded: UnverifiedModule,
     /// Whether this is the source's current package, rather than a locked one that may be older.
     is_current: bool,
+    /// The locked commit that the source was asked for. After a tag has moved, it supplies another.
+    requested: Option<LockedCommit>,
 }
 
 /// A package that was just restored or downloaded.
@@ -94,6 +99,9 @@ pub struct CachedModuleFetcher<'g> {
     copies: SyncMutex<BTreeMap<String, PackageCopies>>,
     /// The packages that this run has downloaded.
     downloads: SyncMutex<BTreeSet<PackageIdentity>>,
+    /// How the downloads that were not installed differ from their lock entries, by
+    /// `ModulePackageSource::key`. Their files are gone.
+    mismatches: SyncMutex<BTreeMap<String, Vec<ModuleMismatch>>>,
 }
 
 impl<'g> CachedModuleFetcher<'g> {
@@ -106,6 +114,7 @@ impl<'g> CachedModuleFetcher<'g> {
             in_place: cache.map(InPlacePackages::new),
             copies: SyncMutex::default(),
             downloads: SyncMutex::default(),
+            mismatches: SyncMutex::default(),
         }
     }
 
@@ -278,6 +287,9 @@ impl<'g> CachedModuleFetcher<'g> {
         if let Some(earlier) = find_copy(&copies, target, expected) {
             return Ok(earlier);
         }
+        if let Some(locked) = checked_job.and_then(ModuleJob::locked_package) {
+            self.check_known_mismatch(origin, locked)?;
+        }
 
         let target_dir = target.to_owned();
         let staged = run_blocking(move || TempDir::create_beside(&target_dir)).await?;
@@ -289,9 +301,10 @@ impl<'g> CachedModuleFetcher<'g> {
         let restored = self.cache.restore_locked(resolved, origin, &content).await;
 
         // Of all sources, only a repository can supply a package other than its current one.
-        let has_locked_commit = resolved.job.locked_commit().is_some();
+        let requested = resolved.job.locked_commit();
         let current = find_copy(&copies, target, None)
-            .filter(|copy| !has_locked_commit || copy.downloaded.identity.commit().is_none());
+            .filter(|copy| requested.is_none() || copy.downloaded.identity.commit().is_none())
+            .or_else(|| find_substitute(&copies, requested.as_ref()?));
         let FreshPackage { fetched, files, is_current, renewed } = match (restored, current) {
             (Some(files), _) => FreshPackage::from_cache(files, origin),
             (None, Some(current)) => return Ok(current),
@@ -302,12 +315,16 @@ impl<'g> CachedModuleFetcher<'g> {
         if !matches!(fetched, ModuleDownload::Symlink(_)) {
             run_blocking(move || check_installable(content.unchecked())).await?;
         }
-        if let Some(job) = checked_job {
-            check_package_of_job(&files, job).await?;
+        if let Some(job) = checked_job
+            && let Err(error) = check_package_of_job(&files, job).await
+        {
+            let mut mismatches = self.mismatches.lock();
+            mismatches.entry(origin.key()).or_default().extend(error.mismatch().cloned());
+            return Err(error);
         }
         persist_package(fetched, staged, target).await?;
 
-        let new_copy = PackageCopy { dir: target.to_owned(), downloaded, is_current };
+        let new_copy = PackageCopy { dir: target.to_owned(), downloaded, is_current, requested };
         if let Some(renewed) = renewed {
             drop(copies);
             record_copy(&mut *self.copies_for(&renewed).lock().await, new_copy.clone());
@@ -316,6 +333,27 @@ impl<'g> CachedModuleFetcher<'g> {
         }
 
         Ok(new_copy)
+    }
+
+    /// Fails if this run has already fetched the package for an equal lock entry, and got another.
+    fn check_known_mismatch(
+        &self,
+        origin: &ModulePackageSource,
+        locked: &LockedModule,
+    ) -> Result<(), Box<ModuleMismatch>> {
+        let is_for_entry = |known: &&ModuleMismatch| {
+            known.new_registry.is_none()
+                && known.locked.identity == locked.identity
+                && known.locked.hash == locked.hash
+        };
+
+        let mismatches = self.mismatches.lock();
+        match mismatches.get(&origin.key()).into_iter().flatten().find(is_for_entry) {
+            Some(known) => {
+                Err(Box::new(ModuleMismatch { locked: locked.clone(), ..known.clone() }))
+            }
+            None => Ok(()),
+        }
     }
 
     /// Puts the package that the source points to now, or the locked commit of its branch, into the
@@ -430,11 +468,17 @@ fn find_copy(
     sibling.or_else(|| matching().next()).cloned()
 }
 
+/// The copy that the source has supplied when it was asked for the `requested` commit.
+fn find_substitute(copies: &[PackageCopy], requested: &LockedCommit) -> Option<PackageCopy> {
+    copies.iter().find(|copy| copy.requested.as_ref() == Some(requested)).cloned()
+}
+
 fn record_copy(copies: &mut Vec<PackageCopy>, new: PackageCopy) {
     let is_duplicate = |copy: &PackageCopy| {
         copy.dir.unchecked().parent() == new.dir.unchecked().parent()
             && copy.downloaded.identity == new.downloaded.identity
             && copy.is_current == new.is_current
+            && copy.requested == new.requested
     };
 
     if !copies.iter().any(is_duplicate) {

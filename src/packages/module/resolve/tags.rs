@@ -65,6 +65,11 @@ impl GitModule {
         }
     }
 
+    /// Makes `resolver` fetch all of `tags` as soon as it needs one of them.
+    pub fn expect_tags(&self, resolver: &ModuleResolver, tags: Vec<String>) {
+        resolver.downloader.git.expected_tags.add(&self.0, tags);
+    }
+
     /// The `ref` of the source, or `HEAD` if it has none.
     pub fn reference(&self) -> &str {
         self.0.reference.as_deref().unwrap_or("HEAD")

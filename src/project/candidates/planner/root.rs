@@ -334,9 +334,13 @@ impl<'r> UpgradePlan<'r> {
 
     /// Rejects the chosen release. Returns `false` if that is the current one.
     fn reject(&mut self, id: &DependencyId, blocker: UpgradeBlocker) -> bool {
-        let Some(release) = self.choices.get(id).and_then(UpgradeChoice::new_release) else {
-            return false;
-        };
+        let Some(choice) = self.choices.get(id) else { return false };
+        let Some(release) = choice.new_release() else { return false };
+
+        // What rules out one tag often rules out many, and each would take a fetch of its own.
+        if let Some((module, _)) = &choice.dependency.tag_source {
+            module.expect_tags(self.root.module_resolver, tags_to_try_after(choice, release));
+        }
 
         let rejections = self.rejections.entry(id.clone()).or_default();
         rejections.releases.entry(release.clone()).or_insert(blocker);
@@ -354,6 +358,13 @@ impl<'r> UpgradePlan<'r> {
         let moved = self.choices.iter().filter(|(_, choice)| choice.new_release().is_some());
         UpgradedCalls(moved.filter_map(|(id, _)| id.key().cloned()).collect())
     }
+}
+
+/// The new git tags that `choice` could take in place of the `rejected` one.
+fn tags_to_try_after(choice: &UpgradeChoice, rejected: &Release) -> Vec<String> {
+    let releases = choice.acceptable(&choice.constraints).filter(|release| *release != rejected);
+    let new = releases.take_while(|release| !choice.is_current(release));
+    new.filter_map(Release::tag).map(|tag| tag.name().to_owned()).collect()
 }
 
 /// The constraints of `dependency`. Constraints in `protected` files are marked as not editable,

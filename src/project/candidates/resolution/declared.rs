@@ -199,10 +199,6 @@ impl DependencyReader<'_> {
         let mut dependency = Dependency::new(id, package, self.root.tool);
         dependency.is_from_other_tool = counterpart.is_some();
         dependency.is_own = !DependencyGraph::is_downloaded(&written.location);
-        if matches!(called.package, CallPackage::Failed { mismatch: Some(_), .. }) {
-            let reason = "its package differs from the locked one".to_owned();
-            dependency.blocked = Some(UpgradeBlocker::Other(reason));
-        }
 
         let mut git = None;
         if let ModuleSource::Registry(_) = &call.source {

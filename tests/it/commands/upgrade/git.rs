@@ -1,10 +1,13 @@
-//! Commit pins and branches.
+//! Commit pins, branches, and tags that have moved or are held back.
 
-use provender_test_support::exit_code;
+use std::fs;
+
 use provender_test_support::fixtures::git::mirror_root_a;
 use provender_test_support::fixtures::module_server::ModuleFixture;
 use provender_test_support::fixtures::upgrade::upgrade_as_announced;
-use provender_test_support::repository::git;
+use provender_test_support::module::call;
+use provender_test_support::repository::{Repository, git};
+use provender_test_support::{Outcome, exit_code};
 
 #[test]
 fn commit_pin_moves_only_if_its_comment_names_its_tag() {
@@ -63,4 +66,86 @@ fn moved_branch_is_outdated_until_it_is_followed() {
 
     assert!(result.ends_with(&format!("{old} {new}")), "{result}");
     assert_eq!(fixture.cx.read(".provender.lock.hcl").matches(&new).count(), 2);
+}
+
+/// Runs a command without a cache. Also returns how often git has cloned or fetched.
+fn count_fetches(modules: &mut ModuleFixture, command: &str) -> (Outcome, usize) {
+    let trace = modules.base.cx.path("trace");
+    fs::write(&trace, "").unwrap();
+    modules.base.cx.env("GIT_TRACE", &trace);
+
+    let outcome = modules.base.cx.run(command.split(' ').chain(["--no-cache"]));
+
+    let trace = fs::read_to_string(&trace).unwrap();
+    (outcome, trace.matches("git clone ").count() + trace.matches("git fetch ").count())
+}
+
+/// Five calls are locked at `v1.0.0`, which has moved since.
+fn with_moved_tag() -> (ModuleFixture, Repository) {
+    let modules = ModuleFixture::new();
+    modules.serve_smart_http();
+    let repository = modules.repository("net");
+    repository.commit([("main.tf", "# first")], "v1.0.0");
+
+    let source = repository.source("?ref=v1.0.0");
+    modules.root(".", ["a", "b", "c", "d", "e"].map(|name| (name, source.as_str())));
+    modules.base.run(["lock"]).expect_code(0);
+
+    repository.commit([("main.tf", "# moved")], "v1.0.0");
+    (modules, repository)
+}
+
+#[test]
+fn moved_tag_is_fetched_once_for_all_calls() {
+    let (mut modules, repository) = with_moved_tag();
+    let source = repository.source("?ref=v1.0.0");
+
+    for command in ["lock --check", "install"] {
+        let (outcome, fetches) = count_fetches(&mut modules, command);
+
+        let outcome = outcome.expect_code(exit_code::VERIFICATION);
+        assert_eq!(fetches, 1, "{command}");
+        assert!(!outcome.stderr.contains("--upgrade module."), "{outcome}");
+    }
+
+    modules.base.run(["lock", "--upgrade", &source]).expect_code(0);
+    modules.base.run(["install", "--locked"]).expect_code(0);
+}
+
+#[test]
+fn upgrade_leaves_a_moved_tag_but_never_locks_it_again() {
+    let (modules, repository) = with_moved_tag();
+    let fixture = &modules.base;
+    let locked = fixture.cx.read(".provender.lock.hcl");
+
+    fixture.run(["upgrade", "--no-cache"]).expect_code(exit_code::VERIFICATION);
+    assert_eq!(fixture.cx.read(".provender.lock.hcl"), locked);
+
+    let new = repository.commit([("main.tf", "# second")], "v1.1.0");
+    fixture.run(["upgrade", "--no-cache"]).expect_code(0);
+    assert_eq!(fixture.cx.read(".provender.lock.hcl").matches(&new).count(), 5);
+}
+
+#[test]
+fn candidates_after_a_rejected_tag_are_fetched_together() {
+    let mut modules = ModuleFixture::new();
+    modules.serve_smart_http();
+    let repository = modules.repository("net");
+    let needs = |constraint: &str| format!("terraform {{ required_version = \"{constraint}\" }}\n");
+
+    repository.commit([("main.tf", ""), ("unchanged.tf", "# same")], "v1.0.0");
+    let usable = repository.commit([("main.tf", "# usable")], "v2.0.0");
+    for minor in 1..8 {
+        repository
+            .commit([("main.tf", &needs(&format!(">= 9.{minor}")))], &format!("v2.{minor}.0"));
+    }
+    modules.base.cx.write("main.tf", needs("< 9") + &call("a", &repository.source("?ref=v1.0.0")));
+    modules.base.run(["lock"]).expect_code(0);
+
+    let (outcome, fetches) = count_fetches(&mut modules, "upgrade --major");
+
+    // The current tag, the newest one, and all others.
+    assert_eq!((outcome.code, fetches), (0, 3), "{outcome}");
+    assert!(modules.base.cx.read(".provender.lock.hcl").contains(&usable));
+    modules.base.run(["install", "--locked", "--no-cache"]).expect_code(0);
 }
