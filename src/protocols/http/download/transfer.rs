@@ -429,10 +429,10 @@ impl<'a> Transfer<'a> {
         Some(RangeSource::new(self.client, stream, self.bearer(), validator, self.total?))
     }
 
-    /// Writes the ranges to the sink. Returns whether all of them arrived.
+    /// Writes the ranges to the sink. Returns whether all of them arrived. Each range has checked its
+    /// own speed.
     async fn write_ranges(&mut self, mut ranges: RangeDownload) -> Result<bool, AttemptError> {
         self.is_multipart = true;
-        let mut monitor = SpeedMonitor::start(self.offset);
         loop {
             match ranges.next_chunk().await {
                 Ok(Some(bytes)) => self.write_chunk(bytes).await?,
@@ -445,7 +445,6 @@ impl<'a> Transfer<'a> {
                     return Ok(false);
                 }
             }
-            self.check_speed(&mut monitor)?;
         }
     }
 
