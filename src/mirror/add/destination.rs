@@ -103,6 +103,7 @@ impl Destination<'_> {
             collects_keys: self.keys_file.is_some() && reads_registries(context),
             jobs: context.settings.jobs,
             tool: context.tool,
+            other_platforms_timeout: None,
         }
     }
 

@@ -20,6 +20,8 @@ pub use package::preview_package;
 pub(crate) use run::{MirroredProviders, mirrored_platforms};
 pub(crate) use separate::separate_platforms;
 
+use std::time::Duration;
+
 use provender_foundation::address::Tool;
 use provender_packages::provider::{PackageSource, ProviderDownloader};
 use provender_packages::report::WriteMode;
@@ -49,6 +51,9 @@ pub struct ProviderOptions {
     pub jobs: usize,
     /// The tool that warnings mention.
     pub tool: Tool,
+    /// How long to wait for the metadata of platforms that are not being stored; `None` for as long
+    /// as their requests take.
+    pub other_platforms_timeout: Option<Duration>,
 }
 
 impl Default for ProviderOptions {
@@ -60,6 +65,7 @@ impl Default for ProviderOptions {
             collects_keys: false,
             jobs: 4,
             tool: Tool::Terraform,
+            other_platforms_timeout: None,
         }
     }
 }

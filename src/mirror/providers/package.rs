@@ -44,7 +44,9 @@ impl ProviderMirrorRun<'_> {
             job.provider.trust.check_first_key(&job.provider.catalog, signer)?;
         }
 
-        let meta = &Box::pin(with_separate_platforms(self.writer.source, meta.clone())).await?;
+        let timeout = self.writer.options.other_platforms_timeout;
+        let meta =
+            &Box::pin(with_separate_platforms(self.writer.source, meta.clone(), timeout)).await?;
         let store = Box::pin(async {
             match self.authenticate_by_digest(job, meta)? {
                 Some(addition) => Ok(finished(addition, Action::Kept)),

@@ -2,7 +2,9 @@
 //! document cannot show that: a release for a single platform has only one line, too.
 
 use std::collections::BTreeSet;
+use std::pin::pin;
 use std::sync::Arc;
+use std::time::Duration;
 
 use futures_util::{StreamExt, stream};
 
@@ -31,9 +33,10 @@ pub(crate) struct SeparatePlatforms {
 pub(super) async fn with_separate_platforms(
     source: &dyn PackageSource,
     mut meta: PackageMeta,
+    timeout: Option<Duration>,
 ) -> Result<PackageMeta, SourceError> {
     let SeparatePlatforms { all: platforms, unconfirmed } =
-        separate_platforms(source, &meta).await?;
+        separate_platforms(source, &meta, timeout).await?;
 
     // A lock file may have the hash of any platform whose document the mirror lacks.
     if !unconfirmed.is_empty() {
@@ -53,12 +56,14 @@ pub(super) async fn with_separate_platforms(
     Ok(meta)
 }
 
-/// Finds out whether each platform of the release of `meta` has its own SHA256SUMS.
+/// Finds out whether each platform of the release of `meta` has its own SHA256SUMS. A request that
+/// is unanswered after `timeout` counts as failed.
 ///
 /// Fails like [`with_separate_platforms`].
 pub(crate) async fn separate_platforms(
     source: &dyn PackageSource,
     meta: &PackageMeta,
+    timeout: Option<Duration>,
 ) -> Result<SeparatePlatforms, SourceError> {
     let Some(sums) = meta.shasums() else { return Ok(SeparatePlatforms::default()) };
     if !meta.is_from_registry() || !sums.may_be_separate() {
@@ -74,11 +79,16 @@ pub(crate) async fn separate_platforms(
         (id.platform, response)
     };
     let others = other_platforms(source, &meta.id).await?;
-    let requests: Vec<_> = others.into_iter().map(request).collect();
-    let mut responses = stream::iter(requests).buffer_unordered(MAX_REQUESTS);
+    let requests: Vec<_> = others.iter().cloned().map(request).collect();
+    let deadline = tokio::time::sleep(timeout.unwrap_or(Duration::MAX));
+    let mut responses =
+        pin!(stream::iter(requests).buffer_unordered(MAX_REQUESTS).take_until(deadline));
 
-    let mut all = BTreeSet::from([meta.id.platform.clone()]);
-    let mut unconfirmed = BTreeSet::new();
+    // A platform without a response may exist, so the mirror must not call it unpublished.
+    let mut unconfirmed = BTreeSet::from_iter(others);
+    let mut all = unconfirmed.clone();
+    all.insert(meta.id.platform.clone());
+
     let mut has_other_document = false;
     while let Some((platform, response)) = responses.next().await {
         // Some registries list platforms that they do not have. One in a bucket then responds with
@@ -86,21 +96,17 @@ pub(crate) async fn separate_platforms(
         let is_absent = |error: &SourceError| {
             error.is_missing_platform() || error.kind() == ErrorKind::Authentication
         };
-        if response.as_ref().is_err_and(is_absent) {
-            continue;
-        }
-
-        // A platform whose request fails otherwise may exist, so the mirror must not call it unpublished.
-        all.insert(platform.clone());
         match response {
             Ok(other) => {
                 let document = other.shasums().map(|other| other.verified.document());
                 has_other_document |= document != Some(sums.verified.document());
+                unconfirmed.remove(&platform);
             }
-            Err(error) => {
-                tracing::info!("cannot get the metadata for `{platform}`: {error}");
-                unconfirmed.insert(platform);
+            Err(error) if is_absent(&error) => {
+                all.remove(&platform);
+                unconfirmed.remove(&platform);
             }
+            Err(error) => tracing::info!("cannot get the metadata for `{platform}`: {error}"),
         }
     }
 

@@ -1,6 +1,7 @@
-//! Adds a checked release to a mirror: reserve the version, store the packages, add the entry.
+//! Adds checked releases to a mirror: reserve the versions, store the packages, add the entries.
 
 use std::collections::BTreeSet;
+use std::{mem, slice};
 
 use serde::{Deserialize, Serialize};
 
@@ -39,6 +40,102 @@ impl From<Diagnostic> for StoreError {
     }
 }
 
+/// A release whose missing archives are copied to the mirror's staging location.
+struct StagedRelease<'r> {
+    release: &'r CheckedRelease,
+    files: Vec<(PackageFile, StagedFile)>,
+    action: PublishAction,
+}
+
+/// The releases of one batch, each with the conflict that has ruled it out, if any.
+type Batch<'r> = Vec<Result<StagedRelease<'r>, Diagnostic>>;
+
+/// Like [`CheckedRelease::store`], for several versions of one address, with two writes of their
+/// catalog. Returns the action or the conflict of each release.
+///
+/// Fails if the mirror cannot be read or written.
+pub(super) async fn store_all(
+    releases: &[CheckedRelease],
+    mirror: &Mirror,
+    trust: &TrustPolicy,
+) -> Result<Vec<Result<PublishAction, Diagnostic>>, Diagnostic> {
+    let Some(first) = releases.first() else { return Ok(Vec::new()) };
+
+    let mut snapshot = mirror.read_for_update(&first.files.id.catalog()).await?;
+    if snapshot.revision.is_none()
+        && let Some(conflict) = spelling_conflict(mirror, &snapshot.catalog.id).await?
+    {
+        return Ok(vec![Err(conflict); releases.len()]);
+    }
+    mirror.adopt(&mut snapshot).await?;
+
+    // Copy the archives before reserving the versions, so that a full disk leaves no reservation
+    // behind.
+    let mut batch = stage_all(releases, mirror, &snapshot.catalog, trust).await?;
+
+    let reserve = |release: &CheckedRelease, catalog: &mut Catalog| {
+        // This is only a check. The key is pinned later, together with the packages.
+        release.added_to(catalog, trust)?;
+        catalog.reserve(&release.entry);
+        Ok(())
+    };
+    update(mirror, &mut snapshot, &mut batch, &reserve).await?;
+
+    let mut reserved = Vec::new();
+    for staged in batch.iter_mut().flatten() {
+        for (file, copy) in mem::take(&mut staged.files) {
+            mirror.put(&file, copy.content, Overwrite::Replace).await?;
+        }
+        reserved.push(&staged.release.entry);
+    }
+
+    let add = |release: &CheckedRelease, catalog: &mut Catalog| {
+        *catalog = release.added_to(catalog, trust)?;
+        Ok(())
+    };
+    let added = update(mirror, &mut snapshot, &mut batch, &add).await;
+    for entry in reserved {
+        if snapshot.catalog.is_deleted(&entry.id()) {
+            delete_files(mirror, &snapshot.catalog.id, entry).await?;
+        }
+    }
+
+    Box::pin(mirror.remove_leftovers()).await;
+    added?;
+    Ok(batch.into_iter().map(|staged| staged.map(|staged| staged.action)).collect())
+}
+
+/// Stages each release that contradicts neither the `stored` catalog nor a release before it.
+async fn stage_all<'r>(
+    releases: &'r [CheckedRelease],
+    mirror: &Mirror,
+    stored: &Catalog,
+    trust: &TrustPolicy,
+) -> Result<Batch<'r>, Diagnostic> {
+    let rules = mirror.recorded_rules().await?;
+    let mut planned = stored.clone();
+
+    let mut batch = Vec::new();
+    for release in releases {
+        let id = release.entry.id();
+        if !stored.is_published(&id)
+            && let Some(reason) = rules.own_denial(stored, &id)
+        {
+            let hint = "publish another version, or ask the mirror's operator to allow this one";
+            batch.push(Err(invalid(format!("it is {reason}")).hint(hint)));
+            continue;
+        }
+
+        match release.stage(mirror, stored, &mut planned, trust).await {
+            Ok(staged) => batch.push(Ok(staged)),
+            Err(StoreError::Conflict(conflict)) => batch.push(Err(conflict)),
+            Err(StoreError::Storage(error)) => return Err(error),
+        }
+    }
+
+    Ok(batch)
+}
+
 impl CheckedRelease {
     /// Stores the release in `mirror`, and lists it. Of several writers with different content,
     /// exactly one succeeds. After an interruption, storing the same content finishes the job, so a
@@ -51,56 +148,30 @@ impl CheckedRelease {
         mirror: &Mirror,
         trust: &TrustPolicy,
     ) -> Result<PublishAction, StoreError> {
+        let mut results = store_all(slice::from_ref(self), mirror, trust).await?;
+        results.remove(0).map_err(StoreError::Conflict)
+    }
+
+    /// Copies the archives that the mirror lacks, and adds the release to `planned`.
+    async fn stage(
+        &self,
+        mirror: &Mirror,
+        stored: &Catalog,
+        planned: &mut Catalog,
+        trust: &TrustPolicy,
+    ) -> Result<StagedRelease<'_>, StoreError> {
         let id = self.entry.id();
-        let mut snapshot = mirror.read_for_update(&self.files.id.catalog()).await?;
-        let was_published = snapshot.catalog.is_published(&id);
-        if snapshot.revision.is_none() {
-            self.check_spelling(mirror).await?;
-        }
+        let changed = self.added_to(planned, trust).map_err(StoreError::Conflict)?;
+        let entry = changed.get(&id).unwrap_or(&self.entry);
+        let files = self.stage_missing(mirror, stored, &changed, entry).await?;
+        *planned = changed;
 
-        if !was_published
-            && let Some(reason) = mirror.recorded_rules().await?.own_denial(&snapshot.catalog, &id)
-        {
-            let hint = "publish another version, or ask the mirror's operator to allow this one";
-            return Err(StoreError::Conflict(invalid(format!("it is {reason}")).hint(hint)));
-        }
-
-        mirror.adopt(&mut snapshot).await?;
-
-        // Copy the archives before reserving the version, so that a full disk leaves no reservation
-        // behind.
-        let planned = self.added_to(&snapshot.catalog, trust).map_err(StoreError::Conflict)?;
-        let entry = planned.get(&id).unwrap_or(&self.entry);
-        let staged = self.stage_missing(mirror, &snapshot.catalog, &planned, entry).await?;
-        let action = match (was_published, staged.is_empty()) {
+        let action = match (stored.is_published(&id), files.is_empty()) {
             (false, _) => PublishAction::Published,
             (true, true) => PublishAction::Kept,
             (true, false) => PublishAction::Restored,
         };
-
-        let reserve = |catalog: &mut Catalog| {
-            // This is only a check. The key is pinned later, together with the packages.
-            self.added_to(catalog, trust)?;
-            catalog.reserve(&self.entry);
-            Ok(())
-        };
-        update(mirror, &mut snapshot, &reserve).await?;
-
-        for (file, staged) in staged {
-            mirror.put(&file, staged.content, Overwrite::Replace).await?;
-        }
-
-        let add = |catalog: &mut Catalog| {
-            *catalog = self.added_to(catalog, trust)?;
-            Ok(())
-        };
-        let added = update(mirror, &mut snapshot, &add).await;
-        if snapshot.catalog.is_deleted(&id) {
-            delete_files(mirror, &snapshot.catalog.id, &self.entry).await?;
-        }
-
-        Box::pin(mirror.remove_leftovers()).await;
-        added.map(|()| action)
+        Ok(StagedRelease { release: self, files, action })
     }
 
     /// A copy of `catalog` with this release, and with its key pinned.
@@ -119,18 +190,6 @@ impl CheckedRelease {
         }
 
         Ok(changed)
-    }
-
-    /// Fails if the mirror has an address that differs only in case. Published modules are looked
-    /// up case-insensitively, so the two would be ambiguous.
-    async fn check_spelling(&self, mirror: &Mirror) -> Result<(), StoreError> {
-        let Some(known) = mirror.other_spellings(&self.files.id.catalog()).await?.pop() else {
-            return Ok(());
-        };
-
-        let known = Catalog::new(known).name();
-        let error = invalid(format!("the address differs from `{known}` only in case"));
-        Err(StoreError::Conflict(error.hint("use that spelling")))
     }
 
     /// Copies the archives of the planned `entry` that the mirror lacks, or has with other bytes.
@@ -173,14 +232,47 @@ impl CheckedRelease {
     }
 }
 
-/// Like [`Mirror::update`], but distinguishes the errors of `change` from storage errors.
+/// The error for a mirror with an address that differs from `id` only in case. Published modules are
+/// looked up case-insensitively, so the two would be ambiguous.
+async fn spelling_conflict(
+    mirror: &Mirror,
+    id: &CatalogId,
+) -> Result<Option<Diagnostic>, Diagnostic> {
+    let Some(known) = mirror.other_spellings(id).await?.pop() else { return Ok(None) };
+
+    let known = Catalog::new(known).name();
+    let error = invalid(format!("the address differs from `{known}` only in case"));
+    Ok(Some(error.hint("use that spelling")))
+}
+
+/// Applies `change` for each remaining release of `batch`, in one [`Mirror::update`]. A release for
+/// which it fails is ruled out.
 async fn update(
     mirror: &Mirror,
     snapshot: &mut CatalogSnapshot,
-    change: &(dyn Fn(&mut Catalog) -> Result<(), Diagnostic> + Sync),
-) -> Result<(), StoreError> {
-    let updated = mirror.update(snapshot, |catalog| Ok(change(catalog))).await?;
-    updated.map_err(StoreError::Conflict)
+    batch: &mut Batch<'_>,
+    change: &(impl Fn(&CheckedRelease, &mut Catalog) -> Result<(), Diagnostic> + Sync),
+) -> Result<(), Diagnostic> {
+    if batch.iter().all(Result::is_err) {
+        return Ok(());
+    }
+
+    let change_all = |catalog: &mut Catalog| {
+        let mut conflicts = Vec::new();
+        for (index, staged) in batch.iter().enumerate() {
+            if let Ok(staged) = staged
+                && let Err(conflict) = change(staged.release, catalog)
+            {
+                conflicts.push((index, conflict));
+            }
+        }
+        Ok(conflicts)
+    };
+
+    for (index, conflict) in mirror.update(snapshot, change_all).await? {
+        batch[index] = Err(conflict);
+    }
+    Ok(())
 }
 
 /// Converts a trust error, with a hint on how the operator changes keys. An upload cannot add a

@@ -5,6 +5,7 @@ use provender_packages::context::{MirrorLocation, RunContext};
 use provender_packages::report::WriteMode;
 
 use crate::publish::client::{UploadClient, upload};
+use crate::publish::store::store_all;
 use crate::publish::{CheckedRelease, PublishAction, StoreError};
 use crate::trust::{NewKeyPolicy, TrustPolicy};
 use crate::{Mirror, MirrorContext, open_mirror};
@@ -60,4 +61,33 @@ impl PublishTarget {
             }
         }
     }
+
+    /// Like [`Self::publish`], for several versions of one address. The results end early after an
+    /// error that would repeat for every version.
+    pub(super) async fn publish_all(
+        &self,
+        context: &RunContext<'_>,
+        releases: &[CheckedRelease],
+        new_keys: NewKeyPolicy,
+    ) -> Vec<Result<PublishAction, Diagnostic>> {
+        if let Self::Mirror(mirror, trust) = self {
+            let trust = TrustPolicy { new_keys, ..TrustPolicy::clone(trust) };
+            let stored = Box::pin(store_all(releases, mirror, &trust)).await;
+            return stored.unwrap_or_else(|error| vec![Err(error)]);
+        }
+
+        let mut results = Vec::new();
+        for release in releases {
+            results.push(self.publish(context, release, new_keys).await);
+            if results.last().is_some_and(is_target_failure) {
+                break;
+            }
+        }
+        results
+    }
+}
+
+/// Whether `result` is a failure of the target, rather than a refusal of one release.
+pub(super) fn is_target_failure(result: &Result<PublishAction, Diagnostic>) -> bool {
+    result.as_ref().is_err_and(|error| error.kind() != ErrorKind::Verification)
 }

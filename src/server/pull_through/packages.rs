@@ -37,6 +37,10 @@ use crate::pull_through::providers::Provider;
 use crate::pull_through::tasks::wait_for;
 use crate::state::ServerState;
 
+/// How long a client waits while the server finds out whether other platforms have their own
+/// SHA256SUMS. The package is verified without them.
+const OTHER_PLATFORMS_TIMEOUT: Duration = Duration::from_secs(1);
+
 /// How many bytes at the end of a package clients get only after its verification. A zip file is
 /// unreadable without its end.
 const HELD_BACK_BYTES: u64 = 64 << 10;
@@ -170,7 +174,11 @@ async fn download(
         source: &*origins.source,
         downloader: &origins.downloader(reporter),
         trust: &rules.trust,
-        options: ProviderOptions { tool: origins.tool, ..ProviderOptions::default() },
+        options: ProviderOptions {
+            tool: origins.tool,
+            other_platforms_timeout: Some(OTHER_PLATFORMS_TIMEOUT),
+            ..ProviderOptions::default()
+        },
     };
     let summary = Box::pin(writer.store_packages([id.clone()].into())).await;
 

@@ -1,8 +1,9 @@
 //! `publish --from`: publishes the versions of another registry under a new address.
 //!
 //! `modules` and `providers` download them. Each then passes the checks of any other release.
-//! `matches` repeats this for the matches of a pattern.
+//! `batches` publishes them, and `matches` repeats this for the matches of a pattern.
 
+mod batches;
 mod matches;
 mod modules;
 mod providers;
@@ -15,7 +16,6 @@ use std::fmt;
 use std::rc::Rc;
 
 use futures_util::future::BoxFuture;
-use futures_util::{StreamExt as _, stream};
 use serde::Serialize;
 use tokio::sync::{Mutex, Semaphore};
 
@@ -31,13 +31,13 @@ use provender_packages::report::{WriteMode, deny_hint, is_broken_release, plural
 use crate::catalog::ReleaseSource;
 use crate::publish::error::invalid;
 use crate::publish::id::ReleaseAddress;
+use crate::publish::migrate::batches::PreparedVersion;
 use crate::publish::release::ReleaseFiles;
 use crate::publish::target::PublishTarget;
 use crate::publish::{PublishAction, Release, ReleaseId};
-use crate::trust::NewKeyPolicy;
 use crate::{MirrorContext, OmissionReason, OmittedPackages, PackageName};
 
-/// The most versions that are migrated at once. Each takes disk space until it is stored.
+/// The most versions that are downloaded at once. Each takes disk space.
 const MAX_JOBS: usize = 8;
 
 /// Which releases `publish --from` takes from a former registry, and their new address.
@@ -166,7 +166,7 @@ struct Migration<'a> {
     /// Whether the address comes from a pattern. If so, unavailable or denied versions are skipped
     /// without an error.
     is_matched: bool,
-    /// Stores one release at a time, since all change the same catalog.
+    /// Stores one batch at a time, since all change the same catalog.
     storing: Rc<Mutex<()>>,
     /// Set when the target has failed in a way that would repeat for every version.
     is_stopped: Cell<bool>,
@@ -336,26 +336,14 @@ impl<'a> Migration<'a> {
             .hint("check the address, and your token for that host"))
     }
 
-    /// Runs `publish` for each version, `jobs` at a time. `publish` returns `None` if the run has
-    /// stopped.
+    /// Publishes the releases that `prepare` makes of `versions`, `jobs` at a time.
     async fn publish_all<V>(
         &self,
         versions: &[(String, V)],
         jobs: usize,
-        publish: impl AsyncFn(ReleaseId, &V) -> Result<Option<PublishAction>, Diagnostic>,
+        prepare: impl AsyncFn(ReleaseId, &V) -> Result<PreparedVersion, Diagnostic>,
     ) -> MigratedPackage {
-        let attempt = async |(name, version): &(String, V)| {
-            let _permit = self.run.permits.acquire().await;
-            if self.is_stopped.get() {
-                return None;
-            }
-
-            match format!("{}@{name}", self.to).parse() {
-                Ok(id) => publish(id, version).await.transpose(),
-                Err(error) => Some(Err(Diagnostic::with_kind(error, ErrorKind::Verification))),
-            }
-        };
-        let results: Vec<_> = stream::iter(versions).map(attempt).buffered(jobs).collect().await;
+        let results = self.publish_in_batches(versions, jobs, prepare).await;
 
         let mut report = MigratedPackage {
             address: self.to.to_string(),
@@ -409,13 +397,13 @@ impl<'a> Migration<'a> {
         }
     }
 
-    /// Checks and publishes the `files` of one version, which are in `scratch`.
-    async fn publish(
+    /// Checks the `files` of one version, which are in `scratch`.
+    async fn check(
         &self,
         id: ReleaseId,
         files: ReleaseFiles,
         scratch: TempDir,
-    ) -> Result<Option<PublishAction>, Diagnostic> {
+    ) -> Result<PreparedVersion, Diagnostic> {
         let ReleaseFiles { manifest, archives, source, .. } = files;
         let source = ReleaseSource { moved_from: Some(self.from.to_string()), ..source };
         let release = Release { id, manifest, archives, source, token: None, scratch };
@@ -430,18 +418,7 @@ impl<'a> Migration<'a> {
             }
         })?;
 
-        let _storing = self.storing.lock().await;
-        if self.is_stopped.get() {
-            return Ok(None);
-        }
-
-        // The user has confirmed all keys before the first download.
-        let published =
-            self.run.target.publish(self.run.context, &release, NewKeyPolicy::Accept).await;
-        if published.as_ref().is_err_and(|error| error.kind() != ErrorKind::Verification) {
-            self.is_stopped.set(true);
-        }
-        published.map(Some)
+        Ok(PreparedVersion::Checked(Box::new(release)))
     }
 }
 

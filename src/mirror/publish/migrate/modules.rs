@@ -12,9 +12,10 @@ use provender_packages::module::{ModuleDownloadError, module_versions_error};
 
 use crate::OmissionReason;
 use crate::modules::fetch_release;
+use crate::publish::ReleaseId;
+use crate::publish::migrate::batches::PreparedVersion;
 use crate::publish::migrate::{MigratedPackage, Migration, unfit};
 use crate::publish::release::ReleaseFiles;
-use crate::publish::{PublishAction, ReleaseId};
 
 impl Migration<'_> {
     pub(super) async fn move_module(
@@ -46,20 +47,20 @@ impl Migration<'_> {
         };
         let versions = self.select(named.collect(), reason)?;
 
-        let publish =
-            async |id, version: &ModuleVersion| self.publish_module(id, addr, version).await;
-        let mut report = self.publish_all(&versions, self.run.jobs, publish).await;
+        let prepare =
+            async |id, version: &ModuleVersion| self.prepare_module(id, addr, version).await;
+        let mut report = self.publish_all(&versions, self.run.jobs, prepare).await;
 
         self.add_unparsable(&mut report, &listed.unparsable);
         Ok(report)
     }
 
-    async fn publish_module(
+    async fn prepare_module(
         &self,
         id: ReleaseId,
         addr: &ModuleAddr,
         version: &ModuleVersion,
-    ) -> Result<Option<PublishAction>, Diagnostic> {
+    ) -> Result<PreparedVersion, Diagnostic> {
         let scratch = TempDir::create_scratch_in(&self.run.context.temp_dir())?;
         let dir = scratch.path().join("files");
         fs::create_dir_all(&dir)?;
@@ -78,11 +79,15 @@ impl Migration<'_> {
                     "the symlink `{link}` leads to no file of the package"
                 )));
             }
-            ReleaseFiles::from_module(&files, &subdir, &archive_dir)
+            let packed = ReleaseFiles::from_module(&files, &subdir, &archive_dir)?;
+
+            // Only the archive has to wait for its batch.
+            fs::remove_dir_all(&dir)?;
+            Ok(packed)
         })
         .await?;
 
         files.source.commit = commit;
-        self.publish(id, files, scratch).await
+        self.check(id, files, scratch).await
     }
 }

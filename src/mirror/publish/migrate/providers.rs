@@ -18,12 +18,13 @@ use provender_protocols::registry::AvailableVersion;
 
 use crate::catalog::{ReleaseSource, VerifiedKey};
 use crate::providers::separate_platforms;
+use crate::publish::ReleaseId;
 use crate::publish::error::invalid;
+use crate::publish::migrate::batches::PreparedVersion;
 use crate::publish::migrate::{KeyConfirmation, MigratedPackage, Migration, SourceRegistryKey};
 use crate::publish::provider_check::{ProviderManifest, listed_archives};
 use crate::publish::release::{ReleaseFiles, ReleaseManifest};
 use crate::publish::target::PublishTarget;
-use crate::publish::{PublishAction, ReleaseId};
 use crate::{Catalog, Entry, OmissionReason};
 
 /// A version with its verified SHA256SUMS. Nothing of it is downloaded yet.
@@ -114,11 +115,11 @@ impl Migration<'_> {
     pub(super) async fn move_provider(&self, former: SourceRegistryProvider) -> MigratedPackage {
         let SourceRegistryProvider { releases, unparsable, catalog } = former;
 
-        let publish = async |id, release: &SignedReleaseResult| match release {
-            Ok(release) => self.publish_provider(id, release, &catalog).await,
+        let prepare = async |id, release: &SignedReleaseResult| match release {
+            Ok(release) => self.prepare_provider(id, release, &catalog).await,
             Err(error) => Err(error.clone()),
         };
-        let mut report = self.publish_all(&releases, 1, publish).await;
+        let mut report = self.publish_all(&releases, 1, prepare).await;
 
         self.add_unparsable(&mut report, &unparsable);
         MigratedPackage { keys: former_keys(&releases), ..report }
@@ -155,7 +156,7 @@ impl Migration<'_> {
 
         // A published version has one SHA256SUMS and never changes, so it would lack the other
         // platforms for good.
-        if !separate_platforms(&*self.run.clients.source, &meta).await?.all.is_empty() {
+        if !separate_platforms(&*self.run.clients.source, &meta, None).await?.all.is_empty() {
             return Err(invalid("it has a separate SHA256SUMS for each platform")
                 .hint("sign one SHA256SUMS for all its archives, and publish them from a directory")
                 .into());
@@ -173,12 +174,12 @@ impl Migration<'_> {
         Ok(SignedRelease { id, manifest, key, platforms })
     }
 
-    async fn publish_provider(
+    async fn prepare_provider(
         &self,
         id: ReleaseId,
         release: &SignedRelease,
         catalog: &Catalog,
-    ) -> Result<Option<PublishAction>, Diagnostic> {
+    ) -> Result<PreparedVersion, Diagnostic> {
         let mut manifest = release.manifest.clone();
         let mut packages = Vec::new();
         for platform in &release.platforms {
@@ -192,7 +193,7 @@ impl Migration<'_> {
         }
 
         if self.is_stored(&id, &packages, catalog).await? {
-            return Ok(Some(PublishAction::Kept));
+            return Ok(PreparedVersion::Stored);
         }
         if !manifest.absent.is_empty() {
             let absent: Vec<_> = manifest.absent.iter().map(ToString::to_string).collect();
@@ -214,7 +215,7 @@ impl Migration<'_> {
             left_out: BTreeMap::new(),
             source: ReleaseSource::default(),
         };
-        self.publish(id, files, scratch).await
+        self.check(id, files, scratch).await
     }
 
     /// Whether an earlier run has published these packages, so that they need no download.

@@ -8,7 +8,9 @@ use provender_test_support::fixtures::buckets::MULTIPART_PAYLOAD;
 use provender_test_support::fixtures::export_file::Transfer;
 use provender_test_support::fixtures::names::{LINUX, LOCK_FILE, MACOS, NET};
 use provender_test_support::fixtures::pull_through::serve_with_upstream;
-use provender_test_support::fixtures::served_mirror::get_json;
+use provender_test_support::fixtures::served_mirror::{
+    get_authorized, get_json, served_archive_path,
+};
 use provender_test_support::registry::paths;
 use provender_test_support::signing::Signer;
 use provender_test_support::{
@@ -523,6 +525,21 @@ fn pull_through_lists_every_platform() {
         let zh = fixture.registry.zh("acme/net", "1.0.0", platform);
         assert_eq!(archives[platform]["hashes"], json!([zh]));
     }
+}
+
+#[test]
+fn pull_through_serves_a_package_while_another_platform_hangs() {
+    let mut fixture = Fixture::with_providers([separate().platforms([LINUX, MACOS])]);
+    fixture.cx.env("PROVENDER_STALL_TIMEOUT", "1h");
+    fixture.registry.fault(&paths::download("acme/net", "1.0.0", MACOS), Fault::StallBeforeHead);
+    let server = serve_with_upstream(&fixture, &[]);
+
+    assert_eq!(get_authorized(&server, &served_archive_path("1.0.0")).status(), 200);
+
+    // The silent platform does not count as unpublished.
+    fixture.registry.clear_faults();
+    let archives = &get_json(&server, &format!("{NET}/1.0.0.json"))["archives"];
+    assert_eq!(archives.as_object().unwrap().len(), 2);
 }
 
 #[test]

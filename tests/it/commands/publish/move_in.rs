@@ -1,6 +1,5 @@
 //! `publish --from`.
 
-use provender_test_support::ProviderSpec;
 use provender_test_support::archive::archive_file;
 use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::{
@@ -14,6 +13,7 @@ use provender_test_support::fixtures::publish::{PUBLISHED_NET, VPC, expect_error
 use provender_test_support::fixtures::pull_through::{publish_vpc_locations, pull_through_origins};
 use provender_test_support::listing::list;
 use provender_test_support::module::call;
+use provender_test_support::{ProviderSpec, TestBucket};
 use serde_json::json;
 
 #[test]
@@ -191,4 +191,38 @@ fn failing_target_stops_only_its_namespace() {
 
     assert_eq!(result["failed"].as_array().unwrap().len(), 8);
     assert_eq!(result["packages"][5]["versions"][0]["action"], "published");
+}
+
+#[test]
+fn many_versions_take_few_catalog_writes_and_a_conflict_costs_only_its_own() {
+    let mut fixture = registry_with_app_module();
+    let bucket = TestBucket::start(&mut fixture.cx);
+    let versions: Vec<_> = (0..64).map(|minor| format!("1.{minor}.0")).collect();
+    let versions: Vec<_> = versions.iter().map(String::as_str).collect();
+    publish_module_files(&fixture, "acme/vpc/aws", &versions, &[archive_file("main.tf", "")]);
+
+    let mirror = bucket.url("m");
+    fixture.cx.write("own/main.tf", "# other");
+    run_words(&fixture.cx, &format!("publish {VPC}@1.20.0 own --mirror {mirror}")).expect_code(0);
+
+    let catalog_writes = || {
+        let requests = bucket.server.requests().into_iter();
+        requests
+            .filter(|request| request.method == "PUT" && request.path().ends_with("/aws.json"))
+            .count()
+    };
+    let before = catalog_writes();
+
+    let command = format!("publish {VPC} --from {HOST} --mirror {mirror} -j8 --json");
+    for action in ["published", "kept"] {
+        let result = run_words(&fixture.cx, &command).expect_code(exit_code::VERIFICATION).result();
+
+        let moved = result["versions"].as_array().unwrap();
+        assert_eq!(moved.iter().filter(|version| version["action"] == action).count(), 63);
+        assert_eq!(result["failed"], json!(["1.20.0"]));
+
+        // Four batches, each with its reservations and then its entries.
+        assert_eq!(catalog_writes() - before, 8, "{action}");
+    }
+    run_words(&fixture.cx, &format!("mirror verify --mirror {mirror}")).expect_code(0);
 }
