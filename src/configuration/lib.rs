@@ -17,6 +17,7 @@
 //! - [`lockfile`] has the formats of `.terraform.lock.hcl` and of the module lock.
 
 mod backend_host;
+mod bounded_cache;
 mod discovery;
 mod eval;
 mod init_args;

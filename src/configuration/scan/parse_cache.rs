@@ -4,55 +4,29 @@
 //! and a package is installed in many directories. The key is the digest of the text, so an entry
 //! cannot be stale, and cannot reveal a file that the caller may not read (promise 5).
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
-
-use parking_lot::Mutex;
 
 use provender_foundation::diagnostic::{Location, Position};
 use provender_foundation::hash::Sha256Digest;
 
+use crate::bounded_cache::BoundedCache;
 use crate::scan::schema::BodySchema;
 use crate::scan::source_file::SourceFile;
 use crate::scan::syntax::Content;
-
-/// The maximum total size of the cached files. A parsed file takes up to four times as much memory
-/// as its text.
-const MAX_TOTAL_BYTES: usize = 16 << 20;
 
 /// The maximum size of a cached file. Larger files are usually generated, and would displace many
 /// others.
 const MAX_FILE_BYTES: usize = 512 << 10;
 
-static CACHE: Mutex<ParseCache> = Mutex::new(ParseCache::new());
+/// Counts each file by its text. A parsed file takes up to four times as much memory.
+static CACHE: BoundedCache<Key, Arc<Content>> = BoundedCache::new();
 
 /// The digest of a text, and the address of the schema that selected its content.
 type Key = (Sha256Digest, usize);
 
-struct ParseCache {
-    contents: BTreeMap<Key, Arc<Content>>,
-    bytes: usize,
-}
-
-impl ParseCache {
-    const fn new() -> Self {
-        Self { contents: BTreeMap::new(), bytes: 0 }
-    }
-
-    /// Adds an entry, and first clears the cache if it is full. Frequently read files soon return.
-    fn insert(&mut self, key: Key, content: Content, bytes: usize) {
-        if self.bytes + bytes > MAX_TOTAL_BYTES {
-            *self = Self::new();
-        }
-
-        self.contents.insert(key, Arc::new(content));
-        self.bytes += bytes;
-    }
-}
-
 /// Frees all parsed files, for a caller that will not read them again.
 pub fn clear_parse_cache() {
-    *CACHE.lock() = ParseCache::new();
+    CACHE.clear();
 }
 
 /// The entry of a file in the cache, which may be vacant.
@@ -75,7 +49,7 @@ impl<'f> ParseCacheEntry<'f> {
 
     /// The content of an earlier file with the same text, with locations in this file.
     pub(super) fn get(&self) -> Option<Content> {
-        let content = Arc::clone(CACHE.lock().contents.get(&self.key)?);
+        let content = CACHE.get(&self.key)?;
 
         Some(content.with_locations(&|old| {
             self.file.location_at(Position { line: old.line, column: old.column.unwrap_or(1) })
@@ -86,24 +60,6 @@ impl<'f> ParseCacheEntry<'f> {
     pub(super) fn insert(&self, content: &Content) {
         // A snippet would keep the whole text in memory.
         let content = content.with_locations(&|old| Location { snippet: None, ..old.clone() });
-        CACHE.lock().insert(self.key, content, self.file.text().len());
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn full_cache_drops_its_entries() {
-        let mut cache = ParseCache::new();
-
-        let counts = [1, 2, 3, 4].map(|number| {
-            let key = (Sha256Digest::compute(&[number]), 0);
-            cache.insert(key, Content::default(), MAX_TOTAL_BYTES / 2);
-            cache.contents.len()
-        });
-
-        assert_eq!(counts, [1, 2, 1, 2]);
+        CACHE.insert(self.key, Arc::new(content), self.file.text().len());
     }
 }

@@ -8,6 +8,7 @@
 mod arguments;
 mod collections;
 mod conversions;
+mod decode_cache;
 mod definition;
 mod encodings;
 mod files;

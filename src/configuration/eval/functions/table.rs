@@ -4,6 +4,7 @@ use crate::eval::cost_limit::CostLimit;
 use crate::eval::error::EvalError;
 use crate::eval::file_access::FileAccess;
 use crate::eval::functions::arguments::Arguments;
+use crate::eval::functions::decode_cache::{DECODERS, decode_once};
 use crate::eval::functions::definition::Function;
 use crate::eval::functions::{
     collections, conversions, encodings, files, format, numbers, regexes, sets, strings, yaml,
@@ -35,7 +36,7 @@ pub(crate) fn call(
     files: &FileAccess,
 ) -> EvalResult {
     let mut functions = TABLES.iter().copied().flatten();
-    let Some((_, count, function)) = functions.find(|(candidate, ..)| *candidate == name) else {
+    let Some((name, count, function)) = functions.find(|(candidate, ..)| *candidate == name) else {
         let name = name.to_owned();
         return Err(EvalError::UnsupportedFunction { name });
     };
@@ -45,11 +46,17 @@ pub(crate) fn call(
     }
 
     let is_text = matches!(values.first(), Some(Value::String(_)));
-    let is_first_free = CONSTANT_TIME_FUNCTIONS.contains(&name) && !is_text;
+    let is_first_free = CONSTANT_TIME_FUNCTIONS.contains(name) && !is_text;
     for value in values.iter().skip(usize::from(is_first_free)) {
         limit.charge(value.size().bytes)?;
     }
 
     let arguments = Arguments { values, limit, files };
-    function(&arguments).map_err(|problem| problem.in_function(name))
+    let result = match values {
+        [Value::String(text)] if DECODERS.contains(name) => {
+            decode_once(name, text, limit, || function(&arguments))
+        }
+        _ => function(&arguments),
+    };
+    result.map_err(|problem| problem.in_function(name))
 }
