@@ -80,6 +80,10 @@ pub async fn list_tags(
     let mut names = cache.get(resolver, &module).await?.tag_names();
     names.retain(|name| request.tags.as_ref().is_none_or(|tags| tags.allows(name)));
 
+    // A mirror keeps a denied tag in its repository, but offers it as little as a denied version.
+    let denied = module.tag_statuses(resolver).await?.denied;
+    names.retain(|name| !denied.contains_key(name));
+
     let mut tags: Vec<_> = names.iter().filter_map(|name| VersionTag::parse(name)).collect();
     tags.sort_by(|a, b| b.version().total_cmp(a.version()));
     if tags.is_empty() {

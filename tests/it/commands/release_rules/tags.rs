@@ -269,6 +269,9 @@ fn mirror_keeps_a_denied_tag_from_its_clients_and_its_copies_until_it_is_allowed
     }
     fixture.mirror(["--root", "new"]).expect_failure(exit_code::NOT_FOUND, "v1.2.0 is denied");
 
+    let listed = fixture.run(["versions", &repository.url, "--mirror", "mirror"]).expect_code(0);
+    assert!(listed.stdout.contains("v1.1.0") && !listed.stdout.contains("v1.2.0"), "{listed}");
+
     fixture.run(["upgrade", "-C", "old", "--mirror", "../mirror"]).expect_code(0);
     assert!(fixture.cx.read("old/main.tf").contains("?ref=v1.1.0"));
 
