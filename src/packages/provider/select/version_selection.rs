@@ -6,12 +6,12 @@ use provender_foundation::version::{
     LatestVersions, MajorMinor, Prereleases, Version, VersionConstraints,
 };
 use provender_protocols::registry::AvailableVersions;
-use provender_settings::{BlockedRelease, ReleaseName};
+use provender_settings::{BlockReason, BlockedRelease, ReleaseName};
 
 use crate::provider::select::release_policy::ReleasePolicy;
 use crate::provider::select::requirement::RequirementKind;
 use crate::provider::source::{MirrorUse, PackageSource, RegistryDate, SourceError};
-use crate::provider::{add_to_mirror_hint, attribute_to_mirror, restore_hint};
+use crate::provider::{add_to_mirror_hint, attribute_to_mirror};
 use crate::report::{WarningMode, attribute_to_registry, deny_hint};
 
 /// Which of the matching versions to take.
@@ -203,11 +203,13 @@ impl<V> VersionSelection<V> {
     ///
     /// Fails if releases were blocked and no version was chosen.
     pub fn into_versions(self, warnings: WarningMode) -> Result<Vec<V>, Box<BlockedRelease>> {
-        let (denied, mut held_back): (Vec<_>, Vec<_>) =
+        let (denied, held_back): (Vec<_>, Vec<_>) =
             self.rejected.into_iter().partition(BlockedRelease::is_denied);
         if self.versions.is_empty() {
-            // Report the oldest held-back release, which is usually the first to become usable.
-            let rejected = held_back.pop().or(denied.into_iter().next());
+            // Report the oldest held-back release, which is usually the first to become usable. One
+            // without a date never does, so the hint allows the newest of these.
+            let dated = held_back.iter().rfind(|held| held.reason != BlockReason::Undated);
+            let rejected = dated.or(held_back.first()).or(denied.first()).cloned();
             return rejected.map_or(Ok(self.versions), |rejected| Err(Box::new(rejected)));
         }
 
@@ -460,7 +462,9 @@ pub(crate) fn no_matching_version(
     if let Some(version) = unlisted {
         let error = error(format!("`{addr}` {version} is {}", available.unlisted[version]));
         if let Some(mirror) = mirror.filter(|_| available.pruned.contains(version)) {
-            return error.hint(restore_hint(Some(format!("{addr}@{version}")), mirror));
+            // Without a locked version, `mirror` has to ask the registry, so it cannot run offline.
+            let addition = MirrorAddition::new(Some(format!("{addr}@{version}")), mirror);
+            return error.hint(add_to_mirror_hint(addition));
         }
 
         let mirror = if constraints.exact_version().is_none() { mirror } else { None };
@@ -507,8 +511,6 @@ mod tests {
     use futures_util::FutureExt;
     use jiff::Timestamp;
 
-    use provender_settings::BlockReason;
-
     use super::*;
     use crate::provider::source::OfflineSource;
 
@@ -517,6 +519,23 @@ mod tests {
             versions.iter().map(|v| format!(r#"{{"version":"{v}"}}"#)).collect();
         AvailableVersions::parse(format!(r#"{{"versions":[{}]}}"#, entries.join(",")).as_bytes())
             .unwrap()
+    }
+
+    #[test]
+    fn error_names_the_newest_of_the_undated_releases() {
+        let addr = ProviderAddr::parse_canonical("example.com/acme/net").unwrap();
+        let [newest, oldest] = [1, 0].map(|minor| {
+            let name = ReleaseName::provider(&addr, &Version::new(1, minor, 0));
+            *BlockedRelease::new(name, BlockReason::Undated)
+        });
+        let selection = VersionSelection::<Version> {
+            versions: Vec::new(),
+            rejected: vec![newest.clone(), oldest],
+            unsupported: Vec::new(),
+            is_truncated: false,
+        };
+
+        assert_eq!(selection.into_versions(WarningMode::Hide), Err(Box::new(newest)));
     }
 
     fn select(constraints: &str, choice: &VersionChoice, prereleases: Prereleases) -> Vec<String> {

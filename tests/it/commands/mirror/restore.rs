@@ -40,3 +40,19 @@ fn hint_restores_a_provider_a_module_and_a_repository() {
         assert_hint_restores(&fixture);
     }
 }
+
+#[test]
+fn hint_restores_a_provider_that_is_not_locked() {
+    let fixture = Fixture::standard();
+    fixture.cx.write("main.tf", required_providers([("acme/net", "")]));
+    run_line(&fixture, "mirror --root . --to mirror").expect_code(0);
+    run_line(&fixture, "mirror prune mirror --unused-for 0d --allow-empty --yes").expect_code(0);
+
+    let install = || run_line(&fixture, "install --mirror mirror --no-cache");
+    let failure = install().expect_failure(exit_code::NOT_FOUND, "no longer in this mirror");
+    let (_, hint) = failure.stderr.split_once("with `provender ").expect(&failure.stderr);
+    let (command, _) = hint.split_once('`').unwrap();
+
+    run_line(&fixture, command).expect_code(0);
+    install().expect_code(0);
+}
