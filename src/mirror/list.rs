@@ -12,6 +12,7 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::context::MirrorAccess;
 use provender_packages::report::{Action, ModuleOutcome, PackageOutcome, Summary};
 use provender_protocols::signature::Verdict;
+use provender_settings::Requester;
 
 use crate::adopt::PreviewScope;
 use crate::catalog::{Provenance, ProviderRelease};
@@ -154,7 +155,7 @@ impl ListedEntry {
                 .and_then(|release| Some(release.packages.values().next()?.verdict.clone())),
             signed: release.and_then(ProviderRelease::signed_at),
             requested: entry.requested(),
-            required_by: entry.required_by().clone(),
+            required_by: entry.required_by().iter().map(|name| Requester::label(name)).collect(),
         }
     }
 }

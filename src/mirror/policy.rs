@@ -93,6 +93,7 @@ impl PolicyApplier {
     pub(crate) async fn write_final_statuses(mut self, update: &mut MirrorUpdate) {
         // Skipped versions are no change for `--check`, so look at the outcomes before adding them.
         update.changes_status |= self.changes_rules || !self.outcomes.is_empty();
+        update.changes_rules = self.changes_rules;
 
         let summary = &mut update.summary;
         let added = summary.count(Action::WouldFetch) + summary.count_modules(Action::WouldFetch);

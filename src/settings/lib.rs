@@ -21,6 +21,7 @@ pub mod hcl1;
 mod implied_mirrors;
 mod netrc;
 mod project_file;
+mod requester;
 mod retry;
 pub mod terragrunt_names;
 mod user_dirs;
@@ -45,5 +46,6 @@ pub use project_file::{
     LoadedProjectFile, PROJECT_FILE_NAME, PartlyKnownSource, ProjectFile, ProjectFiles,
     ProjectSettings, ReleaseName, ReleaseRules, Rule, RuleAction, RunStart, format_utc_minute,
 };
+pub use requester::Requester;
 pub use retry::{RetrySettings, find_invalid_duration_variable};
 pub use user_dirs::{default_cache_dir, home_dir, implied_mirror_dir, temp_dir, user_data_dir};

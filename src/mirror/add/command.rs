@@ -20,9 +20,7 @@ use provender_packages::provider::{
 };
 use provender_packages::report::{Action, ModuleOutcome, Summary};
 use provender_project::{NamedRoot, ResolvedCall};
-use provender_settings::{
-    BlockedRelease, PROJECT_FILE_NAME, ReleaseName, display_path_in_repository,
-};
+use provender_settings::{BlockedRelease, PROJECT_FILE_NAME, ReleaseName};
 
 use crate::add::unrecorded::{record_rules_hint, warn_about_unrecorded_rules};
 use crate::add::update::MirrorUpdate;
@@ -281,7 +279,7 @@ impl AddRequest<'_> {
 
         update.summary.failures.extend(providers.summary.unusable_module_errors());
         for refused in providers.refused.drain(..) {
-            update.summary.failures.push(refusal_error(refused, &group.roots, requirements));
+            update.summary.failures.push(refusal_error(refused, group, requirements));
         }
         update.add_providers(providers);
 
@@ -319,7 +317,7 @@ impl AddRequest<'_> {
 /// The error for a refused release. Its hints select the root modules that lock it.
 fn refusal_error(
     refused: BlockedRelease,
-    roots: &[NamedRoot],
+    group: &TargetGroup<'_>,
     requirements: &MirrorRequirements<'_>,
 ) -> Diagnostic {
     let mut dirs = BTreeSet::new();
@@ -331,8 +329,9 @@ fn refusal_error(
         }
     }
 
-    let locking =
-        roots.iter().filter(|root| dirs.contains(&display_path_in_repository(&root.module.dir)));
+    let is_locking =
+        |root: &&NamedRoot| dirs.contains(&group.checkouts.recorded_name(&root.module.dir));
+    let locking = group.roots.iter().filter(is_locking);
     Diagnostic::from(refused).about_roots(locking.filter_map(|root| root.name.as_ref()))
 }
 

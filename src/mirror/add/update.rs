@@ -48,6 +48,9 @@ pub struct UpdateReport {
     /// Whether a preview lacks the dependencies of modules, because it has not downloaded them.
     #[serde(skip)]
     pub has_unresolved_modules: bool,
+    /// Whether the run records other rules than the mirror had.
+    #[serde(skip)]
+    pub changes_rules: bool,
     /// The error with which `--check` fails if the mirror is not up to date.
     #[serde(skip)]
     pub difference: Option<Diagnostic>,
@@ -66,6 +69,7 @@ pub(crate) struct MirrorUpdate {
     pub(super) patterns: Vec<(PackagePattern, Vec<String>)>,
     /// Whether a version is newly denied or allowed.
     pub(crate) changes_status: bool,
+    pub(crate) changes_rules: bool,
 }
 
 impl MirrorUpdate {
@@ -143,6 +147,7 @@ impl MirrorUpdate {
             summary: self.summary,
             omitted: self.omitted,
             has_unresolved_modules: false,
+            changes_rules: self.changes_rules,
             difference,
         }
     }

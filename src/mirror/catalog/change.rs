@@ -1,7 +1,7 @@
 //! The changes to an entry, apart from merging and removing packages. Each is named by what it means,
 //! and does nothing for an entry to which it does not apply.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
 use jiff::civil::Date;
@@ -11,6 +11,7 @@ use provender_foundation::address::PackageId;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::hash::PackageHash;
 use provender_packages::module::TagStatuses;
+use provender_settings::Requester;
 
 use crate::catalog::{
     Bundle, Catalog, Entry, EntryContents, EntryId, EntryOrigin, ExternalArchive, ModuleRelease,
@@ -131,7 +132,7 @@ impl Catalog {
         }
 
         entry.requested = entry.requested.max(Some(day));
-        entry.required_by.extend(required_by.iter().cloned());
+        entry.required_by = join_requesters(&entry.required_by, required_by);
     }
 
     /// Takes the names of root modules and files that no longer need an entry off it.
@@ -260,4 +261,17 @@ impl Catalog {
 
         self.get_mut(id)
     }
+}
+
+/// The names of both sets. Several names with one label are replaced by that label, which no run of
+/// `mirror prune` takes for its own. Otherwise each CI job without a git remote would add a name.
+fn join_requesters(recorded: &BTreeSet<String>, new: &BTreeSet<String>) -> BTreeSet<String> {
+    let mut by_label = BTreeMap::new();
+    for name in recorded.union(new) {
+        let label = Requester::label(name);
+        let kept = if by_label.contains_key(&label) { label.clone() } else { name.clone() };
+        by_label.insert(label, kept);
+    }
+
+    by_label.into_values().collect()
 }

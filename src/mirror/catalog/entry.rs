@@ -40,7 +40,7 @@ pub struct Entry {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) requested: Option<Date>,
     /// The root modules and files that have requested this entry, until `mirror prune` finds that
-    /// they no longer need it. Clients never see these names.
+    /// they no longer need it; see `Requester`. Clients never see these names.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub(super) required_by: BTreeSet<String>,
     /// When a client of `provender serve` last used this entry. Servers record the time with a

@@ -21,7 +21,7 @@ use provender_project::{
     CachedPackageLoader, LoadedPackage, ModuleReadMode, ModuleReadOptions, NamedRoot,
     PackageLoader, RequiredPackages, find_required_packages,
 };
-use provender_settings::{BlockedRelease, ReleaseRules, display_path_in_repository};
+use provender_settings::{BlockedRelease, ReleaseRules};
 
 use crate::modules::packages::{CallLabels, ModulePackages};
 use crate::modules::reader::stored_package;
@@ -110,15 +110,15 @@ impl<'r> ModuleMirrorRun<'r> {
         self.origins
     }
 
-    /// Finds the required packages of `roots`, and stores the modules among them. `verb` is for
-    /// errors.
+    /// Finds the required packages of `roots`, and stores the modules among them. Catalogs record
+    /// each root module by its entry in `names`. `verb` is for errors.
     pub(crate) async fn store_root_modules(
         &self,
         roots: &[NamedRoot],
+        names: &[String],
         verb: &'static str,
     ) -> Vec<RequiredPackages> {
-        let names = roots.iter().map(|root| display_path_in_repository(&root.module.dir));
-        let loader = &MirroringPackageLoader { run: self, names: names.collect() };
+        let loader = &MirroringPackageLoader { run: self, names };
 
         let jobs = self.options.jobs;
         let reading = ModuleReadOptions { loader, files: ModuleReadMode::Mirrored, verb, jobs };
@@ -197,7 +197,7 @@ impl MirrorRoute<'_> {
 struct MirroringPackageLoader<'s, 'r> {
     run: &'s ModuleMirrorRun<'r>,
     /// The name of each root module, as catalogs record it in `required_by`.
-    names: Vec<String>,
+    names: &'s [String],
 }
 
 impl PackageLoader for MirroringPackageLoader<'_, '_> {

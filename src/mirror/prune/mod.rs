@@ -19,7 +19,7 @@ use serde::Serialize;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_packages::context::MirrorAccess;
 use provender_packages::report::{Action, WriteMode, pluralize};
-use provender_settings::PROJECT_FILE_NAME;
+use provender_settings::{PROJECT_FILE_NAME, Requester};
 
 use crate::adopt::PreviewScope;
 use crate::catalog::Removal;
@@ -27,6 +27,7 @@ use crate::index::entry_files;
 use crate::list::{ListedEntry, Listing};
 use crate::policy::is_old_enough;
 use crate::prune::needed::PackagesToKeep;
+use crate::prune::requesters::{has_remote, is_module};
 use crate::prune::retention::{PruneAction, Retention};
 use crate::{
     Catalog, CatalogId, CatalogSnapshot, EntryId, IndexScope, Mirror, MirrorContext, MirrorTargets,
@@ -82,6 +83,9 @@ pub struct PruneReport {
     /// The unused versions that stay for requesters which the run has not read, by their names.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub kept_for: BTreeMap<String, Vec<String>>,
+    /// Whether the mirror knows no git remote of one of these requesters.
+    #[serde(skip)]
+    pub lacks_remote: bool,
     /// The unused versions that stay because their origin has withdrawn or changed them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub kept_withdrawn: Vec<String>,
@@ -279,8 +283,9 @@ async fn plan(
                 }
                 PruneAction::KeepForOthers => {
                     for name in retention.unread_requesters(&catalog.id, entry) {
-                        let kept = plan.report.kept_for.entry(name.clone()).or_default();
+                        let kept = plan.report.kept_for.entry(Requester::label(name)).or_default();
                         kept.push(catalog.entry_name(entry));
+                        plan.report.lacks_remote |= !has_remote(name) && !is_module(name);
                     }
                 }
                 PruneAction::Keep | PruneAction::Hide | PruneAction::Delete => {}

@@ -15,7 +15,7 @@ use provender_settings::display_path_in_repository;
 use crate::modules::{ModuleMirrorRun, ModuleOptions, OfferedVersions};
 use crate::prune::requesters::ReadRequesters;
 use crate::requirements::{
-    MirrorRequirements, NameSource, NamedPackages, RequirementOptions, RequirementsGap,
+    Checkouts, MirrorRequirements, NameSource, NamedPackages, RequirementOptions, RequirementsGap,
     StoredNames, TargetGroup, TargetGroups,
 };
 use crate::{CatalogId, EntryId, Mirror, MirrorContext, MirrorTargets};
@@ -54,11 +54,17 @@ impl PackagesToKeep {
 
         let stored = StoredNames::new(context, location);
         let mut needed = Self { has_all_modules: targets.providers_only, ..Self::default() };
+
+        let mut searched = Vec::new();
         if targets.is_recursive || context.project.file().is_some() {
-            needed.requesters.add_search(&context.dir);
+            searched.push(context.dir.clone());
         }
         if let Some(project) = context.project_of_mirror(location)? {
-            needed.requesters.add_search(&project.dir);
+            searched.push(project.dir.clone());
+        }
+        for dir in &searched {
+            let checkouts = Checkouts::read(&context.local_git(), &[dir]).await;
+            needed.requesters.add_search(&checkouts, dir);
         }
 
         for group in &groups {

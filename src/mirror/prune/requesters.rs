@@ -5,59 +5,62 @@ use std::path::{Path, PathBuf};
 
 use provender_foundation::address::{ModuleAddr, Tool};
 use provender_foundation::fs;
-use provender_settings::{display_path_in_repository, find_repository_root, may_be_sparse};
+use provender_settings::{Requester, find_repository_root, may_be_sparse};
 
 use crate::CatalogId;
-use crate::requirements::TargetGroup;
+use crate::requirements::{Checkouts, TargetGroup};
 
 const LOCK_FILE_NAME: &str = ".terraform.lock.hcl";
 
-/// The requesters whose present needs a run knows, by the names that catalogs record.
+/// The requesters whose present needs a run knows.
 #[derive(Debug, Default)]
 pub(super) struct ReadRequesters {
-    /// Root modules, lock files and project files.
-    names: BTreeSet<String>,
-    /// The directories in which the run has searched for all root modules, each with its name.
-    searched: Vec<(String, PathBuf)>,
+    /// Root modules, lock files and project files, each as its checkout's id and its path there.
+    paths: BTreeSet<(String, PathBuf)>,
+    /// The directories in which the run has searched for all root modules.
+    searched: Vec<(Requester, PathBuf)>,
 }
 
 impl ReadRequesters {
     pub(super) fn add_group(&mut self, group: &TargetGroup<'_>) {
-        for root in &group.roots {
-            for name in names_of(&root.module.dir) {
-                self.names.extend([format!("{name}/{LOCK_FILE_NAME}"), name]);
-            }
+        for requester in group.paths().filter_map(|path| group.checkouts.requester(path)) {
+            self.paths.insert((requester.checkout_id, requester.path.into()));
         }
-
-        let lock_files = group.lock_files.iter().map(|file| file.path.as_path());
-        self.names.extend(lock_files.chain(group.project_files()).flat_map(names_of));
     }
 
-    pub(super) fn add_search(&mut self, dir: &Path) {
+    pub(super) fn add_search(&mut self, checkouts: &Checkouts, dir: &Path) {
         // What a sparse checkout lacks has not vanished.
         if !find_repository_root(dir, None).is_some_and(|root| may_be_sparse(&root)) {
-            self.searched.extend(names_of(dir).into_iter().map(|name| (name, dir.to_owned())));
+            self.searched.extend(checkouts.requester(dir).map(|start| (start, dir.to_owned())));
         }
     }
 
-    /// Whether the run knows all that the requester `name` needs from `catalog`. A lock file stands
-    /// for its root module, but names only providers.
+    /// Whether the run knows all that the requester `name` needs from `catalog`.
     pub(super) fn contains(&self, name: &str, catalog: &CatalogId) -> bool {
-        let name = name.replace('\\', "/");
-        let has_lock_file = || self.names.contains(&format!("{name}/{LOCK_FILE_NAME}"));
+        let Some(requester) = Requester::parse(name) else { return false };
+        let is_read =
+            |path: &Path| self.paths.contains(&(requester.checkout_id.clone(), path.to_owned()));
 
-        self.names.contains(&name)
-            || matches!(catalog, CatalogId::Provider(_)) && has_lock_file()
-            || self.has_vanished(&name)
+        // A root module stands for its lock file. The reverse holds only for providers.
+        let path = Path::new(&requester.path);
+        let is_root_read = path.ends_with(LOCK_FILE_NAME) && path.parent().is_some_and(is_read);
+        let is_lock_file_read =
+            matches!(catalog, CatalogId::Provider(_)) && is_read(&path.join(LOCK_FILE_NAME));
+
+        is_read(path) || is_root_read || is_lock_file_read || self.has_vanished(&requester)
     }
 
-    /// Whether `name` was below a searched directory, and is gone. Git leaves a directory behind if it
-    /// has ignored files, such as `.terraform`.
-    fn has_vanished(&self, name: &str) -> bool {
+    /// Whether `requester` was below a searched directory, and is gone. Git leaves a directory behind
+    /// if it has ignored files, such as `.terraform`.
+    fn has_vanished(&self, requester: &Requester) -> bool {
         let is_hidden = |name: &String| name.starts_with('.');
 
-        self.searched.iter().any(|(start, dir)| {
-            let Ok(relative) = Path::new(name).strip_prefix(start) else { return false };
+        let mut searched =
+            self.searched.iter().filter(|(start, _)| start.checkout_id == requester.checkout_id);
+        searched.any(|(start, dir)| {
+            let Ok(relative) = Path::new(&requester.path).strip_prefix(&start.path) else {
+                return false;
+            };
             let path = dir.join(relative);
 
             matches!(path.try_exists(), Ok(false))
@@ -67,23 +70,14 @@ impl ReadRequesters {
     }
 }
 
+/// Whether a recorded name has a git remote, by which a run in any clone recognises it.
+pub(super) fn has_remote(name: &str) -> bool {
+    Requester::parse(name).is_some_and(|requester| requester.checkout_name.is_none())
+}
+
 /// Whether a requester is a module that was mirrored by its address, as `ADDRESS VERSION`.
 pub(super) fn is_module(name: &str) -> bool {
     name.split_once(' ').is_some_and(|(addr, version)| {
         semver::Version::parse(version).is_ok() && ModuleAddr::parse(addr, Tool::Tofu).is_ok()
     })
-}
-
-/// The names under which a catalog may record `path`. Outside a repository, the directory in which a
-/// name begins is unknown, so each end of the path counts.
-fn names_of(path: &Path) -> Vec<String> {
-    // Windows records names with backslashes.
-    let with_slashes = |name: String| name.replace('\\', "/");
-    if find_repository_root(path, None).is_some() {
-        return vec![with_slashes(display_path_in_repository(path))];
-    }
-
-    let path = fs::canonicalize(path).unwrap_or_else(|_| path.to_owned());
-    let ends = path.ancestors().skip(1).filter_map(|start| path.strip_prefix(start).ok());
-    ends.map(|end| with_slashes(end.display().to_string())).collect()
 }

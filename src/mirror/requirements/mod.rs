@@ -8,7 +8,9 @@
 //! - `expand` finds the matches of their patterns, in a registry or in `stored_names`.
 //! - `roots` adds the required packages of its root modules and lock files, except those in
 //!   `direct`.
+//! - `checkouts` gives these targets the names that catalogs record.
 
+mod checkouts;
 mod direct;
 mod expand;
 mod named;
@@ -16,6 +18,7 @@ mod roots;
 mod stored_names;
 mod targets;
 
+pub(crate) use checkouts::Checkouts;
 pub use direct::direct_summary;
 pub(crate) use direct::suggest_direct;
 pub(crate) use expand::{NameSource, PatternMatches, warn_if_only_providers};
@@ -26,7 +29,6 @@ pub use targets::MirrorTargets;
 pub(crate) use targets::{TargetGroup, TargetGroups};
 
 use std::collections::BTreeSet;
-use std::path::Path;
 
 use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::Diagnostic;
@@ -84,13 +86,6 @@ pub(crate) struct RequirementOptions {
     pub(crate) providers_only: bool,
 }
 
-impl TargetGroup<'_> {
-    /// The paths of the project files whose packages are required.
-    pub(crate) fn project_files(&self) -> impl Iterator<Item = &Path> {
-        self.projects.iter().map(|project| project.path.as_path())
-    }
-}
-
 impl RequirementOptions {
     /// The default options, which select exactly the packages that the targets need.
     pub(crate) fn new(verb: &'static str) -> Self {
@@ -120,19 +115,21 @@ impl<'g> MirrorRequirements<'g> {
         let mut requirements = Self { providers, unresolved, ..Self::default() };
 
         for file in &group.lock_files {
-            let added = requirements.add_lock_file(&group.context, file);
+            let added = requirements.add_lock_file(group, file);
             requirements.unresolved.extend(added.err().map(RequirementsGap::UnreadableInput));
         }
 
         trust_named_hosts(run.resolver(), &requirements.providers, &modules);
+        let names = group.roots.iter().map(|root| group.checkouts.recorded_name(&root.module.dir));
+        let names: Vec<_> = names.collect();
         let all_required = if options.providers_only {
             run.read_roots(&group.roots, &group.context, options.verb).await
         } else {
-            run.store_root_modules(&group.roots, options.verb).await
+            run.store_root_modules(&group.roots, &names, options.verb).await
         };
-        for (root, required_packages) in group.roots.iter().zip(all_required) {
-            modules.extend(options.newer_modules(root, &required_packages));
-            requirements.add_root(&group.context, root, required_packages, options);
+        for ((root, by), required_packages) in group.roots.iter().zip(&names).zip(all_required) {
+            modules.extend(options.newer_modules(by, &required_packages));
+            requirements.add_root(&group.context, root, by, required_packages, options);
         }
 
         trust_named_hosts(run.resolver(), &requirements.providers, &modules);

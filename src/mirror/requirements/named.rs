@@ -1,7 +1,6 @@
 //! The packages that arguments and blocks of project files name, by addresses or by patterns.
 
 use std::collections::BTreeSet;
-use std::path::Path;
 
 use futures_util::{StreamExt, stream};
 
@@ -14,7 +13,7 @@ use provender_packages::context::RunContext;
 use provender_packages::module::prerelease_syntax;
 use provender_packages::provider::{ProviderRequirement, RequirementKind, VersionLimit};
 use provender_protocols::http::SpecifiedBy;
-use provender_settings::{LoadedProjectFile, display_path_in_repository};
+use provender_settings::LoadedProjectFile;
 
 use crate::backend::MAX_CONCURRENT_REQUESTS;
 use crate::modules::ModuleMirrorRequirement;
@@ -57,8 +56,8 @@ struct NamedPackageCollector<'a> {
 #[derive(Clone, Copy)]
 struct VersionSelector<'a> {
     limit: VersionLimit,
-    /// The project file; `None` for an argument.
-    file: Option<&'a Path>,
+    /// The recorded name of the project file; `None` for an argument.
+    file: Option<&'a str>,
 }
 
 impl NamedPackages {
@@ -76,7 +75,8 @@ impl NamedPackages {
 
         Box::pin(collector.add_arguments(group.addresses)).await?;
         for project in &group.projects {
-            Box::pin(collector.add_project(project)).await;
+            let name = group.checkouts.recorded_name(&project.path);
+            Box::pin(collector.add_project(project, &name)).await;
         }
 
         Ok(collector.named)
@@ -130,14 +130,14 @@ impl NamedPackageCollector<'_> {
 
     /// Adds the packages that a project file names. One block selects the versions of each package:
     /// the block with its exact address, or else the last matching pattern.
-    async fn add_project(&mut self, project: &LoadedProjectFile) {
-        let mut decided = self.add_exact_blocks(project);
+    async fn add_project(&mut self, project: &LoadedProjectFile, name: &str) {
+        let mut decided = self.add_exact_blocks(project, name);
 
         for (request, latest) in project.file.patterns(self.context.tool).into_iter().rev() {
             if self.options.providers_only && request.pattern.providers().is_none() {
                 self.named.filtered.push(request.pattern.to_string());
             } else {
-                let selection = self.block_selection(project, latest);
+                let selection = self.block_selection(name, latest);
                 self.add_matches(request, selection, &mut decided).await;
             }
         }
@@ -145,7 +145,7 @@ impl NamedPackageCollector<'_> {
 
     /// Adds the packages of the blocks that have an exact address. Returns their lower-case catalog
     /// names.
-    fn add_exact_blocks(&mut self, project: &LoadedProjectFile) -> BTreeSet<String> {
+    fn add_exact_blocks(&mut self, project: &LoadedProjectFile, name: &str) -> BTreeSet<String> {
         let context = self.context;
         let mut names = BTreeSet::new();
 
@@ -155,7 +155,7 @@ impl NamedPackageCollector<'_> {
 
             let request =
                 ProviderRequest { addr: addr.clone(), constraints: block.constraints.clone() };
-            let selection = self.block_selection(project, block.latest);
+            let selection = self.block_selection(name, block.latest);
             self.named.providers.push(selection.provider(request));
         }
 
@@ -170,9 +170,9 @@ impl NamedPackageCollector<'_> {
 
             let request =
                 ModuleRequest { addr: addr.clone(), constraints: Some(block.constraints.clone()) };
-            let selection = self.block_selection(project, block.latest);
+            let selection = self.block_selection(name, block.latest);
             self.named.modules.push(ModuleMirrorRequirement {
-                listed_in: selection.file.map(display_path_in_repository),
+                listed_in: selection.file.map(str::to_owned),
                 ..ModuleMirrorRequirement::new(request, selection.limit)
             });
         }
@@ -182,16 +182,12 @@ impl NamedPackageCollector<'_> {
 
     /// Decides how many versions a block of the project file selects. A limit on the command line
     /// overrides the block's `latest`.
-    fn block_selection<'p>(
-        &self,
-        project: &'p LoadedProjectFile,
-        latest: LatestVersions,
-    ) -> VersionSelector<'p> {
+    fn block_selection<'p>(&self, file: &'p str, latest: LatestVersions) -> VersionSelector<'p> {
         let limit = match self.options.limit {
             VersionLimit::Default => VersionLimit::Latest(latest),
             VersionLimit::Latest(_) => self.options.limit,
         };
-        VersionSelector { limit, file: Some(&project.path) }
+        VersionSelector { limit, file: Some(file) }
     }
 
     /// Adds the matches of a pattern, except for packages whose lower-case catalog names an earlier
@@ -285,7 +281,7 @@ impl NamedPackageCollector<'_> {
                 self.named.modules.push(ModuleMirrorRequirement {
                     specified_by,
                     is_matched: true,
-                    listed_in: selection.file.map(display_path_in_repository),
+                    listed_in: selection.file.map(str::to_owned),
                     ..ModuleMirrorRequirement::new(request, selection.limit)
                 });
             }
@@ -309,7 +305,7 @@ impl VersionSelector<'_> {
             choice: self.limit.choice(),
             previous: None,
             locked: Vec::new(),
-            by: self.file.map(display_path_in_repository),
+            by: self.file.map(str::to_owned),
             host_by: SpecifiedBy::User,
         }
     }

@@ -20,11 +20,10 @@ use provender_project::{
     read_lock_file,
 };
 use provender_protocols::http::SpecifiedBy;
-use provender_settings::display_path_in_repository;
 
 use crate::modules::ModuleMirrorRequirement;
 use crate::requirements::direct::is_direct;
-use crate::requirements::{MirrorRequirements, RequirementOptions, RequirementsGap};
+use crate::requirements::{MirrorRequirements, RequirementOptions, RequirementsGap, TargetGroup};
 
 /// How a run treats the lock files of root modules.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -38,10 +37,12 @@ pub enum LockFileRule {
 }
 
 impl<'g> MirrorRequirements<'g> {
+    /// Adds the requirements of `root`, which catalogs record as `by`.
     pub(super) fn add_root(
         &mut self,
         context: &RunContext<'_>,
         root: &'g NamedRoot,
+        by: &str,
         required_packages: RequiredPackages,
         options: RequirementOptions,
     ) {
@@ -59,7 +60,7 @@ impl<'g> MirrorRequirements<'g> {
                 root.error(options.verb, stale_error(&required_packages)),
             ));
         } else {
-            self.add_providers(context, root, &required_packages, options);
+            self.add_providers(context, root, by, &required_packages, options);
         }
 
         let unknown_providers = unknown_provider_errors(root, &required_packages, options.verb);
@@ -80,10 +81,10 @@ impl<'g> MirrorRequirements<'g> {
         &mut self,
         context: &RunContext<'_>,
         root: &NamedRoot,
+        by: &str,
         required_packages: &RequiredPackages,
         options: RequirementOptions,
     ) {
-        let by = display_path_in_repository(&root.module.dir);
         let policy = context.policy();
         let mut locks = ProviderLocks::default();
 
@@ -95,13 +96,13 @@ impl<'g> MirrorRequirements<'g> {
             }
 
             if options.lock_files != LockFileRule::Ignore {
-                self.providers.extend(provider.requirements(&by));
+                self.providers.extend(provider.requirements(by));
 
                 let lock = provider.entry().filter(|lock| !lock.hashes.is_empty()).cloned();
                 locks.providers.extend(lock.map(|lock| (provider.addr.clone(), lock)));
             }
             if options.wants_newest() {
-                self.providers.extend(provider.newest(options.limit, &by));
+                self.providers.extend(provider.newest(options.limit, by));
             }
         }
 
@@ -116,9 +117,11 @@ impl<'g> MirrorRequirements<'g> {
     /// registry also stands for the other, whose packages have other hashes.
     pub(super) fn add_lock_file(
         &mut self,
-        context: &RunContext<'_>,
+        group: &TargetGroup<'_>,
         file: &LockFileLocation,
     ) -> Result<(), Diagnostic> {
+        let context = &group.context;
+        let by = group.checkouts.recorded_name(&file.path);
         let written = read_lock_file(&file.path, file.read_root.as_ref(), context.tool)?;
         let policy = context.policy();
         let mut locks = ProviderLocks::default();
@@ -144,7 +147,7 @@ impl<'g> MirrorRequirements<'g> {
                 choice: VersionChoice::Exactly(lock.version.clone()),
                 previous: Some(lock.version.clone()),
                 locked: hashes,
-                by: Some(display_path_in_repository(&file.path)),
+                by: Some(by.clone()),
                 host_by: SpecifiedBy::User,
                 kind: RequirementKind::Required,
             });
@@ -159,15 +162,14 @@ impl RequirementOptions {
     /// The further versions of called modules that the options ask for.
     pub(super) fn newer_modules(
         self,
-        root: &NamedRoot,
+        by: &str,
         required_packages: &RequiredPackages,
     ) -> Vec<ModuleMirrorRequirement> {
         if self.providers_only || !self.wants_newest() {
             return Vec::new();
         }
 
-        let by = display_path_in_repository(&root.module.dir);
-        required_packages.modules.iter().filter_map(|module| self.newer(module, &by)).collect()
+        required_packages.modules.iter().filter_map(|module| self.newer(module, by)).collect()
     }
 
     /// Whether the options ask for the newest versions, besides those that are needed.

@@ -18,6 +18,8 @@ use provender_project::{
 };
 use provender_settings::{LoadedProjectFile, RunStart};
 
+use crate::requirements::Checkouts;
+
 /// The options that say which packages a mirror should have. Without an address, a root module or a
 /// lock file, the project file and all root modules are the targets. Paths are relative to
 /// `--chdir`.
@@ -43,6 +45,7 @@ pub(crate) struct TargetGroup<'a> {
     pub(super) projects: Vec<Arc<LoadedProjectFile>>,
     pub(crate) roots: Vec<NamedRoot>,
     pub(crate) lock_files: Vec<LockFileLocation>,
+    pub(crate) checkouts: Arc<Checkouts>,
 }
 
 /// All targets of a run, grouped by tool, release policy and platforms.
@@ -215,6 +218,7 @@ impl<'a> TargetGroups<'a> {
                 projects: Vec::new(),
                 roots: Vec::new(),
                 lock_files: Vec::new(),
+                checkouts: Arc::default(),
             });
             self.groups.len() - 1
         });
@@ -304,6 +308,13 @@ impl<'a> TargetGroups<'a> {
 
         let roots = self.groups.iter().flat_map(|group| &group.roots);
         warn_about_unknown_parts(roots.map(|root| &root.module));
+
+        let paths: Vec<_> = self.groups.iter().flat_map(TargetGroup::paths).collect();
+        let checkouts = Arc::new(Checkouts::read(&context.local_git(), &paths).await);
+        for group in &mut self.groups {
+            group.checkouts = Arc::clone(&checkouts);
+        }
+
         self
     }
 }
@@ -314,6 +325,14 @@ impl TargetGroup<'_> {
             && self.projects.is_empty()
             && self.roots.is_empty()
             && self.lock_files.is_empty()
+    }
+
+    /// The paths of the root modules, lock files and project files.
+    pub(crate) fn paths(&self) -> impl Iterator<Item = &Path> {
+        let roots = self.roots.iter().map(|root| root.module.dir.as_path());
+        let lock_files = self.lock_files.iter().map(|file| file.path.as_path());
+        let projects = self.projects.iter().map(|project| project.path.as_path());
+        roots.chain(lock_files).chain(projects)
     }
 
     fn has_settings_of(&self, other: &RunContext<'_>) -> bool {

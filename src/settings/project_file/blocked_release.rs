@@ -17,6 +17,7 @@ use provender_foundation::secret::redact_url;
 use provender_foundation::version::{ModuleVersion, Version};
 
 use crate::project_file::release_rules::Rule;
+use crate::requester::Requester;
 
 /// Stands in place of a file for a denial that a mirror has stored.
 pub const IN_THIS_MIRROR: &str = "in this mirror";
@@ -292,7 +293,7 @@ impl Classify for BlockedRelease {
         let (addr, version) = self.name.parts();
         let allow = format!("`allow \"{addr}@{version}\" {{}}`");
         let needed_by: Vec<String> =
-            self.needed_by.iter().map(|name| format!("`{name}`")).collect();
+            self.needed_by.iter().map(|name| format!("`{}`", Requester::label(name))).collect();
         let needed_by = needed_by.join(", ");
         let needed = (!needed_by.is_empty()).then(|| hint!("it is needed by {needed_by}"));
 

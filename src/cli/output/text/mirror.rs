@@ -58,7 +58,11 @@ impl Report for UpdateReport {
 
         let Summary { packages, modules, policy, .. } = &self.summary;
         let is_empty = packages.is_empty() && modules.is_empty() && policy.is_empty();
-        if self.adopted.is_empty() || !is_empty {
+        if is_empty && self.changes_rules && self.summary.failures.is_empty() {
+            let verb = if self.dry_run { "would record" } else { "recorded" };
+            printer.summary(omitted_lines(&self.omitted));
+            printer.summary(format!("{verb} the rules; they change no stored version"));
+        } else if self.adopted.is_empty() || !is_empty {
             printer.summary(update_lines(&self.summary, &self.omitted));
         } else {
             printer.summary(omitted_lines(&self.omitted));
@@ -154,6 +158,9 @@ fn kept_lines(report: &PruneReport) -> Vec<String> {
             "note: keeping for `{name}`, which this run has not read: {}",
             list(versions)
         ));
+    }
+    if report.lacks_remote {
+        lines.push("note: a name without a host was recorded without a git remote, so it may be another team's".to_owned());
     }
     if !report.kept_for.is_empty() {
         lines.push("note: to remove such versions, prune where they are required, or pass `--unused-for 90d`".to_owned());

@@ -41,6 +41,16 @@ fn has_dns(fixture: &Fixture, mirror: &str) -> bool {
 }
 
 #[test]
+fn run_that_only_records_a_rule_says_so() {
+    let fixture = fixture();
+
+    for expected in ["recorded the rules", "nothing to do"] {
+        let outcome = record(&fixture, "mirror", "deny \"NET@>= 2.0\" {}");
+        assert!(outcome.to_string().contains(expected), "{outcome}");
+    }
+}
+
+#[test]
 fn range_covers_a_version_however_it_arrives() {
     let ways: [&dyn Fn(&Fixture) -> Outcome; 3] = [
         &|fixture| add(fixture, "mirror", NET).expect_code(0),
