@@ -37,7 +37,7 @@ pub use exec::{
     exec, exec_terragrunt, install_for_call, is_terragrunt, remove_damaged_providers,
 };
 pub use explain::{ExplainReport, HostReport, explain_provider};
-pub use hash_owners::{COMMON_PLATFORMS, HashOwners, LockCoverage, has_checksums};
+pub use hash_owners::{COMMON_PLATFORMS, HashOwners, ReleaseVerdict, has_checksums};
 pub use install::{
     InstallOptions, InstallReport, LockUpdate, StateProviders, install, install_addresses,
     install_roots, preview_install,

@@ -15,7 +15,7 @@ use provender_foundation::version::Version;
 use provender_packages::provider::{
     CachedProviderFetcher, PackageMeta, ProviderRequirement, VersionChoice, WorkerSlot,
 };
-use provender_project::{HashOwners, LockCoverage, PackageHasher};
+use provender_project::{HashOwners, PackageHasher, ReleaseVerdict};
 use provender_protocols::signature::Shasums;
 
 use crate::catalog::{Checksums, ProviderRelease};
@@ -207,6 +207,10 @@ impl<'a> HashesByVersion<'a> {
             }
         }
 
+        if package.has_checksums {
+            owners.mark_stored_checksums();
+        }
+
         for locked in locks {
             if Box::pin(self.is_replaced(source, &mut owners, id, package, locked)).await {
                 return true;
@@ -226,24 +230,18 @@ impl<'a> HashesByVersion<'a> {
         package: &MirroredPackage,
         locked: &[PackageHash],
     ) -> bool {
-        let MirroredPackage { hashes, has_checksums } = package;
-        let is_archive_hash = |hash: &PackageHash| hash.scheme() == HashScheme::Zh;
-
+        let hashes = package.hashes.as_slice();
         owners.read_checksums(source, locked).await;
 
-        // If the publisher gives each locked archive to another file, the lock file does not cover
-        // this platform, however many hashes it has. The catalog knows that without a request.
-        let are_other_archives =
-            *has_checksums && !owners.unowned(locked).into_iter().any(is_archive_hash);
-
-        let has_archive_hash = locked.iter().any(is_archive_hash);
-        match owners.compare(&id.platform, hashes, locked) {
-            LockCoverage::Locked | LockCoverage::PlatformNotLocked => return false,
-            LockCoverage::Mismatch if has_archive_hash => return true,
-            LockCoverage::Unknown if owners.covers_all_platforms(locked) && !are_other_archives => {
-                return true;
-            }
-            LockCoverage::Mismatch | LockCoverage::Unknown => {}
+        // The catalog's hashes decide only for archives, since it may lack one of two `h1:` hashes.
+        let has_archive_hash = locked.iter().any(|hash| hash.scheme() == HashScheme::Zh);
+        match owners.verdict(locked, Some((&id.platform, hashes))) {
+            ReleaseVerdict::Locked | ReleaseVerdict::PlatformNotLocked => return false,
+            ReleaseVerdict::OutsideChecksums => return true,
+            ReleaseVerdict::Replaced(_) if has_archive_hash => return true,
+            ReleaseVerdict::Replaced(_)
+            | ReleaseVerdict::PartlyUnpublished
+            | ReleaseVerdict::Unknown => {}
         }
 
         // A search can only show that a locked hash belongs to no published package.
@@ -256,14 +254,14 @@ impl<'a> HashesByVersion<'a> {
         let hash = async |meta: &PackageMeta| hasher.hash_for_comparison(meta, &slot).await;
 
         owners.search_and_compare(source, &id.platform, hashes, locked, &hash).await;
-        if !owners.has_unpublished(locked) {
+        if !owners.verdict(locked, None).contradicts_entry() {
             return false;
         }
 
         // A catalog has only one of the two `h1:` hashes of an archive with directory entries.
         let mut published = HashOwners::new(&id.addr, &id.version, [id.platform.clone()]);
         published.search(source, locked, &hash, |found| found.unowned(locked).is_empty()).await;
-        published.has_unpublished(locked)
+        published.verdict(locked, None).contradicts_entry()
     }
 }
 

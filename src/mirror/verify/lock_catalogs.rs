@@ -8,7 +8,7 @@ use provender_foundation::address::ProviderAddr;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_packages::report::{Finding, FindingKind, FindingSubject};
-use provender_project::{LockFileSet, comparable_hashes};
+use provender_project::{HashOwners, LockFileSet};
 
 use crate::catalog::{Catalog, CatalogId, EntryContents, EntryId};
 use crate::store::mirror::Mirror;
@@ -71,8 +71,14 @@ fn unpublished(
     lock: &ProviderLock,
     published: &[PackageHash],
 ) -> Vec<Finding> {
-    let locked = comparable_hashes(lock, |hash| hash.scheme() == HashScheme::Zh);
-    if !locked.iter().any(|hash| published.contains(hash)) {
+    let mut locked = lock.hashes.clone();
+    locked.retain(|hash| hash.scheme() == HashScheme::Zh);
+
+    // If no locked hash is published, the check of the packages reports another build.
+    let owners = HashOwners::from_checksums(addr, &lock.version, published);
+    if !owners.verdict(&locked, None).contradicts_entry()
+        || !locked.iter().any(|hash| published.contains(hash))
+    {
         return Vec::new();
     }
 
@@ -85,6 +91,5 @@ fn unpublished(
         .because("the publisher's signed SHA256SUMS document in the mirror does not contain it");
         Finding { hint: Some(UNPUBLISHED_HINT.into()), ..finding }
     };
-    let hashes = locked.into_iter();
-    hashes.filter(|hash| hash.is_well_formed() && !published.contains(hash)).map(finding).collect()
+    owners.unowned(&locked).into_iter().map(finding).collect()
 }

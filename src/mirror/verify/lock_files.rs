@@ -28,7 +28,7 @@ use provender_packages::report::{
     CheckedDetails, Finding, FindingKind, PackageOutcome, VerifyReport, package_span,
 };
 use provender_project::{
-    HashOwners, LockCoverage, LockFileSet, PackageLocks, VerifyResults, comparable_hashes,
+    HashOwners, LockFileSet, PackageLocks, ReleaseVerdict, VerifyResults, comparable_hashes,
     finding_kind, format_hashes,
 };
 use provender_protocols::signature::Verdict;
@@ -264,12 +264,12 @@ impl LockVerifierRun<'_> {
         };
 
         let mut owners = HashOwners::new(&id.addr, &id.version, self.platforms.iter().cloned());
-        let coverage = owners
+        let verdict = owners
             .search_and_compare(source, &id.platform, &hashes.all(), &lock.hashes, hash)
             .await;
 
         let platforms = owners.platforms(&lock.hashes);
-        (coverage == LockCoverage::PlatformNotLocked && !platforms.is_empty()).then_some(platforms)
+        (verdict == ReleaseVerdict::PlatformNotLocked && !platforms.is_empty()).then_some(platforms)
     }
 
     /// Determines the hashes of a package, once.

@@ -22,6 +22,7 @@ mod conflicts;
 mod dependency;
 mod document;
 mod files;
+mod generated;
 mod goals;
 mod json_strings;
 mod planner;

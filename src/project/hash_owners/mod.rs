@@ -1,11 +1,12 @@
 //! Finds the platform that a locked hash belongs to, which a lock file does not say.
 //!
-//! This file draws conclusions from what is known about a release, without any I/O. `search` asks
-//! a source for more.
+//! This file holds what is known about a release, and `search` asks a source for more. `verdict`
+//! decides from that whether the release was replaced.
 
 mod search;
 #[cfg(test)]
 mod tests;
+mod verdict;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,6 +16,7 @@ use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::version::Version;
 
 pub(crate) use search::check_metadata;
+pub use verdict::ReleaseVerdict;
 
 /// The platforms that lock files usually have, most frequent first.
 pub const COMMON_PLATFORMS: [&str; 5] =
@@ -42,6 +44,8 @@ pub struct HashOwners {
     /// Whether the source has the publisher's `SHA256SUMS`. Only that file shows which packages
     /// exist beyond the ones that the source offers.
     has_checksums: bool,
+    /// Whether the packages that the caller has added come with the publisher's `SHA256SUMS`.
+    has_stored_checksums: bool,
     /// The platforms that may have their own `SHA256SUMS`, including those that a mirror lacks.
     separate_platforms: BTreeSet<Platform>,
     failures: Vec<Diagnostic>,
@@ -82,20 +86,6 @@ pub(crate) enum HashOwner {
     Unknown,
 }
 
-/// How a package relates to a lock entry of its version.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum LockCoverage {
-    /// The lock entry has one of the package's hashes.
-    Locked,
-    /// All hashes of the entry belong to other files of the same release.
-    PlatformNotLocked,
-    /// The entry was made for another build of this version.
-    Mismatch,
-    /// The package may be for a new platform, or may have replaced a locked package. Telling them
-    /// apart needs the platform of every locked hash, which the source's files do not reveal.
-    Unknown,
-}
-
 impl HashOwners {
     /// Creates an empty map. Searches try the `preferred` platforms first, and then the common
     /// ones.
@@ -116,9 +106,26 @@ impl HashOwners {
             listed: BTreeSet::new(),
             has_platforms: false,
             has_checksums: false,
+            has_stored_checksums: false,
             separate_platforms: BTreeSet::new(),
             failures: Vec::new(),
         }
+    }
+
+    /// Creates a map that knows only the `zh:` hashes in all of the publisher's checksums.
+    pub fn from_checksums(addr: &ProviderAddr, version: &Version, listed: &[PackageHash]) -> Self {
+        Self {
+            listed: listed.iter().cloned().collect(),
+            has_platforms: true,
+            has_checksums: true,
+            ..Self::new(addr, version, [])
+        }
+    }
+
+    /// Records that a mirror has stored the publisher's checksums with the added packages, which
+    /// confirms their platforms without a request.
+    pub fn mark_stored_checksums(&mut self) {
+        self.has_stored_checksums = true;
     }
 
     /// Records the hashes of a package, including its `h1:` hash, so that it is not downloaded.
@@ -141,51 +148,11 @@ impl HashOwners {
         self.listed.extend(all);
     }
 
-    /// Compares the package for `platform`, which has these `hashes`, with those of a lock entry.
-    pub fn compare(
-        &self,
-        platform: &Platform,
-        hashes: &[PackageHash],
-        locked: &[PackageHash],
-    ) -> LockCoverage {
-        if hashes.iter().any(|hash| locked.contains(hash)) {
-            return LockCoverage::Locked;
-        }
-        if !locked.iter().any(is_comparable) {
-            return LockCoverage::PlatformNotLocked;
-        }
-
-        let platforms = self.platforms(locked);
-        let unowned = self.unowned(locked);
-        let is_withdrawn = |hash: &&PackageHash| {
-            hash.scheme() == HashScheme::Zh && self.owner(hash) == HashOwner::Nobody
-        };
-        if platforms.contains(platform)
-            || unowned.iter().any(is_withdrawn)
-            || (platforms.is_empty() && self.has_all_packages())
-        {
-            return LockCoverage::Mismatch;
-        }
-
-        // Without checksums, a mirror can pass off the locked package as that of another platform.
-        let may_be_moved = !self.has_checksums && has_checksums(locked);
-        if unowned.is_empty() && !platforms.is_empty() && !may_be_moved {
-            LockCoverage::PlatformNotLocked
-        } else {
-            LockCoverage::Unknown
-        }
-    }
-
     /// The platforms that are known to own one of the `locked` hashes.
     pub fn platforms(&self, locked: &[PackageHash]) -> BTreeSet<Platform> {
         self.select(|package| locked.iter().any(|hash| package.hashes.contains(hash)))
             .into_iter()
             .collect()
-    }
-
-    /// Whether one of the `locked` hashes is known to belong to nothing that is published.
-    pub fn has_unpublished(&self, locked: &[PackageHash]) -> bool {
-        self.unowned(locked).into_iter().any(|hash| self.owner(hash) == HashOwner::Nobody)
     }
 
     pub(crate) fn owner(&self, hash: &PackageHash) -> HashOwner {
@@ -232,7 +199,7 @@ impl HashOwners {
 
     /// Whether the `locked` hashes cover every platform. If each platform has its own `SHA256SUMS`,
     /// several `zh:` hashes of the release cover only their own.
-    pub fn covers_all_platforms(&self, locked: &[PackageHash]) -> bool {
+    fn covers_all_platforms(&self, locked: &[PackageHash]) -> bool {
         let has_unowned = self.unowned(locked).iter().any(|hash| hash.scheme() == HashScheme::Zh);
         has_checksums(locked) && (self.separate_platforms.is_empty() || has_unowned)
     }

@@ -14,10 +14,10 @@ use provender_packages::provider::{
 use provender_packages::report::package_error;
 use provender_protocols::signature::Shasums;
 
-use crate::hash_owners::{Availability, HashOwners, LockCoverage};
+use crate::hash_owners::{Availability, HashOwners, ReleaseVerdict};
 
 impl HashOwners {
-    /// Like [`Self::compare`], but searches until the result is known or no package is left.
+    /// Like [`Self::verdict`] for a package, but searches until the result is known or no package is left.
     pub async fn search_and_compare(
         &mut self,
         source: CachedProviderFetcher<'_>,
@@ -25,14 +25,14 @@ impl HashOwners {
         hashes: &[PackageHash],
         locked: &[PackageHash],
         hash: impl AsyncFn(&PackageMeta) -> Result<Vec<PackageHash>, PackageError>,
-    ) -> LockCoverage {
+    ) -> ReleaseVerdict {
         self.add_package(platform, hashes.to_vec());
         self.read_checksums(source, locked).await;
 
-        let is_done =
-            |owners: &Self| owners.compare(platform, hashes, locked) != LockCoverage::Unknown;
+        let package = Some((platform, hashes));
+        let is_done = |owners: &Self| owners.verdict(locked, package).is_final();
         self.search(source, locked, hash, is_done).await;
-        self.compare(platform, hashes, locked)
+        self.verdict(locked, package)
     }
 
     /// Requests metadata until the `locked` hashes of archives are found. Downloads no package.

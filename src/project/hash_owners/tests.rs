@@ -1,3 +1,7 @@
+use super::ReleaseVerdict::{
+    Locked, OutsideChecksums, PartlyUnpublished, PlatformNotLocked, Replaced, Unknown,
+};
+use super::verdict::Replacement;
 use super::*;
 
 fn platform(name: &str) -> Platform {
@@ -35,38 +39,55 @@ fn release(has_checksums: bool, has_macos: bool) -> HashOwners {
     owners
 }
 
-#[test]
-fn mismatch_needs_evidence_from_the_publisher() {
-    use LockCoverage::{Locked, Mismatch, PlatformNotLocked, Unknown};
+const WITHDRAWN: ReleaseVerdict = Replaced(Replacement::WithdrawnChecksum);
+const OTHER_BUILD: ReleaseVerdict = Replaced(Replacement::NoPackageIsLocked);
 
-    // A registry, a mirror without macOS, and a mirror without checksums.
+/// The verdicts of a registry, a mirror without macOS, and a mirror without checksums.
+fn verdicts(locked: &str, package: Option<(&Platform, &[PackageHash])>) -> [ReleaseVerdict; 3] {
     let sources = [release(true, true), release(true, false), release(false, true)];
+    sources.map(|owners| owners.verdict(&hashes(locked), package))
+}
+
+#[test]
+fn package_counts_as_replaced_only_with_evidence_from_the_publisher() {
+    let linux = platform("linux_amd64");
+    let own = hashes("h1:a zh:a");
 
     for (locked, expected) in [
         ("h1:a zh:f", [Locked; 3]),
         ("", [PlatformNotLocked; 3]),
         ("h9:f", [PlatformNotLocked; 3]),
         ("h1:b", [PlatformNotLocked, Unknown, PlatformNotLocked]),
-        ("h1:b zh:b zh:c", [PlatformNotLocked, Unknown, Unknown]),
+        ("h1:b zh:b zh:c", [PlatformNotLocked, Unknown, OutsideChecksums]),
         ("zh:b", [PlatformNotLocked, Unknown, PlatformNotLocked]),
-        ("h1:b zh:b zh:f", [Mismatch, Mismatch, Unknown]),
-        ("h1:f", [Mismatch, Unknown, Unknown]),
-        ("h1:f zh:c", [Mismatch, Unknown, Unknown]),
-        // The second hash may be that of an own build.
-        ("h1:b h1:f", [Unknown; 3]),
+        ("h1:b zh:b zh:f", [WITHDRAWN, WITHDRAWN, OutsideChecksums]),
+        ("h1:f", [OTHER_BUILD, Unknown, Unknown]),
+        ("h1:f zh:c", [OTHER_BUILD, Unknown, Unknown]),
+        ("h1:b h1:f", [PartlyUnpublished, Unknown, Unknown]),
     ] {
-        let actual = sources.each_ref().map(|owners| {
-            owners.compare(&platform("linux_amd64"), &hashes("h1:a zh:a"), &hashes(locked))
-        });
-        assert_eq!(actual, expected, "{locked}");
+        assert_eq!(verdicts(locked, Some((&linux, &own))), expected, "{locked}");
     }
 }
 
 #[test]
-fn other_package_for_a_locked_platform_is_a_mismatch() {
-    let owners = release(true, false);
-    let coverage = owners.compare(&platform("linux_amd64"), &hashes("zh:f"), &hashes("zh:a"));
-    assert_eq!(coverage, LockCoverage::Mismatch);
+fn entry_alone_is_locked_only_if_every_hash_is_published() {
+    for (locked, expected) in [
+        ("", [Locked; 3]),
+        ("h1:a zh:a h9:f", [Locked; 3]),
+        ("h1:a h1:b", [Locked, Unknown, Locked]),
+        ("h1:a zh:a zh:c", [Locked, Locked, Unknown]),
+        ("h1:a zh:a zh:f", [WITHDRAWN, WITHDRAWN, Unknown]),
+        ("h1:f", [OTHER_BUILD, Unknown, Unknown]),
+        ("h1:a h1:f", [PartlyUnpublished, Unknown, Unknown]),
+    ] {
+        assert_eq!(verdicts(locked, None), expected, "{locked}");
+    }
+}
+
+#[test]
+fn other_package_for_a_locked_platform_is_a_replacement() {
+    let expected = Replaced(Replacement::OtherPackageForPlatform);
+    assert_eq!(verdicts("zh:a", Some((&platform("linux_amd64"), &hashes("zh:f")))), [expected; 3]);
 }
 
 #[test]

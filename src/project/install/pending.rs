@@ -263,9 +263,7 @@ fn providers_to_install(
     let locked = &resolved.locks().usable.providers;
     let mut constraints = resolved.constraints().clone();
 
-    // A missing module may exclude the version that would be locked now, and the next run would
-    // then fail.
-    if modules.modules.iter().any(|module| module.error.is_some()) {
+    if resolved.has_failed_call() || modules.modules.iter().any(|module| module.error.is_some()) {
         constraints.retain(|addr, _| locked.contains_key(addr));
     }
 

@@ -60,9 +60,7 @@ impl<'r> LockPlan<'r> {
 
         let removed: BTreeSet<_> = diff.removed_providers().cloned().collect();
         let mut skipped = removed.clone();
-        if !failed_calls.is_empty() {
-            // The missing module may exclude the version that would be locked now, and the next run
-            // would then fail.
+        if resolved.has_failed_call() {
             skipped.extend(unlocked_providers(&resolved).cloned());
         }
 
@@ -85,6 +83,12 @@ impl<'r> LockPlan<'r> {
     pub(super) fn only_selected_providers(self) -> Self {
         let locks_providers = !self.state.resolved.constraints().is_empty();
         Self { locks_modules: false, locks_providers, ..self }
+    }
+
+    /// Leaves a root module without a module lock if it has none.
+    pub(crate) fn without_new_module_lock(self) -> Self {
+        let locks_modules = self.locks_modules && self.state.resolved.locks().modules.is_some();
+        Self { locks_modules, ..self }
     }
 
     /// Writes the lock files, or in a dry run records each that would change. If the providers

@@ -31,7 +31,7 @@ use provender_packages::report::{
     Action, PackageOutcome, WriteMode, package_error, package_span, release_span,
 };
 
-use crate::hash_owners::{HashOwners, LockCoverage, has_checksums};
+use crate::hash_owners::{HashOwners, ReleaseVerdict, has_checksums};
 use crate::lock::hasher::{HashLookup, PackageHasher};
 use crate::lock::plan::LockPlan;
 use crate::lock::platforms::PlatformDetector;
@@ -495,17 +495,17 @@ impl<'a> LockRun<'a, '_> {
 
             let hashes: Vec<_> = hashed.hashes().cloned().collect();
             let locked = state.existing_hashes(&id);
-            let coverage = owners
+            let verdict = owners
                 .search_and_compare(hasher.cached_fetcher, &id.platform, &hashes, locked, hash)
                 .await;
-            if let Err(error) = check_coverage(coverage, owners, &id) {
+            if let Err(error) = check_verdict(verdict, owners, &id) {
                 state.record_failure(&id, package_error(state.options.verb(), &id, error));
                 continue;
             }
 
             let update = state.hash_rules(self.command, &id).apply(&hashed);
             let is_from_mirror = update.package == PackageMatch::Believed;
-            if coverage != LockCoverage::PlatformNotLocked {
+            if verdict != ReleaseVerdict::PlatformNotLocked {
                 if is_from_mirror {
                     let problem = "the mirror's package matches no locked hash, and may have replaced a locked package that the mirror lacks";
                     state.record_failure(&id, untrusted_mirror_error(state, &id, problem));
@@ -610,20 +610,25 @@ fn registry_check_hint() -> Hint {
 }
 
 /// Fails if a package has replaced a locked one, or if the source has failed before that was known.
-fn check_coverage(
-    coverage: LockCoverage,
+fn check_verdict(
+    verdict: ReleaseVerdict,
     owners: &HashOwners,
     id: &PackageId,
 ) -> Result<(), Diagnostic> {
-    match (coverage, owners.source_failure()) {
-        (LockCoverage::Locked | LockCoverage::PlatformNotLocked, _)
-        | (LockCoverage::Unknown, None) => Ok(()),
-        (LockCoverage::Mismatch | LockCoverage::Unknown, Some(error)) => {
+    match (verdict, owners.source_failure()) {
+        (ReleaseVerdict::Locked | ReleaseVerdict::PlatformNotLocked, _) => Ok(()),
+        (_, Some(error)) => {
             Err(error.clone().context("cannot find out whether it has replaced a locked package"))
         }
-        (LockCoverage::Mismatch, None) => {
-            Err(replaced_error(id, "the lock file has the hashes of another build"))
+        (ReleaseVerdict::Replaced(evidence), None) => {
+            Err(replaced_error(id, &evidence.to_string()))
         }
+        (
+            ReleaseVerdict::PartlyUnpublished
+            | ReleaseVerdict::OutsideChecksums
+            | ReleaseVerdict::Unknown,
+            None,
+        ) => Ok(()),
     }
 }
 

@@ -262,6 +262,14 @@ impl ResolvedRoot {
         self.calls.values().filter_map(|called| Some((&called.call, called.package.error()?)))
     }
 
+    /// Whether the package of a call has failed, or its source lacks a value. That module may exclude
+    /// the version that a provider would get now, and the next run would then fail.
+    pub(crate) fn has_failed_call(&self) -> bool {
+        let mut unknown = self.required.unresolved.unknown_sources.iter();
+        self.failed_calls().next().is_some()
+            || unknown.any(|call| self.required.failures.contains(&call.error))
+    }
+
     /// The errors of the providers that have no version.
     pub(crate) fn provider_errors(&self) -> impl Iterator<Item = &Diagnostic> {
         self.providers().filter_map(|(_, version)| version.as_ref().err())

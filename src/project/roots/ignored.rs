@@ -8,9 +8,19 @@ use provender_foundation::fs::{self, ConfinedPath};
 use provender_protocols::git::{GitClient, IgnoredFile};
 use provender_settings::find_repository_root;
 
+/// Like [`find_all_ignored_files`], without the files whose whole directory is ignored.
+pub(crate) async fn find_ignored_files(
+    git: &GitClient,
+    files: &[(&RootModule, ConfinedPath)],
+) -> Vec<IgnoredFile> {
+    let mut ignored = find_all_ignored_files(git, files).await;
+    ignored.retain(|file| !file.is_in_ignored_dir);
+    ignored
+}
+
 /// The `files` that `git add` would skip. Each comes with its root module, and need not exist. Runs
 /// git once for each repository, and finds nothing if that fails.
-pub(crate) async fn find_ignored_files(
+pub(crate) async fn find_all_ignored_files(
     git: &GitClient,
     files: &[(&RootModule, ConfinedPath)],
 ) -> Vec<IgnoredFile> {
@@ -29,7 +39,7 @@ pub(crate) async fn find_ignored_files(
     for (work_tree, files) in by_work_tree {
         match git.ignored_files(&work_tree, &files).await {
             Ok(files) => ignored.extend(files),
-            Err(error) => tracing::debug!("found no lock file that git ignores: {error}"),
+            Err(error) => tracing::debug!("found no file that git ignores: {error}"),
         }
     }
 

@@ -31,7 +31,7 @@ mod unpinned_source;
 mod unresolved;
 
 pub use configured_root::{ConfiguredRoot, SourceId};
-pub(crate) use ignored::find_ignored_files;
+pub(crate) use ignored::{find_all_ignored_files, find_ignored_files};
 pub(crate) use lock_copy::{CopyRecord, record_unit_copy};
 pub use lock_file::read_lock_file;
 pub(crate) use lock_file::{

@@ -14,7 +14,7 @@ use crate::candidates::{
     UpgradeGoals, UpgradePlan, UpgradePlanner, UpgradeRequest, warn_about_unknown_constraints,
 };
 use crate::lock::{LockOptions, LockPlan, hash_providers, unlocked_provider_errors};
-use crate::resolve::{ModuleReadMode, UnusedEntries};
+use crate::resolve::{ModuleReadMode, ResolvedCall, ResolvedRoot, UnusedEntries};
 use crate::roots::{
     HashCommand, LockingCommand, LockingSettings, RunSummary, SearchMode, SelectedRoots,
     find_other_roots, report_written_locks, update_copies,
@@ -99,6 +99,11 @@ async fn upgrade_roots(
     if request.options.write_mode == WriteMode::Write {
         write_upgrade(&files, &locks.values().collect::<Vec<_>>()).await?;
         report_written_locks(&locks.values().map(|lock| &lock.state).collect::<Vec<_>>());
+        if locks.values().any(|lock| keeps_installed_module(&lock.state.resolved)) {
+            downloader.reporter.note(
+                "note: without a module lock, an installed module stays as long as it fits its constraint; run `provender install --upgrade`",
+            );
+        }
     } else {
         report_moves(locks.values().map(|lock| &lock.state));
     }
@@ -142,6 +147,17 @@ async fn upgrade_roots(
     })
 }
 
+/// Whether a module has got a new version that neither a lock entry nor its constraint demands.
+fn keeps_installed_module(resolved: &ResolvedRoot) -> bool {
+    let is_kept = |called: &ResolvedCall| {
+        let Some(installed) = &called.installed else { return false };
+        let constraints = called.call.constraints.as_ref();
+        called.version != called.installed
+            && constraints.is_none_or(|allowed| allowed.allows(installed))
+    };
+    resolved.locks().modules.is_none() && resolved.calls().values().any(is_kept)
+}
+
 /// The new locks of the planned root modules, by index. A dry run hashes no providers. `None` if
 /// something has failed and was rejected, so that a new plan is needed.
 async fn prepare_locks<'r>(
@@ -166,7 +182,7 @@ async fn prepare_locks<'r>(
                 if errors.is_empty() {
                     let unused = UnusedEntries::RemoveIfSafe;
                     let lock = LockPlan::new(plan.root, resolved, unused, &keep, locking_settings);
-                    locks.insert(index, lock);
+                    locks.insert(index, lock.without_new_module_lock());
                     continue;
                 }
 

@@ -10,7 +10,7 @@ use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_packages::provider::{PackageError, PackageMeta, ProviderDownloader, WorkerSlot};
 use provender_packages::report::{Action, Finding, FindingKind, FindingSubject, PackageOutcome};
 
-use crate::hash_owners::{HashOwner, HashOwners};
+use crate::hash_owners::{HashOwner, HashOwners, ReleaseVerdict};
 use crate::lock::PackageHasher;
 use crate::roots::HashedPackage;
 use crate::verify::lock_file::{ParsedLockFile, format_hashes};
@@ -126,9 +126,8 @@ impl<'l> LockedRelease<'l> {
     }
 
     fn findings(&self, owners: &HashOwners, id: &PackageId, lock: &ProviderLock) -> Vec<Finding> {
-        let unowned = owners.unowned(&lock.hashes);
-        if !unowned.is_empty() {
-            return unowned_findings(owners, id, &unowned);
+        if owners.verdict(&lock.hashes, None) != ReleaseVerdict::Locked {
+            return unowned_findings(owners, id, &owners.unowned(&lock.hashes));
         }
 
         let finding = |id: &PackageId| {

@@ -19,10 +19,12 @@ pub struct IgnoredFile {
     pub path: PathBuf,
     /// The `.gitignore` in which an exception takes effect. It may not exist yet.
     pub gitignore: PathBuf,
+    /// Whether its whole directory is ignored, so that no exception for the file takes effect.
+    pub is_in_ignored_dir: bool,
 }
 
 impl GitClient {
-    /// Finds the `files` that are ignored and not tracked, unless their whole directory is ignored.
+    /// Finds the `files` that are ignored and not tracked.
     /// `files` are relative to the absolute path `work_tree`, and need not exist.
     ///
     /// Fails if git cannot read the checkout or, like `git check-ignore`, if no rule matches any
@@ -43,14 +45,18 @@ impl GitClient {
 
         let mut ignored = Vec::new();
         for file in files {
-            if let Some(source) = sources.get(&pathspec(file))
-                && file.parent().is_none_or(|dir| !sources.contains_key(&pathspec(dir)))
-            {
+            if let Some(source) = sources.get(&pathspec(file)) {
                 // Any `.gitignore` takes precedence over the rules outside the work tree.
                 let source =
                     if source.is_relative() { source.as_path() } else { Path::new(GITIGNORE) };
                 let gitignore = work_tree.join(source);
-                ignored.push(IgnoredFile { path: work_tree.join(file), gitignore });
+                let is_in_ignored_dir =
+                    file.parent().is_some_and(|dir| sources.contains_key(&pathspec(dir)));
+                ignored.push(IgnoredFile {
+                    path: work_tree.join(file),
+                    gitignore,
+                    is_in_ignored_dir,
+                });
             }
         }
 

@@ -105,6 +105,9 @@ impl<'r> UpgradePlanner<'r> {
             }
         }
 
+        let roots = readable.iter().map(|(index, resolved)| (self.roots[*index].root, resolved));
+        self.files.find_ignored(&roots.collect::<Vec<_>>()).await;
+
         self.take_resolutions(readable).await;
         for plan in &mut self.roots {
             plan.before = Rc::clone(&plan.latest);

@@ -329,6 +329,11 @@ impl DependencyReader<'_> {
                 "the file is generated; edit its template and generate it, then run this command again",
             ));
         }
+        if self.files.is_ignored(&file) {
+            return Err(refuse(
+                "git ignores the file; change the version where it is defined, then run this command again",
+            ));
+        }
 
         let span = file.find(location, find).ok_or_else(|| refuse("it is not a plain string"))?;
         let written = file.text(&span).to_owned();

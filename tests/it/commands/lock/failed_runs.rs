@@ -294,3 +294,23 @@ fn error_names_up_to_three_root_modules_and_else_the_option_that_does() {
     assert!(four.contains("in 4 root modules (`-v` lists them)"), "{four}");
     assert!(dirs.iter().all(|dir| verbose.contains(&format!("`{dir}`"))), "{verbose}");
 }
+
+#[test]
+fn source_without_a_value_locks_no_new_provider() {
+    for command in ["lock", "install"] {
+        let fixture = monorepo("terraform");
+        let dynamic = "variable \"dir\" { const = true }\n".to_owned() + &call("m", "./${var.dir}");
+        let old_net =
+            "terraform {\n  required_providers {\n    net = { version = \"< 1.1\" }\n  }\n}\n";
+        fixture.cx.write("other/more.tf", dynamic + "provider \"net\" {}\n");
+        fixture.cx.write("other/sub/main.tf", old_net);
+        let before = lock_files(&fixture, "other");
+
+        run(&fixture, &format!("{command} -C other")).expect_code(exit_code::NOT_FOUND);
+        assert_eq!(lock_files(&fixture, "other"), before, "{command}");
+
+        run(&fixture, &format!("{command} -C other --var dir=sub")).expect_code(0);
+        let expected = [DNS, NET].map(|address| format!("{TERRAFORM_HOST}/{address} 1.0.0"));
+        assert_eq!(entries(&fixture, "other"), expected, "{command}");
+    }
+}

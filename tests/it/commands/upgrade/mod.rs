@@ -15,7 +15,7 @@ use provender_test_support::fixtures::names::{HOST, LINUX, LOCK_FILE};
 use provender_test_support::fixtures::remote_module::registry_with_remote_module;
 use provender_test_support::fixtures::upgrade::{
     constrained_module_call, describe_rows, locks_version, publish_module_releases, run_upgrade,
-    upgrade_as_announced, with_module,
+    start_module_lock, upgrade_as_announced, with_module,
 };
 use provender_test_support::module::call;
 use provender_test_support::signing::Signer;
@@ -31,6 +31,7 @@ fn only_the_characters_of_versions_change() {
         format!("\u{feff}# é 1.0.0\n{text}").replace('\n', "\r\n")
     };
     fixture.cx.write("main.tf", text("=1.0.0", "~> 1.0.0"));
+    start_module_lock(&fixture, ".");
 
     assert_snapshot!(run_upgrade(&fixture, &["--dry-run"]), @r#"
     code: 0
@@ -206,6 +207,7 @@ fn named_module_is_held_back_by_a_pinned_provider() {
     let fixture = with_module(">= 1.1");
     let text = required_providers([("acme/net", "1.0.0")]) + &constrained_module_call("\"1.0.0\"");
     fixture.cx.write("main.tf", &text);
+    start_module_lock(&fixture, ".");
 
     assert_snapshot!(run_upgrade(&fixture, &["module.far"]), @"
     code: 0
@@ -355,6 +357,7 @@ fn git_tags_are_upgraded_in_calls_and_units() {
     for (path, text) in files("v1.0.0") {
         fixture.cx.write(path, text);
     }
+    start_module_lock(fixture, "unit");
 
     for (arguments, tag) in
         [(&["--recursive"][..], "v1.10.0"), (&["--recursive", "--major", url], "v2.0.0")]

@@ -6,14 +6,15 @@ use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::{
     Fixture, net_with_minor_versions, required_providers, run_line,
 };
-use provender_test_support::fixtures::names::{HOST, LINUX};
+use provender_test_support::fixtures::names::{HOST, LINUX, MODULE_LOCK};
 use provender_test_support::fixtures::remote_module::registry_with_remote_module;
 use provender_test_support::fixtures::upgrade::{
     constrained_module_call, locks_version, publish_module_releases, run_upgrade,
-    upgrade_as_announced, with_module,
+    start_module_lock, upgrade_as_announced, with_module,
 };
 use provender_test_support::module::call;
 use provender_test_support::registry::paths;
+use provender_test_support::repository::git;
 
 #[test]
 fn module_moves_to_its_newest_version_without_an_obstacle() {
@@ -116,6 +117,7 @@ fn file_of_a_root_module_outside_the_run_is_not_edited() {
         fixture.cx.write(&format!("{dir}/main.tf"), text);
         fixture.backend_in(dir);
     }
+    start_module_lock(&fixture, "dev");
 
     for options in [&["-C", "dev"][..], &["--recursive", "--exclude", "prod"]] {
         let result = upgrade_as_announced(&fixture, options);
@@ -130,6 +132,7 @@ fn file_of_a_root_module_outside_the_run_is_not_edited() {
     assert_eq!(fixture.cx.read("shared/main.tf"), constrained_module_call("\"1.0.0\""));
 
     fixture.cx.write("prod/.terraform.lock.hcl", "");
+    start_module_lock(&fixture, "prod");
     upgrade_as_announced(&fixture, &["--recursive"]);
     assert_eq!(fixture.cx.read("shared/main.tf"), constrained_module_call("\"1.1.0\""));
 }
@@ -269,4 +272,39 @@ fn one_cause_in_several_files_is_one_warning() {
 
         assert_eq!([count_causes(""), count_causes(" -v")], [1, 3], "{command}");
     }
+}
+
+#[test]
+fn file_that_git_ignores_or_that_a_program_manages_is_not_edited() {
+    for (gitignore, header, is_edited) in [
+        ("main.tf", "", false),
+        ("/app/", "", false),
+        ("", "# This file is managed by Terraform.\n", false),
+        ("*.tf\n!main.tf", "# This file is managed by the platform team.\n", true),
+    ] {
+        let fixture = with_module("");
+        let text = header.to_owned() + &required_providers([("acme/net", "1.0.0")]);
+        fixture.cx.write("app/main.tf", &text);
+        fixture.cx.write(".gitignore", gitignore);
+        git(&fixture.cx.work_dir(), &["init", "--quiet"]);
+
+        let outcome = run_upgrade(&fixture, &["-C", "app"]).expect_code(0);
+
+        assert_eq!(fixture.cx.read("app/main.tf") != text, is_edited, "{gitignore} {header}");
+        assert_eq!(locks_version(&fixture, "app", "1.0.0"), !is_edited, "{outcome}");
+        assert_eq!(outcome.stderr.contains("cannot edit"), !is_edited, "{outcome}");
+    }
+}
+
+#[test]
+fn root_module_without_a_module_lock_gets_none() {
+    let fixture = with_module("");
+    fixture.cx.write("main.tf", constrained_module_call("\"1.0.0\""));
+    fixture.install([]).expect_code(0);
+
+    fixture.cx.write("main.tf", constrained_module_call("\"< 2.0\""));
+    let outcome = run_upgrade(&fixture, &[]).expect_code(0);
+
+    assert!(outcome.stderr.contains("`provender install --upgrade`"), "{outcome}");
+    assert!(!fixture.cx.work_dir().join(MODULE_LOCK).exists(), "{outcome}");
 }
