@@ -170,15 +170,6 @@ impl<'c> CallGraph<'c> {
         called.map(|index| self.nodes[*index].candidate.real.clone()).collect()
     }
 
-    /// The canonical paths of the directories that have a lock file, and are called from outside.
-    pub(super) fn called_dirs_with_lock_file(&self) -> Vec<&'c Path> {
-        let called: BTreeSet<usize> =
-            self.nodes.iter().flat_map(|node| self.called_from_outside(node)).collect();
-
-        let candidates = called.into_iter().map(|index| self.nodes[index].candidate);
-        candidates.filter(|dir| dir.has_lock_file).map(|dir| dir.real.as_path()).collect()
-    }
-
     /// Whether a directory, or one that it calls, requires a provider or a remote module.
     fn needs_packages(&self, index: usize) -> bool {
         let reached = self.reachable(&BTreeSet::from([index]), TestScope::RootsOnly);

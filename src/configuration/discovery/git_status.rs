@@ -9,12 +9,13 @@ use std::path::{Path, PathBuf};
 
 use provender_foundation::fs::{WalkLimits, canonicalize, walk};
 use provender_settings::find_repository_root;
+use provender_settings::terragrunt_names::UNIT_FILES;
 
-use crate::discovery::candidate::CandidateDir;
+use crate::discovery::candidate::{CandidateDir, is_config_file};
 use crate::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
 use crate::terragrunt::stack_lock_dir;
 
-/// For a hidden directory with more entries, asking git is faster than looking for a lock file.
+/// For a hidden directory with more entries, asking git is faster than looking for a root module.
 const MAX_HIDDEN_ENTRIES: usize = 2000;
 
 /// What git says about the files of a work tree. All paths are relative to `work_tree`, which is
@@ -48,7 +49,7 @@ impl<'g> TrackedLockDirs<'g> {
     pub(super) fn has_any_below(&mut self, dir: &Path) -> Option<bool> {
         let mut work_tree = find_repository_root(dir.parent()?, None);
         let is_listed = work_tree.as_ref().is_some_and(|tree| self.listings.contains_key(tree));
-        if !is_listed && !may_have_lock_file(dir) {
+        if !is_listed && !may_have_root_module(dir) {
             return Some(false);
         }
 
@@ -89,7 +90,10 @@ pub(super) fn dirs_with_leftover_locks(
     units: &[&CandidateDir],
 ) -> BTreeSet<PathBuf> {
     let ignored = ignored_lock_files(git, dirs.iter().copied());
-    let is_ignored = |dir: &&&Path| lock_files(dir, dir).all(|file| ignored.contains(&file));
+    let is_ignored = |dir: &&&Path| {
+        let files: Vec<_> = lock_files(dir, dir).collect();
+        !files.is_empty() && files.iter().all(|file| ignored.contains(file))
+    };
     let mut leftovers: BTreeSet<_> =
         dirs.iter().filter(is_ignored).map(|dir| dir.to_path_buf()).collect();
 
@@ -146,13 +150,20 @@ fn lock_files(dir: &Path, prefix: &Path) -> impl Iterator<Item = PathBuf> {
     names.filter(|name| dir.join(name).symlink_metadata().is_ok()).map(|name| prefix.join(name))
 }
 
-/// Whether there is a lock file in or below `dir`, or a quick look cannot rule that out.
-fn may_have_lock_file(dir: &Path) -> bool {
+/// Whether there is a lock file or configuration in or below `dir`, or a quick look cannot rule that
+/// out. Git may track a lock file that has been deleted.
+fn may_have_root_module(dir: &Path) -> bool {
+    let is_sign = |name: &OsStr| {
+        is_lock_file(name)
+            || UNIT_FILES.iter().any(|unit| name == *unit)
+            || is_config_file(&name.to_string_lossy())
+    };
+
     let mut entries = walk(dir, WalkLimits::default());
     for _ in 0..MAX_HIDDEN_ENTRIES {
         match entries.next() {
             None => return false,
-            Some(Ok(entry)) if !is_lock_file(entry.file_name()) => {}
+            Some(Ok(entry)) if !is_sign(entry.file_name()) => {}
             Some(_) => return true,
         }
     }

@@ -7,9 +7,9 @@
 //! units, the components of stacks and directories of snippets are root modules only if they have a
 //! lock file. So are the templates of Terragrunt stacks, which must also be readable in place.
 //!
-//! The result is that of a fresh clone. A hidden directory is a root module if git tracks its lock
-//! file, and is reported if git cannot tell. A lock file that git ignores does not mark a module
-//! that a `module` block in another directory calls.
+//! A hidden directory is a root module if git tracks its lock file, and is reported if git cannot
+//! tell. A lock file that git ignores does not mark a module that a `module` block calls. For a
+//! check, it marks nothing, and neither does a data directory.
 //!
 //! The tree may be untrusted. Attacks and their defences:
 //! - *A link that leads out of the tree or in a cycle*: root modules behind links are ignored, and
@@ -78,7 +78,7 @@ const MAX_DEPTH: usize = 128;
 const MAX_DIRECTORIES: usize = 1 << 20;
 
 /// The hidden directories whose lock files never belong to a root module in them.
-const INTERNAL_DIRS: [&str; 4] = [".git", ".terraform", DOWNLOAD_DIR, STACK_LOCKS_DIR];
+const INTERNAL_DIRS: [&str; 4] = [".git", ".terraform/modules", DOWNLOAD_DIR, STACK_LOCKS_DIR];
 
 /// Where and how to search for root modules.
 #[derive(Debug, Clone)]
@@ -100,6 +100,9 @@ pub struct RootModuleSearch {
     pub project_files: ProjectFiles,
     /// Says which lock files a fresh clone would have.
     pub git: Arc<dyn GitStatus>,
+    /// Whether to find only the root modules of a fresh clone, and none that data directories or
+    /// ignored lock files mark.
+    pub is_like_fresh_clone: bool,
 }
 
 /// The root modules that [`find_root_modules`] has found, and the directories that it has left out.
@@ -128,8 +131,6 @@ pub struct DiscoveredRootModules {
     pub skipped: Vec<SkippedDirectory>,
     /// The Terragrunt stacks whose units are missing or out of date, ordered by path.
     pub ungenerated: Vec<UngeneratedStack>,
-    /// The Terragrunt stacks whose files or templates may have changed since they were generated.
-    pub stale_stacks: Vec<String>,
     /// The exclusion patterns that have matched no directory.
     pub unmatched: Vec<DirPattern>,
     /// The subdirectories that have a project file, except directories behind symlinks.
@@ -258,7 +259,6 @@ struct DiscoveryWalk<'s> {
     /// The directories that a pattern has matched, relative to the searched directory.
     excluded_dirs: Vec<PathBuf>,
     ungenerated: Vec<UngeneratedStack>,
-    stale_stacks: Vec<String>,
     /// For each pattern, whether it has matched a directory.
     matched: Vec<bool>,
     project_dirs: Vec<PathBuf>,
@@ -291,7 +291,6 @@ impl<'s> DiscoveryWalk<'s> {
             used_templates: Vec::new(),
             excluded_dirs: Vec::new(),
             ungenerated: Vec::new(),
-            stale_stacks: Vec::new(),
             matched: vec![false; search.excluded.len()],
             project_dirs: Vec::new(),
             visited_links: Vec::new(),
@@ -391,6 +390,9 @@ impl<'s> DiscoveryWalk<'s> {
         if queued.is_hidden && !self.tracked_locks.contains(&queued.real) {
             return;
         }
+        // The lock file is tracked even if somebody has deleted it, to lock afresh.
+        entries.has_lock_file |= queued.is_hidden && entries.has_config_files;
+
         if entries.has_stack_file && queued.link.is_none() {
             self.stack_dirs.push(queued.relative.clone());
         }
@@ -410,6 +412,12 @@ impl<'s> DiscoveryWalk<'s> {
         if queued.link.is_some() {
             return;
         }
+
+        // Beside a configuration, `.terraform` is its data directory. Elsewhere, it may have one.
+        if entries.has_config_files || entries.marker.is_some() {
+            hidden.retain(|name| name != ".terraform");
+        }
+        hidden.retain(|name| !is_internal(&queued.relative.join(name)));
 
         for name in hidden {
             match self.tracked_locks.has_any_below(&queued.real.join(&name)) {
@@ -435,9 +443,7 @@ impl<'s> DiscoveryWalk<'s> {
 
             if is_lock_file(entry.file_name()) {
                 self.uncertain_hidden_dirs.extend(path.parent().map(display_name));
-            } else if entry.file_type().is_dir()
-                && (is_internal(entry.file_name()) || self.excludes(path))
-            {
+            } else if entry.file_type().is_dir() && (is_internal(path) || self.excludes(path)) {
                 entries.exclude(&entry);
             }
         }
@@ -491,7 +497,8 @@ impl<'s> DiscoveryWalk<'s> {
 
         let calls = calls.unwrap_or_default();
         let data_dir = &self.search.data_dir;
-        let has_data_dir = data_dir.is_relative() && dir.join(data_dir).is_dir();
+        let counts_data_dir = !self.search.is_like_fresh_clone && !entries.has_leftovers;
+        let has_data_dir = counts_data_dir && data_dir.is_relative() && dir.join(data_dir).is_dir();
         let reason = entries.root_reason(&calls, has_data_dir);
         let unit =
             if reason == RootModuleReason::Unit { self.read_unit(&dir, &choice) } else { None };
@@ -551,12 +558,21 @@ impl<'s> DiscoveryWalk<'s> {
         let mut graph = CallGraph::new(&Vec::from_iter(&candidates));
 
         // A linter's `init` leaves a lock file in a module, which the team does not commit.
-        let called = graph.called_dirs_with_lock_file();
+        let called = graph.called_dirs();
+        let may_be_leftover = |dir: &&CandidateDir| {
+            let is_only_marker = dir.reason == RootModuleReason::LockFile;
+            (dir.has_lock_file && called.contains(&dir.real))
+                || (is_only_marker && self.search.is_like_fresh_clone)
+        };
+        let dirs: Vec<_> =
+            candidates.iter().filter(may_be_leftover).map(|dir| &*dir.real).collect();
+
         let units = running_units(&candidates, &graph, &templates);
-        let leftovers = dirs_with_leftover_locks(&*self.search.git, &called, &units);
+        let leftovers = dirs_with_leftover_locks(&*self.search.git, &dirs, &units);
         if !leftovers.is_empty() {
             for (queued, _, entries) in &mut self.to_read {
-                entries.has_lock_file &= !leftovers.contains(&queued.real);
+                entries.has_leftovers = leftovers.contains(&queued.real);
+                entries.has_lock_file &= !entries.has_leftovers;
             }
             candidates = self.read_candidates();
             graph = CallGraph::new(&Vec::from_iter(&candidates));
@@ -604,7 +620,7 @@ impl<'s> DiscoveryWalk<'s> {
         let unmatched =
             patterns.filter(|(_, has_matched)| !has_matched).map(|(pattern, _)| pattern.clone());
         let unmatched = unmatched.collect();
-        let Self { ungenerated, stale_stacks, project_dirs, visited_links, .. } = self;
+        let Self { ungenerated, project_dirs, visited_links, .. } = self;
         DiscoveredRootModules {
             roots,
             indirect,
@@ -615,7 +631,6 @@ impl<'s> DiscoveryWalk<'s> {
             called_dirs,
             skipped,
             ungenerated,
-            stale_stacks,
             unmatched,
             project_dirs,
             links: visited_links,
@@ -672,9 +687,14 @@ fn choose_tools(roots: &mut [DiscoveredRootModule]) {
     let detected = parallel_map(roots, detect);
 
     // Ignore tools that project files have selected, since such a file does not apply to sibling
-    // directories.
-    let mut known =
-        detected.iter().flatten().filter(|tool| tool.chosen_by == ToolChoiceOrigin::Hints);
+    // directories. Ignore hidden root modules, too, which may be retired, as in `.archive`.
+    let is_visible = |root: &DiscoveredRootModule| {
+        root.name == "." || !root.name.split('/').map(OsStr::new).any(is_skipped_as_hidden)
+    };
+    let visible = roots.iter().zip(&detected).filter(|(root, _)| is_visible(root));
+    let mut known = visible
+        .filter_map(|(_, tool)| tool.as_ref())
+        .filter(|tool| tool.chosen_by == ToolChoiceOrigin::Hints);
     let common = known.next().filter(|first| known.all(|other| other.tool == first.tool));
     let cause = "the other root modules".into();
     let common = common.map(|first| ToolChoice { cause, ..first.clone() });
@@ -709,11 +729,13 @@ fn resolve_symlink(link: &Path, relative: PathBuf) -> Result<Option<QueuedDir>, 
 struct DirEntries {
     /// Directories that are neither hidden nor links.
     dirs: Vec<OsString>,
-    /// Hidden directories that are neither links nor among [`INTERNAL_DIRS`].
+    /// Hidden directories that are not links.
     hidden_dirs: Vec<OsString>,
     /// Links to files and directories that are not hidden.
     links: Vec<OsString>,
     has_lock_file: bool,
+    /// Whether an `init` has left lock files that do not count, and so neither does its data directory.
+    has_leftovers: bool,
     has_config_files: bool,
     has_project_file: bool,
     /// Whether the directory has a Terragrunt stack file.
@@ -752,7 +774,7 @@ fn list_dir(dir: &Path) -> Result<DirEntries, DiskError> {
         }
         entries.has_git_file |= name == ".git" && kind.is_file();
         if is_skipped_as_hidden(&name) {
-            if kind.is_dir() && !is_internal(&name) {
+            if kind.is_dir() {
                 entries.hidden_dirs.push(name);
             }
             continue;
@@ -782,8 +804,8 @@ fn is_skipped_as_hidden(name: &OsStr) -> bool {
     is_hidden(name) && name != GENERATED_UNITS_DIR
 }
 
-fn is_internal(name: &OsStr) -> bool {
-    INTERNAL_DIRS.iter().any(|internal| name == *internal)
+fn is_internal(dir: &Path) -> bool {
+    INTERNAL_DIRS.iter().any(|internal| dir.ends_with(internal))
 }
 
 fn is_hidden(name: &OsStr) -> bool {

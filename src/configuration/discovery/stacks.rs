@@ -108,7 +108,6 @@ impl DiscoveryWalk<'_> {
                     dir: found.real,
                 });
             }
-            GenerationStatus::MayBeStale => self.stale_stacks.push(found.name),
             GenerationStatus::Current => {
                 let unused = unused_lock_dirs(&found.real, removed).into_iter();
                 let names = unused.map(|unused| display_name(&relative.join(unused)));

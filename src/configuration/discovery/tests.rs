@@ -38,6 +38,7 @@ impl Tree {
             unit_environment: UnitEnvironment::default(),
             project_files: ProjectFiles::default(),
             git: Arc::new(NoGit),
+            is_like_fresh_clone: false,
         }
     }
 

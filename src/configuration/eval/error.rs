@@ -62,6 +62,9 @@ pub enum EvalError {
     /// a description of the construct.
     #[error("cannot compute {0} exactly as the tool does")]
     Unsupported(&'static str),
+    /// The source of a Terragrunt unit is known, and is not an address. Holds it without secrets.
+    #[error("`{}` is not valid", .0.escape_debug())]
+    InvalidSource(String),
     /// A hook of a Terragrunt unit, which is never run (promise 1).
     #[error("it copies or deletes a configuration file, and `provender` runs no hooks")]
     Hook,
@@ -224,6 +227,7 @@ impl EvalError {
     pub(crate) fn truncate(mut self) -> Self {
         let texts = match &mut self {
             Self::Invalid(text)
+            | Self::InvalidSource(text)
             | Self::MissingAttribute { message: text, .. }
             | Self::NoValue { variable: text, .. }
             | Self::NotConstant { variable: text }
@@ -296,7 +300,7 @@ impl EvalError {
             Self::Restricted(ValueRestriction::UnreadableWorkspace { .. }) => {
                 "delete that file, or select the workspace with `TF_WORKSPACE`".to_owned()
             }
-            Self::Invalid(_) | Self::MissingAttribute { .. } | Self::InvalidDefinition { .. } => {
+            Self::Invalid(_) | Self::InvalidSource(_) | Self::MissingAttribute { .. } | Self::InvalidDefinition { .. } => {
                 "correct the expression or the file that sets the value".to_owned()
             }
             Self::Sensitive { .. }

@@ -448,6 +448,12 @@ impl<'e> Evaluator<'e> {
             Err(problem) if problem.is_invalid() => {
                 return Err(EvalError::Unsupported("a conditional with an invalid result"));
             }
+            // A string stays a string beside any result that the tools accept.
+            Err(problem)
+                if problem != EvalError::TooLarge && matches!(chosen, Value::String(_)) =>
+            {
+                return Ok(chosen);
+            }
             other => other?,
         };
 

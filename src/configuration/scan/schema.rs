@@ -170,8 +170,10 @@ const fn hook(kind: &'static str) -> BlockSchema {
     )
 }
 
-const STACK_MEMBER: BodySchema =
-    deferred(&[], NameFilter::Only(&["source", "path", "no_dot_terragrunt_stack", "enabled"]));
+const STACK_MEMBER: BodySchema = deferred(
+    &[],
+    NameFilter::Only(&["source", "path", "no_dot_terragrunt_stack", "enabled", "values"]),
+);
 
 /// A file of Terragrunt. Arguments outside of blocks are `inputs`, `generate` and a stack's values.
 pub(super) static TERRAGRUNT: BodySchema = BodySchema {

@@ -1,24 +1,18 @@
 //! `generate` blocks: files that Terragrunt writes beside the module's own files.
-//!
-//! Most of them configure a provider with a region or a secret, which is often unknown here but
-//! affects no requirement. Such a part of a template is replaced with a placeholder.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use provender_foundation::address::clean_path;
-use provender_foundation::hcl::{self, Block, Expression, TemplatePart};
 
-use crate::eval::{EvalError, Value, expect_string};
+use crate::eval::{EvalError, Value};
 use crate::lockfile::LOCK_FILE_NAME;
 use crate::scan::Expressions;
+use crate::terragrunt::partial_contents::partial_contents;
 use crate::terragrunt::scope::{Scope, optional_text};
 
 /// The suffixes of the files that can affect requirements. Each may be followed by `.json`.
 const SUFFIXES: [&str; 5] = [".tf", ".tofu", ".tfvars", ".tftest.hcl", ".tofutest.hcl"];
-
-/// Replaces an unknown part of a template. It is valid both in a string and as an expression.
-const PLACEHOLDER: &str = "provender_unknown_";
 
 /// A generated file that the tool reads.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -119,57 +113,4 @@ fn decode(
 pub(super) fn empty_contents(path: &str) -> String {
     let is_json = Path::new(path).extension().is_some_and(|extension| extension == "json");
     if is_json { "{}" } else { "" }.to_owned()
-}
-
-/// The template in `contents` with placeholders, if none of them can affect a requirement.
-fn partial_contents(scope: &Scope<'_>, block: &Expressions) -> Option<Arc<str>> {
-    let limit = &scope.context.limit;
-    let Expression::Template(parts) = block.get("contents")?.parse(limit).ok()? else {
-        return None;
-    };
-
-    let mut text = String::new();
-    for (index, part) in parts.into_iter().enumerate() {
-        // The empty literal makes HCL convert the value to a string, which it does not do for a
-        // lone interpolation.
-        let template = Expression::Template(vec![TemplatePart::Literal("".into()), part]);
-        let starts_line = || text.trim_end_matches([' ', '\t']).ends_with('\n');
-        let part = match scope.evaluate(&template, &[], 0).and_then(|value| expect_string(&value)) {
-            Ok(part) => part.to_string(),
-            Err(EvalError::TooLarge) => return None,
-            // An unknown part at the start of a line stands for whole arguments or blocks.
-            Err(_) if starts_line() => format!("{PLACEHOLDER}{index} = null\n"),
-            Err(_) => format!("{PLACEHOLDER}{index}"),
-        };
-        text.push_str(&part);
-    }
-
-    let harmless: usize = hcl::scan(&text).ok()?.blocks.iter().map(harmless_placeholders).sum();
-    (harmless == placeholders(&text)).then(|| text.into())
-}
-
-/// The number of placeholders in a top-level block that cannot affect a requirement.
-fn harmless_placeholders(block: &Block<'_>) -> usize {
-    let arguments = block.body.attributes.iter();
-    let blocks = block.body.blocks.iter();
-    let texts: Vec<&str> = match block.kind {
-        "provider" | "resource" | "data" | "output" => arguments
-            .filter(|argument| !["alias", "provider", "version"].contains(&argument.name))
-            .flat_map(|argument| [argument.name, argument.expression])
-            .chain(blocks.map(|inner| inner.text))
-            .collect(),
-        "terraform" => arguments
-            .map(|argument| argument.expression)
-            .chain(
-                blocks.filter(|inner| inner.kind != "required_providers").map(|inner| inner.text),
-            )
-            .collect(),
-        _ => Vec::new(),
-    };
-
-    texts.into_iter().map(placeholders).sum()
-}
-
-fn placeholders(text: &str) -> usize {
-    text.matches(PLACEHOLDER).count()
 }

@@ -20,6 +20,7 @@ mod functions;
 mod generate;
 mod hooks;
 mod originals;
+mod partial_contents;
 mod scope;
 mod source;
 mod stack;

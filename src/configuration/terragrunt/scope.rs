@@ -57,6 +57,11 @@ impl<'c> UnitContext<'c> {
             values: RefCell::default(),
         }
     }
+
+    /// The files that the evaluation has included or read so far.
+    pub(super) fn files_read(&self) -> Vec<PathBuf> {
+        self.files.borrow().keys().chain(&*self.snippets.borrow()).cloned().collect()
+    }
 }
 
 /// A file in which expressions are evaluated. The paths of both files are absolute.

@@ -70,12 +70,7 @@ impl UnitSource {
             return Err(EvalError::Invalid(cause.to_string()));
         }
 
-        source.ok_or_else(|| {
-            EvalError::Invalid(format!(
-                "`{}` is not valid",
-                redact_url(text).to_string().escape_debug()
-            ))
-        })
+        source.ok_or_else(|| EvalError::InvalidSource(redact_url(text).to_string()))
     }
 
     /// Parses `[HOST]/NAMESPACE/NAME/SYSTEM[?version=VERSION]`. The version must be exact.

@@ -63,6 +63,8 @@ pub(crate) struct Stack {
     run_dir: PathBuf,
     repository: ReadRoot,
     members: Vec<StackMember>,
+    /// The other files that the members depend on, such as those that provide their `values`.
+    inputs: Vec<PathBuf>,
 }
 
 /// A `unit` or `stack` block.
@@ -113,13 +115,17 @@ impl Stack {
         let read = || {
             let file = TerragruntFile::read(&dir.join(STACK_FILE), &repository).ok()?;
             let context = UnitContext::new(run_dir, &repository, environment);
-            Some(read_members(&Scope::new(&context, file.into()), tool))
+            let scope = Scope::new(&context, file.into());
+
+            let members = read_members(&scope, tool);
+            Some((members, input_files(&scope)))
         };
 
-        let members = with_large_stack(read).ok().flatten().unwrap_or_else(|| {
-            vec![StackMember::unknown(EvalError::invalid("the stack file cannot be read"))]
+        let (members, inputs) = with_large_stack(read).ok().flatten().unwrap_or_else(|| {
+            let reason = EvalError::invalid("the stack file cannot be read");
+            (vec![StackMember::unknown(reason)], Vec::new())
         });
-        Self { dir: dir.to_owned(), run_dir: run_dir.to_owned(), repository, members }
+        Self { dir: dir.to_owned(), run_dir: run_dir.to_owned(), repository, members, inputs }
     }
 
     /// The templates that exist, except those of disabled blocks. Blocks the thread.
@@ -188,7 +194,10 @@ impl Stack {
                 GenerationStatus::Current
             }
         };
-        by_template.min(copy.compare_time(&self.dir.join(STACK_FILE)))
+
+        let stack_file = self.dir.join(STACK_FILE);
+        let files = self.inputs.iter().chain([&stack_file]);
+        files.map(|file| copy.compare_time(file)).fold(by_template, Ord::min)
     }
 }
 
@@ -228,6 +237,21 @@ fn read_members(scope: &Scope<'_>, tool: Tool) -> Vec<StackMember> {
     }
 
     members
+}
+
+/// The files that a stack file has read for its members, and those that it reads for their `values`.
+/// The autoinclude file is left out, because it is generated together with the units.
+fn input_files(scope: &Scope<'_>) -> Vec<PathBuf> {
+    for (name, block) in scope.file.members.iter().filter(|(_, block)| block.contains_key("values"))
+    {
+        if let Err(reason) = scope.block(name, block, &["values"], 0) {
+            tracing::debug!("cannot compute the values of `{name}`: {reason}");
+        }
+    }
+
+    let mut files = scope.context.files_read();
+    files.retain(|file| !file.ends_with(STACK_AUTOINCLUDE_FILE));
+    files
 }
 
 /// The blocks of one file. An unknown member stands for those of a file that cannot be read.

@@ -340,6 +340,14 @@ fn template_is_usable_if_unknown_parts_affect_no_requirement() {
         ("module \"m\" {\n source = \"${X}\"\n}", false),
         ("provider \"aws\" {}\n${X}", false),
         ("%{ if X }provider \"aws\" {}%{ endif }", false),
+        ("%{ if true }provider \"aws\" { a = ${X} }%{ endif }", true),
+        ("%{ if X }provider \"aws\" { a = 1 }%{ else }provider \"aws\" {}%{ endif }", true),
+        ("%{ if X }provider \"aws\" {}%{ else }provider \"google\" {}%{ endif }", false),
+        ("%{ if X }provider \"a\" { version = 1 }%{ else }provider \"a\" {}%{ endif }", false),
+        ("%{ if X }%{ if X }%{ else }provider \"aws\" {}%{ endif }%{ endif }", false),
+        ("provider \"aws\" {}\n%{ if X }provider \"aws\" { alias = \"b\" }%{ endif }", true),
+        ("${false ? \"module \\\"m\\\" { source = ${X} }\" : \"\"}\n", true),
+        ("${true ? \"module \\\"m\\\" { source = ${X} }\" : \"\"}\n", false),
     ] {
         let block = generate("g", "path = \"g.tf\"", &template.replace('X', "get_env(\"SECRET\")"));
         let unit = Repository::new(&[(UNIT, &block)]).unit();

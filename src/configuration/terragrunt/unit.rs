@@ -317,6 +317,11 @@ impl UnresolvedUnitPart {
         )
     }
 
+    /// Whether the part is a source that can be computed, but that Terragrunt cannot download.
+    pub fn is_invalid_source(&self) -> bool {
+        matches!(self.reason, EvalError::InvalidSource(_))
+    }
+
     pub(crate) fn block(kind: &str, label: &str, reason: EvalError) -> Self {
         let part = match label {
             "" => format!("`{kind}`"),

@@ -54,9 +54,6 @@ pub struct LockReport {
     /// Whether the differences are also reported as errors.
     #[serde(skip)]
     pub is_check: bool,
-    /// Whether a Terragrunt stack may have changed since its units were generated.
-    #[serde(skip)]
-    pub may_be_stale: bool,
 }
 
 /// How a lock file, or another file that `install` writes, would change.
@@ -69,7 +66,7 @@ pub struct OutdatedFile {
 }
 
 impl LockReport {
-    fn new(roots: RunSummary, options: &LockOptions, may_be_stale: bool) -> Self {
+    fn new(roots: RunSummary, options: &LockOptions) -> Self {
         let mut differences = Vec::new();
         for root in &roots.roots {
             differences.extend(root.summary.differences.iter().map(|difference| OutdatedFile {
@@ -78,13 +75,7 @@ impl LockReport {
             }));
         }
 
-        Self {
-            roots,
-            differences,
-            write_mode: options.write_mode,
-            is_check: options.is_check,
-            may_be_stale,
-        }
+        Self { roots, differences, write_mode: options.write_mode, is_check: options.is_check }
     }
 
     /// Whether a preview has found nothing to change.
@@ -183,7 +174,7 @@ pub async fn lock(
         markers.remove();
     }
 
-    Ok(LockReport::new(roots, &request.options, found.may_be_stale))
+    Ok(LockReport::new(roots, &request.options))
 }
 
 /// Marks the remaining "outdated lock" errors as downgrades. `lock` has updated all other outdated

@@ -10,9 +10,10 @@ use provender_foundation::fs::{normalize_path, real_path, to_slash_string};
 use provender_packages::context::RunContext;
 use provender_settings::PROJECT_FILE_NAME;
 
-use crate::roots::search::discover_root_modules;
+use crate::discover_root_modules;
 use crate::roots::selection::{
-    discover_directories, finish_search, note_libraries, note_possible_roots,
+    SearchMode, discover_directories, finish_search, hidden_dirs_error, note_libraries,
+    note_possible_roots,
 };
 
 /// The result of [`find_readable_roots`].
@@ -21,7 +22,7 @@ pub struct FoundRoots {
     pub roots: Vec<DiscoveredRootModule>,
     /// The directories below `--chdir` that have a project file.
     pub project_dirs: Vec<PathBuf>,
-    /// The error for unreadable directories, which may hold further root modules.
+    /// The error for unreadable or hidden directories, which may hold further root modules.
     pub unreadable: Option<Diagnostic>,
     /// The error for a caller that needs a root module, if there is none.
     pub not_found: Option<Diagnostic>,
@@ -45,17 +46,18 @@ pub async fn find_readable_roots(
     symlinks: SymlinkMode,
     is_covered: impl Fn(&Path) -> bool,
 ) -> Result<FoundRoots, Diagnostic> {
-    let mut discovered = allow_empty(discover_directories(context).await)?;
+    let mut discovered = allow_empty(discover_directories(context, SearchMode::Strict).await)?;
     if symlinks == SymlinkMode::Follow {
         follow_links(context, &mut discovered).await?;
     }
 
-    let unreadable = discovered.take_unreadable();
-    finish_search(context, &discovered)?;
-
     let dir = |name: &String| normalize_path(&context.dir.join(name));
     discovered.uncertain_libraries.retain(|name| !is_covered(&dir(name)));
     discovered.uncertain_hidden_dirs.retain(|name| !is_covered(&dir(name)));
+
+    let unreadable =
+        discovered.take_unreadable().or_else(|| hidden_dirs_error(context, &discovered));
+    finish_search(context, &discovered)?;
     note_libraries(context, &discovered);
     note_possible_roots(context, &discovered);
 
@@ -123,7 +125,6 @@ async fn follow_links(
         all.uncertain_hidden_dirs.extend(found.uncertain_hidden_dirs.iter().map(full_name));
         all.skipped.extend(found.skipped);
         all.ungenerated.extend(found.ungenerated);
-        all.stale_stacks.extend(found.stale_stacks.iter().map(full_name));
         all.project_dirs.extend(found.project_dirs);
         all.project_dirs.extend(target.join(PROJECT_FILE_NAME).exists().then_some(target));
     }

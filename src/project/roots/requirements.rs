@@ -25,7 +25,7 @@ use provender_packages::module::{ModulesDir, start_walk};
 use provender_packages::report::WarningMode;
 
 use crate::roots::lock_file::read_locks_leniently;
-use crate::roots::units::unreadable_unit_error;
+use crate::roots::units::{invalid_source_error, unreadable_unit_error};
 use crate::roots::unresolved::{UnknownSource, UnresolvedConfig};
 use crate::tool_change::with_previous_versions;
 
@@ -178,6 +178,10 @@ impl ConfigRequirements {
     }
 
     fn reject_unreadable_unit(&self, root: &RootModule) -> Result<(), Diagnostic> {
+        if let Some(error) = invalid_source_error(&self.unresolved.unit_parts) {
+            return Err(error);
+        }
+
         // A source that is known but not available has its own error.
         let is_unreadable = self.unresolved.is_everything && self.unresolved.calls.is_empty();
         if is_unreadable && !root.lock_files.any_exists() {

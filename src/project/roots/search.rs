@@ -21,7 +21,12 @@ pub(crate) async fn discover_root_modules(
     search_dir: &Path,
     excluded: &[DirPattern],
 ) -> Result<DiscoveredRootModules, RootModuleSearchError> {
-    let search = new_search(context, search_dir, excluded);
+    run_search(new_search(context, search_dir, excluded)).await
+}
+
+pub(super) async fn run_search(
+    search: RootModuleSearch,
+) -> Result<DiscoveredRootModules, RootModuleSearchError> {
     run_blocking(move || find_root_modules(&search)).await
 }
 
@@ -39,6 +44,7 @@ pub(super) fn new_search(
         unit_environment: context.settings.unit_environment.clone(),
         project_files: context.settings.project_files.clone(),
         git: Arc::new(BlockingGit { git: context.local_git(), runtime: Handle::current() }),
+        is_like_fresh_clone: false,
     }
 }
 

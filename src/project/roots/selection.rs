@@ -5,8 +5,8 @@ use std::path::{MAIN_SEPARATOR, Path, PathBuf};
 
 use provender_configuration::{
     DirectoryRole, DiscoveredRootModule, DiscoveredRootModules, GENERATED_UNITS_DIR,
-    GenerationStatus, RootModuleSearchError, ToolChoice, generating_stacks, stack_generation,
-    stale_stacks_error,
+    GenerationStatus, RootModuleSearch, RootModuleSearchError, ToolChoice, generating_stacks,
+    stack_generation, stale_stacks_error,
 };
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint, UserDisplay, hint, shell};
 use provender_foundation::fs::{self, ConfinedPath};
@@ -16,22 +16,14 @@ use provender_packages::provider::ProviderDownloader;
 use provender_packages::report::{Reporter, pluralize};
 
 use crate::NamedRoot;
+use crate::roots::search::{new_search, run_search};
 use crate::roots::sources::SourcePool;
-use crate::{ConfiguredRoot, discover_root_modules, locate_lock_files, warn_about_unknown_parts};
+use crate::{ConfiguredRoot, locate_lock_files, warn_about_unknown_parts};
 
 /// At least one root module, with the clients that serve each.
 pub(crate) struct SelectedRoots {
     roots: Vec<DiscoveredRootModule>,
     sources: SourcePool,
-    /// Whether a Terragrunt stack may have changed since it generated some of the root modules.
-    pub(crate) may_be_stale: bool,
-}
-
-/// The result of [`select`].
-#[derive(Default)]
-struct RootModuleSelection {
-    roots: Vec<DiscoveredRootModule>,
-    may_be_stale: bool,
 }
 
 impl SelectedRoots {
@@ -41,11 +33,11 @@ impl SelectedRoots {
         mode: SearchMode,
         fetch_rules: FetchRules<'_>,
     ) -> Result<Self, Diagnostic> {
-        let RootModuleSelection { roots, may_be_stale } = select(context, mode).await?;
+        let roots = select_root_modules(context, mode).await?;
 
         let dirs = roots.iter().map(|root| (root.dir.as_path(), root.tool.tool));
         let sources = SourcePool::new(context, dirs, fetch_rules)?;
-        Ok(Self { roots, sources, may_be_stale })
+        Ok(Self { roots, sources })
     }
 
     /// Marks directories that are only assumed to be root modules, by creating their data
@@ -134,7 +126,9 @@ pub fn directory_hint(dir: &str, is_recursive: bool) -> Hint {
 /// How the search for root modules treats a directory that it cannot read, and a stale stack.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum SearchMode {
-    /// Unreadable directories and stale stacks are errors. For commands that check.
+    /// Like `Strict`, and finds the root modules of a fresh clone. For checks of what is committed.
+    Check,
+    /// Unreadable directories and stale stacks are errors. For commands that claim to cover all.
     Strict,
     /// Only a stale stack is an error. For commands that choose versions.
     Current,
@@ -144,7 +138,7 @@ pub(crate) enum SearchMode {
 
 impl SearchMode {
     pub(crate) fn strict_if(is_strict: bool) -> Self {
-        if is_strict { Self::Strict } else { Self::Current }
+        if is_strict { Self::Check } else { Self::Current }
     }
 }
 
@@ -153,33 +147,25 @@ pub(crate) async fn select_root_modules(
     context: &RunContext<'_>,
     mode: SearchMode,
 ) -> Result<Vec<DiscoveredRootModule>, Diagnostic> {
-    Ok(select(context, mode).await?.roots)
-}
-
-async fn select(
-    context: &RunContext<'_>,
-    mode: SearchMode,
-) -> Result<RootModuleSelection, Diagnostic> {
     if !context.settings.has_many_roots() {
-        let may_be_stale = check_generating_stacks(context, &[PathBuf::from(".")], mode)?;
+        check_generating_stacks(context, &[PathBuf::from(".")], mode)?;
         let root = DiscoveredRootModule {
             name: String::new(),
             dir: context.dir.clone(),
             tool: context.tool_choice(),
             is_assumed: false,
         };
-        return Ok(RootModuleSelection { roots: vec![root], may_be_stale });
+        return Ok(vec![root]);
     }
 
     let named = &context.settings.roots;
-    let mut found = RootModuleSelection::default();
+    let mut found = Vec::new();
     if context.settings.is_recursive || named.is_empty() {
         found = search_root_modules(context, mode).await?;
     }
 
-    found.may_be_stale |= check_generating_stacks(context, named, mode)?;
-    found.roots = merge_root_dirs(context, found.roots, named)?;
-    Ok(found)
+    check_generating_stacks(context, named, mode)?;
+    merge_root_dirs(context, found, named)
 }
 
 /// Adds the root modules in `dirs`, which are relative to `--chdir`, unless they are among `roots`.
@@ -216,32 +202,29 @@ fn merge_root_dirs(
     Ok(roots)
 }
 
-/// Reports the changed stacks that have generated any of `dirs`, as a search would. Returns whether
-/// it has warned.
+/// Reports the changed stacks that have generated any of `dirs`, as a search would.
 pub(crate) fn check_generating_stacks(
     context: &RunContext<'_>,
     dirs: &[PathBuf],
     mode: SearchMode,
-) -> Result<bool, Diagnostic> {
+) -> Result<(), Diagnostic> {
     let real: Vec<_> =
         dirs.iter().flat_map(|dir| fs::canonicalize(context.resolve_path(dir))).collect();
     let stacks: BTreeSet<_> = real.iter().flat_map(|dir| generating_stacks(dir)).collect();
 
     let mut stale = Vec::new();
-    let mut has_warned = false;
     for stack in stacks {
         let repository = context.root_module(stack.to_owned(), context.tool_choice()).repository;
         match stack_generation(stack, repository, &context.settings.unit_environment) {
             GenerationStatus::Current => {}
             GenerationStatus::Stale if mode != SearchMode::Lenient => stale.push(stack),
-            GenerationStatus::Missing | GenerationStatus::Stale | GenerationStatus::MayBeStale => {
+            GenerationStatus::Missing | GenerationStatus::Stale => {
                 warn_about_changed_stack(&stack.user_display().to_string());
-                has_warned = true;
             }
         }
     }
 
-    stale_stacks_error(&stale).map_or(Ok(has_warned), Err)
+    stale_stacks_error(&stale).map_or(Ok(()), Err)
 }
 
 fn warn_about_changed_stack(name: &str) {
@@ -276,22 +259,23 @@ fn named_root_module(
 async fn search_root_modules(
     context: &RunContext<'_>,
     mode: SearchMode,
-) -> Result<RootModuleSelection, RootModuleSearchError> {
-    let mut discovered = discover_directories(context).await?;
-    if mode == SearchMode::Strict {
-        discovered = discovered.require_complete()?;
-        note_possible_roots(context, &discovered);
-    } else if mode == SearchMode::Current {
-        discovered = discovered.require_current()?;
+) -> Result<Vec<DiscoveredRootModule>, RootModuleSearchError> {
+    let mut discovered = discover_directories(context, mode).await?;
+    match mode {
+        SearchMode::Check | SearchMode::Strict => {
+            discovered = discovered.require_complete()?;
+            if let Some(error) = hidden_dirs_error(context, &discovered) {
+                return Err(error.into());
+            }
+            note_possible_roots(context, &discovered);
+        }
+        SearchMode::Current => discovered = discovered.require_current()?,
+        SearchMode::Lenient => {}
     }
 
     finish_search(context, &discovered)?;
     note_libraries(context, &discovered);
-
-    Ok(RootModuleSelection {
-        roots: discovered.roots,
-        may_be_stale: !discovered.stale_stacks.is_empty(),
-    })
+    Ok(discovered.roots)
 }
 
 /// Names a skipped directory with `-v`, because a new root module without a backend looks like a
@@ -335,14 +319,27 @@ pub(super) fn note_possible_roots(context: &RunContext<'_>, discovered: &Discove
             names.join(", ")
         ));
     }
+}
 
-    let names = quote(&discovered.uncertain_hidden_dirs);
-    if !names.is_empty() {
-        context.note(&format!(
-            "note: skipped {}, because a hidden directory counts only if git tracks its lock file, and git cannot tell here; pass `--root DIR` for a root module, or else `--exclude DIR`",
-            names.join(", ")
-        ));
-    }
+/// The error for hidden directories that have a lock file, if git cannot tell whether it tracks them.
+pub(super) fn hidden_dirs_error(
+    context: &RunContext<'_>,
+    discovered: &DiscoveredRootModules,
+) -> Option<Diagnostic> {
+    let mut names = discovered.uncertain_hidden_dirs.clone();
+    names.retain(|name| !is_named_root(context, name));
+    let first = names.first()?;
+
+    let message = format!(
+        "skipped `{}`, because a hidden directory counts only if git tracks its lock file, and git cannot tell here",
+        names.join("`, `")
+    );
+    let [root, exclude] = ["--root", "--exclude"].map(|option| shell::option(option, first));
+    Some(
+        ErrorKind::Local
+            .error(message)
+            .hint(format!("add {root} for a root module, or else {exclude}")),
+    )
 }
 
 /// Whether `--root` selects the directory that the search calls `name`.
@@ -356,7 +353,7 @@ fn is_named_root(context: &RunContext<'_>, name: &str) -> bool {
 pub(crate) async fn list_directories(
     context: &RunContext<'_>,
 ) -> Result<DiscoveredRootModules, RootModuleSearchError> {
-    let discovered = match discover_directories(context).await {
+    let discovered = match discover_directories(context, SearchMode::Lenient).await {
         Err(RootModuleSearchError::NotGenerated { rest, .. }) => *rest,
         result => result?,
     };
@@ -367,9 +364,13 @@ pub(crate) async fn list_directories(
 
 pub(super) async fn discover_directories(
     context: &RunContext<'_>,
+    mode: SearchMode,
 ) -> Result<DiscoveredRootModules, RootModuleSearchError> {
-    let discovered =
-        discover_root_modules(context, &context.dir, &context.settings.excluded).await?;
+    let search = RootModuleSearch {
+        is_like_fresh_clone: mode == SearchMode::Check,
+        ..new_search(context, &context.dir, &context.settings.excluded)
+    };
+    let discovered = run_search(search).await?;
 
     // Report only unmatched `--exclude` options. A pattern of the project file may be meant for
     // another directory.
@@ -398,9 +399,8 @@ pub(super) fn finish_search(
         tracing::warn!("{warning}");
     }
 
-    let stale = discovered.ungenerated.iter().filter(|stack| stack.is_stale);
-    for name in stale.map(|stack| &stack.name).chain(&discovered.stale_stacks) {
-        warn_about_changed_stack(name);
+    for stack in discovered.ungenerated.iter().filter(|stack| stack.is_stale) {
+        warn_about_changed_stack(&stack.name);
     }
     check_nested_project_files(context, &discovered.roots)?;
 

@@ -16,6 +16,14 @@ use crate::roots::requirements::ConfigRequirements;
 /// The hint for a unit without a lock file, if `--allow-env` would not help.
 const TERRAGRUNT_LOCK_HINT: &str = "let Terragrunt write it: `terragrunt run -- providers lock`";
 
+/// The error for a unit whose source is among its unknown `parts` because it is invalid. Its lock
+/// files are those of another source, and cannot stand in for it.
+pub(super) fn invalid_source_error(parts: &[UnresolvedUnitPart]) -> Option<Diagnostic> {
+    let part = parts.iter().find(|part| part.is_invalid_source())?;
+    let error = ErrorKind::Local.error(format!("cannot use {part}"));
+    Some(error.hint("correct `source` in the unit's `terraform` block"))
+}
+
 /// The error for a unit of which nothing can be read, and that has no lock file.
 pub(super) fn unreadable_unit_error(parts: &[UnresolvedUnitPart]) -> Diagnostic {
     let reason = parts.first().map(|part| format!("; cannot compute {part}")).unwrap_or_default();
@@ -122,7 +130,8 @@ pub fn warn_about_unknown_parts<'r>(roots: impl IntoIterator<Item = &'r RootModu
     for root in roots {
         // The command itself reports a unit that cannot be read.
         let Ok(Some(unit)) = root.read_unit() else { continue };
-        if unit.source == UnitSource::Unknown && !root.lock_files.any_exists() {
+        let is_invalid = unit.unknown.iter().any(UnresolvedUnitPart::is_invalid_source);
+        if is_invalid || (unit.source == UnitSource::Unknown && !root.lock_files.any_exists()) {
             continue;
         }
 

@@ -226,7 +226,8 @@ async fn find_hidden_roots(
         NamedRoot { name: Some(name), module: context.root_module(dir, tool) }
     };
 
-    for (name, location) in unit_dirs.iter().map(|dir| locate(dir)) {
+    let hidden_dirs = all.uncertain_hidden_dirs.into_iter().map(PathBuf::from);
+    for (name, location) in unit_dirs.into_iter().chain(hidden_dirs).map(|dir| locate(&dir)) {
         dirs.entry(name).or_insert(location);
     }
     for name in discovered.iter().filter_map(|root| root.name.as_ref()) {

@@ -23,6 +23,7 @@ mod new_versions;
 #[cfg(unix)]
 mod publish;
 mod release_rules;
+mod saved_files;
 mod security;
 #[cfg(unix)]
 mod serve;

@@ -93,9 +93,7 @@ impl Report for LockReport {
     }
 
     fn print_summary(&self, printer: &Printer) {
-        if self.is_up_to_date() && self.may_be_stale {
-            printer.summary("lock files match the units as they were last generated");
-        } else if self.is_up_to_date() {
+        if self.is_up_to_date() {
             printer.summary("lock files are up to date");
         } else if !is_explained_by_errors(&self.roots, self.write_mode) {
             self.roots.print_summary(printer);

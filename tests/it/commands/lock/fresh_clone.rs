@@ -32,8 +32,9 @@ fn found_roots(fixture: &Fixture) -> Vec<String> {
 fn hidden_directory_is_a_root_module_if_git_tracks_its_lock_file() {
     let mut fixture = Fixture::standard();
     init_repository(&mut fixture, "");
-    let tracked = [".github/a/.b", ".github/terraform", "infra/.test"];
-    let internal = ["infra/.terraform/modules/a", "infra/.terragrunt-cache/a"];
+    let tracked = [".github/a/.b", ".github/terraform", ".terraform/prod", "infra/.test"];
+    let internal =
+        [".terraform/modules/a", "infra/.terraform/modules/a", "infra/.terragrunt-cache/a"];
     for dir in ["infra", ".scratch", ".github/untracked"].iter().chain(&tracked).chain(&internal) {
         add_locked_root(&fixture, dir);
     }
@@ -45,7 +46,7 @@ fn hidden_directory_is_a_root_module_if_git_tracks_its_lock_file() {
     }
     assert_eq!(
         found_roots(&fixture),
-        [".github/a/.b", ".github/terraform", "infra", "infra/.test"]
+        [".github/a/.b", ".github/terraform", ".terraform/prod", "infra", "infra/.test"]
     );
 
     let path = format!(".github/terraform/{LOCK_FILE}");
@@ -73,26 +74,88 @@ fn repository_in_a_hidden_directory_counts_only_as_a_submodule() {
 }
 
 #[test]
-fn checks_name_a_hidden_lock_file_if_git_cannot_tell_whether_it_is_tracked() {
+fn checks_fail_for_a_hidden_lock_file_if_git_cannot_tell_whether_it_is_tracked() {
     let mut fixture = Fixture::standard();
     init_repository(&mut fixture, "");
     for dir in ["infra", ".github/terraform", ".github/terraform/.terraform/modules/a"] {
         add_locked_root(&fixture, dir);
     }
     fixture.root_in(".unlocked", [("acme/net", "")]);
-    let check = |more: &str| run_line(&fixture, &format!("lock --check -r{more}")).expect_code(0);
-    assert!(!check("").stderr.contains(".github"));
+    let check = |more: &str| run_line(&fixture, &format!("lock --check -r{more}"));
+    assert!(!check("").expect_code(0).stderr.contains(".github"));
 
     // This is a copy without `.git`.
     fs::remove_dir_all(fixture.cx.work_dir().join(".git")).unwrap();
-    assert_snapshot!(check("").stderr, @"note: skipped `.github/terraform`, because a hidden directory counts only if git tracks its lock file, and git cannot tell here; pass `--root DIR` for a root module, or else `--exclude DIR`");
-    for option in [" --exclude .github", " --exclude terraform", " --root .github/terraform"] {
-        assert!(!check(option).stderr.contains("note:"), "{option}");
+    assert_snapshot!(check("").expect_code(exit_code::LOCAL).stderr, @"
+    error: skipped `.github/terraform`, because a hidden directory counts only if git tracks its lock file, and git cannot tell here
+
+    hint: add `--root .github/terraform` for a root module, or else `--exclude .github/terraform`
+    ");
+    for option in
+        [" --exclude .github/terraform", " --exclude terraform", " --root .github/terraform"]
+    {
+        check(option).expect_code(0);
+    }
+    for line in ["verify --registry -r", "install --locked -r", "mirror -r --to mirror"] {
+        run_line(&fixture, line).expect_failure(exit_code::LOCAL, "skipped `.github/terraform`");
     }
 
     // This is a worktree whose repository is not mounted.
     fixture.cx.write(".git", "gitdir: ../missing/.git/worktrees/a\n");
-    assert!(check("").stderr.contains("note: skipped `.github/terraform`,"));
+    check("").expect_failure(exit_code::LOCAL, "skipped `.github/terraform`,");
+}
+
+#[test]
+fn hidden_root_module_whose_tracked_lock_file_is_deleted_is_locked_again() {
+    let mut fixture = Fixture::standard();
+    init_repository(&mut fixture, "");
+    add_locked_root(&fixture, "prod");
+    add_locked_root(&fixture, ".github/terraform");
+    commit_all(&fixture.cx.work_dir(), "locked");
+    let path = fixture.cx.work_dir().join(".github/terraform").join(LOCK_FILE);
+    fs::remove_file(&path).unwrap();
+
+    run_line(&fixture, "lock --check -r").expect_code(exit_code::DIFFERENCE);
+    run_line(&fixture, "lock -r").expect_code(0);
+    assert!(path.exists());
+}
+
+#[test]
+fn hidden_root_module_does_not_decide_the_tool_of_a_new_one() {
+    let mut fixture = Fixture::standard();
+    init_repository(&mut fixture, "");
+    for (dir, tool) in [(".archive/old", "terraform"), ("live", "tofu")] {
+        fixture.root_in(dir, [("acme/net", "1.0.0")]);
+        run_line(&fixture, &format!("lock -C {dir} --tool {tool}")).expect_code(0);
+    }
+    commit_all(&fixture.cx.work_dir(), "locked");
+    fixture.root_in("new", [("acme/net", "1.0.0")]);
+    fixture.backend_in("new");
+
+    run_line(&fixture, "lock -r").expect_code(0);
+    assert!(fixture.cx.read(&format!("new/{LOCK_FILE}")).contains("tofu init"));
+}
+
+#[test]
+fn leftovers_of_a_linter_do_not_change_the_result_of_a_check() {
+    let mut fixture = Fixture::standard();
+    init_repository(&mut fixture, &format!(".terraform/\n/{LOCK_FILE}\n/modules/*/{LOCK_FILE}\n"));
+    fixture.cx.write("examples/basic/main.tf", call("m", "../.."));
+    for dir in [".", "modules/uncalled"] {
+        fixture.root_in(dir, [("acme/net", "1.0.0")]);
+    }
+    run_line(&fixture, "lock --root examples/basic").expect_code(0);
+    run_line(&fixture, "lock --check -r").expect_code(0);
+
+    // An empty lock file is out of date.
+    for dir in [".", "modules/uncalled"] {
+        fixture.cx.write(&format!("{dir}/{LOCK_FILE}"), "");
+        fixture.cx.write(&format!("{dir}/.terraform/modules/modules.json"), "{}");
+    }
+
+    let outcome = run_line(&fixture, "lock --check -r").expect_code(0);
+    assert!(!outcome.stderr.contains("warning"), "{outcome}");
+    assert_eq!(found_roots(&fixture), ["examples/basic", "modules/uncalled"]);
 }
 
 #[test]

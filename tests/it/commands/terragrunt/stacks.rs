@@ -168,16 +168,17 @@ fn unit_that_was_added_to_a_generated_stack_is_missed() {
 }
 
 #[test]
-fn stack_file_that_is_newer_than_its_units_causes_a_warning() {
+fn stack_file_that_is_newer_than_its_units_is_an_error() {
     let fixture = repository();
     generate(&fixture, "");
     let generated =
         fs::File::open(fixture.cx.work_dir().join("prod/.terragrunt-stack/eu")).unwrap();
     generated.set_modified(SystemTime::UNIX_EPOCH).unwrap();
 
-    let stderr = run_line(&fixture, "lock -r").expect_code(0).stderr;
-
-    assert!(stderr.contains("`prod` has changed since it was generated"), "{stderr}");
+    for line in ["lock -r", "lock --check -r", "install --locked -r", "mirror -r --to mirror"] {
+        run_line(&fixture, line)
+            .expect_failure(exit_code::LOCAL, "`prod` has changed since it was generated");
+    }
 }
 
 #[test]

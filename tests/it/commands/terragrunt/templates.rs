@@ -122,17 +122,17 @@ fn lock_file_of_a_template_is_verified_and_marks_a_readable_unit() {
 }
 
 #[test]
-fn changed_configuration_of_a_template_is_an_error_and_other_changes_warn() {
+fn changed_template_is_an_error() {
     let newer = required_providers([("acme/net", "1.1.0")]);
 
-    for (name, text, code) in [
-        ("main.tf", Some(newer.as_str()), exit_code::TOOL_ERROR),
-        ("terragrunt.hcl", Some(""), exit_code::TOOL_ERROR),
-        ("more.tf", Some(""), exit_code::TOOL_ERROR),
-        ("terragrunt.hcl", Some("terraform { update_source_with_cas = true }"), 0),
-        ("new/more.tf", Some(""), 0),
-        ("files/policy.json", Some("[]"), 0),
-        ("files/policy.json", None, 0),
+    for (name, text) in [
+        ("main.tf", Some(newer.as_str())),
+        ("terragrunt.hcl", Some("")),
+        ("more.tf", Some("")),
+        ("terragrunt.hcl", Some("terraform { update_source_with_cas = true }")),
+        ("new/more.tf", Some("")),
+        ("files/policy.json", Some("[]")),
+        ("files/policy.json", None),
     ] {
         let fixture = repository(&member("unit", "../units/app"));
         write_unit(&fixture, UNIT);
@@ -153,12 +153,38 @@ fn changed_configuration_of_a_template_is_an_error_and_other_changes_warn() {
         }
 
         for line in ["lock -r", "lock --check -r", &format!("lock --check --root {UNIT}")] {
-            let outcome = run_line(&fixture, line).expect_code(code);
+            let outcome = run_line(&fixture, line).expect_code(exit_code::LOCAL);
             assert!(outcome.stderr.contains(STALE), "{name}: {outcome}");
             assert!(!outcome.to_string().contains("up to date"), "{name}: {outcome}");
         }
         assert!(run_line(&fixture, "list -r").expect_code(0).stderr.contains(STALE));
     }
+}
+
+#[test]
+fn edited_file_with_the_values_of_a_stack_is_an_error() {
+    let values = "  values = read_terragrunt_config(\"env.hcl\").locals\n}";
+    let fixture = repository(&member("unit", "../units/app").replace('}', values));
+    write_unit(&fixture, UNIT);
+    let backdate = |path: &str| {
+        let file = fs::File::options().write(true).open(fixture.cx.work_dir().join(path)).unwrap();
+        file.set_modified(SystemTime::UNIX_EPOCH).unwrap();
+    };
+    let manifest = format!("{UNIT}/.terragrunt-stack-manifest");
+    fixture.cx.write(&manifest, "");
+    for path in [&manifest, "live/terragrunt.stack.hcl", "live/env.hcl"] {
+        backdate(path);
+    }
+
+    // The stack does not read this file.
+    fixture.cx.write("live/other.hcl", "");
+    run_line(&fixture, "lock -r").expect_code(0);
+
+    fixture.cx.write("live/env.hcl", "locals { ref = \"v2.0.0\" }");
+    run_line(&fixture, "lock --check -r").expect_failure(exit_code::LOCAL, STALE);
+
+    fixture.cx.write(&manifest, "generated again");
+    run_line(&fixture, "lock --check -r").expect_code(0);
 }
 
 #[test]

@@ -630,3 +630,56 @@ fn unknown_constraints_get_no_warning_if_the_known_ones_allow_nothing_newer() {
         }
     }
 }
+
+#[test]
+fn lock_files_do_not_stand_in_for_an_invalid_source() {
+    let fixture = Fixture::standard();
+    fixture.root_in("app", [("acme/net", "1.0.0")]);
+    write_unit(&fixture, "../app", "");
+    run(&fixture, &["lock"]).expect_code(0);
+
+    for source in ["git::https://example.test:acme/app.git?ref=v2", "tfr:///acme/app?version=1.0.0"]
+    {
+        write_unit(&fixture, source, "");
+        for command in ["lock --check", "lock", "install --locked", "mirror --to ../mirror"] {
+            let arguments: Vec<_> = command.split(' ').collect();
+            run(&fixture, &arguments).expect_failure(exit_code::LOCAL, "is not valid");
+        }
+    }
+
+    write_unit(&fixture, "${run_cmd(\"echo\", \"../app\")}", "");
+    let unknown = run(&fixture, &["lock", "--check"]).expect_code(0);
+    assert!(unknown.stderr.contains("using the lock file"), "{unknown}");
+}
+
+#[test]
+fn harmless_condition_hides_no_constraint() {
+    for condition in [
+        "${false ? \"provider \\\"net\\\" { a = ${get_env(\"A\")} }\" : \"\"}\n",
+        "%{ if get_env(\"A\") }provider \"net\" { a = 1 }%{ else }provider \"net\" {}%{ endif }\n",
+    ] {
+        let fixture = Fixture::standard();
+        fixture.cx.write("app/main.tf", "");
+        let require = |version| {
+            let contents = required_providers([("acme/net", version)]) + condition;
+            write_unit(&fixture, "../app", &generate("setup.tf", "overwrite", &contents));
+        };
+        require("1.0.0");
+        run(&fixture, &["lock"]).expect_code(0);
+
+        require("1.1.0");
+        run(&fixture, &["lock", "--check"]).expect_code(exit_code::DIFFERENCE);
+        run(&fixture, &["lock"]).expect_code(0);
+        assert_eq!(locked(&fixture), ["1.1.0", "1.1.0"], "{condition}");
+    }
+}
+
+#[test]
+fn branch_that_is_not_taken_may_be_unknown() {
+    let fixture = Fixture::standard();
+    fixture.root_in("app", [("acme/net", "1.0.0")]);
+    write_unit(&fixture, "${true ? \"../app\" : run_cmd(\"echo\")}", "");
+
+    run(&fixture, &["lock"]).expect_code(0);
+    assert_eq!(locked(&fixture), ["1.0.0", "1.0.0"]);
+}
