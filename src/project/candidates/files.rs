@@ -14,7 +14,6 @@ use provender_foundation::diagnostic::Location;
 use provender_foundation::fs;
 use provender_foundation::fs::ConfinedPath;
 use provender_foundation::hcl::{ArgumentSpans, MAX_CONFIG_BYTES};
-use provender_foundation::text;
 use provender_foundation::version::VersionTag;
 
 use crate::candidates::generated::has_generated_marker;
