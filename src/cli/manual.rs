@@ -232,6 +232,10 @@ const ENVIRONMENT: &[(&str, &str)] = &[
          arguments are ignored.",
     ),
     (
+        "GIT_ASKPASS, SSH_ASKPASS",
+        "The program with which `git` asks for a login. If a credential helper stores the answer, it asks once for each host.",
+    ),
+    (
         "GIT_LFS_SKIP_SMUDGE",
         "With `1`, a module is added to a mirror, or installed from one, although its git-lfs files are missing.",
     ),
@@ -246,7 +250,7 @@ const ENVIRONMENT: &[(&str, &str)] = &[
     ),
     (
         "TF_REATTACH_PROVIDERS",
-        "The providers that already run, as under a debugger. They are not installed.",
+        "The providers that already run, as under a debugger. They are not installed. For `init`, a shim adds the providers that it has checked.",
     ),
     ("TF_WORKSPACE", "The workspace whose local state is read, instead of the selected one."),
     (
@@ -469,6 +473,7 @@ const CACHE_FILES: &[(&str, &str)] = &[
         "Module packages as downloaded, named by the digest of their files; which package belongs to which \
          source, and to which version of a registry module. All contents are hashed at each use.",
     ),
+    ("v1/tools/", "The version and the platform of each `terraform` and `tofu` that a shim has started."),
 ];
 
 const MIRROR_FILES: &[(&str, &str)] = &[

@@ -1,8 +1,10 @@
 //! A root module on disk: its repository, its data directory and the values of its variables.
 
+use std::ffi::OsStr;
 use std::collections::BTreeMap;
 use std::path::{Component, Path, PathBuf};
 
+use provender_foundation::fs::ResolvedPath;
 use provender_foundation::address::{Platform, Tool};
 use provender_foundation::fs;
 use provender_foundation::fs::{ConfinedPath, ReadRoot, normalize_path};
@@ -347,13 +349,20 @@ fn text_input(text: &str, restriction: Option<ValueRestriction>) -> InputValue {
 }
 
 /// The data directory of the root module in `dir`. A directory that the user configured may be a
-/// symlink, except inside `repository`, where a checkout can contain a symlink of any name.
+/// symlink, except inside `repository`, where a checkout can contain a symlink of any name. There,
+/// only its parents may be symlinks.
 fn resolve_data_dir(
     dir: &Path,
     repository: Option<&Path>,
     environment: &Environment,
 ) -> ConfinedPath {
     let configured = data_dir(environment);
+    if configured != Path::new(DATA_DIR)
+        && repository.is_some_and(|top| has_harmless_links(&dir.join(&configured), top))
+    {
+        return ConfinedPath::from_file(&dir.join(configured));
+    }
+
     let (parents, rest) = split_parent_dirs(&configured);
     if configured.is_relative() && (configured == Path::new(DATA_DIR) || repository.is_some()) {
         let root: PathBuf = dir.components().chain(parents.components()).collect();
@@ -367,6 +376,25 @@ fn resolve_data_dir(
         }
         None => ConfinedPath::new(dir.join(configured)),
     }
+}
+
+/// Whether the parents of `data_dir` have symlinks, and these lead to a directory of the checkout
+/// `top`. They then choose only where in the checkout a directory with the user's name is written
+/// (promise 2).
+fn has_harmless_links(data_dir: &Path, top: &Path) -> bool {
+    let Some((parent, name)) = data_dir.parent().zip(data_dir.file_name()) else { return false };
+    let Ok(resolved) = ResolvedPath::resolve(parent) else { return false };
+
+    // A link in a data directory can change while modules are installed.
+    let is_in_work_tree = |path: &Path| {
+        let is_internal = |part: &OsStr| part.eq_ignore_ascii_case(".git") || part == name;
+        path.strip_prefix(top).is_ok_and(|rest| !rest.iter().any(is_internal))
+    };
+    let mut own_links = resolved.links.iter().filter(|link| link.starts_with(top)).peekable();
+
+    own_links.peek().is_some()
+        && own_links.all(|link| is_in_work_tree(link))
+        && is_in_work_tree(&resolved.target)
 }
 
 /// The data directories that configurations must not read, because they contain packages: a

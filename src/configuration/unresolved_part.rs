@@ -17,8 +17,6 @@ use crate::scan::escape_for_message;
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub struct UnsupportedSyntax {
     subject: String,
-    /// Another spelling that this program understands, escaped for messages.
-    replacement: Option<String>,
     /// Whether the syntax is a stable feature of a known release. The message then does not claim
     /// that this program knows those features.
     is_stable: bool,
@@ -28,10 +26,6 @@ impl fmt::Display for UnsupportedSyntax {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} is not understood", self.subject)?;
 
-        // Warnings show no hints, so the message has the replacement, too.
-        if let Some(replacement) = &self.replacement {
-            write!(f, ", unlike `{replacement}`")?;
-        }
         if !self.is_stable {
             write!(f, "; `provender` knows the stable features of {}", Tool::NEWEST_KNOWN)?;
         }
@@ -42,18 +36,12 @@ impl fmt::Display for UnsupportedSyntax {
 impl UnsupportedSyntax {
     /// `subject` names the syntax, such as "the function `convert`".
     pub fn new(subject: impl Into<String>) -> Self {
-        Self { subject: subject.into(), replacement: None, is_stable: false }
+        Self { subject: subject.into(), is_stable: false }
     }
 
-    /// Describes a module source that only the tool can download: it has an unknown getter, or
-    /// needs the git helper of AWS, which this program does not start. `None` for other sources.
+    /// Describes a module source that only the tool can download: it has an unknown getter. `None`
+    /// for other sources.
     pub(crate) fn from_source(module: &RemoteModule, tool: Tool) -> Option<Self> {
-        if let Some(https) = module.codecommit_over_https() {
-            return Some(Self {
-                replacement: Some(escape_for_message(&https.redacted().to_string())),
-                ..Self::new("the kind of source `git::codecommit`")
-            });
-        }
         if module.has_getter(tool) {
             return None;
         }
@@ -77,10 +65,7 @@ impl UnsupportedSyntax {
 
 impl Classify for UnsupportedSyntax {
     fn classify(&self) -> Classification {
-        ErrorKind::Local.hint(match &self.replacement {
-            Some(replacement) => format!("write it as `{replacement}`"),
-            None => "if your tool accepts it, a newer `provender` may understand it".to_owned(),
-        })
+        ErrorKind::Local.hint("if your tool accepts it, a newer `provender` may understand it")
     }
 }
 

@@ -147,6 +147,8 @@ pub const GIT_LFS_SKIP_SMUDGE: &str = "GIT_LFS_SKIP_SMUDGE";
 
 /// The ssh command that git uses. The key of a module source is added to it.
 pub const GIT_SSH_COMMAND: &str = "GIT_SSH_COMMAND";
+/// The programs with which git asks for a login.
+pub const ASKPASS: [&str; 2] = ["GIT_ASKPASS", "SSH_ASKPASS"];
 
 /// The prefix of variables that set a root module's input variables, e.g. `TF_VAR_region`.
 pub const TF_VAR_PREFIX: &str = "TF_VAR_";

@@ -14,6 +14,9 @@ use crate::address::module::{Getter, split_forced_getter};
 use crate::address::organisation::organisation_segments;
 use crate::address::source_path::SourcePath;
 
+/// The scheme of the git helper of AWS CodeCommit.
+const CODECOMMIT: &str = "codecommit";
+
 /// Another name under which a git host serves the same repositories.
 struct HostAlias {
     /// The alias. A `*` stands for one label, which the main host has at the start of the path.
@@ -69,6 +72,17 @@ impl RepositoryName {
         // A request also goes to the host of `https:/HOST`. But `HOST:PORT/PATH` only seems to have
         // a scheme, and then lacks a host.
         let (getter, address) = split_forced_getter(text);
+
+        // For git, `HOST:22/PATH` has no port. Without a getter, a user means one.
+        let has_port = || getter.is_none() && Url::parse(&format!("https://{address}")).is_ok();
+        let short_form = Self::short_form_url(split_query(address).0);
+        if let Some(url) = short_form
+            && matches!(getter, None | Some("git"))
+            && !has_port()
+        {
+            return Self::parse(&format!("git::{url}"));
+        }
+
         let url = match (Url::parse(address), address.split_once(':')) {
             (Ok(url), _) if url.has_authority() => url,
             (_, Some((_, rest))) if rest.starts_with("//") => return None,
@@ -92,8 +106,11 @@ impl RepositoryName {
     }
 
     /// Parses an address as git reads it: a URL, or `[USER@]HOST:PATH`. `None` for a plain path
-    /// and for a remote helper.
+    /// and for a remote helper other than CodeCommit's.
     pub fn from_git_address(address: &str) -> Option<Self> {
+        let helper_url = codecommit_url(address);
+        let address = helper_url.as_deref().unwrap_or(address);
+
         let url = match address.split_once(':')? {
             (_, rest) if rest.starts_with("//") => address.parse(),
             (_, _) => Self::scp_url(address)?.parse(),
@@ -112,6 +129,12 @@ impl RepositoryName {
         let (host, path) = address.split_once(':')?;
         let is_remote = !host.contains('/') && !path.starts_with(':');
         is_remote.then(|| format!("ssh://{host}/{}", path.trim_start_matches('/')))
+    }
+
+    /// The URL that names the repository of a module source which the tools pass on to git as it is:
+    /// `HOST:PATH` without a user, or an address for the git helper of AWS CodeCommit.
+    pub fn short_form_url(address: &str) -> Option<String> {
+        codecommit_url(address).or_else(|| userless_scp_url(address))
     }
 
     /// Whether the repository is on this machine's disk.
@@ -163,7 +186,13 @@ impl RepositoryName {
         let path = parts.join("/");
         let path = without_git_suffix(&path);
 
-        (!path.contains(char::is_control)).then(|| format!("{host}/{path}"))
+        // Each profile of AWS may lead to another account, which has its own repositories.
+        let profile = match (self.url.scheme(), self.url.username()) {
+            (CODECOMMIT, profile) if !profile.is_empty() => format!("@{profile}"),
+            (_, _) => String::new(),
+        };
+
+        (!path.contains(char::is_control)).then(|| format!("{host}/{path}{profile}"))
     }
 
     /// `HOST[:PORT]/PATH` for people, without a login. `None` for a URL without a host.
@@ -221,6 +250,54 @@ impl CanonicalName {
     fn to_text(&self) -> String {
         self.segments.iter().fold(self.host.clone(), |name, segment| name + "/" + segment)
     }
+}
+
+/// The `ssh://` URL for `HOST:PATH`, which the tools take for a URL with the scheme `HOST`.
+fn userless_scp_url(address: &str) -> Option<String> {
+    let (host, path) = address.split_once(':')?;
+
+    // `NAME://` starts a URL, and `NAME::` names a remote helper. The text before an `@` may be a
+    // password (promise 5).
+    if path.starts_with("//") || path.contains(':') || address.contains('@') {
+        return None;
+    }
+
+    // These are more likely a URL that lacks a slash, or a path on Windows.
+    let is_scheme = ["file", "git", "http", "https", "ssh"].contains(&&*host.to_ascii_lowercase());
+    if is_scheme || host.len() < 2 {
+        return None;
+    }
+
+    // Git decodes a URL, but not `HOST:PATH`.
+    RepositoryName::scp_url(&address.replace('%', "%25"))
+}
+
+/// A URL with the host and path of the https address of `codecommit[::REGION]://[PROFILE@]NAME`.
+///
+/// `None` also for an address with another transport nested in it, since that could run a command
+/// (promise 1).
+fn codecommit_url(address: &str) -> Option<String> {
+    let is_name = |text: &str| {
+        text.starts_with(|c: char| c.is_ascii_alphanumeric())
+            && text.chars().all(|c| c.is_ascii_alphanumeric() || "._-+".contains(c))
+    };
+    let is_region = |text: &str| {
+        text.contains('-') && text.chars().all(|c| c.is_ascii_alphanumeric() || c == '-')
+    };
+
+    let (region, repository) = address.strip_prefix(CODECOMMIT)?.split_once("://")?;
+    let domain = match region.strip_prefix("::") {
+        None if region.is_empty() => "amazonaws.com".to_owned(),
+        Some(region) if is_region(region) => {
+            let suffix = if region.starts_with("cn-") { ".cn" } else { "" };
+            format!("{region}.amazonaws.com{suffix}")
+        }
+        Some(_) | None => return None,
+    };
+
+    let (profile, name) = repository.split_at(repository.find('@').map_or(0, |at| at + 1));
+    let is_valid = is_name(name) && profile.strip_suffix('@').is_none_or(is_name);
+    is_valid.then(|| format!("{CODECOMMIT}://{profile}git-codecommit.{domain}/v1/repos/{name}"))
 }
 
 /// The decoded host in lower case, without a final dot. A path on this machine has the host
@@ -321,6 +398,42 @@ mod tests {
         ] {
             let name = RepositoryName::from_git_address(address).unwrap();
             assert_eq!(name.stored().as_deref(), Some(expected), "{address}");
+        }
+    }
+
+    #[test]
+    fn short_forms_of_git_have_a_url() {
+        let codecommit = "codecommit://dev@git-codecommit.eu-west-1.amazonaws.com/v1/repos/vpc";
+        for (address, expected) in [
+            ("codecommit::eu-west-1://dev@vpc", Some(codecommit)),
+            ("codecommit://vpc", Some("codecommit://git-codecommit.amazonaws.com/v1/repos/vpc")),
+            ("codecommit2://vpc", None),
+            ("codecommit::ext::sh -c x://a", None),
+            ("codecommit::file:///srv/vpc", None),
+            ("codecommit::eu-west-1://ext::sh", None),
+            ("corp:acme/net.git", Some("ssh://corp/acme/net.git")),
+            ("h.test:/srv/a%20b", Some("ssh://h.test/srv/a%2520b")),
+            ("user:secret@h.test/net", None),
+            ("ext::sh", None),
+            ("https:/h.test/net", None),
+            ("ftp://h.test/net", None),
+        ] {
+            assert_eq!(RepositoryName::short_form_url(address).as_deref(), expected, "{address}");
+        }
+    }
+
+    #[test]
+    fn short_forms_name_the_repository_of_their_https_address() {
+        for (short, https) in [
+            ("git::github.com:acme/net.git?ref=v1", "github.com/acme/net"),
+            ("git::h.test:22/net", "h.test/22/net"),
+            (
+                "git::codecommit::eu-west-1://dev@vpc",
+                "git-codecommit.eu-west-1.amazonaws.com/v1/repos/vpc",
+            ),
+        ] {
+            let [first, second] = [short, https].map(|text| RepositoryName::parse(text).unwrap());
+            assert!(first.is_same(&second), "{short}");
         }
     }
 }

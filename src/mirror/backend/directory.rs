@@ -1,5 +1,5 @@
-//! The files of a mirror in a local directory. Symlinks in it are never followed, because they
-//! could let a writer or a client reach files outside the mirror (promises 2, 9).
+//! The files of a mirror in a local directory. Writers and the server follow no symlink in it, which
+//! could let them or a client reach files outside the mirror (promises 2, 9).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Write};
@@ -13,12 +13,13 @@ use futures_util::future::join_all;
 
 use provender_foundation::diagnostic::{Diagnostic, UserDisplay};
 use provender_foundation::fs::{
-    self, ConfinedPath, DirWalk, DiskError, Durability, FileFingerprint, FileLock, TempDir,
+    self, ConfinedPath, DirWalk, DiskError, Durability, FileFingerprint, FileLock, ResolvedPath, TempDir,
     TempFile, WalkLimits,
 };
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::task::run_blocking;
 
+use crate::store::read_only::ReadOnlyMirror;
 use crate::Overwrite;
 use crate::backend::files::{FileBackend, FileStore, ListedFile, Listing};
 use crate::backend::local::stream_opened;
@@ -50,6 +51,8 @@ const FILES_PER_THREAD: usize = 8;
 #[derive(Debug)]
 pub(super) struct DirectoryStore {
     root: ConfinedPath,
+    /// Only set for a [`ReadOnlyMirror`].
+    follows_links: bool,
     /// Lets the tasks of this process queue for the lock file, instead of polling it.
     swap_guard: tokio::sync::Mutex<()>,
     /// The directories from which this process has already removed stale temporary files.
@@ -72,10 +75,20 @@ impl Mirror {
     }
 }
 
+impl ReadOnlyMirror {
+    /// The mirror in `dir` as a source of packages. Like the tools, it follows symlinks, with which
+    /// build systems present files. A package still has to match the digest in its catalog.
+    pub(crate) fn in_directory(dir: impl Into<PathBuf>) -> Self {
+        let store = DirectoryStore { follows_links: true, ..DirectoryStore::new(dir.into()) };
+        Self::new(Arc::new(FileBackend { store }))
+    }
+}
+
 impl DirectoryStore {
     pub(super) fn new(dir: PathBuf) -> Self {
         Self {
             root: ConfinedPath::new(dir).inheriting_access(),
+            follows_links: false,
             swap_guard: tokio::sync::Mutex::default(),
             cleaned: parking_lot::Mutex::default(),
         }
@@ -93,7 +106,17 @@ impl DirectoryStore {
         work: impl FnOnce(&ConfinedPath) -> Result<T, DiskError> + Send + 'static,
     ) -> Result<T, Diagnostic> {
         let path = self.root.join(path);
-        Ok(run_blocking(move || work(&path)).await?)
+        if !self.follows_links {
+            return Ok(run_blocking(move || work(&path)).await?);
+        }
+
+        let follow = move || {
+            let path = path.unchecked();
+            let resolved = ResolvedPath::resolve(path).map_err(DiskError::wrap("follow", path))?;
+            let path = if resolved.links.is_empty() { path } else { &resolved.target };
+            work(&ConfinedPath::from_file(path))
+        };
+        Ok(run_blocking(follow).await?)
     }
 }
 

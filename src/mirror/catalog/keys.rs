@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::hash::Sha256Digest;
 use provender_packages::provider::ReleaseChecksums;
-use provender_protocols::signature::{Signer, SigningKey, verify_detached};
+use provender_protocols::signature::{Signer, SigningKey, has_several_keys, verify_detached};
 
 use crate::Overwrite;
 use crate::catalog::{Catalog, Entry, ProviderRelease};
@@ -103,7 +103,13 @@ impl VerifiedKey {
 
         let (last, others) = sums.signing_keys.split_last()?;
         let key = others.iter().find(has_signed).unwrap_or(last);
-        Some(Self::new(signer.clone(), key.ascii_armor.clone()))
+
+        // A record is known by the digest of its armor, so each key of a shared armor needs a text
+        // of its own. Readers skip what precedes the block.
+        let label = format!("Key {}\n", signer.fingerprint);
+        let needs_label = !key.ascii_armor.starts_with(&label) && has_several_keys(key);
+        let label = if needs_label { label } else { String::new() };
+        Some(Self::new(signer.clone(), label + &key.ascii_armor))
     }
 
     pub(crate) fn signer(&self) -> &Signer {

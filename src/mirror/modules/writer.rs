@@ -288,7 +288,8 @@ impl<'w> MirrorModuleWriter<'w> {
         while let Some(job) = checkout.next_job() {
             let (id, _) = source_id(&job.source)?;
             let mut slot = self.copies.lock(&id).await;
-            let added = writer.store_commit(&job, &mut slot).await?;
+            let added = writer.store_commit(&job, &mut slot).await;
+            let added = added.map_err(|error| job.name_submodule(error))?;
             let Some(((commit, change), copy)) = added.zip(slot.as_ref()) else { return Ok(None) };
 
             if !job.is_submodule() {

@@ -46,7 +46,7 @@ impl ProviderMirrorRun<'_> {
 
         let timeout = self.writer.options.other_platforms_timeout;
         let meta =
-            &Box::pin(with_separate_platforms(self.writer.source, meta.clone(), timeout)).await?;
+            &Box::pin(with_separate_platforms(self.writer.source, meta.clone(), timeout)).await;
         let store = Box::pin(async {
             match self.authenticate_by_digest(job, meta)? {
                 Some(addition) => Ok(finished(addition, Action::Kept)),

@@ -28,15 +28,13 @@ pub(crate) struct SeparatePlatforms {
 
 /// Returns `meta` with the `separate_platforms` of its document. Makes requests only for a
 /// registry's signed document that lists one file, and warns if their failure leaves that open.
-///
-/// Fails if the registry's versions cannot be listed.
 pub(super) async fn with_separate_platforms(
     source: &dyn PackageSource,
     mut meta: PackageMeta,
     timeout: Option<Duration>,
-) -> Result<PackageMeta, SourceError> {
+) -> PackageMeta {
     let SeparatePlatforms { all: platforms, unconfirmed } =
-        separate_platforms(source, &meta, timeout).await?;
+        separate_platforms(source, &meta, timeout).await;
 
     // A lock file may have the hash of any platform whose document the mirror lacks.
     if !unconfirmed.is_empty() {
@@ -53,24 +51,19 @@ pub(super) async fn with_separate_platforms(
     {
         Arc::make_mut(shasums).separate_platforms = platforms;
     }
-    Ok(meta)
+    meta
 }
 
 /// Finds out whether each platform of the release of `meta` has its own SHA256SUMS. A request that
 /// is unanswered after `timeout` counts as failed.
-///
-/// Fails like [`with_separate_platforms`].
 pub(crate) async fn separate_platforms(
     source: &dyn PackageSource,
     meta: &PackageMeta,
     timeout: Option<Duration>,
-) -> Result<SeparatePlatforms, SourceError> {
-    let Some(sums) = meta.shasums() else { return Ok(SeparatePlatforms::default()) };
+) -> SeparatePlatforms {
+    let Some(sums) = meta.shasums() else { return SeparatePlatforms::default() };
     if !meta.is_from_registry() || !sums.may_be_separate() {
-        return Ok(SeparatePlatforms {
-            all: sums.separate_platforms.clone(),
-            unconfirmed: BTreeSet::new(),
-        });
+        return SeparatePlatforms { all: sums.separate_platforms.clone(), unconfirmed: BTreeSet::new() };
     }
 
     let request = |platform| async move {
@@ -78,7 +71,7 @@ pub(crate) async fn separate_platforms(
         let response = source.package_meta(&id).await;
         (id.platform, response)
     };
-    let others = other_platforms(source, &meta.id).await?;
+    let others = other_platforms(source, &meta.id).await;
     let requests: Vec<_> = others.iter().cloned().map(request).collect();
     let deadline = tokio::time::sleep(timeout.unwrap_or(Duration::MAX));
     let mut responses =
@@ -115,19 +108,19 @@ pub(crate) async fn separate_platforms(
     } else if unconfirmed.is_empty() {
         all.clear();
     }
-    Ok(SeparatePlatforms { all, unconfirmed })
+    SeparatePlatforms { all, unconfirmed }
 }
 
 /// The other platforms that the registry lists for the version of `id`, or the common ones if it
-/// lists none.
+/// lists none. A locked version needs no list, so neither does its mirror.
 async fn other_platforms(
     source: &dyn PackageSource,
     id: &PackageId,
-) -> Result<Vec<Platform>, SourceError> {
-    let available = match source.available_versions(&id.addr).await {
-        Err(error) if error.is_not_found() => Arc::default(),
-        available => available?,
-    };
+) -> Vec<Platform> {
+    let available = source.available_versions(&id.addr).await.unwrap_or_else(|error| {
+        tracing::info!("cannot list the platforms of {id}: {error}");
+        Arc::default()
+    });
 
     let listed = available.get(&id.version).map(|entry| entry.platforms.clone());
     let mut platforms = listed.unwrap_or_default();
@@ -136,5 +129,5 @@ async fn other_platforms(
     }
 
     platforms.retain(|platform| *platform != id.platform);
-    Ok(platforms)
+    platforms
 }

@@ -14,6 +14,7 @@ use provender_packages::provider::{
     AcceptedLayouts, FilesystemMirrorSource, HashTrust, OfflineSource, PackageSource,
 };
 
+use crate::store::read_only::ReadOnlyMirror;
 use crate::layout::CATALOGS_DIR;
 use crate::source::{
     ListedArchives, MirrorModules, MirrorReader, MirrorSource, SourceOptions, UncatalogedLookup,
@@ -54,6 +55,13 @@ impl OpenMirrors {
         location: &MirrorLocation,
     ) -> Arc<MirrorReader> {
         let name = location.to_string();
+        if let MirrorLocation::Dir(dir) = location {
+            let checked = Mirror::in_directory(dir);
+            let mirror = ReadOnlyMirror::in_directory(dir);
+            let open = async move { checked.backend().check().await.map(|()| mirror) };
+            return Arc::new(MirrorReader::new(name, open));
+        }
+
         let location = location.clone();
         let mirrors = self.clone();
         let remote = sources.remote.clone();
@@ -98,7 +106,7 @@ impl SourceBuilder<'_> {
     }
 
     fn directory(&self, dir: PathBuf) -> Box<dyn PackageSource> {
-        let mirror = Mirror::in_directory(&dir).into_read_only();
+        let mirror = ReadOnlyMirror::in_directory(&dir);
         let reader = MirrorReader::new(dir.user_display().to_string(), async { Ok(mirror) });
         let options = SourceOptions {
             layouts: AcceptedLayouts::Any,

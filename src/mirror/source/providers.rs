@@ -96,6 +96,9 @@ impl MirrorSource {
         let files = entry.map(|entry| entry.files(&catalog.id)).unwrap_or_default();
         let file = files.into_iter().find(|file| file.platform.as_ref() == Some(&id.platform));
         if let (Some(release), Some(file)) = (entry.and_then(Entry::release), file) {
+            if let Some(unpacked) = self.unpacked_instead(id, &file).await? {
+                return Ok(unpacked);
+            }
             return self.cataloged_meta(id, &catalog, release, file).await;
         }
 
@@ -116,6 +119,28 @@ impl MirrorSource {
         };
         self.trust.check_signer(&id.addr, None).map_err(|error| self.untrusted(id, error))?;
         Ok(meta)
+    }
+
+    /// The directory that has replaced the archive `file`, as in an image that saves the time to
+    /// unpack it. As for the tools, it has no signature, and only a lock file verifies it.
+    async fn unpacked_instead(
+        &self,
+        id: &PackageId,
+        file: &PackageFile,
+    ) -> Result<Option<PackageMeta>, SourceError> {
+        let UncatalogedLookup::Always(directory) = &self.uncataloged else { return Ok(None) };
+        if self.reader.mirror().await?.backend().size(file).await?.is_some() {
+            return Ok(None);
+        }
+
+        match directory.package_meta(id).await {
+            Ok(meta) if matches!(meta.location, PackageLocation::Directory(_)) => {
+                self.trust.check_signer(&id.addr, None).map_err(|error| self.untrusted(id, error))?;
+                Ok(Some(meta))
+            }
+            // Reading the archive gives the better error.
+            Ok(_) | Err(_) => Ok(None),
+        }
     }
 
     async fn cataloged_meta(

@@ -1,4 +1,4 @@
-//! Remembers the versions of `terraform` and `tofu`. Starting one of them to ask takes a third of
+//! Remembers the versions of `terraform` and `tofu`. Starting one of them to ask takes much of
 //! the time of a warm `init`.
 
 use std::path::Path;

@@ -153,6 +153,7 @@ impl RunContext<'_> {
         GitClient {
             http: self.is_online().then(|| sources.http.clone()),
             ssh_command: variable(environment::GIT_SSH_COMMAND).map(str::to_owned),
+            has_askpass: environment::ASKPASS.into_iter().any(|name| variable(name).is_some()),
             secrets: secrets.collect(),
             mirrored_lfs_pointers: match variable(environment::GIT_LFS_SKIP_SMUDGE) {
                 Some("1" | "true") => LfsPointers::Warn,

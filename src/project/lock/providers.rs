@@ -615,21 +615,16 @@ fn check_verdict(
     owners: &HashOwners,
     id: &PackageId,
 ) -> Result<(), Diagnostic> {
-    match (verdict, owners.source_failure()) {
-        (ReleaseVerdict::Locked | ReleaseVerdict::PlatformNotLocked, _) => Ok(()),
-        (_, Some(error)) => {
-            Err(error.clone().context("cannot find out whether it has replaced a locked package"))
-        }
-        (ReleaseVerdict::Replaced(evidence), None) => {
-            Err(replaced_error(id, &evidence.to_string()))
-        }
-        (
-            ReleaseVerdict::PartlyUnpublished
-            | ReleaseVerdict::OutsideChecksums
-            | ReleaseVerdict::Unknown,
-            None,
-        ) => Ok(()),
+    if matches!(verdict, ReleaseVerdict::Locked | ReleaseVerdict::PlatformNotLocked) {
+        return Ok(());
     }
+    if let Some(error) = owners.source_failure() {
+        return Err(error.clone().context("cannot find out whether it has replaced a locked package"));
+    }
+    if let ReleaseVerdict::Replaced(evidence) = verdict {
+        return Err(replaced_error(id, &evidence.to_string()));
+    }
+    Ok(())
 }
 
 /// The error for a package that a mirror may add to the entry only if the user names that mirror

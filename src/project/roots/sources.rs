@@ -74,7 +74,7 @@ impl SourcePool {
 
             // Each root module gets the local packages that a run in its directory would find.
             if dir != context.dir {
-                context.start_dir = dir.to_owned();
+                dir.clone_into(&mut context.start_dir);
             }
             if kind == SourceKind::InstallationMethods
                 && *has_relative_paths.entry(tool).or_insert_with(|| has_relative_mirror(&context))

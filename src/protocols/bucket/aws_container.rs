@@ -9,6 +9,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::path::PathBuf;
 use std::time::SystemTime;
 
+use provender_foundation::json;
 use aws_credential_types::Credentials;
 use aws_credential_types::provider::error::CredentialsError;
 use aws_credential_types::provider::{ProvideCredentials, future};
@@ -106,7 +107,7 @@ async fn is_confidential(url: &Url) -> bool {
     !addresses.is_empty() && addresses.iter().all(is_local)
 }
 
-/// The response of the endpoint.
+/// The response of the endpoint. As for the tools, the case of a field does not matter.
 #[derive(Deserialize)]
 #[serde(rename_all = "PascalCase")]
 struct CredentialsDocument {
@@ -147,7 +148,7 @@ impl ContainerCredentials {
         if !response.is_success() {
             return Err(format!("the endpoint responds with status {}", response.status).into());
         }
-        let Ok(document) = serde_json::from_slice::<CredentialsDocument>(&response.body) else {
+        let Ok(document) = json::from_slice::<CredentialsDocument>(&response.body) else {
             return Err("the response of the endpoint has no valid key".into());
         };
 

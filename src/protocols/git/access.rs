@@ -17,6 +17,7 @@ use provender_foundation::process::is_terminal_shared;
 use provender_foundation::secret::{RedactedUrl, Secret};
 use provender_foundation::task::WaitGuard;
 
+use crate::git::first_login::FirstLogin;
 use crate::git::client::{GitClient, UrlRewrites};
 use crate::git::command::{CommandKind, GitInput};
 use crate::git::error::GitError;
@@ -40,6 +41,7 @@ pub(crate) struct FetchAttempts<'g> {
     remote: GitRemote,
     redirects: usize,
     retries: u32,
+    first_login: Option<FirstLogin>,
 }
 
 impl FetchAttempts<'_> {
@@ -60,6 +62,13 @@ impl FetchAttempts<'_> {
                 Ok(()) => return Ok(()),
                 Err(failure) => error = failure,
             }
+        }
+
+        if self.remote.defers_askpass && error.lacks_login() {
+            let host = self.remote.source.fetch_url().as_ref().and_then(host_and_port);
+            self.first_login = FirstLogin::acquire(host.unwrap_or_default()).await;
+            self.remote.defers_askpass = false;
+            return Ok(());
         }
 
         match self.remote.credentials {
@@ -129,8 +138,20 @@ impl GitClient {
         &self,
         source: &GitSource,
     ) -> Result<FetchAttempts<'_>, GitError> {
-        let remote = self.prepare_remote(source).await?;
-        Ok(FetchAttempts { git: self, remote, redirects: 0, retries: 0 })
+        let mut remote = self.prepare_remote(source).await?;
+        remote.defers_askpass =
+            remote.credentials == GitCredentials::User && self.remembers_asked_logins().await?;
+
+        Ok(FetchAttempts { git: self, remote, redirects: 0, retries: 0, first_login: None })
+    }
+
+    /// Whether git has an askpass program, and a credential helper that may store its answers.
+    async fn remembers_asked_logins(&self) -> Result<bool, GitError> {
+        let config = self.user_config().await?;
+        let is_helper = |key: &str| key.rsplit('.').next() == Some("helper");
+
+        let has_askpass = self.has_askpass || config.value("core.askpass").is_some();
+        Ok(has_askpass && config.keys_with_prefix("credential.").any(is_helper))
     }
 
     /// The HTTP client with the access rules, if the fetched files go into a mirror. `None` if they
@@ -235,6 +256,7 @@ impl GitClient {
             source,
             address: Secret::new(address),
             credentials: GitCredentials::Anonymous,
+            defers_askpass: false,
             config: Secret::new(config),
         })
     }

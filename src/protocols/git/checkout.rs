@@ -89,7 +89,10 @@ impl GitClient {
 
         let mut checkout = GitCheckout::new(source, dest, limits).with_lfs_pointers(pointers);
         while let Some(job) = checkout.next_job() {
-            let (repository, commit) = self.clone_for_job(&job).await?;
+            let (repository, commit) = match self.clone_for_job(&job).await {
+                Err(error) if job.is_submodule() => return Err(job.name_submodule(error).into()),
+                cloned => cloned?,
+            };
             checkout.check_out(&job, &repository, &commit).await?;
             repository.remove().await;
         }

@@ -62,6 +62,8 @@ pub struct GitClient {
     pub home: Option<PathBuf>,
     /// `GIT_SSH_COMMAND`, to which the `sshkey` of a source is added.
     pub ssh_command: Option<String>,
+    /// Whether `GIT_ASKPASS` or `SSH_ASKPASS` names a program.
+    pub has_askpass: bool,
     /// Passwords from `.netrc` and from the proxy variables, to mask in git's messages.
     pub secrets: Vec<Secret>,
     /// The user's git settings, loaded on first use. Clones share them.
@@ -89,6 +91,7 @@ impl Default for GitClient {
             working_dir: std::env::temp_dir(),
             home: None,
             ssh_command: None,
+            has_askpass: false,
             secrets: Vec::new(),
             user_config: Arc::default(),
             listed_refs: ListedRefs::default(),
@@ -237,6 +240,9 @@ impl GitClient {
             environment.push(("GIT_SSH_COMMAND", format!("{ssh} -i '{file}'").into()));
         }
 
+        if remote.defers_askpass {
+            environment.push(("GIT_ASKPASS", OsString::new()));
+        }
         if self.http.is_none() {
             environment.push(("GIT_ALLOW_PROTOCOL", "file".into()));
         }

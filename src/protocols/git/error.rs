@@ -211,6 +211,11 @@ impl GitError {
         matches!(self, Self::Failed { stderr, .. } if PATTERNS.iter().any(|pattern| stderr.contains(pattern)))
     }
 
+    /// Whether a web server has asked for a login, and git has found none.
+    pub(crate) fn lacks_login(&self) -> bool {
+        matches!(self, Self::Failed { stderr, .. } if stderr.contains(PROMPTS_DISABLED))
+    }
+
     /// This error with the `Location` of the redirect that has caused it.
     pub(super) fn with_location(mut self, header: Option<String>) -> Self {
         if let Self::Failed { location, .. } = &mut self {

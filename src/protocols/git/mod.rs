@@ -16,6 +16,7 @@
 //! - `access` decides which credentials and settings git gets, and follows redirects.
 //! - `client` prepares a private workspace, and `command` runs git in it.
 //! - `prompt` tells a prompt from a silent server, and `trace` finds out which login git has sent.
+//! - `first_login` keeps an askpass program from asking once for each repository.
 //! - `upload_pack` serves a private repository to a git client.
 //! - `work_tree` reads the state of a checkout, and `ignore` finds the files that git ignores
 //!   there.
@@ -32,6 +33,7 @@ mod client;
 mod command;
 mod error;
 mod expected_tags;
+mod first_login;
 mod git_dir;
 mod head;
 mod ignore;

@@ -35,6 +35,8 @@ pub(crate) struct GitRemote {
     /// The repository address to pass to git. It can contain a password.
     pub(crate) address: Secret,
     pub(crate) credentials: GitCredentials,
+    /// Whether the user's askpass program is turned off for now; see `first_login`.
+    pub(crate) defers_askpass: bool,
     /// Further settings, in the syntax of a configuration file. They can contain passwords.
     pub(crate) config: Secret,
 }
@@ -54,6 +56,7 @@ impl GitRemote {
             source: source.clone(),
             address,
             credentials: GitCredentials::User,
+            defers_askpass: false,
             config: Secret::new(config),
         }
     }

@@ -133,6 +133,9 @@ impl GitClient {
             match self.remote_refs(attempts.remote()).await {
                 Ok(refs) => return Ok(refs.resolve(source)),
                 Err(error) if error.is_redirect() => attempts.retry(error).await?,
+                Err(error) if error.lacks_login() && attempts.remote().defers_askpass => {
+                    attempts.retry(error).await?;
+                }
                 // The clone that follows retries after other failures.
                 Err(error) => return Err(error),
             }

@@ -2,9 +2,9 @@
 //!
 //! URL and ref come from configurations, registries and servers. Threats and mitigations:
 //! - *A ref or URL that git mistakes for an option*: refs that start with `-` are refused, and URLs
-//!   must start with a scheme.
+//!   must start with a scheme or a host.
 //! - *A transport that runs commands* (`ext::…`, `https::file:///…`): only URLs with the schemes in
-//!   [`SCHEMES`] are accepted.
+//!   [`SCHEMES`] are accepted, and the short forms of `RepositoryName::short_form_url`.
 //! - *A depth that is an option or a command*: only numbers are accepted.
 //! - *An ssh user or host that is a command*, which `ProxyCommand` in the user's settings would
 //!   run: refused.
@@ -16,7 +16,7 @@ use std::net::Ipv6Addr;
 use url::Url;
 
 use provender_foundation::address::{
-    Organisation, RepositoryName, commit_prefix, encode_pairs, query_pairs, unescape,
+    Organisation, RemoteModule, RepositoryName, commit_prefix, encode_pairs, query_pairs, unescape,
 };
 use provender_foundation::hash::CommitId;
 use provender_foundation::secret::{Secret, may_have_secrets};
@@ -48,8 +48,9 @@ pub struct GitSource {
     pub credentials: Option<UrlCredentials>,
     /// The private key for ssh.
     pub ssh_key: Option<Secret>,
-    /// The address to fetch from if it is not `url`: the target of a redirect, or a submodule's
-    /// `USER@HOST:PATH`. Such a path is relative to the home directory, which a URL cannot express.
+    /// The address to fetch from if it is not `url`: the target of a redirect, an address for
+    /// CodeCommit's helper, or `[USER@]HOST:PATH`. Such a path is relative to the home directory,
+    /// which a URL cannot express.
     pub fetch_address: Option<String>,
     /// Who specified the source.
     pub specified_by: SpecifiedBy,
@@ -96,7 +97,18 @@ impl GitSource {
     ///
     /// Fails like [`Self::parse`].
     pub fn from_module(module: &SpecifiedModule) -> Result<Self, GitError> {
-        Ok(Self { specified_by: module.specified_by, ..Self::parse(module.module.url())? })
+        Ok(Self { specified_by: module.specified_by, ..Self::from_remote(&module.module)? })
+    }
+
+    /// Like [`Self::from_module`], for a source that the user has specified.
+    pub fn from_remote(module: &RemoteModule) -> Result<Self, GitError> {
+        let source = Self::parse(module.url())?;
+
+        // `USER:PASSWORD@HOST:PATH` looks like `HOST:PATH` if the password has `//` (promise 5).
+        if source.fetch_address.is_some() && module.subdir().contains('@') {
+            return Err(unsupported_url_error());
+        }
+        Ok(source)
     }
 
     /// Parses the URL of a module source.
@@ -112,7 +124,13 @@ impl GitSource {
             ));
         }
 
-        let (address, credentials) = split_credentials(address)?;
+        let short_form_url = RepositoryName::short_form_url(address);
+        let fetch_address = short_form_url.is_some().then(|| address.to_owned());
+        let (address, credentials) = match short_form_url {
+            Some(url) if !url.starts_with("ssh:") => (url, None),
+            url => split_credentials(url.as_deref().unwrap_or(address))?,
+        };
+
         let mut pairs =
             query_pairs(query).ok_or_else(|| GitError::bad_source("its query cannot be parsed"))?;
         let mut take = |key: &str| {
@@ -152,6 +170,11 @@ impl GitSource {
         let ssh_key = take("sshkey").map(|ssh_key| decode_ssh_key(&ssh_key)).transpose()?;
 
         let rest = encode_pairs(&pairs);
+        // In a short form, this may be the rest of a password.
+        let hides_login = query.contains('@') && query.contains(':');
+        if fetch_address.is_some() && (hides_login || !rest.is_empty()) {
+            return Err(unsupported_url_error());
+        }
         // Over ssh, git sends the rest of the query as a part of the path.
         check_path(&rest, false)?;
         // Git would read the query as a part of the host.
@@ -166,7 +189,7 @@ impl GitSource {
             depth: depth.filter(|depth| *depth > 0),
             credentials,
             ssh_key,
-            fetch_address: None,
+            fetch_address,
             specified_by: SpecifiedBy::User,
         })
     }
@@ -224,7 +247,7 @@ impl GitSource {
         is_public.then(|| self.url_with_user())
     }
 
-    /// The address as it was written, which for a submodule may be `USER@HOST:PATH`. A login that
+    /// The address as it was written, which may be `[USER@]HOST:PATH`. A login that
     /// may be a secret is left out.
     pub fn public_address(&self) -> Option<String> {
         let url = self
@@ -344,13 +367,17 @@ pub fn parse_pinned_commit(name: &str) -> Option<CommitId> {
     name.rsplit("-g").next()?.to_ascii_lowercase().parse().ok()
 }
 
+fn unsupported_url_error() -> GitError {
+    GitError::bad_source("URLs of this kind are not supported")
+}
+
 /// Separates the credentials from a URL.
 fn split_credentials(address: &str) -> Result<(String, Option<UrlCredentials>), GitError> {
     let (scheme, rest) = address
         .split_once("://")
         .map(|(scheme, rest)| (scheme.to_ascii_lowercase(), rest))
         .filter(|(scheme, _)| SCHEMES.contains(&scheme.as_str()))
-        .ok_or_else(|| GitError::bad_source("URLs of this kind are not supported"))?;
+        .ok_or_else(unsupported_url_error)?;
     if address.contains(char::is_control) {
         return Err(GitError::bad_source("its URL contains control characters"));
     }

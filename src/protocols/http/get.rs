@@ -6,7 +6,7 @@ use reqwest::Method;
 use reqwest::header::{ACCEPT, ACCEPT_ENCODING, HeaderMap, HeaderName, HeaderValue};
 use url::Url;
 
-use provender_foundation::secret::{RedactedUrl, Secret, sent_path_tokens};
+use provender_foundation::secret::{RedactedUrl, Secret};
 
 use crate::http::attempt::{
     AttemptError, OutgoingRequest, ResponseStream, send_following_redirects, waiting_for,
@@ -14,7 +14,7 @@ use crate::http::attempt::{
 use crate::http::basic_auth::url_secrets;
 use crate::http::client::{AttemptTimeouts, Client};
 use crate::http::error::HttpError;
-use crate::http::proxy::ProxyUrl;
+use crate::http::refusal_reason::{refusal_reason, sent_secrets};
 use crate::http::request_body::RequestBody;
 use crate::http::response::{Response, header_pairs, header_str};
 use crate::http::retry::attempts::Attempts;
@@ -23,7 +23,7 @@ use crate::http::transport_error::{TransportError, TransportErrorKind};
 
 /// How much of an error response is read. The body is only used in messages, so the rest is not
 /// needed.
-const MAX_ERROR_BODY_SIZE: u64 = 64 << 10;
+pub(crate) const MAX_ERROR_BODY_SIZE: u64 = 64 << 10;
 
 /// What to do if a body exceeds the limit without having announced it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -179,24 +179,23 @@ impl Client {
             let mut response =
                 read_response(stream, request.max_size, request.overflow, timeouts).await?;
 
-            if !response.is_success() {
-                let proxy_login = response.details.proxy.iter().flat_map(ProxyUrl::secrets);
-                for secret in proxy_login.chain(sent_path_tokens(&request.url)) {
-                    response.body = secret.redact_bytes(response.body);
-                }
+            if response.is_success() {
+                let secrets = request.bearer.cloned().into_iter().chain(url_secrets(&request.url));
+                secrets.for_each(|secret| secret.register_if_in(&response.body));
+                return Ok(response);
             }
 
-            let secrets = request.bearer.cloned().into_iter().chain(url_secrets(&request.url));
+            // Further headers may have secrets that only the caller knows.
+            let secrets = sent_secrets(&response, &request.url, request.bearer);
+            if request.headers.is_empty() {
+                response.details.reason = refusal_reason(&response, &secrets);
+            }
+
+            // The body of an error is only used in messages, so masking a secret in it breaks
+            // nothing.
             for secret in secrets {
-                if response.is_success() {
-                    secret.register_if_in(&response.body);
-                } else {
-                    // The body of an error is only used in messages, so masking the secret in it
-                    // breaks nothing.
-                    response.body = secret.redact_bytes(response.body);
-                }
+                response.body = secret.redact_bytes(response.body);
             }
-
             Ok(response)
         };
 
@@ -308,7 +307,7 @@ async fn read_body(
 
 /// Whether the body ends when the connection does, because nothing else marks its end (RFC 9112,
 /// 6.3). Some servers close such connections without a TLS closure alert.
-fn ends_with_connection(response: &reqwest::Response) -> bool {
+pub(crate) fn ends_with_connection(response: &reqwest::Response) -> bool {
     response.version() <= reqwest::Version::HTTP_11
         && response.content_length().is_none()
         && !response.headers().contains_key("transfer-encoding")

@@ -47,6 +47,7 @@ mod origin;
 mod post;
 mod private_network;
 mod proxy;
+mod refusal_reason;
 mod request_body;
 mod response;
 mod response_details;

@@ -37,6 +37,8 @@ pub struct ResponseDetails {
     pub(crate) sent: SentAuthentication,
     /// The name of the `.netrc` file for hints; `None` if its logins would not be sent to this URL.
     pub(crate) netrc: Option<String>,
+    /// The reason in the body of a response with status 403. It is safe to print.
+    pub(crate) reason: Option<String>,
 }
 
 /// The credentials that a request had for the server.
@@ -95,7 +97,7 @@ impl ResponseDetails {
     /// The hints for an error response about a package, with the most likely cause first.
     pub fn hints(&self, resource: RequestedResource) -> Vec<Hint> {
         let mut hints = self.host_hints(resource);
-        if self.status == 403 {
+        if self.status == 403 && self.reason.is_none() {
             hints.push("the server may also block this package; ask its operator".into());
         }
         hints
@@ -106,7 +108,10 @@ impl ResponseDetails {
         let host = &self.host;
 
         let hint = match (self.status, resource) {
-            (401 | 403, resource) => return self.refusal_hints(resource),
+            (401 | 403, resource) => {
+                let reason = self.reason.iter().map(|reason| hint!("the response says: {reason}"));
+                return reason.chain(self.refusal_hints(resource)).collect();
+            }
             (407, _) => match &self.proxy {
                 Some(proxy) => proxy.login_hint(&self.challenges).into(),
                 None => hint!(

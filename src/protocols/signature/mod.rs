@@ -33,7 +33,7 @@ pub use error::SignatureError;
 pub use expired_key_policy::ExpiredKeyPolicy;
 pub use known_signers::KnownSigners;
 pub use known_signers_file::{KnownSignersFile, SignerFiles};
-pub use openpgp::{KeyExpiry, Signer, revoked_keys, verify_detached};
+pub use openpgp::{KeyExpiry, Signer, has_several_keys, revoked_keys, verify_detached};
 pub use parse_keys::KeyParseError;
 pub use shasums::{FilenamePolicy, Shasums, ShasumsError};
 pub use verdict::{SigningKey, Verdict};

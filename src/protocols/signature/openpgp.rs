@@ -6,7 +6,7 @@
 //!
 //! Expiry: an expired *key* is accepted and reported; an expired or future *signature* is refused.
 //! `terraform` does the same, except that it accepts an expired signature if the key has expired,
-//! too.
+//! too, and allows no clock skew.
 //!
 //! Attacks and defences:
 //! - armored, empty or garbage signatures, other packets: refused;
@@ -23,7 +23,7 @@
 //!   the parser's text.
 
 use std::collections::BTreeSet;
-use std::time::SystemTime;
+use std::time::{Duration, SystemTime};
 
 use pgp::packet::{Packet, PacketParser, Signature, SignatureType, SignatureVersion};
 use pgp::types::Tag;
@@ -42,6 +42,8 @@ const MAX_SIGNATURES: usize = 64;
 /// The limit on the issuers that one signature names, since each is compared with every key. A real
 /// signature has one.
 const MAX_ISSUERS: usize = 8;
+/// How far the signer's clock may be ahead of ours. Some registries sign anew for each request.
+const MAX_CLOCK_SKEW: Duration = Duration::from_hours(1);
 
 /// The key that made a valid signature.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -123,6 +125,11 @@ pub fn revoked_keys(keys: &[SigningKey]) -> BTreeSet<String> {
         .filter(|certificate| certificate.is_revoked(now, &work_limit))
         .map(|certificate| certificate.fingerprint())
         .collect()
+}
+
+/// Whether the armor of `key` holds more than one key.
+pub fn has_several_keys(key: &SigningKey) -> bool {
+    parse_certificates(&key.ascii_armor, &WorkLimit::default()).is_ok_and(|keys| keys.len() > 1)
 }
 
 /// The signature packets up to the first other packet.
@@ -318,6 +325,7 @@ impl CandidateKey<'_> {
         match signature_validity(signature, now) {
             Validity::Current => {}
             Validity::Expired(at) => return Err(SignatureError::Expired { key_id, at }),
+            Validity::NotYetValid(at) if at <= now + MAX_CLOCK_SKEW => {}
             Validity::NotYetValid(at) => return Err(SignatureError::NotYetValid { key_id, at }),
         }
 

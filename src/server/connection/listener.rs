@@ -75,7 +75,7 @@ impl Server {
         let state = Arc::new(ServerState::new(mirror, options, address.port()));
         let service = HttpService { state: Arc::clone(&state), tls, timeout };
 
-        Ok(Self { listener, url, state, service })
+        Ok(Self { listener, url, service, state })
     }
 
     /// Where a client on this machine reaches the server.

@@ -24,8 +24,8 @@ use crate::sign_in::{self, browser};
 use crate::state::ServerState;
 use crate::{page, upload};
 
-/// Responds to a request. These are plain calls, since a router with a layer for each step takes a
-/// quarter of the time of a small response.
+/// Responds to a request. These are plain calls, since a router with a layer for each step slows
+/// down small responses.
 pub(crate) async fn serve_request(state: &Arc<ServerState>, request: Request) -> Response {
     let handler = |request| async move {
         let result = contain_panic(respond(state, request).boxed()).await;

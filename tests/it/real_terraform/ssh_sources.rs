@@ -6,7 +6,7 @@ use provender_test_support::fixtures::real_tool::RealToolFixture;
 use provender_test_support::module::call;
 use provender_test_support::repository::create_tagged;
 use provender_test_support::terraform::{self, RealTool};
-use provender_test_support::{TestRegistry, exit_code, programs};
+use provender_test_support::{TestRegistry, programs};
 
 const AZURE: &str = "git@ssh.dev.azure.com:v3/acme";
 
@@ -122,17 +122,17 @@ fn only_opentofu_takes_the_module_of_a_test_from_a_repository() {
 }
 
 #[test]
-fn hint_for_an_address_without_a_user_names_a_url_that_works() {
+fn address_without_a_user_gives_the_records_of_the_tool() {
     let Some(tool) = terraform::all_without_tls().into_iter().next() else { return };
     let fixture = with_ssh_server(&tool);
     let source = "git::azure:v3/acme/Cloud%20Modules/tags//sub?ref=v1";
-    fixture.context.write("root/main.tf", call("tags", source));
-    fixture.init("root");
+    for dir in ["ours", "theirs"] {
+        fixture.context.write(&format!("{dir}/main.tf"), call("tags", source));
+    }
 
-    let outcome = fixture.context.run(["lock", "-C", "root"]).expect_code(exit_code::LOCAL);
-    let (_, hint) = outcome.stderr.split_once("hint: write the source as `").unwrap();
-    fixture.context.write("root/main.tf", call("tags", hint.split('`').next().unwrap()));
+    fixture.provender(&["lock", "-C", "ours"]);
+    fixture.provender(&["install", "-C", "ours", "--locked"]);
+    fixture.init("theirs");
 
-    fixture.install("root");
-    assert_eq!(records(&fixture, "root")[1]["Dir"], ".terraform/modules/tags/sub");
+    assert_eq!(records(&fixture, "ours"), records(&fixture, "theirs"));
 }

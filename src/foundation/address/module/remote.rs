@@ -105,59 +105,6 @@ impl RemoteModule {
         !matches!(getter, Getter::Unknown(_)) && (getter != Getter::Oci || tool == Tool::Tofu)
     }
 
-    /// The same module over https, if this is a source for the git remote helper of AWS:
-    /// `git::codecommit[::REGION]://[PROFILE@]NAME`. Without a region, the host has the placeholder
-    /// `REGION`.
-    ///
-    /// `None` also for a source with another transport nested in it, since that could run a command
-    /// (promise 1).
-    pub fn codecommit_over_https(&self) -> Option<Self> {
-        let (region, rest) = self.package.strip_prefix("git::codecommit")?.split_once("://")?;
-        let region = if region.is_empty() { None } else { Some(region.strip_prefix("::")?) };
-        let (address, _) = go_url::split_query(rest);
-
-        let is_region = |text: &str| {
-            text.contains('-') && text.chars().all(|c| c.is_ascii_alphanumeric() || c == '-')
-        };
-        if !region.is_none_or(is_region) || address.contains(':') {
-            return None;
-        }
-
-        let region = region.unwrap_or("REGION");
-        let domain = if region.starts_with("cn-") { "amazonaws.com.cn" } else { "amazonaws.com" };
-        let name = address.rfind('@').map_or(rest, |at| &rest[at + 1..]);
-        let package = format!("git::https://git-codecommit.{region}.{domain}/v1/repos/{name}");
-        Some(Self { package, subdir: self.subdir.clone() })
-    }
-
-    /// The same module with an `ssh://` URL, if this source is `git::HOST:PATH`. The tools take that
-    /// for a URL with the scheme `HOST`, and pass it on to git, which connects by ssh.
-    pub fn scp_address_as_url(&self) -> Option<Self> {
-        let (host, rest) = self.package.strip_prefix("git::")?.split_once(':')?;
-        let (path, _) = go_url::split_query(rest);
-
-        // `NAME://` starts a URL, and `NAME::` names a remote helper.
-        if path.starts_with("//") || path.contains(':') {
-            return None;
-        }
-
-        // The text before an `@` may be a password. A `?`, `#` or `//` in it moves the `@` into the
-        // query or the subdirectory (promise 5).
-        if rest.contains('@') || self.subdir.contains('@') {
-            return None;
-        }
-
-        // These are more likely a URL that lacks a slash, or a path on Windows.
-        if matches!(host, "file" | "http" | "https" | "ssh") || host.len() == 1 {
-            return None;
-        }
-
-        // Git decodes a URL, but not `HOST:PATH`.
-        let query = &rest[path.len()..];
-        let path = path.trim_start_matches('/').replace('%', "%25");
-        Some(Self { package: format!("git::ssh://{host}/{path}{query}"), ..self.clone() })
-    }
-
     /// Parses an address that must already have a scheme.
     ///
     /// Fails if `text` is a shorthand or an absolute path, or [`Self::parse`] refuses it.
@@ -347,50 +294,6 @@ mod tests {
             ("www.googleapis.com/storage/v1/b/é.zip", false),
         ] {
             assert_eq!(RemoteModule::parse(text, Tool::Terraform).is_ok(), is_accepted, "{text}");
-        }
-    }
-
-    #[test]
-    fn codecommit_is_told_from_other_remote_helpers() {
-        for (text, expected) in [
-            ("git::codecommit::eu-west-1://vpc?ref=v1", true),
-            ("git::codecommit::us-gov-west-1://dev@vpc//modules/a", true),
-            ("git::codecommit://vpc", true),
-            ("git::codecommit2://vpc", false),
-            ("git::codecommit::ext::sh -c x://a", false),
-            ("git::codecommit::file:///srv/vpc", false),
-            ("git::codecommit::eu-west-1://ext::sh", false),
-            ("git::ext::codecommit://vpc", false),
-        ] {
-            let module = RemoteModule::parse(text, Tool::Terraform).unwrap();
-            assert_eq!(module.codecommit_over_https().is_some(), expected, "{text}");
-        }
-    }
-
-    #[test]
-    fn unsupported_git_sources_have_a_supported_spelling() {
-        for (text, expected) in [
-            (
-                "git::codecommit::eu-west-1://dev@vpc//a?ref=v1",
-                Some("git::https://git-codecommit.eu-west-1.amazonaws.com/v1/repos/vpc//a?ref=v1"),
-            ),
-            (
-                "git::codecommit::cn-north-1://vpc",
-                Some("git::https://git-codecommit.cn-north-1.amazonaws.com.cn/v1/repos/vpc"),
-            ),
-            ("git::corp:acme/net.git//a?ref=v1", Some("git::ssh://corp/acme/net.git//a?ref=v1")),
-            ("git::h.test:/srv/a%20b?ref=a%2Fb", Some("git::ssh://h.test/srv/a%2520b?ref=a%2Fb")),
-            ("git::user:secret@h.test/net", None),
-            ("git::user:sec#ret@h.test:acme/net.git", None),
-            ("git::user:sec?ret@h.test:acme/net.git", None),
-            ("git::user:sec//ret@h.test:acme/net.git", None),
-            ("git::ext::sh", None),
-            ("git::https:/h.test/net", None),
-            ("git::ftp://h.test/net", None),
-        ] {
-            let module = RemoteModule::parse(text, Tool::Terraform).unwrap();
-            let other = module.codecommit_over_https().or(module.scp_address_as_url());
-            assert_eq!(other.map(|other| other.to_string()).as_deref(), expected, "{text}");
         }
     }
 

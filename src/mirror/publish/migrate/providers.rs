@@ -156,7 +156,7 @@ impl Migration<'_> {
 
         // A published version has one SHA256SUMS and never changes, so it would lack the other
         // platforms for good.
-        if !separate_platforms(&*self.run.clients.source, &meta, None).await?.all.is_empty() {
+        if !separate_platforms(&*self.run.clients.source, &meta, None).await.all.is_empty() {
             return Err(invalid("it has a separate SHA256SUMS for each platform")
                 .hint("sign one SHA256SUMS for all its archives, and publish them from a directory")
                 .into());

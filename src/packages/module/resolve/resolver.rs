@@ -590,13 +590,6 @@ impl ModuleResolver {
             error = error.hint_first("your CLI configuration mirrors only providers; if you have a mirror with modules, pass `--mirror MIRROR`");
         }
 
-        if let ModuleSource::Remote(module) = &call.source
-            && let Some(as_url) = module.scp_address_as_url()
-        {
-            let as_url = as_url.redacted().to_string();
-            error = error.hint_first(format!("write the source as `{}`", as_url.escape_debug()));
-        }
-
         let error = error.context(format!("cannot {verb} module `{}`", call.key));
         error.citing(&call.location, LocationStyle::Parentheses)
     }

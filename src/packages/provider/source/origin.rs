@@ -124,7 +124,14 @@ impl OriginSource {
     }
 
     async fn request_meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
-        let package = self.registry.package(id).await?;
+        let mut package = self.registry.package(id).await?;
+
+        // Terraform's protocol has no `packages`, so they bind only OpenTofu and its own registry.
+        let is_from_opentofu = id.addr.hostname().for_comparison() == Tool::Tofu.default_host();
+        if self.policy.tool == Tool::Terraform && !is_from_opentofu {
+            package.packages.clear();
+        }
+
         let shasums = self.release_checksums(&package).await?;
         let file_names = self.policy.file_names;
         let listed = shasums.parsed.digest_for(id, &package.filename, file_names);

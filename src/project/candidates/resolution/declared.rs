@@ -336,7 +336,7 @@ impl DependencyReader<'_> {
         }
 
         let span = file.find(location, find).ok_or_else(|| refuse("it is not a plain string"))?;
-        let written = file.text(&span).to_owned();
+        let written = file.text(&span);
         Ok((span, written))
     }
 }

@@ -29,9 +29,27 @@ impl Client {
         target: &TempFile,
         progress: &dyn DownloadProgress,
     ) -> Result<DownloadedFile, HttpError> {
-        let request =
-            &DownloadRequest { url: self.url_with_credentials(&request.url), ..request.clone() };
+        let with_login =
+            DownloadRequest { url: self.url_with_credentials(&request.url), ..request.clone() };
+        let result = self.download_from(&with_login, target, progress).await;
 
+        // OpenTofu sends no login from `.netrc` for providers, so its users never notice a stale
+        // one for a host that needs none.
+        let is_refused = matches!(result, Err(HttpError::UnexpectedStatus { status: 401, .. }));
+        if is_refused && with_login.url != request.url {
+            let anonymous = self.without_netrc();
+            let retried = Box::pin(anonymous.download_from(request, target, progress)).await;
+            return retried.or(result);
+        }
+        result
+    }
+
+    async fn download_from(
+        &self,
+        request: &DownloadRequest,
+        target: &TempFile,
+        progress: &dyn DownloadProgress,
+    ) -> Result<DownloadedFile, HttpError> {
         if let Some(digest) = request.digest {
             let transfer = Transfer::resume(self, request, target, progress)?;
             let TransferOutcome { downloaded, is_multipart } = transfer.run().await?;

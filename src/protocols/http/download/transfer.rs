@@ -10,6 +10,8 @@ use url::Url;
 use provender_foundation::fs::TempFile;
 use provender_foundation::secret::{RedactedUrl, Secret};
 
+use crate::http::refusal_reason::{refusal_reason, sent_secrets};
+use crate::http::get::{MAX_ERROR_BODY_SIZE, OverflowPolicy, ends_with_connection, read_response};
 use crate::http::attempt::{
     AttemptError, OutgoingRequest, ResponseStream, send_following_redirects,
 };
@@ -29,6 +31,9 @@ use crate::http::transport_error::TransportError;
 /// arrives even over a bad connection, but a server that sends one byte at a time cannot keep the
 /// program busy forever.
 const MIN_PROGRESS_BYTES: u64 = 1 << 20;
+
+/// A shorter value in a query is no signature.
+const MIN_SIGNATURE_LEN: usize = 8;
 
 pub(crate) struct Transfer<'a> {
     client: &'a Client,
@@ -271,6 +276,7 @@ impl<'a> Transfer<'a> {
             }
             206 if is_range_request => self.accept_partial_response(&stream)?,
             416 if is_range_request => return Err(self.reject_range(&stream.url)),
+            403 => return Err(Box::pin(self.read_refusal(stream)).await),
             _ => {
                 let retry_after = header_str(stream.response.headers(), "retry-after");
                 return Err(AttemptError::from_status(&stream.url, &stream.details, retry_after));
@@ -278,6 +284,24 @@ impl<'a> Transfer<'a> {
         }
 
         Ok(stream)
+    }
+
+    /// The error for a response with status 403, with the reason in its body.
+    async fn read_refusal(&self, stream: ResponseStream) -> AttemptError {
+        let timeouts = self.client.timeouts();
+        let read = read_response(stream, MAX_ERROR_BODY_SIZE, OverflowPolicy::Truncate, timeouts);
+        let mut response = match read.await {
+            Ok(response) => response,
+            Err(error) => return error,
+        };
+
+        // Any value in the query of a signed URL may be its signature.
+        let mut secrets = sent_secrets(&response, &self.url, self.bearer());
+        let query = [&self.url, &response.final_url].into_iter().flat_map(Url::query_pairs);
+        secrets.extend(query.filter(|(_, value)| value.len() >= MIN_SIGNATURE_LEN).map(|(_, value)| Secret::new(value)));
+
+        response.details.reason = refusal_reason(&response, &secrets);
+        AttemptError::from_status(&response.final_url, &response.details, None)
     }
 
     /// Discards everything received so far.
@@ -370,8 +394,19 @@ impl<'a> Transfer<'a> {
         let mut monitor = SpeedMonitor::start(self.offset);
         let mut prefetched: Option<RangeDownload> = None;
 
+        // Without a digest or a size, only unpacking shows whether such a body is complete. All
+        // formats of packages mark their end.
+        let may_end_abruptly = ends_with_connection(&stream.response)
+            && self.request.digest.is_none()
+            && self.request.expected_size.is_none();
+
         loop {
-            let Some(mut bytes) = stream.chunk(stall_timeout).await? else { return Ok(None) };
+            let mut bytes = match stream.chunk(stall_timeout).await {
+                Ok(Some(bytes)) => bytes,
+                Ok(None) => return Ok(None),
+                Err(error) if may_end_abruptly && error.is_unexpected_eof() => return Ok(None),
+                Err(error) => return Err(error),
+            };
 
             if let Some(ranges) =
                 prefetched.take_if(|ranges| ranges.bytes_until_start(self.offset) <= bytes.len())

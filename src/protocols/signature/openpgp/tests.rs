@@ -803,6 +803,14 @@ fn refuses_expired_and_future_signature() {
 }
 
 #[test]
+fn accepts_signature_of_a_clock_that_is_a_little_ahead() {
+    let acme = TestKey::new(1);
+    let signature = acme.signature(KEY_CREATED + 30 * DAY + 45, vec![]);
+
+    assert_eq!(verify(&signature, &[acme.block(vec![])]).unwrap().key_id, acme.id());
+}
+
+#[test]
 fn refuses_expired_signature_even_of_an_expired_key() {
     let acme = TestKey::new(1);
     let lifetime = SubpacketData::SignatureExpirationTime(lifetime(DAY));

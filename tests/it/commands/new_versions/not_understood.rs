@@ -220,30 +220,3 @@ fn unknown_flag_may_have_a_separate_value() {
         .run(["exec", "terraform", "get", "-update", "dir"])
         .expect_failure(exit_code::LOCAL, "an argument is not an option");
 }
-
-#[test]
-fn codecommit_is_the_only_git_helper_that_is_left_to_the_tool() {
-    let fixture = with_feature("new.tf", &call("vpc", "git::codecommit://dev@vpc//a?ref=v1"));
-
-    assert_is_named(&fixture.install([]).expect_code(0));
-    assert_eq!(fixture.run(["exec", "terraform", "get"]).expect_code(0).stdout, "started\n");
-
-    for source in ["git::other::eu-west-1://vpc", "git::codecommit::ext::sh"] {
-        fixture.cx.write("new.tf", call("vpc", source));
-        let outcome = fixture.install([]);
-        assert!(outcome.code != 0 && outcome.stderr.contains("are not supported"), "{outcome}");
-    }
-}
-
-#[test]
-fn error_for_codecommit_names_its_https_url() {
-    let source = "git::codecommit::eu-west-1://dev@vpc//a?ref=v1";
-    let url = "`git::https://git-codecommit.eu-west-1.amazonaws.com/v1/repos/vpc//a?ref=v1`";
-    let fixture = with_feature("new.tf", &call("vpc", source));
-    fixture.cx.write("unit/terragrunt.hcl", format!("terraform {{ source = \"{source}\" }}\n"));
-
-    assert!(fixture.install([]).expect_code(0).stderr.contains(url));
-    for root in [".", "unit"] {
-        fixture.run(["lock", "--check", "--root", root]).expect_failure(exit_code::DIFFERENCE, url);
-    }
-}

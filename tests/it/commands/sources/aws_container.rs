@@ -67,6 +67,17 @@ fn key_of_the_container_signs_and_is_requested_once() {
 }
 
 #[test]
+fn case_of_a_field_does_not_matter() {
+    let container = ContainerFixture::new();
+    let credentials = json!({ "AccessKeyID": "container", "secretAccessKey": "hunter2" });
+    container.endpoint.route("/role", Reply::json(&credentials));
+
+    container.install().expect_code(0);
+
+    assert_eq!(access_keys(&container.bucket.server), ["container"]);
+}
+
+#[test]
 fn mirror_uses_an_endpoint_that_needs_no_token() {
     let mut container = ContainerFixture::new();
     container.fixture.cx.env_remove(TOKEN_VARIABLE);

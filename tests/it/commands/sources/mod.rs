@@ -11,6 +11,8 @@ mod expired_urls;
 mod git_logins;
 #[cfg(unix)]
 mod git_settings;
+#[cfg(unix)]
+mod git_setups;
 mod google_logins;
 #[cfg(unix)]
 mod large_packages;
@@ -27,3 +29,5 @@ mod object_urls;
 mod plain_network_mirror;
 #[cfg(unix)]
 mod public_hosts;
+#[cfg(unix)]
+mod unusual_setups;

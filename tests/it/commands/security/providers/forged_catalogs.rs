@@ -182,7 +182,7 @@ fn source_cannot_change_a_stored_module() {
 }
 
 #[test]
-fn second_key_of_a_key_file_does_not_replace_the_first() {
+fn second_key_of_a_key_file_is_pinned_beside_the_first_once_accepted() {
     let packets = [Signer::publisher(), Signer::untrusted()].map(|signer| {
         let body = signer.armor().lines().filter(|line| !line.starts_with(['-', '=']));
         STANDARD.decode(body.collect::<String>()).unwrap()
@@ -202,9 +202,12 @@ fn second_key_of_a_key_file_does_not_replace_the_first() {
     fill(&fixture, "ours", &[&format!("{NET}@1.0.0")]).expect_code(0);
     let pinned = catalog(&fixture, "ours")["keys"].clone();
 
-    fill(&fixture, "ours", &[&format!("{NET}@2.0.0"), "--accept-new-keys"])
-        .expect_failure(exit_code::VERIFICATION, "in the same key file");
-
+    fill(&fixture, "ours", &[&format!("{NET}@2.0.0")]).expect_code(exit_code::VERIFICATION);
     assert_eq!(catalog(&fixture, "ours")["keys"], pinned);
+
+    fill(&fixture, "ours", &[&format!("{NET}@2.0.0"), "--accept-new-keys"]).expect_code(0);
+
+    let keys = catalog(&fixture, "ours")["keys"].as_array().unwrap().clone();
+    assert!(keys.len() == 2 && keys.contains(&pinned[0]), "{keys:?}");
     fixture.run(["mirror", "verify", "ours"]).expect_code(0);
 }
