@@ -473,7 +473,10 @@ const CACHE_FILES: &[(&str, &str)] = &[
         "Module packages as downloaded, named by the digest of their files; which package belongs to which \
          source, and to which version of a registry module. All contents are hashed at each use.",
     ),
-    ("v1/tools/", "The version and the platform of each `terraform` and `tofu` that a shim has started."),
+    (
+        "v1/tools/",
+        "The version and the platform of each `terraform` and `tofu` that a shim has started.",
+    ),
 ];
 
 const MIRROR_FILES: &[(&str, &str)] = &[

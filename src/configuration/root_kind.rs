@@ -113,7 +113,8 @@ impl RootModule {
             return UnitDownload::default();
         }
 
-        let top = self.repository.dir().ancestors().last().filter(|_| !self.is_in_repository);
+        let top =
+            if self.is_in_repository { None } else { self.repository.dir().ancestors().last() };
         let read_root = top.map_or_else(|| self.repository.clone(), ReadRoot::for_checkout);
         Unit::read_download(&self.spelled_dir(), &read_root, variables)
     }

@@ -1,12 +1,12 @@
 //! A root module on disk: its repository, its data directory and the values of its variables.
 
-use std::ffi::OsStr;
 use std::collections::BTreeMap;
+use std::ffi::OsStr;
 use std::path::{Component, Path, PathBuf};
 
-use provender_foundation::fs::ResolvedPath;
 use provender_foundation::address::{Platform, Tool};
 use provender_foundation::fs;
+use provender_foundation::fs::ResolvedPath;
 use provender_foundation::fs::{ConfinedPath, ReadRoot, normalize_path};
 use provender_settings::{Environment, environment, find_repository_root, home_dir, user_data_dir};
 

@@ -366,7 +366,7 @@ pub(crate) fn check_addition(
 ) -> Result<(), Box<BlockedRelease>> {
     check_refused(catalog, id, &policy.rules)?;
 
-    let name = release_name(&catalog.id, id).filter(|_| !catalog.is_published(id));
+    let name = if catalog.is_published(id) { None } else { release_name(&catalog.id, id) };
     name.and_then(|name| policy.recorded_denial(&name)).map_or(Ok(()), Err)
 }
 

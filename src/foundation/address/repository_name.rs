@@ -101,7 +101,7 @@ impl RepositoryName {
             | Getter::File
             | Getter::Unknown(_) => SourcePath::from_url(&url),
         };
-        let host = decode_host(&url).filter(|_| path.is_some() || !may_hide_host(text));
+        let host = if path.is_some() || !may_hide_host(text) { decode_host(&url) } else { None };
         Some(Self { url, host, path })
     }
 

@@ -23,7 +23,7 @@ impl TagConstraint {
         // A commit id such as `2734b8e` would pass for a prerelease, and match nothing.
         let is_commit_id =
             text.len() >= MIN_COMMIT_ID_LEN && text.chars().all(|c| c.is_ascii_hexdigit());
-        let versions = text.parse().ok().filter(|_| !is_commit_id);
+        let versions = if is_commit_id { None } else { text.parse().ok() };
 
         // A mistyped constraint must not pass for the name of a tag, which would match nothing.
         let is_plain = text.chars().all(|c| c.is_alphanumeric() || "-_./+@".contains(c));

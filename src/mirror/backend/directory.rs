@@ -13,13 +13,12 @@ use futures_util::future::join_all;
 
 use provender_foundation::diagnostic::{Diagnostic, UserDisplay};
 use provender_foundation::fs::{
-    self, ConfinedPath, DirWalk, DiskError, Durability, FileFingerprint, FileLock, ResolvedPath, TempDir,
-    TempFile, WalkLimits,
+    self, ConfinedPath, DirWalk, DiskError, Durability, FileFingerprint, FileLock, ResolvedPath,
+    TempDir, TempFile, WalkLimits,
 };
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::task::run_blocking;
 
-use crate::store::read_only::ReadOnlyMirror;
 use crate::Overwrite;
 use crate::backend::files::{FileBackend, FileStore, ListedFile, Listing};
 use crate::backend::local::stream_opened;
@@ -28,6 +27,7 @@ use crate::catalog::{CatalogId, MAX_CATALOG_LEN};
 use crate::index::IndexFile;
 use crate::layout::{CATALOGS_DIR, MirrorPath};
 use crate::store::mirror::Mirror;
+use crate::store::read_only::ReadOnlyMirror;
 
 /// Locked while a catalog is compared and replaced.
 const LOCK_FILE: &str = ".lock";

@@ -266,7 +266,9 @@ fn add_packages(
     if deprecation.is_some() {
         catalog.deprecate(&id, deprecation.clone());
     }
-    if let Some(stored) = catalog.get(&id).filter(|_| !tags.is_empty()) {
+    if let Some(stored) = catalog.get(&id)
+        && !tags.is_empty()
+    {
         let mut all = stored.tags.clone();
         all.add(tags);
         catalog.set_tag_statuses(all);

@@ -59,7 +59,7 @@ pub(super) fn removed_repository(catalog: &Catalog) -> Option<&Repository> {
 
 /// The full name of the branch that a `source` with `depth` means, if the repository has it.
 pub(super) fn shallow_branch(source: &GitSource) -> Option<String> {
-    let name = source.reference.as_ref().filter(|_| source.depth.is_some());
+    let name = if source.depth.is_some() { source.reference.as_ref() } else { None };
     name.filter(|_| source.commit().is_none()).map(|name| format!("{BRANCH_PREFIX}{name}"))
 }
 

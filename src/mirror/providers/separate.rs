@@ -63,7 +63,10 @@ pub(crate) async fn separate_platforms(
 ) -> SeparatePlatforms {
     let Some(sums) = meta.shasums() else { return SeparatePlatforms::default() };
     if !meta.is_from_registry() || !sums.may_be_separate() {
-        return SeparatePlatforms { all: sums.separate_platforms.clone(), unconfirmed: BTreeSet::new() };
+        return SeparatePlatforms {
+            all: sums.separate_platforms.clone(),
+            unconfirmed: BTreeSet::new(),
+        };
     }
 
     let request = |platform| async move {
@@ -113,10 +116,7 @@ pub(crate) async fn separate_platforms(
 
 /// The other platforms that the registry lists for the version of `id`, or the common ones if it
 /// lists none. A locked version needs no list, so neither does its mirror.
-async fn other_platforms(
-    source: &dyn PackageSource,
-    id: &PackageId,
-) -> Vec<Platform> {
+async fn other_platforms(source: &dyn PackageSource, id: &PackageId) -> Vec<Platform> {
     let available = source.available_versions(&id.addr).await.unwrap_or_else(|error| {
         tracing::info!("cannot list the platforms of {id}: {error}");
         Arc::default()

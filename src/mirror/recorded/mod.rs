@@ -165,9 +165,12 @@ impl RecordedRules {
 
         for id in catalog.entries().map(Entry::id).collect::<Vec<_>>() {
             let Some(entry) = catalog.get(&id) else { continue };
-            let denial = self.denial(catalog, &id).filter(|_| !entry.status().is_denied());
-            let deprecation =
-                self.deprecation(catalog, &id).filter(|_| entry.deprecation_reason().is_none());
+            let denial = if entry.status().is_denied() { None } else { self.denial(catalog, &id) };
+            let deprecation = if entry.deprecation_reason().is_none() {
+                self.deprecation(catalog, &id)
+            } else {
+                None
+            };
 
             if let Some(rule) = denial {
                 catalog.deny(&id, rule.reason.clone());

@@ -14,11 +14,11 @@ use provender_packages::provider::{
     AcceptedLayouts, FilesystemMirrorSource, HashTrust, OfflineSource, PackageSource,
 };
 
-use crate::store::read_only::ReadOnlyMirror;
 use crate::layout::CATALOGS_DIR;
 use crate::source::{
     ListedArchives, MirrorModules, MirrorReader, MirrorSource, SourceOptions, UncatalogedLookup,
 };
+use crate::store::read_only::ReadOnlyMirror;
 use crate::trust::TrustPolicy;
 use crate::{Mirror, OpenMirrors};
 

@@ -135,7 +135,9 @@ impl MirrorSource {
 
         match directory.package_meta(id).await {
             Ok(meta) if matches!(meta.location, PackageLocation::Directory(_)) => {
-                self.trust.check_signer(&id.addr, None).map_err(|error| self.untrusted(id, error))?;
+                self.trust
+                    .check_signer(&id.addr, None)
+                    .map_err(|error| self.untrusted(id, error))?;
                 Ok(Some(meta))
             }
             // Reading the archive gives the better error.

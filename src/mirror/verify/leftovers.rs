@@ -29,7 +29,11 @@ pub(super) async fn classify_strays(
 
     let marked = mirror.marked_files().await?;
     for mut finding in mem::take(findings) {
-        let stray = finding.path.as_deref().filter(|_| finding.kind == FindingKind::UnexpectedFile);
+        let stray = if finding.kind == FindingKind::UnexpectedFile {
+            finding.path.as_deref()
+        } else {
+            None
+        };
         if let Some(path) = stray.and_then(|path| mirror_path(mirror, path)) {
             let is_leftover = match marked.get(&path) {
                 Some(UploadState::InProgress) => continue,

@@ -160,7 +160,10 @@ impl UpgradePlan<'_> {
             let is_binding = !dependency.releases.iter().any(|release| {
                 !release.is_denied && dependency.parse([&constraint.text]).allows(release)
             });
-            let id = DependencyId::Call(constraint.owner().filter(|_| is_binding)?.clone());
+            if !is_binding {
+                return None;
+            }
+            let id = DependencyId::Call(constraint.owner()?.clone());
             self.before.dependencies.get(&id)
         });
         Some(match owner {

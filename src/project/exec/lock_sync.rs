@@ -94,9 +94,10 @@ fn copy_if_changed(
     // If nothing else writes the working copy's file, the unit has every change of it already.
     let download = unit.predict_download(&UnitEnvironment::unrestricted(context.environment));
     let may_have_own_file = download.keeps_lock_file || download.hooks != HookScope::None;
-    let Some(downloaded) = dir.downloaded.as_ref().filter(|_| may_have_own_file) else {
+    if !may_have_own_file {
         return copy();
-    };
+    }
+    let Some(downloaded) = dir.downloaded.as_ref() else { return copy() };
 
     let original = &unit.lock_files.providers.current;
     let destination = dir.path.join(LOCK_FILE_NAME);

@@ -46,7 +46,10 @@ impl WorkingDir {
             None => has_unit_file(&path).then(|| path.clone()),
         };
 
-        let project_dir = unit.as_deref().filter(|_| is_copy).unwrap_or(&path).to_owned();
+        let project_dir = match &unit {
+            Some(unit) if is_copy => unit.clone(),
+            Some(_) | None => path.clone(),
+        };
         Ok(Self { path, unit, downloaded, invocation: invocation.clone(), project_dir })
     }
 

@@ -619,7 +619,9 @@ fn check_verdict(
         return Ok(());
     }
     if let Some(error) = owners.source_failure() {
-        return Err(error.clone().context("cannot find out whether it has replaced a locked package"));
+        return Err(error
+            .clone()
+            .context("cannot find out whether it has replaced a locked package"));
     }
     if let ReleaseVerdict::Replaced(evidence) = verdict {
         return Err(replaced_error(id, &evidence.to_string()));

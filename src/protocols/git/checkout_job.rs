@@ -32,7 +32,10 @@ impl CheckoutJob {
         let Some(path) = &self.submodule_path else { return error };
 
         let error = error.context(format!("cannot fetch the submodule `{}`", path.escape_debug()));
-        if !matches!(error.kind(), ErrorKind::Remote | ErrorKind::Authentication | ErrorKind::NotFound) {
+        if !matches!(
+            error.kind(),
+            ErrorKind::Remote | ErrorKind::Authentication | ErrorKind::NotFound
+        ) {
             return error;
         }
 

@@ -318,7 +318,7 @@ impl GitSource {
         } else if url.contains("://") {
             Self::parse(url)?
         } else {
-            let full = RepositoryName::scp_url(url).filter(|_| !url.starts_with('-'));
+            let full = if url.starts_with('-') { None } else { RepositoryName::scp_url(url) };
             let full = full.ok_or_else(invalid_url)?;
             Self { fetch_address: Some(url.to_owned()), ..Self::parse(&full)? }
         };

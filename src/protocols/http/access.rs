@@ -129,7 +129,7 @@ impl AllowedHost {
     /// Whether this entry covers the repository at `url`, under any of its names.
     fn contains_repository(&self, url: &Url) -> bool {
         let repository = RepositoryName::from_url(url);
-        let name = repository.canonical().filter(|_| !repository.is_local());
+        let name = if repository.is_local() { None } else { repository.canonical() };
 
         self.contains(url, SourcePath::from_git_url(url).as_ref())
             || (self.has_port(url) && name.is_some_and(|name| self.repositories.contains(&name)))

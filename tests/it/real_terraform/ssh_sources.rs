@@ -6,7 +6,7 @@ use provender_test_support::fixtures::real_tool::RealToolFixture;
 use provender_test_support::module::call;
 use provender_test_support::repository::create_tagged;
 use provender_test_support::terraform::{self, RealTool};
-use provender_test_support::{TestRegistry, programs};
+use provender_test_support::{TestRegistry, exit_code, programs};
 
 const AZURE: &str = "git@ssh.dev.azure.com:v3/acme";
 

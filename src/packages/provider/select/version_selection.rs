@@ -461,7 +461,9 @@ pub(crate) fn no_matching_version(
         constraints.matching(available.unlisted.keys().rev(), Prereleases::ExactOnly).next();
     if let Some(version) = unlisted {
         let error = error(format!("`{addr}` {version} is {}", available.unlisted[version]));
-        if let Some(mirror) = mirror.filter(|_| available.pruned.contains(version)) {
+        if let Some(mirror) = mirror
+            && available.pruned.contains(version)
+        {
             // Without a locked version, `mirror` has to ask the registry, so it cannot run offline.
             let addition = MirrorAddition::new(Some(format!("{addr}@{version}")), mirror);
             return error.hint(add_to_mirror_hint(addition));

@@ -359,7 +359,7 @@ impl<'c> UnitSourceVerifier<'c> {
         files: &UnitDownloadDiffer<'_>,
         differences: &[FileDifference],
     ) -> BTreeSet<String> {
-        let record = self.record.as_ref().filter(|_| self.current_record().is_none());
+        let record = if self.current_record().is_none() { self.record.as_ref() } else { None };
         let earlier = record.filter(|_| !differences.is_empty()).and_then(|record| {
             let package = files.downloaded_part(&record.files()?);
             Some((files.compare(&package).ok()?, self.is_same_download(record)))

@@ -77,7 +77,9 @@ pub(super) async fn check_unit_source(
         return Ok(());
     }
 
-    if let Some(lock) = lock.as_ref().filter(|_| locked.is_none()) {
+    if let Some(lock) = lock.as_ref()
+        && locked.is_none()
+    {
         warn_if_unlocked(unit, lock, call.as_ref(), warnings);
     }
 
@@ -137,7 +139,10 @@ fn find_pin<'l>(
     }
 
     let locked = lock.and_then(|lock| Some((lock, lock.calls.get(&CallKey::unit_source())?)));
-    let Some((lock, locked)) = locked.filter(|_| !has_local_source(unit)) else { return Ok(None) };
+    if has_local_source(unit) {
+        return Ok(None);
+    }
+    let Some((lock, locked)) = locked else { return Ok(None) };
     Ok(Some((locked_call(unit, locked)?, Pin::Locked { lock, locked })))
 }
 

@@ -127,7 +127,7 @@ impl DownloadClock {
 
     /// Whether `file` was written during this run, and after the download.
     pub(super) fn is_new_edit(self, file: FileTimes) -> bool {
-        let changed = file.changed.filter(|_| !file.is_in_store());
+        let changed = if file.is_in_store() { None } else { file.changed };
         self.origin(file) == FileOrigin::Later && self.is_in_run(changed.unwrap_or(file.modified))
     }
 

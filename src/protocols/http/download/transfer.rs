@@ -10,8 +10,6 @@ use url::Url;
 use provender_foundation::fs::TempFile;
 use provender_foundation::secret::{RedactedUrl, Secret};
 
-use crate::http::refusal_reason::{refusal_reason, sent_secrets};
-use crate::http::get::{MAX_ERROR_BODY_SIZE, OverflowPolicy, ends_with_connection, read_response};
 use crate::http::attempt::{
     AttemptError, OutgoingRequest, ResponseStream, send_following_redirects,
 };
@@ -22,6 +20,8 @@ use crate::http::download::request::{DownloadProgress, DownloadRequest, Download
 use crate::http::download::resume::{ContentRange, Validator, request_from_offset};
 use crate::http::download::speed_monitor::SpeedMonitor;
 use crate::http::error::HttpError;
+use crate::http::get::{MAX_ERROR_BODY_SIZE, OverflowPolicy, ends_with_connection, read_response};
+use crate::http::refusal_reason::{refusal_reason, sent_secrets};
 use crate::http::response::header_str;
 use crate::http::retry::attempts::Attempts;
 use crate::http::retry::rate_limiter::Permit;
@@ -298,7 +298,11 @@ impl<'a> Transfer<'a> {
         // Any value in the query of a signed URL may be its signature.
         let mut secrets = sent_secrets(&response, &self.url, self.bearer());
         let query = [&self.url, &response.final_url].into_iter().flat_map(Url::query_pairs);
-        secrets.extend(query.filter(|(_, value)| value.len() >= MIN_SIGNATURE_LEN).map(|(_, value)| Secret::new(value)));
+        secrets.extend(
+            query
+                .filter(|(_, value)| value.len() >= MIN_SIGNATURE_LEN)
+                .map(|(_, value)| Secret::new(value)),
+        );
 
         response.details.reason = refusal_reason(&response, &secrets);
         AttemptError::from_status(&response.final_url, &response.details, None)

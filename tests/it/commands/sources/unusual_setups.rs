@@ -108,7 +108,9 @@ fn stale_netrc_login_is_dropped_for_a_host_that_needs_none() {
     let fixture = requiring_net(net_with_one_version());
     let login = format!("machine {} login ana password expired\n", fixture.registry.host());
     fs::write(fixture.cx.home().join(".netrc"), login).unwrap();
-    fixture.registry.intercept(|request| request.header("authorization").map(|_| Reply::status(401)));
+    fixture
+        .registry
+        .intercept(|request| request.header("authorization").map(|_| Reply::status(401)));
 
     run_lock(&fixture, &["--tool", "tofu"]).expect_code(0);
 
