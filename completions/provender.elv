@@ -45,6 +45,7 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand publish 'Publish your own module or provider'
             cand outdated 'Show which providers and modules have newer versions'
             cand upgrade 'Upgrade the versions in the configuration, and lock them'
+            cand diff 'Show which locked packages differ between git revisions'
             cand tree 'Show the modules and providers of a root module as a tree'
             cand list 'List locked and installed packages, or print an SBOM'
             cand versions 'List the available versions of a provider, module or repository'
@@ -114,6 +115,7 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --var 'Set a variable that is used in module sources; repeatable'
             cand --var-file 'File with values of variables, like `terraform.tfvars`; repeatable'
             cand --allow-env 'Let module sources and Terragrunt units use this environment variable; repeatable, and adds to `PROVENDER_ALLOW_ENV`'
+            cand --format 'Format of the result on stdout'
             cand --min-age 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)'
             cand -j 'Number of packages to download or check at the same time [default: 24]'
             cand --jobs 'Number of packages to download or check at the same time [default: 24]'
@@ -126,10 +128,9 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --chdir 'Run as if `provender` was started in DIR (the root module)'
             cand --config 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]'
             cand --tool 'Tool to act for'
-            cand --format 'Format of the result on stdout'
             cand --color 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)'
             cand --upgrade 'Select the newest versions that the constraints allow, instead of the locked ones'
-            cand --allow-downgrade 'Let a provider go back to an older version, if its constraints allow no other'
+            cand --allow-downgrade 'Let a provider or a module go back to an older version, if no other is allowed and available'
             cand --prune 'Remove unused providers, even if a backend''s state or another workspace may need them'
             cand --like-tool 'Set for `providers lock`, which follows the rules of the tools'' command'
             cand --dry-run 'Show what would change, and change nothing'
@@ -657,6 +658,7 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --var 'Set a variable that is used in module sources; repeatable'
             cand --var-file 'File with values of variables, like `terraform.tfvars`; repeatable'
             cand --allow-env 'Let module sources and Terragrunt units use this environment variable; repeatable, and adds to `PROVENDER_ALLOW_ENV`'
+            cand --format 'Format of the result on stdout'
             cand --min-age 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)'
             cand -j 'Number of packages to download or check at the same time [default: 24]'
             cand --jobs 'Number of packages to download or check at the same time [default: 24]'
@@ -669,7 +671,6 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --chdir 'Run as if `provender` was started in DIR (the root module)'
             cand --config 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]'
             cand --tool 'Tool to act for'
-            cand --format 'Format of the result on stdout'
             cand --color 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)'
             cand --check 'Exit with 11 if the constraints allow a newer version, or if a locked branch has moved'
             cand --all 'Also list up-to-date and unchecked dependencies'
@@ -722,6 +723,23 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --check 'Like `--dry-run`, but exit with 11 if a version would change'
             cand --no-cache 'Do not read or write the package cache'
             cand --trust-filenames 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
+            cand --offline 'Do not use the network'
+            cand -q 'Print only errors and requested output, such as the list of `versions`'
+            cand --quiet 'Print only errors and requested output, such as the list of `versions`'
+            cand -v 'Print decisions and requests; use twice to add headers (never secrets)'
+            cand --verbose 'Print decisions and requests; use twice to add headers (never secrets)'
+            cand --json 'Short for `--format json`'
+            cand --no-progress 'Do not show progress bars'
+            cand -h 'Print help (see more with ''--help'')'
+            cand --help 'Print help (see more with ''--help'')'
+        }
+        &'provender;diff'= {
+            cand --format 'Format of the result on stdout'
+            cand -C 'Run as if `provender` was started in DIR (the root module)'
+            cand --chdir 'Run as if `provender` was started in DIR (the root module)'
+            cand --config 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]'
+            cand --tool 'Tool to act for'
+            cand --color 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)'
             cand --offline 'Do not use the network'
             cand -q 'Print only errors and requested output, such as the list of `versions`'
             cand --quiet 'Print only errors and requested output, such as the list of `versions`'
@@ -1188,6 +1206,7 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand publish 'Publish your own module or provider'
             cand outdated 'Show which providers and modules have newer versions'
             cand upgrade 'Upgrade the versions in the configuration, and lock them'
+            cand diff 'Show which locked packages differ between git revisions'
             cand tree 'Show the modules and providers of a root module as a tree'
             cand list 'List locked and installed packages, or print an SBOM'
             cand versions 'List the available versions of a provider, module or repository'
@@ -1245,6 +1264,8 @@ set edit:completion:arg-completer[provender] = {|@words|
         &'provender;help;outdated'= {
         }
         &'provender;help;upgrade'= {
+        }
+        &'provender;help;diff'= {
         }
         &'provender;help;tree'= {
         }

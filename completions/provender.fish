@@ -51,6 +51,7 @@ complete -c provender -n "__fish_provender_needs_command" -f -a "serve" -d 'Serv
 complete -c provender -n "__fish_provender_needs_command" -f -a "publish" -d 'Publish your own module or provider'
 complete -c provender -n "__fish_provender_needs_command" -f -a "outdated" -d 'Show which providers and modules have newer versions'
 complete -c provender -n "__fish_provender_needs_command" -f -a "upgrade" -d 'Upgrade the versions in the configuration, and lock them'
+complete -c provender -n "__fish_provender_needs_command" -f -a "diff" -d 'Show which locked packages differ between git revisions'
 complete -c provender -n "__fish_provender_needs_command" -f -a "tree" -d 'Show the modules and providers of a root module as a tree'
 complete -c provender -n "__fish_provender_needs_command" -f -a "list" -d 'List locked and installed packages, or print an SBOM'
 complete -c provender -n "__fish_provender_needs_command" -f -a "versions" -d 'List the available versions of a provider, module or repository'
@@ -119,6 +120,9 @@ reject\t'Reject the signatures'"
 complete -c provender -n "__fish_provender_using_subcommand lock" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand lock" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand lock" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable, and adds to `PROVENDER_ALLOW_ENV`' -r
+complete -c provender -n "__fish_provender_using_subcommand lock" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
+json\t'One JSON document, even if the command fails'
+markdown\t'A description for a pull request'"
 complete -c provender -n "__fish_provender_using_subcommand lock" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
 complete -c provender -n "__fish_provender_using_subcommand lock" -s j -l jobs -d 'Number of packages to download or check at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand lock" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -f -a "(__fish_complete_directories)"
@@ -131,13 +135,11 @@ complete -c provender -n "__fish_provender_using_subcommand lock" -l config -d '
 complete -c provender -n "__fish_provender_using_subcommand lock" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
 tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
-complete -c provender -n "__fish_provender_using_subcommand lock" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
-json\t'One JSON document, even if the command fails'"
 complete -c provender -n "__fish_provender_using_subcommand lock" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
 complete -c provender -n "__fish_provender_using_subcommand lock" -l upgrade -d 'Select the newest versions that the constraints allow, instead of the locked ones'
-complete -c provender -n "__fish_provender_using_subcommand lock" -l allow-downgrade -d 'Let a provider go back to an older version, if its constraints allow no other'
+complete -c provender -n "__fish_provender_using_subcommand lock" -l allow-downgrade -d 'Let a provider or a module go back to an older version, if no other is allowed and available'
 complete -c provender -n "__fish_provender_using_subcommand lock" -l prune -d 'Remove unused providers, even if a backend\'s state or another workspace may need them'
 complete -c provender -n "__fish_provender_using_subcommand lock" -l like-tool -d 'Set for `providers lock`, which follows the rules of the tools\' command'
 complete -c provender -n "__fish_provender_using_subcommand lock" -l dry-run -d 'Show what would change, and change nothing'
@@ -640,6 +642,9 @@ complete -c provender -n "__fish_provender_using_subcommand outdated" -l mirror 
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable, and adds to `PROVENDER_ALLOW_ENV`' -r
+complete -c provender -n "__fish_provender_using_subcommand outdated" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
+json\t'One JSON document, even if the command fails'
+markdown\t'A description for a pull request'"
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
 complete -c provender -n "__fish_provender_using_subcommand outdated" -s j -l jobs -d 'Number of packages to download or check at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -f -a "(__fish_complete_directories)"
@@ -652,8 +657,6 @@ complete -c provender -n "__fish_provender_using_subcommand outdated" -l config 
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
 tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
-complete -c provender -n "__fish_provender_using_subcommand outdated" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
-json\t'One JSON document, even if the command fails'"
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
@@ -713,6 +716,23 @@ complete -c provender -n "__fish_provender_using_subcommand upgrade" -s v -l ver
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l json -d 'Short for `--format json`'
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c provender -n "__fish_provender_using_subcommand diff" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
+json\t'One JSON document, even if the command fails'
+markdown\t'A description for a pull request'"
+complete -c provender -n "__fish_provender_using_subcommand diff" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -f -a "(__fish_complete_directories)"
+complete -c provender -n "__fish_provender_using_subcommand diff" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand diff" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
+tofu\t'OpenTofu'
+both\t'One mirror for both (only for `mirror`)'"
+complete -c provender -n "__fish_provender_using_subcommand diff" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
+always\t'Always'
+never\t'Never'"
+complete -c provender -n "__fish_provender_using_subcommand diff" -l offline -d 'Do not use the network'
+complete -c provender -n "__fish_provender_using_subcommand diff" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
+complete -c provender -n "__fish_provender_using_subcommand diff" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
+complete -c provender -n "__fish_provender_using_subcommand diff" -l json -d 'Short for `--format json`'
+complete -c provender -n "__fish_provender_using_subcommand diff" -l no-progress -d 'Do not show progress bars'
+complete -c provender -n "__fish_provender_using_subcommand diff" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand tree" -s i -l invert -d 'Show the modules that require and constrain this package' -r
 complete -c provender -n "__fish_provender_using_subcommand tree" -l depth -d 'Show only this many levels below the root module, or with `--invert` above the package' -r
 complete -c provender -n "__fish_provender_using_subcommand tree" -l root -d 'Use the root module in DIR; repeatable' -r -f -a "(__fish_complete_directories)"
@@ -1107,26 +1127,27 @@ complete -c provender -n "__fish_provender_using_subcommand man" -s q -l quiet -
 complete -c provender -n "__fish_provender_using_subcommand man" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
 complete -c provender -n "__fish_provender_using_subcommand man" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand man" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade tree list versions explain cache logout auth completions man help" -f -a "install" -d 'Install providers and modules, as `terraform init` does'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade tree list versions explain cache logout auth completions man help" -f -a "lock" -d 'Lock providers, for several platforms at once, and modules'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade tree list versions explain cache logout auth completions man help" -f -a "mirror" -d 'Add providers and modules to a mirror'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade tree list versions explain cache logout auth completions man help" -f -a "login" -d 'Log in to a registry, also for `terraform` and `tofu`'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade tree list versions explain cache logout auth completions man help" -f -a "verify" -d 'Verify lock files and installed packages'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade tree list versions explain cache logout auth completions man help" -f -a "exec" -d 'Run a command whose `terraform init` uses `provender`'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade tree list versions explain cache logout auth completions man help" -f -a "serve" -d 'Serve a mirror to unmodified `terraform`, `tofu` and `git`'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade tree list versions explain cache logout auth completions man help" -f -a "publish" -d 'Publish your own module or provider'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade tree list versions explain cache logout auth completions man help" -f -a "outdated" -d 'Show which providers and modules have newer versions'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade tree list versions explain cache logout auth completions man help" -f -a "upgrade" -d 'Upgrade the versions in the configuration, and lock them'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade tree list versions explain cache logout auth completions man help" -f -a "tree" -d 'Show the modules and providers of a root module as a tree'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade tree list versions explain cache logout auth completions man help" -f -a "list" -d 'List locked and installed packages, or print an SBOM'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade tree list versions explain cache logout auth completions man help" -f -a "versions" -d 'List the available versions of a provider, module or repository'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade tree list versions explain cache logout auth completions man help" -f -a "explain" -d 'Show where a provider would be downloaded from, and why'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade tree list versions explain cache logout auth completions man help" -f -a "cache" -d 'Manage the cache: `info`, `dir`, `verify`, `gc`, `clean`'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade tree list versions explain cache logout auth completions man help" -f -a "logout" -d 'Remove the stored token of a host'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade tree list versions explain cache logout auth completions man help" -f -a "auth" -d 'Manage credentials: `status`, `token`, `install-helper`'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade tree list versions explain cache logout auth completions man help" -f -a "completions" -d 'Print the completion script for a shell'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade tree list versions explain cache logout auth completions man help" -f -a "man" -d 'Print the manual page, or write all pages into a directory'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade tree list versions explain cache logout auth completions man help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade diff tree list versions explain cache logout auth completions man help" -f -a "install" -d 'Install providers and modules, as `terraform init` does'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade diff tree list versions explain cache logout auth completions man help" -f -a "lock" -d 'Lock providers, for several platforms at once, and modules'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade diff tree list versions explain cache logout auth completions man help" -f -a "mirror" -d 'Add providers and modules to a mirror'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade diff tree list versions explain cache logout auth completions man help" -f -a "login" -d 'Log in to a registry, also for `terraform` and `tofu`'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade diff tree list versions explain cache logout auth completions man help" -f -a "verify" -d 'Verify lock files and installed packages'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade diff tree list versions explain cache logout auth completions man help" -f -a "exec" -d 'Run a command whose `terraform init` uses `provender`'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade diff tree list versions explain cache logout auth completions man help" -f -a "serve" -d 'Serve a mirror to unmodified `terraform`, `tofu` and `git`'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade diff tree list versions explain cache logout auth completions man help" -f -a "publish" -d 'Publish your own module or provider'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade diff tree list versions explain cache logout auth completions man help" -f -a "outdated" -d 'Show which providers and modules have newer versions'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade diff tree list versions explain cache logout auth completions man help" -f -a "upgrade" -d 'Upgrade the versions in the configuration, and lock them'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade diff tree list versions explain cache logout auth completions man help" -f -a "diff" -d 'Show which locked packages differ between git revisions'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade diff tree list versions explain cache logout auth completions man help" -f -a "tree" -d 'Show the modules and providers of a root module as a tree'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade diff tree list versions explain cache logout auth completions man help" -f -a "list" -d 'List locked and installed packages, or print an SBOM'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade diff tree list versions explain cache logout auth completions man help" -f -a "versions" -d 'List the available versions of a provider, module or repository'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade diff tree list versions explain cache logout auth completions man help" -f -a "explain" -d 'Show where a provider would be downloaded from, and why'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade diff tree list versions explain cache logout auth completions man help" -f -a "cache" -d 'Manage the cache: `info`, `dir`, `verify`, `gc`, `clean`'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade diff tree list versions explain cache logout auth completions man help" -f -a "logout" -d 'Remove the stored token of a host'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade diff tree list versions explain cache logout auth completions man help" -f -a "auth" -d 'Manage credentials: `status`, `token`, `install-helper`'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade diff tree list versions explain cache logout auth completions man help" -f -a "completions" -d 'Print the completion script for a shell'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade diff tree list versions explain cache logout auth completions man help" -f -a "man" -d 'Print the manual page, or write all pages into a directory'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install lock mirror login verify exec serve publish outdated upgrade diff tree list versions explain cache logout auth completions man help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "list" -d 'List the providers and modules in a mirror'
 complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "verify" -d 'Verify a mirror, or check that it has the locked packages'
 complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "prune" -d 'Remove unused versions from a mirror'

@@ -11,9 +11,9 @@ use crate::args::{
     GlobalArgs, SharedArgGroup, SharedArgs, no_report, shared_options, third_format,
 };
 use crate::commands::{
-    AuthArgs, CacheArgs, CompletionsArgs, ExecArgs, ExplainArgs, InstallArgs, ListArgs, LockArgs,
-    LoginArgs, LogoutArgs, ManArgs, MirrorArgs, OutdatedArgs, PublishArgs, ServeArgs, TreeArgs,
-    UpgradeArgs, VerifyArgs, VersionsArgs,
+    AuthArgs, CacheArgs, CompletionsArgs, DiffArgs, ExecArgs, ExplainArgs, InstallArgs, ListArgs,
+    LockArgs, LoginArgs, LogoutArgs, ManArgs, MirrorArgs, OutdatedArgs, PublishArgs, ServeArgs,
+    TreeArgs, UpgradeArgs, VerifyArgs, VersionsArgs,
 };
 use crate::help::HelpAttributes as _;
 use crate::interrupt::OnHangup;
@@ -145,7 +145,7 @@ pub(crate) enum Command {
     /// are downloaded to a temporary directory, because they may require providers.
     ///
     /// A path such as `.` or `./envs/prod` is short for `--root`.
-    #[command(args = shared_options(SharedArgGroup::DOWNLOAD))]
+    #[command(arg = third_format(Format::Markdown), args = shared_options(SharedArgGroup::DOWNLOAD))]
     #[command(short_help_adds = &["check", "mirror", "chdir", "tool", "min-age", "json"])]
     #[command(example = "lock --recursive --platform linux_amd64,darwin_arm64")]
     Lock(LockArgs),
@@ -245,7 +245,7 @@ pub(crate) enum Command {
     /// Works on a fresh clone, and changes nothing in it.
     ///
     /// A path such as `.` or `./envs/prod` is short for `--root`.
-    #[command(args = shared_options(SharedArgGroup::DOWNLOAD))]
+    #[command(arg = third_format(Format::Markdown), args = shared_options(SharedArgGroup::DOWNLOAD))]
     #[command(short_help_adds = &["mirror", "chdir", "tool", "min-age", "json"])]
     #[command(example = "outdated --recursive")]
     Outdated(OutdatedArgs),
@@ -262,6 +262,18 @@ pub(crate) enum Command {
     #[command(short_help_adds = &["check", "chdir", "tool", "min-age"])]
     #[command(example = "upgrade --recursive --dry-run")]
     Upgrade(UpgradeArgs),
+    /// Show which locked packages differ between git revisions
+    ///
+    /// Compares the lock files in `--chdir` and below, and prints one line for each package, with
+    /// its old and new version and its root modules. A hash or a commit that has changed under the
+    /// same version comes first. Also names the root modules that have remote modules but no module
+    /// lock. Reads only the repository, and needs neither the network nor the cache.
+    ///
+    /// A difference is not a failure: the exit code is 0 unless a lock file cannot be read.
+    #[command(arg = third_format(Format::Markdown))]
+    #[command(short_help_adds = &["chdir", "verbose"])]
+    #[command(example = "diff origin/main...HEAD --format markdown")]
+    Diff(DiffArgs),
     /// Show the modules and providers of a root module as a tree
     ///
     /// Prints each module and provider with its selected version and its constraint. Versions come
@@ -350,6 +362,7 @@ impl Command {
             Self::Tree(args) => args.roots.take_paths(&mut args.paths),
             Self::List(args) => args.roots.take_paths(&mut args.paths),
             Self::Mirror(_)
+            | Self::Diff(_)
             | Self::Exec(_)
             | Self::Serve(_)
             | Self::Publish(_)
@@ -387,6 +400,7 @@ impl Command {
             | Self::Publish(_)
             | Self::Login(_)
             | Self::Logout(_)
+            | Self::Diff(_)
             | Self::Auth(_) => CommandOptions::default(),
         }
     }

@@ -579,6 +579,16 @@ const JSON_RESULTS: &[(&str, &str)] = &[
          `until` and `roots`.",
     ),
     (
+        "diff",
+        "`old_commit` (null before the first commit), `new_commit` (null for the working tree), and \
+         `changes`, a list of objects with `address`, the `old` and the `new` version (or null), \
+         `roots`, and `change`: `content`, `added`, `removed`, `downgrade`, `major`, `version` or \
+         `platforms`. For the first of these, `content` has the numbers of `removed` and `added` \
+         hashes of a provider, or the `field` of a module with its `old` and `new` value. \
+         `without_module_lock` lists the root modules whose remote modules are not compared, and \
+         `unknown_sources` those that may have some.",
+    ),
+    (
         "tree",
         "`dependencies`: the edges of the graph, as objects with `kind` (`provider` or `module`), \
          `address`, `key` (of a module's call), `root` (with `--recursive`), `required_by` (the \

@@ -107,6 +107,7 @@ async fn dispatch(session: &Session<'_>, cli: &Cli) -> Result<AnyReport, Diagnos
         Command::Verify(args) => Box::pin(args.run(session)).await.map(AnyReport::new),
         Command::Outdated(args) => Box::pin(args.run(session)).await.map(AnyReport::new),
         Command::Upgrade(args) => Box::pin(args.run(session)).await.map(AnyReport::new),
+        Command::Diff(args) => Box::pin(args.run(session)).await.map(AnyReport::new),
         Command::Tree(args) => Box::pin(args.run(session)).await.map(AnyReport::new),
         Command::List(args) => Box::pin(args.run(session)).await,
         Command::Mirror(args) => Box::pin(args.run(session)).await,

@@ -4,13 +4,16 @@
 //! `resolve` finds out what a root module depends on, for all of
 //! them. `candidates` finds newer versions, for `upgrade` and `outdated`.
 //! `hash_owners` finds the platforms of locked hashes. `tool_change` decides whether lock files move
-//! to the other tool. `roots` has their other shared parts.
+//! to the other tool. `diff` compares the lock files of two revisions, and `changes` describes
+//! changed versions for it, `lock` and `upgrade`. `roots` has their other shared parts.
 //!
 //! Start reading at `lock/run.rs`, which shows the steps of a whole command. Then read
 //! `ConfiguredRoot` in `roots`, and `Resolver` and `ResolvedRoot` in `resolve`. For the shims,
 //! start at `exec/mod.rs`.
 
 mod candidates;
+mod changes;
+mod diff;
 mod exec;
 mod explain;
 mod hash_owners;
@@ -31,6 +34,8 @@ pub use candidates::{
     ConstraintChange, DependencyAddr, EditedFile, HeldBackRelease, Release, UpgradeBlocker,
     UpgradeCandidates, UpgradeGoal, UpgradeGoals,
 };
+pub use changes::{ChangeDetails, ChangeKind, ContentChange, VersionChange, VersionChanges};
+pub use diff::{DiffReport, diff};
 pub use exec::{
     ExecRequest, ImpliedMirror, InstallCheckpoint, Invocation, NextStep, PostRunAudit, RealTool,
     ShimFiles, ShimProgress, ToolCall, ToolProgram, ToolRun, Violation, WorkingDir, create_shims,
@@ -61,9 +66,7 @@ pub use roots::{
 };
 pub use tool_change::LockedVersion;
 pub use tree::{DependencyEdge, DependencyTree, TreeReport, TreeRequest, tree};
-pub use upgrade::{
-    ChangeDetails, UpgradeOptions, UpgradeReport, VersionChange, VersionChanges, upgrade,
-};
+pub use upgrade::{UpgradeOptions, UpgradeReport, upgrade};
 pub use verify::{
     LockFileLocation, LockFileSet, PackageLocks, ParsedLockFile, VerifyResults, VerifyTarget,
     comparable_hashes, finding_kind, format_hashes, hashing_jobs, named_lock_files, verify,

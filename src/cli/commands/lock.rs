@@ -9,7 +9,7 @@ use provender_packages::report::WriteMode;
 use provender_project::{DependencyScope, LockOptions, LockReport, LockRules, LockSelection, lock};
 
 use crate::args::{KeyArgs, PreviewArgs, RootModuleArgs, SourceArgs, VariableArgs};
-use crate::output::{MirrorRole, parse_http_url};
+use crate::output::{Format, MirrorRole, parse_http_url};
 use crate::run_arguments::HintArguments;
 use crate::session::{CommandOptions, Session};
 
@@ -128,6 +128,7 @@ impl LockArgs {
             is_upgrade: self.upgrade,
             allows_downgrade: self.allow_downgrade,
             rules: self.rules(),
+            needs_details: session.printer.format() == Format::Markdown,
         };
 
         lock(session, &selection, lock_options(session, self.preview)).await

@@ -6,6 +6,7 @@
 mod auth;
 mod cache;
 mod completions;
+mod diff;
 mod exec;
 mod explain;
 mod install;
@@ -27,6 +28,7 @@ pub(crate) use auth::AuthArgs;
 pub(crate) use cache::CacheArgs;
 pub(crate) use completions::CompletionsArgs;
 pub use completions::completion_script;
+pub(crate) use diff::DiffArgs;
 pub(crate) use exec::ExecArgs;
 pub(crate) use explain::ExplainArgs;
 pub(crate) use install::InstallArgs;

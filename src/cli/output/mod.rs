@@ -1,8 +1,8 @@
 //! All output to the terminal.
 //!
 //! A command returns a `Report`, which `report` prints in the chosen format.
-//! `Printer` writes to stdout and stderr, and `Lines` escapes untrusted text for it. `text` and
-//! `json` format the results of commands, `error_report`, `reasons` and `snippet` format errors,
+//! `Printer` writes to stdout and stderr, and `Lines` escapes untrusted text for it. `text`,
+//! `json` and `markdown` format the results of commands, `error_report`, `reasons` and `snippet` format errors,
 //! and `progress` draws the bars. `abbreviation` and `wrap` make text fit the screen, and `table`
 //! aligns columns. `dialog` and `prompt` read input during a login. `hints` spells suggested
 //! commands.
@@ -17,6 +17,7 @@ mod hints;
 mod json;
 mod lines;
 mod logger;
+mod markdown;
 mod printer;
 mod progress;
 mod prompt;

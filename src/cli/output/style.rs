@@ -6,7 +6,7 @@ use crate::output::printer::Colour;
 const BOLD: &str = "1";
 
 /// The signs that start the line of a change, with their colours.
-const SIGNS: [(&str, &str); 3] = [("+ ", "32"), ("- ", "31"), ("~ ", "33")];
+const SIGNS: [(&str, &str); 4] = [("! ", "1;31"), ("+ ", "32"), ("- ", "31"), ("~ ", "33")];
 
 /// A line of a result, escaped. It has the same characters with and without colour.
 pub(super) fn result_line(line: &str, colour: Colour) -> String {

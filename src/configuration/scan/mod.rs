@@ -7,6 +7,7 @@
 //! `schema` selects, `module` merges them, and `requirements` collects the providers.
 //! `parse_cache` saves `native` from parsing the same text again.
 //! `interface` reads inputs, outputs and providers from files in memory, for documentation.
+//! `outline` reads module sources from such files.
 //!
 //! Untrusted modules are read as well. Attacks and their defences:
 //! - *A configuration file too large to parse*: more than
@@ -32,6 +33,7 @@ mod local_calls;
 mod module;
 mod module_call;
 mod native;
+mod outline;
 mod overlay;
 mod parse_cache;
 mod problem;
@@ -55,6 +57,7 @@ pub use interface::{DeclaredValue, ModuleInterface};
 pub(crate) use local_calls::LocalCalls;
 pub use local_calls::literal_call_sources;
 pub use module_call::{CallSource, ModuleCall};
+pub use outline::FileOutline;
 pub(crate) use overlay::UnitOverlay;
 pub use parse_cache::clear_parse_cache;
 pub use problem::ScanError;

@@ -73,7 +73,7 @@ impl PublishedRepository {
                 tracked.files.push(relative);
             }
 
-            let untracked = work_tree.untracked_files(&listed).await;
+            let untracked = work_tree.untracked_files(&listed, &[]).await;
             let untracked = untracked.context("cannot list the files that git does not track")?;
             tracked.untracked.extend(untracked.iter().map(|path| prefix.join(path)));
 

@@ -138,7 +138,7 @@ impl<'e> RunContext<'e> {
     }
 
     /// Tells the console the tools of the run's root modules.
-    fn announce_tools(&self, tools: impl IntoIterator<Item = Tool>) {
+    pub fn announce_tools(&self, tools: impl IntoIterator<Item = Tool>) {
         let mut tools = tools.into_iter();
         let common = tools.next().filter(|first| tools.all(|tool| tool == *first));
 

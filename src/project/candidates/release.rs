@@ -125,13 +125,30 @@ impl Release {
         Self { is_denied: true, ..release }
     }
 
-    pub(super) fn from_commit(commit: &CommitId) -> Self {
+    pub(crate) fn from_commit(commit: &CommitId) -> Self {
         Self::new(commit.to_string(), None, ReleaseKind::Commit)
     }
 
-    pub(super) fn from_reference(name: &str) -> Self {
+    pub(crate) fn from_reference(name: &str) -> Self {
         let version = VersionTag::parse(name).map(|tag| tag.version().clone());
         Self::new(name.to_owned(), version, ReleaseKind::Reference)
+    }
+
+    /// The normal form of a version, a whole `ref`, or a full commit id.
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
+    /// Whether [`Self::version`] comes from the name, which a branch or a commit does not have.
+    pub(crate) fn has_version(&self) -> bool {
+        match self.kind {
+            ReleaseKind::Commit => false,
+            ReleaseKind::Reference => VersionTag::parse(&self.name).is_some(),
+            ReleaseKind::Provider { .. }
+            | ReleaseKind::Module
+            | ReleaseKind::Tag { .. }
+            | ReleaseKind::LostTag => true,
+        }
     }
 
     /// The version of a provider release; `None` for a module.

@@ -9,6 +9,7 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
 use provender_packages::context::{FetchRules, RunContext, SourceChoice};
 use provender_packages::report::WriteMode;
 
+use crate::changes::VersionChanges;
 use crate::lock::request::{LockOptions, LockRequest};
 use crate::lock::run::lock_roots;
 use crate::resolve::{ModuleSelector, RejectedVersions, UnusedEntries, as_downgrade};
@@ -28,6 +29,8 @@ pub struct LockSelection<'a> {
     /// `--allow-downgrade`: a provider or a module gets an older version if no other is possible.
     pub allows_downgrade: bool,
     pub rules: LockRules<'a>,
+    /// Whether to look up the release dates and signers of the new versions.
+    pub needs_details: bool,
 }
 
 /// Decides the sources of providers, and what happens to unused entries.
@@ -49,6 +52,9 @@ pub struct LockReport {
     pub roots: RunSummary,
     /// The lock files that would change; empty unless the run is a preview.
     pub differences: Vec<OutdatedFile>,
+    /// The packages whose entries have changed, or would change.
+    #[serde(skip)]
+    pub changes: VersionChanges,
     #[serde(skip)]
     pub write_mode: WriteMode,
     /// Whether the differences are also reported as errors.
@@ -66,7 +72,7 @@ pub struct OutdatedFile {
 }
 
 impl LockReport {
-    fn new(roots: RunSummary, options: &LockOptions) -> Self {
+    fn new(roots: RunSummary, changes: VersionChanges, options: &LockOptions) -> Self {
         let mut differences = Vec::new();
         for root in &roots.roots {
             differences.extend(root.summary.differences.iter().map(|difference| OutdatedFile {
@@ -75,7 +81,13 @@ impl LockReport {
             }));
         }
 
-        Self { roots, differences, write_mode: options.write_mode, is_check: options.is_check }
+        Self {
+            roots,
+            differences,
+            changes,
+            write_mode: options.write_mode,
+            is_check: options.is_check,
+        }
     }
 
     /// Whether a preview has found nothing to change.
@@ -158,7 +170,7 @@ pub async fn lock(
 
     let writes = request.options.write_mode == WriteMode::Write;
     let markers = writes.then(|| found.mark_assumed_roots(context));
-    let mut roots = Box::pin(lock_roots(&downloader, &request)).await;
+    let (mut roots, mut changes) = Box::pin(lock_roots(&downloader, &request)).await;
     if writes {
         update_copies(context, request.roots.iter().map(|root| &root.module), WriteMode::Write)
             .await;
@@ -174,7 +186,10 @@ pub async fn lock(
         markers.remove();
     }
 
-    Ok(LockReport::new(roots, &request.options))
+    if selection.needs_details {
+        changes.look_up_details(&request.roots, context.settings.jobs).await;
+    }
+    Ok(LockReport::new(roots, changes, &request.options))
 }
 
 /// Marks the remaining "outdated lock" errors as downgrades. `lock` has updated all other outdated

@@ -1,5 +1,6 @@
 //! The new locks of one root module, until they are written or compared with its lock files.
 
+use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
@@ -10,6 +11,7 @@ use provender_foundation::fs;
 use provender_foundation::hash::HashScheme;
 use provender_packages::report::{Action, ModuleOutcome, Summary, WriteMode, outdated_lock_error};
 
+use crate::changes::{VersionChange, compare_modules, compare_providers};
 use crate::lock::modules::apply_module_changes;
 use crate::lock::tolerated::ToleratedFailures;
 use crate::lock::write::write_lock_file;
@@ -33,6 +35,8 @@ pub(crate) struct LockPlan<'r> {
     locks_modules: bool,
     /// Whether the dependency lock file is written or compared.
     locks_providers: bool,
+    /// What [`apply_plans`] has changed in the lock files, or would change.
+    pub(super) changes: RefCell<Vec<VersionChange>>,
 }
 
 impl<'r> LockPlan<'r> {
@@ -76,6 +80,7 @@ impl<'r> LockPlan<'r> {
             failed_calls,
             locks_modules: scope != DependencyScope::Providers,
             locks_providers: scope != DependencyScope::Modules,
+            changes: RefCell::default(),
         }
     }
 
@@ -102,12 +107,30 @@ impl<'r> LockPlan<'r> {
         if self.locks_modules && !is_blocked {
             let applied =
                 apply_module_changes(&self.state, &self.diff, &self.failed_calls, write_mode);
-            self.state.add_modules(applied.await);
+            let summary = applied.await;
+            if !self.diff.modules.is_empty()
+                && self.failed_calls.is_empty()
+                && summary.failures.is_empty()
+            {
+                self.record_module_changes();
+            }
+            self.state.add_modules(summary);
         }
 
         if self.locks_providers {
             self.apply_provider_changes(write_mode).await;
         }
+    }
+
+    fn record_module_changes(&self) {
+        let old = self.state.resolved.locks().modules.clone().unwrap_or_default();
+        let new = self.diff.apply_to_modules(Some(&old));
+        self.changes.borrow_mut().extend(compare_modules(&old, &new));
+    }
+
+    fn record_provider_changes(&self, new: &ProviderLocks) {
+        let old = &self.state.resolved.locks().on_disk;
+        self.changes.borrow_mut().extend(compare_providers(old, new));
     }
 
     pub(crate) fn into_summary(self) -> Summary {
@@ -148,8 +171,12 @@ impl<'r> LockPlan<'r> {
                 state.mark_written();
                 state.record_written_locks(&new);
                 self.note_copied_hashes(&new);
+                self.record_provider_changes(&new);
             }
-            Ok(WriteOutcome::WouldChange) => state.add_difference(self.provider_difference(&new)),
+            Ok(WriteOutcome::WouldChange) => {
+                state.add_difference(self.provider_difference(&new));
+                self.record_provider_changes(&new);
+            }
             Err(error) => {
                 state.revert_locked_outcomes();
                 state.fail(error);

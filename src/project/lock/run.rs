@@ -11,6 +11,7 @@ use provender_packages::provider::ProviderDownloader;
 use provender_packages::report::{Reporter, update_locks_hint};
 
 use crate::candidates::suggest_replacements;
+use crate::changes::VersionChanges;
 use crate::lock::ignored::{NeededLockFiles, warn_about_ignored_lock_files};
 use crate::lock::plan::{LockPlan, apply_plans};
 use crate::lock::platforms::PlatformDetector;
@@ -31,7 +32,7 @@ use crate::roots::{
 pub(super) async fn lock_roots(
     downloader: &ProviderDownloader<'_>,
     request: &LockRequest<'_>,
-) -> RunSummary {
+) -> (RunSummary, VersionChanges) {
     remove_stale_temps(request.options.temp_dir.clone()).await;
 
     let mut plans = Vec::new();
@@ -60,6 +61,7 @@ pub(super) async fn lock_roots(
     }
     report_written_locks(&readable.iter().map(|plan| &plan.state).collect::<Vec<_>>());
 
+    let changes = take_changes(&plans);
     let mut results: Vec<_> =
         plans.into_iter().map(|plan| plan.map(LockPlan::into_summary)).collect();
     Box::pin(suggest_replacements(
@@ -78,7 +80,17 @@ pub(super) async fn lock_roots(
         warn_about_ignored_lock_files(&needed).await;
     }
 
-    summary
+    (summary, changes)
+}
+
+fn take_changes(plans: &[Result<LockPlan<'_>, Diagnostic>]) -> VersionChanges {
+    let mut changes = VersionChanges::default();
+    for (index, plan) in plans.iter().enumerate() {
+        if let Ok(plan) = plan {
+            changes.extend(index, plan.state.root.name.as_deref(), plan.changes.take());
+        }
+    }
+    changes
 }
 
 /// Turns the differences of a check into errors, with the command that removes them.

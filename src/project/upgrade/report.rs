@@ -11,8 +11,8 @@ use provender_packages::report::{WriteMode, pluralize};
 use crate::candidates::{
     ConstraintChange, EditedFile, HeldBackRelease, Release, UpgradeCandidates,
 };
+use crate::changes::VersionChanges;
 use crate::roots::RunSummary;
-use crate::upgrade::changes::VersionChanges;
 
 /// What an upgrade has changed, or would change.
 pub struct UpgradeReport {

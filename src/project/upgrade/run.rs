@@ -13,6 +13,7 @@ use provender_packages::report::{Summary, WriteMode};
 use crate::candidates::{
     UpgradeGoals, UpgradePlan, UpgradePlanner, UpgradeRequest, warn_about_unknown_constraints,
 };
+use crate::changes::VersionChanges;
 use crate::lock::{LockOptions, LockPlan, hash_providers, unlocked_provider_errors};
 use crate::resolve::{ModuleReadMode, ResolvedCall, ResolvedRoot, UnusedEntries};
 use crate::roots::{
@@ -20,7 +21,6 @@ use crate::roots::{
     find_other_roots, report_written_locks, update_copies,
 };
 use crate::tool_change::report_moves;
-use crate::upgrade::changes::VersionChanges;
 use crate::upgrade::report::UpgradeReport;
 use crate::upgrade::write::write_upgrade;
 

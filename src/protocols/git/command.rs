@@ -375,7 +375,7 @@ impl GitWorkspace {
         self.access.credentials == Some(GitCredentials::Interactive)
     }
 
-    async fn run(
+    pub(super) async fn run(
         &self,
         command: &mut Command,
         kind: CommandKind,

@@ -96,7 +96,7 @@ pub(crate) fn create_sanitized_view(
 }
 
 /// Makes the files in `dir` appear in `link`. On Windows, most users may not create symlinks.
-fn share_dir(dir: &Path, link: &ConfinedPath) -> Result<(), DiskError> {
+pub(super) fn share_dir(dir: &Path, link: &ConfinedPath) -> Result<(), DiskError> {
     fs::link_dir(dir, link).or_else(|_| {
         fs::create_dir_all(link)?;
         fs::copy_tree(dir, link, CopyOptions::HARD_LINKED_OR_COPIED).map(drop)

@@ -19,7 +19,7 @@
 //! - `first_login` keeps an askpass program from asking once for each repository.
 //! - `upload_pack` serves a private repository to a git client.
 //! - `work_tree` reads the state of a checkout, and `ignore` finds the files that git ignores
-//!   there.
+//!   there. `history` reads its commits.
 //! - `error` maps git's messages to error kinds and hints.
 //!
 //! Specification:
@@ -36,6 +36,7 @@ mod expected_tags;
 mod first_login;
 mod git_dir;
 mod head;
+mod history;
 mod ignore;
 mod lfs;
 mod listing;
@@ -64,6 +65,7 @@ pub use command::GitWorkspace;
 pub use error::GitError;
 pub use expected_tags::ExpectedTags;
 pub use head::checked_out_commit;
+pub use history::{BlobId, CommittedFile, History};
 pub use ignore::IgnoredFile;
 pub use lfs::LFS_POINTER_START;
 pub use listing::ListedRefs;

@@ -6,6 +6,8 @@
 
 use std::path::{Path, PathBuf};
 
+use tokio::process::Command;
+
 use provender_foundation::fs;
 use provender_foundation::fs::{ConfinedPath, DiskError, Durability};
 use provender_foundation::hash::CommitId;
@@ -15,6 +17,7 @@ use crate::git::client::GitClient;
 use crate::git::command::{CommandKind, GitInput, GitWorkspace};
 use crate::git::error::GitError;
 use crate::git::git_dir::{is_dir, is_file};
+use crate::git::history::BlobId;
 use crate::git::local_repository::{read_path_file, write_view_config};
 use crate::git::refs::{BRANCH_PREFIX, Head, parse_head};
 use crate::git::user_config::{ConfigEntry, parse_config_list};
@@ -30,12 +33,12 @@ const IGNORE_KEYS: [&str; 2] = ["core.excludesfile", "core.ignorecase"];
 /// A checkout that is open for reading.
 #[derive(Debug)]
 pub struct WorkTree {
-    workspace: GitWorkspace,
-    root: PathBuf,
-    git_dir: PathBuf,
+    pub(super) workspace: GitWorkspace,
+    pub(super) root: PathBuf,
+    pub(super) git_dir: PathBuf,
     /// The git directory with the objects, refs and settings. It differs from `git_dir` in a linked
     /// worktree.
-    common_dir: PathBuf,
+    pub(super) common_dir: PathBuf,
 }
 
 /// A file or a submodule that git tracks.
@@ -43,6 +46,8 @@ pub struct WorkTree {
 pub struct TrackedFile {
     /// Relative to the listed directory.
     pub path: PathBuf,
+    /// The content that the index has for the file.
+    pub blob: BlobId,
     pub is_symlink: bool,
     /// Whether a sparse checkout leaves the file out of the work tree.
     pub is_skipped: bool,
@@ -95,12 +100,18 @@ impl WorkTree {
     }
 
     /// The files below the absolute path `dir` that git neither tracks nor ignores, relative to it.
+    /// Also leaves out what matches one of the `excluded` patterns, as in a `.gitignore`.
     ///
     /// Fails if git cannot run or cannot read the checkout's index.
-    pub async fn untracked_files(&self, dir: &Path) -> Result<Vec<PathBuf>, GitError> {
+    pub async fn untracked_files(
+        &self,
+        dir: &Path,
+        excluded: &[&str],
+    ) -> Result<Vec<PathBuf>, GitError> {
         let settings = self.settings(&IGNORE_KEYS).await?;
         let mut arguments: Vec<&str> = settings.iter().flat_map(|line| ["-c", line]).collect();
         arguments.extend(["ls-files", "-z", "--others", "--exclude-standard"]);
+        arguments.extend(excluded.iter().flat_map(|pattern| ["--exclude", pattern]));
         let output = self.git(dir, &arguments, GitInput::Nothing).await?;
 
         Ok(String::from_utf8_lossy(&output).split_terminator('\0').map(PathBuf::from).collect())
@@ -154,6 +165,11 @@ impl WorkTree {
         arguments: &[&str],
         input: GitInput,
     ) -> Result<Vec<u8>, GitError> {
+        let mut command = self.command(dir, arguments);
+        self.workspace.capture_output(&mut command, CommandKind::Local, input).await
+    }
+
+    pub(super) fn command(&self, dir: &Path, arguments: &[&str]) -> Command {
         let mut command = self.workspace.command(arguments);
         command.current_dir(dir).env("GIT_WORK_TREE", &self.root);
         command.env("GIT_INDEX_FILE", self.git_dir.join("index")).env("GIT_OPTIONAL_LOCKS", "0");
@@ -163,13 +179,20 @@ impl WorkTree {
             command.env("GIT_OBJECT_DIRECTORY", objects);
         }
 
-        self.workspace.capture_output(&mut command, CommandKind::Local, input).await
+        command
     }
 
     /// The checkout's values for `keys`, as `KEY=VALUE`.
     async fn settings(&self, keys: &[&str]) -> Result<Vec<String>, GitError> {
-        let entries =
-            self.config().await?.into_iter().filter(|(key, _)| keys.contains(&key.as_str()));
+        self.settings_where(|key| keys.contains(&key)).await
+    }
+
+    /// Like [`Self::settings`], for the keys that `is_selected` accepts.
+    pub(super) async fn settings_where(
+        &self,
+        is_selected: impl Fn(&str) -> bool,
+    ) -> Result<Vec<String>, GitError> {
+        let entries = self.config().await?.into_iter().filter(|(key, _)| is_selected(key));
         Ok(entries.map(|(key, value)| format!("{key}={}", value.expose())).collect())
     }
 
@@ -203,7 +226,7 @@ impl WorkTree {
     }
 }
 
-fn copy_if_present(from: &Path, to: &ConfinedPath) -> Result<(), DiskError> {
+pub(super) fn copy_if_present(from: &Path, to: &ConfinedPath) -> Result<(), DiskError> {
     if !is_file(from) {
         return Ok(());
     }
@@ -217,7 +240,8 @@ fn parse_tracked_file(record: &str) -> Option<TrackedFile> {
     let mut fields = fields.split(' ');
     let is_skipped = fields.next()? == "S";
     let is_symlink = fields.next()? == "120000";
+    let blob = BlobId(fields.next()?.to_owned());
 
     // Git lists `./` if the directory itself is a submodule that is not checked out.
-    (path != "./").then(|| TrackedFile { path: path.into(), is_symlink, is_skipped })
+    (path != "./").then(|| TrackedFile { path: path.into(), blob, is_symlink, is_skipped })
 }

@@ -4,6 +4,7 @@
 
 mod cache;
 mod credentials;
+mod diff;
 mod exec;
 mod explain;
 mod findings;
@@ -23,6 +24,7 @@ mod tree_report;
 mod upgrade;
 mod versions;
 
+pub(super) use diff::{change_mark, describe_content, platforms_sentence};
 pub(crate) use mirror::{confirm_delete, confirm_digest, confirm_prune};
 pub(crate) use publish::confirm_keys;
 pub(crate) use serve::print_server_start;

@@ -4,10 +4,11 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::report::{Action, Summary, WriteMode};
 use provender_project::{InstallReport, LockReport, OutdatedFile, RunSummary};
 
+use crate::output::markdown::{ReleaseDetails, changes_table};
 use crate::output::reasons::{fact_lines, in_roots};
 use crate::output::text::summary::SummaryFormat;
 use crate::output::wrap::message_lines;
-use crate::output::{Lines, Printer, Report, stdout_width};
+use crate::output::{Format, Lines, Printer, Report, stdout_width};
 
 impl Report for Summary {
     /// Prints nothing, because the printer has already listed the changed packages.
@@ -98,6 +99,11 @@ impl Report for LockReport {
         } else if !is_explained_by_errors(&self.roots, self.write_mode) {
             self.roots.print_summary(printer);
         }
+    }
+
+    /// Markdown is the only other format of `lock`.
+    fn print_as(&self, _: Format, printer: &Printer) {
+        printer.output(changes_table(&self.changes, ReleaseDetails::Shown));
     }
 
     fn errors(&self) -> Vec<Diagnostic> {

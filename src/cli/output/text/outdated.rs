@@ -12,9 +12,10 @@ use provender_project::{
 
 use crate::output::abbreviation::is_verbose;
 use crate::output::lines::Lines;
+use crate::output::markdown::candidates_table;
 use crate::output::table::Table;
 use crate::output::wrap::message_lines;
-use crate::output::{Printer, Report, format_list, format_roots, stdout_width};
+use crate::output::{Format, Printer, Report, format_list, format_roots, stdout_width};
 
 /// How many reasons are shown for one release without `-v`.
 const MAX_REASONS: usize = 3;
@@ -30,6 +31,16 @@ impl Report for OutdatedReport {
 
         let is_recursive = self.rows.iter().any(|row| row.root.is_some());
         printer.result(OutdatedTable { shows_all: self.shows_all, is_recursive }.render(self));
+    }
+
+    /// Markdown is the only other format of `outdated`. The sentences quote registries, and so go
+    /// to stderr.
+    fn print_as(&self, _: Format, printer: &Printer) {
+        let table = OutdatedTable { shows_all: self.shows_all, is_recursive: true };
+        let visible: Vec<_> = self.rows.iter().filter(|row| table.shows(row)).collect();
+
+        printer.output(candidates_table(&Vec::from_iter(group_rows(&visible).into_values())));
+        printer.note_result(sentences(self));
     }
 
     fn errors(&self) -> Vec<Diagnostic> {
@@ -51,11 +62,7 @@ impl OutdatedTable {
         let visible: Vec<_> = report.rows.iter().filter(|row| self.shows(row)).collect();
         let mut text = if visible.is_empty() { Lines::default() } else { self.table(&visible) };
 
-        let mut sentences = deprecation_lines(&report.rows);
-        sentences.extend(held_back_lines(&report.rows));
-        sentences.extend(summary_lines(&report.rows));
-        sentences.extend(unchecked_lines(&report.rows, report.unknown_sources));
-        for sentence in sentences {
+        for sentence in sentences(report) {
             text.extend(message_lines("", &sentence, stdout_width()));
         }
 
@@ -76,13 +83,6 @@ impl OutdatedTable {
     }
 
     fn table(&self, rows: &[&UpgradeCandidates]) -> Lines {
-        let mut groups: BTreeMap<_, Vec<&UpgradeCandidates>> = BTreeMap::new();
-        for row in rows {
-            let versions = [&row.current, &row.allowed, &row.compatible];
-            let key = (row.package.to_string(), versions, newest_cell(row));
-            groups.entry(key).or_default().push(row);
-        }
-
         let has_modules = rows.iter().any(|row| row.id.key().is_some());
         let shows_calls = has_modules && (!self.is_recursive || is_verbose());
         let mut headers = vec!["address", "current", "allowed", "compatible", "newest"];
@@ -90,7 +90,7 @@ impl OutdatedTable {
         headers.extend(self.is_recursive.then_some("roots"));
 
         let mut table = Table::new(&headers);
-        for ((address, versions, newest), group) in groups {
+        for ((address, versions, newest), group) in group_rows(rows) {
             let mut cells = vec![address];
             for version in versions {
                 cells.push(version.as_ref().map_or_else(|| "-".to_owned(), Release::to_string));
@@ -104,6 +104,30 @@ impl OutdatedTable {
 
         table.render()
     }
+}
+
+/// The address, the current, allowed and compatible version, and the cell of the newest one.
+type RowKey<'r> = (String, [&'r Option<Release>; 3], String);
+
+/// Joins the root modules and calls that have the same versions of a package.
+fn group_rows<'r>(
+    rows: &[&'r UpgradeCandidates],
+) -> BTreeMap<RowKey<'r>, Vec<&'r UpgradeCandidates>> {
+    let mut groups: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for &row in rows {
+        let versions = [&row.current, &row.allowed, &row.compatible];
+        groups.entry((row.package.to_string(), versions, newest_cell(row))).or_default().push(row);
+    }
+    groups
+}
+
+/// What follows the table.
+fn sentences(report: &OutdatedReport) -> Vec<String> {
+    let mut sentences = deprecation_lines(&report.rows);
+    sentences.extend(held_back_lines(&report.rows));
+    sentences.extend(summary_lines(&report.rows));
+    sentences.extend(unchecked_lines(&report.rows, report.unknown_sources));
+    sentences
 }
 
 /// Whether `upgrade` or `lock --upgrade` selects a newer version.

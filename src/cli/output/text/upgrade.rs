@@ -3,20 +3,19 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use jiff::Timestamp;
-
 use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::report::{WriteMode, pluralize};
 use provender_project::{
-    ChangeDetails, ConstraintChange, EditedFile, UpgradeCandidates, UpgradeGoal, UpgradeReport,
-    VersionChange, VersionChanges,
+    ConstraintChange, EditedFile, UpgradeCandidates, UpgradeGoal, UpgradeReport, VersionChange,
+    VersionChanges,
 };
 
 use crate::output::abbreviation::{format_long_list, is_verbose};
 use crate::output::lines::{Lines, sanitize_line};
+use crate::output::markdown::{ReleaseDetails, changes_table};
 use crate::output::printer::Printer;
 use crate::output::text::outdated::{held_back_lines, unchecked_lines};
-use crate::output::{Format, Report, format_list};
+use crate::output::{Format, Report};
 
 /// How many edited files are named without `-v`. More are only counted.
 const MAX_NAMED_FILES: usize = 3;
@@ -51,7 +50,7 @@ impl Report for UpgradeReport {
     fn print_as(&self, _: Format, printer: &Printer) {
         print_blockers(self, printer);
         printer.note_result(result_lines(self));
-        printer.output(markdown_lines(&self.changes));
+        printer.output(changes_table(&self.changes, ReleaseDetails::Shown));
     }
 
     fn errors(&self) -> Vec<Diagnostic> {
@@ -117,7 +116,7 @@ fn result_lines(report: &UpgradeReport) -> Vec<String> {
 /// One line for each change.
 fn change_lines(changes: &VersionChanges) -> Lines {
     let mut lines = Lines::default();
-    for (VersionChange { package, old, new }, details) in &changes.0 {
+    for (VersionChange { package, old, new, .. }, details) in &changes.0 {
         let change = match (old, new) {
             (Some(old), Some(new)) => format!("~ `{package}` {old} -> {new}"),
             (None, Some(new)) => format!("+ `{package}` {new}"),
@@ -130,45 +129,6 @@ fn change_lines(changes: &VersionChanges) -> Lines {
     }
 
     lines
-}
-
-/// A table of the changes; nothing if there are none.
-fn markdown_lines(changes: &VersionChanges) -> Lines {
-    if changes.0.is_empty() {
-        return Lines::default();
-    }
-
-    let mut lines = Lines::from("| Package | Old | New | Age | Signer | Root modules |");
-    lines.push("|---|---|---|---|---|---|");
-    for (change, details) in &changes.0 {
-        lines.push(markdown_row(change, details));
-    }
-    lines
-}
-
-fn markdown_row(change: &VersionChange, details: &ChangeDetails) -> String {
-    let days = details.released.and_then(|released| {
-        let age = Timestamp::now().duration_since(released);
-        usize::try_from(age.as_hours() / 24).ok()
-    });
-    let signer = |key: &Option<String>| key.as_deref().map_or("unsigned".to_owned(), code);
-    let signers = details.signers.as_ref();
-    let roots: Vec<String> = details.roots.iter().map(|root| code(root)).collect();
-
-    let cells = [
-        Some(code(&change.package.to_string())),
-        change.old.as_ref().map(|old| code(&old.to_string())),
-        Some(change.new.as_ref().map_or("removed".to_owned(), |new| code(&new.to_string()))),
-        days.map(|days| pluralize(days, "day")),
-        signers.map(|[old, new]| format!("**changed** from {} to {}", signer(old), signer(new))),
-        Some(if roots.is_empty() { code(".") } else { format_list(&roots) }),
-    ];
-    format!("| {} |", cells.map(Option::unwrap_or_default).join(" | "))
-}
-
-/// Untrusted text as a code span that cannot end early or leave its cell.
-fn code(text: &str) -> String {
-    format!("`{}`", text.replace(['`', '|'], "?"))
 }
 
 /// Prints a unified diff with the file's path relative to `dir`. It has no context lines, since

@@ -1,7 +1,9 @@
 //! The commands that only report: `explain`, `list`, `outdated`, `tree` and `versions`.
 
+mod diff;
 mod explain;
 mod list;
+mod markdown;
 mod outdated;
 mod outdated_modules;
 #[cfg(unix)]

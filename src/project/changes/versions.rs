@@ -1,9 +1,10 @@
-//! The versions that `upgrade` has changed, for people who review them.
+//! The versions that a run or a branch has changed, for people who review them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures_util::{StreamExt, stream};
 use jiff::Timestamp;
+use serde::Serialize;
 
 use provender_foundation::address::{PackageId, ProviderAddr};
 use provender_foundation::diagnostic::Diagnostic;
@@ -13,17 +14,71 @@ use provender_protocols::signature::Verdict;
 use crate::candidates::{DependencyAddr, Release, ResolvedReleases};
 use crate::roots::ConfiguredRoot;
 
-/// A package that an upgrade adds, drops or moves to another release.
+/// A package that is added, dropped or moved to another release, or whose release has changed.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct VersionChange {
     pub package: DependencyAddr,
-    /// `None` if a new module version adds the dependency.
+    /// `None` if the package is added.
     pub old: Option<Release>,
-    /// `None` if a new module version drops it.
+    /// `None` if it is dropped.
     pub new: Option<Release>,
+    /// Set if the version stays, but its lock entry accepts other files.
+    pub content: Option<ContentChange>,
+}
+
+/// How a lock entry has changed under the same version.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(untagged)]
+pub enum ContentChange {
+    /// A provider has only gained hashes, as it does for a new platform.
+    MoreHashes,
+    /// The number of hashes that a provider has lost and gained in any other way.
+    Hashes { removed: usize, added: usize },
+    /// A module has another `commit`, `hash`, `origin` or `directory`.
+    Replaced { field: &'static str, old: String, new: String },
+}
+
+/// What a reviewer needs to know about a change.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ChangeKind {
+    /// A hash or a commit has changed under the same version.
+    Content,
+    Added,
+    Removed,
+    Downgrade,
+    /// A newer major version, or below 1.0, a newer minor version.
+    Major,
+    /// Any other move, also between refs that have no order.
+    Version,
+    /// Only the hashes of further platforms are new.
+    Platforms,
+}
+
+impl VersionChange {
+    pub fn kind(&self) -> ChangeKind {
+        let (old, new) = match (&self.content, &self.old, &self.new) {
+            (Some(ContentChange::MoreHashes), ..) => return ChangeKind::Platforms,
+            (Some(_), ..) => return ChangeKind::Content,
+            (None, None, _) => return ChangeKind::Added,
+            (None, _, None) => return ChangeKind::Removed,
+            (None, Some(old), Some(new)) => (old, new),
+        };
+
+        if !old.has_version() || !new.has_version() {
+            ChangeKind::Version
+        } else if new.version.total_cmp(&old.version).is_lt() {
+            ChangeKind::Downgrade
+        } else if new.version.is_compatible_with(&old.version) {
+            ChangeKind::Version
+        } else {
+            ChangeKind::Major
+        }
+    }
 }
 
 /// The affected root modules, the release date and the signers of a change.
+#[derive(Debug)]
 pub struct ChangeDetails {
     /// The index of an affected root module, whose package sources are asked for the details.
     index: usize,
@@ -35,27 +90,40 @@ pub struct ChangeDetails {
 }
 
 /// The changes in all root modules; each appears once.
-#[derive(Default)]
+#[derive(Debug, Default)]
 pub struct VersionChanges(pub BTreeMap<VersionChange, ChangeDetails>);
 
 impl VersionChanges {
     /// Adds the difference between two resolutions of `root`, which has this `index` in the run.
-    pub(super) fn add(
+    pub(crate) fn add(
         &mut self,
         index: usize,
         root: &ConfiguredRoot<'_>,
         before: ResolvedReleases,
         after: ResolvedReleases,
     ) {
-        for change in difference(before, after) {
+        self.extend(index, root.name.as_deref(), difference(before, after));
+    }
+
+    /// Adds the `changes` of the root module that has this `index` in the run, and this `name`.
+    pub(crate) fn extend(&mut self, index: usize, name: Option<&str>, changes: Vec<VersionChange>) {
+        for change in changes {
             let new =
                 ChangeDetails { index, roots: BTreeSet::new(), released: None, signers: None };
-            self.0.entry(change).or_insert(new).roots.extend(root.name.clone());
+            self.0.entry(change).or_insert(new).roots.extend(name.map(str::to_owned));
         }
     }
 
+    /// The changes by address, except that changed content comes first, since only that is a sign
+    /// of tampering.
+    pub fn for_review(&self) -> Vec<(&VersionChange, &ChangeDetails)> {
+        let mut changes = Vec::from_iter(&self.0);
+        changes.sort_by_key(|(change, _)| change.kind() != ChangeKind::Content);
+        changes
+    }
+
     /// Looks up release dates and signers. A failed lookup is only a warning.
-    pub(super) async fn look_up_details(&mut self, roots: &[ConfiguredRoot<'_>], jobs: usize) {
+    pub(crate) async fn look_up_details(&mut self, roots: &[ConfiguredRoot<'_>], jobs: usize) {
         let lookups = stream::iter(&mut self.0).map(async |(change, details)| {
             let root = &roots[details.index];
             if let Err(error) = details.look_up(root, change).await {
@@ -73,11 +141,11 @@ fn difference(mut before: ResolvedReleases, after: ResolvedReleases) -> Vec<Vers
 
         // A dependency that is left without a release keeps its lock entry.
         if new.is_some() {
-            changes.push(VersionChange { package: key.1, old, new });
+            changes.push(VersionChange { package: key.1, old, new, content: None });
         }
     }
     for ((_, package), old) in before {
-        changes.push(VersionChange { package, old, new: None });
+        changes.push(VersionChange { package, old, new: None, content: None });
     }
 
     changes.retain(|change| change.old != change.new);
@@ -90,7 +158,7 @@ impl ChangeDetails {
         root: &ConfiguredRoot<'_>,
         change: &VersionChange,
     ) -> Result<(), Diagnostic> {
-        let Some(new) = &change.new else { return Ok(()) };
+        let (Some(new), None) = (&change.new, &change.content) else { return Ok(()) };
 
         if let DependencyAddr::Module(addr) = &change.package {
             self.released = root.module_resolver.release_date(addr, &new.version).await?;

@@ -1,0 +1,204 @@
+//! Compares two states of a lock file, without any I/O.
+
+use std::collections::BTreeSet;
+
+use provender_configuration::lockfile::{LockedModule, ModuleLock, ProviderLock, ProviderLocks};
+use provender_foundation::address::{
+    CallKey, ModuleSource, RepositoryName, Tool, query_pairs, split_query, split_subdir,
+};
+use provender_foundation::hash::{HashScheme, PackageHash, PackageIdentity};
+
+use crate::candidates::{DependencyAddr, Release};
+use crate::changes::versions::{ContentChange, VersionChange};
+
+/// The query parameters that select a release of a source outside a registry.
+const SELECTORS: [&str; 5] = ["ref", "rev", "tag", "digest", "version"];
+
+/// The providers that are added or removed, or have another version or other hashes.
+pub(crate) fn compare_providers(old: &ProviderLocks, new: &ProviderLocks) -> Vec<VersionChange> {
+    let addrs: BTreeSet<_> = old.providers.keys().chain(new.providers.keys()).collect();
+
+    let mut changes = Vec::new();
+    for addr in addrs {
+        let locks = [old, new].map(|locks| locks.providers.get(addr));
+        let content = match locks {
+            [Some(old), Some(new)] if old.version == new.version => {
+                let Some(content) = compare_hashes(old, new) else { continue };
+                Some(content)
+            }
+            _ => None,
+        };
+
+        let [old, new] = locks.map(|lock| lock.map(|lock| Release::from_provider(&lock.version)));
+        let package = DependencyAddr::Provider(addr.clone());
+        changes.push(VersionChange { package, old, new, content });
+    }
+    changes
+}
+
+fn compare_hashes(old: &ProviderLock, new: &ProviderLock) -> Option<ContentChange> {
+    let [before, after] = [old, new].map(|lock| BTreeSet::from_iter(&lock.hashes));
+    let added: Vec<_> = after.difference(&before).collect();
+    let removed = before.difference(&after).count();
+
+    // A new platform brings an `h1:`. A registry publishes all `zh:` of a release at once, so a
+    // further one without an `h1:` lets in a package that the release did not have.
+    let count = |scheme| added.iter().filter(|hash| hash.scheme() == scheme).count();
+    let has_extra_checksum =
+        old.count_hashes(HashScheme::Zh) > 0 && count(HashScheme::Zh) > count(HashScheme::H1);
+
+    if removed > 0 || has_extra_checksum {
+        return Some(ContentChange::Hashes { removed, added: added.len() });
+    }
+    (!added.is_empty()).then_some(ContentChange::MoreHashes)
+}
+
+/// The packages that are added or removed, or have another version or other content. A call that is
+/// only renamed, or that uses a release which was already locked, is no change.
+pub(crate) fn compare_modules(old: &ModuleLock, new: &ModuleLock) -> Vec<VersionChange> {
+    let [old, new] = [old, new].map(|lock| lock.calls.iter().map(Entry::new).collect::<Vec<_>>());
+    let is_gone = |entry: &&Entry<'_>| {
+        !new.iter().any(|other| other.is_same_call(entry) || other.is_same_release(entry))
+    };
+    let gone: Vec<_> = old.iter().filter(is_gone).collect();
+
+    let mut changes = Vec::new();
+    let mut replaced = Vec::new();
+    for entry in &new {
+        let previous = old.iter().find(|other| other.is_same_call(entry));
+
+        // Also compare with other calls, so that a rename cannot hide a new hash.
+        let twin = previous.into_iter().chain(&old).find(|other| other.is_same_release(entry));
+        if let Some(twin) = twin
+            && let Some(content) = compare_content(twin.locked, entry.locked)
+        {
+            changes.push(VersionChange { content: Some(content), ..entry.change_from(Some(twin)) });
+        }
+
+        if let Some(previous) = previous {
+            changes.extend(
+                (!previous.is_same_release(entry)).then(|| entry.change_from(Some(previous))),
+            );
+        } else if twin.is_none() {
+            let renamed = gone.iter().copied().find(|other| other.is_same_package(entry));
+            changes.push(entry.change_from(renamed));
+            replaced.extend(renamed);
+        }
+    }
+
+    for entry in gone {
+        if !replaced.iter().any(|other| other.is_same_release(entry)) {
+            changes.push(VersionChange { new: None, ..entry.change_from(Some(entry)) });
+        }
+    }
+    changes
+}
+
+/// An entry of a module lock, with its source split into package and version.
+struct Entry<'l> {
+    key: &'l CallKey,
+    locked: &'l LockedModule,
+    /// The source without its subdirectory and query.
+    package: DependencyAddr,
+    /// The repository of a git source, which has many spellings.
+    repository: Option<RepositoryName>,
+    /// The version, or the `ref` of the source. `None` if the source takes whatever is current.
+    version: Option<Release>,
+}
+
+impl<'l> Entry<'l> {
+    fn new((key, locked): (&'l CallKey, &'l LockedModule)) -> Self {
+        let source = split_subdir(locked.source.as_str()).package;
+        let (address, query) = split_query(&source);
+
+        // The tool only supplies a default host, and a module lock spells out every host.
+        let package = match ModuleSource::parse_versioned(&source, Tool::Terraform) {
+            Ok(source) if locked.version.is_some() => DependencyAddr::from_source(&source),
+            Ok(_) | Err(_) => DependencyAddr::Remote(address.to_owned()),
+        };
+
+        let version = locked.version.as_ref().map(Release::from_module).or_else(|| {
+            let mut pairs = query_pairs(query)?.into_iter();
+            let (_, name) =
+                pairs.find(|(key, name)| SELECTORS.contains(&key.as_str()) && !name.is_empty())?;
+            Some(Release::from_reference(&name))
+        });
+
+        let repository = address.starts_with("git::").then(|| RepositoryName::parse(address));
+        Self { key, locked, package, repository: repository.flatten(), version }
+    }
+
+    fn is_same_package(&self, other: &Self) -> bool {
+        let repositories = self.repository.as_ref().zip(other.repository.as_ref());
+        self.package == other.package || repositories.is_some_and(|(a, b)| a.is_same(b))
+    }
+
+    fn is_same_call(&self, other: &Self) -> bool {
+        self.key == other.key && self.is_same_package(other)
+    }
+
+    fn is_same_release(&self, other: &Self) -> bool {
+        self.version == other.version && self.is_same_package(other)
+    }
+
+    /// The version, or else what stands in for it: the commit, or a fixed word for an archive.
+    fn release(&self) -> Release {
+        match (&self.version, self.locked.identity.commit()) {
+            (Some(version), _) => version.clone(),
+            (None, Some(commit)) => Release::from_commit(commit),
+            (None, None) => Release::from_reference("unversioned"),
+        }
+    }
+
+    fn change_from(&self, old: Option<&Self>) -> VersionChange {
+        VersionChange {
+            package: self.package.clone(),
+            old: old.map(Self::release),
+            new: Some(self.release()),
+            content: None,
+        }
+    }
+}
+
+/// The first field in which two entries for one release differ.
+fn compare_content(old: &LockedModule, new: &LockedModule) -> Option<ContentChange> {
+    let replaced =
+        |field, old: String, new: String| Some(ContentChange::Replaced { field, old, new });
+    let hashes =
+        |old: &PackageHash, new: &PackageHash| replaced("hash", old.to_string(), new.to_string());
+
+    if let Some((old, new)) = old.identity.commit().zip(new.identity.commit())
+        && old != new
+    {
+        return replaced("commit", old.to_string(), new.to_string());
+    }
+    if old.hash != new.hash {
+        let (old, new) = old.hash.differing_hashes(&new.hash);
+        return hashes(old, new);
+    }
+
+    // An entry that gains an exact hash only accepts less than before.
+    match (&old.exact_hash, &new.exact_hash) {
+        (Some(old), Some(new)) if old != new => return hashes(old, new),
+        (Some(old), None) => return replaced("hash", old.to_string(), "none".to_owned()),
+        (Some(_) | None, _) => {}
+    }
+
+    if old.identity != new.identity {
+        return replaced("origin", origin(&old.identity), origin(&new.identity));
+    }
+
+    // With another source, the configuration itself shows the new directory.
+    if old.source == new.source && old.directory != new.directory {
+        return replaced("directory", format!("/{}", old.directory), format!("/{}", new.directory));
+    }
+    None
+}
+
+fn origin(identity: &PackageIdentity) -> String {
+    match identity {
+        PackageIdentity::Commit(commit) => commit.to_string(),
+        PackageIdentity::Archive(digest) => format!("sha256:{digest}"),
+        PackageIdentity::Directory => "none".to_owned(),
+    }
+}

@@ -1,0 +1,11 @@
+//! What `upgrade`, `lock` and `diff` tell people who review a change: one entry for each package and
+//! pair of versions.
+//!
+//! `versions` collects the entries of all root modules, and `locks` finds them in two states of a
+//! lock file.
+
+mod locks;
+mod versions;
+
+pub(crate) use locks::{compare_modules, compare_providers};
+pub use versions::{ChangeDetails, ChangeKind, ContentChange, VersionChange, VersionChanges};

@@ -1,0 +1,12 @@
+//! `diff`: the packages that differ between the lock files of two revisions.
+//!
+//! `run` has the steps. `snapshot` lists and reads the files of a commit or of the working tree.
+//! `unlocked` finds the root modules whose modules no lock file shows.
+
+mod report;
+mod run;
+mod snapshot;
+mod unlocked;
+
+pub use report::DiffReport;
+pub use run::diff;

@@ -1,0 +1,54 @@
+//! The result of `diff`, and its serialized form.
+
+use std::collections::BTreeSet;
+
+use serde::{Serialize, Serializer};
+
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::hash::CommitId;
+
+use crate::candidates::Release;
+use crate::changes::{ChangeKind, ContentChange, VersionChanges};
+
+/// What differs between the lock files of two revisions. Root modules are named by their paths from
+/// `--chdir`.
+#[derive(Debug, Serialize)]
+pub struct DiffReport {
+    /// `None` in a repository without commits.
+    pub(super) old_commit: Option<CommitId>,
+    /// `None` for the working tree.
+    pub(super) new_commit: Option<CommitId>,
+    #[serde(serialize_with = "serialize_changes")]
+    pub changes: VersionChanges,
+    /// The root modules of the new revision that have remote modules, but no module lock.
+    pub without_module_lock: Vec<String>,
+    /// Those without a module lock whose sources are computed or unreadable, and so may be remote.
+    pub unknown_sources: Vec<String>,
+    /// The errors of the lock files that cannot be compared.
+    #[serde(skip)]
+    pub failures: Vec<Diagnostic>,
+}
+
+#[derive(Serialize)]
+struct ChangeRow<'r> {
+    address: String,
+    change: ChangeKind,
+    old: Option<&'r Release>,
+    new: Option<&'r Release>,
+    content: Option<&'r ContentChange>,
+    roots: &'r BTreeSet<String>,
+}
+
+fn serialize_changes<S: Serializer>(
+    changes: &VersionChanges,
+    serializer: S,
+) -> Result<S::Ok, S::Error> {
+    serializer.collect_seq(changes.for_review().into_iter().map(|(change, details)| ChangeRow {
+        address: change.package.address(),
+        change: change.kind(),
+        old: change.old.as_ref(),
+        new: change.new.as_ref(),
+        content: change.content.as_ref(),
+        roots: &details.roots,
+    }))
+}

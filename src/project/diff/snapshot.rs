@@ -1,0 +1,206 @@
+//! The lock files and configuration files of a commit, or of the working tree.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+use std::sync::Arc;
+
+use provender_configuration::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
+use provender_configuration::{FileOutline, STACK_LOCKS_DIR};
+use provender_foundation::address::clean_path;
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
+use provender_foundation::fs;
+use provender_foundation::fs::ReadRoot;
+use provender_foundation::hash::CommitId;
+use provender_foundation::hcl::MAX_CONFIG_BYTES;
+use provender_foundation::task::parallel_map;
+use provender_protocols::git::{BlobId, History};
+
+/// Linux follows this many symlinks in one path.
+const MAX_LINKS: usize = 40;
+
+/// Directories with downloads, which git would list if no `.gitignore` names them.
+const DOWNLOAD_DIRS: [&str; 2] = [".terraform/", ".terragrunt-cache/"];
+
+/// Where the content of a file is.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum Content {
+    Blob(BlobId),
+    /// In the working tree, at this path from the top of the repository.
+    File(String),
+}
+
+/// The content of a file, or why it cannot be read.
+pub(super) type FileBytes = Result<Arc<[u8]>, Diagnostic>;
+
+/// The files of one revision that `diff` may read. A symlink stands for its target, and is left out
+/// if that is not in the repository.
+#[derive(Debug, Default)]
+pub(super) struct Snapshot {
+    /// The files of each directory by name. A directory is named by its path from the top of the
+    /// repository, which itself is `.`.
+    pub(super) dirs: BTreeMap<String, BTreeMap<String, Content>>,
+}
+
+/// Reads snapshots and their files.
+pub(super) struct Repository {
+    pub(super) history: History,
+    pub(super) root: ReadRoot,
+}
+
+impl Snapshot {
+    pub(super) fn file(&self, dir: &str, name: &str) -> Option<&Content> {
+        self.dirs.get(dir)?.get(name)
+    }
+
+    fn insert(&mut self, path: &str, content: Content) {
+        let (dir, name) = split_path(path);
+        self.dirs.entry(dir.to_owned()).or_default().insert(name.to_owned(), content);
+    }
+}
+
+impl Repository {
+    pub(super) async fn commit(&self, commit: &CommitId) -> Result<Snapshot, Diagnostic> {
+        let files = self.history.files(commit).await?;
+
+        // Most repositories have no such symlink, and need neither of these maps.
+        let mut links = BTreeMap::new();
+        let mut blobs = BTreeMap::new();
+        if files.iter().any(|file| file.is_symlink && is_relevant(&file.path)) {
+            let symlinks = files.iter().filter(|file| file.is_symlink);
+            let ids = symlinks.clone().map(|file| &file.blob).collect();
+            let targets = self.history.read_blobs(&ids).await?;
+
+            for file in symlinks {
+                let target = targets.get(&file.blob).map(|target| String::from_utf8_lossy(target));
+                links.extend(target.map(|target| (file.path.as_str(), target.into_owned())));
+            }
+            blobs.extend(files.iter().map(|file| (file.path.as_str(), &file.blob)));
+        }
+
+        let mut snapshot = Snapshot::default();
+        for file in files.iter().filter(|file| is_relevant(&file.path)) {
+            let blob = if file.is_symlink {
+                follow_links(&file.path, &links).and_then(|path| blobs.get(path.as_str()).copied())
+            } else {
+                Some(&file.blob)
+            };
+
+            if let Some(blob) = blob {
+                snapshot.insert(&file.path, Content::Blob(blob.clone()));
+            }
+        }
+        Ok(snapshot)
+    }
+
+    /// The files that `git add --all` would commit. As in the search for root modules, a hidden
+    /// directory below `scope` counts only as far as git tracks it.
+    pub(super) async fn working_tree(&self, scope: &str) -> Result<Snapshot, Diagnostic> {
+        let (work_tree, root) = (self.history.work_tree(), self.root.dir());
+        let (tracked, untracked) = tokio::try_join!(
+            work_tree.tracked_files(root),
+            work_tree.untracked_files(root, &DOWNLOAD_DIRS)
+        )?;
+
+        let mut snapshot = Snapshot::default();
+        let mut paths = Vec::new();
+        for file in tracked {
+            let path = fs::to_slash_string(&file.path);
+            if is_relevant(&path) && file.is_skipped && !root.join(&path).exists() {
+                // A sparse checkout has left the file out, which does not remove it.
+                snapshot.insert(&path, Content::Blob(file.blob));
+            } else {
+                paths.push(path);
+            }
+        }
+
+        let untracked = untracked.iter().map(|path| fs::to_slash_string(path));
+        paths.extend(untracked.filter(|path| !is_hidden(scope, split_path(path).0)));
+
+        for path in paths.iter().filter(|path| is_relevant(path)) {
+            if self.has_file(path) {
+                snapshot.insert(path, Content::File(path.clone()));
+            }
+        }
+        Ok(snapshot)
+    }
+
+    /// Reads all `contents`, in order. One git process reads the blobs, each of them once.
+    pub(super) async fn read(&self, contents: &[&Content]) -> Result<Vec<FileBytes>, Diagnostic> {
+        let mut ids = BTreeSet::new();
+        for content in contents {
+            if let Content::Blob(id) = content {
+                ids.insert(id);
+            }
+        }
+
+        let blobs = self.history.read_blobs(&ids).await?.into_iter();
+        let blobs: BTreeMap<_, Arc<[u8]>> = blobs.map(|(id, bytes)| (id, bytes.into())).collect();
+
+        let root = &self.root;
+        Ok(parallel_map(contents, |content| match content {
+            Content::Blob(id) => blobs.get(id).cloned().ok_or_else(missing_blob_error),
+            Content::File(path) => {
+                let bytes = root.read_capped(&root.dir().join(path), MAX_CONFIG_BYTES);
+                bytes.map(Arc::from).map_err(|error| ErrorKind::Local.error(error.to_string()))
+            }
+        }))
+    }
+
+    /// Whether the working tree has a file at `path`. If that cannot be told, reading it says why.
+    fn has_file(&self, path: &str) -> bool {
+        let path = self.root.dir().join(path);
+        match path.symlink_metadata() {
+            Ok(found) if found.is_symlink() => {
+                self.root.resolve(&path).is_ok_and(|target| target.is_file())
+            }
+            Ok(found) => found.is_file(),
+            Err(error) => error.kind() == std::io::ErrorKind::PermissionDenied,
+        }
+    }
+}
+
+/// The name of the directory `dir` as seen from `scope`; `None` if it is not in or below `scope`.
+pub(super) fn name_in<'d>(scope: &str, dir: &'d str) -> Option<&'d str> {
+    match scope {
+        "." => Some(dir),
+        _ if dir == scope => Some("."),
+        _ => dir.strip_prefix(scope)?.strip_prefix('/'),
+    }
+}
+
+/// Whether `dir` is in a hidden directory below `scope`, other than that for the locks of a stack.
+pub(super) fn is_hidden(scope: &str, dir: &str) -> bool {
+    let mut names = name_in(scope, dir).unwrap_or(dir).split('/');
+    names.any(|name| name.starts_with('.') && name != "." && name != STACK_LOCKS_DIR)
+}
+
+fn split_path(path: &str) -> (&str, &str) {
+    path.rsplit_once('/').unwrap_or((".", path))
+}
+
+fn is_relevant(path: &str) -> bool {
+    let (_, name) = split_path(path);
+    name == LOCK_FILE_NAME || name == MODULE_LOCK_NAME || FileOutline::accepts(name)
+}
+
+/// Replaces the symlinks in `path` by their targets. `None` for a cycle or an absolute target.
+fn follow_links(path: &str, links: &BTreeMap<&str, String>) -> Option<String> {
+    let mut path = path.to_owned();
+    for _ in 0..MAX_LINKS {
+        let ends = path.match_indices('/').map(|(end, _)| end).chain([path.len()]);
+        let mut parts = ends.map(|end| path.split_at(end));
+        let Some((link, rest)) = parts.find(|(start, _)| links.contains_key(start)) else {
+            return Some(path);
+        };
+
+        let target = links.get(link).filter(|target| !Path::new(target).has_root())?;
+        path = clean_path(&format!("{}/{target}{rest}", split_path(link).0));
+    }
+    None
+}
+
+fn missing_blob_error() -> Diagnostic {
+    ErrorKind::Local.error("the repository lacks its content").hint(
+        "in a partial clone, run `git diff` with the same revisions first, which downloads it",
+    )
+}

@@ -1,0 +1,224 @@
+//! [`History`]: resolves the revisions of a checkout, and reads the files of its commits.
+//!
+//! As for a [`WorkTree`], git runs in a private repository (promise 1). That one also gets the
+//! checkout's refs. It has no remote, so git never fetches a missing object.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+
+use provender_foundation::diagnostic::ErrorKind;
+use provender_foundation::fs;
+use provender_foundation::fs::{ConfinedPath, DiskError, Durability};
+use provender_foundation::hash::CommitId;
+
+use crate::git::client::GitClient;
+use crate::git::command::{CommandKind, GitInput};
+use crate::git::error::GitError;
+use crate::git::git_dir::is_dir;
+use crate::git::local_repository::share_dir;
+use crate::git::work_tree::{WorkTree, copy_if_present};
+
+/// The files and directories with refs that all worktrees share (gitrepository-layout(5)).
+const SHARED_REFS: [&str; 5] = ["refs", "logs", "reftable", "packed-refs", "shallow"];
+
+/// Those that each worktree has for itself.
+const WORKTREE_REFS: [&str; 6] =
+    ["HEAD", "FETCH_HEAD", "ORIG_HEAD", "MERGE_HEAD", "logs", "reftable"];
+
+/// The commits of a checkout, open for reading.
+#[derive(Debug)]
+pub struct History {
+    work_tree: WorkTree,
+    /// The private git directory that has the checkout's `HEAD`.
+    git_dir: ConfinedPath,
+}
+
+/// The id of a file's content. Files with the same id are equal.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub struct BlobId(pub(super) String);
+
+/// A file in a commit.
+#[derive(Debug)]
+pub struct CommittedFile {
+    /// Relative to the top of the repository, and separated by `/`.
+    pub path: String,
+    /// The content of the file, or the target of a symlink.
+    pub blob: BlobId,
+    pub is_symlink: bool,
+}
+
+impl GitClient {
+    /// Opens the history of the checkout at the absolute path `root`.
+    ///
+    /// Fails if its refs cannot be read, or the temporary directory cannot be written.
+    pub async fn open_history(&self, root: &Path) -> Result<History, GitError> {
+        let work_tree = WorkTree::new(self.create_empty_workspace().await?, root)?;
+        let view = work_tree.workspace.git_dir();
+        share_refs(&work_tree.common_dir, &view, &SHARED_REFS)?;
+
+        if is_dir(&work_tree.common_dir.join("reftable")) {
+            use_reftable(&view)?;
+        }
+
+        // The checkout may be a linked worktree. Treating every checkout as one needs no cases.
+        let git_dir = view.join("worktrees/checkout");
+        fs::create_dir_all(&git_dir)?;
+        fs::write_atomically(&git_dir.join("commondir"), b"../..\n", Durability::Unsynced)?;
+        share_refs(&work_tree.git_dir, &git_dir, &WORKTREE_REFS)?;
+
+        Ok(History { work_tree, git_dir })
+    }
+}
+
+impl History {
+    pub fn work_tree(&self) -> &WorkTree {
+        &self.work_tree
+    }
+
+    /// The commit that a revision such as `main` or `HEAD~2` names; `None` if there is none.
+    ///
+    /// Fails if git cannot run or cannot read the repository.
+    pub async fn resolve(&self, revision: &str) -> Result<Option<CommitId>, GitError> {
+        if revision.contains(char::is_control) {
+            return Ok(None);
+        }
+
+        // Only `@{upstream}` and its like need settings, and only those that name refs.
+        let mut settings = Vec::new();
+        if revision.contains("@{") {
+            settings = self.work_tree.settings_where(is_tracking_key).await?;
+        }
+
+        // On standard input, a revision cannot pass for an option.
+        let mut arguments: Vec<&str> = settings.iter().flat_map(|line| ["-c", line]).collect();
+        arguments.extend(["cat-file", "--batch-check=%(objectname)"]);
+        let input = GitInput::from_text(format!("{revision}^{{commit}}\n"));
+
+        let output = self.git(&arguments, input).await?;
+        Ok(String::from_utf8_lossy(&output).trim().parse().ok())
+    }
+
+    /// The newest common ancestor of two commits.
+    ///
+    /// Fails if they have none, which is usual in a shallow clone.
+    pub async fn merge_base(&self, [a, b]: [&CommitId; 2]) -> Result<CommitId, GitError> {
+        // Unlike `git merge-base`, this succeeds without an ancestor. It prints one as `^COMMIT`.
+        let output = self.git(&["rev-parse", &format!("{a}...{b}")], GitInput::Nothing).await?;
+        let output = String::from_utf8_lossy(&output);
+
+        output.lines().find_map(|line| line.strip_prefix('^')?.parse().ok()).ok_or_else(|| {
+            let error = format!("commits {} and {} have no common ancestor", a.short(), b.short());
+            let hint = "in a shallow clone, run `git fetch --unshallow` first";
+            ErrorKind::Local.error(error).hint(hint).into()
+        })
+    }
+
+    /// All files of `commit`, without those of submodules.
+    ///
+    /// Fails if git cannot read the commit.
+    pub async fn files(&self, commit: &CommitId) -> Result<Vec<CommittedFile>, GitError> {
+        let arguments = ["ls-tree", "-r", "-z", "--full-tree", &commit.to_string()];
+        let output = self.stream(&arguments, GitInput::Nothing).await?;
+
+        let records = String::from_utf8_lossy(&output);
+        Ok(records.split_terminator('\0').filter_map(parse_committed_file).collect())
+    }
+
+    /// Reads `blobs` with one process. The result lacks those that a partial clone has not
+    /// downloaded.
+    ///
+    /// Fails if git cannot read the repository.
+    pub async fn read_blobs(
+        &self,
+        blobs: &BTreeSet<&BlobId>,
+    ) -> Result<BTreeMap<BlobId, Vec<u8>>, GitError> {
+        if blobs.is_empty() {
+            return Ok(BTreeMap::new());
+        }
+
+        let input = GitInput::from_text(blobs.iter().map(|blob| blob.0.clone() + "\n").collect());
+        let output = self.stream(&["cat-file", "--batch", "--buffer"], input).await?;
+        Ok(parse_blobs(&output))
+    }
+
+    async fn git(&self, arguments: &[&str], input: GitInput) -> Result<Vec<u8>, GitError> {
+        let mut command = self.work_tree.command(&self.work_tree.root, arguments);
+        command.env("GIT_DIR", self.git_dir.unchecked());
+        self.work_tree.workspace.capture_output(&mut command, CommandKind::Local, input).await
+    }
+
+    /// Like [`Self::git`], for output that grows with the repository.
+    async fn stream(&self, arguments: &[&str], input: GitInput) -> Result<Vec<u8>, GitError> {
+        const MAX_OUTPUT_LEN: usize = 1 << 30;
+
+        let mut output = Vec::new();
+        let mut collect = |chunk: &[u8]| {
+            if output.len() + chunk.len() > MAX_OUTPUT_LEN {
+                return Err(ErrorKind::Local.error("the files to read exceed 1 GiB").into());
+            }
+            output.extend_from_slice(chunk);
+            Ok(())
+        };
+
+        let mut command = self.work_tree.command(&self.work_tree.root, arguments);
+        self.work_tree.workspace.run(&mut command, CommandKind::Local, input, &mut collect).await?;
+        Ok(output)
+    }
+}
+
+/// Makes those of `names` that exist in the git directory `from` appear in `to`.
+fn share_refs(from: &Path, to: &ConfinedPath, names: &[&str]) -> Result<(), DiskError> {
+    for name in names {
+        if from.join(name).is_dir() {
+            share_dir(&from.join(name), &to.join(name))?;
+        } else {
+            copy_if_present(&from.join(name), &to.join(name))?;
+        }
+    }
+    Ok(())
+}
+
+/// Tells git that the refs of `view` are in the reftable format. Later settings replace earlier ones.
+fn use_reftable(view: &ConfinedPath) -> Result<(), DiskError> {
+    let file = view.join("config");
+    let mut config = fs::read_capped(file.unchecked(), 4096)?;
+    config
+        .extend(b"[core]\n\trepositoryformatversion = 1\n[extensions]\n\trefstorage = reftable\n");
+    fs::write_atomically(&file, &config, Durability::Unsynced)
+}
+
+fn is_tracking_key(key: &str) -> bool {
+    let (section, name) = (key.split('.').next(), key.rsplit('.').next());
+    matches!(section.zip(name), Some(("branch", "remote" | "merge") | ("remote", "fetch")))
+}
+
+/// Parses `MODE TYPE OBJECT<tab>PATH` (git-ls-tree(1)). `None` for a submodule.
+fn parse_committed_file(record: &str) -> Option<CommittedFile> {
+    let (fields, path) = record.split_once('\t')?;
+    let (mode, blob) = fields.split_once(" blob ")?;
+
+    Some(CommittedFile {
+        path: path.to_owned(),
+        blob: BlobId(blob.to_owned()),
+        is_symlink: mode == "120000",
+    })
+}
+
+/// Parses records of a line `OBJECT blob SIZE`, the content and a line feed. A missing object has
+/// only the line `OBJECT missing` (git-cat-file(1)).
+fn parse_blobs(mut output: &[u8]) -> BTreeMap<BlobId, Vec<u8>> {
+    let mut blobs = BTreeMap::new();
+    while let Some(end) = output.iter().position(|byte| *byte == b'\n') {
+        let header = String::from_utf8_lossy(&output[..end]);
+        output = &output[end + 1..];
+
+        if let [blob, _, size] = header.split(' ').collect::<Vec<_>>()[..]
+            && let Ok(size) = size.parse()
+            && let Some((content, rest)) = output.split_at_checked(size)
+        {
+            blobs.insert(BlobId(blob.to_owned()), content.to_vec());
+            output = rest.get(1..).unwrap_or_default();
+        }
+    }
+    blobs
+}
