@@ -26,15 +26,13 @@ GAINS = {
 
 # The sentence below the chart if provender loses a job to a tool.
 REASONS = {
-    ("Restored cache", "tofu"):
-        "With a restored cache, `tofu` alone is faster: its `init` hashes every provider either way, and `provender` runs before it.",
     ("Cold mirror", "tofu"):
         "On this processor, `tofu` fills a cold mirror faster: it omits the `h1:` hashes, which `provender` computes if a registry states none.",
 }
 
 INSTALL_FOOTNOTE = """\
-¹ `install` does less than `init` here. You still run `init` afterwards, and it hashes every provider itself. The rows "until init is done"
-show what you wait for in all."""
+¹ `install` does less than `init` here. You still run `init` afterwards, and without `exec` it hashes every provider itself. The rows "until
+init is done" show what you wait for in all."""
 
 
 def main():
