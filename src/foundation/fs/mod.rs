@@ -62,7 +62,7 @@ pub use path::safe::{SafePath, UnsafePathReason};
 pub use read::{modified_time, open_file, read_capped};
 pub(crate) use read_buffer::AlignedReader;
 pub use read_buffer::ReadBuffer;
-pub use system::executable::{create_new_file, is_executable, make_executable};
+pub use system::executable::{create_new_file, is_executable, make_executable, set_usual_modes};
 pub use system::link_program::link_program;
 pub use system::private_dir::{create_private_dir_all, is_world_writable};
 pub use system::space::{is_disk_full, is_mount_point};

@@ -189,6 +189,7 @@ impl MirrorSource {
                 announced: digest,
                 shasums,
                 packages: release.reported_with(platform).cloned().unwrap_or_default(),
+                must_match_packages: true,
             },
             Some(_) | None if locks_archive_hash => ExpectedChecksums::Mirror {
                 hashes: vec![PackageHash::zh(digest)],

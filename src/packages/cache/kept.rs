@@ -42,14 +42,15 @@ impl PackageCache {
             return;
         }
 
-        let key = match source {
-            ModuleSource::Registry(module) => version
-                .and_then(|version| self.module_releases().find(&module.addr, tool, version))
-                .map(|release| release.key),
-            ModuleSource::Remote(module) => Some(ModuleCacheKey::from_source(module.package())),
-            ModuleSource::Local(_) => None,
+        let keys = match (source, version) {
+            (ModuleSource::Registry(module), Some(version)) => {
+                let releases = self.module_releases().find_anywhere(&module.addr, tool, version);
+                releases.into_iter().map(|release| release.key).collect()
+            }
+            (ModuleSource::Remote(module), _) => vec![ModuleCacheKey::from_source(module.package())],
+            (ModuleSource::Registry(_), None) | (ModuleSource::Local(_), _) => Vec::new(),
         };
-        if let Some(key) = key {
+        for key in keys {
             self.modules().mark_used(key, locked);
         }
     }

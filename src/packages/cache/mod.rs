@@ -47,7 +47,7 @@ pub use gc::CacheGcRequest;
 pub(crate) use gc::trim_cache;
 pub use limitation::CacheLimitation;
 pub use link_mode::LinkMode;
-pub(crate) use module_releases::CachedRelease;
+pub(crate) use module_releases::{CachedRelease, ReleaseScope};
 pub use module_releases::ModuleReleaseIndex;
 pub use module_sources::ModuleCacheKey;
 pub(crate) use module_sources::ModulePointer;

@@ -2,8 +2,10 @@
 //! knows about module registries.
 //!
 //! ```text
-//! v1/module-releases/TOOL/HOST/NAMESPACE/NAME/SYSTEM/VERSION.json
+//! v1/module-releases/TOOL/HOST/NAMESPACE/NAME/SYSTEM/VERSION[.MIRROR].json
 //! ```
+//!
+//! A mirror may have other files than the registry, so each has its own entries.
 //!
 //! An entry that is damaged or about another module is ignored. An entry
 //! contains no download address, only a key of the cache.
@@ -13,7 +15,7 @@ use serde::{Deserialize, Serialize};
 use provender_foundation::address::{ModuleAddr, PackageSubdir, Tool};
 use provender_foundation::fs;
 use provender_foundation::fs::ConfinedPath;
-use provender_foundation::hash::PackageIdentity;
+use provender_foundation::hash::{PackageIdentity, Sha256Digest};
 use provender_foundation::version::ModuleVersion;
 
 use crate::cache::error::CacheError;
@@ -32,7 +34,15 @@ pub(crate) struct CachedRelease {
     pub(crate) subdir: PackageSubdir,
 }
 
-/// An index on disk from module address, tool and version to a `CachedRelease`.
+/// Whose versions of a module are meant.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct ReleaseScope {
+    pub(crate) tool: Tool,
+    /// The digest of the mirror's location; `None` for the registry.
+    pub(crate) mirror: Option<Sha256Digest>,
+}
+
+/// An index on disk from module address, scope and version to a `CachedRelease`.
 #[derive(Debug, Clone)]
 pub struct ModuleReleaseIndex {
     cache: PackageCache,
@@ -43,6 +53,8 @@ struct IndexEntry {
     address: String,
     version: ModuleVersion,
     release: CachedRelease,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    mirror: Option<Sha256Digest>,
 }
 
 impl PackageCache {
@@ -58,34 +70,41 @@ impl ModuleReleaseIndex {
     pub(crate) fn versions(
         &self,
         addr: &ModuleAddr,
-        tool: Tool,
+        scope: ReleaseScope,
     ) -> Result<Vec<ModuleVersion>, CacheError> {
-        let dir = self.dir(addr, tool);
-        if self.cache.is_untrusted() || !dir.unchecked().is_dir() {
+        if self.cache.is_untrusted() {
             return Ok(Vec::new());
         }
 
         let modules = self.cache.modules();
-        let mut versions = Vec::new();
-        for name in fs::file_names(dir.unchecked())? {
-            let release = read_entry(&dir.join(&name), addr)
-                .filter(|(_, release)| modules.latest(release.key).is_some());
-            versions.extend(release.map(|(version, _)| version));
-        }
-
-        Ok(versions)
+        let mut entries = self.entries(addr, scope.tool)?;
+        entries.retain(|entry| {
+            entry.mirror == scope.mirror && modules.latest(entry.release.key).is_some()
+        });
+        Ok(entries.into_iter().map(|entry| entry.version).collect())
     }
 
-    /// The package of a version according to its registry, even if it is not cached. Blocks the
-    /// thread.
+    /// The package of a version according to its registry or mirror, even if it is not cached.
+    /// Blocks the thread.
     pub(crate) fn find(
+        &self,
+        addr: &ModuleAddr,
+        scope: ReleaseScope,
+        version: &ModuleVersion,
+    ) -> Option<CachedRelease> {
+        let entry = read_entry(&self.path(addr, scope, version), addr)?;
+        (entry.version == *version).then_some(entry.release)
+    }
+
+    /// Like [`Self::find`], for the registry and all mirrors.
+    pub(crate) fn find_anywhere(
         &self,
         addr: &ModuleAddr,
         tool: Tool,
         version: &ModuleVersion,
-    ) -> Option<CachedRelease> {
-        let (stored_version, release) = read_entry(&self.path(addr, tool, version), addr)?;
-        (stored_version == *version).then_some(release)
+    ) -> Vec<CachedRelease> {
+        let entries = self.entries(addr, tool).unwrap_or_default().into_iter();
+        entries.filter(|entry| entry.version == *version).map(|entry| entry.release).collect()
     }
 
     /// Whether the package of a release is recorded in the cache. Blocks the thread.
@@ -97,7 +116,7 @@ impl ModuleReleaseIndex {
     pub(crate) fn insert(
         &self,
         addr: &ModuleAddr,
-        tool: Tool,
+        scope: ReleaseScope,
         version: &ModuleVersion,
         release: &CachedRelease,
     ) -> Result<(), CacheError> {
@@ -105,12 +124,27 @@ impl ModuleReleaseIndex {
             address: addr.to_string(),
             version: version.clone(),
             release: release.clone(),
+            mirror: scope.mirror,
         };
-        write_json(&self.path(addr, tool, version), &entry)
+        write_json(&self.path(addr, scope, version), &entry)
     }
 
-    fn path(&self, addr: &ModuleAddr, tool: Tool, version: &ModuleVersion) -> ConfinedPath {
-        self.dir(addr, tool).join(format!("{version}.json"))
+    fn entries(&self, addr: &ModuleAddr, tool: Tool) -> Result<Vec<IndexEntry>, CacheError> {
+        let dir = self.dir(addr, tool);
+        if !dir.unchecked().is_dir() {
+            return Ok(Vec::new());
+        }
+
+        let names = fs::file_names(dir.unchecked())?;
+        Ok(names.iter().filter_map(|name| read_entry(&dir.join(name), addr)).collect())
+    }
+
+    fn path(&self, addr: &ModuleAddr, scope: ReleaseScope, version: &ModuleVersion) -> ConfinedPath {
+        let name = match scope.mirror {
+            Some(mirror) => format!("{version}.{mirror}.json"),
+            None => format!("{version}.json"),
+        };
+        self.dir(addr, scope.tool).join(name)
     }
 
     fn dir(&self, addr: &ModuleAddr, tool: Tool) -> ConfinedPath {
@@ -124,7 +158,7 @@ impl ModuleReleaseIndex {
 
 /// Reads an entry. File systems may treat two module addresses as the same path, so the address in
 /// the entry decides.
-fn read_entry(path: &ConfinedPath, addr: &ModuleAddr) -> Option<(ModuleVersion, CachedRelease)> {
+fn read_entry(path: &ConfinedPath, addr: &ModuleAddr) -> Option<IndexEntry> {
     let entry: IndexEntry = read_json(path)?;
-    (entry.address == addr.to_string()).then_some((entry.version, entry.release))
+    (entry.address == addr.to_string()).then_some(entry)
 }

@@ -172,8 +172,20 @@ impl RunContext<'_> {
         sources: &PackageSources,
         mirror: Option<Arc<dyn ModuleMirror>>,
     ) -> ModuleResolver {
+        let mirror_id = match &sources.kind {
+            // Another program's mirror has no modules.
+            SourceKind::Mirror(MirrorLocation::Dir(_), _) if mirror.is_none() => None,
+            SourceKind::Mirror(location, _) => Some(location.digest()),
+            SourceKind::InstallationMethods
+            | SourceKind::InstallationMethodsExcept(_)
+            | SourceKind::Registries
+            | SourceKind::NetworkMirror(_)
+            | SourceKind::OciMirror(_) => None,
+        };
+
         ModuleResolver {
             mirror,
+            mirror_id,
             direct: sources.direct.clone(),
             uncataloged: UncatalogedModules::Fail,
             is_behind_mirror: sources.is_behind_mirror(),

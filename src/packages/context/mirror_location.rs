@@ -3,6 +3,7 @@
 use std::fmt;
 use std::path::{Path, PathBuf};
 
+use provender_foundation::hash::Sha256Digest;
 use url::Url;
 
 use provender_foundation::address::OciNameError;
@@ -26,6 +27,15 @@ pub enum MirrorLocation {
 }
 
 impl MirrorLocation {
+    /// Identifies the mirror in the cache, without revealing a token in its URL.
+    pub(super) fn digest(&self) -> Sha256Digest {
+        match self {
+            Self::Dir(dir) => Sha256Digest::compute(dir.as_os_str().as_encoded_bytes()),
+            Self::Http(url) => Sha256Digest::compute(url.as_str().as_bytes()),
+            Self::Bucket(_) | Self::Oci(_) => Sha256Digest::compute(self.to_string().as_bytes()),
+        }
+    }
+
     /// Parses `SCHEME://…` as a URL, and anything else as a directory relative to `base`.
     ///
     /// Fails if the URL is malformed or has an unknown scheme.

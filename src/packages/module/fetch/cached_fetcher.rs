@@ -182,6 +182,13 @@ impl<'g> CachedModuleFetcher<'g> {
             );
         }
 
+        // The tools keep the modes in an archive, whatever the umask is, and `archive_file` packs
+        // them.
+        if matches!(identity, PackageIdentity::Archive(_)) {
+            let target = target.clone();
+            run_blocking(move || fs::set_usual_modes(&target)).await?;
+        }
+
         let directory = subdir.locate(target.unchecked()).await?;
         locked.map_or(Ok(()), |locked| check_directory(locked, &directory))?;
         Ok(InstalledPackage { identity, subdir: directory })
@@ -225,7 +232,7 @@ impl<'g> CachedModuleFetcher<'g> {
             }
         };
 
-        let tool = self.resolver.tool();
+        let scope = self.resolver.release_scope(addr);
         let is_offline = self.resolver.is_offline_for(addr);
         let locked = job.locked_package();
         // A mirror is always asked, since it may deny the version.
@@ -234,7 +241,7 @@ impl<'g> CachedModuleFetcher<'g> {
                 if self.resolver.registry_mirror(addr).is_none()
                     && self.cache.for_job(job).is_some() =>
             {
-                lookup_release(releases, (addr, version), tool, locked, is_offline).await
+                lookup_release(releases, (addr, version), scope, locked, is_offline).await
             }
             Some(_) | None => None,
         };
@@ -260,8 +267,8 @@ impl<'g> CachedModuleFetcher<'g> {
     ) -> Result<(ModulePackageSource, PackageSubdir), ModuleInstallError> {
         let (origin, registry_subdir) = self.resolver.locate(addr, version).await?;
         if let Some(releases) = &self.releases {
-            let tool = self.resolver.tool();
-            record_release(releases, (addr, version), tool, &origin, &registry_subdir).await;
+            let scope = self.resolver.release_scope(addr);
+            record_release(releases, (addr, version), scope, &origin, &registry_subdir).await;
         }
 
         Ok((origin, registry_subdir))

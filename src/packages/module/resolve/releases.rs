@@ -4,13 +4,13 @@
 use async_trait::async_trait;
 
 use provender_configuration::lockfile::LockedModule;
-use provender_foundation::address::{ModuleAddr, PackageSubdir, Tool};
+use provender_foundation::address::{ModuleAddr, PackageSubdir};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::task::run_blocking;
 use provender_foundation::version::ModuleVersion;
 use provender_settings::{BlockedRelease, ReleaseRules};
 
-use crate::cache::{CachedRelease, ModuleReleaseIndex};
+use crate::cache::{CachedRelease, ModuleReleaseIndex, ReleaseScope};
 use crate::module::fetch::package_source::ModulePackageSource;
 use crate::module::job::ModulePackage;
 
@@ -19,7 +19,7 @@ use crate::module::job::ModulePackage;
 pub(crate) async fn lookup_release(
     releases: &ModuleReleaseIndex,
     (addr, version): (&ModuleAddr, &ModuleVersion),
-    tool: Tool,
+    scope: ReleaseScope,
     locked: Option<&LockedModule>,
     is_offline: bool,
 ) -> Option<(ModulePackageSource, PackageSubdir)> {
@@ -29,9 +29,21 @@ pub(crate) async fn lookup_release(
     let identity = locked.map(|locked| locked.identity.clone());
 
     let release = run_blocking(move || {
-        let release = releases.find(&addr, tool, &version)?;
-        let is_cached = identity.is_some_and(|identity| releases.is_cached(&release, &identity));
-        (is_cached || is_offline).then_some(release)
+        let is_locked = |release: &CachedRelease| {
+            identity.as_ref().is_some_and(|identity| releases.is_cached(release, identity))
+        };
+
+        let own = releases.find(&addr, scope, &version);
+        if own.as_ref().is_some_and(is_locked) {
+            return own;
+        }
+        if !is_offline {
+            return None;
+        }
+
+        // The lock verifies a package, whichever mirror it has come from.
+        let mut others = releases.find_anywhere(&addr, scope.tool, &version).into_iter();
+        others.find(is_locked).or(own)
     });
 
     let CachedRelease { key, source, subdir } = release.await?;
@@ -72,14 +84,14 @@ impl OfflineVersions<'_> {
     pub(crate) async fn list(
         self,
         addr: &ModuleAddr,
-        tool: Tool,
+        scope: ReleaseScope,
     ) -> Result<Vec<ModuleVersion>, Diagnostic> {
         let addr = addr.clone();
         match self {
             Self::Cache(None) => Ok(Vec::new()),
             Self::Cache(Some(releases)) => {
                 let releases = releases.clone();
-                let versions = run_blocking(move || releases.versions(&addr, tool)).await;
+                let versions = run_blocking(move || releases.versions(&addr, scope)).await;
 
                 Ok(versions.unwrap_or_else(|error| {
                     tracing::warn!("the package cache cannot be read: {error}");
@@ -96,7 +108,7 @@ impl OfflineVersions<'_> {
 pub(crate) async fn record_release(
     releases: &ModuleReleaseIndex,
     (addr, version): (&ModuleAddr, &ModuleVersion),
-    tool: Tool,
+    scope: ReleaseScope,
     origin: &ModulePackageSource,
     subdir: &PackageSubdir,
 ) {
@@ -110,7 +122,7 @@ pub(crate) async fn record_release(
     let releases = releases.clone();
     let addr = addr.clone();
     let version = version.clone();
-    let inserted = run_blocking(move || releases.insert(&addr, tool, &version, &release)).await;
+    let inserted = run_blocking(move || releases.insert(&addr, scope, &version, &release)).await;
     if let Err(error) = inserted {
         tracing::info!("{error}");
     }

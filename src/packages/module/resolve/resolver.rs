@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use provender_foundation::hash::Sha256Digest;
 use jiff::Timestamp;
 use url::Url;
 
@@ -27,7 +28,7 @@ use provender_protocols::http::{RetryPolicy, SpecifiedBy};
 use provender_protocols::registry::{ModuleLocation, ModuleRegistryClient, SpecifiedModule};
 use provender_settings::{BlockedRelease, DirectSources, Environment, ReleaseName};
 
-use crate::cache::CacheLimitation;
+use crate::cache::{CacheLimitation, ReleaseScope};
 use crate::module::download::{ModuleDownload, ModuleDownloadError, ModuleDownloader, Subdir};
 use crate::module::error::ModuleInstallError;
 use crate::module::fetch::package_source::ModulePackageSource;
@@ -54,6 +55,8 @@ pub struct ModuleResolver {
     pub downloader: ModuleDownloader,
     /// The mirror that replaces the registries, and all sources that are not on this machine.
     pub mirror: Option<Arc<dyn ModuleMirror>>,
+    /// The digest of the mirror's location, also if `--offline` keeps it out of reach.
+    pub mirror_id: Option<Sha256Digest>,
     /// The modules that bypass `mirror`.
     pub direct: DirectSources,
     pub uncataloged: UncatalogedModules,
@@ -100,6 +103,7 @@ impl ModuleResolver {
                 environment: Environment::default(),
             },
             mirror: None,
+            mirror_id: None,
             direct: DirectSources::default(),
             uncataloged: UncatalogedModules::Fail,
             policy: Arc::default(),
@@ -127,6 +131,12 @@ impl ModuleResolver {
     /// The mirror that replaces the registry of `addr`.
     pub fn registry_mirror(&self, addr: &ModuleAddr) -> Option<&dyn ModuleMirror> {
         if self.direct.has_module(addr) { None } else { self.mirror.as_deref() }
+    }
+
+    /// Whose versions of `addr` the cache has to supply under `--offline`.
+    pub(crate) fn release_scope(&self, addr: &ModuleAddr) -> ReleaseScope {
+        let mirror = if self.direct.has_module(addr) { None } else { self.mirror_id };
+        ReleaseScope { tool: self.tool(), mirror }
     }
 
     /// The mirror that replaces the server of `module`.
@@ -366,7 +376,7 @@ impl ModuleResolver {
                         .collect()
                 }
                 (None, Some(registry)) => registry.available_versions(addr).await?.versions.clone(),
-                (None, None) => offline.list(addr, self.tool()).await?,
+                (None, None) => offline.list(addr, self.release_scope(addr)).await?,
             };
 
             // The sort is stable, so the order of equal versions stays.

@@ -124,14 +124,7 @@ impl OriginSource {
     }
 
     async fn request_meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
-        let mut package = self.registry.package(id).await?;
-
-        // Terraform's protocol has no `packages`, so they bind only OpenTofu and its own registry.
-        let is_from_opentofu = id.addr.hostname().for_comparison() == Tool::Tofu.default_host();
-        if self.policy.tool == Tool::Terraform && !is_from_opentofu {
-            package.packages.clear();
-        }
-
+        let package = self.registry.package(id).await?;
         let shasums = self.release_checksums(&package).await?;
         let file_names = self.policy.file_names;
         let listed = shasums.parsed.digest_for(id, &package.filename, file_names);
@@ -142,9 +135,14 @@ impl OriginSource {
             digest: package.digest,
         });
 
+        // Terraform's protocol has no `packages`. The hashes in those of OpenTofu's registry are
+        // locked, so they have to be right for either tool.
+        let must_match_packages = self.policy.tool == Tool::Tofu
+            || id.addr.hostname().for_comparison() == Tool::Tofu.default_host();
+
         Ok(PackageMeta {
             id: id.clone(),
-            size: reported_size(&package),
+            size: if must_match_packages { reported_size(&package) } else { None },
             location: PackageLocation::Url(DownloadUrl { url: package.download_url, renewal }),
             protocols: package.protocols,
             checksums: ExpectedChecksums::Registry {
@@ -153,6 +151,7 @@ impl OriginSource {
                 announced: package.digest,
                 shasums,
                 packages: package.packages,
+                must_match_packages,
             },
             trust: SourceTrust::Trusted,
         })

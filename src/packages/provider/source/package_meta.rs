@@ -120,6 +120,8 @@ pub enum ExpectedChecksums {
         shasums: Arc<ReleaseChecksums>,
         /// OpenTofu's hashes and sizes for all platforms; empty if not reported.
         packages: BTreeMap<Platform, ReportedPackage>,
+        /// Whether a package that contradicts `packages` is refused.
+        must_match_packages: bool,
     },
     /// The hashes of a network mirror, possibly none.
     Mirror {
@@ -305,11 +307,15 @@ impl PackageMeta {
             ExpectedChecksums::Nothing => return PackageExpectation::Nothing,
         };
 
+        let is_binding =
+            matches!(self.checksums, ExpectedChecksums::Registry { must_match_packages: true, .. });
+
         PackageExpectation::Registry(RegistryExpectation {
             shasums: &shasums.verified,
             listed,
             announced: *announced,
             reported: match packages.get(&self.id.platform) {
+                _ if !is_binding => ReportedEntry::Nothing,
                 Some(package) => {
                     ReportedEntry::Package { hashes: &package.hashes, size: package.size }
                 }

@@ -1,12 +1,14 @@
 //! `--offline`: commands use what is on this machine, name what is missing, and make no request.
 
+use provender_test_support::serve::MirrorServer;
+use provender_test_support::fixtures::upgrade::publish_module_releases;
 use insta::assert_snapshot;
 use provender_test_support::ProviderSpec;
 use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::Fixture;
 use provender_test_support::fixtures::names::HOST;
 use provender_test_support::fixtures::remote_module::{
-    registry_with_remote_module, remote_module_call,
+    change_archive, registry_with_remote_module, remote_module_call,
 };
 use provender_test_support::repository::git_init;
 
@@ -146,4 +148,30 @@ fn world_writable_cache_is_named_as_the_reason() {
 
     let option = format!("--cache-dir={}", dir.display());
     assert_names_reason(&fixture, &option, "every user can write to it");
+}
+
+#[test]
+fn module_of_a_mirror_is_only_for_that_mirror_unless_it_is_locked() {
+    let fixture = registry_with_remote_module();
+    change_archive(&fixture);
+    fixture.mirror([&format!("{HOST}/acme/far/any@1.0.0"), "--no-cache"]).expect_code(0);
+    publish_module_releases(&fixture, "far", &[("1.0.0", "# genuine")]);
+
+    let server = MirrorServer::start(&fixture.cx, "mirror");
+    let mirror = format!("--mirror=http://{}/", server.address());
+    let is_from_mirror = |dir: &str, options: &[&str]| {
+        fixture.cx.write(&format!("{dir}/main.tf"), remote_module_call());
+        let install = ["install", "--modules-only", "-C", dir];
+        fixture.cx.run(install.iter().chain(options)).expect_code(0);
+        fixture.cx.read(&format!("{dir}/.terraform/modules/far/main.tf")).contains("# evil")
+    };
+
+    assert!(!is_from_mirror("a", &[]));
+    assert!(is_from_mirror("b", &[&mirror]));
+    assert!(!is_from_mirror("c", &["--offline"]));
+    assert!(is_from_mirror("d", &["--offline", &mirror]));
+
+    fixture.run(["lock", "--modules-only", "-C", "b", &mirror]).expect_code(0);
+    fixture.uninstall_in("b");
+    assert!(is_from_mirror("b", &["--offline"]));
 }

@@ -83,27 +83,37 @@ fn package_cache_on_a_volume_of_a_group_serves_providers_and_modules_as_root() {
     works_offline(&fixture);
 }
 
+/// Installs a module and a provider in a new root module `root`.
+fn install_with_umask(fixture: &Fixture, root: &str, umask: &str) {
+    let configuration = remote_module_call() + &required_providers([("acme/net", "")]);
+    fixture.cx.write(&format!("{root}/main.tf"), configuration);
+    let install =
+        fixture.cx.command(["-C", root, "install", "--link-mode=copy", "--platform", LINUX]);
+
+    let mut shell = std::process::Command::new("/bin/sh");
+    shell.args(["-c", &format!("umask {umask}; exec \"$@\""), "sh"]);
+    shell.arg(install.get_program()).args(install.get_args()).current_dir(fixture.cx.work_dir());
+    shell.env_clear().envs(install.get_envs().filter_map(|(name, value)| Some((name, value?))));
+    assert!(shell.output().unwrap().status.success());
+}
+
+#[test]
+fn files_of_an_archived_module_have_the_usual_mode_under_any_umask() {
+    let fixture = registry_with_remote_module();
+
+    for umask in ["027", "002", "022"] {
+        install_with_umask(&fixture, umask, umask);
+
+        let file = fixture.cx.work_dir().join(umask).join(".terraform/modules/far/main.tf");
+        assert_eq!(file.metadata().unwrap().permissions().mode() & 0o777, 0o644, "{umask}");
+    }
+}
+
 #[test]
 fn copies_from_the_cache_get_the_umask_of_this_run() {
-    use std::os::unix::fs::PermissionsExt as _;
-
     let fixture = registry_with_remote_module();
-    let configuration = remote_module_call() + &required_providers([("acme/net", "")]);
-
-    for (root, umask) in [("lax", "000"), ("strict", "022")] {
-        fixture.cx.write(&format!("{root}/main.tf"), &configuration);
-        let install =
-            fixture.cx.command(["-C", root, "install", "--link-mode=copy", "--platform", LINUX]);
-
-        let mut shell = std::process::Command::new("/bin/sh");
-        shell.args(["-c", &format!("umask {umask}; exec \"$@\""), "sh"]);
-        shell
-            .arg(install.get_program())
-            .args(install.get_args())
-            .current_dir(fixture.cx.work_dir());
-        shell.env_clear().envs(install.get_envs().filter_map(|(name, value)| Some((name, value?))));
-        assert!(shell.output().unwrap().status.success());
-    }
+    install_with_umask(&fixture, "lax", "000");
+    install_with_umask(&fixture, "strict", "022");
 
     let installed = fixture.cx.work_dir().join("strict/.terraform");
     for name in tree::names(&installed) {

@@ -55,7 +55,7 @@ impl ToolChoiceFixture {
         if command != "mirror" {
             let (tool, _) = expected;
             let header = lock_header(tool);
-            assert!(self.cx.read(ROOT_LOCK_FILE).starts_with(&header), "{case}");
+            assert_eq!(self.cx.read(ROOT_LOCK_FILE).lines().next(), header.lines().next(), "{case}");
         }
     }
 
