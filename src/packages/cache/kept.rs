@@ -47,7 +47,9 @@ impl PackageCache {
                 let releases = self.module_releases().find_anywhere(&module.addr, tool, version);
                 releases.into_iter().map(|release| release.key).collect()
             }
-            (ModuleSource::Remote(module), _) => vec![ModuleCacheKey::from_source(module.package())],
+            (ModuleSource::Remote(module), _) => {
+                vec![ModuleCacheKey::from_source(module.package())]
+            }
             (ModuleSource::Registry(_), None) | (ModuleSource::Local(_), _) => Vec::new(),
         };
         for key in keys {

@@ -139,7 +139,12 @@ impl ModuleReleaseIndex {
         Ok(names.iter().filter_map(|name| read_entry(&dir.join(name), addr)).collect())
     }
 
-    fn path(&self, addr: &ModuleAddr, scope: ReleaseScope, version: &ModuleVersion) -> ConfinedPath {
+    fn path(
+        &self,
+        addr: &ModuleAddr,
+        scope: ReleaseScope,
+        version: &ModuleVersion,
+    ) -> ConfinedPath {
         let name = match scope.mirror {
             Some(mirror) => format!("{version}.{mirror}.json"),
             None => format!("{version}.json"),

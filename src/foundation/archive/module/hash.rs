@@ -22,10 +22,12 @@
 //!
 //! `files` limits the size of the package.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
+use crate::hcl::MAX_CONFIG_BYTES;
+use crate::fs::read_capped;
 use crate::diagnostic::{Classification, Classify, Diagnostic, ErrorKind};
 use crate::fs::{ReadBuffer, is_owner_executable, open_file, real_path};
 use crate::hash::{ModuleHash, PackageHash, PackageIdentity, Sha256Digest};
@@ -74,7 +76,8 @@ impl ModuleHashes {
         &self.exact.all
     }
 
-    /// Whether the package has a symlink to a directory, which hashes like a copy of that directory.
+    /// Whether the package has a symlink that hashes like a copy of a directory, but behind which
+    /// `..` in a configuration leads elsewhere than in that copy.
     pub fn has_directory_link(&self) -> bool {
         self.has_directory_link
     }
@@ -151,8 +154,7 @@ fn is_executable_data(path: &Path) -> io::Result<bool> {
 }
 
 fn hash_listing(root: &Path, listing: ModuleFiles) -> Result<ModuleHashes, ModuleHashError> {
-    let has_directory_link =
-        listing.files.iter().any(|file| file.kind.is_symlink() && file.path.is_dir());
+    let has_directory_link = has_redirecting_link(root, &listing);
     let lines = read_listed_lines(root, listing, None)?;
 
     let hash = |content: fn(&HashLine) -> Sha256Digest| {
@@ -168,6 +170,35 @@ fn hash_listing(root: &Path, listing: ModuleFiles) -> Result<ModuleHashes, Modul
         with_lf: hash(|line| line.with_lf),
         has_directory_link,
     })
+}
+
+/// See [`ModuleHashes::has_directory_link`].
+fn has_redirecting_link(root: &Path, listing: &ModuleFiles) -> bool {
+    let mut moved_dirs = BTreeSet::new();
+    for link in listing.files.iter().filter(|file| file.kind.is_symlink()) {
+        let Ok(target) = real_path(&link.path) else { continue };
+
+        // A link out of the package, or to one of its own parents, counts as a placeholder.
+        let is_followed = target.starts_with(root) && !link.path.starts_with(&target);
+        if is_followed && target.is_dir() && target.parent() != link.path.parent() {
+            moved_dirs.insert(target);
+        }
+    }
+    if moved_dirs.is_empty() {
+        return false;
+    }
+
+    let may_name_parent = |path: &Path| {
+        let extension = path.extension().unwrap_or_default();
+        let is_configuration = ["tf", "tofu", "json"].iter().any(|known| extension == *known);
+        let has_dots = |text: Vec<u8>| text.windows(2).any(|pair| pair == b"..");
+        is_configuration && read_capped(path, MAX_CONFIG_BYTES).map_or(true, has_dots)
+    };
+
+    // A further link may lead to such a file.
+    let is_moved = |path: &Path| path.ancestors().any(|dir| moved_dirs.contains(dir));
+    let mut moved_files = listing.files.iter().filter(|file| is_moved(&file.path));
+    moved_files.any(|file| file.path.is_dir() || may_name_parent(&file.path))
 }
 
 /// The digest in the `h1:` hash of all files. It identifies a package that has neither an archive
@@ -401,11 +432,15 @@ mod tests {
 
     #[test]
     fn links_out_of_the_package_are_not_followed() {
-        let root = package(&[("main.tf", "")]);
-        symlink("..", root.path().join("above")).unwrap();
-        symlink("/dev/zero", root.path().join("endless")).unwrap();
+        let root = package(&[("m/main.tf", ""), ("secret", "a")]);
+        let dir = root.path().join("m");
+        symlink("..", dir.join("above")).unwrap();
+        symlink("/dev/zero", dir.join("endless")).unwrap();
+        let before = hash_module(&dir).unwrap();
 
-        hash_module(root.path()).unwrap();
+        fs::write(root.path().join("secret"), "b").unwrap();
+
+        assert_eq!(hash_module(&dir).unwrap(), before);
     }
 
     #[test]

@@ -4,10 +4,10 @@ use std::fs::{File, OpenOptions};
 use std::io;
 use std::path::Path;
 
-use crate::fs::tree::walk::{WalkLimits, walk_unsorted};
 use crate::fs::error::DiskError;
 use crate::fs::path::confined::ConfinedPath;
 use crate::fs::system;
+use crate::fs::tree::walk::{WalkLimits, walk_unsorted};
 
 /// Whether the file at `path` has an executable bit. Follows links. Always true on systems without
 /// executable bits.

@@ -4,8 +4,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use provender_foundation::hash::Sha256Digest;
 use jiff::Timestamp;
+use provender_foundation::hash::Sha256Digest;
 use url::Url;
 
 use provender_configuration::UnresolvedCall;

@@ -1,7 +1,5 @@
 //! `--offline`: commands use what is on this machine, name what is missing, and make no request.
 
-use provender_test_support::serve::MirrorServer;
-use provender_test_support::fixtures::upgrade::publish_module_releases;
 use insta::assert_snapshot;
 use provender_test_support::ProviderSpec;
 use provender_test_support::exit_code;
@@ -10,7 +8,9 @@ use provender_test_support::fixtures::names::HOST;
 use provender_test_support::fixtures::remote_module::{
     change_archive, registry_with_remote_module, remote_module_call,
 };
+use provender_test_support::fixtures::upgrade::publish_module_releases;
 use provender_test_support::repository::git_init;
+use provender_test_support::serve::MirrorServer;
 
 #[test]
 fn unlocked_provider_is_named() {

@@ -55,7 +55,11 @@ impl ToolChoiceFixture {
         if command != "mirror" {
             let (tool, _) = expected;
             let header = lock_header(tool);
-            assert_eq!(self.cx.read(ROOT_LOCK_FILE).lines().next(), header.lines().next(), "{case}");
+            assert_eq!(
+                self.cx.read(ROOT_LOCK_FILE).lines().next(),
+                header.lines().next(),
+                "{case}"
+            );
         }
     }
 

@@ -78,10 +78,15 @@ fn entry_without_an_exact_hash_stays_valid_until_the_module_is_named() {
 }
 
 #[test]
-fn symlink_may_take_the_place_of_a_locked_file_but_not_of_a_directory() {
-    for (link, target, code) in [("b/x.tf", "../a/x.tf", 0), ("b", "a", exit_code::VERIFICATION)] {
+fn symlink_may_take_the_place_of_locked_files_unless_it_changes_a_parent_directory() {
+    for (link, target, text, code) in [
+        ("b/x.tf", "../a/x.tf", "# ../y\n", 0),
+        ("b", "a", "# ../y\n", 0),
+        ("c/d", "../a", "# y\n", 0),
+        ("c/d", "../a", "# ../y\n", exit_code::VERIFICATION),
+    ] {
         let fixture = root_module();
-        let files = [("main.tf", ""), ("a/x.tf", "# x\n"), ("b/x.tf", "# x\n")];
+        let files = [("main.tf", ""), ("a/x.tf", text), ("b/x.tf", text), ("c/d/x.tf", text)];
         publish_archive(&fixture, &files);
         run(&fixture, "lock").expect_code(0);
 
