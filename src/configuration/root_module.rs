@@ -6,8 +6,7 @@ use std::path::{Component, Path, PathBuf};
 
 use provender_foundation::address::{Platform, Tool};
 use provender_foundation::fs;
-use provender_foundation::fs::ResolvedPath;
-use provender_foundation::fs::{ConfinedPath, ReadRoot, normalize_path};
+use provender_foundation::fs::{ConfinedPath, ReadRoot, ResolvedPath, normalize_path};
 use provender_settings::{Environment, environment, find_repository_root, home_dir, user_data_dir};
 
 use crate::eval::{FileAccess, InputValue, ModuleInputs, ValueRestriction};

@@ -1,7 +1,7 @@
 //! Builds the sources that read a mirror, for `--mirror` or for a `filesystem_mirror` in the CLI
 //! configuration.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use provender_foundation::diagnostic::UserDisplay;
@@ -14,13 +14,13 @@ use provender_packages::provider::{
     AcceptedLayouts, FilesystemMirrorSource, HashTrust, OfflineSource, PackageSource,
 };
 
+use crate::OpenMirrors;
 use crate::layout::CATALOGS_DIR;
 use crate::source::{
     ListedArchives, MirrorModules, MirrorReader, MirrorSource, SourceOptions, UncatalogedLookup,
 };
 use crate::store::read_only::ReadOnlyMirror;
 use crate::trust::TrustPolicy;
-use crate::{Mirror, OpenMirrors};
 
 impl MirrorSourceFactory for OpenMirrors {
     fn mirror(
@@ -55,13 +55,6 @@ impl OpenMirrors {
         location: &MirrorLocation,
     ) -> Arc<MirrorReader> {
         let name = location.to_string();
-        if let MirrorLocation::Dir(dir) = location {
-            let checked = Mirror::in_directory(dir);
-            let mirror = ReadOnlyMirror::in_directory(dir);
-            let open = async move { checked.backend().check().await.map(|()| mirror) };
-            return Arc::new(MirrorReader::new(name, open));
-        }
-
         let location = location.clone();
         let mirrors = self.clone();
         let remote = sources.remote.clone();
@@ -81,7 +74,14 @@ struct SourceBuilder<'a> {
 
 impl SourceBuilder<'_> {
     fn mirror(&self, location: &MirrorLocation, layouts: AcceptedLayouts) -> Sources {
-        let reader = self.mirrors.reader(self.sources, location);
+        let reader = match location {
+            // What fills another mirror must not come from elsewhere on this machine (promise 6).
+            MirrorLocation::Dir(dir) if layouts == AcceptedLayouts::Any => linked_reader(dir),
+            MirrorLocation::Dir(_)
+            | MirrorLocation::Bucket(_)
+            | MirrorLocation::Oci(_)
+            | MirrorLocation::Http(_) => self.mirrors.reader(self.sources, location),
+        };
         let others: Box<dyn PackageSource> = match location {
             MirrorLocation::Dir(dir) => return self.local_mirror(reader, dir.clone(), layouts),
             MirrorLocation::Bucket(_) => Box::new(self.listed_archives(&reader, location)),
@@ -106,15 +106,13 @@ impl SourceBuilder<'_> {
     }
 
     fn directory(&self, dir: PathBuf) -> Box<dyn PackageSource> {
-        let mirror = ReadOnlyMirror::in_directory(&dir);
-        let reader = MirrorReader::new(dir.user_display().to_string(), async { Ok(mirror) });
         let options = SourceOptions {
             layouts: AcceptedLayouts::Any,
             locks_archive_hash: false,
             locks_published_hashes: false,
         };
 
-        self.directory_providers(&Arc::new(reader), dir, options)
+        self.directory_providers(&linked_reader(&dir), dir, options)
     }
 
     fn local_mirror(
@@ -171,4 +169,10 @@ impl SourceBuilder<'_> {
             mirrors.open(&location, MirrorAccess::Read, &remote, &http).await
         })
     }
+}
+
+/// Reads the mirror in `dir`, and follows its symlinks.
+fn linked_reader(dir: &Path) -> Arc<MirrorReader> {
+    let mirror = ReadOnlyMirror::in_directory(dir);
+    Arc::new(MirrorReader::new(dir.user_display().to_string(), async { Ok(mirror) }))
 }

@@ -145,7 +145,7 @@ fn check_other_readings(
 ) -> Result<(), Diagnostic> {
     // An address that we refuse to pass to git may lead to any host.
     if module.getter() == Getter::Git
-        && let Err(refusal) = GitSource::from_remote(module)
+        && let Err(refusal) = GitSource::parse(module.url())
         && rules.check_uncertain(PartlyKnownSource::Unknown).is_err()
     {
         let error = Diagnostic::from(refusal);

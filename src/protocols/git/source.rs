@@ -16,7 +16,7 @@ use std::net::Ipv6Addr;
 use url::Url;
 
 use provender_foundation::address::{
-    Organisation, RemoteModule, RepositoryName, commit_prefix, encode_pairs, query_pairs, unescape,
+    Organisation, RepositoryName, commit_prefix, encode_pairs, query_pairs, unescape,
 };
 use provender_foundation::hash::CommitId;
 use provender_foundation::secret::{Secret, may_have_secrets};
@@ -97,18 +97,7 @@ impl GitSource {
     ///
     /// Fails like [`Self::parse`].
     pub fn from_module(module: &SpecifiedModule) -> Result<Self, GitError> {
-        Ok(Self { specified_by: module.specified_by, ..Self::from_remote(&module.module)? })
-    }
-
-    /// Like [`Self::from_module`], for a source that the user has specified.
-    pub fn from_remote(module: &RemoteModule) -> Result<Self, GitError> {
-        let source = Self::parse(module.url())?;
-
-        // `USER:PASSWORD@HOST:PATH` looks like `HOST:PATH` if the password has `//` (promise 5).
-        if source.fetch_address.is_some() && module.subdir().contains('@') {
-            return Err(unsupported_url_error());
-        }
-        Ok(source)
+        Ok(Self { specified_by: module.specified_by, ..Self::parse(module.module.url())? })
     }
 
     /// Parses the URL of a module source.

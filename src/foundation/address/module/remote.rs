@@ -8,6 +8,7 @@ use std::fmt;
 
 use url::Url;
 
+use crate::address::RepositoryName;
 use crate::address::go_url;
 use crate::address::go_url::query_pairs;
 use crate::address::module::package_subdir::PackageSubdir;
@@ -50,6 +51,12 @@ impl RemoteModule {
             && fragment.is_some_and(|fragment| fragment.parse::<u64>().is_err())
         {
             return Err(ModuleSourceError::SubdirInFragment(text.to_owned()));
+        }
+
+        // `USER:PASSWORD@HOST:PATH` looks like `HOST:PATH` if the password has `//` (promise 5).
+        let short_form = address.strip_prefix("git::").and_then(RepositoryName::short_form_url);
+        if short_form.is_some() && split.subdir.contains('@') {
+            return Err(ModuleSourceError::UnusualShorthand(text.to_owned()));
         }
 
         let detected = expand_shorthand(&split.package, tool)?;

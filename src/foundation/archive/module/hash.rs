@@ -26,11 +26,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
-use crate::hcl::MAX_CONFIG_BYTES;
-use crate::fs::read_capped;
 use crate::diagnostic::{Classification, Classify, Diagnostic, ErrorKind};
-use crate::fs::{ReadBuffer, is_owner_executable, open_file, real_path};
+use crate::fs::{ReadBuffer, is_owner_executable, open_file, read_capped, real_path};
 use crate::hash::{ModuleHash, PackageHash, PackageIdentity, Sha256Digest};
+use crate::hcl::MAX_CONFIG_BYTES;
 
 use crate::archive::h1::{DirectoryHashError, digest_lines, hash_lines, read_file, relative_name};
 use crate::archive::module::files::{ModuleFiles, ModuleFilesError};

@@ -1,7 +1,6 @@
 //! Downloads the versions of a provider from its former registry, with their signatures.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::PathBuf;
 use std::sync::Arc;
 
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
@@ -9,7 +8,7 @@ use tokio::sync::Semaphore;
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ResultExt as _};
-use provender_foundation::fs::{ConfinedPath, TempDir, TempFile};
+use provender_foundation::fs::{ConfinedPath, Durability, TempDir, TempFile};
 use provender_packages::provider::{
     PackageMeta, SkipReason, SourceError, UnpackMode, WorkerSlot, versions_error,
 };
@@ -208,9 +207,17 @@ impl Migration<'_> {
         let downloads: Vec<TempFile> =
             downloads.buffered(self.run.context.settings.jobs).try_collect().await?;
 
+        // The archives wait for their batch, and go when `scratch` does.
+        let mut archives = Vec::new();
+        for (file, meta) in downloads.into_iter().zip(&packages) {
+            let archive = scratch.path().join(format!("{}.zip", meta.id.platform));
+            file.persist(&archive, Durability::Unsynced)?;
+            archives.push(archive.unchecked().to_owned());
+        }
+
         let files = ReleaseFiles {
             manifest: ReleaseManifest::Provider(manifest),
-            archives: downloads.iter().map(|file| PathBuf::from(file.path())).collect(),
+            archives,
             names: Vec::new(),
             left_out: BTreeMap::new(),
             source: ReleaseSource::default(),

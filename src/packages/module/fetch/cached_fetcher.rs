@@ -450,7 +450,8 @@ impl<'g> CachedModuleFetcher<'g> {
         let fetched =
             self.resolver.fetch_release(release, origin, locked.as_ref(), content).await?;
         if let (Some(releases), Some((origin, subdir))) = (&self.releases, &fetched.renewed) {
-            record_release(releases, release, self.resolver.tool(), origin, subdir).await;
+            record_release(releases, release, self.resolver.release_scope(addr), origin, subdir)
+                .await;
         }
 
         Ok((fetched.module, fetched.renewed.map(|(origin, _)| origin)))

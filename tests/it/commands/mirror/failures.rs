@@ -141,7 +141,9 @@ fn package_of_another_size_than_reported_is_refused() {
     let builder = TestRegistry::builder().dialect(Dialect::OpenTofu).provider(spec);
     let fixture = Fixture::from_builder(builder);
 
-    fixture.mirror([NET, "--tool", "tofu"]).expect_failure(exit_code::VERIFICATION, "bytes instead of 17");
+    fixture
+        .mirror([NET, "--tool", "tofu"])
+        .expect_failure(exit_code::VERIFICATION, "bytes instead of 17");
     let files = fixture.names("mirror");
     assert!(files.iter().all(|name| name.ends_with('/')), "{files:?}");
 }

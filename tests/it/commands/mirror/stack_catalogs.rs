@@ -1,5 +1,8 @@
 //! `mirror`, `mirror verify` and `mirror prune` with the catalog of a Terragrunt stack.
 
+use std::fs::File;
+use std::time::UNIX_EPOCH;
+
 use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::{Fixture, run_line};
 use provender_test_support::fixtures::module_mirror::{repository_catalog, tagged_repository};
@@ -78,7 +81,9 @@ fn catalog_stays_if_a_prune_cannot_compute_its_source() {
     let fixture = remote_stack();
     run_line(&fixture, MIRROR).expect_code(0);
     let unknown = "unit \"app\" {\npath = \"app\"\nsource = run_cmd(\"where\")\n}\n";
-    fixture.cx.write("prod/terragrunt.stack.hcl", unknown);
+    let stack = fixture.cx.write("prod/terragrunt.stack.hcl", unknown);
+    // A newer stack file would make the units stale.
+    File::options().write(true).open(stack).unwrap().set_modified(UNIX_EPOCH).unwrap();
 
     let outcome =
         run_line(&fixture, "mirror prune mirror --recursive --unused-for 0d --yes").expect_code(0);

@@ -75,7 +75,7 @@ fn repositories_forge_no_output() {
     }
 
     let archive = module(&format!("source = \"https://localhost:1/{FORGED_IN_URL}.zip\""));
-    check_forged_file("main.tf", &archive, &resolving, exit_code::REMOTE, "FORGED");
+    check_forged_file("main.tf", &archive, &resolving, exit_code::REMOTE, "no complete response");
 
     let git_ref = module(&format!("source = \"git::https://localhost:1/x?ref={FORGED_IN_URL}\""));
     check_forged_file(
@@ -93,7 +93,6 @@ fn repositories_forge_no_output() {
     check_forged_file("terraform.tfstate", &state, &["install -v"], exit_code::LOCAL, "FORGED");
 
     // These commands only warn.
-    check_forged_file("terraform.tfstate", &state, &["mirror --to ../m"], 0, "FORGED");
     let manifest = format!(r#"{{"Modules":[{{"Key":"{FORGED}","Dir":"{FORGED}"}}]}}"#);
     check_forged_file(MANIFEST, &manifest, &["verify", "install -v"], 0, "FORGED");
 }

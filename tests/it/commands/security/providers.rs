@@ -991,12 +991,12 @@ fn pull_request_cannot_hide_a_lock_file() {
     let work = fixture.cx.work_dir();
     fs::rename(work.join("prod"), work.join(".hidden")).unwrap();
     std::os::unix::fs::symlink(".hidden", work.join("linked")).unwrap();
-    assert!(
-        verify_with_registry(&fixture, &["--recursive"])
-            .expect_code(exit_code::VERIFICATION)
-            .stdout
-            .contains(&h1)
-    );
+    verify_with_registry(&fixture, &["--recursive"]).expect_failure(exit_code::LOCAL, ".hidden");
+
+    fixture.cx.write("provender.hcl", "exclude = [\".hidden\", \"examples\"]\n");
+    let outcome =
+        verify_with_registry(&fixture, &["--recursive"]).expect_code(exit_code::VERIFICATION);
+    assert!(outcome.stdout.contains(&h1), "{outcome}");
 }
 
 #[test]

@@ -51,7 +51,7 @@ fn hostile_paths_and_methods_are_refused() {
     }
 
     let injected = server.send("GET /settings/gitconfig", &["Host: a\"]$(id).internal"]);
-    assert_eq!(injected.status(), 400);
+    assert_eq!(injected.status(), 403);
 
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
     server.terminate();

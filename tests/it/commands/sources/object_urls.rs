@@ -63,7 +63,9 @@ fn signature_in_any_segment_is_neither_printed_nor_stored() {
         locate(&fixture, "acme/app/any", "1.0.0", &format!("{path}?archive=zip"));
         fixture.cx.write("main.tf", call("a", &format!("{HOST}/acme/app/any")));
 
-        for command in ["-vv install", "cache info --json", "-vv mirror --to mirror --json"] {
+        for command in
+            ["-vv install", "-vv lock", "cache info --json", "-vv mirror --to mirror --json"]
+        {
             let outcome = run_line(&fixture, command).expect_code(0);
             assert!(!outcome.to_string().contains(SECRET), "{outcome}");
         }

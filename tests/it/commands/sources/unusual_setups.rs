@@ -100,7 +100,7 @@ fn directory_that_replaces_a_mirrored_archive_is_installed_if_it_is_the_locked_o
     fs::write(unpacked.join(EXECUTABLE), "other").unwrap();
     fixture
         .install(["--mirror", "mirror", "--no-cache", "--locked"])
-        .expect_code(exit_code::VERIFICATION);
+        .expect_failure(exit_code::DIFFERENCE, "but the lock file allows");
 }
 
 #[test]
@@ -140,7 +140,7 @@ fn error_gives_the_reason_of_a_403_but_no_secret() {
         (&metadata, "application/json", r#"{"errors": [{"detail": "SEC-1"}]}"#.to_owned(), true),
         (&archive, "text/plain", "see SEC-1".to_owned(), true),
         (&metadata, "text/plain", format!("SEC-1 for {TOKEN}"), true),
-        (&metadata, "text/plain", format!("SEC-1 for {}", TOKEN.replace('-', "-\n")), false),
+        (&metadata, "text/plain", format!("SEC-1 for {}", TOKEN.replace('-', "-\n")), true),
         (&metadata, "text/html", "<p>SEC-1".to_owned(), false),
     ] {
         let mut fixture = requiring_net(net_with_one_version());
