@@ -8,7 +8,7 @@ use provender_foundation::address::{CallKey, ModuleAddr, ModuleSource, split_sub
 use provender_foundation::fs;
 use provender_foundation::fs::{ConfinedPath, Durability, ReadRoot};
 
-use crate::eval::EvalError;
+use crate::eval::{EvalError, ModuleInputs};
 use crate::lockfile::{LOCK_FILE_NAME, LockFileText, ModuleLock};
 use crate::root_module::{RootModule, RootModuleKind};
 use crate::scan::{ScanError, is_configuration_file, is_stack};
@@ -77,6 +77,20 @@ impl RootModule {
         }));
 
         Ok(Some(unit))
+    }
+
+    /// The values that this unit's `inputs` give to variables. Blocks the thread.
+    pub(crate) fn read_unit_inputs(&self) -> Result<ModuleInputs, ScanError> {
+        let RootModuleKind::Unit(environment) = &self.kind else {
+            return Ok(ModuleInputs::for_root());
+        };
+        Unit::read_inputs(&self.spelled_dir(), &self.repository, environment)
+    }
+
+    /// Whether this is a unit that an `exclude` block switches off. Blocks the thread.
+    pub fn is_switched_off(&self) -> bool {
+        matches!(&self.kind, RootModuleKind::Unit(environment)
+            if Unit::is_switched_off(&self.spelled_dir(), &self.repository, environment))
     }
 
     /// Whether this is a unit with parts that cannot be computed. Blocks the thread.
@@ -194,6 +208,7 @@ impl RootModule {
     fn moved_to(&self, dir: &ConfinedPath, data_dir: &Path) -> Option<Self> {
         let mut copy = self.clone();
         copy.kind = RootModuleKind::Plain;
+        copy.unit_inputs = self.read_unit_inputs().ok().map(Box::new);
         copy.dir = dir.unchecked().into();
         copy.working_dir = fs::real_path(&copy.dir).ok()?;
         copy.data_dir = dir.join(data_dir);

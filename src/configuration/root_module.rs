@@ -78,6 +78,8 @@ pub struct RootModule {
     pub(crate) purpose: ReadPurpose,
     /// The values of `--var` and `--var-file`.
     cli_variable_args: Vec<VariableArg>,
+    /// If this is a working copy, the values that its unit passes to it.
+    pub(super) unit_inputs: Option<Box<ModuleInputs>>,
 }
 
 /// Where the configuration of a root module comes from.
@@ -126,6 +128,7 @@ impl RootModule {
 
         let root = Self {
             kind: RootModuleKind::Plain,
+            unit_inputs: None,
             working_dir: working_dir(&dir, environment),
             shell_dir: environment.non_empty(environment::PWD).map(PathBuf::from),
             repository,
@@ -267,7 +270,8 @@ impl RootModule {
     /// The inputs for evaluating the sources of its module calls. As in the tools, later values
     /// replace earlier ones.
     pub fn inputs(&self) -> ModuleInputs {
-        let mut inputs = ModuleInputs::for_root();
+        let mut inputs =
+            self.unit_inputs.as_deref().cloned().unwrap_or_else(ModuleInputs::for_root);
         inputs.workspace = match self.env_restriction(environment::TF_WORKSPACE) {
             Some(restriction) if self.env_workspace.is_some() => Err(restriction),
             Some(_) | None => self.workspace(),
@@ -285,19 +289,23 @@ impl RootModule {
         }
 
         load_auto_tfvars(&self.dir, &self.repository, &mut inputs);
+        self.add_variable_args(&mut inputs);
+        inputs
+    }
+
+    /// Adds the values of `-var` and `-var-file`, which replace all others.
+    pub(crate) fn add_variable_args(&self, inputs: &mut ModuleInputs) {
         if let Err(variable) = self.env_variable_args {
             inputs.mark_all_unknown(ValueRestriction::UnparsableArguments { variable });
         }
 
         let restriction = self.env_args_names.iter().find_map(|name| self.env_restriction(name));
         for arg in self.env_variable_args.iter().flatten() {
-            self.add_variable_arg(arg, restriction.clone(), &mut inputs);
+            self.add_variable_arg(arg, restriction.clone(), inputs);
         }
         for arg in &self.cli_variable_args {
-            self.add_variable_arg(arg, None, &mut inputs);
+            self.add_variable_arg(arg, None, inputs);
         }
-
-        inputs
     }
 
     fn add_variable_arg(

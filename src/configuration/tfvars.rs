@@ -9,7 +9,7 @@
 //! A file that is not read could set any variable. All values are therefore treated as unknown,
 //! except those that later files set.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::path::Path;
 
@@ -19,12 +19,71 @@ use provender_foundation::hcl;
 use provender_foundation::hcl::MAX_CONFIG_BYTES;
 use provender_foundation::text;
 
+use crate::eval::encode_json;
 use crate::eval::{InputValue, ModuleInputs, ValueRestriction, is_state_file, parse_tfvars};
+use crate::root_module::RootModule;
+use crate::scan::GeneratedText;
+use crate::terragrunt::{IfExists, Unit};
+
+const FIXED_NAMES: [&str; 2] = ["terraform.tfvars", "terraform.tfvars.json"];
 
 /// Adds the values of the files in `dir` to `inputs`. As in the tools, later files take precedence.
 pub(crate) fn load_auto_tfvars(dir: &Path, repository: &ReadRoot, inputs: &mut ModuleInputs) {
     for name in auto_tfvars_names(dir) {
         load_tfvars_in_repository(&dir.join(name), repository, inputs);
+    }
+}
+
+/// Like [`load_auto_tfvars`], for the working copy of the Terragrunt `unit` in `root`. It has the
+/// generated files, those of the unit, and those of the source in `source_dir`.
+pub(crate) fn load_working_copy_tfvars(
+    root: &RootModule,
+    unit: &Unit,
+    source_dir: &Path,
+    read_root: Option<&ReadRoot>,
+    inputs: &mut ModuleInputs,
+) {
+    let own = auto_tfvars_names(&root.dir);
+    let generated = unit.generated.iter().map(|file| OsString::from(&file.path));
+
+    for name in in_load_order(generated.chain(own.clone()).chain(auto_tfvars_names(source_dir))) {
+        let in_unit = root.dir.join(&name);
+        let in_source = source_dir.join(&name);
+        let generated = unit.generated_file(&in_unit);
+        let generated =
+            generated.filter(|file| file.if_exists == IfExists::Overwrite || !in_source.exists());
+
+        match (generated, read_root) {
+            (Some(file), _) => load_generated_tfvars(&file.path, &file.contents, inputs),
+            (None, _) if own.contains(&name) => {
+                load_tfvars_in_repository(&in_unit, &root.repository, inputs)
+            }
+            (None, Some(read_root)) => load_tfvars_in_repository(&in_source, read_root, inputs),
+            (None, None) => inputs.mark_all_unknown(ValueRestriction::UnitInputs),
+        }
+    }
+}
+
+fn load_generated_tfvars(path: &str, contents: &GeneratedText, inputs: &mut ModuleInputs) {
+    let values = parse_values(Path::new(path), contents.text.as_bytes()).ok();
+    let has_known_names = |values: &BTreeMap<String, _>| {
+        values.keys().all(|name| contents.reasons_in(name).next().is_none())
+    };
+    let Some(values) = values.filter(has_known_names) else {
+        return inputs.mark_all_unknown(ValueRestriction::UnitInputs);
+    };
+
+    for (name, value) in values {
+        // A placeholder outside of a string is an invalid reference, which the error names.
+        let text = match &value {
+            InputValue::Evaluated(Ok(value)) => encode_json(value),
+            InputValue::Evaluated(Err(error)) => error.to_string(),
+            InputValue::Unparsed(text) => text.clone(),
+        };
+        let reason = contents.reasons_in(&text).next().cloned();
+        inputs
+            .variables
+            .insert(name, reason.map_or(value, |reason| InputValue::Evaluated(Err(reason))));
     }
 }
 
@@ -78,14 +137,22 @@ fn auto_tfvars_names(dir: &Path) -> Vec<OsString> {
         return Vec::new();
     };
 
+    let is_file = |name: &OsString| {
+        let path = dir.join(name);
+        is_auto_tfvars(&name.to_string_lossy()) || path.is_file() || path.is_symlink()
+    };
     let names = entries.flatten().map(|entry| entry.file_name());
-    let mut auto: Vec<OsString> =
-        names.filter(|name| is_auto_tfvars(&name.to_string_lossy())).collect();
-    auto.sort();
+    let mut names = in_load_order(names.chain(FIXED_NAMES.map(OsString::from)));
+    names.retain(is_file);
+    names
+}
 
-    let fixed = ["terraform.tfvars", "terraform.tfvars.json"];
-    let fixed = fixed.iter().filter(|name| dir.join(name).is_file() || dir.join(name).is_symlink());
-    fixed.map(OsString::from).chain(auto).collect()
+/// Those of `names` that the tools load without an option, in their order.
+fn in_load_order(names: impl Iterator<Item = OsString>) -> Vec<OsString> {
+    let names: BTreeSet<_> = names.collect();
+    let fixed = FIXED_NAMES.map(OsString::from).into_iter().filter(|name| names.contains(name));
+    let auto = names.iter().filter(|name| is_auto_tfvars(&name.to_string_lossy()));
+    fixed.chain(auto.cloned()).collect()
 }
 
 fn is_auto_tfvars(name: &str) -> bool {

@@ -59,7 +59,7 @@ pub async fn inventory(context: &RunContext<'_>) -> Result<InventoryReport, Diag
     let mut failures = Vec::new();
     let mut differences = Vec::new();
     for (root, result) in roots.iter().zip(results) {
-        let in_root = |error: Diagnostic| error.in_root("resolve", root.name.as_deref());
+        let in_root = |error: Diagnostic| root.error("resolve", error);
         match result {
             Ok(resolved) => {
                 failures.extend(resolved.errors().cloned().map(in_root));

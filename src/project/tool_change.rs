@@ -29,8 +29,8 @@ use provender_packages::report::{WarningMode, WriteMode, format_names, pluralize
 
 use crate::resolve::LoadedLocks;
 use crate::roots::{
-    ConfigRequirements, LockingState, UnresolvedConfig, installed_requirements,
-    read_locks_leniently, sufficient_allow_env,
+    ConfigRequirements, LockingState, UnresolvedConfig, environment_hint, installed_requirements,
+    main_cause, read_locks_leniently,
 };
 
 /// A version in the lock files, and whose it is.
@@ -398,9 +398,9 @@ fn tofu_only_file_error(root: &RootModule, required: &ConfigRequirements) -> Opt
 fn unread_error(tool: Tool, unresolved: &UnresolvedConfig) -> Diagnostic {
     let message = format!("cannot move to `{tool}` without reading the whole root module");
 
-    if let Some(part) = unresolved.unit_parts.first() {
-        let hint = match sufficient_allow_env(&unresolved.unit_parts) {
-            Some(option) => format!("add {option}"),
+    if let Some(part) = main_cause(&unresolved.unit_parts) {
+        let hint = match environment_hint(&unresolved.unit_parts) {
+            Some(hint) => hint,
             None => format!(
                 "move it with {} in the unit",
                 shell::literal("provender exec -- terragrunt run")

@@ -10,6 +10,9 @@ use crate::eval::types::{AttributeType, Type};
 use crate::eval::value::{MAX_VALUE_BYTES, MappingKind, ObjectMap, SequenceKind, Value};
 
 pub(crate) fn type_mismatch(value: &Value, expected: &str) -> EvalError {
+    if let Err(reason) = value.require_shape() {
+        return reason;
+    }
     EvalError::invalid(format!("{} is not {expected}", value.type_name()))
 }
 
@@ -90,7 +93,11 @@ impl Value {
             Self::String(text) => Some(Arc::clone(text)),
             Self::Number(number) => Some(number.to_string().into()),
             Self::Bool(value) => Some(value.to_string().into()),
-            Self::Null | Self::TypedNull(_) | Self::Sequence(..) | Self::Mapping(..) => None,
+            Self::Null
+            | Self::TypedNull(_)
+            | Self::Sequence(..)
+            | Self::Mapping(..)
+            | Self::Unknown(_) => None,
         }
     }
 
@@ -105,7 +112,8 @@ impl Value {
             | Self::TypedNull(_)
             | Self::Bool(_)
             | Self::Sequence(..)
-            | Self::Mapping(..) => None,
+            | Self::Mapping(..)
+            | Self::Unknown(_) => None,
         };
         number.ok_or_else(|| type_mismatch(self, "a number"))
     }
@@ -122,12 +130,16 @@ impl Value {
             | Self::TypedNull(_)
             | Self::Number(_)
             | Self::Sequence(..)
-            | Self::Mapping(..) => None,
+            | Self::Mapping(..)
+            | Self::Unknown(_) => None,
         }
     }
 
     /// The result of `==`, which also compares types. The types of empty lists are unknown.
     pub(crate) fn equals(&self, other: &Self) -> Result<bool, EvalError> {
+        if let Some(reason) = self.unknown_reason().or(other.unknown_reason()) {
+            return if self.certainly_differs(other) { Ok(false) } else { Err(reason.clone()) };
+        }
         if self.is_null() || other.is_null() {
             return Ok(self.is_null() && other.is_null());
         }

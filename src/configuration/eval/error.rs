@@ -13,7 +13,7 @@ const MAX_QUOTED_CHARS: usize = 500;
 pub(super) const INEXACT_RESULT: EvalError = EvalError::Unsupported("a rounded result");
 
 /// Why static evaluation cannot compute the value of an expression.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, thiserror::Error)]
 pub enum EvalError {
     /// The tool refuses the expression too, except inside `try` or `can`.
     #[error("{0}")]
@@ -29,12 +29,16 @@ pub enum EvalError {
         following: usize,
     },
     /// A variable or local has an invalid definition, which the tool refuses even inside `try`.
-    #[error("`{}` is invalid: {message}", name.escape_debug())]
+    #[error("`{}` is invalid: {problem}", name.escape_debug())]
     InvalidDefinition {
         /// The name of the variable or local, e.g. `local.region`.
         name: String,
-        message: String,
+        problem: Box<Self>,
     },
+    /// Terragrunt's `get_env` has no default for an allowed variable that is not set. `try` catches
+    /// this.
+    #[error("`{}` is not set", variable.escape_debug())]
+    UnsetVariable { variable: String },
     #[error("the variable `{}` has no value", variable.escape_debug())]
     NoValue {
         variable: String,
@@ -87,7 +91,7 @@ pub enum EvalError {
 }
 
 /// Why a variable's value may not be used in module sources.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ValueRestriction {
     /// The value comes from the environment, and the user has not named the tool. An untrusted
     /// repository could otherwise select the tool that puts such values into module sources.
@@ -101,7 +105,7 @@ pub enum ValueRestriction {
         /// The name of the environment variable.
         variable: String,
     },
-    /// The value may come from the `inputs` of a Terragrunt unit, which are not read.
+    /// Terragrunt may set the value through `inputs`, arguments or files that cannot be computed.
     UnitInputs,
     /// A Terragrunt unit's file uses a value from the unit's source, which is outside the
     /// repository. A module source could leak that value to a server (promise 5).
@@ -146,7 +150,7 @@ impl fmt::Display for ValueRestriction {
             Self::NotAllowed { variable } => {
                 write!(f, "the environment variable `{}`", variable.escape_debug())
             }
-            Self::UnitInputs => f.write_str("a variable that the unit's `inputs` may set"),
+            Self::UnitInputs => f.write_str("a variable that Terragrunt may set"),
             Self::UnitSource => {
                 f.write_str("a value of the unit's source, which is outside the repository")
             }
@@ -195,9 +199,18 @@ impl EvalError {
 
     /// Marks this as a problem in the definition of `name`.
     pub(crate) fn in_definition(self, name: &str) -> Self {
-        if let Self::Invalid(message) = self {
-            let name = name.to_owned();
-            return Self::InvalidDefinition { name, message };
+        if self.is_invalid() {
+            return Self::InvalidDefinition { name: name.to_owned(), problem: Box::new(self) };
+        }
+        self
+    }
+
+    /// Undoes [`Self::in_definition`], for a message that names the definition anyway.
+    pub(crate) fn outside_definition(self, definition: &str) -> Self {
+        if let Self::InvalidDefinition { name, problem } = &self
+            && name == definition
+        {
+            return (**problem).clone();
         }
         self
     }
@@ -205,10 +218,21 @@ impl EvalError {
     /// Turns an invalid definition in another file into a failure of the call that reads that
     /// file, which `try` catches.
     pub(crate) fn in_read_file(self) -> Self {
+        if let Some(variable) = self.unset_variable() {
+            return Self::UnsetVariable { variable: variable.to_owned() };
+        }
         if let Self::InvalidDefinition { .. } = self {
             return Self::Invalid(self.to_string());
         }
         self
+    }
+
+    /// The environment variable whose missing value has caused this error.
+    pub(crate) fn unset_variable(&self) -> Option<&str> {
+        if let Self::InvalidDefinition { problem, .. } = self {
+            return problem.unset_variable();
+        }
+        if let Self::UnsetVariable { variable } = self { Some(variable) } else { None }
     }
 
     /// Makes a reference invalid if it names the missing attribute itself. `appended` is the end of
@@ -231,15 +255,17 @@ impl EvalError {
             | Self::MissingAttribute { message: text, .. }
             | Self::NoValue { variable: text, .. }
             | Self::NotConstant { variable: text }
+            | Self::UnsetVariable { variable: text }
             | Self::Sensitive { name: text }
             | Self::NotStatic { name: text }
             | Self::UnsupportedFunction { name: text }
             | Self::Restricted(ValueRestriction::NotAllowed { variable: text })
             | Self::Cycle { name: text } => vec![text],
-            Self::InvalidDefinition { name, message: text }
-            | Self::FileDenied { path: name, reason: text } => {
-                vec![name, text]
+            Self::InvalidDefinition { name, problem } => {
+                **problem = problem.clone().truncate();
+                vec![name]
             }
+            Self::FileDenied { path, reason } => vec![path, reason],
             Self::Unsupported(_) | Self::Hook | Self::TooLarge | Self::Restricted(_) => Vec::new(),
         };
 
@@ -254,11 +280,21 @@ impl EvalError {
 
     /// Whether `try` continues with its next argument, as in the tool.
     pub(crate) fn is_invalid(&self) -> bool {
-        matches!(self, Self::Invalid(_))
+        matches!(self, Self::Invalid(_) | Self::UnsetVariable { .. })
+    }
+
+    /// Whether the tool fails too, as for a missing file, and the value is not just unavailable.
+    pub(crate) fn is_mistake(&self) -> bool {
+        self.is_invalid()
+            || matches!(self, Self::MissingAttribute { .. } | Self::InvalidDefinition { .. })
     }
 
     /// Advice on how to make the value known to `tool`.
     pub(crate) fn hints(&self, tool: Tool) -> Vec<String> {
+        if let Some(variable) = self.unset_variable() {
+            return vec![format!("set the environment variable `{}`", variable.escape_debug())];
+        }
+
         let hint = match self {
             Self::NoValue {
                 variable,
@@ -300,7 +336,7 @@ impl EvalError {
             Self::Restricted(ValueRestriction::UnreadableWorkspace { .. }) => {
                 "delete that file, or select the workspace with `TF_WORKSPACE`".to_owned()
             }
-            Self::Invalid(_) | Self::InvalidSource(_) | Self::MissingAttribute { .. } | Self::InvalidDefinition { .. } => {
+            Self::Invalid(_) | Self::InvalidSource(_) | Self::MissingAttribute { .. } | Self::InvalidDefinition { .. } | Self::UnsetVariable { .. } => {
                 "correct the expression or the file that sets the value".to_owned()
             }
             Self::Sensitive { .. }

@@ -6,6 +6,9 @@
 //! - *Chains and nesting that exhaust the stack*: values beyond a certain depth are treated as
 //!   unknown.
 //! - *Expressions that reveal files of this machine*: see [`FileAccess`].
+//!
+//! In a module, a part that cannot be computed fails the whole expression, as in the tools. In a
+//! Terragrunt file, it becomes an [`Unknown`] value: see [`Evaluator::with_unknown_values`].
 
 use std::sync::Arc;
 
@@ -19,7 +22,9 @@ use crate::eval::cost_limit::{CostLimit, STEP_COST};
 use crate::eval::error::{EvalError, INEXACT_RESULT};
 use crate::eval::file_access::FileAccess;
 use crate::eval::functions;
+use crate::eval::text_builder::TextBuilder;
 use crate::eval::types::Type;
+use crate::eval::unknown::{Unknown, for_each_alternative};
 use crate::eval::value::{EvalResult, MAX_VALUE_BYTES, ObjectMap, SequenceKind, Value};
 
 /// The maximum depth of expressions and chains of locals.
@@ -62,8 +67,19 @@ impl ReferenceResolver for NoReferences {
     }
 }
 
-/// Names bound by an expression: those of a `for`, the `*` of a splat, and the variables of a
-/// template file.
+/// The variables of a template file, which are all that it can refer to.
+struct TemplateVariables<'v>(&'v Value);
+
+impl ReferenceResolver for TemplateVariables<'_> {
+    fn resolve(&self, root: &str, path: &[&str], _: usize) -> EvalResult {
+        match select(self.0.clone(), &[root]) {
+            Err(problem) if problem.is_mistake() => Err(EvalError::not_static(root, path)),
+            value => select(value?, path),
+        }
+    }
+}
+
+/// Names bound by an expression: those of a `for`, and the `*` of a splat.
 #[derive(Clone, Copy)]
 struct Bindings<'n> {
     local: &'n ObjectMap,
@@ -82,6 +98,10 @@ pub(crate) struct Evaluator<'e> {
     references: &'e dyn ReferenceResolver,
     files: &'e FileAccess,
     limit: &'e CostLimit,
+    /// The name of the definition that is evaluated, if its failed parts become unknown values.
+    definition: Option<&'e str>,
+    /// Whether `try` or `can` is waiting for a mistake, which must then stay a failure.
+    is_in_try: bool,
 }
 
 impl<'e> Evaluator<'e> {
@@ -90,7 +110,60 @@ impl<'e> Evaluator<'e> {
         files: &'e FileAccess,
         limit: &'e CostLimit,
     ) -> Self {
-        Self { references, files, limit }
+        Self { references, files, limit, definition: None, is_in_try: false }
+    }
+
+    /// Continues after a part of a collection, a template or a call has failed, with an unknown value
+    /// in its place. Mistakes are attributed to `definition`, such as `local.region`.
+    pub(crate) fn with_unknown_values(self, definition: &'e str) -> Self {
+        Self { definition: Some(definition), ..self }
+    }
+
+    /// Evaluates an operand that its expression may be able to do without.
+    fn eval_or_unknown(
+        &self,
+        expression: &Expression,
+        bindings: &Bindings<'_>,
+        depth: usize,
+    ) -> EvalResult {
+        self.or_unknown(self.eval(expression, bindings, depth))
+    }
+
+    fn or_unknown(&self, result: EvalResult) -> EvalResult {
+        let is_caught = self.is_in_try && result.as_ref().is_err_and(EvalError::is_invalid);
+        match self.definition {
+            Some(name) if !is_caught => Value::or_unknown(result, name),
+            Some(_) | None => result,
+        }
+    }
+
+    /// The value that is one of two branches, if `reason` leaves open which.
+    fn either(&self, reason: EvalError, branch: impl Fn(&Self, bool) -> EvalResult) -> EvalResult {
+        if self.definition.is_none() || reason.is_invalid() || reason == EvalError::TooLarge {
+            return Err(reason);
+        }
+
+        // Whether a branch fails depends on the choice, so `try` must not catch it.
+        let inner = Self { is_in_try: false, ..*self };
+        let values =
+            [true, false].into_iter().map(|is_met| inner.or_unknown(branch(&inner, is_met)));
+        let values = values.collect::<Result<_, _>>()?;
+        self.check_new_value(Unknown::OneOf { reason, values }.into())
+    }
+
+    fn eval_condition(
+        &self,
+        condition: &Expression,
+        bindings: &Bindings<'_>,
+        depth: usize,
+    ) -> Result<bool, EvalError> {
+        self.eval(condition, bindings, depth)?.settle(self.limit, expect_bool)
+    }
+
+    /// Applies `operation` to the operands, or to each of their alternatives.
+    fn apply(&self, operands: &[Value], operation: impl Fn(&[Value]) -> EvalResult) -> EvalResult {
+        let value = for_each_alternative(operands, self.limit, operation)?;
+        if value.as_unknown().is_some() { self.check_new_value(value) } else { Ok(value) }
     }
 
     pub(crate) fn evaluate(&self, expression: &Expression, depth: usize) -> EvalResult {
@@ -132,12 +205,15 @@ impl<'e> Evaluator<'e> {
             }
             Expression::Template(parts) => self.eval_template(parts, bindings, depth),
             Expression::List(items) => {
-                let items = items.iter().map(|item| self.eval(item, bindings, depth));
+                let items = items.iter().map(|item| self.eval_or_unknown(item, bindings, depth));
                 self.check_new_value(Value::tuple(items.collect::<Result<Vec<_>, _>>()?))
             }
             Expression::Object(members) => {
                 let members = members.iter().map(|(key, value)| {
-                    Ok((self.eval_key(key, bindings, depth)?, self.eval(value, bindings, depth)?))
+                    Ok((
+                        self.eval_key(key, bindings, depth)?,
+                        self.eval_or_unknown(value, bindings, depth)?,
+                    ))
                 });
                 self.check_new_value(Value::object(members.collect::<Result<Vec<_>, EvalError>>()?))
             }
@@ -154,9 +230,9 @@ impl<'e> Evaluator<'e> {
             }
             Expression::Index(operand, key) => {
                 let operand = self.eval(operand, bindings, depth)?;
-                let key = self.eval(key, bindings, depth)?;
+                let key = self.eval_or_unknown(key, bindings, depth)?;
                 self.limit.charge(key.size().bytes)?;
-                index_value(&operand, &key)
+                self.apply(&[operand, key], |operands| index_value(&operands[0], &operands[1]))
             }
             Expression::Splat(splat) => {
                 self.check_new_value(self.eval_splat(splat, bindings, depth)?)
@@ -168,7 +244,9 @@ impl<'e> Evaluator<'e> {
             Expression::Unary(operator, operand) => {
                 let operand = self.eval(operand, bindings, depth)?;
                 match operator {
-                    UnaryOperator::Not => Ok(Value::Bool(!expect_bool(&operand)?)),
+                    UnaryOperator::Not => {
+                        Ok(Value::Bool(!operand.settle(self.limit, expect_bool)?))
+                    }
                     UnaryOperator::Negate => {
                         let number = operand.to_number()?.checked_neg().map(Value::from);
                         number.ok_or(EvalError::Unsupported("negative zero"))
@@ -196,12 +274,12 @@ impl<'e> Evaluator<'e> {
         bindings: &Bindings<'_>,
         depth: usize,
     ) -> EvalResult {
-        let left = self.eval(left, bindings, depth)?;
-        let right = self.eval(right, bindings, depth)?;
+        let left = self.eval_or_unknown(left, bindings, depth)?;
+        let right = self.eval_or_unknown(right, bindings, depth)?;
 
         self.limit.charge(left.size().bytes)?;
         self.limit.charge(right.size().bytes)?;
-        apply_binary(operator, &left, &right)
+        self.apply(&[left, right], |operands| apply_binary(operator, &operands[0], &operands[1]))
     }
 
     /// Evaluates the key of a member. Its length is charged even if another member replaces this
@@ -212,7 +290,7 @@ impl<'e> Evaluator<'e> {
         bindings: &Bindings<'_>,
         depth: usize,
     ) -> Result<Arc<str>, EvalError> {
-        let key = expect_string(&self.eval(key, bindings, depth)?)?;
+        let key = self.eval(key, bindings, depth)?.settle(self.limit, expect_string)?;
         self.limit.charge(key.len())?;
         Ok(key)
     }
@@ -240,9 +318,20 @@ impl<'e> Evaluator<'e> {
             return self.eval(only, bindings, depth);
         }
 
-        let mut text = String::new();
+        self.eval_text(parts, bindings, depth)
+    }
+
+    fn eval_text(
+        &self,
+        parts: &[TemplatePart],
+        bindings: &Bindings<'_>,
+        depth: usize,
+    ) -> EvalResult {
+        let mut text = TextBuilder::default();
         self.write_template(parts, bindings, depth, &mut text)?;
-        Ok(Value::from(text))
+
+        let text = text.finish();
+        if text.as_unknown().is_some() { self.check_new_value(text) } else { Ok(text) }
     }
 
     fn write_template(
@@ -250,7 +339,7 @@ impl<'e> Evaluator<'e> {
         parts: &[TemplatePart],
         bindings: &Bindings<'_>,
         depth: usize,
-        out: &mut String,
+        out: &mut TextBuilder,
     ) -> Result<(), EvalError> {
         if depth > MAX_DEPTH {
             return Err(EvalError::TooLarge);
@@ -259,29 +348,69 @@ impl<'e> Evaluator<'e> {
         let depth = depth + 1;
         for part in parts {
             match part {
-                TemplatePart::Literal(literal) => self.append(literal, out)?,
+                TemplatePart::Literal(literal) => out.push_str(literal, self.limit)?,
                 TemplatePart::Interpolation(expression) => {
-                    self.append(&expect_string(&self.eval(expression, bindings, depth)?)?, out)?;
+                    out.push(self.eval_or_unknown(expression, bindings, depth)?, self.limit)?;
                 }
                 TemplatePart::If { condition, then, otherwise } => {
-                    let is_met = expect_bool(&self.eval(condition, bindings, depth)?)?;
-                    let chosen = if is_met { then } else { otherwise };
-                    self.write_template(chosen, bindings, depth, out)?;
-                }
-                TemplatePart::For { key, value, collection: items, body } => {
-                    for pair in self.eval_pairs(items, bindings, depth)? {
-                        self.limit.charge(STEP_COST + value.len())?;
-                        let bindings = Bindings {
-                            local: &bind_loop_variables(key.as_deref(), value, pair),
-                            outer: Some(bindings),
-                        };
-                        self.write_template(body, &bindings, depth, out)?;
+                    let branch = |is_met| if is_met { then } else { otherwise };
+                    match self.eval_condition(condition, bindings, depth) {
+                        Ok(is_met) => self.write_template(branch(is_met), bindings, depth, out)?,
+                        Err(reason) => {
+                            let text = self.either(reason, |inner, is_met| {
+                                inner.eval_text(branch(is_met), bindings, depth)
+                            });
+                            out.push(self.or_unknown(text)?, self.limit)?;
+                        }
                     }
+                }
+                TemplatePart::For { key, value, collection, body } => {
+                    let bind = |pair| bind_loop_variables(key.as_deref(), value, pair);
+                    self.write_loop(collection, body, bind, bindings, depth, out)?;
                 }
             }
         }
 
         Ok(())
+    }
+
+    /// Writes `body` for each element of `collection`. `bind` names the key and the element.
+    fn write_loop(
+        &self,
+        collection: &Expression,
+        body: &[TemplatePart],
+        bind: impl Fn((Value, Value)) -> ObjectMap,
+        bindings: &Bindings<'_>,
+        depth: usize,
+        out: &mut TextBuilder,
+    ) -> Result<(), EvalError> {
+        let reason = match self.eval_pairs(collection, bindings, depth) {
+            Err(reason) => reason,
+            Ok(pairs) => {
+                for pair in pairs {
+                    let local = &bind(pair);
+                    self.limit
+                        .charge(STEP_COST + local.keys().map(|name| name.len()).sum::<usize>())?;
+                    self.write_template(
+                        body,
+                        &Bindings { local, outer: Some(bindings) },
+                        depth,
+                        out,
+                    )?;
+                }
+                return Ok(());
+            }
+        };
+
+        // One unknown element stands for any number of them, since more would only repeat the known
+        // text.
+        let text = self.either(reason.clone(), |inner, has_elements| {
+            let element = Value::from(Unknown::Any(reason.clone()));
+            let local = &bind((element.clone(), element));
+            let body = if has_elements { body } else { &[] };
+            inner.eval_text(body, &Bindings { local, outer: Some(bindings) }, depth)
+        });
+        out.push(self.or_unknown(text)?, self.limit)
     }
 
     /// The keys and items of a list or mapping. They are copied, which takes time even if the loop
@@ -295,16 +424,6 @@ impl<'e> Evaluator<'e> {
         let pairs = key_value_pairs(&self.eval(items, bindings, depth)?)?;
         self.limit.charge(pairs.len() * size_of::<Value>())?;
         Ok(pairs)
-    }
-
-    fn append(&self, text: &str, out: &mut String) -> Result<(), EvalError> {
-        self.limit.charge(text.len() + 1)?;
-        if out.len() + text.len() > MAX_VALUE_BYTES {
-            return Err(EvalError::TooLarge);
-        }
-
-        out.push_str(text);
-        Ok(())
     }
 
     /// Evaluates `expression` with its own attributes, followed by those in `rest`.
@@ -342,7 +461,16 @@ impl<'e> Evaluator<'e> {
             && self.references.defines_function(&call.name)
         {
             let arguments = self.eval_arguments(call, bindings, depth)?;
-            let value = self.references.call(&call.name, &arguments, path, depth)?;
+            let value = self.apply(&arguments, |arguments| {
+                self.references.call(&call.name, arguments, path, depth)
+            })?;
+
+            // Terragrunt fails the call for a mistake anywhere in a file that it reads.
+            if self.is_in_try
+                && let Some(mistake) = value.mistake()
+            {
+                return Err(mistake.clone().in_read_file());
+            }
             return self.check_new_value(value);
         }
 
@@ -369,7 +497,7 @@ impl<'e> Evaluator<'e> {
             };
 
             if let Some(condition) = &for_expr.condition
-                && !expect_bool(&self.eval(condition, &bindings, depth)?)?
+                && !self.eval_condition(condition, &bindings, depth)?
             {
                 continue;
             }
@@ -378,7 +506,7 @@ impl<'e> Evaluator<'e> {
                 Some(key) => self.eval_key(key, &bindings, depth)?,
                 None => Arc::default(),
             };
-            values.push((key, self.eval(&for_expr.value, &bindings, depth)?));
+            values.push((key, self.eval_or_unknown(&for_expr.value, &bindings, depth)?));
         }
 
         if for_expr.key.is_none() {
@@ -406,7 +534,7 @@ impl<'e> Evaluator<'e> {
     /// null as an empty list.
     fn eval_splat(&self, splat: &Splat, bindings: &Bindings<'_>, depth: usize) -> EvalResult {
         let operand = self.eval(&splat.source, bindings, depth)?;
-        let single = std::slice::from_ref(&operand);
+        let single = std::slice::from_ref(operand.require_shape()?);
         let single = if operand.is_null() { &[] } else { single };
         let (kind, items) = operand.as_sequence().unwrap_or((SequenceKind::Tuple, single));
 
@@ -422,7 +550,7 @@ impl<'e> Evaluator<'e> {
                 local: &ObjectMap::from([(Arc::from("*"), item.clone())]),
                 outer: Some(bindings),
             };
-            self.eval(&splat.each, &bindings, depth)
+            self.eval_or_unknown(&splat.each, &bindings, depth)
         };
         let items = items.iter().map(each).collect::<Result<Vec<_>, _>>()?;
         Ok(Value::sequence(kind.to_ordered(), items))
@@ -435,15 +563,18 @@ impl<'e> Evaluator<'e> {
         bindings: &Bindings<'_>,
         depth: usize,
     ) -> EvalResult {
-        let is_met = expect_bool(&self.eval(&conditional.condition, bindings, depth)?)?;
-        let (chosen, other) = if is_met {
-            (&conditional.then, &conditional.otherwise)
-        } else {
-            (&conditional.otherwise, &conditional.then)
+        let branch = |is_met| if is_met { &conditional.then } else { &conditional.otherwise };
+        let is_met = match self.eval_condition(&conditional.condition, bindings, depth) {
+            Ok(is_met) => is_met,
+            Err(reason) => {
+                return self
+                    .either(reason, |inner, is_met| inner.eval(branch(is_met), bindings, depth));
+            }
         };
 
-        let chosen = self.eval(chosen, bindings, depth)?;
-        let other = match self.eval(other, bindings, depth) {
+        let chosen = self.eval(branch(is_met), bindings, depth)?;
+        let other = branch(!is_met);
+        let other = match self.eval_or_unknown(other, bindings, depth) {
             Err(problem) if problem.is_invalid() && has_unknown_type(other) => return Ok(chosen),
             Err(problem) if problem.is_invalid() => {
                 return Err(EvalError::Unsupported("a conditional with an invalid result"));
@@ -456,6 +587,10 @@ impl<'e> Evaluator<'e> {
             }
             other => other?,
         };
+
+        if let Some(reason) = chosen.unknown_reason().or(other.unknown_reason()) {
+            return Ok(beside_unknown_result(chosen.clone(), reason));
+        }
 
         let size = chosen.size().bytes.saturating_add(other.size().bytes);
         self.limit.charge(size)?;
@@ -484,14 +619,19 @@ impl<'e> Evaluator<'e> {
                 let value = self.eval_try(&call.arguments, bindings, depth);
                 return match value {
                     Err(problem) if !problem.is_invalid() => Err(problem),
-                    value => Ok(value.is_ok().into()),
+                    Ok(value) => value.require_shape().map(|_| true.into()),
+                    Err(_) => Ok(false.into()),
                 };
             }
             _ => {}
         }
 
         let arguments = self.eval_arguments(call, bindings, depth)?;
-        if let ("templatefile", [path, variables]) = (name, &arguments[..]) {
+        self.apply(&arguments, |arguments| self.call_built_in(name, arguments, depth))
+    }
+
+    fn call_built_in(&self, name: &str, arguments: &[Value], depth: usize) -> EvalResult {
+        if let ("templatefile", [path, variables]) = (name, arguments) {
             let path = expect_string(path)?;
             self.limit.charge_path(&path)?;
 
@@ -501,7 +641,7 @@ impl<'e> Evaluator<'e> {
             return self.render_template(&content, variables, depth);
         }
 
-        functions::call(name, &arguments, self.limit, self.files)
+        functions::call(name, arguments, self.limit, self.files)
     }
 
     fn eval_arguments(
@@ -514,17 +654,17 @@ impl<'e> Evaluator<'e> {
 
         let mut arguments = Vec::new();
         for argument in &call.arguments {
-            let value = self.eval(argument, bindings, depth)?;
-            if reads_file
-                && arguments.is_empty()
-                && let Ok(path) = expect_string(&value)
-            {
-                self.references.on_file_read(&path);
+            let value = self.eval_or_unknown(argument, bindings, depth)?;
+            if reads_file && arguments.is_empty() {
+                for path in value.alternatives(self.limit)?.iter().filter_map(Value::to_text) {
+                    self.references.on_file_read(&path);
+                }
             }
             arguments.push(value);
         }
 
         if call.expands_last {
+            arguments.last().map(Value::require_shape).transpose()?;
             let Some(Value::Sequence(_, last)) = arguments.pop() else {
                 let message = "only a list can be expanded to arguments";
                 return Err(EvalError::invalid(message));
@@ -544,29 +684,64 @@ impl<'e> Evaluator<'e> {
         depth: usize,
     ) -> EvalResult {
         let mut last = EvalError::invalid("`try` has no arguments");
-        for argument in arguments {
-            match self.eval(argument, bindings, depth) {
-                Err(problem) if problem.is_invalid() => last = problem,
-                value => return value,
-            }
+        let inner = Self { is_in_try: true, ..*self };
+        for (index, argument) in arguments.iter().enumerate() {
+            let value = match inner.eval(argument, bindings, depth) {
+                Err(problem) if problem.is_invalid() => {
+                    last = problem;
+                    continue;
+                }
+                value => value?,
+            };
+
+            // An unknown part may still fail, unless it was computed outside of the argument.
+            let is_found = value.as_unknown().is_none() && self.is_reference(argument);
+            let Some(reason) = value.unknown_reason().filter(|_| !is_found) else {
+                return Ok(value);
+            };
+
+            let rest = &arguments[index + 1..];
+            return self.either(reason.clone(), |inner, is_valid| match rest {
+                _ if is_valid => Ok(value.clone()),
+                [] => Err(reason.clone()),
+                rest => inner.eval_try(rest, bindings, depth + 1),
+            });
         }
         Err(last)
     }
 
+    /// Whether `expression` only selects a part of a definition, in this file or in another one.
+    fn is_reference(&self, expression: &Expression) -> bool {
+        if let Expression::Attribute(operand, _) | Expression::Index(operand, _) = expression {
+            return self.is_reference(operand);
+        }
+        matches!(expression, Expression::Name(_))
+            || matches!(expression, Expression::Call(call) if self.references.defines_function(&call.name))
+    }
+
     /// Renders a template from a file or string, which can only use its own variables.
     fn render_template(&self, template: &str, variables: &Value, depth: usize) -> EvalResult {
-        let Value::Mapping(_, members) = variables else {
+        if !matches!(variables, Value::Mapping(..) | Value::Unknown(_)) {
             return Err(EvalError::invalid("the variables must be an object"));
-        };
+        }
 
         // Parsing takes much longer than reading.
         self.limit.charge(template.len().saturating_mul(8))?;
         let template =
             parse_template(template).map_err(|_| EvalError::Unsupported("an invalid template"))?;
 
-        let bindings = Bindings { local: members, outer: None };
-        let inner = Self { references: &NoReferences, ..*self };
-        inner.eval(&template, &bindings, depth)
+        let inner = Evaluator { references: &TemplateVariables(variables), ..*self };
+        inner.evaluate(&template, depth)
+    }
+}
+
+/// The `chosen` result of a conditional, if `reason` leaves the common type of both results open.
+fn beside_unknown_result(chosen: Value, reason: &EvalError) -> Value {
+    // A number or a bool becomes a string if the other result is one.
+    let text = chosen.to_text().map(Value::String).filter(|text| *text != chosen);
+    match text {
+        Some(text) => Unknown::OneOf { reason: reason.clone(), values: vec![chosen, text] }.into(),
+        None => chosen,
     }
 }
 
@@ -622,7 +797,9 @@ fn key_value_pairs(value: &Value) -> Result<Vec<(Value, Value)>, EvalError> {
         | Value::TypedNull(_)
         | Value::Bool(_)
         | Value::Number(_)
-        | Value::String(_) => {
+        | Value::String(_)
+        | Value::Unknown(_) => {
+            value.require_shape()?;
             let message = format!("{} has no items", value.type_name());
             Err(EvalError::Invalid(message))
         }
@@ -658,14 +835,31 @@ pub(crate) fn select(mut value: Value, path: &[&str]) -> EvalResult {
 fn select_attribute(operand: &Value, name: &str) -> EvalResult {
     // `list.0` is a deprecated form of `list[0]`.
     let is_number = name.bytes().all(|byte| byte.is_ascii_digit());
-    if operand.as_mapping().is_some() || is_number {
+    if operand.as_mapping().is_some() || operand.as_unknown().is_some() || is_number {
         return index_value(operand, &Value::from(name));
     }
     Err(no_such_element(name))
 }
 
 fn index_value(operand: &Value, key: &Value) -> EvalResult {
+    if let (Some(reason), Some((_, members))) = (key.unknown_reason(), operand.as_mapping())
+        && !members.is_empty()
+    {
+        let values = members.values().cloned().collect();
+        return Ok(Unknown::OneOf { reason: reason.clone(), values }.into());
+    }
+
     let element = match operand {
+        Value::Unknown(unknown) => {
+            if let Unknown::OneOf { reason, values } = &**unknown {
+                let values = values.iter().map(|value| index_value(value, key));
+                let values = values.collect::<Result<_, _>>().map_err(|_| reason.clone())?;
+                return Ok(Unknown::OneOf { reason: reason.clone(), values }.into());
+            }
+
+            let member = key.to_text().and_then(|key| unknown.member(&key));
+            return member.map_or_else(|| operand.require_known(), Ok).cloned();
+        }
         Value::Sequence(SequenceKind::List | SequenceKind::Tuple, items) => {
             let index = key.to_number()?.as_integer();
             let index = index.and_then(|index| usize::try_from(index).ok());
@@ -691,7 +885,15 @@ fn apply_binary(operator: BinaryOperator, left: &Value, right: &Value) -> EvalRe
         result.map(Value::from).ok_or(INEXACT_RESULT)
     };
 
+    let is_decided_by = |decisive| {
+        [(left, right), (right, left)]
+            .iter()
+            .any(|(known, other)| known.to_bool() == Some(decisive) && other.as_unknown().is_some())
+    };
+
     let result = match operator {
+        BinaryOperator::Or if is_decided_by(true) => true,
+        BinaryOperator::And if is_decided_by(false) => false,
         BinaryOperator::Or => expect_bool(left)? | expect_bool(right)?,
         BinaryOperator::And => expect_bool(left)? & expect_bool(right)?,
         BinaryOperator::Equal => left.equals(right)?,

@@ -26,6 +26,8 @@ pub(crate) enum ExpressionText {
     /// An expression in a file that a Terragrunt unit contains or generates, when the unit's source
     /// is outside the repository.
     Unit(Box<Self>),
+    /// An expression that Terragrunt generates from a value that cannot be computed.
+    Unknown(Box<EvalError>),
 }
 
 /// How strings in the JSON syntax are read.
@@ -57,7 +59,7 @@ impl ExpressionText {
     /// Reads the expression as the type of a variable. In the JSON syntax, a type is a string.
     pub(crate) fn into_type(self) -> Self {
         match &self {
-            Self::Native(_) => self,
+            Self::Native(_) | Self::Unknown(_) => self,
             Self::Json(text, _) => {
                 let code = serde_json::from_str::<String>(text);
                 code.map_or(self, |code| Self::Native(code.into()))
@@ -67,7 +69,11 @@ impl ExpressionText {
             // defaults are values.
             Self::External { text, .. } => match text.clone().into_type() {
                 Self::Native(code) if !code.contains("optional") => Self::Native(code),
-                Self::Native(_) | Self::Json(..) | Self::External { .. } | Self::Unit(_) => self,
+                Self::Native(_)
+                | Self::Json(..)
+                | Self::External { .. }
+                | Self::Unit(_)
+                | Self::Unknown(_) => self,
             },
         }
     }
@@ -101,6 +107,7 @@ impl ExpressionText {
                 strings.expression(tree)
             }
             Self::Unit(text) => text.parse(limit),
+            Self::Unknown(reason) => Err((**reason).clone()),
             Self::External { reason, .. } => Err(EvalError::Restricted((**reason).clone())),
         }
     }

@@ -3,7 +3,8 @@
 //!
 //! `scope` is the entry point, and resolves references such as `var.x`. `evaluator` evaluates
 //! expressions, and `functions` has the built-in functions. `value`, `types` and `conversion` are
-//! the type system. `cost_limit` and `file_access` restrict untrusted expressions.
+//! the type system, and `unknown` adds the values that a Terragrunt file leaves open. `cost_limit`
+//! and `file_access` restrict untrusted expressions.
 
 mod accessed_paths;
 mod conversion;
@@ -18,8 +19,10 @@ mod parse_tfvars;
 mod scope;
 #[cfg(test)]
 mod tests;
+mod text_builder;
 mod type_parser;
 mod types;
+mod unknown;
 mod value;
 mod variable;
 
@@ -29,9 +32,11 @@ pub use error::{EvalError, ValueRestriction};
 pub(crate) use evaluator::{Evaluator, ReferenceResolver, expect_string, select};
 pub(crate) use expression_text::{ExpressionText, JsonStringMode};
 pub(crate) use file_access::{FileAccess, is_state_file};
+pub(crate) use functions::{encode_json, merge};
 pub(crate) use inputs::InputValue;
 pub use inputs::ModuleInputs;
 pub(crate) use parse_tfvars::parse_tfvars;
 pub(crate) use scope::EvalScope;
+pub(crate) use unknown::Unknown;
 pub(crate) use value::{EvalResult, Value};
 pub(crate) use variable::Variable;

@@ -54,7 +54,7 @@ impl Type {
                     SequenceKind::Tuple => Self::Tuple(types),
                 }
             }
-            Value::Mapping(MappingKind::Ambiguous, _) => Self::Unknown,
+            Value::Mapping(MappingKind::Ambiguous, _) | Value::Unknown(_) => Self::Unknown,
             Value::Mapping(MappingKind::Map, members) => Self::Map(element_type(
                 members.values().map(Self::for_value).collect(),
                 &members.element_type,

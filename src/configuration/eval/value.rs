@@ -13,6 +13,7 @@ use provender_foundation::hcl::Number;
 
 use crate::eval::error::EvalError;
 use crate::eval::types::Type;
+use crate::eval::unknown::Unknown;
 
 /// The maximum size of a value in bytes. A part that occurs several times counts each time, although
 /// memory holds it once, because converting the value to text would repeat it.
@@ -33,6 +34,8 @@ pub(crate) enum Value {
     String(Arc<str>),
     Sequence(SequenceKind, SharedValue<Vec<Value>>),
     Mapping(MappingKind, SharedValue<ObjectMap>),
+    /// A value that cannot be computed. Only Terragrunt files have such values.
+    Unknown(SharedValue<Unknown>),
 }
 
 /// The members of an object or a map.
@@ -75,6 +78,8 @@ pub(crate) struct ValueSize {
     pub(crate) bytes: usize,
     /// The number of nested lists and objects.
     pub(crate) depth: usize,
+    /// Whether no part of the value is unknown.
+    pub(super) is_known: bool,
 }
 
 /// The reference-counted elements of a collection value, with their total size.
@@ -87,11 +92,12 @@ pub(crate) struct SharedValue<T> {
 }
 
 impl<T> SharedValue<T> {
-    fn new(parts: T, own_bytes: usize, sizes: impl Iterator<Item = ValueSize>) -> Self {
-        let outer = ValueSize { bytes: own_bytes, depth: 0 };
+    pub(super) fn new(parts: T, own_bytes: usize, sizes: impl Iterator<Item = ValueSize>) -> Self {
+        let outer = ValueSize { bytes: own_bytes, depth: 0, is_known: true };
         let inner = sizes.fold(outer, |all, part| ValueSize {
             bytes: all.bytes.saturating_add(part.bytes),
             depth: all.depth.max(part.depth),
+            is_known: all.is_known && part.is_known,
         });
 
         Self {
@@ -204,8 +210,11 @@ impl Value {
             Self::String(text) => text.len(),
             Self::Sequence(_, items) => return items.size.with_own_bytes(),
             Self::Mapping(_, members) => return members.size.with_own_bytes(),
+            Self::Unknown(unknown) => {
+                return ValueSize { is_known: false, ..unknown.size }.with_own_bytes();
+            }
         };
-        let size = ValueSize { bytes: inner, depth: 0 };
+        let size = ValueSize { bytes: inner, depth: 0, is_known: true };
         size.with_own_bytes()
     }
 
@@ -237,6 +246,7 @@ impl Value {
             Self::Sequence(SequenceKind::Tuple, _) => "a tuple",
             Self::Mapping(MappingKind::Map | MappingKind::Ambiguous, _) => "a map",
             Self::Mapping(MappingKind::Object, _) => "an object",
+            Self::Unknown(_) => "an unknown value",
         }
     }
 }

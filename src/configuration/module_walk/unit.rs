@@ -14,7 +14,7 @@ use provender_foundation::address::{CallKey, Hostname, ModuleSource, Tool, clean
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::{self, ReadRoot};
 
-use crate::eval::{ModuleInputs, ValueRestriction};
+use crate::eval::{InputValue, ModuleInputs, ValueRestriction};
 use crate::lockfile::{LOCK_FILE_NAME, LockFileText, NonCanonicalConstraints, ProviderLocks};
 use crate::module_call_error::ModuleCallErrorKind;
 use crate::module_walk::ancestor::Ancestor;
@@ -24,6 +24,7 @@ use crate::module_walk::{GraphCall, ModuleWalk, UnresolvedCall, WaitingCall};
 use crate::root_module::RootModule;
 use crate::scan::{DEFAULT_TEST_DIR, ModuleCall, ModuleKind, ParsedModule, ScanError, UnitOverlay};
 use crate::terragrunt::{IfExists, Unit, UnitSource, UnresolvedUnitPart};
+use crate::tfvars::load_working_copy_tfvars;
 
 /// The unit that a walk starts from.
 #[derive(Debug)]
@@ -42,11 +43,69 @@ impl WalkedUnit {
         root: &RootModule,
         caller: &Ancestor,
     ) -> Self {
-        let mut inputs = inputs.clone();
-        // Terragrunt's `inputs` may replace the default of any variable.
-        inputs.unknown_reason.get_or_insert(ValueRestriction::UnitInputs);
+        let inputs = inputs.clone();
         // The source may be the unit's directory itself, which is not a cycle.
         Self { unit, inputs, root: root.clone(), caller: Arc::new(caller.for_tests()) }
+    }
+
+    /// The inputs of the source in `dir`, with the values that Terragrunt passes to it.
+    fn variables(
+        &self,
+        dir: &Path,
+        read_root: Option<&ReadRoot>,
+    ) -> Result<ModuleInputs, ScanError> {
+        let mut inputs = self.inputs.clone();
+        if inputs.unknown_reason.is_some() {
+            return Ok(inputs);
+        }
+
+        // Terragrunt keeps a `TF_VAR_*` that is already set.
+        let passed = self.root.read_unit_inputs()?;
+        inputs.unknown_reason = passed.unknown_reason;
+        for (name, value) in passed.variables {
+            inputs.variables.entry(name).or_insert(value);
+        }
+
+        load_working_copy_tfvars(&self.root, &self.unit, dir, read_root, &mut inputs);
+        self.root.add_variable_args(&mut inputs);
+        Ok(inputs)
+    }
+
+    /// Like [`Self::variables`], without the values in the files of the source (promise 5).
+    fn own_variables(
+        &self,
+        dir: &Path,
+        read_root: Option<&ReadRoot>,
+    ) -> Result<ModuleInputs, ScanError> {
+        let mut inputs = self.variables(dir, read_root)?;
+        let mut own = self.variables(&self.root.dir, None)?;
+
+        for (name, value) in &mut inputs.variables {
+            if own.variables.remove(name).as_ref() != Some(value) {
+                *value = InputValue::restricted(ValueRestriction::UnitSource);
+            }
+        }
+        // The reason may describe a file of the source.
+        if inputs.unknown_reason != own.unknown_reason {
+            inputs.unknown_reason = Some(ValueRestriction::UnitSource);
+        }
+        Ok(inputs)
+    }
+
+    /// Fails if it is unknown whether a generated file replaces one of the source in `dir`, or of the
+    /// unit.
+    fn check_precedence(&self, dir: &Path) -> Result<(), ModuleCallErrorKind> {
+        for file in &self.unit.generated {
+            if let Some(reason) = &file.unknown_precedence
+                && [dir, &self.root.dir].iter().any(|dir| dir.join(&file.path).exists())
+            {
+                return Err(ModuleCallErrorKind::Evaluation {
+                    problem: reason.clone(),
+                    tool: self.root.tool,
+                });
+            }
+        }
+        Ok(())
     }
 
     /// The entries that the tool finds in a working copy if the unit has no lock file. `dir` has the
@@ -62,7 +121,7 @@ impl WalkedUnit {
         if let Some(file) = generated
             && (file.if_exists == IfExists::Overwrite || !dir.join(LOCK_FILE_NAME).exists())
         {
-            return parse_inherited_locks(&file.contents, root.tool).ok_or_else(|| {
+            return parse_inherited_locks(&file.contents.text, root.tool).ok_or_else(|| {
                 ErrorKind::Local.error(format!("the generated `{LOCK_FILE_NAME}` is invalid"))
             });
         }
@@ -212,6 +271,7 @@ impl ModuleWalk {
         let source = Arc::new(ready.to_ancestor()?);
         let dir = self.root_dir.join(&ready.dir);
         let read_root = self.read_root(&ready, &source);
+        walked.check_precedence(&dir)?;
         let overlay = UnitOverlay::new(&self.root_dir, &walked.root.repository, &walked.unit, &dir)
             .map_err(|source| ScanError::Directory { directory: self.root_dir.clone(), source })?;
 
@@ -228,10 +288,18 @@ impl ModuleWalk {
             self.source_locks = walked.inherited_locks(&dir, read_root.as_ref())?;
         }
 
+        // Most modules use no variable in a source, and `inputs` can take long to evaluate.
+        let mut variables = walked.inputs.clone();
+        let mut own = overlay.is_isolated.then(|| variables.clone());
+        if parsed.may_use_variables() {
+            variables = walked.variables(&dir, read_root.as_ref())?;
+            own = own.map(|_| walked.own_variables(&dir, read_root.as_ref())).transpose()?;
+        }
+
         let inputs = ModuleInputs {
-            variables: walked.inputs.variables.clone(),
-            unknown_reason: walked.inputs.unknown_reason.clone(),
-            unit: overlay.is_isolated.then(|| Box::new(walked.inputs.clone())),
+            variables: variables.variables,
+            unknown_reason: variables.unknown_reason,
+            unit: own.map(Box::new),
             ..self.module_inputs(&ready, read_root)
         };
 

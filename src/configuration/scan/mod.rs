@@ -27,6 +27,7 @@
 
 mod declaration;
 mod file_set;
+mod generated_text;
 mod interface;
 mod json;
 mod local_calls;
@@ -53,6 +54,7 @@ mod unknown_block;
 
 pub(crate) use file_set::{DEFAULT_TEST_DIR, is_stack, is_stack_file};
 pub use file_set::{ModuleKind, has_unread_tests, is_configuration_file, is_override_file};
+pub(crate) use generated_text::GeneratedText;
 pub use interface::{DeclaredValue, ModuleInterface};
 pub(crate) use local_calls::LocalCalls;
 pub use local_calls::literal_call_sources;

@@ -7,8 +7,10 @@ use std::path::{Path, PathBuf};
 use provender_foundation::fs::ReadRoot;
 
 use crate::scan::file_set::{ConfigFile, NamedPath, regular_files};
+use crate::scan::generated_text::GeneratedText;
 use crate::scan::problem::ConfigProblem;
 use crate::scan::source_file::SourceFile;
+use crate::scan::syntax::Content;
 use crate::terragrunt::{IfExists, Unit};
 
 /// A unit's own files and its generated files. They replace the source's files of the same name.
@@ -24,7 +26,7 @@ pub(crate) struct UnitOverlay<'o> {
 #[derive(Debug)]
 enum OverlayFile<'o> {
     Own,
-    Generated(&'o str),
+    Generated(&'o GeneratedText),
 }
 
 impl<'o> UnitOverlay<'o> {
@@ -57,9 +59,21 @@ impl<'o> UnitOverlay<'o> {
     pub(super) fn read(&self, file: &ConfigFile) -> Option<Result<SourceFile, Box<ConfigProblem>>> {
         Some(match self.files.get(&file.path)? {
             OverlayFile::Own => SourceFile::read(self.unit_dir, file, Some(self.read_root)),
-            OverlayFile::Generated(text) => {
-                Ok(SourceFile::generated(&self.unit_dir.join(&file.path), text))
+            OverlayFile::Generated(contents) => {
+                Ok(SourceFile::generated(&self.unit_dir.join(&file.path), &contents.text))
             }
         })
+    }
+
+    /// Restricts the expressions in the `content` of `file`, if that is one of the unit's files.
+    pub(super) fn restrict(&self, file: &ConfigFile, content: &mut Content) {
+        let Some(own) = self.files.get(&file.path) else { return };
+
+        if let OverlayFile::Generated(contents) = own {
+            contents.hide_unknown_values(content);
+        }
+        if self.is_isolated {
+            content.mark_as_unit();
+        }
     }
 }

@@ -100,6 +100,14 @@ impl ParsedModule {
         self.calls.len()
     }
 
+    /// Whether a source or a requirement can depend on the value of a variable.
+    pub(crate) fn may_use_variables(&self) -> bool {
+        let is_usable =
+            |variable: &Variable| self.tool == Tool::Tofu || variable.is_const == Some(true);
+        !(self.calls.is_empty() && self.computed_providers.is_empty())
+            && self.variables.values().any(is_usable)
+    }
+
     /// The source of each module call, and whether the call is in a test file. A source that is not
     /// a constant is `None`.
     pub(super) fn literal_sources(&self) -> impl Iterator<Item = (Option<String>, bool)> {
@@ -337,8 +345,6 @@ impl Scanner<'_> {
         }
 
         let replaced = self.overlay.and_then(|overlay| overlay.read(file));
-        let is_isolated =
-            replaced.is_some() && self.overlay.is_some_and(|overlay| overlay.is_isolated);
         let read = replaced.unwrap_or_else(|| {
             SourceFile::read_resolved(self.directory, self.resolved, file, self.read_root)
         });
@@ -362,8 +368,8 @@ impl Scanner<'_> {
             Syntax::Native => native::read(&source, schema, &mut self.problems),
             Syntax::Json => json::read(&source, schema, &mut self.problems),
         };
-        if is_isolated {
-            content.mark_as_unit();
+        if let Some(overlay) = self.overlay {
+            overlay.restrict(file, &mut content);
         }
         content
     }

@@ -158,9 +158,12 @@ const BLOCKS: &[BlockSchema] = &[
 ];
 
 const UNIT_TERRAFORM: BodySchema = BodySchema {
-    blocks: &[hook("before_hook"), hook("after_hook"), hook("error_hook")],
+    blocks: &[hook("before_hook"), hook("after_hook"), hook("error_hook"), EXTRA_ARGUMENTS],
     ..deferred(&[], NameFilter::Only(&["source", "version", "copy_terraform_lock_file"]))
 };
+
+const EXTRA_ARGUMENTS: BlockSchema =
+    evaluated("extra_arguments", 1, deferred(&[], NameFilter::All));
 
 const fn hook(kind: &'static str) -> BlockSchema {
     evaluated(
@@ -175,6 +178,16 @@ const STACK_MEMBER: BodySchema = deferred(
     NameFilter::Only(&["source", "path", "no_dot_terragrunt_stack", "enabled", "values"]),
 );
 
+/// A `stack` block. Its `autoinclude` block adds members to the nested stack.
+const NESTED_STACK: BodySchema = BodySchema {
+    blocks: &[evaluated(
+        "autoinclude",
+        0,
+        body(&[], &[evaluated("unit", 1, STACK_MEMBER), evaluated("stack", 1, STACK_MEMBER)]),
+    )],
+    ..STACK_MEMBER
+};
+
 /// A file of Terragrunt. Arguments outside of blocks are `inputs`, `generate` and a stack's values.
 pub(super) static TERRAGRUNT: BodySchema = BodySchema {
     blocks: &[
@@ -183,7 +196,9 @@ pub(super) static TERRAGRUNT: BodySchema = BodySchema {
         evaluated("remote_state", 0, deferred(&[], NameFilter::Only(&["generate"]))),
         evaluated("generate", 1, deferred(&[], NameFilter::All)),
         evaluated("unit", 1, STACK_MEMBER),
-        evaluated("stack", 1, STACK_MEMBER),
+        evaluated("stack", 1, NESTED_STACK),
+        evaluated("exclude", 0, deferred(&[], NameFilter::Only(&["if", "actions"]))),
+        ignored("dependency", 1),
         BlockSchema {
             is_label_optional: true,
             ..evaluated("include", 1, deferred(&[], NameFilter::Only(&["path", "merge_strategy"])))

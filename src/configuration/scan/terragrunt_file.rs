@@ -13,6 +13,7 @@ use crate::scan::syntax::{Attribute, Block, Content};
 use crate::scan::{json, native, schema};
 
 const HOOKS: [&str; 3] = ["before_hook", "after_hook", "error_hook"];
+const MEMBERS: [&str; 2] = ["unit", "stack"];
 
 /// The arguments of a block, by name.
 pub(crate) type Expressions = BTreeMap<String, ExpressionText>;
@@ -29,13 +30,19 @@ pub(crate) struct TerragruntFile {
     pub(crate) terraform_lines: BTreeMap<String, usize>,
     /// The hooks in the `terraform` block, each named `TYPE.LABEL`.
     pub(crate) hooks: Vec<(String, Expressions)>,
+    /// The `extra_arguments` blocks in the `terraform` block, each named `TYPE.LABEL`.
+    pub(crate) extra_arguments: Vec<(String, Expressions)>,
     pub(crate) remote_state: Expressions,
+    pub(crate) exclude: Expressions,
+    pub(crate) has_dependencies: bool,
     /// The `include` blocks with their labels, which may be empty.
     pub(crate) includes: Vec<(String, Expressions)>,
     /// The `generate` blocks with their labels.
     pub(crate) generate: Vec<(String, Expressions)>,
     /// The `unit` and `stack` blocks of a stack file, each named `TYPE.LABEL`.
     pub(crate) members: Vec<(String, Expressions)>,
+    /// The blocks that `autoinclude` adds to a nested stack, by the name of that stack in `members`.
+    pub(crate) added_members: BTreeMap<String, Vec<(String, Expressions)>>,
 }
 
 impl TerragruntFile {
@@ -79,16 +86,29 @@ impl TerragruntFile {
                 .blocks("terraform")
                 .flat_map(|block| named_blocks(&block.content, &HOOKS))
                 .collect(),
+            extra_arguments: content
+                .blocks("terraform")
+                .flat_map(|block| named_blocks(&block.content, &["extra_arguments"]))
+                .collect(),
             remote_state: expressions(merged("remote_state")),
+            exclude: expressions(merged("exclude")),
+            has_dependencies: content.blocks("dependency").next().is_some(),
             includes: content.blocks("include").map(labelled).collect(),
             generate: content.blocks("generate").map(labelled).collect(),
-            members: named_blocks(content, &["unit", "stack"]),
+            members: named_blocks(content, &MEMBERS),
+            added_members: content.blocks("stack").map(added_members).collect(),
         }
     }
 
     pub(crate) fn dir(&self) -> &Path {
         self.path.parent().unwrap_or(&self.path)
     }
+}
+
+fn added_members(stack: &Block) -> (String, Vec<(String, Expressions)>) {
+    let patches = stack.content.blocks("autoinclude");
+    let added = patches.flat_map(|patch| named_blocks(&patch.content, &MEMBERS));
+    (format!("stack.{}", stack.labels.concat()), added.collect())
 }
 
 fn named_blocks(content: &Content, kinds: &[&'static str]) -> Vec<(String, Expressions)> {

@@ -8,7 +8,7 @@ use provender_foundation::address::clean_path;
 
 use crate::eval::{EvalError, EvalResult};
 use crate::terragrunt::hooks::{Hook, HookScope, merged_hooks};
-use crate::terragrunt::scope::{ARGUMENTS, Scope, optional_text};
+use crate::terragrunt::scope::{ARGUMENTS, Scope, member};
 
 /// Where Terragrunt downloads a unit's source, and which of the downloaded files it then changes.
 #[derive(Debug, Default)]
@@ -97,10 +97,13 @@ fn generate_blocks(scope: &Scope<'_>) -> Vec<(String, GenerateTarget)> {
     }
 
     if file.arguments.contains_key("generate") {
-        match scope.argument(&["generate"], 0) {
+        match scope.argument(&["generate"], 0).and_then(|value| value.require_shape().cloned()) {
             Ok(value) => {
                 for (label, block) in value.as_mapping().into_iter().flat_map(|(_, all)| all) {
-                    blocks.push((format!("generate.{label}"), decode_object(Ok(block.clone()))));
+                    blocks.push((
+                        format!("generate.{label}"),
+                        decode_object(scope, Ok(block.clone())),
+                    ));
                 }
             }
             Err(reason) => blocks.push(("generate".to_owned(), Err(reason))),
@@ -110,22 +113,20 @@ fn generate_blocks(scope: &Scope<'_>) -> Vec<(String, GenerateTarget)> {
     let name = "remote_state";
     if file.remote_state.contains_key("generate") {
         let block = scope.block(name, &file.remote_state, &["generate"], 0);
-        blocks.push((name.to_owned(), decode_object(block)));
+        blocks.push((name.to_owned(), decode_object(scope, block)));
     }
     if file.arguments.contains_key(name) {
-        blocks.push((name.to_owned(), decode_object(scope.argument(&[name, "generate"], 0))));
+        blocks
+            .push((name.to_owned(), decode_object(scope, scope.argument(&[name, "generate"], 0))));
     }
 
     blocks
 }
 
-fn decode_object(block: EvalResult) -> GenerateTarget {
+fn decode_object(scope: &Scope<'_>, block: EvalResult) -> GenerateTarget {
     let block = block?;
 
-    decode(|name| {
-        let value = block.as_mapping().and_then(|(_, arguments)| arguments.get(name));
-        value.map_or(Ok(None), optional_text)
-    })
+    decode(|name| scope.known_text(&member(&block, name)?))
 }
 
 fn decode(argument: impl Fn(&str) -> Result<Option<Arc<str>>, EvalError>) -> GenerateTarget {

@@ -6,9 +6,12 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use provender_foundation::fs::{normalize_path, relative_path, to_slash_string};
+use provender_foundation::hcl;
 
-use crate::eval::{EvalError, EvalResult, Value, expect_string, select};
-use crate::terragrunt::file_names::UNIT_FILES;
+use crate::eval::{
+    EvalError, EvalResult, InputValue, Value, encode_json, expect_string, parse_tfvars, select,
+};
+use crate::terragrunt::file_names::{UNIT_FILES, unit_file};
 use crate::terragrunt::scope::Scope;
 
 /// The only function that returns an object, whose attributes are evaluated on demand.
@@ -27,10 +30,12 @@ const FUNCTIONS: &[Function] = &[
     ("get_path_to_repo_root", 0..=0, |call| Ok(path_between(call.dir(), call.repository_dir()?))),
     ("get_repo_root", 0..=0, |call| Ok(path_value(call.repository_dir()?))),
     ("get_terragrunt_dir", 0..=0, |call| Ok(path_value(call.dir()))),
+    ("mark_as_read", 1..=1, |call| Ok(Value::String(Arc::clone(&call.arguments[0])))),
     ("path_relative_from_include", 0..=1, |call| {
         Ok(path_between(call.dir(), &call.include_dir()?))
     }),
     ("path_relative_to_include", 0..=1, |call| Ok(path_between(&call.include_dir()?, call.dir()))),
+    ("read_tfvars_file", 1..=1, read_tfvars_file),
 ];
 
 pub(super) fn is_defined(name: &str) -> bool {
@@ -47,7 +52,7 @@ pub(super) fn call(
     depth: usize,
 ) -> EvalResult {
     if let (READ_CONFIG, [file, default @ ..]) = (name, arguments) {
-        let file = scope.absolute(&expect_string(file)?);
+        let file = config_file(scope, &expect_string(file)?)?;
         return match default {
             [default] if scope.find(&file)?.is_none() => select(default.clone(), path),
             _ => Scope::new(scope.context, scope.load(&file)?)
@@ -66,6 +71,17 @@ pub(super) fn call(
 
     let arguments = arguments.iter().map(expect_string).collect::<Result<_, _>>()?;
     select(function(&FunctionCall { scope, arguments, depth })?, path)
+}
+
+/// The file that `read_terragrunt_config` reads for `path`, which may name a unit's directory.
+fn config_file(scope: &Scope<'_>, path: &str) -> Result<PathBuf, EvalError> {
+    let path = scope.absolute(path);
+
+    // `find` refuses a path outside the repository, so that nothing there is probed (promise 5).
+    if scope.find(&path)?.is_some() || !path.is_dir() {
+        return Ok(path);
+    }
+    Ok(unit_file(&path).unwrap_or_else(|| path.join(UNIT_FILES[1])))
 }
 
 struct FunctionCall<'c> {
@@ -127,9 +143,30 @@ fn get_env(call: &FunctionCall<'_>) -> EvalResult {
     call.scope.context.limit.charge(name.len())?;
 
     let value = call.scope.context.environment.get(name)?.or(call.argument(1));
-    value
-        .map(Value::from)
-        .ok_or_else(|| EvalError::Invalid(format!("`{}` is not set", name.escape_debug())))
+    value.map(Value::from).ok_or_else(|| EvalError::UnsetVariable { variable: name.to_string() })
+}
+
+/// The values of a variables file as JSON. A relative path starts at the unit, or at the file that
+/// `read_terragrunt_config` reads.
+fn read_tfvars_file(call: &FunctionCall<'_>) -> EvalResult {
+    let path = &call.arguments[0];
+    let limit = &call.scope.context.limit;
+    limit.charge_path(path)?;
+
+    let bytes = call.scope.file_access(call.dir()).read(path)?;
+    limit.charge(bytes.len().saturating_mul(8))?;
+
+    // The error is not quoted, because the path can name any file of the repository.
+    let invalid =
+        || EvalError::FileDenied { path: path.to_string(), reason: "it is invalid".to_owned() };
+    let text = hcl::decode(&bytes).map_err(|_| invalid())?;
+    let values = parse_tfvars(&text, path.ends_with("json")).map_err(|_| invalid())?;
+
+    let members = values.into_iter().map(|(name, value)| match value {
+        InputValue::Evaluated(Ok(value)) => Ok((Arc::from(name), value)),
+        InputValue::Evaluated(Err(_)) | InputValue::Unparsed(_) => Err(invalid()),
+    });
+    Ok(encode_json(&Value::object(members.collect::<Result<Vec<_>, _>>()?)).into())
 }
 
 /// Searches the parent directories for a name. The search ends at the top of the repository, so

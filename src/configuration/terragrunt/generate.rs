@@ -1,15 +1,14 @@
 //! `generate` blocks: files that Terragrunt writes beside the module's own files.
 
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 
 use provender_foundation::address::clean_path;
+use provender_foundation::fs::to_slash_string;
 
-use crate::eval::{EvalError, Value};
+use crate::eval::{EvalError, EvalResult, Unknown, Value};
 use crate::lockfile::LOCK_FILE_NAME;
-use crate::scan::Expressions;
-use crate::terragrunt::partial_contents::partial_contents;
-use crate::terragrunt::scope::{Scope, optional_text};
+use crate::scan::GeneratedText;
+use crate::terragrunt::scope::{Scope, member};
 
 /// The suffixes of the files that can affect requirements. Each may be followed by `.json`.
 const SUFFIXES: [&str; 5] = [".tf", ".tofu", ".tfvars", ".tftest.hcl", ".tofutest.hcl"];
@@ -24,9 +23,10 @@ pub struct GeneratedFile {
     /// A clean path below the module's directory, separated by `/`.
     pub(crate) path: String,
     pub(crate) if_exists: IfExists,
-    /// The text of the file. Unknown values that affect no requirement are replaced by
-    /// placeholders.
-    pub(crate) contents: String,
+    pub(crate) contents: GeneratedText,
+    /// Why it is unknown whether the file would replace one at the same path. If there is none, that
+    /// makes no difference.
+    pub(crate) unknown_precedence: Option<EvalError>,
 }
 
 /// What happens if the module or the unit has a file at the same path.
@@ -39,78 +39,141 @@ pub(crate) enum IfExists {
 }
 
 /// The file that a `generate` block writes; `None` if the block is disabled, or the file cannot
-/// affect requirements.
-type GenerateResult = Result<Option<GeneratedFile>, EvalError>;
+/// affect requirements. Fails with the reasons of the unknown values that can.
+type GenerateResult = Result<Option<GeneratedFile>, Vec<EvalError>>;
 
 /// The `generate` blocks of a file, and the members of its argument `generate`, by label.
 pub(super) fn generated_files(scope: &Scope<'_>) -> Vec<(String, GenerateResult)> {
-    let from_block = |(label, block): &(String, Expressions)| {
-        let argument = |name: &str| match scope.text(&format!("generate.{label}"), block, name, 0) {
-            Err(reason) if name == "contents" => {
-                partial_contents(scope, block).map(Some).ok_or(reason)
+    let mut files = Vec::new();
+    for (label, block) in &scope.file.generate {
+        let argument = |name: &str| {
+            if !block.contains_key(name) {
+                return Ok(Value::Null);
             }
-            text => text,
+            scope.block(&format!("generate.{label}"), block, &[name], 0)
         };
-        (label.clone(), decode(label, &scope.file.path, argument))
-    };
-    let mut files: Vec<_> = scope.file.generate.iter().map(from_block).collect();
+        files.push((label.clone(), GenerateBlock { scope, label, argument: &argument }.decode()));
+    }
 
     if scope.file.arguments.contains_key("generate") {
-        match scope.argument(&["generate"], 0) {
-            Ok(value) => files.extend(from_argument(&value, &scope.file.path)),
-            Err(reason) => files.push((String::new(), Err(reason))),
+        match scope.argument(&["generate"], 0).and_then(|value| value.require_shape().cloned()) {
+            Ok(value) => {
+                for (label, block) in value.as_mapping().into_iter().flat_map(|(_, all)| all) {
+                    let argument = &|name: &str| member(block, name);
+                    files.push((
+                        label.to_string(),
+                        GenerateBlock { scope, label, argument }.decode(),
+                    ));
+                }
+            }
+            Err(reason) => files.push((String::new(), Err(vec![reason]))),
         }
     }
 
     files
 }
 
-fn from_argument(value: &Value, declared_in: &Path) -> Vec<(String, GenerateResult)> {
-    let blocks = value.as_mapping().into_iter().flat_map(|(_, blocks)| blocks);
-    let files = blocks.map(|(label, block)| {
-        let argument = |name: &str| {
-            let value = block.as_mapping().and_then(|(_, arguments)| arguments.get(name));
-            value.map_or(Ok(None), optional_text)
-        };
-        (label.to_string(), decode(label, declared_in, argument))
-    });
-    files.collect()
+/// A `generate` block, or a member of the argument `generate`.
+struct GenerateBlock<'b> {
+    scope: &'b Scope<'b>,
+    label: &'b str,
+    /// The value of an argument, which is null if it is missing.
+    argument: &'b dyn Fn(&str) -> EvalResult,
 }
 
-fn decode(
-    label: &str,
-    declared_in: &Path,
-    argument: impl Fn(&str) -> Result<Option<Arc<str>>, EvalError>,
-) -> GenerateResult {
-    let has = |name, value| argument(name).map(|text| text.as_deref() == Some(value));
-    let required =
-        |name| argument(name)?.ok_or_else(|| EvalError::Invalid(format!("`{name}` is missing")));
+impl GenerateBlock<'_> {
+    fn decode(&self) -> GenerateResult {
+        let is_disabled = self.has("disable", "true");
+        let removes = self.has("if_disabled", "remove");
+        if is_disabled == Ok(true) && removes == Ok(false) {
+            return Ok(None);
+        }
 
-    let path = clean_path(&required("path")?);
-    let stem = path.strip_suffix(".json").unwrap_or(&path);
-    if path != LOCK_FILE_NAME && !SUFFIXES.iter().any(|suffix| stem.ends_with(suffix)) {
-        return Ok(None);
+        let Some(written) = self.path().map_err(|reason| vec![reason])? else { return Ok(None) };
+        let unit_dir = to_slash_string(self.scope.context.unit_dir);
+        let in_unit = written.strip_prefix(&unit_dir).and_then(|rest| rest.strip_prefix('/'));
+        let path = in_unit.unwrap_or(&written).to_owned();
+        if path.starts_with('/') || path.starts_with("../") || path.contains(['\\', ':']) {
+            return Err(vec![EvalError::Unsupported("a file outside the module")]);
+        }
+
+        // Terragrunt copies a file of the unit over that of the source.
+        let mut skips = self.has("if_exists", "skip");
+        if in_unit.is_some() && !Path::new(&written).exists() {
+            skips = Ok(false);
+        }
+
+        let (contents, replaces) = match is_disabled {
+            Ok(true) => (empty_contents(&path), removes),
+            Ok(false) => (self.contents(&path)?, skips.map(|skips| !skips)),
+            Err(reason) => {
+                let contents = self.contents(&path)?;
+                if !contents.declares_nothing(&path) {
+                    return Err(vec![reason]);
+                }
+
+                // The other values of `if_exists` make Terragrunt fail for a file of the source.
+                let may_replace =
+                    removes != Ok(false) || self.has("if_exists", "overwrite") != Ok(false);
+                (contents, if may_replace { Err(reason) } else { Ok(false) })
+            }
+        };
+
+        Ok(Some(GeneratedFile {
+            name: self.label.to_owned(),
+            declared_in: self.scope.file.path.clone(),
+            path,
+            if_exists: if replaces == Ok(true) { IfExists::Overwrite } else { IfExists::Skip },
+            contents,
+            unknown_precedence: replaces.err(),
+        }))
     }
 
-    let (if_exists, contents) = if !has("disable", "true")? {
-        let if_exists =
-            if has("if_exists", "skip")? { IfExists::Skip } else { IfExists::Overwrite };
-        (if_exists, required("contents")?.to_string())
-    } else if has("if_disabled", "remove")? {
-        (IfExists::Overwrite, empty_contents(&path))
-    } else {
-        return Ok(None);
-    };
-    if path.starts_with('/') || path.starts_with("../") || path.contains(['\\', ':']) {
-        return Err(EvalError::Unsupported("a file outside the module"));
+    fn has(&self, name: &str, expected: &str) -> Result<bool, EvalError> {
+        let text = self.scope.known_text(&(self.argument)(name)?)?;
+        Ok(text.as_deref() == Some(expected))
     }
 
-    let declared_in = declared_in.to_owned();
-    Ok(Some(GeneratedFile { name: label.to_owned(), declared_in, path, if_exists, contents }))
+    /// The clean path of the file; `None` if its name shows that the tool does not read it.
+    fn path(&self) -> Result<Option<String>, EvalError> {
+        let value = (self.argument)("path")?;
+        let mut suffixes = SUFFIXES
+            .iter()
+            .flat_map(|suffix| [(*suffix).to_owned(), format!("{suffix}.json")])
+            .chain([LOCK_FILE_NAME.to_owned()]);
+
+        if let Some(Unknown::Text(parts)) = value.as_unknown()
+            && let Some(end) = parts.last().and_then(Value::to_text)
+            && !suffixes.clone().any(|suffix| end.ends_with(&suffix) || suffix.ends_with(&*end))
+        {
+            return Ok(None);
+        }
+
+        let path = self.scope.known_text(&value)?;
+        let path = clean_path(&path.ok_or_else(|| EvalError::invalid("`path` is missing"))?);
+        Ok(suffixes.any(|suffix| path.ends_with(&suffix)).then_some(path))
+    }
+
+    fn contents(&self, path: &str) -> Result<GeneratedText, Vec<EvalError>> {
+        let value = Value::or_unknown((self.argument)("contents"), "contents");
+        let value = value.map_err(|reason| vec![reason])?;
+        if value.is_null() {
+            return Err(vec![EvalError::invalid("`contents` is missing")]);
+        }
+
+        let text = if path.ends_with(LOCK_FILE_NAME) {
+            self.scope.known_text(&value).map(|text| text.unwrap_or_default().to_string().into())
+        } else if path.trim_end_matches(".json").ends_with(".tfvars") {
+            GeneratedText::for_variables(path, &value)
+        } else {
+            return GeneratedText::for_configuration(path, &value, &self.scope.context.limit);
+        };
+        text.map_err(|reason| vec![reason])
+    }
 }
 
 /// The text that has the same effect as removing the file at `path`.
-pub(super) fn empty_contents(path: &str) -> String {
+pub(super) fn empty_contents(path: &str) -> GeneratedText {
     let is_json = Path::new(path).extension().is_some_and(|extension| extension == "json");
-    if is_json { "{}" } else { "" }.to_owned()
+    if is_json { "{}" } else { "" }.to_owned().into()
 }

@@ -3,9 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use provender_foundation::hcl::{Expression, TemplatePart};
-
-use crate::eval::{Value, expect_string};
+use crate::eval::{Unknown, Value, expect_string};
 use crate::root_kind::has_configuration;
 use crate::scan::{Expressions, is_configuration_file};
 use crate::terragrunt::scope::Scope;
@@ -155,32 +153,17 @@ impl Hook<'_, '_> {
     /// The program and its arguments, with placeholders. Most hooks name a directory with a
     /// function that only Terragrunt can evaluate, such as `get_working_dir`.
     fn arguments(&self) -> Vec<String> {
-        if let Some(arguments) = self.strings("execute") {
-            return arguments;
-        }
-
-        let limit = &self.scope.context.limit;
-        match self.block.get("execute").map(|text| text.parse(limit)) {
-            Some(Ok(Expression::List(items))) => {
-                items.into_iter().map(|item| self.partial_text(item)).collect()
-            }
-            Some(_) | None => Vec::new(),
-        }
+        let execute = self.scope.block(self.name, self.block, &["execute"], 0).ok();
+        let items = execute.as_ref().and_then(Value::as_sequence);
+        items.into_iter().flat_map(|(_, items)| items).map(with_placeholders).collect()
     }
+}
 
-    fn partial_text(&self, expression: Expression) -> String {
-        let parts = if let Expression::Template(parts) = expression {
-            parts
-        } else {
-            vec![TemplatePart::Interpolation(expression)]
-        };
-
-        let evaluate = |part| {
-            let value = self.scope.evaluate(&Expression::Template(vec![part]), &[], 0).ok();
-            value.as_ref().and_then(to_text).unwrap_or_else(|| PLACEHOLDER.to_owned())
-        };
-        parts.into_iter().map(evaluate).collect()
+fn with_placeholders(value: &Value) -> String {
+    if let Some(Unknown::Text(parts)) = value.as_unknown() {
+        return parts.iter().map(with_placeholders).collect();
     }
+    to_text(value).unwrap_or_else(|| PLACEHOLDER.to_owned())
 }
 
 fn to_text(value: &Value) -> Option<String> {

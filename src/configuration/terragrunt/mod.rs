@@ -1,12 +1,14 @@
 //! Reads Terragrunt units without running anything: their sources and generated files.
 //!
 //! `unit` merges a unit's file with those that it includes. `source` and `generate` decode the two
-//! parts that decide packages. `scope` resolves references, and `functions` has Terragrunt's own
+//! parts that decide packages, and `variables` the `inputs` that module sources may use.
+//! `unresolved` describes a part that cannot be computed. `scope` resolves references, and `functions` has Terragrunt's own
 //! functions. `download` finds the files that Terragrunt changes in a downloaded source, and `hooks`
 //! those that its hooks may change. `stack` reads stack files, and `template` compares their units
 //! with the originals. The rules are those of Terragrunt 1.1.
 //!
-//! Only the expressions that these parts need are evaluated, so a file can use `run_cmd` or
+//! Only the expressions that these parts need are evaluated. A value that cannot be computed fails a
+//! part only if a source, a version or a requirement depends on it, so a file can use `run_cmd` or
 //! `dependency` for anything else. Attacks and their defences:
 //! - *`run_cmd` and hooks*: never run; the value is unknown (promise 1).
 //! - *`get_env` in a source*, to send a secret: only allowed variables are read (promise 5).
@@ -20,7 +22,6 @@ mod functions;
 mod generate;
 mod hooks;
 mod originals;
-mod partial_contents;
 mod scope;
 mod source;
 mod stack;
@@ -28,6 +29,8 @@ mod template;
 #[cfg(test)]
 mod tests;
 mod unit;
+mod unresolved;
+mod variables;
 
 pub use download::{GenerateEffect, UnitDownload};
 pub use environment::UnitEnvironment;
@@ -42,4 +45,5 @@ pub use stack::{
 };
 pub(crate) use stack::{Stack, Template, unused_lock_dirs};
 pub use template::GenerationStatus;
-pub use unit::{Unit, UnresolvedUnitPart};
+pub use unit::Unit;
+pub use unresolved::UnresolvedUnitPart;

@@ -13,7 +13,7 @@ use provender_foundation::fs::{ReadRoot, normalize_path, to_slash_string};
 use provender_foundation::hcl::{Expression, TemplatePart};
 
 use crate::eval::{
-    CostLimit, EvalError, EvalResult, Evaluator, FileAccess, ReferenceResolver, Value,
+    CostLimit, EvalError, EvalResult, Evaluator, FileAccess, ReferenceResolver, Unknown, Value,
     expect_string, select,
 };
 use crate::scan::{Expressions, TerragruntFile};
@@ -23,6 +23,10 @@ use crate::terragrunt::functions;
 
 /// The block name used for top-level arguments. Users see it in errors about a stack's values.
 pub(super) const ARGUMENTS: &str = "values";
+
+/// The members of a file that another one reads as a whole. The last two are always unknown.
+const EXPOSED_NAMES: [&str; 6] =
+    ["locals", "inputs", "generate", "terraform", "dependency", "remote_state"];
 
 /// The state shared while the files of one unit are evaluated: the cost limit, and caches of files
 /// and values.
@@ -145,7 +149,7 @@ impl<'s> Scope<'s> {
         to_slash_string(self.context.repository.relative_path(path))
     }
 
-    fn file_access(&self, base: &Path) -> FileAccess {
+    pub(super) fn file_access(&self, base: &Path) -> FileAccess {
         FileAccess {
             base: base.to_owned(),
             read_root: Some(self.context.repository.clone()),
@@ -153,9 +157,11 @@ impl<'s> Scope<'s> {
         }
     }
 
-    /// The part of `expression` that the attributes in `path` select.
-    pub(super) fn evaluate(
+    /// The part of `expression` that the attributes in `path` select. `definition` names it in
+    /// errors.
+    fn evaluate(
         &self,
+        definition: &str,
         expression: &Expression,
         path: &[&str],
         depth: usize,
@@ -163,13 +169,14 @@ impl<'s> Scope<'s> {
         if let (Expression::Object(members), [name, rest @ ..]) = (expression, path) {
             let key = Expression::Template(vec![TemplatePart::Literal((*name).into())]);
             if let Some((_, member)) = members.iter().rfind(|(candidate, _)| *candidate == key) {
-                return self.evaluate(member, rest, depth);
+                return self.evaluate(definition, member, rest, depth);
             }
         }
 
         // Unlike Terragrunt's own functions, `file` resolves paths relative to the calling file.
         let files = self.file_access(self.file.dir());
-        let evaluator = Evaluator::new(self, &files, &self.context.limit);
+        let evaluator =
+            Evaluator::new(self, &files, &self.context.limit).with_unknown_values(definition);
         evaluator.evaluate_part(expression, path, depth).map_err(EvalError::truncate)
     }
 
@@ -184,7 +191,17 @@ impl<'s> Scope<'s> {
         if !block.contains_key(name) {
             return Ok(None);
         }
-        optional_text(&self.block(block_name, block, &[name], depth)?)
+
+        let value = self.block(block_name, block, &[name], depth)?;
+        self.known_text(&value)
+            .map_err(|error| error.outside_definition(&format!("{block_name}.{name}")))
+    }
+
+    /// A value as a string, or `None` if it is null.
+    pub(super) fn known_text(&self, value: &Value) -> Result<Option<Arc<str>>, EvalError> {
+        value.settle(&self.context.limit, |value| {
+            if value.is_null() { Ok(None) } else { expect_string(value).map(Some) }
+        })
     }
 
     /// The part of a block that `path` selects. `block_name` must be unique in this file.
@@ -216,8 +233,10 @@ impl<'s> Scope<'s> {
         }
 
         values.borrow_mut().insert(key.clone(), Err(EvalError::Cycle { name: full_name }));
-        let value =
-            text.parse(limit).and_then(|expression| self.evaluate(&expression, rest, depth));
+        let definition = format!("{block_name}.{name}");
+        let value = text
+            .parse(limit)
+            .and_then(|expression| self.evaluate(&definition, &expression, rest, depth));
         values.borrow_mut().insert(key, value.clone());
         value
     }
@@ -238,7 +257,7 @@ impl<'s> Scope<'s> {
     pub(super) fn exposed(&self, path: &[&str], depth: usize) -> EvalResult {
         let file = &self.file;
         match path {
-            [] => object(["locals", "inputs"], |name| self.exposed(&[name], depth)),
+            [] => object(EXPOSED_NAMES, |name| self.exposed(&[name], depth)),
             ["locals", rest @ ..] => self.local(rest, depth),
             _ if !file.includes.is_empty() => {
                 Err(EvalError::Unsupported("the merged settings of a file with `include`"))
@@ -246,6 +265,12 @@ impl<'s> Scope<'s> {
             [name, ..] if file.arguments.contains_key(*name) => self.argument(path, depth),
             ["inputs", rest @ ..] => select(Value::Null, rest),
             ["terraform", "source"] => self.block("terraform", &file.terraform, &["source"], depth),
+            ["terraform"] if file.terraform.contains_key("source") => {
+                let source =
+                    Value::or_unknown(self.exposed(&["terraform", "source"], depth), "source")?;
+                let reason = EvalError::not_static("terraform", &[]);
+                Ok(Unknown::Object { reason, members: [("source".into(), source)].into() }.into())
+            }
             ["generate", rest @ ..] => {
                 let blocks = file.generate.iter().map(|(label, block)| {
                     let value = self.block(&format!("generate.{label}"), block, &[], depth)?;
@@ -305,15 +330,20 @@ impl ReferenceResolver for Scope<'_> {
     }
 }
 
-/// A value as a string, or `None` if it is null.
-pub(super) fn optional_text(value: &Value) -> Result<Option<Arc<str>>, EvalError> {
-    if value.is_null() { Ok(None) } else { expect_string(value).map(Some) }
+/// The member `name` of an object, or null if it has none.
+pub(super) fn member(object: &Value, name: &str) -> EvalResult {
+    match select(object.clone(), &[name]) {
+        Err(EvalError::MissingAttribute { .. }) => Ok(Value::Null),
+        value => value,
+    }
 }
 
+/// An object in which a member that cannot be computed is unknown.
 fn object<'n>(
     names: impl IntoIterator<Item = &'n str>,
     value: impl Fn(&str) -> EvalResult,
 ) -> EvalResult {
-    let members = names.into_iter().map(|name| Ok((Arc::from(name), value(name)?)));
+    let members =
+        names.into_iter().map(|name| Ok((Arc::from(name), Value::or_unknown(value(name), name)?)));
     Ok(Value::object(members.collect::<Result<Vec<_>, EvalError>>()?))
 }

@@ -4,6 +4,7 @@
 use std::fmt;
 use std::path::{Path, PathBuf};
 
+use provender_settings::environment::TG_TF_DEFAULT_REGISTRY_HOST;
 use url::Url;
 
 use provender_foundation::address::{
@@ -14,6 +15,7 @@ use provender_foundation::fs::{ReadRoot, normalize_path};
 use provender_foundation::secret::{redact_url, register_address};
 
 use crate::eval::EvalError;
+use crate::terragrunt::environment::UnitEnvironment;
 use crate::terragrunt::scope::UnitContext;
 use crate::unresolved_part::UnsupportedSyntax;
 
@@ -52,20 +54,24 @@ impl UnitSource {
         }
 
         register_address(text);
-        let split = split_subdir(text);
+        let split = split_subdir(&with_subdir_before_query(text));
         // `///dir` and `//.` are common ways to silence a warning of Terragrunt.
         let subdir = split.subdir.trim_start_matches('/');
         let subdir = if subdir == "." { "" } else { subdir };
 
         let source = match split.package.strip_prefix("tfr://") {
             _ if subdir.split('/').next() == Some("..") => None,
-            Some(address) => Self::parse_registry(address, subdir, context, tool),
+            Some(address) => {
+                let address = with_registry_host(address, context, tool)?;
+                Self::parse_registry(&address, subdir, tool)
+            }
             None => Self::parse_other(&split.package, subdir, context, tool),
         };
 
-        // Generated units may name a source in Terragrunt's own store.
+        // Generated units may name a source in Terragrunt's own store. Terragrunt downloads the
+        // source itself, and has all the getters of OpenTofu, whichever tool it runs.
         if let Some(Self::Package { source: ModuleSource::Remote(module), .. }) = &source
-            && let Some(cause) = UnsupportedSyntax::from_source(module, tool)
+            && let Some(cause) = UnsupportedSyntax::from_source(module, Tool::Tofu)
         {
             return Err(EvalError::Invalid(cause.to_string()));
         }
@@ -73,13 +79,8 @@ impl UnitSource {
         source.ok_or_else(|| EvalError::InvalidSource(redact_url(text).to_string()))
     }
 
-    /// Parses `[HOST]/NAMESPACE/NAME/SYSTEM[?version=VERSION]`. The version must be exact.
-    fn parse_registry(
-        address: &str,
-        subdir: &str,
-        context: &UnitContext<'_>,
-        tool: Tool,
-    ) -> Option<Self> {
+    /// Parses `HOST/NAMESPACE/NAME/SYSTEM[?version=VERSION]`. The version must be exact.
+    fn parse_registry(address: &str, subdir: &str, tool: Tool) -> Option<Self> {
         let (address, query) = split_query(address);
         let version = query_pairs(query)?.into_iter().find(|(key, _)| key == "version");
         let version = version.map(|(_, version)| version);
@@ -88,12 +89,6 @@ impl UnitSource {
         }
 
         let (host, path) = address.split_once('/')?;
-        let host = if host.is_empty() {
-            context.environment.registry_host.as_deref().unwrap_or(tool.default_host())
-        } else {
-            host
-        };
-
         let address = join_subdir(&format!("{host}/{}", path.trim_end_matches('/')), subdir);
         let source = ModuleSource::parse_versioned(&address, tool).ok()?;
         Some(Self::Package { source, version, is_checkout_relative: false })
@@ -170,6 +165,46 @@ impl UnitSource {
             Self::None | Self::Package { .. } | Self::Unknown => return None,
         };
         Some(normalize_path(&package.join(subdir)))
+    }
+}
+
+/// Adds the default host to the `address` of a `tfr:///` source.
+fn with_registry_host(
+    address: &str,
+    context: &UnitContext<'_>,
+    tool: Tool,
+) -> Result<String, EvalError> {
+    if !address.starts_with('/') {
+        return Ok(address.to_owned());
+    }
+
+    let UnitEnvironment { registry_host, mirror_host, .. } = context.environment;
+    let host = match registry_host.as_deref() {
+        Some(host) if host.contains('.') => host,
+        // No module has an address on such a host, so a mirror there only routes the download.
+        Some(host) if mirror_host.is_none() => {
+            let host = host.escape_debug();
+            let message = format!(
+                "`{TG_TF_DEFAULT_REGISTRY_HOST}` is `{host}`, but the name of a registry needs a dot"
+            );
+            return Err(EvalError::Invalid(message));
+        }
+        Some(_) | None => tool.default_host(),
+    };
+    Ok(format!("{host}{address}"))
+}
+
+/// Rewrites `github.com/OWNER/NAME?ref=TAG//DIR`. Terragrunt splits the short forms of GitHub and
+/// GitLab at each slash, even in the query.
+pub(super) fn with_subdir_before_query(text: &str) -> String {
+    let (path, query) = split_query(text);
+    let bare = path.strip_prefix("https://").unwrap_or(path);
+    let is_short =
+        matches!(bare.split('/').collect::<Vec<_>>()[..], ["github.com" | "gitlab.com", _, _]);
+
+    match query.split_once("//") {
+        Some((query, subdir)) if is_short => format!("{path}//{subdir}?{query}"),
+        Some(_) | None => text.to_owned(),
     }
 }
 

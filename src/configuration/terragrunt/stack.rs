@@ -63,6 +63,8 @@ pub(crate) struct Stack {
     run_dir: PathBuf,
     repository: ReadRoot,
     members: Vec<StackMember>,
+    /// The members that `autoinclude` blocks add to nested stacks.
+    added_members: Vec<StackMember>,
     /// The other files that the members depend on, such as those that provide their `values`.
     inputs: Vec<PathBuf>,
 }
@@ -118,19 +120,27 @@ impl Stack {
             let scope = Scope::new(&context, file.into());
 
             let members = read_members(&scope, tool);
-            Some((members, input_files(&scope)))
+            Some((members, added_members(&scope, tool), input_files(&scope)))
         };
 
-        let (members, inputs) = with_large_stack(read).ok().flatten().unwrap_or_else(|| {
-            let reason = EvalError::invalid("the stack file cannot be read");
-            (vec![StackMember::unknown(reason)], Vec::new())
-        });
-        Self { dir: dir.to_owned(), run_dir: run_dir.to_owned(), repository, members, inputs }
+        let (members, added_members, inputs) =
+            with_large_stack(read).ok().flatten().unwrap_or_else(|| {
+                let reason = EvalError::invalid("the stack file cannot be read");
+                (vec![StackMember::unknown(reason)], Vec::new(), Vec::new())
+            });
+        Self {
+            dir: dir.to_owned(),
+            run_dir: run_dir.to_owned(),
+            repository,
+            members,
+            added_members,
+            inputs,
+        }
     }
 
     /// The templates that exist, except those of disabled blocks. Blocks the thread.
     pub(crate) fn templates(&self) -> impl Iterator<Item = Template> {
-        self.members.iter().filter_map(|member| {
+        self.members.iter().chain(&self.added_members).filter_map(|member| {
             let mut source = member.source.local_dir()?;
             if let Ok(inside) = source.strip_prefix(&self.run_dir) {
                 source = self.dir.join(inside);
@@ -202,10 +212,17 @@ impl Stack {
 }
 
 impl StackMember {
-    fn read(scope: &Scope<'_>, name: &str, block: &Expressions, tool: Tool) -> Self {
-        let source = scope.text(name, block, "source", 0).and_then(|text| {
-            UnitSource::parse(text.as_deref().unwrap_or_default(), scope.context, tool)
-        });
+    /// Reads a block of the file in `scope`, whose source is relative to the directory of `stack`.
+    fn read(
+        scope: &Scope<'_>,
+        stack: &UnitContext<'_>,
+        name: &str,
+        block: &Expressions,
+        tool: Tool,
+    ) -> Self {
+        let source = scope
+            .text(name, block, "source", 0)
+            .and_then(|text| UnitSource::parse(text.as_deref().unwrap_or_default(), stack, tool));
         Self {
             name: Some(name.to_owned()),
             dir: member_dir(scope, name, block),
@@ -239,6 +256,29 @@ fn read_members(scope: &Scope<'_>, tool: Tool) -> Vec<StackMember> {
     members
 }
 
+/// The blocks that the `autoinclude` blocks of a stack file add to its nested stacks. Their
+/// directories are relative to this stack.
+fn added_members(scope: &Scope<'_>, tool: Tool) -> Vec<StackMember> {
+    let UnitContext { unit_dir, repository, environment, .. } = scope.context;
+
+    let mut members = Vec::new();
+    for (stack, block) in &scope.file.members {
+        let Some(added) = scope.file.added_members.get(stack) else { continue };
+        let Ok(Some(stack_dir)) = member_dir(scope, stack, block) else { continue };
+
+        // A relative source starts at the generated stack.
+        let run_dir = unit_dir.join(&stack_dir);
+        let nested = UnitContext::new(&run_dir, repository, environment);
+        for (name, block) in added {
+            let mut member =
+                StackMember::read(scope, &nested, &format!("{stack}.{name}"), block, tool);
+            member.dir = member.dir.map(|dir| dir.map(|dir| stack_dir.join(dir)));
+            members.push(member);
+        }
+    }
+    members
+}
+
 /// The files that a stack file has read for its members, and those that it reads for their `values`.
 /// The autoinclude file is left out, because it is generated together with the units.
 fn input_files(scope: &Scope<'_>) -> Vec<PathBuf> {
@@ -259,7 +299,9 @@ fn file_members(file: Result<Scope<'_>, EvalError>, tool: Tool) -> Vec<StackMemb
     match file {
         Ok(scope) => {
             let blocks = scope.file.members.iter();
-            blocks.map(|(name, block)| StackMember::read(&scope, name, block, tool)).collect()
+            blocks
+                .map(|(name, block)| StackMember::read(&scope, scope.context, name, block, tool))
+                .collect()
         }
         Err(error) => vec![StackMember::unknown(error)],
     }

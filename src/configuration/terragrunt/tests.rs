@@ -156,7 +156,8 @@ fn only_what_the_source_needs_is_evaluated() {
         ("include.root.inputs.known", "v1"),
         ("local.all.command", command),
         ("try(local.all.command, \"guess\")", command),
-        ("lookup(local.all, \"known\")", command),
+        ("lookup(local.all, \"known\")", "v1"),
+        ("lookup(local.all, \"command\", \"guess\")", command),
         ("try(local.all.missing, \"default\")", "default"),
         ("read_terragrunt_config(\"no.hcl\", { locals = { a = \"b\" } }).locals.a", "b"),
         ("find_in_parent_folders(\"no.hcl\", \"default\")", "default"),
@@ -239,7 +240,7 @@ fn only_allowed_variables_are_read() {
     ] {
         let unit = repository(expression).unit();
         assert_eq!(unit.source, UnitSource::Unknown, "{expression}");
-        assert_eq!(unit.unknown[0].variable(), Some(variable));
+        assert_eq!(Vec::from_iter(unit.unknown[0].variables()), [variable]);
     }
 }
 
@@ -318,7 +319,7 @@ fn generated_files_include_only_enabled_configuration() {
         Repository::new(&[(UNIT, &format!("{INCLUDE}{own}")), (ROOT, &root.concat())]).unit();
 
     let files =
-        unit.generated.iter().map(|file| (&*file.path, file.if_exists, file.contents.trim()));
+        unit.generated.iter().map(|file| (&*file.path, file.if_exists, file.contents.text.trim()));
     assert_eq!(
         files.collect::<Vec<_>>(),
         [("kept.tf", IfExists::Skip, "# A"), ("new.tf", IfExists::Overwrite, "# new")]
@@ -333,6 +334,19 @@ fn template_is_usable_if_unknown_parts_affect_no_requirement() {
         ("provider \"aws\" {\n region = \"eu-${X}\"\n ids = ${X}\n}", true),
         ("provider \"aws\" {\n %{ if X }\n role {}\n %{ endif }\n ${X}\n}", true),
         ("terraform {\n backend \"s3\" {\n key = \"${X}\"\n }\n}", true),
+        ("locals {\n a = \"${X}\"\n}\nvariable \"v\" {\n default = ${X}\n}", true),
+        ("module \"m\" {\n source = \"./m\"\n token = \"${X}\"\n}", true),
+        ("module \"m\" {\n source = \"a/b/c\"\n ${X}\n}", false),
+        ("resource \"aws_${X}\" \"a\" {}", true),
+        ("resource \"${X}_vpc\" \"a\" {}", false),
+        ("provider \"a\" {}\n%{ for r in X }provider \"a\" { alias = \"${r}\" }%{ endfor }", true),
+        ("%{ for r in X }provider \"a\" { alias = \"${r}\" }%{ endfor }", false),
+        ("provider \"a\" {\n%{ if X }version = \"1\"%{ endif }\n}", false),
+        ("${join(\"\\n\", [\"provider \\\"a\\\" {\", \"b = ${X}\", \"}\"])}", true),
+        ("${format(\"provider %q { b = %q }\", \"a\", X)}", true),
+        ("${format(\"provider %q { b = %q }\", X, \"a\")}", false),
+        ("${replace(\"provider \\\"a\\\" { b = T }\", \"T\", X)}", true),
+        ("${upper(\"# ${X}\")}", false),
         ("provider \"${X}\" {}", false),
         ("provider \"aws\" {\n version = \"${X}\"\n}", false),
         ("terraform {\n required_providers {\n aws = \"${X}\"\n }\n}", false),
@@ -374,4 +388,92 @@ fn include_path_is_evaluated_without_other_includes() {
         let repository = Repository::new(&[(ROOT, ""), ("live/a/b.hcl", &source), (UNIT, &unit)]);
         assert_eq!(repository.source(), "/R/live/a/unit/b", "{function}");
     }
+}
+
+#[test]
+fn unknown_value_fails_only_the_expressions_that_need_it() {
+    let secret = "the source: it depends on the environment variable `SECRET`";
+
+    for (expression, expected) in [
+        ("merge({ a = X }, { b = 1 }).b", "1"),
+        ("merge(X, { b = 1 }).b", "1"),
+        ("merge({ b = 1 }, X).b", secret),
+        ("try(merge(X, { b = 1 }).c, 2)", secret),
+        ("{ a = X, b = 1 }[lower(\"B\")]", "1"),
+        ("[for item in [{ a = X, b = 1 }] : item.b][0]", "1"),
+        ("length([for item in [X] : item if item != \"\"])", secret),
+        ("length(concat([X], [1]))", "2"),
+        ("length(flatten([X]))", secret),
+        ("length(X[*])", secret),
+        ("element(values({ a = 1, b = X }), 0)", "1"),
+        ("(true ? { a = X, b = 1 } : {}).b", "1"),
+        ("(X ? { a = 1, b = 1 } : { a = 2, b = 1 }).b", "1"),
+        ("(X ? { a = 1, b = 1 } : { a = 2, b = 1 }).a", secret),
+        ("{ one = { a = 1 }, two = { a = 1 } }[X].a", "1"),
+        ("try({ one = 1 }[X], 2)", secret),
+        ("lookup({ one = 1 }, X, 2)", secret),
+        ("try({ a = X, b = 1 }, { b = 2 }).b", secret),
+        ("try(length([file(\"missing\")]), 2)", "2"),
+        ("can(X)", secret),
+        ("false && X", "false"),
+        ("true && X", secret),
+        ("{ a = X } == null", "false"),
+        ("{ a = X } == { a = 1 }", secret),
+        ("(true ? 1 : X) == 1", secret),
+        ("jsonencode({ a = X })", secret),
+        ("contains([X], 1)", secret),
+        ("coalesce(X, 1)", secret),
+        ("replace(\"v${X}\", \"/.*/\", \"1\")", secret),
+    ] {
+        let unit = source_with(&expression.replace('X', "get_env(\"SECRET\")"));
+        assert_eq!(shown_value(&Repository::new(&[(UNIT, &unit)])), expected, "{expression}");
+    }
+}
+
+#[test]
+fn part_names_only_the_variables_that_matter() {
+    let contents = "provider \"${get_env(\"A\")}\" {\n token = \"${run_cmd(\"b\")}\"\n version = \"${get_env(\"C\")}\"\n}";
+    let unit = Repository::new(&[(UNIT, &generate("g", "path = \"g.tf\"", contents))]).unit();
+
+    assert!(unit.unknown[0].needs_only_variables());
+    assert_eq!(Vec::from_iter(unit.unknown[0].variables()), ["A", "C"]);
+}
+
+#[test]
+fn subdirectory_may_follow_the_query_of_a_short_form() {
+    for (source, expected) in [
+        ("github.com/a/m?ref=v1//app", "git::https://github.com/a/m.git//app?ref=v1"),
+        ("https://github.com/a/m?ref=v1//app", "git::https://github.com/a/m.git//app?ref=v1"),
+        ("gitlab.com/a/m?ref=v1//x/y", "git::https://gitlab.com/a/m.git//x/y?ref=v1"),
+        ("git::https://example.com/m?ref=v1//app", "git::https://example.com/m?ref=v1//app"),
+    ] {
+        assert_eq!(Repository::new(&[(UNIT, &source_block(source))]).source(), expected);
+    }
+}
+
+#[test]
+fn oci_source_is_read_for_terraform() {
+    let repository = Repository::new(&[(UNIT, &source_block("oci://example.com/a?tag=1"))]);
+    let read_root = ReadRoot::for_checkout(&repository.dir);
+    let dir = repository.dir.join("live/a/unit");
+
+    let unit = Unit::read(&dir, &read_root, Tool::Terraform, &UnitEnvironment::default()).unwrap();
+
+    assert_eq!(unit.source.to_string(), "oci://example.com/a?tag=1");
+}
+
+#[test]
+fn registry_host_without_a_dot_can_only_be_a_mirror() {
+    let repository = Repository::new(&[(UNIT, &source_block("tfr:///a/b/c"))]);
+    let read_root = ReadRoot::for_checkout(&repository.dir);
+    let dir = repository.dir.join("live/a/unit");
+    let host = ("TG_TF_DEFAULT_REGISTRY_HOST".to_owned(), "localhost:8443".to_owned());
+    let mut environment = UnitEnvironment::new(&[host].into_iter().collect(), &[]);
+
+    let unit = Unit::read(&dir, &read_root, Tool::Tofu, &environment).unwrap();
+    assert!(unit.unknown[0].to_string().ends_with("needs a dot"));
+
+    environment.add_mirror(&"https://localhost:8443/".parse().unwrap());
+    let unit = Unit::read(&dir, &read_root, Tool::Tofu, &environment).unwrap();
+    assert_eq!(unit.source.to_string(), "registry.opentofu.org/a/b/c");
 }

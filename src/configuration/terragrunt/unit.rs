@@ -1,7 +1,6 @@
 //! A unit: its own file, merged with the files that it includes.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -11,7 +10,7 @@ use provender_foundation::diagnostic::Location;
 use provender_foundation::fs::{self, ReadRoot};
 use provender_foundation::task::with_large_stack;
 
-use crate::eval::{EvalError, ValueRestriction};
+use crate::eval::{EvalError, ModuleInputs, expect_string};
 use crate::scan::{Expressions, ScanError, TerragruntFile};
 use crate::terragrunt::download::{UnitDownload, keeps_lock_file};
 use crate::terragrunt::environment::UnitEnvironment;
@@ -19,7 +18,9 @@ use crate::terragrunt::file_names::{AUTOINCLUDE_FILE, UNIT_FILES, unit_file};
 use crate::terragrunt::generate::{GeneratedFile, IfExists, empty_contents, generated_files};
 use crate::terragrunt::hooks::merged_hooks;
 use crate::terragrunt::scope::{Scope, UnitContext};
-use crate::terragrunt::source::UnitSource;
+use crate::terragrunt::source::{UnitSource, with_subdir_before_query};
+use crate::terragrunt::unresolved::{UnresolvedUnitPart, block_name};
+use crate::terragrunt::variables::unit_inputs;
 
 /// A Terragrunt unit: the source module and the generated files that Terragrunt combines with the
 /// unit's directory before it runs the tool.
@@ -49,15 +50,6 @@ pub struct Unit {
     pub unknown: Vec<UnresolvedUnitPart>,
 }
 
-/// An `include`, a source or a `generate` block that cannot be computed, or a hook that copies or
-/// deletes configuration.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct UnresolvedUnitPart {
-    /// The name of the part in messages, such as `include "root"`.
-    pub(crate) part: String,
-    pub(crate) reason: EvalError,
-}
-
 impl Unit {
     /// Reads the unit in `dir`.
     ///
@@ -80,6 +72,11 @@ impl Unit {
                 !file.remote_state.is_empty() || file.arguments.contains_key("remote_state")
             });
 
+            let has_dependencies = files.iter().flatten().any(|scope| scope.file.has_dependencies);
+            for part in &mut unit.unknown {
+                part.has_dependencies = has_dependencies;
+            }
+
             tracing::debug!("{}: the source is {}", file.display(), unit.source);
             unit
         })
@@ -95,9 +92,37 @@ impl Unit {
             let mut unit = Self::empty(file);
             let files = unit.merged_files(own);
             let source = unit.terraform_argument(&files, "source").ok().flatten();
-            UnitDownload::new(source.map(|(_, text)| text), &files)
+            UnitDownload::new(
+                source.map(|(_, text)| with_subdir_before_query(&text).into()),
+                &files,
+            )
         });
         download.unwrap_or_else(|_| UnitDownload::new(None, &[None]))
+    }
+
+    /// The `inputs` of the unit in `dir`, as values of variables.
+    pub(crate) fn read_inputs(
+        dir: &Path,
+        repository: &ReadRoot,
+        environment: &UnitEnvironment,
+    ) -> Result<ModuleInputs, ScanError> {
+        with_scope(dir, repository, environment, |file, own| {
+            unit_inputs(&Self::empty(file).merged_files(own))
+        })
+    }
+
+    /// Whether an `exclude` block is known to switch off the unit in `dir`.
+    pub(crate) fn is_switched_off(
+        dir: &Path,
+        repository: &ReadRoot,
+        environment: &UnitEnvironment,
+    ) -> bool {
+        let is_off = with_scope(dir, repository, environment, |file, own| {
+            let files = Self::empty(file).merged_files(own);
+            let last = files.iter().flatten().rfind(|scope| !scope.file.exclude.is_empty());
+            last.is_some_and(excludes_all_actions)
+        });
+        is_off.unwrap_or(false)
     }
 
     /// Whether the unit is known to have neither a source nor generated configuration.
@@ -179,25 +204,25 @@ impl Unit {
 
     /// Sets the unit's source. An unreadable file (`None`) could set any source.
     fn read_source(&mut self, files: &[Option<Scope<'_>>], tool: Tool) {
-        self.source = self.merged_source(files, tool).unwrap_or_else(|reason| {
-            let part = "the source".to_owned();
-            self.unknown.extend(reason.map(|reason| UnresolvedUnitPart { part, reason }));
+        self.source = self.merged_source(files, tool).unwrap_or_else(|reasons| {
+            self.unknown.extend(UnresolvedUnitPart::new("the source".to_owned(), reasons));
             UnitSource::Unknown
         });
     }
 
-    /// Evaluates the source that the merged `files` set. Fails with `None` if a file is unreadable,
+    /// Evaluates the source that the merged `files` set. Fails without a reason if a file is unreadable,
     /// because `unknown` already lists that file.
     fn merged_source(
         &mut self,
         files: &[Option<Scope<'_>>],
         tool: Tool,
-    ) -> Result<UnitSource, Option<EvalError>> {
+    ) -> Result<UnitSource, Vec<EvalError>> {
         let Some((scope, text)) = self.terraform_argument(files, "source")? else {
             return Ok(UnitSource::None);
         };
 
-        let mut source = UnitSource::parse(&text, scope.context, tool)?;
+        let mut source =
+            UnitSource::parse(&text, scope.context, tool).map_err(|reason| vec![reason])?;
         // Since Terragrunt 1.1, the `terraform` block can have a `version` constraint.
         if let UnitSource::Package {
             source: ModuleSource::Registry(_),
@@ -216,15 +241,22 @@ impl Unit {
         &mut self,
         files: &'f [Option<Scope<'s>>],
         name: &str,
-    ) -> Result<Option<(&'f Scope<'s>, Arc<str>)>, Option<EvalError>> {
+    ) -> Result<Option<(&'f Scope<'s>, Arc<str>)>, Vec<EvalError>> {
         for scope in files.iter().rev() {
-            let scope = scope.as_ref().ok_or(None)?;
+            let scope = scope.as_ref().ok_or_else(Vec::new)?;
             let file = &scope.file;
             if let Some(text) = scope.text("terraform", &file.terraform, name, 0).transpose() {
                 let is_own = !scope.is_included() && !file.path.ends_with(AUTOINCLUDE_FILE);
                 let path = if is_own { &self.file } else { &file.path };
                 let line = file.terraform_lines.get(name).copied().unwrap_or(1);
                 self.source_location = Location::new(path, line);
+
+                // List every unknown part, so that one hint can name all variables.
+                let text = text.map_err(|first| {
+                    let value = scope.block("terraform", &file.terraform, &[name], 0);
+                    let all = value.iter().flat_map(|value| value.unknown_reasons()).cloned();
+                    [first].into_iter().chain(all).collect::<Vec<_>>()
+                });
                 return Ok(Some((scope, text?)));
             }
         }
@@ -237,8 +269,9 @@ impl Unit {
         for (label, file) in by_label {
             match file {
                 Ok(file) => self.generated.extend(file),
-                Err(reason) => {
-                    self.unknown.push(UnresolvedUnitPart::block("generate", &label, reason));
+                Err(reasons) => {
+                    self.unknown
+                        .extend(UnresolvedUnitPart::new(block_name("generate", &label), reasons));
                 }
             }
         }
@@ -258,11 +291,25 @@ impl Unit {
                     declared_in: hook.scope.file.path.clone(),
                     if_exists: IfExists::Overwrite,
                     contents: empty_contents(&path),
+                    unknown_precedence: None,
                     path,
                 });
             }
         }
     }
+}
+
+/// Whether the `exclude` block of a file applies, and covers every action that needs a download.
+fn excludes_all_actions(scope: &Scope<'_>) -> bool {
+    let block = &scope.file.exclude;
+    let applies =
+        scope.text("exclude", block, "if", 0).is_ok_and(|text| text.as_deref() == Some("true"));
+
+    let actions = scope.block("exclude", block, &["actions"], 0);
+    let actions =
+        actions.iter().filter_map(|actions| actions.as_sequence()).flat_map(|(_, all)| all);
+    let mut names = actions.filter_map(|action| expect_string(action).ok());
+    applies && names.any(|name| matches!(&*name, "all" | "all_except_output"))
 }
 
 /// The absolute path at which Terragrunt reads the unit in `dir`. It resolves no links, so the
@@ -303,49 +350,4 @@ fn with_scope<T: Send>(
         Ok(evaluate(&file, &Scope::new(&context, own.into())))
     };
     with_large_stack(read).map_err(unreadable)?
-}
-
-impl UnresolvedUnitPart {
-    /// Whether evaluation found a mistake, such as a missing file, and not just a value that is
-    /// unavailable.
-    pub fn is_invalid(&self) -> bool {
-        matches!(
-            self.reason,
-            EvalError::Invalid(_)
-                | EvalError::MissingAttribute { .. }
-                | EvalError::InvalidDefinition { .. }
-        )
-    }
-
-    /// Whether the part is a source that can be computed, but that Terragrunt cannot download.
-    pub fn is_invalid_source(&self) -> bool {
-        matches!(self.reason, EvalError::InvalidSource(_))
-    }
-
-    pub(crate) fn block(kind: &str, label: &str, reason: EvalError) -> Self {
-        let part = match label {
-            "" => format!("`{kind}`"),
-            label => format!("`{kind} \"{}\"`", label.escape_debug()),
-        };
-        Self { part, reason }
-    }
-
-    /// Whether the part is a hook, and everything else about the unit can be computed without it.
-    pub fn is_hook(&self) -> bool {
-        self.reason == EvalError::Hook
-    }
-
-    /// The environment variable that `--allow-env` would have to name.
-    pub fn variable(&self) -> Option<&str> {
-        if let EvalError::Restricted(ValueRestriction::NotAllowed { variable }) = &self.reason {
-            return Some(variable);
-        }
-        None
-    }
-}
-
-impl fmt::Display for UnresolvedUnitPart {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}: {}", self.part, self.reason)
-    }
 }

@@ -188,6 +188,13 @@ impl Diagnostic {
         self
     }
 
+    /// Replaces all hints with `hint`.
+    #[must_use]
+    pub fn with_only_hint(mut self, hint: impl Into<Hint>) -> Self {
+        self.0.hints = vec![hint.into()];
+        self
+    }
+
     /// Replaces each hint.
     #[must_use]
     pub fn map_hints(mut self, change: impl FnMut(Hint) -> Hint) -> Self {

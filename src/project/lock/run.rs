@@ -260,7 +260,7 @@ fn check_unit_is_locked(root: &ConfiguredRoot<'_>, resolved: &ResolvedRoot) -> O
         return None;
     }
 
-    Some(unlocked_unit_error(required, unlocked))
+    Some(unlocked_unit_error(required, &unlocked))
 }
 
 fn calls(resolved: &ResolvedRoot, name: &ModuleSelector) -> bool {

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use provender_configuration::RootModule;
 use provender_configuration::lockfile::ProviderLocks;
 use provender_foundation::address::{Platform, ProviderAddr};
+use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::diagnostic::ShellWords;
 use provender_packages::context::{Clients, DevOverride};
 use provender_packages::module::ModuleResolver;
@@ -13,6 +14,7 @@ use provender_protocols::http::Client;
 use provender_protocols::signature::ExpiredKeyPolicy;
 
 use crate::roots::requirements::ConfigRequirements;
+use crate::roots::units::root_error;
 
 /// Identifies the sources of a root module within a run. Root modules with the same id have the
 /// same tool, sources and release policy, so they can share responses and packages.
@@ -70,6 +72,11 @@ impl<'s> ConfiguredRoot<'s> {
             http: &clients.http,
             expired_keys: clients.expired_keys,
         }
+    }
+
+    /// Says that `error` is about this root module.
+    pub(crate) fn error(&self, verb: &'static str, error: Diagnostic) -> Diagnostic {
+        root_error(&self.module, self.name.as_deref(), verb, error)
     }
 
     /// Tells the package sources which hosts only third-party modules name, so that such a module

@@ -101,7 +101,7 @@ impl<'r> LockingState<'r> {
         modules: Summary,
     ) -> Self {
         let results = LockingResults {
-            summary: label_with_root(modules, options.verb(), root.name.as_deref()),
+            summary: label_with_root(modules, options.verb(), root),
             locks: Some(resolved.locks().on_disk.clone()),
             pending: 0,
             has_failed: false,
@@ -133,7 +133,7 @@ impl<'r> LockingState<'r> {
     /// Adds further results for its modules.
     pub(crate) fn add_modules(&self, modules: Summary) {
         let summary = &mut self.results.borrow_mut().summary;
-        summary.merge(label_with_root(modules, self.options.verb(), self.root.name.as_deref()));
+        summary.merge(label_with_root(modules, self.options.verb(), self.root));
         summary.modules.sort_by(|a, b| a.key.cmp(&b.key));
     }
 
@@ -314,7 +314,7 @@ impl<'r> LockingState<'r> {
             error = error.hint("without access to the registry, use a mirror with `--mirror DIR`");
         }
 
-        error.in_root(self.options.verb(), self.root.name.as_deref())
+        self.root.error(self.options.verb(), error)
     }
 
     /// The error if the new locks lack a provider that the unit's source locks, and that the unit may
@@ -500,11 +500,11 @@ fn merge_if_same_version(lock: &mut Arc<ProviderLock>, other: &ProviderLock) {
 }
 
 /// Adds the root module's name to the results for its modules, if the run has several.
-fn label_with_root(modules: Summary, verb: &'static str, root: Option<&str>) -> Summary {
-    let label = |error: Diagnostic| error.in_root(verb, root);
+fn label_with_root(modules: Summary, verb: &'static str, root: &ConfiguredRoot<'_>) -> Summary {
+    let label = |error: Diagnostic| root.error(verb, error);
     let outcome = |module: ModuleOutcome| ModuleOutcome {
         error: module.error.map(label),
-        root: root.map(str::to_owned),
+        root: root.name.clone(),
         ..module
     };
 

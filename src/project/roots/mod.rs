@@ -63,8 +63,8 @@ pub(crate) use sources::SourcePool;
 pub(crate) use tool_mismatch::explain_other_tool;
 pub use units::warn_about_unknown_parts;
 pub(crate) use units::{
-    sufficient_allow_env, uncomputed_source_hint, unknown_source_error, unlocked_unit_error,
-    unverifiable_module_error,
+    environment_hint, main_cause, root_error, uncomputed_source_hint, unknown_source_error,
+    unlocked_unit_error, unverifiable_module_error,
 };
 pub(crate) use unpinned_source::{UnpinnedSource, unit_source};
 #[cfg(test)]

@@ -36,7 +36,7 @@ impl RunSummary {
                 name: root.name.clone().unwrap_or_default(),
                 tool: root.module.tool,
                 summary: result.unwrap_or_else(|error| Summary {
-                    failures: vec![error.in_root(verb, root.name.as_deref())],
+                    failures: vec![root.error(verb, error)],
                     ..Summary::default()
                 }),
             }

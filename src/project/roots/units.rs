@@ -5,16 +5,42 @@ use std::path::{Path, PathBuf};
 
 use provender_configuration::lockfile::LOCK_FILE_NAME;
 use provender_configuration::{RootModule, UnitSource, UnresolvedUnitPart};
-use provender_foundation::diagnostic::{
-    Diagnostic, ErrorKind, ShellWords, Suggestion, UserDisplay, hint, shell,
-};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay, hint, shell};
 use provender_foundation::fs::normalize_path;
 use provender_packages::report::pluralize;
 
 use crate::roots::requirements::ConfigRequirements;
 
-/// The hint for a unit without a lock file, if `--allow-env` would not help.
-const TERRAGRUNT_LOCK_HINT: &str = "let Terragrunt write it: `terragrunt run -- providers lock`";
+/// Says that `error` is about `root`, which has this `name` if the run has several root modules.
+/// Blocks the thread.
+///
+/// Terragrunt skips a unit that its `exclude` block switches off, so nobody needs to repair one that
+/// cannot be read. Only the user leaves it out, though: a pull request could add such a block to hide
+/// a lock file from a check.
+pub(crate) fn root_error(
+    root: &RootModule,
+    name: Option<&str>,
+    verb: &'static str,
+    mut error: Diagnostic,
+) -> Diagnostic {
+    let kind = error.kind();
+    let is_unread = || {
+        kind != ErrorKind::Verification && (kind != ErrorKind::Difference || root.is_partly_read())
+    };
+
+    if let Some(name) = name.filter(|name| *name != ".")
+        && root.is_switched_off()
+        && is_unread()
+    {
+        // Without a slash, the pattern would match that name at any depth.
+        let pattern = if name.contains('/') { name.to_owned() } else { format!("{name}/**") };
+        let option = shell::option("--exclude", pattern).to_string();
+        error = error.with_only_hint(
+            hint!("the unit has an `exclude` block; leave it out with ").item(option),
+        );
+    }
+    error.in_root(verb, name)
+}
 
 /// The error for a unit whose source is among its unknown `parts` because it is invalid. Its lock
 /// files are those of another source, and cannot stand in for it.
@@ -26,34 +52,35 @@ pub(super) fn invalid_source_error(parts: &[UnresolvedUnitPart]) -> Option<Diagn
 
 /// The error for a unit of which nothing can be read, and that has no lock file.
 pub(super) fn unreadable_unit_error(parts: &[UnresolvedUnitPart]) -> Diagnostic {
-    let reason = parts.first().map(|part| format!("; cannot compute {part}")).unwrap_or_default();
+    let reason = cause_clause(parts);
     let message = format!("the unit cannot be read and has no `{LOCK_FILE_NAME}`{reason}");
-    missing_lock_error(message, parts)
+    ErrorKind::Difference.error(message).hint(missing_lock_hint(parts))
 }
 
 /// The error of `lock` for a unit that cannot be read completely, and whose lock file is missing or
-/// lacks the providers `unlocked`.
+/// lacks the providers `unlocked`. The hint does not offer to lock only those, since the unknown parts
+/// may require others.
 pub(crate) fn unlocked_unit_error(
     required: &ConfigRequirements,
-    unlocked: Vec<String>,
+    unlocked: &[String],
 ) -> Diagnostic {
+    let parts = &required.unresolved.unit_parts;
     let problem = if unlocked.is_empty() { "has no" } else { "requires providers that are not in" };
-    let message = format!("the unit cannot be read completely and {problem} `{LOCK_FILE_NAME}`");
-    let error = missing_lock_error(message, &required.unresolved.unit_parts);
-    if unlocked.is_empty() || !required.can_lock_by_address() {
-        return error;
-    }
+    let reason = cause_clause(parts);
 
-    let lock = Suggestion::lock_only(unlocked);
-    error.hint(hint!("if the unresolved parts have no version constraints, run ").command(lock))
+    let message =
+        format!("the unit cannot be read completely and {problem} `{LOCK_FILE_NAME}`{reason}");
+    ErrorKind::Difference.error(message).hint(missing_lock_hint(parts))
 }
 
-fn missing_lock_error(message: String, parts: &[UnresolvedUnitPart]) -> Diagnostic {
-    let mut error = ErrorKind::Difference.error(message);
-    if parts.iter().any(UnresolvedUnitPart::is_invalid) {
-        error = error.hint("if it is only a template, add it to `exclude` in `provender.hcl`");
-    }
-    error.hint(missing_lock_hint(parts))
+/// The part that a message names as the cause: one that no environment variable would make known, if
+/// there is any.
+pub(crate) fn main_cause(parts: &[UnresolvedUnitPart]) -> Option<&UnresolvedUnitPart> {
+    parts.iter().min_by_key(|part| (part.is_hook(), part.needs_only_variables()))
+}
+
+fn cause_clause(parts: &[UnresolvedUnitPart]) -> String {
+    main_cause(parts).map(|part| format!("; cannot compute {part}")).unwrap_or_default()
 }
 
 /// The error of `verify --registry` for a locked module whose call may be in one of the unknown
@@ -63,70 +90,83 @@ pub(crate) fn unverifiable_module_error(
     key: &str,
     parts: &[UnresolvedUnitPart],
 ) -> Option<Diagnostic> {
-    let hint = match sufficient_allow_env(parts) {
-        Some(option) => format!("add {option}"),
-        None => "use only values that are known without running Terragrunt, or skip the unit with `--exclude GLOB`".to_owned(),
-    };
+    let hint = environment_hint(parts).unwrap_or_else(|| {
+        "use only values that are known without running Terragrunt, or skip the unit with `--exclude GLOB`".to_owned()
+    });
     let error =
-        ErrorKind::Difference.error(format!("cannot compute {}", parts.first()?)).hint(hint);
+        ErrorKind::Difference.error(format!("cannot compute {}", main_cause(parts)?)).hint(hint);
     Some(error.context(format!("cannot compare the locked module `{key}` with the unit")))
 }
 
 /// The error for a unit whose source is among its unknown `parts`, and is not locked.
 pub(crate) fn unknown_source_error(parts: &[UnresolvedUnitPart]) -> Diagnostic {
-    let reason = parts.first().map(|part| format!("; cannot compute {part}")).unwrap_or_default();
-    let hint = match sufficient_allow_env(parts) {
-        Some(option) => format!("add {option}"),
-        None => uncomputed_source_hint(parts),
-    };
-
+    let hint = environment_hint(parts).unwrap_or_else(|| {
+        format!("{KNOWN_SOURCE_HINT}, or add `--providers-only` to go on without modules")
+    });
+    let reason = cause_clause(parts);
     ErrorKind::Difference
         .error(format!("the unit's source is unknown and not locked{reason}"))
         .hint(hint)
-        .hint("to go on without modules, add `--providers-only`")
 }
 
-/// How to make the source of a unit with these unknown `parts` computable.
+const KNOWN_SOURCE_HINT: &str =
+    "in the source, use only values that are known without running Terragrunt";
+
+/// How to make the source of a unit with these unknown `parts` computable under `exec`.
 pub(crate) fn uncomputed_source_hint(parts: &[UnresolvedUnitPart]) -> String {
-    match parts.iter().find_map(UnresolvedUnitPart::variable) {
-        Some(name) => {
-            format!("set {}, or add that name to it", shell::variable("PROVENDER_ALLOW_ENV", name))
+    match disallowed_variables(parts) {
+        Some(names) => {
+            format!("set {}, or add that name to it", shell::variable("PROVENDER_ALLOW_ENV", names))
         }
-        None => {
-            "in the source, use only values that are known without running Terragrunt".to_owned()
-        }
+        None => environment_hint(parts).unwrap_or_else(|| KNOWN_SOURCE_HINT.to_owned()),
     }
 }
 
-/// The hint for a unit without a lock file. If `--allow-env` is enough, the hint names only that
-/// option, so that the user keeps the rest of the command.
+/// The hint for a unit without a lock file.
 fn missing_lock_hint(parts: &[UnresolvedUnitPart]) -> String {
-    match sufficient_allow_env(parts) {
-        Some(option) => format!("add {option}"),
-        None => TERRAGRUNT_LOCK_HINT.to_owned(),
+    const LOCK: &str =
+        "let Terragrunt write it: run `terragrunt run -- providers lock` in the unit";
+
+    match (environment_hint(parts), main_cause(parts)) {
+        (Some(hint), _) => hint,
+        // Terragrunt would fail for the same reason.
+        (None, Some(part)) if part.is_invalid() => {
+            "correct the unit; if it is only a template, add it to `exclude` in `provender.hcl`"
+                .to_owned()
+        }
+        (None, Some(part)) if part.has_dependencies => {
+            format!("once the unit's dependencies are applied or have `mock_outputs`, {LOCK}")
+        }
+        (None, _) => LOCK.to_owned(),
     }
 }
 
-/// The option that allows the variables which `parts` need; `None` if they need none.
-fn allow_env(parts: &[UnresolvedUnitPart]) -> Option<ShellWords> {
-    let variables: BTreeSet<_> = parts.iter().filter_map(UnresolvedUnitPart::variable).collect();
-    if variables.is_empty() {
+/// The environment variables that `parts` need and that are not allowed, separated by commas.
+fn disallowed_variables(parts: &[UnresolvedUnitPart]) -> Option<String> {
+    let names: BTreeSet<_> = parts.iter().flat_map(UnresolvedUnitPart::variables).collect();
+    (!names.is_empty()).then(|| Vec::from_iter(names).join(","))
+}
+
+/// How to supply the environment variables that `parts` need; `None` if that is not enough. The hint
+/// names only the option, so that the user keeps the rest of the command.
+pub(crate) fn environment_hint(parts: &[UnresolvedUnitPart]) -> Option<String> {
+    if !main_cause(parts)?.needs_only_variables() {
         return None;
     }
 
-    Some(shell::option("--allow-env", Vec::from_iter(variables).join(",")))
-}
-
-/// Like [`allow_env`], but `None` if any part is unknown for another reason.
-pub(crate) fn sufficient_allow_env(parts: &[UnresolvedUnitPart]) -> Option<ShellWords> {
-    if parts.iter().all(|part| part.variable().is_some()) { allow_env(parts) } else { None }
+    let allow = disallowed_variables(parts)
+        .map(|names| format!("add {}", shell::option("--allow-env", names)));
+    let unset = parts.iter().find_map(UnresolvedUnitPart::unset_variable);
+    let set = unset.map(|name| format!("set the environment variable `{}`", name.escape_debug()));
+    Some(set.into_iter().chain(allow).collect::<Vec<_>>().join(", and "))
 }
 
 /// Warns about the units among `roots` that have parts which cannot be computed: once about those
-/// with a lock file, and once about the others. Blocks the thread.
+/// with a lock file, and once for each remedy about the others. Blocks the thread.
 pub fn warn_about_unknown_parts<'r>(roots: impl IntoIterator<Item = &'r RootModule>) {
     let mut locked = IncompleteUnits::default();
     let mut unlocked = IncompleteUnits::default();
+    let mut switched_off = IncompleteUnits::default();
     for root in roots {
         // The command itself reports a unit that cannot be read.
         let Ok(Some(unit)) = root.read_unit() else { continue };
@@ -135,19 +175,31 @@ pub fn warn_about_unknown_parts<'r>(roots: impl IntoIterator<Item = &'r RootModu
             continue;
         }
 
-        let units = if root.lock_files.providers.exists() { &mut locked } else { &mut unlocked };
+        let units = if root.lock_files.providers.exists() {
+            &mut locked
+        } else if !unit.unknown.is_empty() && root.is_switched_off() {
+            &mut switched_off
+        } else {
+            &mut unlocked
+        };
         units.add(&unit.file, unit.unknown);
     }
 
     if let Some(description) = locked.describe() {
-        let hint = match allow_env(&locked.parts) {
-            Some(option) => format!("allow variables with {option}"),
+        let hint = match disallowed_variables(&locked.parts) {
+            Some(names) => format!("allow variables with {}", shell::option("--allow-env", names)),
             None => "`-v` shows all reasons".to_owned(),
         };
         tracing::warn!("using the lock file for {description}; {hint}");
     }
     if let Some(description) = unlocked.describe() {
-        tracing::warn!("no lock file for {description}; {}", missing_lock_hint(&unlocked.parts));
+        let hint = missing_lock_hint(&unlocked.first_parts);
+        tracing::warn!("no lock file for {description}; {hint}");
+    }
+    if let Some(description) = switched_off.describe() {
+        tracing::warn!(
+            "no lock file for {description}; leave out switched-off units with `--exclude GLOB`"
+        );
     }
 }
 
@@ -157,6 +209,8 @@ struct IncompleteUnits {
     files: Vec<PathBuf>,
     /// The unknown parts of all units, in the order of `files`.
     parts: Vec<UnresolvedUnitPart>,
+    /// The unknown parts of the first unit, which the warning describes.
+    first_parts: Vec<UnresolvedUnitPart>,
 }
 
 impl IncompleteUnits {
@@ -166,6 +220,9 @@ impl IncompleteUnits {
             tracing::info!("`{}`: cannot compute {part}", file.display());
         }
 
+        if self.files.is_empty() {
+            self.first_parts.clone_from(&parts);
+        }
         if !parts.is_empty() {
             self.files.push(normalize_path(file));
         }
@@ -175,7 +232,7 @@ impl IncompleteUnits {
     /// The number of units and the first reason; `None` if there are no units.
     fn describe(&self) -> Option<String> {
         let file = self.files.first()?.user_display();
-        let part = self.parts.first()?;
+        let part = main_cause(&self.first_parts)?;
 
         let units = pluralize(self.files.len(), "Terragrunt unit");
         Some(format!("{units} that cannot be read completely; in `{file}`, cannot compute {part}"))

@@ -60,7 +60,7 @@ async fn build_trees(
     let mut trees = Vec::new();
     let mut failures = Vec::new();
     for (root, result) in roots.iter().zip(results) {
-        let in_root = |error: Diagnostic| error.in_root(VERB, root.name.as_deref());
+        let in_root = |error: Diagnostic| root.error(VERB, error);
         let resolved = match result {
             Ok(resolved) => resolved,
             Err(error) => {

@@ -64,7 +64,11 @@ pub(super) const FUNCTIONS: &[Function] = &[
             Value::String(_) => args.ascii_string(0)?.len(),
             Value::Sequence(_, items) => items.len(),
             Value::Mapping(_, members) => members.len(),
-            value @ (Value::Null | Value::TypedNull(_) | Value::Bool(_) | Value::Number(_)) => {
+            value @ (Value::Null
+            | Value::TypedNull(_)
+            | Value::Bool(_)
+            | Value::Number(_)
+            | Value::Unknown(_)) => {
                 return Err(type_mismatch(value, "a list, map or string"));
             }
         };

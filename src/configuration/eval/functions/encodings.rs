@@ -97,10 +97,10 @@ fn json_to_value(tree: JsonTree) -> EvalResult {
     })
 }
 
-/// A value as JSON on a single line.
-pub(super) fn encode_json(value: &Value) -> String {
+/// A value as JSON on a single line. Callers pass only known values.
+pub(crate) fn encode_json(value: &Value) -> String {
     match value {
-        Value::Null | Value::TypedNull(_) => "null".to_owned(),
+        Value::Null | Value::TypedNull(_) | Value::Unknown(_) => "null".to_owned(),
         Value::Bool(value) => value.to_string(),
         Value::Number(number) => number.to_string(),
         Value::String(text) => to_go_string(&**text),

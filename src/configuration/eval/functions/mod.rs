@@ -14,11 +14,13 @@ mod encodings;
 mod files;
 mod format;
 mod numbers;
+mod partial;
 mod regexes;
 mod sets;
 mod strings;
 mod table;
 mod yaml;
 
-pub(crate) use encodings::decode_json;
+pub(crate) use encodings::{decode_json, encode_json};
+pub(crate) use partial::merge;
 pub(crate) use table::call;

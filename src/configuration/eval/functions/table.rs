@@ -7,7 +7,8 @@ use crate::eval::functions::arguments::Arguments;
 use crate::eval::functions::decode_cache::{DECODERS, decode_once};
 use crate::eval::functions::definition::Function;
 use crate::eval::functions::{
-    collections, conversions, encodings, files, format, numbers, regexes, sets, strings, yaml,
+    collections, conversions, encodings, files, format, numbers, partial, regexes, sets, strings,
+    yaml,
 };
 use crate::eval::value::{EvalResult, Value};
 
@@ -52,8 +53,11 @@ pub(crate) fn call(
     }
 
     let arguments = Arguments { values, limit, files };
-    let result = match values {
-        [Value::String(text)] if DECODERS.contains(name) => {
+    let result = match (values, values.iter().find_map(Value::unknown_reason)) {
+        (_, Some(reason)) => partial::call(name, values, reason, |values| {
+            function(&Arguments { values, limit, files })
+        }),
+        ([Value::String(text)], None) if DECODERS.contains(name) => {
             decode_once(name, text, limit, || function(&arguments))
         }
         _ => function(&arguments),

@@ -104,7 +104,7 @@ impl<'r> UpgradePlan<'r> {
     }
 
     pub(crate) fn in_root(&self, error: Diagnostic) -> Diagnostic {
-        error.in_root("resolve", self.root.name.as_deref())
+        self.root.error("resolve", error)
     }
 
     /// All errors of this root module. If only single dependencies have failed, the others are

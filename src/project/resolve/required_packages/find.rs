@@ -22,7 +22,9 @@ use crate::resolve::parsed_root::ParsePurpose;
 use crate::resolve::required_packages::RequiredPackages;
 use crate::resolve::required_packages::rules::{RequirementRules, UnreachedModule};
 use crate::resolve::resolved::{CallPackage, LoadedLocks, ResolvedCall, ResolvedRoot};
-use crate::roots::{DependencyScope, UnresolvedConfig, unknown_source_error, unlocked_unit_error};
+use crate::roots::{
+    DependencyScope, UnresolvedConfig, root_error, unknown_source_error, unlocked_unit_error,
+};
 
 const EXCLUDE_HINT: &str = "to leave the root module out, add it to `exclude` in `provender.hcl`, or pass `--exclude GLOB`";
 
@@ -36,12 +38,14 @@ pub struct NamedRoot {
 impl NamedRoot {
     /// Says that `error` is about this root module.
     pub fn error(&self, verb: &'static str, error: Diagnostic) -> Diagnostic {
-        error.in_root(verb, self.name.as_deref())
+        root_error(&self.module, self.name.as_deref(), verb, error)
     }
 
     /// The error for a root module whose required packages are unknown because of `cause`.
     pub fn unknown_error(&self, verb: &'static str, cause: Diagnostic) -> Diagnostic {
-        self.error(verb, cause.hint(EXCLUDE_HINT))
+        // A unit that cannot be read has one hint, for its own cause.
+        let has_hint = !cause.hints().is_empty() && self.module.is_partly_read();
+        self.error(verb, cause.with_hints((!has_hint).then_some(EXCLUDE_HINT)))
     }
 }
 
@@ -170,7 +174,7 @@ fn derive_required_packages(
 
     let unit_parts = &required.unresolved.unit_parts;
     if !unit_parts.is_empty() && !has_lock_file {
-        unknown.push(unlocked_unit_error(required, Vec::new()));
+        unknown.push(unlocked_unit_error(required, &[]));
     }
 
     let UnresolvedConfig { is_everything, calls, .. } = &required.unresolved;

@@ -9,3 +9,4 @@ mod shared_locks;
 mod stacks;
 mod templates;
 mod units;
+mod unknown_values;

@@ -272,7 +272,7 @@ fn hint_for_a_denied_version_keeps_the_providers_that_were_named() {
 }
 
 #[test]
-fn hint_names_lock_by_address_only_if_that_works() {
+fn no_hint_locks_only_the_known_providers_of_a_unit() {
     let stale_entry = format!("provider \"{HOST}/acme/old\" {{\n  version = \"1.0.0\"\n}}\n");
     let generate = "generate \"x\" {\n  path = \"x.tf\"\n  if_exists = \"overwrite\"\n  contents = run_cmd(\"x\")\n}\n";
     let by_address = format!("lock {HOST}/acme/dns {NET} --chdir live");
@@ -283,7 +283,7 @@ fn hint_names_lock_by_address_only_if_that_works() {
 
         let outcome = run_line(&fixture, "lock -C live").expect_code(exit_code::DIFFERENCE);
 
-        assert_eq!(outcome.stderr.contains(&by_address), works, "{outcome}");
+        assert!(!outcome.stderr.contains(&by_address), "{outcome}");
         assert_eq!(run_line(&fixture, &by_address).code == 0, works);
     }
 }

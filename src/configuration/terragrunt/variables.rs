@@ -1,0 +1,97 @@
+//! The values that Terragrunt gives to the variables of a unit's root module.
+//!
+//! It passes `inputs` as `TF_VAR_*`, so every variables file of the working copy takes precedence.
+
+use crate::eval::{
+    EvalError, EvalResult, InputValue, ModuleInputs, Unknown, Value, ValueRestriction, encode_json,
+    expect_string, merge,
+};
+use crate::scan::Expressions;
+use crate::terragrunt::hooks::{HookScope, merged_hooks};
+use crate::terragrunt::scope::Scope;
+
+/// The arguments of an `extra_arguments` block that can set any variable.
+const VARIABLE_SOURCES: [&str; 3] = ["env_vars", "optional_var_files", "required_var_files"];
+
+/// The `inputs` of the merged `files`. Only `variables` and `unknown_reason` of the result are set.
+pub(super) fn unit_inputs(files: &[Option<Scope<'_>>]) -> ModuleInputs {
+    let mut inputs = ModuleInputs::for_root();
+    inputs.unknown_reason = Some(ValueRestriction::UnitInputs);
+
+    let scopes: Option<Vec<_>> = files.iter().map(Option::as_ref).collect();
+    let may_write_files =
+        merged_hooks(files).iter().any(|hook| hook.write_scope() >= HookScope::Init);
+    let scopes =
+        scopes.filter(|scopes| !may_write_files && !scopes.iter().copied().any(passes_variables));
+    let Some(Ok(merged)) = scopes.as_deref().map(merged_inputs) else { return inputs };
+
+    let members = if let Some((_, members)) = merged.as_mapping() {
+        inputs.unknown_reason = None;
+        members
+    } else if let Some(Unknown::Object { members, .. }) = merged.as_unknown() {
+        members
+    } else {
+        return inputs;
+    };
+
+    // Terragrunt leaves out null, so the variable keeps its default.
+    let values = members.iter().filter(|(_, value)| !value.is_null());
+    inputs.variables = values.map(|(name, value)| (name.to_string(), to_input(value))).collect();
+    inputs
+}
+
+fn merged_inputs(scopes: &[&Scope<'_>]) -> EvalResult {
+    let mut all = Vec::new();
+    for scope in scopes.iter().filter(|scope| scope.file.arguments.contains_key("inputs")) {
+        all.push(Value::or_unknown(scope.argument(&["inputs"], 0), "inputs")?);
+    }
+
+    let merged = merge(&all)?;
+    if all.len() < 2 || !scopes.iter().copied().any(merges_deeply) {
+        return Ok(merged);
+    }
+
+    // A deep merge combines the collections of all files.
+    let (_, members) = merged.as_mapping().ok_or(DEEP_MERGE)?;
+    let members = members.iter().map(|(name, value)| {
+        let is_collection = value.as_mapping().is_some() || value.as_sequence().is_some();
+        let value = if is_collection { Unknown::Any(DEEP_MERGE).into() } else { value.clone() };
+        (name.clone(), value)
+    });
+    Ok(Value::object(members))
+}
+
+const DEEP_MERGE: EvalError = EvalError::Unsupported("a deep merge");
+
+fn merges_deeply(scope: &Scope<'_>) -> bool {
+    scope.file.includes.iter().any(|(label, block)| {
+        let strategy = scope.text(&format!("include.{label}"), block, "merge_strategy", 0);
+        strategy.is_ok_and(|text| text.is_some_and(|text| text.starts_with("deep")))
+    })
+}
+
+/// Whether an `extra_arguments` block of the file may set variables for `init`.
+fn passes_variables(scope: &Scope<'_>) -> bool {
+    let may_contain = |name: &str, block: &Expressions, list, is_match: fn(&str) -> bool| {
+        let Ok(list) = scope.block(name, block, &[list], 0) else { return true };
+        let may_match = |item| expect_string(item).map_or(true, |text| is_match(&text));
+        list.as_sequence().is_none_or(|(_, items)| items.iter().any(may_match))
+    };
+
+    scope.file.extra_arguments.iter().any(|(name, block)| {
+        let has_variables = VARIABLE_SOURCES.iter().any(|source| block.contains_key(*source))
+            || (block.contains_key("arguments")
+                && may_contain(name, block, "arguments", |text| text.contains("-var")));
+        has_variables && may_contain(name, block, "commands", |command| command == "init")
+    })
+}
+
+/// A value as the tool gets it from the environment: a string as it is, and anything else as JSON.
+fn to_input(value: &Value) -> InputValue {
+    match value.require_known() {
+        Ok(value) => InputValue::Unparsed(
+            value.to_text().map_or_else(|| encode_json(value), |text| text.to_string()),
+        ),
+        Err(reason) => InputValue::Evaluated(Err(reason)),
+    }
+}
