@@ -115,7 +115,10 @@ impl CatalogCache {
         id: &CatalogId,
     ) -> Result<Option<Arc<tokio::sync::Mutex<CatalogSlot>>>, Diagnostic> {
         let checked = Instant::now();
-        let snapshot = self.mirror.read(id).await?;
+        let snapshot = self.mirror.read(id).await;
+        self.notices.record_catalog_read(id, snapshot.is_ok());
+
+        let snapshot = snapshot?;
         if snapshot.revision.is_none() {
             return Ok(None);
         }
@@ -137,7 +140,10 @@ impl CatalogCache {
 
     async fn refresh(&self, slot: &mut CatalogSlot) {
         let began = Instant::now();
-        match self.mirror.refresh(&mut slot.snapshot).await {
+        let refreshed = self.mirror.refresh(&mut slot.snapshot).await;
+        self.notices.record_catalog_read(&slot.snapshot.catalog.id, refreshed.is_ok());
+
+        match refreshed {
             Ok(true) => {
                 self.policy.refresh_recorded(&self.mirror).await;
                 slot.cached = self.accept(&slot.snapshot);

@@ -34,6 +34,10 @@ impl RequestError {
         Self::new(StatusCode::NOT_FOUND, "unsigned, so it needs a `network_mirror` block")
     }
 
+    pub(super) fn status(&self) -> StatusCode {
+        self.status
+    }
+
     pub(super) fn reason(&self) -> &str {
         &self.reason
     }
@@ -108,7 +112,7 @@ impl IntoResponse for RequestError {
 
         let headers = response.headers_mut();
         if self.status == StatusCode::UNAUTHORIZED {
-            // The challenge makes git and browsers ask for a password.
+            // The challenge makes git ask for a password.
             headers.insert(WWW_AUTHENTICATE, HeaderValue::from_static("Basic realm=\"provender\""));
         } else if self.status == StatusCode::METHOD_NOT_ALLOWED {
             headers.insert(ALLOW, HeaderValue::from_static("GET, HEAD"));

@@ -17,7 +17,7 @@ use crate::monitoring::metrics::Metrics;
 use crate::monitoring::notices::OperatorNotices;
 use crate::monitoring::readiness::Readiness;
 use crate::options::ServerOptions;
-use crate::page::{CatalogDirectory, DocumentationCache};
+use crate::page::{CatalogDirectory, DocumentationCache, SubmoduleIndex};
 use crate::policy::ReloadablePolicy;
 use crate::protocol::discovery::Namespaces;
 use crate::protocol::git::Repositories;
@@ -40,6 +40,7 @@ pub(super) struct ServerState {
     pub(super) namespaces: Namespaces,
     pub(super) directory: CatalogDirectory,
     pub(super) documentation: DocumentationCache,
+    pub(super) submodules: SubmoduleIndex,
     pub(super) activity: ActivityRecorder,
     pub(super) notices: OperatorNotices,
     pub(super) policy: ReloadablePolicy,
@@ -71,6 +72,7 @@ impl ServerState {
             namespaces: Namespaces::default(),
             directory: CatalogDirectory::default(),
             documentation: DocumentationCache::default(),
+            submodules: SubmoduleIndex::default(),
             pull_through: options.pull_through.map(PullThrough::new),
             activity: options.activity,
             policy: options.policy,

@@ -14,7 +14,9 @@ use serde::{Deserialize, Serialize};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::hash::Sha256Digest;
 use provender_packages::provider::ReleaseChecksums;
-use provender_protocols::signature::{Signer, SigningKey, has_several_keys, verify_detached};
+use provender_protocols::signature::{
+    Signer, SigningKey, has_several_keys, key_user_id, verify_detached,
+};
 
 use crate::Overwrite;
 use crate::catalog::{Catalog, Entry, ProviderRelease};
@@ -43,6 +45,11 @@ pub(crate) struct VerifiedKey {
 }
 
 impl PinnedKey {
+    /// The name that the key's owner has put into it, for people. It proves nothing.
+    pub fn user_id(&self) -> Option<String> {
+        key_user_id(&self.ascii_armor, &self.fingerprint)
+    }
+
     /// Identifies the key in the catalog. A renewed key has different armor, and so a different
     /// digest.
     pub(crate) fn digest(&self) -> Sha256Digest {

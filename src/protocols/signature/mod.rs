@@ -34,7 +34,7 @@ pub use expired_key_policy::ExpiredKeyPolicy;
 pub use known_signers::KnownSigners;
 pub use known_signers_file::{KnownSignersFile, SignerFiles};
 pub use openpgp::{KeyExpiry, Signer, has_several_keys, revoked_keys, verify_detached};
-pub use parse_keys::KeyParseError;
+pub use parse_keys::{KeyParseError, key_user_id};
 pub use shasums::{FilenamePolicy, Shasums, ShasumsError};
 pub use verdict::{SigningKey, Verdict};
 pub use verified_checksums::{GpgEnforcement, RevokedKeys, SigningPolicy, VerifiedChecksums};

@@ -30,6 +30,8 @@ use pgp::packet::{
 };
 use pgp::types::{Mpi, Tag};
 
+use provender_foundation::secret::sanitize_server_text;
+
 use crate::signature::lenient_key::LenientKey;
 use crate::signature::packet::is_malformed;
 use crate::signature::work_limit::WorkLimit;
@@ -102,6 +104,15 @@ pub(crate) struct Certificate {
     pub(crate) direct_signatures: Vec<Signature>,
     pub(crate) identities: Vec<UserIdentity>,
     pub(crate) subkeys: Vec<Subkey>,
+}
+
+/// The first user id of the key with this `fingerprint` in a key text, such as
+/// `Acme <release@acme.example>`. The owner of a key can choose any name, so it proves nothing.
+pub fn key_user_id(text: &str, fingerprint: &str) -> Option<String> {
+    let certificates = parse_certificates(text, &WorkLimit::default()).ok()?;
+    let certificate = certificates.iter().find(|key| key.fingerprint() == fingerprint)?;
+
+    Some(sanitize_server_text(&String::from_utf8_lossy(certificate.identities.first()?.id.id())))
 }
 
 /// Reads all certificates of a key text in their order.

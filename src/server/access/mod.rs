@@ -30,6 +30,7 @@ use crate::error::RequestError;
 use crate::monitoring::access_log::{record_token, record_user};
 use crate::routing::routes::Route;
 use crate::settings::is_public_registry;
+use crate::sign_in::session::{SESSION_COOKIE, cookies};
 use crate::sign_in::{JwtError, SignIn, TokenPurpose, User};
 
 const EXPIRED_LOGIN: &str =
@@ -108,6 +109,17 @@ impl AccessControl {
 
         if let Some(token) = offered().find_map(|token| self.find_token(&token, registry)) {
             return Ok(Identity::Token(token));
+        }
+
+        // Such a session opens only the pages, because the settings files contain the token.
+        if matches!(route, Some(Route::Page(_))) {
+            let now = Timestamp::now();
+            for cookie in cookies(request, SESSION_COOKIE) {
+                if let Some(token) = self.tokens.iter().find(|token| token.has_session(cookie, now))
+                {
+                    return Ok(Identity::Token(token));
+                }
+            }
         }
 
         let Some(sign_in) = &self.sign_in else {

@@ -28,7 +28,7 @@ impl Token {
 
 impl AccessControl {
     /// Finds the token that equals `offered`, or from which `offered` was derived for `registry`.
-    pub(super) fn find_token(
+    pub(crate) fn find_token(
         &self,
         offered: &Secret,
         registry: Option<&Hostname>,

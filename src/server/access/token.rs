@@ -2,7 +2,8 @@
 
 use axum::http::{HeaderMap, header};
 use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
+use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
+use jiff::Timestamp;
 use ring::hmac;
 use sha2::{Digest as _, Sha256};
 use subtle::ConstantTimeEq as _;
@@ -79,6 +80,24 @@ impl Token {
 
     pub(super) fn url_key(&self) -> &hmac::Key {
         &self.url_key
+    }
+
+    /// The cookie of a browser that has signed in with this token. It does not reveal the token,
+    /// since a browser also sends cookies to the other ports of a host (promise 5).
+    pub(crate) fn session(&self, expires: Timestamp) -> String {
+        let expires = expires.as_second();
+        let tag = hmac::sign(&self.url_key, format!("session {expires}").as_bytes());
+        format!("{expires}.{}", URL_SAFE_NO_PAD.encode(tag))
+    }
+
+    /// Whether `cookie` comes from [`Self::session`], and has not expired.
+    pub(super) fn has_session(&self, cookie: &str, now: Timestamp) -> bool {
+        let expires = cookie.split('.').next().and_then(|seconds| seconds.parse().ok());
+        let expires = expires.and_then(|seconds| Timestamp::from_second(seconds).ok());
+
+        expires.is_some_and(|expires| {
+            now < expires && self.session(expires).as_bytes().ct_eq(cookie.as_bytes()).into()
+        })
     }
 
     /// Compares digests in constant time, so that timing reveals neither the token nor its length.

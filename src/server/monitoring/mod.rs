@@ -1,9 +1,10 @@
 //! What the operator sees of a running server.
 //!
 //! `middleware` runs `metrics` and `access_log` for every request. `notices` logs and keeps the
-//! problems with packages, each with its remedy.
+//! problems with packages, each with its remedy. `damage` finds those of stored files.
 
 pub(super) mod access_log;
+mod damage;
 pub(super) mod metrics;
 pub(super) mod middleware;
 pub(super) mod notices;

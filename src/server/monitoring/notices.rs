@@ -15,6 +15,8 @@ use provender_foundation::diagnostic::{ShellWords, shell};
 use provender_foundation::secret::sanitize_server_text;
 use provender_mirror::{Catalog, CatalogId, Entry, EntryId, Status};
 
+use crate::monitoring::damage::REPAIR_REMEDY;
+
 /// How many failed pulls are remembered. Clients choose the packages, so the number needs a limit.
 const MAX_FAILURES: usize = 100;
 const MAX_NOTICES: usize = 200;
@@ -37,12 +39,15 @@ pub(crate) struct Notice {
     pub(crate) since: Timestamp,
 }
 
-/// The failed pulls and upstream changes that a server reports to its operator. Clones share them.
+/// The damage, failed pulls and upstream changes that a server reports to its operator. Clones
+/// share them.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct OperatorNotices(Arc<NoticeState>);
 
 #[derive(Debug)]
 struct NoticeState {
+    /// The entries whose files cannot be delivered. Without an entry, the catalog cannot be read.
+    damage: Mutex<HashMap<(CatalogId, Option<EntryId>), Notice>>,
     /// The pulls that have failed. At the limit, the one that expires first is dropped, so that
     /// many brief failures do not displace a lasting one.
     failures: Mutex<HashMap<(CatalogId, EntryId), FailureNotice>>,
@@ -54,6 +59,7 @@ struct NoticeState {
 impl Default for NoticeState {
     fn default() -> Self {
         Self {
+            damage: Mutex::default(),
             failures: Mutex::default(),
             changes: Mutex::default(),
             logged: Mutex::new(LruCache::sparse(MAX_LOGGED)),
@@ -82,7 +88,7 @@ impl Notice {
 }
 
 impl OperatorNotices {
-    /// The failed pulls, then the changes at origins; the newest first.
+    /// The damage and the failed pulls, then the changes at origins; the newest first.
     pub(crate) fn all(&self) -> Vec<Notice> {
         let mut changes: Vec<_> = self.0.changes.lock().values().flatten().cloned().collect();
         changes.sort_by_key(|notice| Reverse(notice.since));
@@ -107,8 +113,52 @@ impl OperatorNotices {
         failures.retain(|_, failure| Instant::now() < failure.expires);
 
         let mut notices: Vec<_> = failures.values().map(|failure| failure.notice.clone()).collect();
+        notices.extend(self.0.damage.lock().values().cloned());
         notices.sort_by_key(|notice| Reverse(notice.since));
         notices
+    }
+
+    /// The catalogs and entries that have a notice about damage.
+    pub(super) fn damaged(&self) -> Vec<(CatalogId, Option<EntryId>)> {
+        self.0.damage.lock().keys().cloned().collect()
+    }
+
+    /// Adds the notice about damage to an entry or a catalog, or removes it for `None`.
+    pub(super) fn set_damage(
+        &self,
+        id: &CatalogId,
+        entry: Option<&EntryId>,
+        notice: Option<Notice>,
+    ) {
+        let mut damage = self.0.damage.lock();
+        let key = (id.clone(), entry.cloned());
+        let earlier = damage.remove(&key);
+
+        if let Some(notice) = notice.filter(|_| damage.len() < MAX_FAILURES) {
+            let since = earlier.map_or(notice.since, |earlier| earlier.since);
+            damage.insert(key, Notice { since, ..notice });
+        }
+    }
+
+    /// Records whether the last attempt to read a catalog has succeeded.
+    pub(crate) fn record_catalog_read(&self, id: &CatalogId, is_readable: bool) {
+        // Every request reads a catalog, so the usual case must be quick.
+        if is_readable && self.0.damage.lock().is_empty() {
+            return;
+        }
+
+        let notice = (!is_readable).then(|| Notice {
+            catalog: id.clone(),
+            subject: match id {
+                CatalogId::Provider(addr) => addr.to_string(),
+                CatalogId::Module(addr) => addr.to_string(),
+                CatalogId::Repository(_) | CatalogId::Archive(_) => id.to_string(),
+            },
+            problem: "the server cannot read the catalog of this package".to_owned(),
+            remedy: REPAIR_REMEDY.to_owned(),
+            since: Timestamp::now(),
+        });
+        self.set_damage(id, None, notice);
     }
 
     /// Records a notice about a failed pull. The notice ends after `period`, or when `entry` gains

@@ -1,7 +1,8 @@
-//! [`CatalogDirectory`]: the names of all catalogs. A search needs nothing else, so a page reads
-//! only the catalogs that it shows.
+//! [`CatalogDirectory`]: the names of all catalogs. A list needs nothing else, so a page reads only
+//! the catalogs that it shows.
 
 use std::collections::HashMap;
+use std::sync::Arc;
 
 use futures_util::{StreamExt as _, stream};
 use parking_lot::Mutex;
@@ -9,6 +10,8 @@ use parking_lot::Mutex;
 use provender_mirror::CatalogId;
 
 use crate::error::RequestError;
+use crate::page::module::SubmoduleIndex;
+use crate::page::search::SearchQuery;
 use crate::state::ServerState;
 
 /// How many catalogs a page reads at once.
@@ -26,27 +29,45 @@ pub(crate) struct CatalogDirectory {
 pub(super) struct NamedCatalog {
     pub(super) id: CatalogId,
     pub(super) name: String,
+    /// The submodules that a search has found.
+    pub(super) submodules: Vec<String>,
+}
+
+/// The catalogs that match a query, the best first.
+#[derive(Debug)]
+pub(super) struct SearchResults {
+    pub(super) found: Vec<NamedCatalog>,
+    /// Whether the submodules of all modules were known in time.
+    pub(super) is_complete: bool,
 }
 
 impl CatalogDirectory {
-    /// The catalogs that match `query`, the best first.
+    /// Searches the names and the submodules. An empty `query` finds all catalogs.
     pub(super) async fn search(
         &self,
-        state: &ServerState,
+        state: &Arc<ServerState>,
         query: &str,
-    ) -> Result<Vec<NamedCatalog>, RequestError> {
-        let ids = stream::iter(state.mirror.backend().catalog_ids().await?);
-        let names = ids.map(|id| self.name(state, id)).buffered(MAX_CONCURRENT_READS);
-        let all: Vec<NamedCatalog> = names.collect().await;
+    ) -> Result<SearchResults, RequestError> {
+        let ids = state.mirror.backend().catalog_ids().await?;
+        let is_complete = query.is_empty() || SubmoduleIndex::update(state, ids.clone()).await;
 
-        let query = query.to_lowercase();
-        let mut found: Vec<_> =
-            all.into_iter().filter_map(|named| Some((rank(&named.name, &query)?, named))).collect();
+        let names = stream::iter(ids).map(|id| self.name(state, id));
+        let all: Vec<NamedCatalog> = names.buffered(MAX_CONCURRENT_READS).collect().await;
+
+        let query = SearchQuery::parse(query);
+        let mut found = Vec::new();
+        for named in all {
+            if let Some(hit) = query.find(&named.id, &named.name, &state.submodules.get(&named.id))
+            {
+                found.push((hit.rank, NamedCatalog { submodules: hit.submodules, ..named }));
+            }
+        }
         found.sort_by_cached_key(|(rank, named)| {
             (*rank, CatalogKind::new(&named.id), named.name.to_lowercase())
         });
 
-        Ok(found.into_iter().map(|(_, named)| named).collect())
+        let found = found.into_iter().map(|(_, named)| named).collect();
+        Ok(SearchResults { found, is_complete })
     }
 
     async fn name(&self, state: &ServerState, id: CatalogId) -> NamedCatalog {
@@ -55,7 +76,7 @@ impl CatalogDirectory {
             CatalogId::Module(addr) => addr.to_string(),
             CatalogId::Repository(_) | CatalogId::Archive(_) => self.source(state, &id).await,
         };
-        NamedCatalog { id, name }
+        NamedCatalog { id, name, submodules: Vec::new() }
     }
 
     /// The module source of a repository or archive catalog, or its id if the catalog cannot be
@@ -73,14 +94,6 @@ impl CatalogDirectory {
             Ok(_) | Err(_) => id.to_string(),
         }
     }
-}
-
-/// Ranks `name` for a lower-case `query`, lower being better: counts the words that match only part
-/// of a path segment. Returns `None` if a word does not occur in `name`.
-fn rank(name: &str, query: &str) -> Option<usize> {
-    let name = name.to_lowercase();
-    let rank = |word| usize::from(!name.split('/').any(|part| part == word));
-    query.split_whitespace().map(|word| name.contains(word).then(|| rank(word))).sum()
 }
 
 /// The kind of package that a catalog describes.
@@ -121,25 +134,6 @@ impl CatalogKind {
             Self::Module => "Modules",
             Self::Repository => "Repositories",
             Self::Archive => "Archives",
-        }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn search_needs_every_word_and_prefers_whole_parts() {
-        for (query, expected) in [
-            ("", Some(0)),
-            ("net", Some(0)),
-            ("net acme", Some(0)),
-            ("acme/net", Some(1)),
-            ("ne", Some(1)),
-            ("net dns", None),
-        ] {
-            assert_eq!(rank("example.com/Acme/net", query), expected, "{query}");
         }
     }
 }

@@ -7,16 +7,19 @@ use axum::response::Response;
 use futures_util::{StreamExt as _, stream};
 use maud::{Markup, html};
 
-use provender_mirror::{Catalog, Status};
+use provender_mirror::{Catalog, CatalogId, Status};
 use provender_packages::report::pluralize;
 
 use crate::error::RequestError;
-use crate::page::directory::{CatalogKind, MAX_CONCURRENT_READS, NamedCatalog};
+use crate::page::directory::{CatalogKind, MAX_CONCURRENT_READS, NamedCatalog, SearchResults};
 use crate::page::query::{parameter, query_link};
 use crate::page::widgets::{self, Pagination, Title};
 use crate::page::{layout, setup, status};
 use crate::settings::{BaseUrl, ClientSetup};
 use crate::state::ServerState;
+
+/// How many of the submodules that a search has found are named in a row.
+const MAX_SUBMODULES: usize = 5;
 
 /// Renders the home page for the query parameters `q`, `kind` and `page`.
 pub(super) async fn render(
@@ -28,18 +31,22 @@ pub(super) async fn render(
     let kind_name = parameter(request, "kind");
     let kind = CatalogKind::ALL.into_iter().find(|kind| kind.name() == kind_name);
 
-    let mut found = state.directory.search(state, &query).await?;
-    let tabs = tabs(&found, &query, kind);
-    let overview = if query.is_empty() {
-        status::overview(state, &found).await
-    } else {
-        html! {}
-    };
+    let SearchResults { found: all, is_complete } = state.directory.search(state, &query).await?;
+    let tabs = tabs(&all, &query, kind);
 
-    found.retain(|named| kind.is_none_or(|kind| CatalogKind::new(&named.id) == kind));
+    let is_shown =
+        |named: &&NamedCatalog| kind.is_none_or(|kind| CatalogKind::new(&named.id) == kind);
+    let found: Vec<_> = all.iter().filter(is_shown).collect();
     let page = Pagination::new(&found, &parameter(request, "page"));
     let rows: Vec<_> = page.rows.iter().map(|named| row(state, named)).collect();
     let rows: Vec<_> = stream::iter(rows).buffered(MAX_CONCURRENT_READS).collect().await;
+
+    // The rows come first, since reading their catalogs may find damage.
+    let overview = if query.is_empty() {
+        status::overview(state, &all).await
+    } else {
+        html! {}
+    };
 
     let content = html! {
         @if query.is_empty() { (introduction(state, url)) }
@@ -47,6 +54,9 @@ pub(super) async fn render(
         div.wrap.browse #list {
             @if !query.is_empty() {
                 h1 { (pluralize(found.len(), "result")) " for “" bdi { (query) } "”" }
+            }
+            @if !is_complete {
+                p.remark { "The server is still reading the submodules. Search again to include all." }
             }
             (tabs)
             @if rows.is_empty() { (nothing_found(state, &query)) }
@@ -87,7 +97,8 @@ fn tabs(found: &[NamedCatalog], query: &str, selected: Option<CatalogKind>) -> M
             .filter(|named| kind.is_none_or(|kind| CatalogKind::new(&named.id) == kind))
             .count();
         let is_selected = kind == selected;
-        let link = query_link(&[("q", query), ("kind", kind.map_or("", CatalogKind::name))]);
+        let link =
+            query_link(&[("q", query), ("kind", kind.map_or("", CatalogKind::name))]) + "#list";
 
         html! {
             @if count > 0 || is_selected {
@@ -116,7 +127,8 @@ fn nothing_found(state: &ServerState, query: &str) -> Markup {
     }
 }
 
-async fn row(state: &ServerState, NamedCatalog { id, name }: &NamedCatalog) -> Markup {
+async fn row(state: &ServerState, named: &NamedCatalog) -> Markup {
+    let NamedCatalog { id, name, submodules } = named;
     let title = Title::new(id, name);
     let cached = state.catalogs.get(id).await;
 
@@ -126,11 +138,25 @@ async fn row(state: &ServerState, NamedCatalog { id, name }: &NamedCatalog) -> M
             div.name {
                 a href={ "-/" (id) } { (title.text()) }
                 p { (CatalogKind::new(id).name()) " · " bdi { (title.host) } }
+                @if !submodules.is_empty() { (submodule_links(id, submodules)) }
             }
             @match cached {
                 Ok(cached) => (summary(state, &cached.catalog)),
                 Err(_) => div.badges { span.badge.bad { "unreadable" } },
             }
+        }
+    }
+}
+
+fn submodule_links(id: &CatalogId, submodules: &[String]) -> Markup {
+    let (shown, more) = submodules.split_at(submodules.len().min(MAX_SUBMODULES));
+
+    html! {
+        p.submodules {
+            @for path in shown {
+                a href={ "-/" (id) (query_link(&[("submodule", path)])) } { bdi { (path) } }
+            }
+            @if !more.is_empty() { span { "and " (more.len()) " more" } }
         }
     }
 }
@@ -159,6 +185,7 @@ fn summary(state: &ServerState, catalog: &Catalog) -> Markup {
             @if !state.notices.for_catalog(catalog).is_empty() {
                 span.badge.warn { "needs attention" }
             }
+            @if latest.deprecation().is_some() { span.badge.warn { "deprecated" } }
             (widgets::verdict_badge(latest))
         }
         div.latest {

@@ -6,6 +6,8 @@ use axum::response::{Html, IntoResponse, Response};
 use maud::{DOCTYPE, Markup, html};
 
 use crate::page::query::parameter;
+use crate::routing::routes::SignInRoute;
+use crate::sign_in::session::has_session;
 
 const POLICY: &str = "default-src 'none'; style-src 'self'; script-src 'self'; img-src 'self'; \
     form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
@@ -20,7 +22,21 @@ pub(super) fn root_link(request: &Parts) -> String {
 
 /// A complete page around `content`.
 pub(super) fn page(request: &Parts, title: &str, content: &Markup) -> Response {
-    let root = root_link(request);
+    page_below(&root_link(request), request, title, content)
+}
+
+/// Like [`page`], with `root` as the URL of the home page.
+pub(super) fn page_below(root: &str, request: &Parts, title: &str, content: &Markup) -> Response {
+    let controls = controls(root, &parameter(request, "q"), has_session(request));
+    frame(root, title, &controls, content)
+}
+
+/// A page for a visitor who is not signed in, and so can neither search nor browse.
+pub(super) fn public_page(request: &Parts, title: &str, content: &Markup) -> Response {
+    frame(&root_link(request), title, &html! {}, content)
+}
+
+fn frame(root: &str, title: &str, controls: &Markup, content: &Markup) -> Response {
     let document = html! {
         (DOCTYPE)
         html lang="en" {
@@ -33,7 +49,15 @@ pub(super) fn page(request: &Parts, title: &str, content: &Markup) -> Response {
                 script defer src={ (root) "-/copy.js" } {}
             }
             body {
-                (header(&root, &parameter(request, "q")))
+                header.top {
+                    div.wrap {
+                        a.brand href=(root) {
+                            img src={ (root) "-/icon.svg" } alt="" width="28" height="28";
+                            "provender"
+                        }
+                        (controls)
+                    }
+                }
                 main { (content) }
                 footer.wrap { "Served by provender " (env!("CARGO_PKG_VERSION")) }
             }
@@ -48,24 +72,20 @@ pub(super) fn page(request: &Parts, title: &str, content: &Markup) -> Response {
     (headers, Html(document.into_string())).into_response()
 }
 
-fn header(root: &str, query: &str) -> Markup {
+/// The search and the links in the header.
+fn controls(root: &str, query: &str, can_sign_out: bool) -> Markup {
     html! {
-        header.top {
-            div.wrap {
-                a.brand href=(root) {
-                    img src={ (root) "-/icon.svg" } alt="" width="28" height="28";
-                    "provender"
-                }
-                form role="search" action=(root) {
-                    input type="search" name="q" value=(query) aria-label="Search"
-                        placeholder="Search providers and modules"
-                        autocapitalize="none" spellcheck="false";
-                    button { "Search" }
-                }
-                nav {
-                    a href=(root) { "Browse" }
-                    a href={ (root) "-/setup" } { "Set up" }
-                }
+        form role="search" action=(root) {
+            input type="search" name="q" value=(query) aria-label="Search"
+                placeholder="Search providers and modules"
+                autocapitalize="none" spellcheck="false";
+            button { "Search" }
+        }
+        nav {
+            a.wide href=(root) { "Browse" }
+            a href={ (root) "-/setup" } { "Set up" }
+            @if can_sign_out {
+                form method="post" action={ (root) (SignInRoute::End.path()) } { button { "Sign out" } }
             }
         }
     }

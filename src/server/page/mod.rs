@@ -3,19 +3,22 @@
 //! Catalogs have untrusted text. `maud` escapes that text, and the content security policy allows
 //! only the server's own style and script. Links are relative, since a proxy may add a prefix.
 //!
-//! - `directory` searches the names of catalogs, and `home` shows the result.
+//! - `directory` lists the names of catalogs, `search` ranks them, and `home` shows the result.
 //! - `package` shows one catalog, with the block from `usage`. `setup` shows the client settings.
 //! - `module` adds the README, inputs and outputs from the package of a registry module.
 //! - `status` shows the size, the upstreams and what needs attention.
-//! - `signed_out` says why a visitor could not sign in.
+//! - `signed_out` asks for a token, or says why a visitor is not signed in. `errors` shows other
+//!   failures.
 //! - `layout` is the frame of every page, and `widgets` the parts that pages share.
 
 mod directory;
+mod errors;
 mod home;
 mod layout;
 mod module;
 mod package;
 mod query;
+mod search;
 mod setup;
 mod signed_out;
 mod status;
@@ -29,8 +32,9 @@ use axum::http::request::Parts;
 use axum::response::{IntoResponse, Response};
 
 pub(super) use directory::CatalogDirectory;
-pub(super) use module::DocumentationCache;
-pub(super) use signed_out::signed_out;
+pub(super) use errors::error;
+pub(super) use module::{DocumentationCache, SubmoduleIndex};
+pub(super) use signed_out::{signed_out, token_form};
 
 use crate::error::RequestError;
 use crate::routing::request::{accepts_html, base_url};
@@ -47,7 +51,7 @@ pub(super) async fn get(
         PageRoute::Home => root(state, request).await,
         PageRoute::Setup => setup::get(state, request).await,
         PageRoute::Package(Some(id)) => package::get(state, id, request).await,
-        PageRoute::Package(None) => Ok(package::not_found(request)),
+        PageRoute::Package(None) => Ok(errors::not_found(request, &maud::html! {})),
         PageRoute::Style => Ok(asset("text/css; charset=utf-8", include_str!("style.css"))),
         PageRoute::Script => Ok(asset("text/javascript; charset=utf-8", include_str!("copy.js"))),
         PageRoute::Icon => Ok(asset("image/svg+xml", include_str!("icon.svg"))),

@@ -3,9 +3,8 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use axum::http::StatusCode;
 use axum::http::request::Parts;
-use axum::response::{IntoResponse, Response};
+use axum::response::Response;
 use jiff::Timestamp;
 use maud::{Markup, html};
 
@@ -18,8 +17,9 @@ use provender_settings::{Rule, RuleAction, format_utc_minute};
 use crate::error::RequestError;
 use crate::page::directory::CatalogKind;
 use crate::page::query::{parameter, query_link};
+use crate::page::usage::{AddressHost, address_host};
 use crate::page::widgets::{self, Pagination, Title};
-use crate::page::{layout, module, status, usage};
+use crate::page::{errors, layout, module, status, usage};
 use crate::policy::ReloadablePolicy;
 use crate::protocol::discovery::find_catalog;
 use crate::state::ServerState;
@@ -48,16 +48,18 @@ pub(super) async fn get(
 
     let entries = widgets::newest_first(&catalog);
     let Some(page) = PackagePage::new(request, &state.policy, &catalog, &entries) else {
-        return Ok(not_found(request));
+        return Ok(unknown_version(request, &catalog));
     };
 
     let documentation = Box::pin(module::render(state, &catalog, page.entry, &page.submodule));
     let Some(documentation) = documentation.await else {
-        return Ok(not_found(request));
+        return Ok(page.unknown_submodule());
     };
 
+    Box::pin(state.check_files(&catalog.id, &page.entry.id())).await;
+    let usage = page.usage(Box::pin(address_host(state, &catalog, page.entry)).await);
     let notices = status::for_package(state, &catalog);
-    Ok(layout::page(request, &catalog.name(), &page.render(&notices, &documentation)))
+    Ok(layout::page(request, &catalog.name(), &page.render(&notices, &usage, &documentation)))
 }
 
 /// A copy of `catalog` that also has the upstream versions that are known to be denied or held
@@ -74,15 +76,17 @@ fn with_blocked_versions(catalog: &Catalog, policy: &ReloadablePolicy) -> Catalo
     all
 }
 
-pub(super) fn not_found(request: &Parts) -> Response {
-    let content = html! {
-        div.wrap.empty {
-            h1 { "Not in this mirror" }
-            p { a href=(layout::root_link(request)) { "Browse all providers and modules" } }
+/// The 404 for a version that `catalog` lacks, with a link to those that it has.
+fn unknown_version(request: &Parts, catalog: &Catalog) -> Response {
+    let details = html! {
+        @if !catalog.is_empty() {
+            p {
+                a href="?#list" { bdi { (catalog.name()) } }
+                " has no version " code { bdi { (parameter(request, "version")) } } " here."
+            }
         }
     };
-
-    (StatusCode::NOT_FOUND, layout::page(request, "Not found", &content)).into_response()
+    errors::not_found(request, &details)
 }
 
 impl<'a> PackagePage<'a> {
@@ -125,7 +129,19 @@ impl<'a> PackagePage<'a> {
         })
     }
 
-    fn render(&self, notices: &Markup, documentation: &Markup) -> Markup {
+    /// The 404 for a submodule that the selected version lacks, with a link to that version.
+    fn unknown_submodule(&self) -> Response {
+        let version = self.version.as_deref().unwrap_or_default();
+        let details = html! {
+            p {
+                a href=(query_link(&[("version", version)])) { bdi { (self.catalog.name()) } " " (version) }
+                " has no submodule " code { bdi { (self.submodule) } } " to show."
+            }
+        };
+        errors::not_found(self.request, &details)
+    }
+
+    fn render(&self, notices: &Markup, usage: &Markup, documentation: &Markup) -> Markup {
         let name = self.catalog.name();
         let title = Title::new(&self.catalog.id, &name);
 
@@ -134,7 +150,7 @@ impl<'a> PackagePage<'a> {
             div.wrap.columns {
                 div {
                     (notices)
-                    (self.usage())
+                    (usage)
                     (documentation)
                     (self.platforms())
                     @if self.entry.id() == EntryId::Source { (self.tag_table()) }
@@ -172,7 +188,7 @@ impl<'a> PackagePage<'a> {
         }
     }
 
-    fn usage(&self) -> Markup {
+    fn usage(&self, host: AddressHost) -> Markup {
         let status = self.entry.status();
         let version = self.version.as_deref();
 
@@ -183,7 +199,7 @@ impl<'a> PackagePage<'a> {
                 }
                 section {
                     h2 { "Use it" }
-                    (widgets::code_block("main.tf", &self.usage_block()))
+                    (widgets::code_block("main.tf", &self.usage_block(host)))
                 }
             } @else {
                 section.notice.(widgets::status_label(status).1) {
@@ -194,13 +210,13 @@ impl<'a> PackagePage<'a> {
         }
     }
 
-    fn usage_block(&self) -> String {
+    fn usage_block(&self, host: AddressHost) -> String {
         let version = self.version.as_deref();
 
         if self.submodule.is_empty() {
-            usage::block(self.catalog, self.entry, version)
+            usage::block(self.catalog, self.entry, version, host)
         } else {
-            usage::submodule_block(self.catalog, version.unwrap_or_default(), &self.submodule)
+            usage::submodule_block(self.catalog, version.unwrap_or_default(), &self.submodule, host)
         }
     }
 
@@ -272,7 +288,9 @@ impl<'a> PackagePage<'a> {
             td.number.wide { (size.as_deref().unwrap_or("–")) }
         };
 
-        self.row(&id.version().unwrap_or_default(), page, &cells)
+        // A version that clients cannot install shows no documentation, and so no submodule.
+        let submodule = if entry.status().is_listed() { self.submodule.as_str() } else { "" };
+        self.row(&id.version().unwrap_or_default(), submodule, page, &cells)
     }
 
     /// The release date of `entry`. For a release that `publish --from` copied from another
@@ -288,16 +306,16 @@ impl<'a> PackagePage<'a> {
         let page = Pagination::new(&self.tags, &parameter(self.request, "page"));
         let head = html! { th { "Tag" } th.digest { "Object" } };
         let rows = page.rows.iter().map(|(tag, object)| {
-            self.row(tag, page.number, &html! { td.digest { code { (object) } } })
+            self.row(tag, "", page.number, &html! { td.digest { code { (object) } } })
         });
 
         self.list("Tags", self.tags.len(), &table(&head, rows), &page)
     }
 
     /// A row that begins with the link to a version or a tag.
-    fn row(&self, version: &str, page: usize, cells: &Markup) -> Markup {
+    fn row(&self, version: &str, submodule: &str, page: usize, cells: &Markup) -> Markup {
         let page = if page > 1 { page.to_string() } else { String::new() };
-        let link = query_link(&[("version", version), ("page", &page)]);
+        let link = query_link(&[("version", version), ("submodule", submodule), ("page", &page)]);
         let is_selected = self.version.as_deref() == Some(version);
 
         html! {
@@ -309,12 +327,14 @@ impl<'a> PackagePage<'a> {
     }
 
     fn list<T>(&self, title: &str, len: usize, table: &Markup, page: &Pagination<'_, T>) -> Markup {
+        let version = parameter(self.request, "version");
+
         html! {
             @if len > 0 {
                 section #list {
                     h2 { (title) " " span.count { (len) } }
                     (table)
-                    (page.links(&[("version", &parameter(self.request, "version"))]))
+                    (page.links(&[("version", &version), ("submodule", &self.submodule)]))
                 }
             }
         }
@@ -334,7 +354,7 @@ impl<'a> PackagePage<'a> {
                         dt { "Size in this mirror" } dd { (size) }
                     }
                     @for (term, value) in facts(self.catalog, self.entry) {
-                        @if let Some(value) = value { dt { (term) } dd { code { (value) } } }
+                        @if let Some(value) = value { dt { (term) } dd { code { bdi { (value) } } } }
                     }
                 }
             }
@@ -401,6 +421,10 @@ fn facts(catalog: &Catalog, entry: &Entry) -> Vec<(&'static str, Option<String>)
             };
 
             vec![
+                (
+                    "Signer, as the key says",
+                    list(|key| key.user_id().unwrap_or_else(|| "no name".to_owned())),
+                ),
                 ("Signed by key", list(|key| key.key_id.clone())),
                 ("Fingerprint", list(|key| in_groups(&key.fingerprint))),
                 ("Protocols", Some(release.protocols.join(", ")).filter(|list| !list.is_empty())),

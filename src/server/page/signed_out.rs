@@ -1,14 +1,16 @@
-//! The page for a visitor who could not sign in. It shows nothing of the mirror.
+//! The pages for a visitor who is not signed in. They show nothing of the mirror.
 
 use axum::http::StatusCode;
+use axum::http::header::WWW_AUTHENTICATE;
 use axum::http::request::Parts;
 use axum::response::{IntoResponse, Response};
 use maud::html;
 
 use crate::page::layout;
-use crate::page::widgets::prose;
+use crate::page::widgets::sentence;
+use crate::routing::routes::SignInRoute;
 
-/// Renders the page. `reason` is in lower case without a final period, and `link` starts a new
+/// Says why the visitor has no session. `reason` is in lower case without a final period, and `link` starts a new
 /// login.
 pub(crate) fn signed_out(
     request: &Parts,
@@ -16,18 +18,36 @@ pub(crate) fn signed_out(
     reason: &str,
     link: &str,
 ) -> Response {
-    let mut sentence = format!("{reason}.");
-    if let Some(first) = sentence.get_mut(..1) {
-        first.make_ascii_uppercase();
-    }
-
     let content = html! {
         div.wrap.narrow.empty {
             h1 { "You are not signed in" }
-            p { (prose(&sentence)) }
+            p { (sentence(reason)) }
             p { a href=(link) { "Sign in again" } }
         }
     };
 
-    (status, layout::page(request, "Not signed in", &content)).into_response()
+    (status, layout::public_page(request, "Not signed in", &content)).into_response()
+}
+
+/// Asks for a token. `next` is the path of the page to show afterwards, and `problem` says what was
+/// wrong with the last attempt.
+pub(crate) fn token_form(request: &Parts, next: &str, problem: Option<&str>) -> Response {
+    let action = layout::root_link(request) + &SignInRoute::Session.path();
+    let content = html! {
+        form.wrap.empty.sign-in method="post" action=(action) {
+            h1 { "Sign in" }
+            p { "This server needs a token, which you get from its operator." }
+            input type="hidden" name="next" value=(next);
+            label for="token" { "Token" }
+            input #token type="password" name="token" autocomplete="current-password" required autofocus;
+            @if let Some(problem) = problem { p.notice.bad role="alert" { (problem) } }
+            button { "Sign in" }
+            p { "For " code { "git" } " and " code { "curl" } ", the token is the password, with any user name." }
+        }
+    };
+
+    // A 401 needs a challenge. With `Basic`, a browser would hide the page behind its own dialog.
+    let challenge = [(WWW_AUTHENTICATE, "Bearer realm=\"provender\"")];
+    let page = layout::public_page(request, "Sign in", &content);
+    (StatusCode::UNAUTHORIZED, challenge, page).into_response()
 }

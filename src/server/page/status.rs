@@ -25,6 +25,7 @@ const MAX_OPEN_PROBLEMS: usize = 3;
 /// Renders the status section of the home page. `stored` lists the catalogs that can be linked to.
 pub(super) async fn overview(state: &Arc<ServerState>, stored: &[NamedCatalog]) -> Markup {
     let usage = state.recent_usage().await;
+    Box::pin(state.recheck_damage()).await;
 
     let mut problems = server_problems(state, usage.as_ref());
     for notice in state.notices.all() {

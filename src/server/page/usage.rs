@@ -3,8 +3,62 @@
 use provender_foundation::address::{Tool, escape_component};
 use provender_mirror::{Catalog, CatalogId, Entry, EntryContents};
 
+use crate::state::ServerState;
+
+/// Whether a snippet spells out the registry's host.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum AddressHost {
+    Shown,
+    /// Each tool takes the package from its own registry. With the other tool's host, it would lock
+    /// a provider twice.
+    Omitted,
+}
+
+/// Omits the host only if the server also has the release for the other tool's registry. That tool
+/// would otherwise bypass the mirror, or fail.
+pub(super) async fn address_host(
+    state: &ServerState,
+    catalog: &Catalog,
+    entry: &Entry,
+) -> AddressHost {
+    let Some((tool, counterpart)) = counterpart(&catalog.id) else { return AddressHost::Shown };
+
+    let is_pulled = state.pull_through.as_ref().is_some_and(|pull| {
+        pull.upstreams.hosts().any(|host| host.to_string() == tool.default_host())
+    });
+    let is_stored = state.catalogs.get(&counterpart).await.is_ok_and(|other| {
+        other.catalog.get(&entry.id()).is_some_and(|entry| entry.status().is_listed())
+    });
+
+    if is_pulled || is_stored { AddressHost::Omitted } else { AddressHost::Shown }
+}
+
+/// For a package of one tool's default registry: the other tool, and the same name in its registry.
+fn counterpart(id: &CatalogId) -> Option<(Tool, CatalogId)> {
+    let id = id.to_string();
+    let (kind, address) = id.split_once('/')?;
+    let (host, name) = address.split_once('/')?;
+
+    let other = Tool::ALL.into_iter().find(|tool| tool.default_host() == host)?.other();
+    Some((other, format!("{kind}/{}/{name}", other.default_host()).parse().ok()?))
+}
+
+impl AddressHost {
+    fn apply(self, address: &str) -> &str {
+        match self {
+            Self::Shown => address,
+            Self::Omitted => address.split_once('/').map_or(address, |(_, name)| name),
+        }
+    }
+}
+
 /// HCL for `entry`. `tag` selects a tag of a repository.
-pub(super) fn block(catalog: &Catalog, entry: &Entry, tag: Option<&str>) -> String {
+pub(super) fn block(
+    catalog: &Catalog,
+    entry: &Entry,
+    tag: Option<&str>,
+    host: AddressHost,
+) -> String {
     let name = catalog.name();
     let version = entry.id().version().unwrap_or_default();
 
@@ -19,9 +73,9 @@ pub(super) fn block(catalog: &Catalog, entry: &Entry, tag: Option<&str>) -> Stri
   }}
 }}"#,
             label(addr.ty()),
-            without_default_host(&name)
+            host.apply(&name)
         ),
-        (CatalogId::Module(addr), _) => registry_block(addr.name(), &name, &version),
+        (CatalogId::Module(addr), _) => registry_block(addr.name(), host.apply(&name), &version),
         (_, EntryContents::Repository(repository)) => {
             let url = repository.urls.first().cloned().unwrap_or_else(|| format!("https://{name}"));
             let query = tag.map(|tag| format!("?ref={}", escape_component(tag.as_bytes())));
@@ -34,13 +88,18 @@ pub(super) fn block(catalog: &Catalog, entry: &Entry, tag: Option<&str>) -> Stri
 }
 
 /// HCL for the directory `path` in a version of a registry module.
-pub(super) fn submodule_block(catalog: &Catalog, version: &str, path: &str) -> String {
+pub(super) fn submodule_block(
+    catalog: &Catalog,
+    version: &str,
+    path: &str,
+    host: AddressHost,
+) -> String {
     let name = path.rsplit('/').next().unwrap_or_default();
-    registry_block(name, &format!("{}//{path}", catalog.name()), version)
+    registry_block(name, &format!("{}//{path}", host.apply(&catalog.name())), version)
 }
 
 fn registry_block(name: &str, source: &str, version: &str) -> String {
-    let source = quote(without_default_host(source));
+    let source = quote(source);
     format!("module \"{}\" {{\n  source  = {source}\n  version = \"{version}\"\n}}", label(name))
 }
 
@@ -48,15 +107,6 @@ fn source_block(name: &str, source: &str) -> String {
     let file = name.split('?').next().and_then(|path| path.rsplit('/').next()).unwrap_or_default();
     let stem = file.split('.').next().unwrap_or_default();
     format!("module \"{}\" {{\n  source = {}\n}}", label(stem), quote(source))
-}
-
-/// Removes a public registry's host from `address`, so that each tool uses its own registry. With
-/// the other tool's host, a tool would lock the provider twice.
-fn without_default_host(address: &str) -> &str {
-    match address.split_once('/') {
-        Some((host, rest)) if Tool::ALL.map(Tool::default_host).contains(&host) => rest,
-        Some(_) | None => address,
-    }
 }
 
 /// A block label: `name` if it is a plain identifier, and `this` otherwise.
@@ -75,17 +125,6 @@ fn quote(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn only_default_hosts_are_left_out() {
-        for (address, expected) in [
-            ("registry.terraform.io/acme/net", "acme/net"),
-            ("registry.opentofu.org/acme/vpc/aws//modules/a", "acme/vpc/aws//modules/a"),
-            ("registry.terraform.io:8443/acme/net", "registry.terraform.io:8443/acme/net"),
-        ] {
-            assert_eq!(without_default_host(address), expected);
-        }
-    }
 
     #[test]
     fn source_stays_one_string() {

@@ -129,6 +129,15 @@ pub(super) fn prose(text: &str) -> Markup {
     }
 }
 
+/// A message in lower case and without a final period, as a sentence.
+pub(super) fn sentence(message: &str) -> Markup {
+    let mut sentence = format!("{message}.");
+    if let Some(first) = sentence.get_mut(..1) {
+        first.make_ascii_uppercase();
+    }
+    prose(&sentence)
+}
+
 /// A code block with a copy button, which stays hidden until `copy.js` runs.
 pub(super) fn code_block(label: &str, text: &str) -> Markup {
     html! {

@@ -64,7 +64,12 @@ pub(crate) async fn send_package(
         Body::empty()
     } else {
         let in_use = state.capacity.protect(&file.catalog, &file.entry);
-        let bytes = in_use.attach(open(state, file, range).await?);
+        let opened = open(state, file, range).await;
+        if opened.is_err() {
+            Box::pin(state.check_files(&file.catalog, &file.entry)).await;
+        }
+
+        let bytes = in_use.attach(opened?);
         Body::from_stream(bytes.inspect_err(|error| tracing::warn!("{}", with_causes(error))))
     };
 

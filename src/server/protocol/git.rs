@@ -111,7 +111,13 @@ async fn upload_pack(
     let kind = if request.is_some() { "result" } else { "advertisement" };
     // The task continues if the client disconnects, so that a retry finds the repository already
     // cloned.
-    let body = tokio::spawn(async move { start_git(&state, &catalog, protocol, request).await });
+    let body = tokio::spawn(async move {
+        let body = start_git(&state, &catalog, protocol, request).await;
+        if body.is_err() {
+            Box::pin(state.check_files(&catalog.id, &EntryId::Source)).await;
+        }
+        body
+    });
     let body = body.await.expect("the task neither panics nor is cancelled")?;
 
     let content_type = format!("application/x-{SERVICE}-{kind}");

@@ -5,19 +5,19 @@ use std::sync::Arc;
 use axum::body::Body;
 use axum::extract::Request;
 use axum::http::request::Parts;
-use axum::http::{StatusCode, Uri};
+use axum::http::{Method, StatusCode, Uri};
 use axum::response::{IntoResponse, Redirect, Response};
 use futures_util::FutureExt as _;
 
 use provender_foundation::task::contain_panic;
 
-use crate::access::{Identity, host_check};
+use crate::access::{AccessControl, Identity, host_check};
 use crate::error::RequestError;
 use crate::monitoring::middleware::around_request;
 use crate::protocol::urls::Urls;
 use crate::protocol::{archives, discovery, files, git, listing, modules, providers};
 use crate::pull_through::pull;
-use crate::routing::request::base_url;
+use crate::routing::request::{accepts_html, base_url};
 use crate::routing::routes::Route;
 use crate::settings::{self, BaseUrl};
 use crate::sign_in::{self, browser};
@@ -49,16 +49,37 @@ async fn respond(state: &Arc<ServerState>, request: Request) -> Result<Response,
         return Box::pin(host_check::get_foreign(state, route, &original, &request)).await;
     }
 
-    let identity = match access.admit(route.as_ref().ok(), &request) {
-        Err(error) if access.sign_in.is_some() => {
-            return browser::ask_to_sign_in(route.as_ref().ok(), &request).ok_or(error);
+    let result = respond_as_own_host(state, &access, &route, &original, &request, body).await;
+    let is_for_page = matches!(route, Ok(Route::Page(_)) | Err(_)) && request.method == Method::GET;
+    match result {
+        Err(error) if is_for_page && accepts_html(&request) => Ok(page::error(&request, &error)),
+        result => result,
+    }
+}
+
+async fn respond_as_own_host(
+    state: &Arc<ServerState>,
+    access: &AccessControl,
+    route: &Result<Route, RequestError>,
+    original: &Uri,
+    request: &Parts,
+    body: Body,
+) -> Result<Response, RequestError> {
+    let identity = match (access.admit(route.as_ref().ok(), request), route) {
+        (Ok(identity), _) => identity,
+        (Err(error), Ok(route)) => {
+            return browser::ask_to_sign_in(access, route, request).ok_or(error);
         }
-        admitted => admitted?,
+        // No session opens a path without a route, so a browser could only be asked again and again.
+        (Err(_), Err(unknown)) if accepts_html(request) => {
+            return redirect_to_home(state, original).ok_or_else(|| unknown.clone());
+        }
+        (Err(error), Err(_)) => return Err(error),
     };
 
-    let response = match &route {
-        Ok(route) => dispatch(state, route, identity.as_ref(), &request, body).await,
-        Err(error) => redirect_to_home(state, &original).ok_or_else(|| error.clone()),
+    let response = match route {
+        Ok(route) => dispatch(state, route, identity.as_ref(), request, body).await,
+        Err(error) => redirect_to_home(state, original).ok_or_else(|| error.clone()),
     };
     let error = match response {
         Err(error) if error.is_unknown_path() => error,
@@ -67,15 +88,15 @@ async fn respond(state: &Arc<ServerState>, request: Request) -> Result<Response,
 
     // The original URL of a module archive can have any path, even the path of a route that needs
     // no token. So check access again, without a route.
-    let archive = match access.admit(None, &request) {
-        Ok(_) => Box::pin(archives::get(state, &original, &request)).await,
+    let archive = match access.admit(None, request) {
+        Ok(_) => Box::pin(archives::get(state, original, request)).await,
         Err(_) => Err(RequestError::not_found()),
     };
 
     match archive {
         Err(other) if other.is_unknown_path() => {
-            if let Ok(route) = &route {
-                log_miss(route, &request, &error);
+            if let Ok(route) = route {
+                log_miss(route, request, &error);
             }
             Err(error)
         }

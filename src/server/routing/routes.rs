@@ -148,6 +148,10 @@ pub(crate) enum SignInRoute {
     Callback,
     /// Exchanges a tool's authorization code for a token.
     Token,
+    /// Signs a browser in with a token of the token file.
+    Session,
+    /// Signs a browser out.
+    End,
 }
 
 /// A request of a registry protocol that does not say which registry it means.
@@ -397,7 +401,7 @@ impl SignInRoute {
         let name = path.strip_prefix("/-/login/")?;
         let routes: &[Self] = match *method {
             Method::GET => &[Self::Authorize, Self::Start, Self::Callback],
-            Method::POST => &[Self::Token],
+            Method::POST => &[Self::Token, Self::Session, Self::End],
             _ => &[],
         };
 
@@ -405,7 +409,12 @@ impl SignInRoute {
     }
 
     pub(crate) fn url(self, base: &BaseUrl) -> String {
-        format!("{base}-/login/{}", self.name())
+        format!("{base}{}", self.path())
+    }
+
+    /// The path below the server's home page.
+    pub(crate) fn path(self) -> String {
+        format!("-/login/{}", self.name())
     }
 
     fn name(self) -> &'static str {
@@ -414,6 +423,8 @@ impl SignInRoute {
             Self::Start => "start",
             Self::Callback => "callback",
             Self::Token => "token",
+            Self::Session => "session",
+            Self::End => "end",
         }
     }
 }

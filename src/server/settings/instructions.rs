@@ -86,9 +86,11 @@ impl<'u> ClientSetup<'u> {
         let mut commands = vec![self.download(GIT_CONFIG_PATH, GIT_CONFIG_FILE)];
         commands.extend(DOWNLOAD_DIRS.map(|dir| {
             let key = format!("includeIf.gitdir:{dir}.path");
-            shell::literal("git config --global --add")
+            // The last word selects our own earlier entry, so the user's other includes stay.
+            shell::literal("git config --global --replace-all")
                 .value(key)
                 .literal(GIT_CONFIG_FILE)
+                .literal("provender.gitconfig")
                 .into_line()
         }));
 

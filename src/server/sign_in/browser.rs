@@ -4,29 +4,26 @@
 use std::time::Duration;
 
 use axum::http::StatusCode;
-use axum::http::header::{AUTHORIZATION, CACHE_CONTROL, COOKIE, SET_COOKIE};
+use axum::http::header::{AUTHORIZATION, CACHE_CONTROL, SET_COOKIE};
 use axum::http::request::Parts;
 use axum::response::{AppendHeaders, IntoResponse, Redirect, Response};
-use url::{Url, form_urlencoded};
+use url::form_urlencoded;
 
 use provender_foundation::diagnostic::Diagnostic;
 use provender_protocols::login::PkceVerifier;
 use provender_protocols::login::oauth::random_bytes;
 
+use crate::access::AccessControl;
 use crate::error::RequestError;
 use crate::page;
 use crate::routing::request::{accepts_html, base_url, header_text, query_parameter};
 use crate::routing::routes::{Route, SignInRoute};
 use crate::settings::BaseUrl;
 use crate::sign_in::issuer::Grant;
+use crate::sign_in::session::{SESSION_COOKIE, cookies, page_url, set_cookie};
 use crate::sign_in::{
     LOGIN_TIMEOUT, LoginClient, PendingLogin, SignIn, SignInError, TokenPurpose, User,
 };
-
-const SESSION_COOKIE: &str = "provender-session";
-/// The longest URL to return to after a login. The URL is part of the OAuth `state`, whose length
-/// issuers limit.
-const MAX_PAGE_URL_LEN: usize = 800;
 
 impl SignIn {
     /// The user of the request's session cookie, if a cookie grants access to `route`.
@@ -40,14 +37,25 @@ impl SignIn {
     }
 }
 
-/// Sends a browser that has no session to the login. `None` for other clients.
-pub(crate) fn ask_to_sign_in(route: Option<&Route>, request: &Parts) -> Option<Response> {
-    let has_token = request.headers.contains_key(AUTHORIZATION);
-    if !route?.is_for_browsers() || !accepts_html(request) || has_token {
+/// Sends a browser that has no session to the issuer, or asks it for a token. `None` for other
+/// clients.
+pub(crate) fn ask_to_sign_in(
+    access: &AccessControl,
+    route: &Route,
+    request: &Parts,
+) -> Option<Response> {
+    if !accepts_html(request) {
         return None;
     }
 
     let next = request.uri.path_and_query()?.as_str();
+    if access.sign_in.is_none() {
+        return matches!(route, Route::Page(_)).then(|| page::token_form(request, next, None));
+    }
+    if !route.is_for_browsers() || request.headers.contains_key(AUTHORIZATION) {
+        return None;
+    }
+
     let next: String = form_urlencoded::byte_serialize(next.as_bytes()).collect();
     let start = format!("{}?next={next}", SignInRoute::Start.url(&base_url(request).ok()?));
 
@@ -126,41 +134,8 @@ async fn redeem<'a>(
     sign_in.authenticate(&grant, request).await
 }
 
-/// The URL of `path` on this server. Falls back to the home page if `path` leads elsewhere.
-fn page_url(base: &BaseUrl, path: &str) -> String {
-    let home = base.to_string();
-    let url = Url::parse(&format!("{home}{}", path.trim_start_matches('/')));
-
-    match url.map(String::from) {
-        Ok(url) if url.starts_with(&home) && url.len() <= MAX_PAGE_URL_LEN => url,
-        _ => home,
-    }
-}
-
 /// The name of the cookie with a login's PKCE verifier. Each login has its own cookie, so that
 /// several tabs can sign in at once.
 fn verifier_cookie(login: &PendingLogin) -> String {
     format!("provender-login-{:.8}", login.challenge)
-}
-
-/// The value of a `Set-Cookie` header. It has `SameSite=Lax`, since with `Strict` the browser would
-/// omit the cookie when it returns from the issuer.
-fn set_cookie(base: &BaseUrl, name: &str, value: &str, lifetime: Duration) -> String {
-    let path = base.as_url().path();
-    let max_age = lifetime.as_secs();
-    let secure = if base.is_https() { "; Secure" } else { "" };
-
-    format!("{name}={value}; Path={path}; Max-Age={max_age}; HttpOnly; SameSite=Lax{secure}")
-}
-
-/// The values of the cookies called `name` (RFC 6265, 4.2.1). Other sites of the domain may have
-/// set cookies that are not text.
-fn cookies<'r>(request: &'r Parts, name: &str) -> impl Iterator<Item = &'r str> {
-    let headers = request.headers.get_all(COOKIE).into_iter();
-    let pairs = headers.flat_map(|header| header.as_bytes().split(|byte| *byte == b';'));
-
-    pairs.filter_map(move |pair| {
-        let (key, value) = str::from_utf8(pair).ok()?.trim().split_once('=')?;
-        (key == name).then_some(value)
-    })
 }

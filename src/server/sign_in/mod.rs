@@ -10,7 +10,8 @@
 //!    to `token`, and a browser has one in a cookie.
 //!
 //! `tool` and `browser` have the handlers. `issuer` talks to the issuer, and `claims` decides who
-//! may sign in. `user` and `jwt` make the tokens.
+//! may sign in. `user` and `jwt` make the tokens. `session` has a browser's cookie, which a token
+//! of the token file can get, too.
 //!
 //! Specifications:
 //!
@@ -21,6 +22,7 @@ pub(super) mod browser;
 mod claims;
 mod issuer;
 mod jwt;
+pub(super) mod session;
 mod tool;
 mod user;
 
@@ -114,7 +116,8 @@ impl From<Diagnostic> for SignInError {
     }
 }
 
-/// Responds to one step of a login. Fails with 404 if the server has no OIDC issuer.
+/// Responds to one step of a login. Fails with 404 if that needs an OIDC issuer, and the server has
+/// none.
 pub(super) async fn respond(
     state: &ServerState,
     route: SignInRoute,
@@ -122,14 +125,16 @@ pub(super) async fn respond(
     body: Body,
 ) -> Result<Response, RequestError> {
     let access = state.access.current();
-    let sign_in = access.sign_in.as_ref().ok_or_else(RequestError::not_found)?;
+    let sign_in = || access.sign_in.as_ref().ok_or_else(RequestError::not_found);
     let base = base_url(request)?;
 
     let response = match route {
-        SignInRoute::Authorize => tool::authorize(sign_in, &base, request).await?,
-        SignInRoute::Start => browser::start(sign_in, &base, request).await?,
-        SignInRoute::Callback => sign_in.callback(&base, request).await,
-        SignInRoute::Token => tool::token(sign_in, request, body).await?,
+        SignInRoute::Authorize => tool::authorize(sign_in()?, &base, request).await?,
+        SignInRoute::Start => browser::start(sign_in()?, &base, request).await?,
+        SignInRoute::Callback => sign_in()?.callback(&base, request).await,
+        SignInRoute::Token => tool::token(sign_in()?, request, body).await?,
+        SignInRoute::Session => session::begin_with_token(&access, &base, request, body).await?,
+        SignInRoute::End => session::end(&base, request)?,
     };
 
     Ok(([(CACHE_CONTROL, "no-store")], response).into_response())

@@ -32,6 +32,7 @@ const FOREIGN_OPTIONS: &[&str] = &[
     "--log-level",
     "--bin",
     "--add",
+    "--replace-all",
     "--global",
     "--args",
     "--example",

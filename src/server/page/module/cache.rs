@@ -23,7 +23,7 @@ const MAX_CONCURRENT_READS: usize = 2;
 
 /// The largest package whose documentation is shown. A package in a bucket or an OCI registry must
 /// be copied to a temporary file first.
-const MAX_PACKAGE_BYTES: u64 = 256 << 20;
+pub(super) const MAX_PACKAGE_BYTES: u64 = 256 << 20;
 
 type Outcome = Result<Arc<Documentation>, NoDocumentationReason>;
 

@@ -46,15 +46,23 @@ impl ModuleContents {
             return Err(ErrorKind::Verification.error("the module's directory has no files"));
         }
 
-        let all_files = files_below(&archive, subdir, "");
-        let submodules: BTreeSet<_> = all_files.into_keys().filter_map(parent_submodule).collect();
-
         Ok(Self {
             readme: read_readme(&archive, &files)?,
             interface: read_interface(&archive, &files)?,
-            submodules: submodules.into_iter().take(MAX_SUBMODULES).map(str::to_owned).collect(),
+            submodules: list_submodules(&archive, subdir),
         })
     }
+}
+
+/// The submodules of the module in the directory `subdir` of the archive at `path`. Blocks the thread.
+pub(super) fn read_submodules(path: &Path, subdir: &str) -> Result<BTreeSet<String>, Diagnostic> {
+    Ok(list_submodules(&ZipReader::open(path)?, subdir))
+}
+
+fn list_submodules(archive: &ZipReader, subdir: &str) -> BTreeSet<String> {
+    let files = files_below(archive, subdir, "");
+    let submodules: BTreeSet<_> = files.into_keys().filter_map(parent_submodule).collect();
+    submodules.into_iter().take(MAX_SUBMODULES).map(str::to_owned).collect()
 }
 
 fn files_below<'a>(archive: &'a ZipReader, subdir: &str, submodule: &str) -> Files<'a> {

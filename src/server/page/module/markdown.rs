@@ -1,11 +1,11 @@
-//! Converts an untrusted README to HTML that runs nothing and loads nothing.
+//! Converts an untrusted README or description to HTML that runs nothing and loads nothing.
 //!
-//! Of raw HTML, only text and links remain. Links lead only to the web, to fragments and to the
-//! module's own pages; others become their text. An image becomes a link to it.
+//! Of raw HTML, only text, links, their targets and `<pre>` remain. Links lead only to the web, to
+//! fragments and to the module's own pages; others become their text. An image becomes a link to it.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 
-use maud::{Markup, PreEscaped};
+use maud::{Markup, PreEscaped, html};
 use pulldown_cmark::{CodeBlockKind, CowStr, Event, LinkType, Options, Parser, Tag, TagEnd};
 
 use crate::page::module::links::ReadmeLinks;
@@ -19,28 +19,49 @@ const MAX_TABLE_CELLS: usize = 200_000;
 /// Limits the memory for the parsed document.
 const MAX_EVENTS: usize = 300_000;
 
-/// Renders `markdown`. Returns `None` if the document has too many elements.
-pub(super) fn to_html(markdown: &str, links: &ReadmeLinks<'_>) -> Option<Markup> {
+/// Renders a README. It gets none of the `page_ids`, so links to those lead to the page's own
+/// sections. Returns `None` if the document has too many elements.
+pub(super) fn to_html(
+    markdown: &str,
+    links: &ReadmeLinks<'_>,
+    page_ids: BTreeSet<String>,
+) -> Option<Markup> {
     let mut options = Options::ENABLE_STRIKETHROUGH
         | Options::ENABLE_TASKLISTS
         | Options::ENABLE_FOOTNOTES
         | Options::ENABLE_GFM;
     options.set(Options::ENABLE_TABLES, max_table_cells(markdown) <= MAX_TABLE_CELLS);
 
-    let mut sanitizer = Sanitizer::new(links);
-    for event in Parser::new_ext(markdown, options) {
-        sanitizer.push(event);
-        if sanitizer.events.len() > MAX_EVENTS {
-            return None;
-        }
-    }
+    let Sanitizer { mut events, ids, .. } =
+        Sanitizer::new(links, page_ids).run(Parser::new_ext(markdown, options))?;
+    add_heading_ids(&mut events, ids);
 
-    let mut events = sanitizer.events;
-    add_heading_ids(&mut events);
+    Some(render(events))
+}
 
+/// Renders the description of an input or an output. Angle brackets stay text there, since they
+/// mark a placeholder, as in `arn:aws:iam::<account>:root`, more often than HTML.
+pub(super) fn description_to_html(markdown: &str, links: &ReadmeLinks<'_>) -> Option<Markup> {
+    // The indentation of a heredoc would turn its text into a code block.
+    let indentation = |line: &str| line.len() - line.trim_ascii_start().len();
+    let lines = markdown.lines();
+    let common = lines.clone().filter(|line| !line.trim().is_empty()).map(indentation).min()?;
+    let lines: Vec<_> = lines.map(|line| &line[indentation(line).min(common)..]).collect();
+    let markdown = lines.join("\n");
+
+    let events = Parser::new(&markdown).map(|event| match event {
+        Event::Html(text) | Event::InlineHtml(text) => Event::Text(text),
+        Event::Start(Tag::HtmlBlock | Tag::Heading { .. }) => Event::Start(Tag::Paragraph),
+        Event::End(TagEnd::HtmlBlock | TagEnd::Heading(_)) => Event::End(TagEnd::Paragraph),
+        event => event,
+    });
+    Some(render(Sanitizer::new(links, BTreeSet::new()).run(events)?.events))
+}
+
+fn render(events: Vec<Event<'_>>) -> Markup {
     let mut html = String::new();
     pulldown_cmark::html::push_html(&mut html, events.into_iter());
-    Some(PreEscaped(html))
+    PreEscaped(html)
 }
 
 /// An upper bound for the number of table cells. Counts every line as a row that is as wide as the
@@ -68,6 +89,18 @@ struct Sanitizer<'a> {
     open_link: Option<OpenLink>,
     /// The lines of the current block of HTML.
     html: String,
+    /// The ids that the page and the link targets have taken.
+    ids: BTreeSet<String>,
+    cell: Cell,
+}
+
+/// Where the output is, as far as a `<pre>` is concerned.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Cell {
+    Outside,
+    Inside,
+    /// In a `<pre>` in a table cell, where `terraform-docs` puts types and defaults.
+    InPre,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -77,8 +110,27 @@ enum OpenLink {
 }
 
 impl<'a> Sanitizer<'a> {
-    fn new(links: &'a ReadmeLinks<'a>) -> Self {
-        Self { links, events: Vec::new(), depth: 0, open_link: None, html: String::new() }
+    fn new(links: &'a ReadmeLinks<'a>, ids: BTreeSet<String>) -> Self {
+        Self {
+            links,
+            events: Vec::new(),
+            depth: 0,
+            open_link: None,
+            html: String::new(),
+            ids,
+            cell: Cell::Outside,
+        }
+    }
+
+    /// Filters all `events`. Returns `None` if there are too many.
+    fn run(mut self, events: impl Iterator<Item = Event<'a>>) -> Option<Self> {
+        for event in events {
+            self.push(event);
+            if self.events.len() > MAX_EVENTS {
+                return None;
+            }
+        }
+        Some(self)
     }
 
     fn push(&mut self, event: Event<'a>) {
@@ -108,11 +160,18 @@ impl<'a> Sanitizer<'a> {
             // Alignments become `style` attributes, which the content security policy forbids.
             Event::Start(Tag::Table(_)) => self.events.push(Event::Start(Tag::Table(Vec::new()))),
 
-            // An `<a>` that is never closed would otherwise take in the rest of the page.
+            Event::Start(Tag::TableCell) => {
+                self.cell = Cell::Inside;
+                self.events.push(event);
+            }
+
+            // An element that is never closed would otherwise take in the rest of the page.
             Event::End(
                 TagEnd::Paragraph | TagEnd::Heading(_) | TagEnd::Item | TagEnd::TableCell,
             ) => {
                 self.end_link(OpenLink::Html);
+                self.end_pre();
+                self.cell = Cell::Outside;
                 self.events.push(event);
             }
 
@@ -130,21 +189,39 @@ impl<'a> Sanitizer<'a> {
         }
     }
 
-    /// Converts the buffered block of raw HTML into one paragraph for each line that has text.
+    /// Converts the buffered block of raw HTML into a code block for each `<pre>`, and one paragraph
+    /// for each other line that has text.
     fn push_html_block(&mut self) {
-        let mut parts = raw_html::parse(&self.html).into_iter().peekable();
+        let mut parts = raw_html::parse(&self.html).into_iter();
+        let mut line = Vec::new();
 
-        while parts.peek().is_some() {
-            let line: Vec<HtmlPart> =
-                parts.by_ref().take_while(|part| *part != HtmlPart::LineBreak).collect();
-            if line
-                .iter()
-                .any(|part| matches!(part, HtmlPart::Text(text) if !text.trim().is_empty()))
-            {
-                self.events.push(Event::Start(Tag::Paragraph));
-                self.push_html(line);
-                self.push(Event::End(TagEnd::Paragraph));
+        while let Some(part) = parts.next() {
+            if !matches!(part, HtmlPart::LineBreak | HtmlPart::PreStart) {
+                line.push(part);
+                continue;
             }
+
+            self.push_html_line(std::mem::take(&mut line));
+            if part == HtmlPart::PreStart {
+                self.events.push(Event::Start(Tag::CodeBlock(CodeBlockKind::Indented)));
+                self.push_html(
+                    parts.by_ref().take_while(|part| *part != HtmlPart::PreEnd).collect(),
+                );
+                self.end_link(OpenLink::Html);
+                self.events.push(Event::End(TagEnd::CodeBlock));
+            }
+        }
+        self.push_html_line(line);
+    }
+
+    fn push_html_line(&mut self, mut line: Vec<HtmlPart>) {
+        if line.iter().any(|part| matches!(part, HtmlPart::Text(text) if !text.trim().is_empty())) {
+            self.events.push(Event::Start(Tag::Paragraph));
+            self.push_html(line);
+            self.push(Event::End(TagEnd::Paragraph));
+        } else {
+            line.retain(|part| matches!(part, HtmlPart::Anchor(_)));
+            self.push_html(line);
         }
     }
 
@@ -154,9 +231,31 @@ impl<'a> Sanitizer<'a> {
                 HtmlPart::Text(text) => self.events.push(Event::Text(text.into())),
                 HtmlPart::LinkStart(url) => self.start_link(OpenLink::Html, &url, "".into()),
                 HtmlPart::LinkEnd => self.end_link(OpenLink::Html),
+                HtmlPart::Anchor(id) => self.push_anchor(id),
+                HtmlPart::PreStart if self.cell == Cell::Inside => {
+                    self.cell = Cell::InPre;
+                    self.events.push(Event::InlineHtml("<pre>".into()));
+                }
+                HtmlPart::PreEnd if self.cell == Cell::InPre => self.end_pre(),
                 // Generated tables put `<br>` between words, which must not run together.
-                HtmlPart::LineBreak => self.events.push(Event::SoftBreak),
+                HtmlPart::LineBreak | HtmlPart::PreStart | HtmlPart::PreEnd => {
+                    self.events.push(Event::SoftBreak);
+                }
             }
+        }
+    }
+
+    fn push_anchor(&mut self, id: String) {
+        let anchor = html! { span id=(id) {} };
+        if !id.is_empty() && self.ids.insert(id) {
+            self.events.push(Event::InlineHtml(anchor.into_string().into()));
+        }
+    }
+
+    fn end_pre(&mut self) {
+        if self.cell == Cell::InPre {
+            self.cell = Cell::Inside;
+            self.events.push(Event::InlineHtml("</pre>".into()));
         }
     }
 
@@ -183,9 +282,8 @@ impl<'a> Sanitizer<'a> {
 }
 
 /// Gives headings the ids that GitHub would, so that a table of contents works.
-fn add_heading_ids(events: &mut [Event<'_>]) {
-    // Reserve the id `list`, which the page uses for its table of versions.
-    let mut counts = HashMap::from([("list".to_owned(), 1_usize)]);
+fn add_heading_ids(events: &mut [Event<'_>], taken: BTreeSet<String>) {
+    let mut counts: HashMap<_, usize> = taken.into_iter().map(|id| (id, 1)).collect();
 
     let mut remaining = events;
     while let Some((event, following)) = remaining.split_first_mut() {
@@ -222,7 +320,7 @@ mod tests {
     fn html(markdown: &str) -> String {
         let submodules = ["modules/a".to_owned()].into();
         let links = ReadmeLinks { version: "1.0.0", directory: "", submodules: &submodules };
-        to_html(markdown, &links).unwrap().into_string().trim_end().to_owned()
+        to_html(markdown, &links, BTreeSet::new()).unwrap().into_string().trim_end().to_owned()
     }
 
     #[test]
@@ -290,7 +388,7 @@ mod tests {
     fn generated_table_keeps_its_lines() {
         let page = html("| a |\n|:-:|\n| <a name=\"b\"></a><pre>[<br/>  1<br/>]</pre> |");
 
-        assert!(page.contains("<td>\n[\n  1\n]\n</td>"), "{page}");
+        assert!(page.contains("<td><span id=\"b\"></span><pre>[\n  1\n]</pre></td>"), "{page}");
     }
 
     #[test]

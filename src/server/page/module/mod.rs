@@ -4,6 +4,7 @@
 //! - `markdown` converts the README, with its `raw_html` and its `links`. `sections` renders
 //!   everything.
 //! - `cache` runs these steps once for all requests, and keeps the result.
+//! - `submodules` lists the submodules of all modules, for the search.
 
 mod cache;
 mod contents;
@@ -11,12 +12,14 @@ mod links;
 mod markdown;
 mod raw_html;
 mod sections;
+mod submodules;
 
 use std::sync::Arc;
 
 use maud::{Markup, html};
 
 pub(crate) use cache::DocumentationCache;
+pub(crate) use submodules::SubmoduleIndex;
 
 use provender_mirror::modules::stored_package;
 use provender_mirror::{Catalog, CatalogId, Entry};

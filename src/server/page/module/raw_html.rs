@@ -1,4 +1,4 @@
-//! Reduces the raw HTML in a README to text, links and line breaks.
+//! Reduces the raw HTML in a README to text, links, link targets and line breaks.
 
 use html5gum::{DefaultEmitter, Token, Tokenizer};
 
@@ -6,7 +6,7 @@ use html5gum::{DefaultEmitter, Token, Tokenizer};
 const HIDDEN: [&str; 4] = ["script", "style", "template", "title"];
 
 /// The elements that begin and end a line.
-const BLOCKS: [&str; 19] = [
+const BLOCKS: [&str; 18] = [
     "blockquote",
     "br",
     "dd",
@@ -22,7 +22,6 @@ const BLOCKS: [&str; 19] = [
     "hr",
     "li",
     "p",
-    "pre",
     "summary",
     "table",
     "tr",
@@ -36,10 +35,14 @@ pub(super) enum HtmlPart {
     /// The start of a link, with its `href`, which is not checked yet.
     LinkStart(String),
     LinkEnd,
+    /// The `name` or `id` of an `<a>`, to which other links lead.
+    Anchor(String),
+    PreStart,
+    PreEnd,
     LineBreak,
 }
 
-/// Extracts the text, links and line breaks from `html`, which is a block or a single inline tag.
+/// Extracts the parts to keep from `html`, which is a block or a single inline tag.
 pub(super) fn parse(html: &str) -> Vec<HtmlPart> {
     let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
     let mut emitter = DefaultEmitter::default();
@@ -53,7 +56,11 @@ pub(super) fn parse(html: &str) -> Vec<HtmlPart> {
                 let attribute =
                     |name: &str| tag.attributes.get(name.as_bytes()).map(|value| text(value));
                 match text(&tag.name).as_str() {
-                    "a" => parts.extend(attribute("href").map(HtmlPart::LinkStart)),
+                    "a" => {
+                        parts.extend(attribute("name").or(attribute("id")).map(HtmlPart::Anchor));
+                        parts.extend(attribute("href").map(HtmlPart::LinkStart));
+                    }
+                    "pre" => parts.push(HtmlPart::PreStart),
                     "img" => parts.extend(attribute("alt").map(HtmlPart::Text)),
                     name if BLOCKS.contains(&name) => parts.push(HtmlPart::LineBreak),
                     name => is_hidden |= HIDDEN.contains(&name),
@@ -61,6 +68,7 @@ pub(super) fn parse(html: &str) -> Vec<HtmlPart> {
             }
             Token::EndTag(tag) => match text(&tag.name).as_str() {
                 "a" => parts.push(HtmlPart::LinkEnd),
+                "pre" => parts.push(HtmlPart::PreEnd),
                 "td" | "th" => parts.push(HtmlPart::Text(" ".to_owned())),
                 name if BLOCKS.contains(&name) => parts.push(HtmlPart::LineBreak),
                 name => is_hidden &= !HIDDEN.contains(&name),

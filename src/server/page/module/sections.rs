@@ -39,10 +39,15 @@ impl Documentation {
     /// the module itself.
     pub(super) fn new(contents: ModuleContents, version: &str, directory: &str) -> Self {
         let links = ReadmeLinks { version, directory, submodules: &contents.submodules };
-        let mut sections = vec![readme(&contents.readme, &links)];
+        let ids = page_ids(contents.interface.as_ref());
+        let mut sections = vec![readme(&contents.readme, &links, ids)];
 
         let problem = if let Some(interface) = contents.interface {
-            sections.extend([inputs(&interface), outputs(&interface), providers(&interface)]);
+            sections.extend([
+                inputs(&interface, &links),
+                outputs(&interface, &links),
+                providers(&interface),
+            ]);
             interface.problem
         } else {
             Some("The configuration is too large to show.".to_owned())
@@ -112,12 +117,26 @@ impl Section {
     }
 }
 
-fn readme(readme: &Readme, links: &ReadmeLinks<'_>) -> Section {
+/// The ids of the page's own parts.
+fn page_ids(interface: Option<&ModuleInterface>) -> BTreeSet<String> {
+    let sections = ["readme", "inputs", "outputs", "providers", "submodules"];
+    let mut ids = BTreeSet::from(sections.map(|name| format!("module.{name}")));
+    ids.insert("list".to_owned());
+
+    if let Some(interface) = interface {
+        ids.extend(interface.inputs.keys().map(|name| format!("input_{name}")));
+        ids.extend(interface.outputs.keys().map(|name| format!("output_{name}")));
+        ids.extend(interface.providers.keys().map(|addr| format!("provider_{}", addr.ty())));
+    }
+    ids
+}
+
+fn readme(readme: &Readme, links: &ReadmeLinks<'_>, page_ids: BTreeSet<String>) -> Section {
     let too_large = || remark("The README is too large to show.");
     let body = match readme {
         Readme::Missing => remark("This module has no README."),
         Readme::TooLarge => too_large(),
-        Readme::Markdown(text) => markdown::to_html(text, links)
+        Readme::Markdown(text) => markdown::to_html(text, links, page_ids)
             .filter(|content| content.0.len() <= MAX_SECTION_BYTES)
             .map_or_else(too_large, |content| html! { article.card.readme { (content) } }),
     };
@@ -126,14 +145,17 @@ fn readme(readme: &Readme, links: &ReadmeLinks<'_>) -> Section {
 }
 
 /// Renders the module's input variables, with the required variables first.
-fn inputs(interface: &ModuleInterface) -> Section {
+fn inputs(interface: &ModuleInterface, links: &ReadmeLinks<'_>) -> Section {
     let mut inputs: Vec<_> = interface.inputs.iter().collect();
     inputs.sort_by_key(|(_, input)| input.default.is_some());
 
-    Section::list("Inputs", &mut inputs.into_iter().map(|(name, input)| input_row(name, input)))
+    Section::list(
+        "Inputs",
+        &mut inputs.into_iter().map(|(name, input)| input_row(name, input, links)),
+    )
 }
 
-fn input_row(name: &str, value: &DeclaredValue) -> Markup {
+fn input_row(name: &str, value: &DeclaredValue, links: &ReadmeLinks<'_>) -> Markup {
     let id = format!("input_{name}");
 
     html! {
@@ -142,7 +164,7 @@ fn input_row(name: &str, value: &DeclaredValue) -> Markup {
                 (row_name(&id, name, value))
                 @if value.default.is_none() { span.badge.warn { "required" } }
             }
-            (description(value))
+            (description(value, links))
             dl {
                 div { dt { "Type" } dd { code { (value.ty.as_deref().unwrap_or("any")) } } }
                 @if let Some(expression) = &value.default {
@@ -156,10 +178,10 @@ fn input_row(name: &str, value: &DeclaredValue) -> Markup {
     }
 }
 
-fn outputs(interface: &ModuleInterface) -> Section {
+fn outputs(interface: &ModuleInterface, links: &ReadmeLinks<'_>) -> Section {
     let mut rows = interface.outputs.iter().map(|(name, value)| {
         let id = format!("output_{name}");
-        html! { li id=(id) { div.badges { (row_name(&id, name, value)) } (description(value)) } }
+        html! { li id=(id) { div.badges { (row_name(&id, name, value)) } (description(value, links)) } }
     });
 
     Section::list("Outputs", &mut rows)
@@ -195,8 +217,9 @@ fn row_name(id: &str, name: &str, value: &DeclaredValue) -> Markup {
     }
 }
 
-fn description(value: &DeclaredValue) -> Markup {
-    html! { @if let Some(text) = &value.description { p { (prose(text.trim())) } } }
+fn description(value: &DeclaredValue, links: &ReadmeLinks<'_>) -> Markup {
+    let text = value.description.as_deref().unwrap_or_default();
+    html! { @if let Some(content) = markdown::description_to_html(text, links) { div.description { (content) } } }
 }
 
 fn remark(text: &str) -> Markup {

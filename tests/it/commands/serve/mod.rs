@@ -1,6 +1,8 @@
 //! `provender serve` and `provender mirror settings`.
 
 mod access;
+mod browser;
+mod browsing;
 mod listing;
 mod module_page;
 mod modules;

@@ -1,8 +1,7 @@
 //! The server's web pages, as HTML and in headless Chromium.
 
-use std::path::Path;
+use std::fs;
 use std::time::Duration;
-use std::{env, fs};
 
 use provender_test_support::archive::archive_digest;
 use provender_test_support::fixtures::basic::Fixture;
@@ -10,39 +9,21 @@ use provender_test_support::fixtures::names::{HOST, LINUX, NET};
 use provender_test_support::fixtures::served_mirror::{assert_has, get_html, mirror_to};
 use provender_test_support::serve::{MirrorServer, TOKEN};
 use provender_test_support::signing::Signer;
-use provender_test_support::{ProviderSpec, TestContext, programs};
+use provender_test_support::{ProviderSpec, TestContext};
 use serde_json::{Value, json};
+
+use super::browser::Browser;
 
 const HOSTILE: &str = r#""'></title><img src=x onerror=alert(1)><script>alert(1)</script>"#;
 const HOSTILE_AS_TEXT: &str = "&lt;img src=x onerror=alert(1)&gt;&lt;script&gt;alert(1)";
 
-fn write_catalog(cx: &TestContext, id: &str, entries: &[Value]) {
+pub(super) fn write_catalog(cx: &TestContext, id: &str, entries: &[Value]) {
     let catalog = json!({ "format": 1, "id": id, "keys": [], "entries": entries });
     cx.write(&format!("mirror/catalogs/{id}.json"), catalog.to_string());
 }
 
-/// The document after its script has run. With `PROVENDER_SCREENSHOTS`, also saves `NAME.png` there.
-fn open(cx: &TestContext, chromium: &Path, url: &str, name: &str) -> String {
-    // Chromium's sandbox does not start in a container, and its services are not on loopback.
-    let flags = "--headless --no-sandbox --disable-gpu --disable-dev-shm-usage --dump-dom \
-        --no-proxy-server --disable-background-networking --window-size=1280,900";
-    let mut arguments: Vec<String> = flags.split_whitespace().map(str::to_owned).collect();
-    arguments.push("--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1".to_owned());
-    arguments.push(format!("--user-data-dir={}", cx.path(name).display()));
-
-    let screenshots = env::var("PROVENDER_SCREENSHOTS").ok();
-    arguments.extend(screenshots.map(|dir| format!("--screenshot={dir}/{name}.png")));
-    arguments.push(url.to_owned());
-
-    cx.run_program(chromium, arguments).expect_code(0).stdout
-}
-
 #[test]
 fn chromium_shows_a_search_a_provider_and_a_hostile_name_as_text() {
-    let Some(chromium) = programs::find("chromium") else {
-        return;
-    };
-
     let net = ProviderSpec::new("acme/net").version("1.0.0").version("2.0.0");
     let fixture = Fixture::with_providers([net, ProviderSpec::new("acme/dns").version("1.0.0")]);
     for address in [format!("{NET}@1.0.0"), format!("{NET}@2.0.0"), format!("{HOST}/acme/dns")] {
@@ -50,6 +31,7 @@ fn chromium_shows_a_search_a_provider_and_a_hostile_name_as_text() {
     }
 
     let cx = &fixture.cx;
+    let Some(mut browser) = Browser::start(cx) else { return };
     let source = format!("git.example.test/net{HOSTILE}");
     let id = format!("git/{}", archive_digest(source.as_bytes()));
     // Git allows no space in the name of a tag.
@@ -71,17 +53,14 @@ fn chromium_shows_a_search_a_provider_and_a_hostile_name_as_text() {
         ("hostile", &format!("-/{id}"), vec!["git::https://git.example.test/net", button]),
     ];
 
-    std::thread::scope(|scope| {
-        for (name, path, expected) in &pages {
-            let chromium = &chromium;
-            let url = format!("{}{path}", server.url);
-            scope.spawn(move || {
-                let document = open(cx, chromium, &url, name);
-                assert_has(&document, expected, &["acme/dns"]);
-                assert_has(&document, &[HOSTILE_AS_TEXT], &["<img src=\"x\"", "<script>"]);
-            });
-        }
-    });
+    for (name, path, expected) in &pages {
+        browser.open(&format!("{}{path}", server.url));
+        browser.save_screenshot(name);
+
+        let document = browser.evaluate("document.documentElement.outerHTML");
+        assert_has(document.as_str().unwrap(), expected, &["acme/dns"]);
+        assert_has(document.as_str().unwrap(), &[HOSTILE_AS_TEXT], &["<img src=\"x\"", "<script>"]);
+    }
 }
 
 #[test]

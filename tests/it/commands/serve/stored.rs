@@ -234,10 +234,10 @@ fn sigterm_lets_a_running_download_finish() {
     Only if a client cannot reach the git hosts of its modules, also run these commands. The last one turns off Terragrunt's store, which would still contact those hosts. Add it to your shell's profile, too:
 
       curl -fsS [URL]/settings/gitconfig -o ~/.terraform.d/provender.gitconfig
-      git config --global --add 'includeIf.gitdir:**/.terraform/modules/.path' ~/.terraform.d/provender.gitconfig
-      git config --global --add 'includeIf.gitdir:**/.terragrunt-cache/.path' ~/.terraform.d/provender.gitconfig
-      git config --global --add 'includeIf.gitdir:**/.terragrunt-stack/.path' ~/.terraform.d/provender.gitconfig
-      git config --global --add 'includeIf.gitdir:**/getter[0-9]*/temp/.path' ~/.terraform.d/provender.gitconfig
+      git config --global --replace-all 'includeIf.gitdir:**/.terraform/modules/.path' ~/.terraform.d/provender.gitconfig provender.gitconfig
+      git config --global --replace-all 'includeIf.gitdir:**/.terragrunt-cache/.path' ~/.terraform.d/provender.gitconfig provender.gitconfig
+      git config --global --replace-all 'includeIf.gitdir:**/.terragrunt-stack/.path' ~/.terraform.d/provender.gitconfig provender.gitconfig
+      git config --global --replace-all 'includeIf.gitdir:**/getter[0-9]*/temp/.path' ~/.terraform.d/provender.gitconfig provender.gitconfig
       export TG_NO_CAS=true
 
     provender needs no settings:
