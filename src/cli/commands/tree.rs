@@ -16,7 +16,8 @@ pub(crate) struct TreeArgs {
 
     /// Show the modules that require and constrain this package
     ///
-    /// Takes the address of a provider or a registry module, or the source of another module.
+    /// Takes the address of a provider or a registry module, the source of another module, or the
+    /// directory of a local one.
     #[arg(short, long, value_name = "ADDRESS")]
     pub(crate) invert: Option<String>,
 

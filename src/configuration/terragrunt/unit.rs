@@ -36,7 +36,7 @@ pub struct Unit {
     pub source: UnitSource,
     /// The position of the `version` or else the `source` argument, or the start of `file` if there
     /// is none.
-    pub(crate) source_location: Location,
+    pub source_location: Location,
     /// The generated files that the tool reads, as far as they are known.
     pub(crate) generated: Vec<GeneratedFile>,
     /// The files that the unit's source and `generate` blocks read, as canonical paths.

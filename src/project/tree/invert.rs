@@ -1,27 +1,82 @@
 //! `tree --invert`: who requires a package, and whose constraints exclude its newest version.
 
 use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
 
-use provender_configuration::DependencyGraph;
+use provender_configuration::{DependencyGraph, GraphCall, GraphModule, RootModule, UnitSource};
 use provender_foundation::address::{CallKey, ModuleSource, ProviderAddr, Tool, short_repository};
 use provender_foundation::diagnostic::with_causes;
+use provender_foundation::fs::real_path;
 use provender_foundation::version::Prereleases;
+use provender_packages::context::RunContext;
 
 use crate::candidates::{DependencyAddr, Release, ReleaseLists};
 use crate::roots::ConfiguredRoot;
 use crate::tree::dependency::{DependencyEdge, NewerVersion, ProviderVersions};
 
-/// The dependencies on the provider or module `address`, and the calls that lead to them.
+/// The argument of `--invert`.
+pub(super) struct InvertTarget<'t> {
+    /// As the user wrote it. Its default host depends on the root module.
+    address: &'t str,
+    /// The real path of the directory with that name, if there is one.
+    dir: Option<PathBuf>,
+}
+
+impl<'t> InvertTarget<'t> {
+    pub(super) fn new(context: &RunContext<'_>, address: &'t str) -> Self {
+        let dir = real_path(&context.resolve_path(Path::new(address))).ok();
+        Self { address, dir: dir.filter(|dir| dir.is_dir()) }
+    }
+
+    fn is_dir(&self, dir: &Path) -> bool {
+        self.dir.is_some() && real_path(dir).ok() == self.dir
+    }
+
+    /// Whether `call` leads to this module. Each caller spells the path of a directory differently.
+    fn is_called_by(&self, call: &GraphCall, tool: Tool) -> bool {
+        let (Some(_), ModuleSource::Local(path)) = (&self.dir, &call.source) else {
+            return names(self.address, &call.source, tool);
+        };
+
+        // A path in a downloaded module leads into its package.
+        let caller = call.location.file.parent();
+        !DependencyGraph::is_downloaded(&call.location)
+            && caller.is_some_and(|caller| self.is_dir(&caller.join(path)))
+    }
+
+    /// The edge to this directory, if it is the source of the unit `root`. The graph has no such
+    /// edge, because a local source is read as a part of the root module.
+    fn unit_source_edge(&self, root: &RootModule) -> Option<DependencyEdge> {
+        self.dir.as_ref()?;
+        // The resolution has already reported a unit that cannot be read.
+        let Ok(Some(unit)) = root.read_unit() else { return None };
+        let UnitSource::Local { package, subdir } = &unit.source else { return None };
+
+        let call = GraphCall {
+            caller: CallKey::root(),
+            name: CallKey::unit_source().to_string(),
+            source: ModuleSource::Local(self.address.to_owned()),
+            constraints: None,
+            location: unit.source_location.clone(),
+        };
+        let module = GraphModule { is_read: true, ..GraphModule::default() };
+        let edge = DependencyEdge::from_call(&CallKey::unit_source(), &module, &call);
+
+        self.is_dir(&package.join(subdir)).then_some(DependencyEdge { is_target: true, ..edge })
+    }
+}
+
+/// The dependencies on the provider or module `target`, and the calls that lead to them.
 pub(super) async fn dependencies_on(
     lists: &ReleaseLists,
-    address: &str,
+    target: &InvertTarget<'_>,
     root: &ConfiguredRoot<'_>,
     graph: &DependencyGraph,
     versions: &ProviderVersions,
     depth: usize,
 ) -> Vec<DependencyEdge> {
-    let mut found = Vec::new();
-    if let Ok(addr) = ProviderAddr::parse(address, root.module.tool) {
+    let mut found = Vec::from_iter(target.unit_source_edge(&root.module));
+    if let Ok(addr) = ProviderAddr::parse(target.address, root.module.tool) {
         for (key, provider) in graph.dependents(&addr) {
             let selected = versions.get(&addr).map(Release::from_provider);
             let newer =
@@ -37,7 +92,7 @@ pub(super) async fn dependencies_on(
         }
     }
 
-    let targets = graph.calls().filter(|(.., call)| names(address, &call.source, root.module.tool));
+    let targets = graph.calls().filter(|(.., call)| target.is_called_by(call, root.module.tool));
     for (key, module, call) in targets {
         let selected = module.version.as_ref().map(Release::from_module);
         let newer =

@@ -14,7 +14,7 @@ use crate::resolve::{
 };
 use crate::roots::{ConfiguredRoot, SearchMode, SelectedRoots};
 use crate::tree::dependency::{DependencyTree, ProviderVersions, all_dependencies};
-use crate::tree::invert::dependencies_on;
+use crate::tree::invert::{InvertTarget, dependencies_on};
 use crate::tree::report::TreeReport;
 
 /// The verb in errors.
@@ -48,13 +48,15 @@ pub async fn tree(
 
     let results = resolve_for_display(context, &roots, ModuleReadMode::PackagesOrInstalled).await;
 
-    Ok(Box::pin(build_trees(&roots, results, request)).await)
+    let target = request.target.map(|address| InvertTarget::new(context, address));
+    Ok(Box::pin(build_trees(&roots, results, request, target.as_ref())).await)
 }
 
 async fn build_trees(
     roots: &[ConfiguredRoot<'_>],
     results: Vec<Result<ResolvedRoot, Diagnostic>>,
     request: &TreeRequest<'_>,
+    target: Option<&InvertTarget<'_>>,
 ) -> TreeReport {
     let lists = ReleaseLists::default();
     let mut trees = Vec::new();
@@ -76,9 +78,9 @@ async fn build_trees(
         let commits = module_commits(root, &resolved);
         let graph = resolved.into_graph();
 
-        let mut dependencies = match request.target {
-            Some(address) => {
-                dependencies_on(&lists, address, root, &graph, &versions, request.depth).await
+        let mut dependencies = match target {
+            Some(target) => {
+                dependencies_on(&lists, target, root, &graph, &versions, request.depth).await
             }
             None => all_dependencies(&graph, &versions, request.depth),
         };

@@ -4,7 +4,8 @@ use insta::assert_snapshot;
 use provender_test_support::fixtures::basic::Fixture;
 use provender_test_support::fixtures::module_tree::{publish_far, with_module_tree};
 use provender_test_support::fixtures::names::{HOST, LINUX};
-use provender_test_support::{ProviderSpec, tree};
+use provender_test_support::module::call;
+use provender_test_support::{ProviderSpec, exit_code, tree};
 use serde_json::json;
 
 #[test]
@@ -193,4 +194,44 @@ fn inverted_tree_groups_equal_root_modules_in_the_order_of_versions() {
     a, c: registry.example.test/acme/net 1.10.0
     └── the root module requires `1.10.0` (a/main.tf:3 and 1 more)
     ");
+}
+
+#[test]
+fn inverted_tree_finds_all_callers_of_a_directory() {
+    let fixture = Fixture::standard();
+    fixture.cx.write("shared/env/main.tf", "");
+    fixture.cx.write("shared/app/main.tf", call("env", "../env"));
+    fixture.cx.write("envs/dev/main.tf", call("env", "../../shared/env"));
+    fixture.cx.write("prod/main.tf", call("app", "../shared/app"));
+    fixture.cx.write("unit/terragrunt.hcl", "terraform {\n  source = \"../shared//env\"\n}\n");
+
+    // This caller has the same path, which leads to another directory.
+    fixture.cx.write("other/main.tf", call("env", "./shared/env"));
+    fixture.cx.write("other/shared/env/main.tf", "");
+    for dir in ["envs/dev", "prod", "other"] {
+        fixture.backend_in(dir);
+    }
+
+    let outcome = fixture.run(["tree", "--recursive", "--invert", "./shared/env"]);
+    assert_snapshot!(outcome, @"
+    code: 0
+    --- stdout
+    envs/dev: ../../shared/env
+    └── the root module requires it (envs/dev/main.tf:2)
+
+    prod: ../env
+    └── module `app` from `../shared/app` requires it (shared/app/main.tf:2)
+        └── the root module requires it (prod/main.tf:2)
+
+    unit: ./shared/env
+    └── the root module requires it (unit/terragrunt.hcl:2)
+    --- stderr
+    ");
+    assert_eq!(
+        fixture.run(["tree", "-r", "-i", "shared/env/"]).stdout.lines().count(),
+        outcome.stdout.lines().count()
+    );
+
+    let outcome = fixture.run(["tree", "--root", "other", "--invert", "./shared/env"]);
+    outcome.expect_failure(exit_code::NOT_FOUND, "does not require");
 }
