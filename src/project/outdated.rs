@@ -65,6 +65,7 @@ pub async fn outdated(
             excepted: Vec::new(),
             default: UpgradeGoal::Compatible,
         },
+        source: None,
         options: LockOptions::new(context, WriteMode::DryRun),
         find_other_roots: &|| find_other_roots(context, &roots),
     };

@@ -1,5 +1,7 @@
 //! `provender upgrade`.
 
+use std::path::PathBuf;
+
 use clap::Args;
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
@@ -25,6 +27,13 @@ pub(crate) struct UpgradeArgs {
     /// Keep the version of this provider, module, repository or call; repeatable
     #[arg(long, value_name = "ADDRESS")]
     pub(crate) except: Vec<String>,
+
+    /// Take the versions that the root module in DIR has locked; a newer version stays
+    ///
+    /// Upgrades the packages that both root modules use, as if you had named each with its version.
+    /// Addresses and `--except` narrow that.
+    #[arg(long, value_name = "DIR", conflicts_with = "major")]
+    pub(crate) from: Option<String>,
 
     /// Also take new major versions, or minor ones below 1.0, and raise upper bounds
     #[arg(long)]
@@ -60,6 +69,7 @@ impl UpgradeArgs {
         CommandOptions {
             own: HintArguments::new("upgrade", &self.addresses, &self.platform)
                 .values("--except", &self.except)
+                .values("--from", self.from.as_slice())
                 .flag("--major", self.major),
             expiry: self.expiry,
             platforms: &self.platform,
@@ -73,6 +83,7 @@ impl UpgradeArgs {
 
         let options = UpgradeOptions {
             goals: self.goals()?,
+            from: self.from.as_ref().map(PathBuf::from),
             lock: lock_options(session, self.preview),
             needs_details: session.printer.format() == Format::Markdown,
         };

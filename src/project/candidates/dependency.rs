@@ -129,6 +129,8 @@ pub(crate) struct Dependency {
     pub(super) error: Option<Diagnostic>,
     /// Why the dependency has to keep its version, even if newer releases are available.
     pub(super) blocked: Option<UpgradeBlocker>,
+    /// Why the dependency does not get the version of `--from`.
+    pub(super) unpromoted: Option<String>,
 }
 
 /// The newest releases that the release policy allows.
@@ -190,6 +192,7 @@ impl Dependency {
             unchecked: None,
             error: None,
             blocked: None,
+            unpromoted: None,
         }
     }
 

@@ -98,7 +98,7 @@ fn names_package(address: &str, package: &DependencyAddr, tool: Tool) -> bool {
 }
 
 /// Whether two sources are in one repository. An ambiguous address has to be spelled alike.
-fn is_same_repository(first: &str, second: &str) -> bool {
+pub(super) fn is_same_repository(first: &str, second: &str) -> bool {
     let name = |source| RepositoryName::parse(&split_subdir(source).package);
     let is_same =
         name(first).zip(name(second)).is_some_and(|(first, second)| first.is_same(&second));

@@ -4,7 +4,7 @@ use std::cmp::Ordering;
 use std::fmt;
 
 use provender_foundation::address::{
-    ModuleAddr, ModuleSource, Platform, ProviderAddr, short_source, split_query,
+    ModuleAddr, ModuleSource, Platform, ProviderAddr, short_source, split_query, split_subdir,
 };
 use provender_foundation::hash::CommitId;
 use provender_foundation::version::{MajorMinor, ModuleVersion, Version, VersionTag};
@@ -26,6 +26,14 @@ impl DependencyAddr {
             ModuleSource::Remote(_) | ModuleSource::Local(_) => {
                 Self::Remote(split_query(source.id().as_str()).0.to_owned())
             }
+        }
+    }
+
+    /// The directory of a module within its repository or archive; empty for other packages.
+    pub(super) fn subdir(&self) -> String {
+        match self {
+            Self::Provider(_) | Self::Module(_) => String::new(),
+            Self::Remote(source) => split_subdir(source).subdir,
         }
     }
 

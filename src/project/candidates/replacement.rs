@@ -101,6 +101,7 @@ pub(crate) async fn suggest_replacements(
     let request = UpgradeRequest {
         roots: &affected,
         goals: UpgradeGoals { named, excepted: Vec::new(), default: UpgradeGoal::Compatible },
+        source: None,
         options,
         find_other_roots: &UnselectedRoots::default,
     };

@@ -1,7 +1,7 @@
 //! `upgrade`: plans, resolves and hashes first, and writes last.
 
 use std::collections::BTreeMap;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use futures_util::FutureExt;
 
@@ -11,7 +11,8 @@ use provender_packages::provider::ProviderDownloader;
 use provender_packages::report::{Summary, WriteMode};
 
 use crate::candidates::{
-    UpgradeGoals, UpgradePlan, UpgradePlanner, UpgradeRequest, warn_about_unknown_constraints,
+    PromotionSource, UpgradeGoals, UpgradePlan, UpgradePlanner, UpgradeRequest,
+    warn_about_unknown_constraints,
 };
 use crate::changes::VersionChanges;
 use crate::lock::{LockOptions, LockPlan, hash_providers, unlocked_provider_errors};
@@ -28,6 +29,8 @@ use crate::upgrade::write::write_upgrade;
 #[derive(Debug)]
 pub struct UpgradeOptions {
     pub goals: UpgradeGoals,
+    /// The root module whose locked versions are the goals, relative to `--chdir`.
+    pub from: Option<PathBuf>,
     pub lock: LockOptions,
     /// Whether to look up the release dates and signers of the new versions.
     pub needs_details: bool,
@@ -44,12 +47,18 @@ pub async fn upgrade(
 ) -> Result<UpgradeReport, Diagnostic> {
     context.note_configured_mirror();
 
+    let source = match &options.from {
+        Some(dir) => Some(PromotionSource::read(context, dir).await?),
+        None => None,
+    };
+
     let mode = SearchMode::strict_if(options.lock.is_check);
     let found = SelectedRoots::find(context, mode, FetchRules::RESOLVE).await?;
     let roots = found.with_sources(context).await;
     let request = UpgradeRequest {
         roots: &roots,
         goals: options.goals,
+        source,
         options: options.lock,
         find_other_roots: &|| find_other_roots(context, &roots),
     };
@@ -93,6 +102,10 @@ async fn upgrade_roots(
             break locks;
         }
     };
+
+    if let Some(source) = &request.source {
+        source.warn_about_kept_versions(&planner.roots);
+    }
 
     let files = planner.edited_files();
     planner.warn_about_excluded_roots(&files);

@@ -21,6 +21,7 @@ use crate::candidates::conflicts::ConflictSearch;
 use crate::candidates::files::{ConfigFiles, EditedFile};
 use crate::candidates::goals::UpgradeGoals;
 use crate::candidates::planner::checks::UpgradeVetter;
+use crate::candidates::promotion::PromotionSource;
 use crate::candidates::resolution::VersionLookup;
 use crate::candidates::unselected_roots::{ProtectedFiles, UnselectedRoots};
 use crate::lock::{LockOptions, PlatformDetector};
@@ -33,6 +34,8 @@ pub(crate) use root::UpgradePlan;
 pub(crate) struct UpgradeRequest<'r> {
     pub(crate) roots: &'r [ConfiguredRoot<'r>],
     pub(crate) goals: UpgradeGoals,
+    /// The root module whose locked versions replace the default goal.
+    pub(crate) source: Option<PromotionSource>,
     pub(crate) options: LockOptions,
     /// Finds the root modules outside of the run, whose files must not be edited. It blocks, and is
     /// called at most once, when a file would be edited.

@@ -9,8 +9,8 @@ use provender_foundation::diagnostic::Diagnostic;
 
 use crate::candidates::dependency::DependencyId;
 use crate::candidates::files::Edits;
-use crate::candidates::planner::UpgradePlanner;
 use crate::candidates::planner::root::ModuleUpgrades;
+use crate::candidates::planner::{UpgradePlanner, UpgradeRequest};
 use crate::candidates::release::ReleaseKind;
 use crate::candidates::resolution::{DeclaredDependency, DependencyReader};
 use crate::resolve::{ResolvedRoot, VersionOverrides};
@@ -146,7 +146,7 @@ impl<'r> UpgradePlanner<'r> {
 
     /// Replaces the latest resolution of each of these root modules.
     pub(super) async fn take_resolutions(&mut self, resolved: Vec<(usize, ResolvedRoot)>) {
-        let goals = &self.request.goals;
+        let UpgradeRequest { goals, source, .. } = self.request;
 
         let mut resolutions = Vec::new();
         for (index, resolved) in resolved {
@@ -159,8 +159,14 @@ impl<'r> UpgradePlanner<'r> {
                 goals,
             };
 
-            let (resolution, declarations) = reader.read(&mut plan.own);
-            plan.is_selected |= goals.named.is_empty()
+            let (resolution, mut declarations) = reader.read(&mut plan.own);
+            if let Some(source) = source {
+                for declared in &mut declarations {
+                    source.select(&mut declared.dependency);
+                }
+            }
+
+            plan.is_selected |= (goals.named.is_empty() && source.is_none())
                 || declarations.iter().any(|declared| declared.dependency.is_selected());
             resolutions.push((index, resolution, declarations));
         }
@@ -179,7 +185,11 @@ impl<'r> UpgradePlanner<'r> {
 
         for (index, mut resolution, declarations) in resolutions {
             let plan = &mut self.roots[index];
-            for DeclaredDependency { dependency, .. } in declarations {
+            for DeclaredDependency { mut dependency, .. } in declarations {
+                if let Some(source) = source {
+                    source.set_goal(&mut dependency);
+                }
+
                 let dependency = Rc::new(dependency);
                 if dependency.is_own {
                     plan.own.calls.insert(dependency.id.clone(), Rc::clone(&dependency));

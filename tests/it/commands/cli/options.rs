@@ -29,7 +29,11 @@ fn check_conventions(command: &Command) {
     if option("dry-run").is_some() && !["publish", "delete"].contains(&name) {
         assert!(option("check").is_some(), "{name}");
     }
-    assert_eq!(option("from").is_some(), ["mirror", "copy", "publish"].contains(&name), "{name}");
+    assert_eq!(
+        option("from").is_some(),
+        ["mirror", "copy", "publish", "upgrade"].contains(&name),
+        "{name}"
+    );
     assert_eq!(option("to").is_some(), ["mirror", "copy"].contains(&name), "{name}");
 
     command.get_subcommands().for_each(check_conventions);

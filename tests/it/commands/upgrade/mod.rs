@@ -1,5 +1,6 @@
 //! `upgrade`, and the summary for pull requests.
 
+mod from;
 #[cfg(unix)]
 mod git;
 mod obstacles;

@@ -1,0 +1,139 @@
+//! `upgrade --from`.
+
+use provender_test_support::fixtures::basic::{Fixture, required_providers};
+use provender_test_support::fixtures::names::{DNS, HOST, LINUX, LOCK_FILE, NET};
+use provender_test_support::fixtures::upgrade::{
+    locks_version, publish_module_releases, run_upgrade, with_module,
+};
+use provender_test_support::module::versioned_call;
+use provender_test_support::{Outcome, ProviderSpec, exit_code};
+
+fn lock(fixture: &Fixture) {
+    fixture.run(["lock", "--root", "dev", "--root", "prod", "--platform", LINUX]).expect_code(0);
+}
+
+fn promote(fixture: &Fixture, more: &[&str]) -> Outcome {
+    run_upgrade(fixture, &[&["--from", "dev", "--root", "prod"], more].concat())
+}
+
+/// `dev` is ahead with `acme/net` and behind with `acme/dns`. Only `prod` has `acme/own`.
+fn with_two_environments() -> Fixture {
+    let three = |name| ProviderSpec::new(name).version("1.0.0").version("2.0.0").version("2.1.0");
+    let fixture = Fixture::with_providers(["acme/net", "acme/dns", "acme/own"].map(three));
+
+    fixture.root_in("dev", [("acme/net", "2.0.0"), ("acme/dns", "1.0.0")]);
+    fixture.root_in("prod", [("acme/net", "1.0.0"), ("acme/dns", "2.0.0"), ("acme/own", "2.0.0")]);
+    lock(&fixture);
+    fixture
+}
+
+#[test]
+fn shared_packages_are_raised_and_a_newer_one_stays() {
+    let fixture = with_two_environments();
+    let dev = fixture.cx.read(&format!("dev/{LOCK_FILE}"));
+
+    promote(&fixture, &["--check"]).expect_failure(exit_code::DIFFERENCE, "--from dev");
+    let outcome = promote(&fixture, &[]).expect_code(0);
+
+    let expected = [("acme/net", "2.0.0"), ("acme/dns", "2.0.0"), ("acme/own", "2.0.0")];
+    assert_eq!(fixture.cx.read("prod/main.tf"), required_providers(expected));
+    assert!(outcome.stderr.contains(&format!("`{DNS}` stays at 2.0.0")), "{outcome}");
+    assert_eq!(fixture.cx.read(&format!("dev/{LOCK_FILE}")), dev);
+    promote(&fixture, &["--check"]).expect_code(0);
+}
+
+#[cfg(unix)]
+#[test]
+fn screen_at_80_columns() {
+    let fixture = with_two_environments();
+    let line = format!("upgrade --from dev --root prod --dry-run --no-progress --platform {LINUX}");
+
+    let screen = provender_test_support::terminal::screen(fixture.cx.command(line.split(' ')), 80);
+    insta::assert_snapshot!(screen, @r#"
+    warning: in `prod`, `registry.example.test/acme/dns` stays at 2.0.0, because
+      `dev` has the older version 1.0.0
+    ~ registry.example.test/acme/net 1.0.0 -> 2.0.0
+    would edit prod/main.tf
+    --- a/prod/main.tf
+    +++ b/prod/main.tf
+    @@ -5 +5 @@
+    -      version = "1.0.0"
+    +      version = "2.0.0"
+    "#);
+}
+
+#[test]
+fn addresses_and_exceptions_narrow_it() {
+    let fixture = with_two_environments();
+
+    promote(&fixture, &["--except", NET, "--check"]).expect_code(0);
+    promote(&fixture, &[DNS, "--check"]).expect_code(0);
+    promote(&fixture, &[NET, "--check"]).expect_code(exit_code::DIFFERENCE);
+    promote(&fixture, &["--major"]).expect_code(exit_code::USAGE);
+}
+
+#[test]
+fn first_lock_entry_gets_the_version_and_not_the_newest() {
+    let fixture = Fixture::standard();
+    fixture.root_in("dev", [("acme/net", "1.1.0")]);
+    fixture.root_in("prod", [("acme/net", ">= 1.0")]);
+
+    promote(&fixture, &[]).expect_failure(exit_code::LOCAL, "`dev` has no lock files");
+
+    fixture.run(["lock", "--root", "dev", "--platform", LINUX]).expect_code(0);
+    promote(&fixture, &[]).expect_code(0);
+    assert!(locks_version(&fixture, "prod", "1.1.0"));
+}
+
+#[test]
+fn call_of_the_same_name_decides_among_several_versions() {
+    let fixture = with_module("");
+    publish_module_releases(&fixture, "far", &["1.0.0", "1.1.0", "2.0.0"].map(|it| (it, "")));
+    let calls = |calls: &[(&str, &str)]| -> String {
+        let source = format!("{HOST}/acme/far/any");
+        calls.iter().map(|(name, version)| versioned_call(name, &source, version)).collect()
+    };
+    fixture.cx.write("dev/main.tf", calls(&[("a", "1.1.0"), ("b", "2.0.0")]));
+    fixture.cx.write("prod/main.tf", calls(&[("a", "1.0.0"), ("b", "1.0.0"), ("c", "1.0.0")]));
+    lock(&fixture);
+
+    let outcome = promote(&fixture, &[]).expect_code(0);
+
+    let expected = calls(&[("a", "1.1.0"), ("b", "2.0.0"), ("c", "1.0.0")]);
+    assert_eq!(fixture.cx.read("prod/main.tf"), expected);
+    assert!(outcome.stderr.contains("`dev` has several versions"), "{outcome}");
+}
+
+#[cfg(unix)]
+#[test]
+fn tags_and_commit_pins_are_taken_unless_the_tag_has_moved() {
+    use provender_test_support::fixtures::module_server::ModuleFixture;
+    use provender_test_support::module::call;
+
+    let modules = ModuleFixture::new();
+    let fixture = &modules.base;
+    let repository = modules.repository("net");
+    let [old, new, _] = ["v1.0.0", "v1.1.0", "v1.2.0"]
+        .map(|tag| repository.commit([("main.tf", &format!("# {tag}\n"))], tag));
+
+    let pin = |commit: &str, tag: &str| {
+        let source = repository.source(&format!("?ref={commit}"));
+        format!("module \"pin\" {{\n  source = \"{source}\" # {tag}\n}}\n")
+    };
+    let at = |name, reference: &str| call(name, &repository.source(&format!("?ref={reference}")));
+    let calls = |commit, tag| pin(commit, tag) + &at("tag", tag) + &at("branch", "main");
+    fixture.cx.write("dev/main.tf", calls(&new, "v1.1.0"));
+    fixture.cx.write("prod/main.tf", calls(&old, "v1.0.0"));
+    lock(fixture);
+
+    let outcome = promote(fixture, &[]).expect_code(0);
+    assert_eq!(fixture.cx.read("prod/main.tf"), calls(&new, "v1.1.0"));
+    assert_eq!(outcome.stderr, "");
+
+    fixture.cx.write("prod/main.tf", at("tag", "v1.0.0"));
+    lock(fixture);
+    repository.commit([("main.tf", "# moved\n")], "v1.1.0");
+
+    promote(fixture, &[]).expect_failure(exit_code::VERIFICATION, "but `dev` has locked");
+    assert_eq!(fixture.cx.read("prod/main.tf"), at("tag", "v1.0.0"));
+}
