@@ -40,6 +40,7 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand mirror 'Add providers and modules to a mirror'
             cand login 'Log in to a registry, also for `terraform` and `tofu`'
             cand verify 'Verify lock files and installed packages'
+            cand check 'Check the lock files of a pull request'
             cand exec 'Run a command whose `terraform init` uses `provender`'
             cand serve 'Serve a mirror to unmodified `terraform`, `tofu` and `git`'
             cand publish 'Publish your own module or provider'
@@ -543,6 +544,45 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand -h 'Print help (see more with ''--help'')'
             cand --help 'Print help (see more with ''--help'')'
         }
+        &'provender;check'= {
+            cand --platform 'Platforms that must be locked, e.g. `linux_amd64,darwin_arm64`; repeatable [default: those of the project file, or else the current one]'
+            cand --expired-keys 'How to treat signatures made by expired keys [default: same as the tool]'
+            cand --var 'Set a variable that is used in module sources; repeatable'
+            cand --var-file 'File with values of variables, like `terraform.tfvars`; repeatable'
+            cand --allow-env 'Let module sources and Terragrunt units use this environment variable; repeatable, and adds to `PROVENDER_ALLOW_ENV`'
+            cand --root 'Check only the root module in DIR; repeatable'
+            cand --exclude 'Skip directories that match GLOB; repeatable'
+            cand --mirror 'Take packages from this mirror, and trust its hashes'
+            cand --format 'Format of the result on stdout'
+            cand --min-age 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)'
+            cand -j 'Number of packages to download or check at the same time [default: 24]'
+            cand --jobs 'Number of packages to download or check at the same time [default: 24]'
+            cand --cache-dir 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user''s cache directory]'
+            cand --ca-file 'Trust these CA certificates in addition to the system''s; repeatable'
+            cand --client-cert 'Client certificate for servers that ask for one; needs `--client-key`'
+            cand --client-key 'Private key of `--client-cert`, unencrypted'
+            cand --allow-host 'Use your credentials and network for HOST or HOST/PATH, even if a third party links to it; repeatable'
+            cand -C 'Run as if `provender` was started in DIR (the root module)'
+            cand --chdir 'Run as if `provender` was started in DIR (the root module)'
+            cand --config 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]'
+            cand --tool 'Tool to act for'
+            cand --color 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)'
+            cand --no-mirror 'Ignore a configured mirror (or `PROVENDER_NO_MIRROR=1`)'
+            cand -r 'Search for root modules even with `--root`'
+            cand --recursive 'Search for root modules even with `--root`'
+            cand --no-recursive 'Check only the root module in `--chdir`'
+            cand --no-cache 'Do not read or write the package cache'
+            cand --trust-filenames 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
+            cand --offline 'Do not use the network'
+            cand -q 'Print only errors and requested output, such as the list of `versions`'
+            cand --quiet 'Print only errors and requested output, such as the list of `versions`'
+            cand -v 'Print decisions and requests; use twice to add headers (never secrets)'
+            cand --verbose 'Print decisions and requests; use twice to add headers (never secrets)'
+            cand --json 'Short for `--format json`'
+            cand --no-progress 'Do not show progress bars'
+            cand -h 'Print help (see more with ''--help'')'
+            cand --help 'Print help (see more with ''--help'')'
+        }
         &'provender;exec'= {
             cand --shims 'Write the shims into DIR instead, for programs that take a path, e.g. `TG_TF_PATH`'
             cand --mirror 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]'
@@ -692,6 +732,7 @@ set edit:completion:arg-completer[provender] = {|@words|
         }
         &'provender;upgrade'= {
             cand --except 'Keep the version of this provider, module, repository or call; repeatable'
+            cand --from 'Take the versions that the root module in DIR has locked; a newer version stays'
             cand --platform 'Platforms to lock, e.g. `linux_amd64,darwin_arm64`; repeatable [default: as for `lock`]'
             cand --root 'Use the root module in DIR; repeatable'
             cand --exclude 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable'
@@ -1201,6 +1242,7 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand mirror 'Add providers and modules to a mirror'
             cand login 'Log in to a registry, also for `terraform` and `tofu`'
             cand verify 'Verify lock files and installed packages'
+            cand check 'Check the lock files of a pull request'
             cand exec 'Run a command whose `terraform init` uses `provender`'
             cand serve 'Serve a mirror to unmodified `terraform`, `tofu` and `git`'
             cand publish 'Publish your own module or provider'
@@ -1254,6 +1296,8 @@ set edit:completion:arg-completer[provender] = {|@words|
         &'provender;help;login'= {
         }
         &'provender;help;verify'= {
+        }
+        &'provender;help;check'= {
         }
         &'provender;help;exec'= {
         }

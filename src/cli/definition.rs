@@ -11,9 +11,9 @@ use crate::args::{
     GlobalArgs, SharedArgGroup, SharedArgs, no_report, shared_options, third_format,
 };
 use crate::commands::{
-    AuthArgs, CacheArgs, CompletionsArgs, DiffArgs, ExecArgs, ExplainArgs, InstallArgs, ListArgs,
-    LockArgs, LoginArgs, LogoutArgs, ManArgs, MirrorArgs, OutdatedArgs, PublishArgs, ServeArgs,
-    TreeArgs, UpgradeArgs, VerifyArgs, VersionsArgs,
+    AuthArgs, CacheArgs, CheckArgs, CompletionsArgs, DiffArgs, ExecArgs, ExplainArgs, InstallArgs,
+    ListArgs, LockArgs, LoginArgs, LogoutArgs, ManArgs, MirrorArgs, OutdatedArgs, PublishArgs,
+    ServeArgs, TreeArgs, UpgradeArgs, VerifyArgs, VersionsArgs,
 };
 use crate::help::HelpAttributes as _;
 use crate::interrupt::OnHangup;
@@ -189,6 +189,22 @@ pub(crate) enum Command {
     #[command(short_help_adds = &["chdir", "tool", "verbose", "json"])]
     #[command(example = "verify --recursive --registry")]
     Verify(VerifyArgs),
+    /// Check the lock files of a pull request
+    ///
+    /// Fails wherever `lock --check`, `verify --registry` or `install --locked` would, in all root
+    /// modules in `--chdir` and below. So the lock files must match the configuration, every locked
+    /// hash must belong to a published package, and this machine must be able to get the packages.
+    /// Changes nothing in the checkout.
+    ///
+    /// Reports all problems, and the command that updates the lock files. The exit code is 10 if a
+    /// hash is wrong, and 11 if lock files are only out of date.
+    ///
+    /// The comparison of hashes trusts nothing in the checkout. Module sources use `TF_VAR_*` only
+    /// with `--allow-env`.
+    #[command(arg = third_format(Format::Markdown), args = shared_options(SharedArgGroup::DOWNLOAD))]
+    #[command(short_help_adds = &["mirror", "chdir", "tool", "json"])]
+    #[command(example = "check --exclude examples")]
+    Check(CheckArgs),
     /// Run a command whose `terraform init` uses `provender`
     ///
     /// Puts shims for `terraform` and `tofu` first on `PATH`, so it works with Terragrunt, Atmos,
@@ -261,6 +277,7 @@ pub(crate) enum Command {
     #[command(arg = third_format(Format::Markdown), args = shared_options(SharedArgGroup::DOWNLOAD))]
     #[command(short_help_adds = &["check", "chdir", "tool", "min-age"])]
     #[command(example = "upgrade --recursive --dry-run")]
+    #[command(example = "upgrade --from envs/dev --root envs/prod")]
     Upgrade(UpgradeArgs),
     /// Show which locked packages differ between git revisions
     ///
@@ -359,6 +376,7 @@ impl Command {
             Self::Outdated(args) => args.roots.take_paths(&mut args.addresses),
             Self::Upgrade(args) => args.roots.take_paths(&mut args.addresses),
             Self::Verify(args) => args.roots.take_paths(&mut args.paths),
+            Self::Check(args) => args.move_paths_to_roots(),
             Self::Tree(args) => args.roots.take_paths(&mut args.paths),
             Self::List(args) => args.roots.take_paths(&mut args.paths),
             Self::Mirror(_)
@@ -386,6 +404,7 @@ impl Command {
             Self::Lock(args) => args.options(),
             Self::Upgrade(args) => args.options(),
             Self::Verify(args) => args.options(),
+            Self::Check(args) => args.options(),
             Self::Outdated(args) => args.options(),
             Self::Tree(args) => args.options(),
             Self::List(args) => args.options(),

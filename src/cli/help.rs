@@ -15,7 +15,7 @@ use crate::manual::ADDRESS_HELP;
 /// The headings in the program's own help, with their commands.
 const GROUPS: [(&str, &[&str]); 4] = [
     ("Main commands", &["install", "lock", "mirror", "login", "verify"]),
-    ("Root modules", &["outdated", "upgrade", "diff", "tree", "list", "exec"]),
+    ("Root modules", &["check", "outdated", "upgrade", "diff", "tree", "list", "exec"]),
     ("Mirrors", &["mirror ...", "serve", "publish"]),
     ("Registries and cache", &["logout", "auth", "versions", "explain", "cache"]),
 ];

@@ -223,7 +223,7 @@ const ENVIRONMENT: &[(&str, &str)] = &[
     (
         "TF_VAR_*",
         "Values of variables. Module sources use those that `--allow-env` names. `--tool` or `PROVENDER_TOOL` \
-         allows all, except in `verify --registry`.",
+         allows all, except in `check` and `verify --registry`.",
     ),
     (
         "TF_CLI_ARGS, TF_CLI_ARGS_init",
@@ -555,6 +555,11 @@ const JSON_RESULTS: &[(&str, &str)] = &[
          `version`, `platform`, `path`, `got`, `expected`, `explanation` (strings or null), `key` \
          (for modules, whose source is the `address`), `fixed` (whether `--fix` has \
          repaired it) and, with several lock files, `root`.",
+    ),
+    (
+        "check",
+        "As for `verify`, about the comparison of hashes. Other problems are only in `errors`. \
+         `checked_roots` lists the root modules, and `failed_roots` those that a problem names.",
     ),
     (
         "outdated",

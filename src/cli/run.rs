@@ -10,7 +10,7 @@ use clap::{CommandFactory as _, Parser};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::process::run_if_detaching;
 use provender_foundation::secret::register_address;
-use provender_project::{ToolProgram, is_terragrunt};
+use provender_project::{ToolProgram, check, is_terragrunt};
 use provender_settings::Environment;
 
 use crate::compatibility::translate_args;
@@ -105,6 +105,7 @@ async fn dispatch(session: &Session<'_>, cli: &Cli) -> Result<AnyReport, Diagnos
         Command::Install(args) => Box::pin(args.run(session)).await,
         Command::Lock(args) => Box::pin(args.run(session)).await.map(AnyReport::new),
         Command::Verify(args) => Box::pin(args.run(session)).await.map(AnyReport::new),
+        Command::Check(_) => Box::pin(check(session)).await.map(AnyReport::new),
         Command::Outdated(args) => Box::pin(args.run(session)).await.map(AnyReport::new),
         Command::Upgrade(args) => Box::pin(args.run(session)).await.map(AnyReport::new),
         Command::Diff(args) => Box::pin(args.run(session)).await.map(AnyReport::new),

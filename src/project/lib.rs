@@ -1,6 +1,7 @@
 //! Commands on root modules: `install`, `lock`, `verify`, `outdated`, `upgrade`, `tree` and `list`.
 //!
 //! Each has a module and a function of that name, which returns its report.
+//! `check` combines the checks of `lock`, `verify` and `install`.
 //! `resolve` finds out what a root module depends on, for all of
 //! them. `candidates` finds newer versions, for `upgrade` and `outdated`.
 //! `hash_owners` finds the platforms of locked hashes. `tool_change` decides whether lock files move
@@ -13,6 +14,7 @@
 
 mod candidates;
 mod changes;
+mod check;
 mod diff;
 mod exec;
 mod explain;
@@ -35,6 +37,7 @@ pub use candidates::{
     UpgradeCandidates, UpgradeGoal, UpgradeGoals,
 };
 pub use changes::{ChangeDetails, ChangeKind, ContentChange, VersionChange, VersionChanges};
+pub use check::{CheckReport, check};
 pub use diff::{DiffReport, diff};
 pub use exec::{
     ExecRequest, ImpliedMirror, InstallCheckpoint, Invocation, NextStep, PostRunAudit, RealTool,

@@ -5,6 +5,7 @@
 
 mod auth;
 mod cache;
+mod check;
 mod completions;
 mod diff;
 mod exec;
@@ -26,6 +27,7 @@ mod versions;
 
 pub(crate) use auth::AuthArgs;
 pub(crate) use cache::CacheArgs;
+pub(crate) use check::CheckArgs;
 pub(crate) use completions::CompletionsArgs;
 pub use completions::completion_script;
 pub(crate) use diff::DiffArgs;

@@ -135,6 +135,8 @@ pub struct DiscoveredRootModules {
     pub unmatched: Vec<DirPattern>,
     /// The subdirectories that have a project file, except directories behind symlinks.
     pub project_dirs: Vec<PathBuf>,
+    /// Whether a lock file has not counted because git ignores it.
+    pub has_leftover_locks: bool,
     /// The links to directories that the search does not reach otherwise, relative to the searched
     /// directory.
     links: Vec<PathBuf>,
@@ -633,6 +635,7 @@ impl<'s> DiscoveryWalk<'s> {
             ungenerated,
             unmatched,
             project_dirs,
+            has_leftover_locks: !leftovers.is_empty(),
             links: visited_links,
         }
     }

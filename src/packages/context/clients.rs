@@ -125,7 +125,7 @@ impl RunContext<'_> {
         let methods = sources.network_mirror_methods()?;
 
         let location = &sources.installation()?.location;
-        if self.settings.checkout.contains(&self.settings.working_dir.join(&location.file)) {
+        if self.is_in_checkout(&location.file) {
             tracing::warn!(
                 "ignoring the `provider_installation` block ({location}), because a pull request could change it; move the file out of the checkout and any git repository"
             );
@@ -298,10 +298,14 @@ impl RunContext<'_> {
         })
     }
 
+    /// Whether a pull request could change this file of the CLI configuration.
+    pub(super) fn is_in_checkout(&self, file: &Path) -> bool {
+        self.settings.checkout.contains(&self.settings.working_dir.join(file))
+    }
+
     fn remove_checkout_host_blocks(&self, config: &mut CliConfig) {
         config.hosts.retain(|host, block| {
-            let file = self.settings.working_dir.join(&block.location.file);
-            let is_in_checkout = self.settings.checkout.contains(&file);
+            let is_in_checkout = self.is_in_checkout(&block.location.file);
             if is_in_checkout {
                 tracing::warn!(
                     "ignoring the `host` block for `{host}` ({}), because a pull request could change it; move the file out of the checkout",

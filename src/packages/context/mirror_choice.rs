@@ -58,16 +58,20 @@ impl RunContext<'_> {
 
     /// The packages that bypass the mirror under `rules`.
     pub fn direct_sources(&self, rules: FetchRules<'_>) -> DirectSources {
-        let is_set_by_checkout = self.settings.project_files.is_in_checkout()
-            || self.project.path().is_some_and(|file| self.settings.checkout.contains(file));
-        let is_ignored =
-            is_set_by_checkout && rules.ignored_settings == IgnoredSettings::FromCheckout;
+        let is_ignored = rules.ignored_settings == IgnoredSettings::FromCheckout
+            && self.is_project_file_in_checkout();
 
         if rules.obeys_direct && !is_ignored {
             self.policy().rules.direct.clone()
         } else {
             DirectSources::default()
         }
+    }
+
+    /// Whether a pull request could change the project file, even if the user has named it.
+    pub(super) fn is_project_file_in_checkout(&self) -> bool {
+        self.settings.project_files.is_in_checkout()
+            || self.project.path().is_some_and(|file| self.settings.checkout.contains(file))
     }
 
     /// Whether a mirror replaces the sources of `install`, apart from those in `direct`. Also true

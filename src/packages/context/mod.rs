@@ -26,6 +26,7 @@ mod package_sources;
 mod project_search;
 mod reattach;
 mod remote_access;
+mod review;
 mod run_context;
 mod settings;
 mod signing;

@@ -205,9 +205,7 @@ impl PackageSources {
         for method in &self.installation()?.methods {
             if method.kind == InstallationMethodKind::Direct {
                 methods.direct.push(method.clone());
-            } else if let Some(url) = network_mirror_url(method)
-                && url.as_str().trim_end_matches('/') == mirror.as_str().trim_end_matches('/')
-            {
+            } else if is_network_mirror_at(method, mirror) {
                 methods.mirror.push(method.clone());
             }
         }
@@ -464,6 +462,13 @@ impl PackageSources {
 fn network_mirror_url(method: &InstallationMethod) -> Option<&Url> {
     let InstallationMethodKind::NetworkMirror { url, .. } = &method.kind else { return None };
     Some(url)
+}
+
+/// Whether `method` is a `network_mirror` with the URL `mirror`.
+pub(super) fn is_network_mirror_at(method: &InstallationMethod, mirror: &Url) -> bool {
+    network_mirror_url(method).is_some_and(|url| {
+        url.as_str().trim_end_matches('/') == mirror.as_str().trim_end_matches('/')
+    })
 }
 
 /// Whether two paths lead to the same directory, following links. False if one of them is missing.

@@ -24,6 +24,7 @@ mod run;
 
 pub use addresses::install_addresses;
 pub use options::{InstallOptions, LockUpdate, StateProviders};
+pub(crate) use provider::add_to_cache;
 pub use roots::install_roots;
 pub use run::{InstallReport, install, preview_install};
 pub(crate) use run::{ensure_separate_data_dirs, unlocked_modules_note};

@@ -179,7 +179,8 @@ impl<'p> ProviderInRoot<'p> {
         let id = self.id.clone();
 
         if self.install.module().is_cache_only() {
-            let cached = self.add_to_cache(meta, slot).await?;
+            let cached =
+                add_to_cache(self.caching_hasher(), &id, meta, self.locked_hashes(), slot).await?;
             let outcome =
                 PackageOutcome::new(id, Action::Installed, Some(cached.verdict), cached.size);
             return Ok((outcome, state.new_lock(self.id, vec![cached.h1])));
@@ -193,29 +194,6 @@ impl<'p> ProviderInRoot<'p> {
         let installed = installer.install(&id, meta, self.locked_hashes(), slot).await?;
         self.make_executable().await?;
         Ok(self.installed_result(installed).await)
-    }
-
-    /// Adds the package of a unit or a stack to the cache. Fails unless it matches the lock file.
-    async fn add_to_cache(
-        &self,
-        meta: Option<PackageMeta>,
-        slot: &WorkerSlot,
-    ) -> Result<HashedPackage, PackageError> {
-        // Another root module may have added it since the plan was made.
-        if let Some(cached) = self.find_in_cache().await? {
-            return Ok(cached);
-        }
-
-        let meta = match meta {
-            Some(meta) => meta,
-            None => self.install.root().source.package_meta(self.id).await?,
-        };
-        let hashed = self.caching_hasher().hash(meta, slot).await?;
-
-        let locked = self.locked_hashes();
-        let lock_match = compare(&hashed, locked.hashes().unwrap_or_default());
-        locked.check(&self.id.platform, lock_match, &hashed.archive, &hashed.h1)?;
-        Ok(hashed)
     }
 
     /// Sets the plugin's executable bit, which files that did not come from an archive may lack.
@@ -308,6 +286,31 @@ impl<'p> ProviderInRoot<'p> {
             " and commit the result"
         ));
     }
+}
+
+/// Gets the files of a package into the cache of `hasher`. Fails unless it matches the lock file.
+pub(crate) async fn add_to_cache(
+    hasher: PackageHasher<'_>,
+    id: &PackageId,
+    meta: Option<PackageMeta>,
+    locked: LockedHashes<'_>,
+    slot: &WorkerSlot,
+) -> Result<HashedPackage, PackageError> {
+    let hashes = locked.hashes().unwrap_or_default();
+
+    // Another root module may have added it since the plan was made.
+    if let Some(cached) = hasher.lookup_cached(id, hashes).await? {
+        return Ok(cached);
+    }
+
+    let meta = match meta {
+        Some(meta) => meta,
+        None => hasher.cached_fetcher.source.package_meta(id).await?,
+    };
+    let package = hasher.hash(meta, slot).await?;
+
+    locked.check(&id.platform, compare(&package, hashes), &package.archive, &package.h1)?;
+    Ok(package)
 }
 
 fn compare(hashed: &HashedPackage, locked: &[PackageHash]) -> LockMatch {

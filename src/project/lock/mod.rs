@@ -28,5 +28,6 @@ pub(crate) use plan::{LockPlan, apply_plans};
 pub(crate) use platforms::PlatformDetector;
 pub(crate) use providers::{NeededPackages, hash_packages, hash_providers, needed_packages};
 pub use request::LockOptions;
-pub(crate) use run::unlocked_provider_errors;
+pub(crate) use request::LockRequest;
+pub(crate) use run::{lock_resolved, resolve_for_lock, unlocked_provider_errors};
 pub(crate) use tolerated::ToleratedFailures;

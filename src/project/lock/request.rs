@@ -57,7 +57,22 @@ impl LockOptions {
     }
 }
 
-impl LockRequest<'_> {
+impl<'s> LockRequest<'s> {
+    /// The request of a plain `lock --check`.
+    pub(crate) fn for_check(context: &RunContext<'_>, roots: Vec<ConfiguredRoot<'s>>) -> Self {
+        Self {
+            roots,
+            only_providers: BTreeSet::new(),
+            only_modules: Vec::new(),
+            scope: DependencyScope::All,
+            is_upgrade: false,
+            unused_entries: UnusedEntries::RemoveIfSafe,
+            rejected_versions: RejectedVersions::Raise,
+            hash_command: HashCommand::LockCheck,
+            options: LockOptions { is_check: true, ..LockOptions::new(context, WriteMode::DryRun) },
+        }
+    }
+
     /// Whether the user names providers or modules.
     pub(super) fn has_names(&self) -> bool {
         !self.only_providers.is_empty() || !self.only_modules.is_empty()

@@ -33,11 +33,19 @@ pub(super) async fn lock_roots(
     downloader: &ProviderDownloader<'_>,
     request: &LockRequest<'_>,
 ) -> (RunSummary, VersionChanges) {
-    remove_stale_temps(request.options.temp_dir.clone()).await;
+    let resolved = resolve_for_lock(downloader, request, ModuleReadMode::Packages).await;
+    lock_resolved(downloader, request, resolved).await
+}
 
+/// Hashes the providers of the `resolved` root modules, and writes or compares their lock files.
+pub(crate) async fn lock_resolved(
+    downloader: &ProviderDownloader<'_>,
+    request: &LockRequest<'_>,
+    resolved: Vec<Result<ResolvedRoot, Diagnostic>>,
+) -> (RunSummary, VersionChanges) {
     let mut plans = Vec::new();
     let mut needed = Vec::new();
-    for (root, resolved) in request.roots.iter().zip(resolve(downloader, request).await) {
+    for (root, resolved) in request.roots.iter().zip(resolved) {
         needed.extend(resolved.iter().map(|resolved| NeededLockFiles::new(root, resolved)));
         plans.push(resolved.map(|resolved| plan(root, resolved, request, downloader.reporter)));
     }
@@ -112,15 +120,19 @@ fn fail_on_differences(plans: &[&LockPlan<'_>]) {
 }
 
 /// Resolves the root modules, but selects only the providers that `request` locks.
-async fn resolve(
+pub(crate) async fn resolve_for_lock(
     downloader: &ProviderDownloader<'_>,
     request: &LockRequest<'_>,
+    files: ModuleReadMode,
 ) -> Vec<Result<ResolvedRoot, Diagnostic>> {
+    remove_stale_temps(request.options.temp_dir.clone()).await;
+
     let options = ResolveOptions {
         verb: request.options.write_mode.verb("lock"),
         scope: request.scope,
-        files: ModuleReadMode::Packages,
-        cache: downloader.cache,
+        files,
+        // A cached module says nothing about what its source serves today.
+        cache: downloader.cache.filter(|_| files != ModuleReadMode::Published),
         reporter: downloader.reporter,
         jobs: request.options.jobs,
         temp_dir: &request.options.temp_dir,

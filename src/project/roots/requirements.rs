@@ -64,6 +64,8 @@ pub(crate) struct ConfigRequirements {
     pub(crate) unresolved: UnresolvedConfig,
     /// Whether there is a state that was not read, and may need further providers.
     pub(crate) has_unread_state: bool,
+    /// Why a local state could not be read. Only an installation fails for that, like `init`.
+    pub(crate) state_error: Option<Diagnostic>,
     /// The sources and requirements that cannot be evaluated, unless the lock file is used instead.
     pub(crate) failures: Vec<Diagnostic>,
     /// The calls of modules that are not installed, if only installed modules were read.
@@ -216,6 +218,7 @@ impl ConfigRequirements {
         if let Err(error) = self.add_state(root, WarningMode::Hide) {
             tracing::info!("{error}");
             self.has_unread_state = true;
+            self.state_error = Some(error);
         }
     }
 

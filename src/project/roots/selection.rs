@@ -24,6 +24,8 @@ use crate::{ConfiguredRoot, locate_lock_files, warn_about_unknown_parts};
 pub(crate) struct SelectedRoots {
     roots: Vec<DiscoveredRootModule>,
     sources: SourcePool,
+    /// The result of `--recursive`, for a command that would otherwise search again.
+    pub(crate) search: Option<DiscoveredRootModules>,
 }
 
 impl SelectedRoots {
@@ -33,11 +35,11 @@ impl SelectedRoots {
         mode: SearchMode,
         fetch_rules: FetchRules<'_>,
     ) -> Result<Self, Diagnostic> {
-        let roots = select_root_modules(context, mode).await?;
+        let (roots, search) = search_and_select(context, mode).await?;
 
         let dirs = roots.iter().map(|root| (root.dir.as_path(), root.tool.tool));
         let sources = SourcePool::new(context, dirs, fetch_rules)?;
-        Ok(Self { roots, sources })
+        Ok(Self { roots, sources, search })
     }
 
     /// Marks directories that are only assumed to be root modules, by creating their data
@@ -147,6 +149,14 @@ pub(crate) async fn select_root_modules(
     context: &RunContext<'_>,
     mode: SearchMode,
 ) -> Result<Vec<DiscoveredRootModule>, Diagnostic> {
+    search_and_select(context, mode).await.map(|(roots, _)| roots)
+}
+
+/// Like [`select_root_modules`], with the result of the search if there was one.
+async fn search_and_select(
+    context: &RunContext<'_>,
+    mode: SearchMode,
+) -> Result<(Vec<DiscoveredRootModule>, Option<DiscoveredRootModules>), Diagnostic> {
     if !context.settings.has_many_roots() {
         check_generating_stacks(context, &[PathBuf::from(".")], mode)?;
         let root = DiscoveredRootModule {
@@ -155,17 +165,18 @@ pub(crate) async fn select_root_modules(
             tool: context.tool_choice(),
             is_assumed: false,
         };
-        return Ok(vec![root]);
+        return Ok((vec![root], None));
     }
 
     let named = &context.settings.roots;
-    let mut found = Vec::new();
+    let mut search = None;
     if context.settings.is_recursive || named.is_empty() {
-        found = search_root_modules(context, mode).await?;
+        search = Some(search_root_modules(context, mode).await?);
     }
 
     check_generating_stacks(context, named, mode)?;
-    merge_root_dirs(context, found, named)
+    let found = search.iter().flat_map(|search| search.roots.clone()).collect();
+    Ok((merge_root_dirs(context, found, named)?, search))
 }
 
 /// Adds the root modules in `dirs`, which are relative to `--chdir`, unless they are among `roots`.
@@ -259,7 +270,7 @@ fn named_root_module(
 async fn search_root_modules(
     context: &RunContext<'_>,
     mode: SearchMode,
-) -> Result<Vec<DiscoveredRootModule>, RootModuleSearchError> {
+) -> Result<DiscoveredRootModules, RootModuleSearchError> {
     let mut discovered = discover_directories(context, mode).await?;
     match mode {
         SearchMode::Check | SearchMode::Strict => {
@@ -275,7 +286,7 @@ async fn search_root_modules(
 
     finish_search(context, &discovered)?;
     note_libraries(context, &discovered);
-    Ok(discovered.roots)
+    Ok(discovered)
 }
 
 /// Names a skipped directory with `-v`, because a new root module without a backend looks like a

@@ -9,7 +9,7 @@ use provender_foundation::fs::to_slash_string;
 use provender_packages::context::RunContext;
 use provender_packages::report::VerifyReport;
 
-const REASON: &str = "`--registry` also reads what `provender.hcl` excludes, because a pull request can change that file";
+const REASON: &str = "the comparison of hashes also reads what `provender.hcl` excludes, because a pull request can change that file";
 
 /// Adds a hint to an `error` of the search for hidden lock files, if that has ignored any patterns.
 pub(super) fn explain_search_error(context: &RunContext<'_>, error: Diagnostic) -> Diagnostic {

@@ -25,6 +25,11 @@ mod unused;
 
 pub use lock_file::{LockFileLocation, ParsedLockFile, comparable_hashes, format_hashes};
 pub use lock_file_set::{LockFileSet, PackageLocks};
+pub(crate) use registry_modules::VerifiedModules;
 pub use results::{VerifyResults, finding_kind};
+pub(crate) use run::{
+    UNTRUSTED_CHECKOUT, check_published, is_unreachable_without_mirror, source_pool,
+};
 pub use run::{VerifyTarget, hashing_jobs, verify};
+pub(crate) use targets::PublishedTargets;
 pub use targets::named_lock_files;

@@ -26,11 +26,11 @@ use provender_protocols::registry::{DiscoveryClient, ServiceId};
 
 use crate::hash_owners::check_metadata;
 use crate::lock::PackageHasher;
-use crate::roots::{ConfiguredRoot, trusted_hosts};
+use crate::roots::trusted_hosts;
 use crate::verify::lock_file::ParsedLockFile;
 use crate::verify::lock_file_set::{LockFileSet, PackageLocks, VerifyLocksRequest};
 use crate::verify::registry_hashes::LockedRelease;
-use crate::verify::registry_modules::verify_published_modules;
+use crate::verify::registry_modules::VerifiedModules;
 use crate::verify::results::{VerifyResults, finding_kind};
 use crate::verify::unused::RequiredProviders;
 
@@ -43,17 +43,13 @@ pub(crate) struct RegistryVerifier<'s> {
     pub(crate) request: VerifyLocksRequest,
 }
 
-/// Compares the hashes in lock files with those of the published packages, and module locks with
-/// the sources of their modules.
+/// Compares the hashes in lock files with those of the published packages. The modules are verified
+/// first, because they show which of the locked providers are in use.
 pub(crate) async fn verify_published(
     providers: &[RegistryVerifier<'_>],
-    modules: &[ConfiguredRoot<'_>],
-    jobs: usize,
+    VerifiedModules { roots: modules, required }: VerifiedModules,
     temp_dir: &Path,
 ) -> VerifyReport {
-    // Modules come first, because they show which of the locked providers are in use.
-    let (modules, required) = verify_published_modules(modules, jobs, temp_dir).await;
-
     let mut results = VerifyResults::default();
     for RegistryVerifier { source, discovery, downloader, request } in providers {
         let hasher = PackageHasher::new(*source, downloader, temp_dir);

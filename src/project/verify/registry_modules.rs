@@ -10,7 +10,7 @@ use std::path::Path;
 use futures_util::{StreamExt, stream};
 
 use provender_configuration::{UnresolvedPart, UnresolvedPartKind};
-use provender_foundation::diagnostic::{ErrorKind, LockSuggestion, Suggestion, hint};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, LockSuggestion, Suggestion, hint};
 use provender_packages::module::RefsCache;
 use provender_packages::report::{
     Action, Finding, FindingKind, ModuleOutcome, SilentReporter, update_locks_hint,
@@ -26,46 +26,65 @@ use crate::roots::{
 use crate::verify::modules::ModuleVerification;
 use crate::verify::unused::RequiredProviders;
 
-/// Verifies the module lock of each root module. Also returns the providers that they require.
-pub(crate) async fn verify_published_modules(
-    roots: &[ConfiguredRoot<'_>],
-    jobs: usize,
-    temp_dir: &Path,
-) -> (Vec<ModuleVerification>, RequiredProviders) {
-    let options = ResolveOptions {
-        verb: "verify",
-        scope: DependencyScope::Modules,
-        files: ModuleReadMode::Published,
-        cache: None,
-        reporter: &SilentReporter,
-        jobs,
-        temp_dir,
-    };
-    let results = Resolver::new(roots, options).resolve_locked(roots).await;
+/// The results for the module locks that have been compared so far.
+#[derive(Default)]
+pub(crate) struct VerifiedModules {
+    pub(super) roots: Vec<ModuleVerification>,
+    /// The providers that these root modules require.
+    pub(super) required: RequiredProviders,
+}
 
-    let mut required = RequiredProviders::default();
-    for (root, result) in roots.iter().zip(&results) {
-        if let Ok(resolved) = result {
-            required.add(&root.module, resolved.required());
-        }
+impl VerifiedModules {
+    /// Resolves `roots`, and verifies their module locks.
+    pub(super) async fn resolve_and_add(
+        &mut self,
+        roots: &[ConfiguredRoot<'_>],
+        jobs: usize,
+        temp_dir: &Path,
+    ) {
+        let options = ResolveOptions {
+            verb: "verify",
+            scope: DependencyScope::Modules,
+            files: ModuleReadMode::Published,
+            cache: None,
+            reporter: &SilentReporter,
+            jobs,
+            temp_dir,
+        };
+        let results = Resolver::new(roots, options).resolve_locked(roots).await;
+        self.add(roots.iter().zip(&results).collect(), jobs).await;
     }
 
-    let refs = RefsCache::default();
-    let verifying = stream::iter(roots.iter().zip(results)).map(async |(root, result)| {
-        let mut verified = ModuleVerification::default();
-        match result {
-            Ok(resolved) => {
-                compare_calls(&mut verified, &resolved);
-                reject_unresolved_parts(&mut verified, &resolved);
-                reject_source_locks(&mut verified, &resolved);
-                compare_unit_source(&mut verified, root, &resolved, &refs).await;
+    /// Verifies the module locks of root modules that were resolved without a cache, in
+    /// [`ModuleReadMode::Published`].
+    pub(crate) async fn add(
+        &mut self,
+        roots: Vec<(&ConfiguredRoot<'_>, &Result<ResolvedRoot, Diagnostic>)>,
+        jobs: usize,
+    ) {
+        for (root, result) in &roots {
+            if let Ok(resolved) = result {
+                self.required.add(&root.module, resolved.required());
             }
-            Err(error) => verified.failures.push(error),
         }
-        verified.label(root.name.as_deref())
-    });
 
-    (verifying.buffered(jobs).collect().await, required)
+        let refs = RefsCache::default();
+        let verifying = stream::iter(roots).map(async |(root, result)| {
+            let mut verified = ModuleVerification::default();
+            match result {
+                Ok(resolved) => {
+                    compare_calls(&mut verified, resolved);
+                    reject_unresolved_parts(&mut verified, resolved);
+                    reject_source_locks(&mut verified, resolved);
+                    compare_unit_source(&mut verified, root, resolved, &refs).await;
+                }
+                Err(error) => verified.failures.push(error.clone()),
+            }
+            verified.label(root.name.as_deref())
+        });
+
+        self.roots.extend(verifying.buffered(jobs).collect::<Vec<_>>().await);
+    }
 }
 
 /// Adds an outcome for each call that was read, and for each entry that is no longer called.

@@ -6,13 +6,13 @@ use std::path::PathBuf;
 use std::thread;
 
 use provender_configuration::{ToolChoice, find_backend_host, find_declared_backend_host};
-use provender_foundation::address::Platform;
+use provender_foundation::address::{Platform, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_packages::context::{
     FetchRules, IgnoredSettings, MirrorLocation, RunContext, SourceChoice,
 };
 use provender_packages::provider::AcceptedLayouts;
-use provender_packages::report::{FindingKind, FixState, Reporter, VerifyReport, format_names};
+use provender_packages::report::{FindingKind, FixState, Reporter, VerifyReport};
 use provender_protocols::registry::ModuleRegistryClient;
 
 use crate::exec::verify_unit_source;
@@ -24,12 +24,13 @@ use crate::verify::installed::{VerifyInstalledRequest, verify_installed};
 use crate::verify::lock_file::LockFileLocation;
 use crate::verify::lock_file_set::VerifyLocksRequest;
 use crate::verify::registry::{RegistryVerifier, verify_published};
+use crate::verify::registry_modules::VerifiedModules;
 use crate::verify::repair::Reinstaller;
-use crate::verify::targets::{PublishedTargets, named_roots};
+use crate::verify::targets::{PublishedTargets, named_roots, note_unlocked_roots};
 
 /// The rules for comparing lock files with published packages. A pull request can change the
 /// configured mirror and other settings in the checkout, but not the command line (promise 3).
-const UNTRUSTED_CHECKOUT: FetchRules<'static> = FetchRules {
+pub(crate) const UNTRUSTED_CHECKOUT: FetchRules<'static> = FetchRules {
     sources: SourceChoice::ExplicitMirrorOrRegistries(AcceptedLayouts::Any),
     ignored_settings: IgnoredSettings::FromCheckout,
     follows_network_mirror: true,
@@ -60,7 +61,16 @@ pub async fn verify(
             Box::pin(check_and_fix(context, platforms, *fix)).await?
         }
         VerifyTarget::Published { lock_files } => {
-            Box::pin(check_published(context, lock_files)).await?
+            let targets = Box::pin(PublishedTargets::find(context, lock_files)).await?;
+            let verified = VerifiedModules::default();
+            let report = Box::pin(check_published(context, targets, verified)).await?;
+
+            if is_unreachable_without_mirror(context, &report) {
+                context.note(
+                    "note: `--registry` ignores a configured mirror; to trust that mirror instead of the registries, pass `--mirror LOCATION`",
+                );
+            }
+            report
         }
     };
 
@@ -131,17 +141,15 @@ async fn check_installed(
     Ok(verify_installed(&sources.downloader(reporter, cache.as_ref()), &request).await)
 }
 
-async fn check_published(
+/// Compares the lock files of `targets` with the published packages. `modules` has the results for
+/// module locks that are not among the targets, because the caller has compared them.
+pub(crate) async fn check_published(
     context: &RunContext<'_>,
-    lock_files: &[PathBuf],
+    targets: PublishedTargets,
+    mut modules: VerifiedModules,
 ) -> Result<VerifyReport, Diagnostic> {
-    let PublishedTargets { locks, roots, unlocked_roots, failures, hidden_roots } =
-        PublishedTargets::find(context, lock_files).await?;
-    if !unlocked_roots.is_empty() {
-        let names = format_names(unlocked_roots);
-        context
-            .note(&format!("note: skipped the remote modules of {names}: there is no module lock"));
-    }
+    let PublishedTargets { locks, roots, unlocked_roots, failures, hidden_roots } = targets;
+    note_unlocked_roots(context, unlocked_roots);
 
     let reporter = context.reporter();
     let cache = context.writable_cache();
@@ -157,11 +165,13 @@ async fn check_published(
 
     let lock_dirs = locks.iter().filter_map(|lock| Some((lock.path.parent()?, lock.tool)));
     let root_dirs = roots.iter().map(|root| (root.module.dir.as_path(), root.module.tool));
-    let has_saved_host = lock_dirs.chain(root_dirs).any(|(dir, tool)| {
-        find_backend_host(dir, tool, context.environment).is_some_and(|host| {
-            Some(host) != find_declared_backend_host(dir, tool, context.environment)
+    let dirs: Vec<_> =
+        lock_dirs.chain(root_dirs).map(|(dir, tool)| (dir.to_owned(), tool)).collect();
+    let has_saved_host = |(dir, tool): &(PathBuf, Tool)| {
+        find_backend_host(dir, *tool, context.environment).is_some_and(|host| {
+            Some(host) != find_declared_backend_host(dir, *tool, context.environment)
         })
-    });
+    };
 
     // Each tool has its own CLI configuration and its own rules for signatures, and each backend
     // host has its own providers under the name `localterraform.com`.
@@ -191,14 +201,15 @@ async fn check_published(
     }
 
     let sources = source_pool(context, &roots, UNTRUSTED_CHECKOUT)?;
-    let modules = sources.attach(roots);
-    let mut report =
-        verify_published(&providers, &modules, context.settings.jobs, &context.temp_dir()).await;
+    let temp_dir = context.temp_dir();
+    modules.resolve_and_add(&sources.attach(roots), context.settings.jobs, &temp_dir).await;
+
+    let mut report = verify_published(&providers, modules, &temp_dir).await;
     report.summary.failures.extend(failures);
     merge_missing_lock_files(&mut report);
     note_excluded_failures(context, &report, &hidden_roots);
 
-    if has_saved_host && !report.errors().is_empty() {
+    if !report.errors().is_empty() && dirs.iter().any(has_saved_host) {
         context.note(
             "note: the backend's host in `.terraform` is ignored; for `localterraform.com`, set `TF_CLI_ARGS_init=-backend-config=hostname=HOST`",
         );
@@ -208,22 +219,25 @@ async fn check_published(
         context.direct_sources(UNTRUSTED_CHECKOUT) != context.policy().rules.direct;
     if ignores_direct && mirror.is_some() && !report.errors().is_empty() {
         context.note(
-            "note: `--registry` ignores `direct` in the checkout and in any git repository; pass `--config FILE` with a copy outside of them",
-        );
-    }
-
-    let is_unreachable = report.errors().iter().any(|error| error.kind() == ErrorKind::Remote);
-    if is_unreachable && mirror.is_none() && context.installs_from_mirror() {
-        context.note(
-            "note: `--registry` ignores a configured mirror; to trust that mirror instead of the registries, pass `--mirror LOCATION`",
+            "note: the comparison of hashes ignores `direct` in the checkout and in any git repository; pass `--config FILE` with a copy outside of them",
         );
     }
 
     Ok(VerifyReport { fix_state: FixState::Unavailable, ..report })
 }
 
+/// Whether a registry has failed that `install` would not have asked, because it has a mirror.
+pub(crate) fn is_unreachable_without_mirror(
+    context: &RunContext<'_>,
+    report: &VerifyReport,
+) -> bool {
+    report.errors().iter().any(|error| error.kind() == ErrorKind::Remote)
+        && context.settings.source_mirror().is_none()
+        && context.installs_from_mirror()
+}
+
 /// The sources of `roots`, to be attached in the same order.
-fn source_pool(
+pub(crate) fn source_pool(
     context: &RunContext<'_>,
     roots: &[NamedRoot],
     fetch_rules: FetchRules<'_>,

@@ -6,12 +6,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use provender_configuration::lockfile::MODULE_LOCK_NAME;
-use provender_configuration::{RootModule, STACK_LOCKS_DIR, ToolChoice, UnresolvedCall};
+use provender_configuration::{
+    DiscoveredRootModules, RootModule, STACK_LOCKS_DIR, ToolChoice, UnresolvedCall,
+};
 use provender_foundation::diagnostic::{Diagnostic, UserDisplay};
 use provender_foundation::fs::{real_path, to_slash_string};
 use provender_foundation::hcl::MAX_HCL_BYTES;
 use provender_packages::context::RunContext;
 use provender_packages::module::start_walk;
+use provender_packages::report::format_names;
 
 use crate::resolve::NamedRoot;
 use crate::roots::{
@@ -23,13 +26,13 @@ use crate::verify::lock_file::LockFileLocation;
 use crate::verify::unit_locks::{UnitLocks, may_use_any_lock_file, missing_unit_error};
 
 /// The lock files that `verify --registry` compares with the published packages.
-pub(super) struct PublishedTargets {
+pub(crate) struct PublishedTargets {
     /// The providers' lock files.
     pub(crate) locks: Vec<LockFileLocation>,
     /// The root modules that have a module lock.
     pub(crate) roots: Vec<NamedRoot>,
-    /// The names of the root modules that call remote modules, but have no module lock.
-    pub(crate) unlocked_roots: Vec<String>,
+    /// The root modules that have no module lock.
+    pub(crate) unlocked_roots: Vec<NamedRoot>,
     /// The errors for lock files that cannot be compared.
     pub(crate) failures: Vec<Diagnostic>,
     /// The names of the directories that are verified although the search has skipped them.
@@ -41,15 +44,24 @@ impl PublishedTargets {
         context: &RunContext<'_>,
         lock_files: &[PathBuf],
     ) -> Result<Self, Diagnostic> {
-        let mut roots = if lock_files.is_empty() {
+        let roots = if lock_files.is_empty() {
             named_roots(context).await?
         } else {
             roots_of_lock_files(context, lock_files)
         };
+        Self::new(context, roots, None, lock_files).await
+    }
 
+    /// The lock files of the selected `roots`, and those that their `search` has skipped.
+    pub(crate) async fn new(
+        context: &RunContext<'_>,
+        mut roots: Vec<NamedRoot>,
+        search: Option<DiscoveredRootModules>,
+        lock_files: &[PathBuf],
+    ) -> Result<Self, Diagnostic> {
         let mut hidden_roots = Vec::new();
         if context.settings.is_recursive {
-            let hidden = find_hidden_roots(context, &roots).await;
+            let hidden = find_hidden_roots(context, &roots, search).await;
             let hidden = hidden.map_err(|error| explain_search_error(context, error))?;
             hidden_roots.extend(hidden.iter().filter_map(|root| root.name.clone()));
             roots.extend(hidden);
@@ -70,8 +82,6 @@ impl PublishedTargets {
 
         let unlocked_roots = roots
             .extract_if(.., |root| !has_entry(&root.module.lock_files.modules.current))
-            .filter(|root| has_remote_calls(&root.module))
-            .map(|root| root.name.unwrap_or_else(|| root.module.dir.user_display().to_string()))
             .collect();
 
         let mut failures = Vec::new();
@@ -95,6 +105,21 @@ pub(super) async fn named_roots(context: &RunContext<'_>) -> Result<Vec<NamedRoo
 async fn with_lock_files(context: &RunContext<'_>, mut roots: Vec<NamedRoot>) -> Vec<NamedRoot> {
     locate_lock_files(context, roots.iter_mut().map(|root| &mut root.module)).await;
     roots
+}
+
+/// Names the root modules among `unlocked` whose remote modules cannot be verified.
+pub(super) fn note_unlocked_roots(context: &RunContext<'_>, unlocked: Vec<NamedRoot>) {
+    let names: Vec<_> = unlocked
+        .into_iter()
+        .filter(|root| has_remote_calls(&root.module))
+        .map(|root| root.name.unwrap_or_else(|| root.module.dir.user_display().to_string()))
+        .collect();
+
+    if !names.is_empty() {
+        let names = format_names(names);
+        context
+            .note(&format!("note: skipped the remote modules of {names}: there is no module lock"));
+    }
 }
 
 /// Whether `root` or one of its local modules has a call that belongs in a module lock, or whose
@@ -190,6 +215,7 @@ fn tool_in(context: &RunContext<'_>, dir: &Path) -> ToolChoice {
 async fn find_hidden_roots(
     context: &RunContext<'_>,
     discovered: &[NamedRoot],
+    earlier_search: Option<DiscoveredRootModules>,
 ) -> Result<Vec<NamedRoot>, Diagnostic> {
     let settings = &context.settings;
     let excluded = if settings.project_files.is_in_checkout() {
@@ -198,7 +224,11 @@ async fn find_hidden_roots(
         &settings.excluded
     };
 
-    let mut all = discover_root_modules(context, &context.dir, excluded).await?;
+    // A search parses every configuration, so it is repeated only if the first has skipped more.
+    let mut all = match earlier_search {
+        Some(search) if *excluded == settings.excluded && !search.has_leftover_locks => search,
+        Some(_) | None => discover_root_modules(context, &context.dir, excluded).await?,
+    };
 
     // A template has no lock files to hide.
     all.ungenerated.retain(|stack| stack.has_lock_files);

@@ -4,6 +4,7 @@
 //! with an inline snapshot. Then it checks files and the registry's request log.
 
 mod cache;
+mod check;
 mod cli;
 #[cfg(unix)]
 mod exec;

@@ -22,7 +22,6 @@ fn commands_work_in_order() {
     deploy(&mut page, &laptop, PROD);
     laptop.fresh_clone().follow_all(&page.section("Check pull requests"));
     check_a_missing_platform(&mut page, &laptop.fresh_clone());
-    laptop.fresh_clone().follow_all(&page.section("Check hashes"));
     check_both_tools(&mut page, &laptop.fresh_clone());
     write_sbom(&mut page, &laptop.fresh_clone());
     laptop.follow_all(&page.section("Keep the cache small"));

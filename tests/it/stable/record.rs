@@ -113,6 +113,7 @@ fn record_project(cx: &TestContext) {
     record(cx, "lock-check", "lock --check --no-mirror", exit_code::DIFFERENCE);
     record(cx, "lock", "lock --no-mirror", 0);
     record(cx, "install", "install --locked --platform linux_amd64 --no-mirror", 0);
+    record(cx, "check", "check --no-mirror", 0);
     record(cx, "list", "list", 0);
     record(cx, "tree", "tree --no-mirror", 0);
     record(cx, "outdated", "outdated --all --no-mirror", 0);

@@ -51,7 +51,7 @@ impl Report for VerifyReport {
 }
 
 /// Lists all problems. Empty if there are none.
-fn finding_lines(findings: &[Finding], width: Option<usize>) -> Lines {
+pub(super) fn finding_lines(findings: &[Finding], width: Option<usize>) -> Lines {
     let mut lines = Lines::default();
     if findings.is_empty() {
         return lines;

@@ -3,6 +3,7 @@
 //! serves `login`, `logout` and `auth`.
 
 mod cache;
+mod check;
 mod credentials;
 mod diff;
 mod exec;

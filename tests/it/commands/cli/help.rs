@@ -33,7 +33,7 @@ fn check_help(fixture: &Fixture, command: &Command, path: &[&str]) {
     let help = |option| fixture.cx.run([path, &[option]].concat()).expect_code(0).stdout;
     let short = help("-h");
     let long = help("--help");
-    let max_lines = if path.is_empty() { 53 } else { 42 };
+    let max_lines = if path.is_empty() { 54 } else { 42 };
     assert!(short.lines().count() <= max_lines, "{short}");
     assert!(short.lines().all(|line| line.chars().count() <= 100), "{short}");
 
