@@ -27,7 +27,7 @@ pub(crate) struct LoginArgs {
     #[arg(long)]
     pub(crate) no_browser: bool,
 
-    /// Read a token from the first line of standard input; needs HOST
+    /// Read a token from standard input; needs HOST
     #[arg(long, alias = "with-token", conflicts_with_all = ["no_browser", "timeout"])]
     #[arg(requires = "host")]
     pub(crate) token_stdin: bool,

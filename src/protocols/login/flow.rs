@@ -42,7 +42,7 @@ pub enum TokenSource {
         /// How long to wait for the browser.
         timeout: Duration,
     },
-    /// From the first line of standard input.
+    /// From standard input.
     StandardInput,
 }
 
