@@ -197,11 +197,11 @@ impl<'s> Shim<'s> {
 
     /// Runs the tool with the user's `args`, and exits as it does. Returns only if it cannot start.
     fn run_tool(&self, mut program: RealTool, args: &[OsString], run: ToolRun) -> Diagnostic {
-        let ToolRun { args: added, skipped, implied_mirror, checkpoint } = run;
+        let ToolRun { args: added, skipped, has_new_locks, implied_mirror, checkpoint } = run;
         let args = self.call.with_flags(args, &added);
 
         program.skip_providers(&skipped);
-        self.name_skipped(&skipped);
+        self.name_skipped(&skipped, has_new_locks);
         if let Some(mirror) = &implied_mirror {
             program.set_data_dirs(&mirror.data_dirs);
         }
@@ -224,11 +224,14 @@ impl<'s> Shim<'s> {
         })
     }
 
-    /// Names the providers that the tool will not mention.
-    fn name_skipped(&self, skipped: &[PackageId]) {
-        for PackageId { addr, version, .. } in skipped {
-            let line = format!("Using {addr} {version}, which matches the lock file");
+    /// Names the providers that the tool will not mention, and a change of their lock file.
+    fn name_skipped(&self, skipped: &[PackageId], has_new_locks: bool) {
+        let providers = skipped.iter().map(|PackageId { addr, version, .. }| {
+            format!("Using {addr} {version}, which matches the lock file")
+        });
+        let change = has_new_locks.then(|| "The lock file has changed; review and commit it".to_owned());
 
+        for line in providers.chain(change) {
             // Terragrunt labels every line on stderr as an error.
             if !self.dir.is_for_terragrunt() || self.call.has_json_errors() {
                 self.printer.note(&line);

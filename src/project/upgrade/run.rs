@@ -114,7 +114,7 @@ async fn upgrade_roots(
         report_written_locks(&locks.values().map(|lock| &lock.state).collect::<Vec<_>>());
         if locks.values().any(|lock| keeps_installed_module(&lock.state.resolved)) {
             downloader.reporter.note(
-                "note: without a module lock, an installed module stays as long as it fits its constraint; run `provender install --upgrade`",
+                "note: without a module lock, nothing records the new version of a module whose constraint allows the installed one; run `provender lock`, then this command again",
             );
         }
     } else {

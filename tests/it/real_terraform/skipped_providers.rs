@@ -107,7 +107,7 @@ fn has_skipped(outcome: &Outcome) -> bool {
 fn is_tested(tool: &RealTool) -> bool {
     matches!(
         (tool.name, tool.version()),
-        ("terraform", (1, 10 | 11 | 13..=15)) | ("tofu", (1, 9 | 11 | 12))
+        ("terraform", (1, 11 | 13..=15)) | ("tofu", (1, 11 | 12))
     )
 }
 
@@ -162,6 +162,21 @@ fn complete_lock_file_gives_the_result_of_the_tool() {
         twins.write_settings(&format!("backend \"http\" {{ address = \"{address}\" }}"));
         assert_eq!(twins.init(&[], Providers::Skipped), 0);
         assert!(fixture.lock("remote/shim").contains("acme/dns"));
+    });
+}
+
+#[test]
+fn new_lock_file_is_named_once() {
+    for_each_tool(|fixture, _| {
+        fixture.context.write("new/main.tf", requirement("net", ">= 1.0"));
+
+        for is_new in [true, false] {
+            let arguments = ["exec", "-C", "new", fixture.tool.name, "init"];
+            let outcome = fixture.context.run(arguments).expect_code(0);
+
+            let is_named = outcome.stderr.contains("The lock file has changed");
+            assert_eq!(is_named, is_new && is_tested(&fixture.tool), "{outcome}");
+        }
     });
 }
 

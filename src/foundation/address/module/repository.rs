@@ -19,6 +19,15 @@ pub fn short_repository(source: &str) -> String {
     let package = subdir::split(source).package;
     let (address, _) = split_query(package.strip_prefix(GIT_PREFIX).unwrap_or(&package));
 
+    if package.starts_with(GIT_PREFIX)
+        && let Some(url) = RepositoryName::short_form_url(address)
+    {
+        // An alias of ssh has no dot, so the short name would read as a module's address.
+        let short = short_repository(&url);
+        let has_dot = short.split('/').next().is_some_and(|host| host.contains('.'));
+        return if has_dot { short } else { format!("ssh://{short}") };
+    }
+
     if split_forced_getter(address).0.is_some() {
         return address.trim_end_matches('/').to_owned();
     }
@@ -75,6 +84,17 @@ mod tests {
             ("git::URL", "git::URL"),
         ] {
             assert_eq!(short_source(source), expected);
+        }
+    }
+
+    #[test]
+    fn short_forms_of_git_get_a_name_that_rules_accept() {
+        for (source, expected) in [
+            ("git::git.example.com:acme/vpc.git?ref=v1", "git.example.com/acme/vpc"),
+            ("git::work:acme/vpc.git", "ssh://work/acme/vpc"),
+            ("git::codecommit://dev@vpc", "git-codecommit.amazonaws.com/v1/repos/vpc"),
+        ] {
+            assert_eq!(short_repository(source), expected);
         }
     }
 }

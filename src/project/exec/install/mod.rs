@@ -64,6 +64,8 @@ pub struct ToolRun {
     pub args: Vec<OsString>,
     /// The providers that the shim has checked, and that the tool skips.
     pub skipped: Vec<PackageId>,
+    /// Whether the shim has written the lock entries of `skipped`, which the tool will not notice.
+    pub has_new_locks: bool,
     /// The links to offer to the tool, and to remove after it has run.
     pub implied_mirror: Option<ImpliedMirror>,
     /// The state to check or restore after the tool has run.

@@ -47,6 +47,9 @@ impl<'a> CallInstaller<'a> {
     async fn run_passes(&self, installed: &mut Vec<ConfinedPath>) -> Result<NextStep, Diagnostic> {
         let providers_dir = ProvidersDir::new(self.root.data_dir.join("providers"));
 
+        let locked = || read_locks(&self.root).ok().map(|locks| locks.providers);
+        let locked_before = locked();
+
         let mut packages = Vec::new();
         for pass in self.passes() {
             let summary = match self.run_pass(pass).await? {
@@ -70,6 +73,9 @@ impl<'a> CallInstaller<'a> {
             && let Err(error) = self.offer_providers(run, &packages)
         {
             tracing::info!("`init` asks the registry: {}", with_causes(&error));
+        }
+        if let NextStep::RunTool(run) = &mut step {
+            run.has_new_locks = !run.skipped.is_empty() && locked() != locked_before;
         }
         Ok(step)
     }

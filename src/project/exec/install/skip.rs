@@ -16,12 +16,10 @@ use crate::roots::{ConfigRequirements, read_locks, root_requirements};
 /// The releases with which the tests in `real_terraform::skipped_providers` have passed. Skipping is
 /// not a documented feature of the tools, so any other release does its own work.
 const TESTED_RELEASES: &[(Tool, (u32, u32))] = &[
-    (Tool::Terraform, (1, 10)),
     (Tool::Terraform, (1, 11)),
     (Tool::Terraform, (1, 13)),
     (Tool::Terraform, (1, 14)),
     (Tool::Terraform, (1, 15)),
-    (Tool::Tofu, (1, 9)),
     (Tool::Tofu, (1, 11)),
     (Tool::Tofu, (1, 12)),
 ];

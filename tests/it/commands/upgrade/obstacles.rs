@@ -305,6 +305,10 @@ fn root_module_without_a_module_lock_gets_none() {
     fixture.cx.write("main.tf", constrained_module_call("\"< 2.0\""));
     let outcome = run_upgrade(&fixture, &[]).expect_code(0);
 
-    assert!(outcome.stderr.contains("`provender install --upgrade`"), "{outcome}");
+    assert!(outcome.stderr.contains("`provender lock`, then this"), "{outcome}");
     assert!(!fixture.cx.work_dir().join(MODULE_LOCK).exists(), "{outcome}");
+
+    fixture.run(["lock", "--modules-only"]).expect_code(0);
+    run_upgrade(&fixture, &[]).expect_code(0);
+    assert!(fixture.cx.read(MODULE_LOCK).contains("\"1.1.0\""));
 }
