@@ -229,7 +229,8 @@ impl<'s> Shim<'s> {
         let providers = skipped.iter().map(|PackageId { addr, version, .. }| {
             format!("Using {addr} {version}, which matches the lock file")
         });
-        let change = has_new_locks.then(|| "The lock file has changed; review and commit it".to_owned());
+        let change =
+            has_new_locks.then(|| "The lock file has changed; review and commit it".to_owned());
 
         for line in providers.chain(change) {
             // Terragrunt labels every line on stderr as an error.

@@ -56,7 +56,7 @@ pub(crate) fn load_working_copy_tfvars(
         match (generated, read_root) {
             (Some(file), _) => load_generated_tfvars(&file.path, &file.contents, inputs),
             (None, _) if own.contains(&name) => {
-                load_tfvars_in_repository(&in_unit, &root.repository, inputs)
+                load_tfvars_in_repository(&in_unit, &root.repository, inputs);
             }
             (None, Some(read_root)) => load_tfvars_in_repository(&in_source, read_root, inputs),
             (None, None) => inputs.mark_all_unknown(ValueRestriction::UnitInputs),

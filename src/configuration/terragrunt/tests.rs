@@ -240,7 +240,7 @@ fn only_allowed_variables_are_read() {
     ] {
         let unit = repository(expression).unit();
         assert_eq!(unit.source, UnitSource::Unknown, "{expression}");
-        assert_eq!(Vec::from_iter(unit.unknown[0].variables()), [variable]);
+        assert_eq!(unit.unknown[0].variables().collect::<Vec<_>>(), [variable]);
     }
 }
 
@@ -436,7 +436,7 @@ fn part_names_only_the_variables_that_matter() {
     let unit = Repository::new(&[(UNIT, &generate("g", "path = \"g.tf\"", contents))]).unit();
 
     assert!(unit.unknown[0].needs_only_variables());
-    assert_eq!(Vec::from_iter(unit.unknown[0].variables()), ["A", "C"]);
+    assert_eq!(unit.unknown[0].variables().collect::<Vec<_>>(), ["A", "C"]);
 }
 
 #[test]

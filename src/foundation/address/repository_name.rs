@@ -14,7 +14,7 @@ use crate::address::module::{Getter, split_forced_getter};
 use crate::address::organisation::organisation_segments;
 use crate::address::source_path::SourcePath;
 
-/// The scheme of the git helper of AWS CodeCommit.
+/// The scheme of the git helper of AWS `CodeCommit`.
 const CODECOMMIT: &str = "codecommit";
 
 /// Another name under which a git host serves the same repositories.
@@ -106,7 +106,7 @@ impl RepositoryName {
     }
 
     /// Parses an address as git reads it: a URL, or `[USER@]HOST:PATH`. `None` for a plain path
-    /// and for a remote helper other than CodeCommit's.
+    /// and for a remote helper other than `CodeCommit`'s.
     pub fn from_git_address(address: &str) -> Option<Self> {
         let helper_url = codecommit_url(address);
         let address = helper_url.as_deref().unwrap_or(address);
@@ -132,7 +132,7 @@ impl RepositoryName {
     }
 
     /// The URL that names the repository of a module source which the tools pass on to git as it is:
-    /// `HOST:PATH` without a user, or an address for the git helper of AWS CodeCommit.
+    /// `HOST:PATH` without a user, or an address for the git helper of AWS `CodeCommit`.
     pub fn short_form_url(address: &str) -> Option<String> {
         codecommit_url(address).or_else(|| userless_scp_url(address))
     }

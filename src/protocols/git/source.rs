@@ -49,7 +49,7 @@ pub struct GitSource {
     /// The private key for ssh.
     pub ssh_key: Option<Secret>,
     /// The address to fetch from if it is not `url`: the target of a redirect, an address for
-    /// CodeCommit's helper, or `[USER@]HOST:PATH`. Such a path is relative to the home directory,
+    /// `CodeCommit`'s helper, or `[USER@]HOST:PATH`. Such a path is relative to the home directory,
     /// which a URL cannot express.
     pub fetch_address: Option<String>,
     /// Who specified the source.

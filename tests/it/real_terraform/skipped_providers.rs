@@ -105,10 +105,7 @@ fn has_skipped(outcome: &Outcome) -> bool {
 
 /// To add a release, add it here and in the shim, and run this file with it.
 fn is_tested(tool: &RealTool) -> bool {
-    matches!(
-        (tool.name, tool.version()),
-        ("terraform", (1, 11 | 13..=15)) | ("tofu", (1, 11 | 12))
-    )
+    matches!((tool.name, tool.version()), ("terraform", (1, 11 | 13..=15)) | ("tofu", (1, 11 | 12)))
 }
 
 fn fixture_with_tool(tool: &RealTool, registry: &TestRegistry) -> RealToolFixture {

@@ -39,7 +39,8 @@ impl Report for OutdatedReport {
         let table = OutdatedTable { shows_all: self.shows_all, is_recursive: true };
         let visible: Vec<_> = self.rows.iter().filter(|row| table.shows(row)).collect();
 
-        printer.output(candidates_table(&Vec::from_iter(group_rows(&visible).into_values())));
+        let groups: Vec<_> = group_rows(&visible).into_values().collect();
+        printer.output(candidates_table(&groups));
         printer.note_result(sentences(self));
     }
 

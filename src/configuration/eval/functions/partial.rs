@@ -177,7 +177,7 @@ impl Markers {
     }
 
     fn hide(&mut self, value: Value) -> Option<Value> {
-        let marker = MARKERS.into_iter().nth(self.hidden.len())?;
+        let marker = MARKERS.clone().nth(self.hidden.len())?;
         self.hidden.push(value);
         Some(marker.to_string().into())
     }

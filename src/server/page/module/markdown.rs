@@ -49,6 +49,10 @@ pub(super) fn description_to_html(markdown: &str, links: &ReadmeLinks<'_>) -> Op
     let lines: Vec<_> = lines.map(|line| &line[indentation(line).min(common)..]).collect();
     let markdown = lines.join("\n");
 
+    #[expect(
+        clippy::wildcard_enum_match_arm,
+        reason = "the sanitizer decides about all other events"
+    )]
     let events = Parser::new(&markdown).map(|event| match event {
         Event::Html(text) | Event::InlineHtml(text) => Event::Text(text),
         Event::Start(Tag::HtmlBlock | Tag::Heading { .. }) => Event::Start(Tag::Paragraph),

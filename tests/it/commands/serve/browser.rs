@@ -1,4 +1,4 @@
-//! Drives headless Chromium over the DevTools protocol.
+//! Drives headless Chromium over the `DevTools` protocol.
 
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::process::{Child, ChildStdin, Stdio};

@@ -1,4 +1,4 @@
-//! Set-ups of git that work with the tools: CodeCommit's helper, askpass programs and submodules.
+//! Set-ups of git that work with the tools: `CodeCommit`'s helper, askpass programs and submodules.
 
 use std::fs;
 
@@ -8,7 +8,7 @@ use provender_test_support::fixtures::git::{add_submodule, mirror_root_a, requir
 use provender_test_support::fixtures::module_server::ModuleFixture;
 use provender_test_support::repository::create_tagged;
 
-/// Installs a git helper for CodeCommit. The accounts of `dev` and `prod` each have a repository `net`.
+/// Installs a git helper for `CodeCommit`. The accounts of `dev` and `prod` each have a repository `net`.
 fn with_codecommit() -> ModuleFixture {
     let mut fixture = ModuleFixture::new();
     let accounts = fixture.base.cx.path("accounts");
