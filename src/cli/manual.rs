@@ -275,6 +275,14 @@ const ENVIRONMENT: &[(&str, &str)] = &[
          for a small repository. Default `30s`.",
     ),
     ("PROVENDER_EXEC", "Set by `exec`, to pass its options to the shims."),
+    (
+        "PROVENDER_EXEC_MIRROR",
+        "Set by `exec`, to tell the shims where it serves the mirror to Terragrunt.",
+    ),
+    (
+        "TG_CTX_HOOK_NAME",
+        "Set by Terragrunt in a hook. `exec` never sends the git commands of a hook to the mirror.",
+    ),
     ("PROVENDER_TRUST_FILENAMES", "If `1` or `true`, same as `--trust-filenames`."),
     (
         "OPENTOFU_ENFORCE_GPG_VALIDATION",

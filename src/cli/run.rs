@@ -10,7 +10,7 @@ use clap::{CommandFactory as _, Parser};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::process::run_if_detaching;
 use provender_foundation::secret::register_address;
-use provender_project::{ToolProgram, check, is_terragrunt};
+use provender_project::{ServedMirror, ToolProgram, check, is_git, is_terragrunt};
 use provender_settings::Environment;
 
 use crate::compatibility::translate_args;
@@ -21,7 +21,7 @@ use crate::panics::{catch_fatal_panic, catch_panics};
 use crate::runtime::{finish, plain_printer, printer_options, with_session};
 use crate::serve_variables::add_serve_variables;
 use crate::session::Session;
-use crate::shim::{run_shim, run_terragrunt_shim};
+use crate::shim::{run_git_shim, run_shim, run_terragrunt_shim};
 use crate::usage::{report_usage, requested_format};
 
 /// Runs the program and prints all results and errors. The first argument is the program's name,
@@ -42,8 +42,12 @@ pub fn run(
         return run_helper(&args, &printer);
     }
 
+    let environment = &ServedMirror::hide_registry(environment);
     if let Some((name, args)) = args.split_first() {
         let name = Path::new(name);
+        if is_git(name) {
+            return run_git_shim(args, environment);
+        }
         if let Some(tool) = ToolProgram::parse(name) {
             return run_shim(&tool, name, args, environment);
         }

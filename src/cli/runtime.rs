@@ -57,7 +57,7 @@ fn build_runtime() -> io::Result<Runtime> {
         .build()
 }
 
-fn thread_start_error(cause: &io::Error) -> Diagnostic {
+pub(super) fn thread_start_error(cause: &io::Error) -> Diagnostic {
     let hint = "raise the limits on processes and open files; `ulimit -u -n` shows them";
     ErrorKind::Local.error("cannot start the worker threads").caused_by(cause).hint(hint)
 }

@@ -2,7 +2,7 @@
 //! decides what it installs, and whether the real tool starts.
 
 use std::ffi::OsString;
-use std::io::{IsTerminal as _, stderr};
+use std::io::{IsTerminal as _, Write as _, stderr, stdout};
 use std::path::Path;
 use std::process::{self, ExitStatus};
 
@@ -13,7 +13,7 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_packages::context::resolve_mirror;
 use provender_project::{
     InstallCheckpoint, Invocation, NextStep, RealTool, ShimProgress, ToolCall, ToolProgram,
-    ToolRun, WorkingDir, exec_terragrunt, install_for_call, remove_damaged_providers,
+    ToolRun, WorkingDir, install_for_call, prepare_terragrunt, remove_damaged_providers, run_git,
 };
 use provender_settings::Environment;
 
@@ -25,6 +25,8 @@ use crate::output::{
 };
 use crate::panics::catch_panics;
 use crate::runtime::{plain_printer, printer_options, with_session};
+use crate::session::Session;
+use crate::user_command::run_user_command;
 
 /// Terragrunt runs the tool again if its error has certain words, such as `provider`, `tcp` and
 /// `timeout` in this order.
@@ -54,7 +56,42 @@ pub(super) fn run_terragrunt_shim(
     args: &[OsString],
     environment: &Environment,
 ) -> process::ExitCode {
-    finish_shim(catch_panics(|| exec_terragrunt(args, environment).map(|never| match never {})))
+    finish_shim(catch_panics(|| {
+        let command = prepare_terragrunt(args, environment)?;
+
+        // The shims for the tools report invalid settings, if the command needs them.
+        let session = command.terragrunt.is_some().then(|| terragrunt_session(environment));
+        Err(match &session {
+            Some(Ok(session)) => run_user_command(session, command),
+            Some(Err(_)) | None => command.run(),
+        })
+    }))
+}
+
+/// A session with the options of `exec`, in the directory where a script calls Terragrunt.
+fn terragrunt_session(environment: &Environment) -> Result<Session<'_>, Diagnostic> {
+    let invocation = Invocation::from_environment(environment)?;
+    let mut cli = parse_options(&invocation)?;
+    cli.global.format = Format::Text;
+    cli.global.chdir = None;
+    cli.global.shim_start = invocation.run_start(environment);
+
+    let printer = Printer::new(printer_options(&cli.global, environment));
+    install_logger(&printer);
+    Session::new(&cli.global, &cli.command.options(), environment, printer)
+}
+
+/// Runs as the shim for git, which only Terragrunt has on its `PATH`.
+pub(super) fn run_git_shim(args: &[OsString], environment: &Environment) -> process::ExitCode {
+    let output = match catch_panics(|| run_git(args, environment)) {
+        Ok(output) => output,
+        Err(error) => return finish_shim(Err(error)),
+    };
+
+    let written =
+        stdout().write_all(&output.stdout).and_then(|()| stderr().write_all(&output.stderr));
+    let code = output.status.code().and_then(|code| u8::try_from(code).ok());
+    code.filter(|_| written.is_ok()).map_or(process::ExitCode::FAILURE, process::ExitCode::from)
 }
 
 fn finish_shim(result: Result<ErrorKind, Diagnostic>) -> process::ExitCode {

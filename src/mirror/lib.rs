@@ -54,6 +54,7 @@ pub use plan::{IndexScope, MirrorPlan};
 pub use prune::{Confirmation, PruneReport, PruneRequest, prune};
 pub use recorded::RecordedRules;
 pub use requirements::{LockFileRule, MirrorTargets, direct_summary};
+pub use source::MirrorDownloads;
 pub use store::mirror::{Mirror, Overwrite};
 pub(crate) use store::mirror::{StagedFile, today};
 pub(crate) use store::open::OpenMirrors;

@@ -40,9 +40,11 @@ pub use changes::{ChangeDetails, ChangeKind, ContentChange, VersionChange, Versi
 pub use check::{CheckReport, check};
 pub use diff::{DiffReport, diff};
 pub use exec::{
-    ExecRequest, ImpliedMirror, InstallCheckpoint, Invocation, NextStep, PostRunAudit, RealTool,
-    ShimFiles, ShimProgress, ToolCall, ToolProgram, ToolRun, Violation, WorkingDir, create_shims,
-    exec, exec_terragrunt, install_for_call, is_terragrunt, remove_damaged_providers,
+    DownloadLog, DownloadOutcome, ExecRequest, GIT_CALL_HEADER, GIT_REF_HEADER, ImpliedMirror,
+    InstallCheckpoint, Invocation, NextStep, PostRunAudit, RealTool, ServedMirror, ShimFiles,
+    ShimProgress, TerragruntRun, ToolCall, ToolProgram, ToolRun, UnitSources, UserCommand,
+    Violation, WorkingDir, create_shims, install_for_call, is_git, is_terragrunt, prepare_command,
+    prepare_terragrunt, remove_damaged_providers, run_git,
 };
 pub use explain::{ExplainReport, HostReport, explain_provider};
 pub use hash_owners::{COMMON_PLATFORMS, HashOwners, ReleaseVerdict, has_checksums};

@@ -19,6 +19,7 @@
 //! - `policy` applies the project file to them, and `activity` records requests.
 //! - `monitoring` has the metrics, the access log and the problems that need an operator.
 //! - `page` is the site for browsers.
+//! - `sources` is the server that `exec` runs for Terragrunt.
 //! - `error` is every response that is not a success.
 
 mod access;
@@ -37,6 +38,7 @@ mod reload;
 mod routing;
 mod settings;
 mod sign_in;
+mod sources;
 mod startup;
 mod state;
 mod upload;
@@ -45,6 +47,7 @@ pub use connection::tls::TlsFiles;
 pub use monitoring::access_log::{ACCESS_LOG_TARGET, LogFormat};
 pub use settings::{BaseUrl, SettingsKind, SettingsReport, SettingsRequest, mirror_settings};
 pub use sign_in::{RequiredClaim, SignInOptions};
+pub use sources::SourceServer;
 pub use startup::{AccessOptions, PullThroughRequest, ServeRequest, StartupReport, serve};
 
 /// The start of the targets of this crate's `tracing` events.

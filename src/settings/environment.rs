@@ -139,6 +139,9 @@ pub const TERRAGRUNT_PROVIDER_CACHE: &str = "TERRAGRUNT_PROVIDER_CACHE";
 /// The program that Atmos runs. Ignored if empty.
 pub const ATMOS_COMPONENTS_TERRAFORM_COMMAND: &str = "ATMOS_COMPONENTS_TERRAFORM_COMMAND";
 
+/// Set by Terragrunt for the commands of a hook.
+pub const TG_CTX_HOOK_NAME: &str = "TG_CTX_HOOK_NAME";
+
 /// The registry of Terragrunt's `tfr:///` sources. It has no former name. Ignored if empty.
 pub const TG_TF_DEFAULT_REGISTRY_HOST: &str = "TG_TF_DEFAULT_REGISTRY_HOST";
 
@@ -192,6 +195,9 @@ pub const PROVENDER_SERVE_OIDC_CLIENT_SECRET: &str = "PROVENDER_SERVE_OIDC_CLIEN
 
 /// The options of `provender exec`, for its shims. Ignored if empty.
 pub const PROVENDER_EXEC: &str = "PROVENDER_EXEC";
+
+/// The server that `provender exec` runs for Terragrunt, for its shims. Ignored if empty.
+pub const PROVENDER_EXEC_MIRROR: &str = "PROVENDER_EXEC_MIRROR";
 
 /// Names of variables, separated by commas, in addition to those of `--allow-env`.
 pub const PROVENDER_ALLOW_ENV: &str = "PROVENDER_ALLOW_ENV";

@@ -31,7 +31,7 @@ pub fn git_with_input(dir: &Path, arguments: &[&str], input: &str) -> String {
 }
 
 /// Responds to a request of git's smart HTTP protocol for a repository below `root`.
-pub(crate) fn smart_http_reply(root: &Path, request: &Request) -> Reply {
+pub fn smart_http_reply(root: &Path, request: &Request) -> Reply {
     let mut git = isolated_git(root);
     git.args(["-c", "uploadpack.allowFilter=true", "http-backend"]);
     git.env("GIT_PROJECT_ROOT", root).env("GIT_HTTP_EXPORT_ALL", "1");

@@ -6,11 +6,12 @@ use std::path::{Path, PathBuf};
 use clap::{Args, ValueHint};
 
 use provender_foundation::diagnostic::Diagnostic;
-use provender_project::{ExecRequest, ShimFiles, create_shims, exec};
+use provender_project::{ExecRequest, ShimFiles, create_shims, prepare_command};
 
 use crate::args::{KeyArgs, SourceArgs};
 use crate::run_arguments::HintArguments;
 use crate::session::{CommandOptions, Session};
+use crate::user_command::run_user_command;
 
 #[derive(Debug, Args)]
 pub(crate) struct ExecArgs {
@@ -59,7 +60,7 @@ impl ExecArgs {
         };
 
         let options = &command_line[..command_line.len().saturating_sub(self.command.len())];
-        let Err(error) = exec(session, &ExecRequest { program, args, options });
-        Err(error)
+        let request = ExecRequest { program, args, options };
+        Err(run_user_command(session, prepare_command(session, &request)?))
     }
 }

@@ -63,6 +63,13 @@ impl RunArguments {
         CURRENT.write().root_count = count;
     }
 
+    /// Makes further hints cover all root modules below the run's directory, as Terragrunt may.
+    pub(crate) fn select_recursively() {
+        let mut current = CURRENT.write();
+        current.selection = vec![shell::literal("--recursive")];
+        current.root_count = 1;
+    }
+
     /// Records the user's network mirror, once the run has chosen to read from it.
     pub(crate) fn set_network_mirror(url: &Url) {
         register_path_tokens(url);

@@ -41,6 +41,11 @@ pub enum GenerateEffect {
 type GenerateTarget = Result<Option<(String, GenerateEffect)>, EvalError>;
 
 impl UnitDownload {
+    /// Whether the source is a registry module without a host.
+    pub fn uses_default_registry(&self) -> bool {
+        self.source.as_deref().is_some_and(|source| source.starts_with("tfr:///"))
+    }
+
     /// Reads the download settings from `files`: the unit's Terragrunt files in merge order, with
     /// `None` for an unreadable file.
     pub(super) fn new(source: Option<Arc<str>>, files: &[Option<Scope<'_>>]) -> Self {

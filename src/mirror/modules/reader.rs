@@ -4,6 +4,7 @@ use std::io::Read as _;
 use std::path::Path;
 use std::sync::Arc;
 
+use tokio::sync::OwnedMutexGuard;
 use url::Url;
 
 use provender_foundation::address::{Getter, RemoteModule, encode_pairs, query_pairs, split_query};
@@ -142,6 +143,30 @@ impl MirrorModuleReader {
 
         let copy = RepositoryCopy::open_in(&mut slot, &self.downloader.git, &self.mirror, &catalog);
         Ok(copy.await?.repository().tag_dates().await?)
+    }
+
+    /// The catalog of a repository, and the locked slot that has its copy.
+    ///
+    /// Fails if the mirror does not list the repository, or lacks or denies the ref of `source`.
+    pub(crate) async fn open_repository(
+        &self,
+        source: &GitSource,
+    ) -> Result<(Arc<Catalog>, OwnedMutexGuard<Option<RepositoryCopy>>), Diagnostic> {
+        let (id, name) = source_id(source)?;
+        let mut slot = self.copies.lock(&id).await;
+        let catalog = self.read_repository(&id, source).await?;
+        self.require_listed(&catalog, &name)?;
+
+        let git = &self.downloader.git;
+        let copy = RepositoryCopy::open_in(&mut slot, git, &self.mirror, &catalog).await?;
+        if let Some(reference) = &source.reference {
+            copy.check_tag(&catalog, source, &ReleaseRules::none()).await?;
+            if copy.find_commit(source).await?.is_none() {
+                return Err(self.not_mirrored(&format!("{name}?ref={reference}")));
+            }
+        }
+
+        Ok((catalog, slot))
     }
 
     async fn check_out(

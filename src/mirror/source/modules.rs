@@ -32,7 +32,7 @@ use crate::source::reader::MirrorReader;
 /// Reads registry modules, repositories and archives from the catalogs of a mirror.
 #[derive(Debug)]
 pub(crate) struct MirrorModules {
-    reader: Arc<MirrorReader>,
+    pub(super) reader: Arc<MirrorReader>,
     /// Keeps the private copies of repositories until the run ends.
     sources: OnceCell<MirrorModuleReader>,
 }
@@ -42,7 +42,7 @@ impl MirrorModules {
         Self { reader, sources: OnceCell::new() }
     }
 
-    async fn sources(
+    pub(super) async fn sources(
         &self,
         downloader: &ModuleDownloader,
     ) -> Result<&MirrorModuleReader, Diagnostic> {
@@ -65,7 +65,7 @@ impl MirrorModules {
     }
 
     /// The package of a listed version, and its file.
-    async fn package(
+    pub(super) async fn package(
         &self,
         addr: &ModuleAddr,
         version: &ModuleVersion,

@@ -1,13 +1,15 @@
 //! Runs the user's command with the shims first on `PATH`.
 
 use std::collections::BTreeSet;
-use std::convert::Infallible;
 use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::process::{Command, ExitStatus};
+use std::sync::mpsc;
+use std::thread;
 
 use serde::Serialize;
 use tempfile::{NamedTempFile, TempPath};
+use tokio::sync::oneshot;
 
 use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint, hint};
@@ -21,7 +23,8 @@ use crate::exec::files::{ShimLocation, ToolSearchPath, write_shims};
 use crate::exec::invocation::Invocation;
 use crate::exec::program::{ToolProgram, is_terragrunt, terragrunt_file_name};
 use crate::exec::redirect::ToolRedirector;
-use crate::exec::terragrunt::{refuse_unit_programs, without_provider_cache};
+use crate::exec::served::{ServedMirror, TerragruntRun};
+use crate::exec::terragrunt::{downloading_run, refuse_unit_programs, without_provider_cache};
 
 /// The command that `exec` runs.
 pub struct ExecRequest<'a> {
@@ -51,11 +54,70 @@ pub fn create_shims(dir: &Path, environment: &Environment) -> Result<ShimFiles, 
     Ok(ShimFiles { shims: files.iter().map(|file| fs::normalize_path(file)).collect() })
 }
 
-/// Runs the command with the shims first on `PATH`, and exits as it does.
+/// What `exec` checks after its command. It may return an exit code that replaces the command's.
+type FinalCheck<'c> = Box<dyn FnOnce(ExitStatus) -> Option<u8> + 'c>;
+
+/// A command that is ready to run with the shims.
+pub struct UserCommand<'c> {
+    command: Command,
+    /// `None` unless the command is a Terragrunt that may download sources.
+    pub terragrunt: Option<TerragruntRun>,
+    final_check: Option<FinalCheck<'c>>,
+}
+
+impl UserCommand<'_> {
+    /// Makes Terragrunt download its sources from `served`. Fails without changing the command.
+    pub fn use_mirror(
+        &mut self,
+        served: &ServedMirror,
+        environment: &Environment,
+    ) -> Result<(), Diagnostic> {
+        served.configure(&mut self.command, environment)
+    }
+
+    /// Runs the command, and exits as it does. Returns only if it cannot start.
+    pub fn run(self) -> Diagnostic {
+        match self.final_check {
+            Some(check) => run_and_exit(self.command, check),
+            None => replace_with(self.command),
+        }
+    }
+
+    /// Like [`Self::run`], but calls `meanwhile` on this thread, and exits only after that has
+    /// returned. Its receiver gets the command's status, or an error if the command cannot start.
+    pub fn run_beside(self, meanwhile: impl FnOnce(oneshot::Receiver<ExitStatus>)) -> Diagnostic {
+        let Self { command, final_check, .. } = self;
+        let (announce_end, has_ended) = oneshot::channel();
+        let (send_status, status) = mpsc::channel();
+        let (send_code, code) = mpsc::channel::<Option<u8>>();
+
+        let waiter = thread::Builder::new().spawn(move || {
+            run_and_exit(command, move |status| {
+                let _has_returned = announce_end.send(status);
+                send_status.send(status).ok()?;
+                code.recv().ok()?
+            })
+        });
+        let waiter = match waiter {
+            Ok(waiter) => waiter,
+            Err(error) => return ErrorKind::Local.error("cannot start a thread").caused_by(&error),
+        };
+
+        meanwhile(has_ended);
+        if let Ok(status) = status.recv() {
+            let _has_panicked = send_code.send(final_check.and_then(|check| check(status)));
+        }
+        waiter.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+    }
+}
+
+/// Puts the shims first on the `PATH` of the command.
 ///
-/// Fails if the shims cannot be set up, a unit would bypass them, or the command cannot start. Never
-/// returns otherwise.
-pub fn exec(context: &RunContext<'_>, request: &ExecRequest<'_>) -> Result<Infallible, Diagnostic> {
+/// Fails if the shims cannot be set up, or a unit would bypass them.
+pub fn prepare_command<'c>(
+    context: &'c RunContext<'c>,
+    request: &'c ExecRequest<'c>,
+) -> Result<UserCommand<'c>, Diagnostic> {
     let environment = context.environment;
     Invocation::record_call(environment);
 
@@ -86,30 +148,32 @@ pub fn exec(context: &RunContext<'_>, request: &ExecRequest<'_>) -> Result<Infal
     let invocation = Invocation::new(context, request, shims, marker.as_deref());
     command.env(environment::PROVENDER_EXEC, invocation.encode());
 
-    let Some(marker) = marker else {
-        return Err(replace_with(command));
-    };
-    Err(run_and_exit(command, move |status| {
-        // The first shim has removed the marker.
-        marker.close().ok()?;
-        warn_about_unused_shims(status, advice.as_deref());
+    let is_terragrunt = is_terragrunt(program);
+    let final_check = marker.map(|marker| -> FinalCheck<'c> {
+        Box::new(move |status| {
+            // The first shim has removed the marker.
+            marker.close().ok()?;
+            warn_about_unused_shims(status, advice.as_deref());
 
-        // The units of a stack may exist only now.
-        let checked = is_terragrunt(program)
-            .then(|| refuse_unit_programs(request.args, &context.dir, environment));
-        let error = checked?.err()?;
-        error.hints().into_iter().fold(hint!("{error}"), Hint::and).warn();
-        Some(1)
-    }))
+            // The units of a stack may exist only now.
+            let checked = is_terragrunt
+                .then(|| refuse_unit_programs(request.args, &context.dir, environment));
+            let error = checked?.err()?;
+            error.hints().into_iter().fold(hint!("{error}"), Hint::and).warn();
+            Some(1)
+        })
+    });
+
+    let terragrunt =
+        is_terragrunt.then(|| downloading_run(request.args, &context.dir, environment)).flatten();
+    Ok(UserCommand { command, terragrunt, final_check })
 }
 
-/// Runs as the shim for Terragrunt: prepares its call as [`exec`] does, and starts the real one.
-///
-/// Fails like [`exec`], and never returns otherwise.
-pub fn exec_terragrunt(
+/// Prepares the real Terragrunt for its shim, as [`prepare_command`] does, and fails like it.
+pub fn prepare_terragrunt(
     args: &[OsString],
     environment: &Environment,
-) -> Result<Infallible, Diagnostic> {
+) -> Result<UserCommand<'static>, Diagnostic> {
     let invocation = Invocation::from_environment(environment)?.with_terragrunt(args);
 
     // A script may have cleared its environment, except for `PATH`.
@@ -119,7 +183,7 @@ pub fn exec_terragrunt(
         ErrorKind::Local.error("cannot determine the working directory").caused_by(&error)
     })?;
 
-    let search_path = ToolSearchPath::for_terragrunt(environment);
+    let search_path = ToolSearchPath::without_shim(&terragrunt_file_name(), environment);
     let program = search_path.require(&terragrunt_file_name())?;
     let redirector = ToolRedirector { shims, dir: &dir, environment };
     let (mut command, _) = redirected_command(&program, args, &redirector)?;
@@ -127,7 +191,9 @@ pub fn exec_terragrunt(
     // The program may be a wrapper that searches `PATH` for Terragrunt.
     command.env(environment::PATH, search_path.join(&[])?);
     command.env(environment::PROVENDER_EXEC, invocation.encode());
-    Err(replace_with(command))
+
+    let terragrunt = downloading_run(args, &dir, environment);
+    Ok(UserCommand { command, terragrunt, final_check: None })
 }
 
 /// The command for `program`, and whether a shim has replaced a tool in its arguments or variables.

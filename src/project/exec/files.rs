@@ -13,7 +13,7 @@ use provender_foundation::process::current_program;
 use provender_packages::context::RunContext;
 use provender_settings::{Environment, environment, user_data_dir};
 
-use crate::exec::program::{ToolProgram, terragrunt_file_name};
+use crate::exec::program::ToolProgram;
 
 /// Marks a directory that holds nothing but shims.
 const MARKER: &str = ".provender-shims";
@@ -137,11 +137,9 @@ impl ToolSearchPath {
         Self::without(environment, has_shims)
     }
 
-    /// The directories of `PATH` with the shims for the tools, but not that for Terragrunt.
-    pub(super) fn for_terragrunt(environment: &Environment) -> Self {
-        Self::without(environment, |dir| {
-            has_shims(dir) && dir.join(terragrunt_file_name()).exists()
-        })
+    /// The directories of `PATH` with the other shims, but not that with the file `name`.
+    pub(super) fn without_shim(name: &str, environment: &Environment) -> Self {
+        Self::without(environment, |dir| has_shims(dir) && dir.join(name).exists())
     }
 
     fn without(environment: &Environment, is_skipped: impl Fn(&Path) -> bool) -> Self {

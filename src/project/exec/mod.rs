@@ -6,7 +6,7 @@
 //!   `redirect` puts them in front of a tool that is named by its path, and `bypass` warns if they
 //!   are not used.
 //! - `terragrunt` reads Terragrunt's command line, and `guessed_tool` keeps its default program from
-//!   moving a lock file.
+//!   moving a lock file. `served` sends its downloads to the mirror.
 //! - `tool_call` reads the tool's command line, and `real_tool` finds and starts the tool.
 //!   `tool_version` reads what it says about itself.
 //! - `install` installs packages in the `working_dir`. `from_module` handles `-from-module`.
@@ -39,6 +39,7 @@ mod real_tool;
 mod redirect;
 mod reporter;
 mod restrictions;
+mod served;
 mod source_lock;
 mod terragrunt;
 mod tool_call;
@@ -49,13 +50,19 @@ mod working_dir;
 
 pub use audit::{PostRunAudit, Violation};
 pub use checkpoint::InstallCheckpoint;
-pub use command::{ExecRequest, ShimFiles, create_shims, exec, exec_terragrunt};
+pub use command::{
+    ExecRequest, ShimFiles, UserCommand, create_shims, prepare_command, prepare_terragrunt,
+};
 pub use damaged::remove_damaged_providers;
 pub use implied_mirror::ImpliedMirror;
 pub use install::{NextStep, ShimProgress, ToolRun, install_for_call};
 pub use invocation::Invocation;
-pub use program::{ToolProgram, is_terragrunt};
+pub use program::{ToolProgram, is_git, is_terragrunt};
 pub use real_tool::RealTool;
+pub use served::{
+    DownloadLog, DownloadOutcome, GIT_CALL_HEADER, GIT_REF_HEADER, ServedMirror, TerragruntRun,
+    UnitSources, run_git,
+};
 pub use tool_call::ToolCall;
 pub(crate) use unit_source::verify_unit_source;
 pub use working_dir::WorkingDir;

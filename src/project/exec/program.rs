@@ -41,6 +41,15 @@ pub(super) fn terragrunt_file_name() -> String {
     format!("terragrunt{}", std::env::consts::EXE_SUFFIX)
 }
 
+/// Whether the file name of `path` is that of git.
+pub fn is_git(path: &Path) -> bool {
+    path.file_stem().is_some_and(|name| name.eq_ignore_ascii_case("git"))
+}
+
+pub(super) fn git_file_name() -> String {
+    format!("git{}", std::env::consts::EXE_SUFFIX)
+}
+
 /// Whether `suffix` is numbers with dots, after an optional separator and before a prerelease.
 fn is_version(suffix: &str) -> bool {
     let version = suffix.strip_prefix(['-', '_']).unwrap_or(suffix);

@@ -17,6 +17,7 @@ use provender_foundation::task::parallel_map;
 use provender_settings::{Environment, environment};
 
 use crate::exec::redirect::NamedProgram;
+use crate::exec::served::TerragruntRun;
 
 /// The options that name the tool. Each list has the former names, too.
 pub(super) const TOOL_OPTIONS: [&str; 2] = ["tf-path", "terragrunt-tfpath"];
@@ -126,7 +127,7 @@ pub(super) fn refuse_unit_programs(
 
     let start = options.start_dir(dir, environment);
     let units = match UnitSelection::parse(args, environment) {
-        UnitSelection::None => return Ok(()),
+        UnitSelection::None | UnitSelection::Templates => return Ok(()),
         UnitSelection::One => vec![start],
         UnitSelection::All => units_below(start),
     };
@@ -145,6 +146,24 @@ pub(super) fn refuse_unit_programs(
         .hint("or write only `terraform` or `tofu` there, and put its directory on `PATH`"))
 }
 
+/// The call of Terragrunt with `args` in `dir`; `None` if it downloads no source.
+pub(super) fn downloading_run(
+    args: &[OsString],
+    dir: &Path,
+    environment: &Environment,
+) -> Option<TerragruntRun> {
+    // `render` and `hcl validate` download the sources of dependencies, to read their outputs.
+    let reads_outputs = args.iter().any(|arg| arg == "render" || arg == "validate");
+
+    let is_recursive = match UnitSelection::parse(args, environment) {
+        UnitSelection::None if !reads_outputs => return None,
+        UnitSelection::None | UnitSelection::Templates | UnitSelection::One => false,
+        UnitSelection::All => true,
+    };
+    let start_dir = TerragruntOptions::parse(args).start_dir(dir, environment);
+    Some(TerragruntRun { start_dir, is_recursive })
+}
+
 fn has_real_tool(dir: &Path, environment: &Environment) -> bool {
     let variables = UnitEnvironment::unrestricted(environment);
     let unit = RootModule::new(dir, environment, ToolChoice::default());
@@ -158,6 +177,8 @@ fn has_real_tool(dir: &Path, environment: &Environment) -> bool {
 #[derive(Debug, PartialEq, Eq)]
 enum UnitSelection {
     None,
+    /// No unit runs, but stacks download the templates of theirs.
+    Templates,
     One,
     /// All units in and below the start.
     All,
@@ -182,7 +203,8 @@ impl UnitSelection {
         }
 
         match commands[..] {
-            [] | ["stack", "clean" | "generate", ..] => Self::None,
+            [] | ["stack", "clean", ..] => Self::None,
+            ["stack", "generate", ..] => Self::Templates,
             [command, ..] if COMMANDS_WITHOUT_PACKAGES.contains(&command) => Self::None,
             _ if is_all || commands.iter().any(|word| matches!(*word, "run-all" | "stack")) => {
                 Self::All
@@ -193,7 +215,7 @@ impl UnitSelection {
 }
 
 /// `top` and the units below it. Like Terragrunt, skips hidden directories, except those of stacks.
-fn units_below(top: PathBuf) -> Vec<PathBuf> {
+pub(super) fn units_below(top: PathBuf) -> Vec<PathBuf> {
     let mut entries = fs::walk(&top, WalkLimits::default());
     let mut units = vec![top];
 
@@ -238,7 +260,7 @@ mod tests {
         for (line, expected) in [
             ("--version", UnitSelection::None),
             ("hcl fmt", UnitSelection::None),
-            ("stack generate", UnitSelection::None),
+            ("stack generate", UnitSelection::Templates),
             ("plan --help", UnitSelection::None),
             ("--working-dir catalog plan", UnitSelection::One),
             ("run -- state list", UnitSelection::One),

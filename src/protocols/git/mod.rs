@@ -74,5 +74,5 @@ pub use repository::{CommitLookup, GitRepository, no_such_ref_error};
 pub use source::{CommitScope, GitSource, LockedCommit, parse_pinned_commit};
 pub use tag_dates::TagDates;
 pub use upload_pack::WireProtocol;
-pub use user_config::secrets_in_address;
+pub use user_config::{quote, secrets_in_address};
 pub use work_tree::{TrackedFile, WorkTree};

@@ -142,7 +142,7 @@ pub fn secrets_in_address(address: &str) -> Vec<Secret> {
 }
 
 /// `text` as a value or subsection in a configuration file.
-pub(crate) fn quote(text: &str) -> String {
+pub fn quote(text: &str) -> String {
     format!("\"{}\"", text.replace('\\', "\\\\").replace('"', "\\\"").replace('\n', "\\n"))
 }
 

@@ -35,7 +35,7 @@ use crate::settings::BaseUrl;
 use crate::state::ServerState;
 
 /// The pause after `accept` has failed, usually for lack of file descriptors.
-const ACCEPT_BACKOFF: Duration = Duration::from_millis(100);
+pub(crate) const ACCEPT_BACKOFF: Duration = Duration::from_millis(100);
 
 /// Limits the head of a request, and how far a body is read ahead of a slow client.
 const MAX_BUFFER_LEN: usize = 64 << 10;
@@ -171,11 +171,14 @@ impl HttpService {
             async move { Ok::<_, Infallible>(serve_request(&state, request).await) }
         });
 
-        let connection = http1::Builder::new()
-            .timer(TokioTimer::new())
-            .header_read_timeout(timeout)
-            .max_buf_size(MAX_BUFFER_LEN)
-            .serve_connection(TokioIo::new(socket), service);
+        let connection = http_builder(timeout).serve_connection(TokioIo::new(socket), service);
         watcher.watch(connection).await
     }
+}
+
+/// The settings of a connection whose client may take `timeout` for the head of a request.
+pub(crate) fn http_builder(timeout: Duration) -> http1::Builder {
+    let mut builder = http1::Builder::new();
+    builder.timer(TokioTimer::new()).header_read_timeout(timeout).max_buf_size(MAX_BUFFER_LEN);
+    builder
 }

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use rustls::ServerConfig;
+use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
 use provender_protocols::http::{crypto_provider, read_certificates, read_private_key};
@@ -30,11 +31,7 @@ impl TlsFiles {
         let chain = read_certificates(&self.certificate)?;
         let key = read_private_key(&self.key)?;
 
-        let config = ServerConfig::builder_with_provider(Arc::new(crypto_provider()))
-            .with_safe_default_protocol_versions()
-            .and_then(|builder| builder.with_no_client_auth().with_single_cert(chain, key));
-
-        config.map_err(|cause| {
+        server_config(chain, key).map_err(|cause| {
             let certificate = self.certificate.user_display();
             let key = self.key.user_display();
             ErrorKind::Usage
@@ -43,4 +40,14 @@ impl TlsFiles {
                 .hint("put the server's certificate first in its file, and give its own key")
         })
     }
+}
+
+/// Fails if `key` is not that of the first certificate.
+pub(crate) fn server_config(
+    chain: Vec<CertificateDer<'static>>,
+    key: PrivateKeyDer<'static>,
+) -> Result<ServerConfig, rustls::Error> {
+    ServerConfig::builder_with_provider(Arc::new(crypto_provider()))
+        .with_safe_default_protocol_versions()
+        .and_then(|builder| builder.with_no_client_auth().with_single_cert(chain, key))
 }

@@ -1,6 +1,6 @@
 //! Git's smart HTTP protocol below `git/HOST/PATH`, for fetching only (`gitprotocol-http(5)`).
 
-use std::io::Read as _;
+use std::io::{self, Read as _};
 use std::sync::Arc;
 
 use axum::body::{Body, to_bytes};
@@ -10,7 +10,7 @@ use axum::http::request::Parts;
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
 use flate2::read::GzDecoder;
-use futures_util::{StreamExt as _, stream};
+use futures_util::{Stream, StreamExt as _, stream};
 use tokio::sync::Semaphore;
 
 use provender_foundation::diagnostic::Diagnostic;
@@ -63,12 +63,31 @@ pub(crate) async fn respond(
     request: &Parts,
     body: Body,
 ) -> Result<Response, RequestError> {
-    let body = match route {
-        GitRoute::Refs => None,
-        GitRoute::UploadPack => Some(read_body(request, body).await?),
+    let body = read_request(route, request, body).await?;
+    upload_pack(Arc::clone(state), address, route, protocol(request), body).await
+}
+
+/// The input for `git upload-pack`; `None` if the client asks for the refs.
+pub(crate) async fn read_request(
+    route: GitRoute,
+    request: &Parts,
+    body: Body,
+) -> Result<Option<Bytes>, RequestError> {
+    match route {
+        GitRoute::Refs => Ok(None),
+        GitRoute::UploadPack => read_body(request, body).await.map(Some),
+    }
+}
+
+/// The response with the `output` of `git upload-pack`.
+pub(crate) fn response(route: GitRoute, output: Body) -> Response {
+    let kind = match route {
+        GitRoute::Refs => "advertisement",
+        GitRoute::UploadPack => "result",
     };
 
-    upload_pack(Arc::clone(state), address, protocol(request), body).await
+    let content_type = format!("application/x-{SERVICE}-{kind}");
+    ([(CONTENT_TYPE, content_type.as_str()), (CACHE_CONTROL, "no-cache")], output).into_response()
 }
 
 async fn read_body(request: &Parts, body: Body) -> Result<Bytes, RequestError> {
@@ -80,7 +99,7 @@ async fn read_body(request: &Parts, body: Body) -> Result<Bytes, RequestError> {
     if is_compressed { decompress(&body) } else { Ok(body) }
 }
 
-fn protocol(request: &Parts) -> WireProtocol {
+pub(crate) fn protocol(request: &Parts) -> WireProtocol {
     let parameters = header_text(&request.headers, "git-protocol").unwrap_or_default();
     if parameters.split(':').any(|parameter| parameter == "version=2") {
         WireProtocol::V2
@@ -101,6 +120,7 @@ fn decompress(body: &[u8]) -> Result<Bytes, RequestError> {
 async fn upload_pack(
     state: Arc<ServerState>,
     address: &str,
+    route: GitRoute,
     protocol: WireProtocol,
     request: Option<Bytes>,
 ) -> Result<Response, RequestError> {
@@ -108,7 +128,6 @@ async fn upload_pack(
     let is_miss = pull_through::git::prepare(&state, address, request.as_deref()).await?;
     let catalog = find_repository(&state, address).await?;
 
-    let kind = if request.is_some() { "result" } else { "advertisement" };
     // The task continues if the client disconnects, so that a retry finds the repository already
     // cloned.
     let body = tokio::spawn(async move {
@@ -120,9 +139,7 @@ async fn upload_pack(
     });
     let body = body.await.expect("the task neither panics nor is cancelled")?;
 
-    let content_type = format!("application/x-{SERVICE}-{kind}");
-    let headers = [(CONTENT_TYPE, content_type.as_str()), (CACHE_CONTROL, "no-cache")];
-    let response = (headers, body).into_response();
+    let response = response(route, body);
     Ok(if is_miss { mark_miss(response) } else { response })
 }
 
@@ -177,16 +194,26 @@ async fn start_git(
     let Repositories { git, copies, processes } = &state.repositories;
     let mut slot = copies.lock(&catalog.id).await;
     let copy = RepositoryCopy::open_in(&mut slot, git, &state.mirror, catalog).await?;
-    copy.workspace().hide_refs(hidden_refs(catalog))?;
 
     let permit = Arc::clone(processes).acquire_owned().await;
-
-    let has_service_line = request.is_none() && protocol == WireProtocol::V0;
-    let service_line = has_service_line.then_some(Ok(Bytes::from_static(SERVICE_LINE)));
-    let output = copy.workspace().upload_pack(protocol, request)?.inspect(move |_| {
+    let output = run_upload_pack(copy, catalog, protocol, request)?.inspect(move |_| {
         let _held_until_the_end = &permit;
     });
 
     let in_use = state.capacity.protect(&catalog.id, &EntryId::Source);
-    Ok(Body::from_stream(stream::iter(service_line).chain(in_use.attach(output))))
+    Ok(Body::from_stream(in_use.attach(output)))
+}
+
+/// Starts `git upload-pack` on the `copy` of a repository, without the refs that `catalog` denies.
+pub(crate) fn run_upload_pack(
+    copy: &RepositoryCopy,
+    catalog: &Catalog,
+    protocol: WireProtocol,
+    request: Option<Bytes>,
+) -> Result<impl Stream<Item = io::Result<Bytes>> + Send + use<>, Diagnostic> {
+    copy.workspace().hide_refs(hidden_refs(catalog))?;
+
+    let has_service_line = request.is_none() && protocol == WireProtocol::V0;
+    let service_line = has_service_line.then_some(Ok(Bytes::from_static(SERVICE_LINE)));
+    Ok(stream::iter(service_line).chain(copy.workspace().upload_pack(protocol, request)?))
 }

@@ -285,7 +285,11 @@ impl Route {
         })
     }
 
-    fn from_git_path(method: &Method, path: &str, query: &str) -> Result<Self, RequestError> {
+    pub(crate) fn from_git_path(
+        method: &Method,
+        path: &str,
+        query: &str,
+    ) -> Result<Self, RequestError> {
         if let Some(address) = path.strip_suffix("/info/refs")
             && (method == Method::GET || method == Method::HEAD)
             && query == "service=git-upload-pack"

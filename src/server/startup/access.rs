@@ -151,7 +151,7 @@ fn load_signing_secret(
     Reloadable::load_with_fallback("signing secret", paths, read, Some(fallback))
 }
 
-fn random_secret() -> Vec<u8> {
+pub(crate) fn random_secret() -> Vec<u8> {
     let random = ring::rand::generate::<[u8; MIN_SIGNING_SECRET_LEN]>(&SystemRandom::new());
     random.expect("the system has random numbers").expose().into()
 }

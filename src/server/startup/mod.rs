@@ -10,6 +10,7 @@ mod request;
 use std::path::{Path, PathBuf};
 
 pub use access::AccessOptions;
+pub(crate) use access::random_secret;
 pub use request::{PullThroughRequest, ServeRequest};
 
 use provender_foundation::diagnostic::Diagnostic;

@@ -53,6 +53,8 @@ mod ssh_sources;
 mod terragrunt;
 #[cfg(unix)]
 mod terragrunt_downloads;
+#[cfg(target_os = "linux")]
+mod terragrunt_mirror;
 #[cfg(unix)]
 mod unusual_packages;
 mod unusual_releases;

@@ -81,7 +81,7 @@ impl<'c> UnitSourceVerifier<'c> {
         if !comparison.is_confirmed {
             let all = describe(&comparison.differences, &comparison.expected).to_string();
             comparison.is_confirmed = comparison.differences.iter().all(is_usual)
-                || self.expected.ask_source(&all).await?;
+                || self.expected.ask_source(&all, self.clock).await?;
         }
         self.reject_other_source(&files, &comparison)?;
 
@@ -128,7 +128,8 @@ impl<'c> UnitSourceVerifier<'c> {
         unclear.retain(|file| file.origin != FileOrigin::Later);
         unclear.extend(self.select(&comparison, ChangedFileAction::Warn));
         if !is_checked && !unclear.is_empty() {
-            self.expected.ask_source(&describe(unclear, &comparison.expected).to_string()).await?;
+            let unclear = describe(unclear, &comparison.expected).to_string();
+            self.expected.ask_source(&unclear, self.clock).await?;
         }
 
         let mismatch =
@@ -222,7 +223,7 @@ impl<'c> UnitSourceVerifier<'c> {
         if commit != *pinned {
             // The hint depends on whether the source has moved, or the download is old.
             let difference = format!("it has commit {commit}, but {pinned} is locked");
-            self.expected.ask_source(&difference).await?;
+            self.expected.ask_source(&difference, self.clock).await?;
             return Err(self.expected.moved(&difference).hint_first(self.hint(files)));
         }
 

@@ -15,11 +15,13 @@ use provender_packages::module::{
 };
 use provender_settings::environment;
 
+use super::origin::DownloadClock;
 use crate::ConfiguredRoot;
 use crate::exec::gate::{ShimCheck, offline_resolver};
+use crate::exec::served::ServedMirror;
 use crate::roots::UnpinnedSource;
 
-/// Fetches from where Terragrunt does. It knows no mirror, only the user's settings for git.
+/// Fetches from where Terragrunt does by itself. It knows no mirror, only the user's settings for git.
 const FROM_ORIGIN: FetchRules<'static> =
     FetchRules { sources: SourceChoice::Registries, ..FetchRules::INSTALL };
 
@@ -129,13 +131,17 @@ impl ExpectedSource<'_> {
     /// The cache cannot tell that.
     ///
     /// Fails if it would get another one, and then names `difference`.
-    pub(super) async fn ask_source(&self, difference: &str) -> Result<bool, Diagnostic> {
+    pub(super) async fn ask_source(
+        &self,
+        difference: &str,
+        clock: DownloadClock,
+    ) -> Result<bool, Diagnostic> {
         let Some(locked) = self.pin.locked() else { return Ok(true) };
         if self.mode == ShimCheck::SavedPlan {
             return Ok(false);
         }
 
-        let rules = if self.is_routed_to_mirror() { FetchRules::INSTALL } else { FROM_ORIGIN };
+        let rules = if self.is_routed_to_mirror(clock) { FetchRules::INSTALL } else { FROM_ORIGIN };
         let clients = self.context.clients(rules)?;
         let root = ConfiguredRoot::new(&clients, self.unit.clone());
         let Err(error) = self.check_source(&root, locked).await else { return Ok(true) };
@@ -152,9 +158,17 @@ impl ExpectedSource<'_> {
         Ok(false)
     }
 
-    /// Whether Terragrunt takes a `tfr:///` source from the mirror's server, although we read it with
-    /// the default host.
-    fn is_routed_to_mirror(&self) -> bool {
+    /// Whether `exec` has just served the download from the mirror, or Terragrunt takes a `tfr:///`
+    /// source from the mirror's server, although we read it with the default host.
+    fn is_routed_to_mirror(&self, clock: DownloadClock) -> bool {
+        // The mirror cannot speak for an earlier download, which may be of a tag that has moved.
+        if let Some(served) = ServedMirror::from_environment(self.context.environment)
+            && clock.is_new_download()
+            && served.log().is_from_mirror(&self.call.source)
+        {
+            return true;
+        }
+
         let host = self.context.environment.non_empty(environment::TG_TF_DEFAULT_REGISTRY_HOST);
         host.is_some() && matches!(self.call.source, ModuleSource::Registry(_))
     }

@@ -62,6 +62,11 @@ impl TrustStore {
         Self { bundles, dirs, added: Vec::new() }
     }
 
+    /// The directories whose files are trusted.
+    pub fn dirs(&self) -> &[PathBuf] {
+        &self.dirs
+    }
+
     /// Also trusts the certificates in the PEM file at `path`. Such a file is often a copy of the
     /// system's bundle, so damaged entries are skipped. Fails if it has no certificate at all.
     pub(crate) fn add_bundle(&mut self, path: &Path) -> Result<(), HttpError> {

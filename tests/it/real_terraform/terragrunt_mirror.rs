@@ -1,0 +1,307 @@
+//! With a mirror, `exec` is all that the real Terragrunt needs behind an air gap.
+
+use std::fs;
+
+use provender_foundation::hash::Sha256Digest;
+use provender_test_support::archive::{archive_file, zip};
+use provender_test_support::fixtures::names::HOST;
+use provender_test_support::fixtures::real_tool::{publish_module_version, services};
+use provender_test_support::repository::{Repository, git, smart_http_reply};
+use provender_test_support::serve::MirrorServer;
+use provender_test_support::server::Transport;
+use provender_test_support::{
+    Outcome, Reply, TestContext, TestRegistry, TestServer, programs, symlink, tree,
+};
+
+use super::terragrunt::{Live, unit};
+
+const TFR_SOURCE: &str = "tfr:///acme/app/any//app?version=1.0.0";
+const PLAN_ALL: &str = "run --all -- plan -no-color";
+
+/// A module whose plan prints `text`.
+fn module(text: &str) -> String {
+    format!("output \"origin\" {{\n  value = \"{text}\"\n}}\n")
+}
+
+/// Units, with a git host and a public registry for their sources.
+struct Origins {
+    live: Live,
+    registry: TestRegistry,
+    git_host: TestServer,
+    modules: Repository,
+}
+
+impl Origins {
+    fn new() -> Option<Self> {
+        let registry = TestRegistry::new([]);
+        let mut live = Live::new(&registry)?;
+        let files = [archive_file("app/main.tf", &module("from-registry"))];
+        publish_module_version(&registry, "acme/app/any", "1.0.0", &files);
+
+        let context = &mut live.base.context;
+        context.config(&services(&registry).replace(HOST, "registry.terraform.io"));
+        context.env("PROVENDER_TOOL", "terraform");
+        symlink(&live.terragrunt, context.path("bin/terragrunt")).unwrap();
+
+        let git_host = TestServer::builder().transport(Transport::Plain).start();
+        let root = context.path("web");
+        git_host.intercept(move |request| Some(smart_http_reply(&root, request)));
+
+        // No request reaches a real host: this is not a proxy.
+        context.env("HTTPS_PROXY", git_host.base_url());
+        context.env("NO_PROXY", "localhost,127.0.0.1");
+
+        let modules = repository(context, &git_host, "modules");
+        modules.commit([("app/main.tf", &module("from-v1"))], "v1");
+        Some(Self { live, registry, git_host, modules })
+    }
+
+    fn context(&self) -> &TestContext {
+        &self.live.base.context
+    }
+
+    fn write_unit(&self, dir: &str, source: &str, rest: &str) {
+        self.context().write(&format!("{dir}/terragrunt.hcl"), unit(source, rest));
+    }
+
+    fn git_source(&self, reference: &str) -> String {
+        self.modules.source(&format!("//app?ref={reference}"))
+    }
+
+    fn lock_and_mirror(&self, options: &[&str]) {
+        self.live.base.provender(&["lock", "--recursive"]);
+        self.live.base.provender(&[&["mirror", "-r", "--to", "../mirror"], options].concat());
+    }
+
+    /// Moves to a machine without caches, on which both origins refuse all requests.
+    fn cross_air_gap(&mut self) {
+        for server in [&self.git_host, &self.registry] {
+            server.intercept(|_| Some(Reply::status(403)));
+            server.clear_requests();
+        }
+        self.live.git(&["clean", "--quiet", "-ffdX"]);
+
+        let context = &mut self.live.base.context;
+        context.another_machine();
+        context.env("PROVENDER_CACHE_DIR", context.path("cache-inside"));
+    }
+
+    fn outside_requests(&self) -> Vec<String> {
+        [self.git_host.request_lines(), self.registry.request_lines()].concat()
+    }
+
+    fn assert_nothing_is_left(&self) {
+        let left = tree::names(&self.context().path("tmp"));
+        assert!(!left.iter().any(|name| name.contains("provender")), "{left:?}");
+    }
+
+    fn terragrunt(&self, arguments: &str) -> Outcome {
+        let start = ["exec", "--mirror", "../mirror", "--", "terragrunt"];
+        self.context().run(start.into_iter().chain(arguments.split(' ')))
+    }
+}
+
+fn repository(context: &TestContext, host: &TestServer, name: &str) -> Repository {
+    let work = context.path(&format!("work-{name}"));
+    let bare = context.path(&format!("web/{name}.git"));
+    Repository::create(work, bare, &format!("{}/{name}.git", host.base_url()))
+}
+
+fn assert_plans(outcome: Outcome, outputs: &[&str]) {
+    let outcome = outcome.expect_code(0);
+    for output in outputs {
+        assert!(outcome.stdout.contains(output), "{output}: {outcome}");
+    }
+    assert!(!outcome.stderr.contains("warning:"), "{outcome}");
+}
+
+/// A git source, a registry source, and a stack whose catalog has a unit with a third source.
+fn origins_with_all_sources() -> Option<Origins> {
+    let origins = Origins::new()?;
+    origins.write_unit("git", &origins.git_source("v1"), "");
+    origins.write_unit("tfr", TFR_SOURCE, "");
+
+    let pinned = origins.modules.commit([("app/main.tf", &module("from-commit"))], "v2");
+    let catalog = repository(origins.context(), &origins.git_host, "catalog");
+    catalog.commit([("unit/terragrunt.hcl", &unit(&origins.git_source(&pinned), ""))], "v1");
+
+    let source = catalog.source("//unit?ref=v1");
+    let stack = format!("unit \"app\" {{\n  source = \"{source}\"\n  path = \"app\"\n}}\n");
+    origins.context().write("stack/terragrunt.stack.hcl", stack);
+    origins.context().run_program(&origins.live.terragrunt, ["stack", "generate"]).expect_code(0);
+
+    origins.lock_and_mirror(&[]);
+    Some(origins)
+}
+
+#[test]
+fn mirror_in_a_directory_supplies_all_sources() {
+    let Some(mut origins) = origins_with_all_sources() else { return };
+    let outputs = ["from-v1", "from-registry", "from-commit"];
+
+    // Terragrunt 1.0 has the store as an experiment.
+    for (name, value) in [("TG_NO_CAS", "true"), ("TG_EXPERIMENT", "cas")] {
+        origins.cross_air_gap();
+        origins.live.base.context.env_remove("TG_NO_CAS");
+        origins.live.base.context.env(name, value);
+
+        assert_plans(origins.terragrunt(PLAN_ALL), &outputs);
+        assert_eq!(origins.outside_requests(), [""; 0]);
+        origins.assert_nothing_is_left();
+    }
+}
+
+#[test]
+fn mirror_behind_a_server_supplies_the_terragrunt_of_a_script() {
+    let Some(mut origins) = origins_with_all_sources() else { return };
+    origins.cross_air_gap();
+    let server = MirrorServer::start(origins.context(), "../mirror");
+    origins.live.base.context.env("PROVENDER_MIRROR", format!("http://{}/", server.address()));
+
+    let script = format!("terragrunt {PLAN_ALL}");
+    let outcome = origins.context().run(["exec", "--", "sh", "-c", &script]);
+
+    assert_plans(outcome, &["from-v1", "from-registry", "from-commit"]);
+    origins.assert_nothing_is_left();
+    assert_eq!(origins.outside_requests(), [""; 0]);
+}
+
+#[test]
+fn large_packages_and_submodules_are_served() {
+    let Some(mut origins) = Origins::new() else { return };
+
+    // Digests do not compress well, so the packages stay large.
+    let digests = (0..400_000_u32).map(|number| Sha256Digest::compute(&number.to_be_bytes()));
+    let data: String = digests.map(|digest| digest.to_string()).collect();
+
+    let files = [archive_file("app/main.tf", &module("large")), archive_file("app/data", &data)];
+    origins.registry.route("/v1/modules/acme/app/any/1.0.0/module.zip", Reply::body(zip(&files)));
+    origins.write_unit("tfr", TFR_SOURCE, "");
+
+    let inner = repository(origins.context(), &origins.git_host, "inner");
+    inner.commit([("main.tf", &module("from-submodule")), ("data", &data)], "v1");
+    let url = inner.source("").replace("git::", "");
+    git(&origins.context().path("work-modules"), &["submodule", "--quiet", "add", &url, "inner"]);
+    origins.modules.commit([], "v2");
+    origins.write_unit("git", &origins.modules.source("//inner?ref=v2"), "");
+
+    origins.lock_and_mirror(&[]);
+    origins.cross_air_gap();
+
+    assert_plans(origins.terragrunt(PLAN_ALL), &["large", "from-submodule"]);
+    assert_eq!(origins.outside_requests(), [""; 0]);
+}
+
+#[test]
+fn missing_sources_fail_with_the_hint_that_adds_them() {
+    let Some(mut origins) = Origins::new() else { return };
+    origins.write_unit("git", &origins.git_source("v1"), "");
+    origins.lock_and_mirror(&[]);
+
+    origins.modules.commit([("app/main.tf", &module("from-v2"))], "v2");
+    let other = repository(origins.context(), &origins.git_host, "other");
+    other.commit([("main.tf", &module("from-other"))], "v1");
+    origins.write_unit("tag", &origins.git_source("v2"), "");
+    origins.write_unit("other", &other.source("//.?ref=v1"), "");
+    origins.write_unit("tfr", TFR_SOURCE, "");
+    origins.live.base.provender(&["lock", "--recursive"]);
+
+    // With a route to the origins, the mirror may lack them.
+    let outputs = ["from-v1", "from-v2", "from-other", "from-registry"];
+    let connected = origins.terragrunt(PLAN_ALL).expect_code(0);
+    assert!(outputs.iter().all(|output| connected.stdout.contains(output)), "{connected}");
+
+    origins.cross_air_gap();
+    let outcome = origins.terragrunt(PLAN_ALL).expect_code(1);
+
+    assert!(outcome.stdout.contains("from-v1"), "{outcome}");
+    let (_, errors) = outcome.stderr.split_once("error: the mirror").expect(&outcome.stderr);
+    for text in ["modules?ref=v2", "/other", "acme/app/any", "provender mirror --recursive "] {
+        assert!(errors.contains(text), "{text}: {outcome}");
+    }
+}
+
+#[test]
+fn moved_tag_comes_from_the_mirror_unless_the_user_routes_it_elsewhere() {
+    let Some(mut origins) = Origins::new() else { return };
+    origins.write_unit("git", &origins.git_source("v1"), "");
+    origins.lock_and_mirror(&[]);
+    origins.modules.commit([("app/main.tf", &module("moved"))], "v1");
+
+    assert_plans(origins.terragrunt(PLAN_ALL), &["from-v1"]);
+
+    let assert_is_stopped = |origins: &Origins| {
+        origins.live.git(&["clean", "--quiet", "-ffdX"]);
+        let outcome = origins.terragrunt(PLAN_ALL).expect_code(1);
+        assert!(outcome.stderr.contains("another source than"), "{outcome}");
+    };
+    let direct = format!("direct = [\"{}/**\"]\n", origins.git_host.host());
+    let project_file = origins.context().write("provender.hcl", direct);
+    assert_is_stopped(&origins);
+    fs::remove_file(project_file).unwrap();
+
+    let context = &mut origins.live.base.context;
+    let key = format!("url.file://{}/.insteadOf", context.path("web").display());
+    context.env("GIT_CONFIG_COUNT", "1");
+    context.env("GIT_CONFIG_KEY_0", key);
+    context.env("GIT_CONFIG_VALUE_0", format!("{}/", origins.git_host.base_url()));
+    assert_is_stopped(&origins);
+}
+
+#[test]
+fn hook_gets_neither_the_mirror_nor_its_packages_without_the_token() {
+    let Some(mut origins) = Origins::new() else { return };
+    let Some(_) = programs::find("curl") else { return };
+
+    let url = origins.modules.source("").replace("git::", "");
+    let script = format!(
+        r#"
+        git ls-remote {url} v2 >"$OUT/refs"
+        echo "$SSL_CERT_DIR" >"$OUT/certificates"
+        git_url=$(echo "$PROVENDER_EXEC_MIRROR" | grep -o 'http://[^"]*')
+        registry=https://$TG_TF_DEFAULT_REGISTRY_HOST/modules
+        for url in "${{git_url}}{url}/info/refs?service=git-upload-pack" \
+            "$registry/_default/acme/app/any/1.0.0/download" \
+            "$registry/registry.terraform.io/acme/app/any/1.0.0/module.zip"; do
+          curl --silent --noproxy '*' --cacert "${{SSL_CERT_DIR%%:*}}/registry.pem" \
+            --output /dev/null --write-out '%{{http_code}} ' "$url" >>"$OUT/statuses"
+        done
+        "#
+    );
+    let script = origins.context().write("../hook.sh", script);
+    let hook = format!(
+        "  before_hook \"h\" {{\n    commands = [\"plan\"]\n    execute = [\"sh\", \"{}\"]\n  }}\n",
+        script.display()
+    );
+    origins.write_unit("git", &origins.git_source("v1"), &hook);
+    origins.write_unit("tfr", TFR_SOURCE, "");
+    origins.modules.commit([("app/main.tf", &module("old"))], "v2");
+    origins.lock_and_mirror(&[]);
+
+    let moved = origins.modules.commit([("app/main.tf", &module("new"))], "v2");
+    let context = &mut origins.live.base.context;
+    context.env("OUT", context.work_dir());
+    assert_plans(origins.terragrunt(PLAN_ALL), &["from-v1"]);
+
+    let context = origins.context();
+    assert!(context.read("refs").starts_with(&moved));
+    assert_eq!(context.read("statuses"), "403 403 403 ");
+    assert!(context.read("certificates").trim_end().ends_with("no-certificates"));
+}
+
+#[test]
+fn source_that_cannot_be_served_names_the_guide() {
+    let Some(mut origins) = Origins::new() else { return };
+    origins.write_unit(
+        "zip",
+        &origins.registry.url("/v1/modules/acme/app/any/1.0.0/module.zip//app"),
+        "",
+    );
+    origins.lock_and_mirror(&[]);
+    origins.cross_air_gap();
+
+    let outcome = origins.terragrunt(PLAN_ALL).expect_code(1);
+
+    assert!(outcome.stderr.contains("cannot serve the source of `zip`"), "{outcome}");
+    assert!(outcome.stderr.contains("docs/guides/server-clients.md"), "{outcome}");
+}
