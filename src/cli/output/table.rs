@@ -1,5 +1,7 @@
 //! Tables of padded columns, without borders or colours. Each row is one line.
 
+use std::collections::BTreeMap;
+
 use provender_foundation::address::short_source;
 
 use crate::output::abbreviation::{abbreviate, is_verbose};
@@ -16,8 +18,29 @@ const SHORT_CELL_WIDTH: usize = 40;
 /// A wider cell widens its column only in a terminal that has room for it.
 const MAX_COLUMN_WIDTH: usize = 72;
 
+/// [`Table::render_fitted`] makes no column narrower than this.
+const MIN_FITTED_WIDTH: usize = 12;
+
 /// Longer cells are cut, except with `-v`; the JSON report has the full text.
 const MAX_CELL_CHARS: usize = 400;
+
+/// How much a table says about each row.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Detail {
+    Full,
+    /// For a terminal that is too narrow for [`Self::Full`].
+    Brief,
+}
+
+impl Detail {
+    /// The table that `build` makes with as much detail as the terminal has room for.
+    pub(super) fn fitting_table(build: impl Fn(Self) -> Table) -> Table {
+        let full = build(Self::Full);
+        let is_too_wide =
+            fitted_width().is_some_and(|width| total_width(&full.full_widths()) > width);
+        if is_too_wide { build(Self::Brief) } else { full }
+    }
+}
 
 /// A header and rows of text. Cells are escaped and abbreviated as they are added.
 #[derive(Debug, Clone)]
@@ -54,8 +77,7 @@ impl Table {
     pub(crate) fn render_within(&self, max_width: usize) -> Lines {
         // A pipe has no width, and one long cell would pad all of its rows.
         if max_width != usize::MAX {
-            let widest = |index| self.cell_widths(index).max().unwrap_or(0);
-            let widths: Vec<_> = (0..self.rows[0].len()).map(widest).collect();
+            let widths = self.full_widths();
             let aligned = self.rows.iter().map(|row| pad_cells(row, &widths, usize::MAX));
             if aligned.clone().all(|line| length(&line) <= max_width) {
                 return aligned.collect();
@@ -81,8 +103,59 @@ impl Table {
         self.rows.iter().map(|row| pad_cells(row, &widths, max_width)).collect()
     }
 
+    /// Like [`Self::render`], but keeps the columns in a narrow terminal, except with `-v`. To that
+    /// end, long cells lose their start in the columns with these `titles`.
+    pub(crate) fn render_fitted(&self, titles: &[&str]) -> Lines {
+        match fitted_width() {
+            Some(max_width) => self.fit(titles, max_width).render_within(max_width),
+            None => self.render(),
+        }
+    }
+
+    fn fit(&self, titles: &[&str], max_width: usize) -> Self {
+        let mut widths = self.full_widths();
+        while total_width(&widths) > max_width {
+            let columns = self.rows[0].iter().zip(&mut widths);
+            let flexible = columns.filter(|(title, _)| titles.contains(&title.as_str()));
+
+            match flexible.map(|(_, width)| width).max() {
+                Some(widest) if *widest > MIN_FITTED_WIDTH => *widest -= 1,
+                // Cut cells would not make the table fit.
+                Some(_) | None => return self.clone(),
+            }
+        }
+
+        // The first cell names its row. If two names would look alike, they get their own lines.
+        let mut names = BTreeMap::<_, Vec<_>>::new();
+        for name in self.rows.iter().filter_map(|row| row.first()) {
+            let alike = names.entry(cut_start(name, widths[0])).or_default();
+            if !alike.contains(&name) {
+                alike.push(name);
+            }
+        }
+
+        let mut rows = Vec::new();
+        for row in &self.rows {
+            let mut cells: Vec<_> =
+                row.iter().zip(&widths).map(|(cell, width)| cut_start(cell, *width)).collect();
+            if let Some(name) = cells.first_mut().filter(|name| names[name.as_str()].len() > 1) {
+                name.clear();
+                rows.push(vec![row[0].clone()]);
+            }
+            rows.push(cells);
+        }
+        Self { rows }
+    }
+
+    /// The width of each column's widest cell.
+    fn full_widths(&self) -> Vec<usize> {
+        (0..self.rows[0].len()).map(|index| self.cell_widths(index).max().unwrap_or(0)).collect()
+    }
+
     fn cell_widths(&self, index: usize) -> impl Iterator<Item = usize> {
-        self.rows.iter().filter_map(move |row| row.get(index)).map(|cell| length(cell))
+        // A name that has a line of its own widens no column.
+        let rows = self.rows.iter().filter(|row| row.len() > 1 || self.rows[0].len() == 1);
+        rows.filter_map(move |row| row.get(index)).map(|cell| length(cell))
     }
 
     /// The widths that a column may get, in ascending order: those of its cells from the median up.
@@ -110,6 +183,30 @@ impl Table {
 
         is_too_long(&self.rows[0]) || long_rows > self.rows.len() / 2
     }
+}
+
+/// The width that tables have to fit into; `None` in a pipe, and with `-v`, which shows everything.
+fn fitted_width() -> Option<usize> {
+    stdout_width().filter(|_| !is_verbose())
+}
+
+fn total_width(widths: &[usize]) -> usize {
+    widths.iter().sum::<usize>() + GAP * widths.len().saturating_sub(1)
+}
+
+/// The end of `cell` that fits into `width` columns, after `…`. An address or a module's key is most
+/// specific at its end. It is cut before one of its parts, unless that would lose much more.
+fn cut_start(cell: &str, width: usize) -> String {
+    if length(cell) <= width {
+        return cell.to_owned();
+    }
+
+    let ends = cell.char_indices().map(|(start, _)| &cell[start..]);
+    let mut ends = ends.skip_while(|end| length(end) >= width).peekable();
+    let longest = ends.peek().copied().unwrap_or_default();
+    let at_part = ends.find(|end| end.starts_with(['/', '.', '-']));
+
+    format!("…{}", at_part.filter(|end| 2 * length(end) >= width).unwrap_or(longest))
 }
 
 /// A cell that is wider than its column moves the next cells of its own row, as far as needed. The
@@ -238,5 +335,30 @@ mod tests {
             let lines = table.render_within(max_width).into_iter();
             assert!(lines.map(|line| line.find("  b").unwrap()).eq(expected), "{max_width}");
         }
+    }
+
+    #[test]
+    fn fitted_table_cuts_the_start_of_names_that_stay_distinct() {
+        let mut table = Table::new(&["address", "version"]);
+        for name in
+            ["a/b", "example.com/acme/net//vpc", "one.example/team/db", "two.example/team/db"]
+        {
+            table.add_row(vec![name.to_owned(), "1.0.0".to_owned()]);
+        }
+
+        let lines: Vec<_> = table.fit(&["address"], 22).render_within(22).into_iter().collect();
+
+        assert_eq!(
+            lines,
+            [
+                "address     version",
+                "a/b         1.0.0",
+                "…/net//vpc  1.0.0",
+                "one.example/team/db",
+                "            1.0.0",
+                "two.example/team/db",
+                "            1.0.0",
+            ]
+        );
     }
 }

@@ -38,7 +38,8 @@ pub(crate) struct MirrorArgs {
 enum MirrorCommand {
     /// List the providers and modules in a mirror
     ///
-    /// Reads only the catalogs. Use `mirror verify` to check the packages.
+    /// Reads only the catalogs. Use `mirror verify` to check the packages. With `-v`, also shows
+    /// dates, and who has requested or published each version.
     #[command(args = shared_options(&[SharedArgGroup::Tls]))]
     #[command(short_help_adds = &["json"])]
     #[command(example = "mirror list DIR")]

@@ -13,12 +13,17 @@ use crate::output::table::Table;
 use crate::output::text::source_order::SourceSortKey;
 use crate::output::{Printer, Report, format_list, format_roots};
 
+/// The columns that a narrow terminal shortens.
+const LONG_COLUMNS: [&str; 3] = ["address", "module", "in"];
+
 impl Report for ListReport {
     fn print_text(&self, printer: &Printer) {
         let is_recursive = !self.directories.is_empty();
         let packages = match self.listed.first() {
-            Some(first) if first.root.is_some() => Some(shared_table(&self.listed).render()),
-            Some(_) => Some(call_table(&self.listed).render()),
+            Some(first) if first.root.is_some() => {
+                Some(shared_table(&self.listed).render_fitted(&LONG_COLUMNS))
+            }
+            Some(_) => Some(call_table(&self.listed).render_fitted(&LONG_COLUMNS)),
             None if !self.failures.is_empty() => None,
             None if is_recursive => Some(Lines::from("nothing is locked or installed")),
             None => Some(Lines::from(

@@ -21,7 +21,7 @@ use provender_server::SettingsReport;
 use crate::output::abbreviation::is_verbose;
 use crate::output::lines::Lines;
 use crate::output::progress::describe_verdict;
-use crate::output::table::Table;
+use crate::output::table::{Detail, Table};
 use crate::output::text::omitted::{omitted_lines, skipped_match_lines};
 use crate::output::text::summary::{SummaryFormat, plan_lines, update_lines};
 use crate::output::wrap::message_lines;
@@ -291,13 +291,15 @@ fn mirror_lines(entries: &[ListedEntry]) -> Lines {
 
     let mut lines = Lines::default();
     if own.is_empty() || !listed.is_empty() {
-        lines.extend(mirrored_table(&listed));
+        let table = Detail::fitting_table(|detail| mirrored_table(&listed, detail));
+        lines.extend(table.render_fitted(&["address", "version"]));
     }
     if !own.is_empty() {
         if !listed.is_empty() {
             lines.push("");
         }
-        lines.extend(own_table(&own));
+        let table = Detail::fitting_table(|detail| own_table(&own, detail));
+        lines.extend(table.render_fitted(&["address"]));
     }
 
     let sentences = entries.iter().filter_map(status_sentence);
@@ -305,18 +307,26 @@ fn mirror_lines(entries: &[ListedEntry]) -> Lines {
     lines
 }
 
-fn own_table(entries: &[&ListedEntry]) -> Lines {
-    let headers = ["address", "version", "platforms", "size", "published", "by", "from"];
+/// With `-v`, also says who has published each release, and from where.
+fn own_table(entries: &[&ListedEntry], detail: Detail) -> Table {
+    let mut headers = vec!["address", "version", "platforms", "size", "published"];
+    if is_verbose() {
+        headers.extend(["by", "from"]);
+    }
+
     let mut table = Table::new(&headers);
     for entry in entries {
         let Some(Provenance { date, token, source }) = &entry.provenance else { continue };
 
-        let date = Offset::UTC.to_datetime(*date).date().to_string();
-        let provenance = [date, or_dash(token.as_ref()), source_cell(source)];
-        table.add_row([&content_cells(entry)[..], &provenance].concat());
+        let mut cells = Vec::from(content_cells(entry, detail));
+        cells.push(Offset::UTC.to_datetime(*date).date().to_string());
+        if is_verbose() {
+            cells.extend([or_dash(token.as_ref()), source_cell(source)]);
+        }
+        table.add_row(cells);
     }
 
-    table.render()
+    table
 }
 
 fn source_cell(source: &ReleaseSource) -> String {
@@ -327,26 +337,30 @@ fn source_cell(source: &ReleaseSource) -> String {
     or_dash((!words.is_empty()).then(|| words.join(" ")))
 }
 
-fn mirrored_table(listed: &[&ListedEntry]) -> Lines {
-    let headers = [
-        "address",
-        "version",
-        "platforms",
-        "size",
-        "verified as",
-        "signed",
-        DATE_HEADER,
-        "requested by",
-    ];
-    let mut table = Table::new(&headers);
-    for entry in listed {
-        let verdict = entry.verdict.as_ref().map(verdict_cell);
-        let signed = entry.signed.map(|time| Offset::UTC.to_datetime(time).date());
-        let signature = [or_dash(verdict), or_dash(signed)];
-        table.add_row([&content_cells(entry)[..], &signature, &request_cells(entry)].concat());
+/// With `-v`, also says when each entry was signed and requested, and by whom.
+fn mirrored_table(listed: &[&ListedEntry], detail: Detail) -> Table {
+    let mut headers = vec!["address", "version", "platforms", "size", "verified as"];
+    if is_verbose() {
+        headers.extend(["signed", DATE_HEADER, "requested by"]);
     }
 
-    table.render()
+    let mut table = Table::new(&headers);
+    for entry in listed {
+        let mut cells = Vec::from(content_cells(entry, detail));
+        cells.push(match (&entry.verdict, detail) {
+            (Some(Verdict::Signed { expired: true, .. }), Detail::Brief) => {
+                "expired key".to_owned()
+            }
+            (verdict, _) => or_dash(verdict.as_ref().map(verdict_cell)),
+        });
+        if is_verbose() {
+            cells.push(or_dash(entry.signed.map(|time| Offset::UTC.to_datetime(time).date())));
+            cells.extend(request_cells(entry));
+        }
+        table.add_row(cells);
+    }
+
+    table
 }
 
 /// One line for each entry that `prune` removes from the index files, or whose files it deletes.
@@ -356,14 +370,20 @@ fn prune_lines(entries: &[ListedEntry]) -> Lines {
     let mut table = Table::new(&headers);
     for entry in entries {
         let action = [if entry.status.is_listed() { "remove" } else { "delete" }.to_owned()];
-        table.add_row([&action[..], &content_cells(entry), &request_cells(entry)].concat());
+        table.add_row(
+            [&action[..], &content_cells(entry, Detail::Full), &request_cells(entry)].concat(),
+        );
     }
     table.render()
 }
 
-fn content_cells(entry: &ListedEntry) -> [String; 4] {
+fn content_cells(entry: &ListedEntry, detail: Detail) -> [String; 4] {
     let platforms: Vec<_> = entry.platforms.iter().map(ToString::to_string).collect();
-    let platforms = (!platforms.is_empty()).then(|| format_list(&platforms));
+    let platforms = match (platforms.len(), detail) {
+        (0, _) => None,
+        (count @ 2.., Detail::Brief) => Some(pluralize(count, "platform")),
+        (_, _) => Some(format_list(&platforms)),
+    };
     let version = match entry.revisions.as_slice() {
         [] => or_dash(entry.version.as_ref()),
         all if is_verbose() => all.join(", "),

@@ -13,7 +13,7 @@ use provender_project::{
 use crate::output::abbreviation::is_verbose;
 use crate::output::lines::Lines;
 use crate::output::markdown::candidates_table;
-use crate::output::table::Table;
+use crate::output::table::{Detail, Table};
 use crate::output::wrap::message_lines;
 use crate::output::{Format, Printer, Report, format_list, format_roots, stdout_width};
 
@@ -39,7 +39,7 @@ impl Report for OutdatedReport {
         let table = OutdatedTable { shows_all: self.shows_all, is_recursive: true };
         let visible: Vec<_> = self.rows.iter().filter(|row| table.shows(row)).collect();
 
-        let groups: Vec<_> = group_rows(&visible).into_values().collect();
+        let groups: Vec<_> = group_rows(&visible, Detail::Full).into_values().collect();
         printer.output(candidates_table(&groups));
         printer.note_result(sentences(self));
     }
@@ -84,14 +84,20 @@ impl OutdatedTable {
     }
 
     fn table(&self, rows: &[&UpgradeCandidates]) -> Lines {
+        let table = Detail::fitting_table(|detail| self.build_table(rows, detail));
+        table.render_fitted(&["address"])
+    }
+
+    fn build_table(&self, rows: &[&UpgradeCandidates], detail: Detail) -> Table {
         let has_modules = rows.iter().any(|row| row.id.key().is_some());
-        let shows_calls = has_modules && (!self.is_recursive || is_verbose());
+        let shows_calls =
+            has_modules && detail == Detail::Full && (!self.is_recursive || is_verbose());
         let mut headers = vec!["address", "current", "allowed", "compatible", "newest"];
         headers.extend(shows_calls.then_some("module"));
         headers.extend(self.is_recursive.then_some("roots"));
 
         let mut table = Table::new(&headers);
-        for ((address, versions, newest), group) in group_rows(rows) {
+        for ((address, versions, newest), group) in group_rows(rows, detail) {
             let mut cells = vec![address];
             for version in versions {
                 cells.push(version.as_ref().map_or_else(|| "-".to_owned(), Release::to_string));
@@ -103,7 +109,7 @@ impl OutdatedTable {
             table.add_row(cells);
         }
 
-        table.render()
+        table
     }
 }
 
@@ -113,11 +119,13 @@ type RowKey<'r> = (String, [&'r Option<Release>; 3], String);
 /// Joins the root modules and calls that have the same versions of a package.
 fn group_rows<'r>(
     rows: &[&'r UpgradeCandidates],
+    detail: Detail,
 ) -> BTreeMap<RowKey<'r>, Vec<&'r UpgradeCandidates>> {
     let mut groups: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for &row in rows {
         let versions = [&row.current, &row.allowed, &row.compatible];
-        groups.entry((row.package.to_string(), versions, newest_cell(row))).or_default().push(row);
+        let key = (row.package.to_string(), versions, newest_cell(row, detail));
+        groups.entry(key).or_default().push(row);
     }
     groups
 }
@@ -136,10 +144,16 @@ fn is_outdated(row: &UpgradeCandidates) -> bool {
     row.can_upgrade() || row.is_behind
 }
 
-fn newest_cell(row: &UpgradeCandidates) -> String {
+fn newest_cell(row: &UpgradeCandidates, detail: Detail) -> String {
     match (&row.newest, &row.newer_prerelease) {
-        (Some(newest), Some(prerelease)) => format!("{newest}, {prerelease} (prerelease)"),
-        (Some(newest), None) => newest.to_string(),
+        (Some(newest), Some(prerelease)) if detail == Detail::Full => {
+            format!("{newest}, {prerelease} (prerelease)")
+        }
+        (Some(newest), Some(prerelease)) if Some(newest) <= row.current.as_ref() => {
+            prerelease.to_string()
+        }
+        (Some(newest), _) => newest.to_string(),
+        (None, Some(prerelease)) if detail == Detail::Brief => prerelease.to_string(),
         (None, Some(prerelease)) => format!("{prerelease} (prerelease)"),
         (None, None) if row.unchecked.is_some() => "not checked".to_owned(),
         (None, None) => "-".to_owned(),

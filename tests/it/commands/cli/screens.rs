@@ -2,9 +2,11 @@
 
 use std::fs;
 
-use provender_test_support::fixtures::basic::Fixture;
+use insta::assert_snapshot;
+use provender_test_support::fixtures::basic::{Fixture, required_providers, run_line};
 use provender_test_support::fixtures::module_server::ModuleFixture;
 use provender_test_support::terminal;
+use regex::Regex;
 
 fn screen_of_line(fixture: &Fixture, line: &str, width: u16) -> String {
     let arguments = ["--no-progress"].into_iter().chain(line.split(' '));
@@ -80,4 +82,79 @@ fn git_modules_show_their_tag_or_commit_in_a_terminal() {
     let new = net.commit([("main.tf", "# two\n")], "second");
     assert_shows("lock --upgrade", &[&format!("{branch} -> main@{}", &new[..7])]);
     assert_shows("mirror verify --root . --mirror mirror", &[&format!(" main@{}", &new[..7])]);
+}
+
+/// A locked root module with a provider, and modules from a repository with a long name.
+fn long_names() -> ModuleFixture {
+    let modules = ModuleFixture::new();
+    let files = [("database/main.tf", "# one\n"), ("network/main.tf", "# two\n")];
+    let shared = modules.repository("terraform-modules-of-the-central-platform-team");
+    shared.commit(files, "v1.0.0");
+    shared.commit([("README.md", "new\n")], "v1.12.0");
+
+    let [database, network] =
+        ["database", "network"].map(|dir| shared.source(&format!("//{dir}?ref=v1.0.0")));
+    modules.root(".", [("database_of_the_reporting_service", &database), ("network", &network)]);
+    modules.base.cx.write("versions.tf", required_providers([("acme/net", "1.0.0")]));
+    modules.base.cx.write("provender.hcl", "platforms = [\"linux_amd64\", \"darwin_arm64\"]\n");
+    run_line(&modules.base, "lock").expect_code(0);
+    modules
+}
+
+#[test]
+fn tables_keep_their_columns_at_80_characters() {
+    let modules = long_names();
+    run_line(&modules.base, "mirror --to mirror").expect_code(0);
+
+    // Sizes depend on the versions of git and of the compressor.
+    let size = Regex::new(r"[\d.]+ (Ki)?B +|size +").unwrap();
+    let mut screens = String::new();
+    for line in ["list", "list -r", "outdated", "outdated -r", "mirror list mirror"] {
+        let shown = screen_of_line(&modules.base, line, 80);
+        assert!(shown.lines().all(|row| row.chars().count() <= 80), "{shown}");
+        screens.extend(["$ ", line, "\n", &size.replace_all(&shown, "[SIZE]  ")]);
+    }
+
+    assert_snapshot!(screens, @"
+    $ list
+    address                         locked  installed  module
+    registry.example.test/acme/net  1.0.0   -
+    …-platform-team//database       v1.0.0  -          …ase_of_the_reporting_service
+    …-platform-team//network        v1.0.0  -          network
+    $ list -r
+    address                                                    locked  installed  in
+    registry.example.test/acme/net                             1.0.0   -          .
+    …-modules-of-the-central-platform-team//database           v1.0.0  -          .
+    …/terraform-modules-of-the-central-platform-team//network  v1.0.0  -          .
+
+    1 root module; `-v` shows the directories
+    $ outdated
+    address                                   current  allowed  compatible  newest
+    …-of-the-central-platform-team//database  v1.0.0   v1.0.0   v1.12.0     v1.12.0
+    …-of-the-central-platform-team//network   v1.0.0   v1.0.0   v1.12.0     v1.12.0
+    0 of 1 provider and 2 of 2 modules can be upgraded, 0 within the constraints
+    $ outdated -r
+    address                            current  allowed  compatible  newest   roots
+    …-central-platform-team//database  v1.0.0   v1.0.0   v1.12.0     v1.12.0  1
+    …-central-platform-team//network   v1.0.0   v1.0.0   v1.12.0     v1.12.0  1
+    0 of 1 provider and 2 of 2 modules can be upgraded, 0 within the constraints
+    $ mirror list mirror
+    address                      version          platforms    [SIZE]  verified as
+    ….example.test/acme/net      1.0.0            2 platforms  [SIZE]  signed
+    …-the-central-platform-team  v1.12.0, v1.0.0  -            [SIZE]  -
+    ");
+}
+
+#[test]
+fn verbose_tables_and_pipes_have_whole_addresses() {
+    let modules = long_names();
+    run_line(&modules.base, "mirror --to mirror").expect_code(0);
+
+    for line in ["list", "outdated", "mirror list mirror"] {
+        let verbose = screen_of_line(&modules.base, &format!("{line} -v"), 80);
+        for shown in [verbose, run_line(&modules.base, line).stdout] {
+            assert!(shown.contains("/terraform-modules-of-the-central-platform-team"), "{shown}");
+            assert!(!shown.contains('…'), "{shown}");
+        }
+    }
 }

@@ -145,7 +145,7 @@ fn mirror_shows_the_dependents_of_each_version() {
 
     fixture.run(["mirror", "copy", "--from", "mirror", "--to", "far"]).expect_code(0);
     for mirror in ["mirror", "far"] {
-        let outcome = fixture.run(["mirror", "list", "--mirror", mirror]).expect_code(0);
+        let outcome = fixture.run(["mirror", "list", "-v", "--mirror", mirror]).expect_code(0);
         let lines: Vec<&str> = outcome.stdout.lines().skip(1).collect();
         let names = [
             "place/envs/a, place/envs/b",
@@ -169,7 +169,8 @@ fn mirror_shows_versions_platforms_sizes_and_signers() {
     fixture.mirror(["--platform", "darwin_arm64", address]).expect_code(0);
     fixture.mirror([older.as_str()]).expect_code(0);
 
-    let mut outcome = fixture.run(["mirror", "list", "--mirror", "mirror"]);
+    let mut outcome = fixture.run(["mirror", "list", "-v", "--mirror", "mirror"]);
+    outcome.stderr.clear();
     let is_date = |word: &&str| word.len() == 10 && word.starts_with("20");
     let dates: BTreeSet<String> =
         outcome.stdout.split_whitespace().filter(is_date).map(str::to_owned).collect();
