@@ -45,12 +45,19 @@ pub struct InstallOptions {
 impl InstallOptions {
     /// The options of a plain `provender install`, with the settings of the run.
     pub fn new(context: &RunContext<'_>) -> Self {
+        // Without a registry, the `init` that follows cannot get what only the state needs.
+        let has_registry = context.is_online() && !context.installs_from_mirror();
+
         Self {
             platform: Platform::current(),
             lock_mode: LockMode::Keep,
             lock_update: LockUpdate::LikeLock,
             unused_entries: UnusedEntries::RemoveIfSafe,
-            state_providers: StateProviders::Installed,
+            state_providers: if has_registry {
+                StateProviders::Installed
+            } else {
+                StateProviders::Locked
+            },
             changed_files: ChangedFiles::Keep,
             write_mode: WriteMode::Write,
             link_mode: context.cache.link_mode,

@@ -5,11 +5,13 @@ use std::collections::BTreeSet;
 use std::fmt::Display;
 use std::sync::Arc;
 
+use provender_configuration::lockfile::ProviderLock;
 use provender_configuration::{RootModule, UnresolvedCall};
 use provender_foundation::address::{PackageId, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint, ReasonDetail, ReasonKind};
 use provender_foundation::fs::break_hard_links;
 use provender_foundation::task::run_blocking;
+use provender_foundation::version::Prereleases;
 use provender_packages::cache::{CacheError, LinkMode, PackageCache};
 use provender_packages::module::InstalledModules;
 use provender_packages::provider::{HardLinks, HardlinkPool, LockMode, ProvidersDir};
@@ -96,13 +98,31 @@ impl<'a> PendingInstall<'a> {
             exclude_unused_denied(&mut constraints, &resolved, root);
         }
 
-        let optional = match options.state_providers {
-            StateProviders::Installed => BTreeSet::new(),
-            StateProviders::Locked => add_state_providers(&mut constraints, &resolved),
-        };
+        let mut overrides = lock_update.overrides(options.lock_mode);
+        let mut optional = BTreeSet::new();
+        if options.state_providers == StateProviders::Locked
+            && options.scope != DependencyScope::Modules
+        {
+            for (addr, lock) in state_providers(&resolved) {
+                // `lock` changes no entry that the configuration does not require.
+                if options.lock_update == LockUpdate::LikeLock {
+                    if !is_usable(addr, lock, root) {
+                        continue;
+                    }
+                    overrides.providers.insert(addr.clone(), lock.version.clone());
+                }
+
+                constraints.insert(addr.clone(), lock.constraints.clone());
+                optional.insert(addr.clone());
+            }
+        }
 
         exclude_dev_overrides(&mut constraints, &resolved, root);
-        let dropped = dropped_entries(&resolved, lock_update, options.unused_entries);
+        let mut dropped = dropped_entries(&resolved, lock_update, options.unused_entries);
+        if options.lock_mode == LockMode::Locked {
+            // The lock file stays as it is, so the tool still finds these entries.
+            dropped.retain(|addr| !optional.contains(addr));
+        }
         constraints.retain(|addr, _| !dropped.contains(addr));
 
         results.failures.extend(resolved.required().failures.iter().cloned());
@@ -131,7 +151,7 @@ impl<'a> PendingInstall<'a> {
             state,
             constraints,
             optional,
-            overrides: lock_update.overrides(options.lock_mode),
+            overrides,
             lock_update,
             options,
             providers_dir,
@@ -285,26 +305,22 @@ fn providers_to_install(
     constraints
 }
 
-/// Adds the locked providers that only an unread state may need, and returns them.
-fn add_state_providers(
-    constraints: &mut ProviderConstraints,
+/// The lock entries that only an unread state may need.
+fn state_providers(
     resolved: &ResolvedRoot,
-) -> BTreeSet<ProviderAddr> {
+) -> impl Iterator<Item = (&ProviderAddr, &Arc<ProviderLock>)> {
     // A local backend counts, too, because `-backend-config` may give it another path.
     let required = resolved.required();
-    if required.backend.is_none() && !required.has_unread_state {
-        return BTreeSet::new();
-    }
+    let has_state = required.backend.is_some() || required.has_unread_state;
 
-    let mut added = BTreeSet::new();
-    for (addr, lock) in &resolved.locks().on_disk.providers {
-        if !required.requirements.contains_key(addr) {
-            constraints.insert(addr.clone(), lock.constraints.clone());
-            added.insert(addr.clone());
-        }
-    }
+    let locks = resolved.locks().on_disk.providers.iter();
+    locks.filter(move |(addr, _)| has_state && !required.requirements.contains_key(*addr))
+}
 
-    added
+/// Whether the version of `lock` can be selected again, so that no other one would replace it.
+fn is_usable(addr: &ProviderAddr, lock: &ProviderLock, root: &ConfiguredRoot<'_>) -> bool {
+    root.source.policy().rules.check_provider(addr, &lock.version).is_ok()
+        && lock.constraints.allows(&lock.version, Prereleases::ExactOnly)
 }
 
 /// Leaves the denied providers that only the lock file names to the tool, which runs next. It
