@@ -3805,7 +3805,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__mirror__subcmd__import)
-            opts="-j -C -q -v -h --digest --mirror --replace --accept-new-keys --expired-keys --dry-run --check --jobs --ca-file --client-cert --client-key --trust-filenames --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help"
+            opts="-j -C -q -v -h --digest --replace --accept-new-keys --expired-keys --dry-run --check --to --mirror --jobs --ca-file --client-cert --client-key --trust-filenames --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -3815,6 +3815,10 @@ _provender() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
+                --expired-keys)
+                    COMPREPLY=($(compgen -W "accept warn reject" -- "${cur}"))
+                    return 0
+                    ;;
                 --mirror)
                     COMPREPLY=()
                     if [[ "${BASH_VERSINFO[0]}" -ge 4 ]]; then
@@ -3822,8 +3826,11 @@ _provender() {
                     fi
                     return 0
                     ;;
-                --expired-keys)
-                    COMPREPLY=($(compgen -W "accept warn reject" -- "${cur}"))
+                --to)
+                    COMPREPLY=()
+                    if [[ "${BASH_VERSINFO[0]}" -ge 4 ]]; then
+                        compopt -o plusdirs
+                    fi
                     return 0
                     ;;
                 --jobs)

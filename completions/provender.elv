@@ -404,8 +404,9 @@ set edit:completion:arg-completer[provender] = {|@words|
         }
         &'provender;mirror;import'= {
             cand --digest 'Digest that `mirror export` has printed [default: show it and ask, on a terminal]'
-            cand --mirror 'The mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]'
             cand --expired-keys 'How to treat signatures made by expired keys [default: same as the tool]'
+            cand --mirror 'The mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]'
+            cand --to 'The mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]'
             cand -j 'Number of packages to download or check at the same time [default: 24]'
             cand --jobs 'Number of packages to download or check at the same time [default: 24]'
             cand --ca-file 'Trust these CA certificates in addition to the system''s; repeatable'

@@ -4,13 +4,10 @@
 
 use std::ffi::OsString;
 
-use clap::{Args, Command, CommandFactory};
-
-use provender_foundation::diagnostic::{Hint, ShellWords, hint, shell};
+use clap::{Args, Command};
 
 use crate::args::GlobalArgs;
-use crate::commands::{MirrorArgs, mirror_address_hint};
-use crate::definition::{Cli, innermost_command};
+use crate::commands::MirrorArgs;
 
 /// Rewrites the arguments of other programs into our options.
 /// Other command lines keep their meaning.
@@ -72,7 +69,7 @@ fn translate_port(words: &[OsString]) -> Vec<OsString> {
     translated
 }
 
-fn is_passed(option: &str, words: &[OsString]) -> bool {
+pub(crate) fn is_passed(option: &str, words: &[OsString]) -> bool {
     let mut options = words.iter().map(arg_to_string).take_while(|word| word != "--");
     options.any(|word| word.split('=').next() == Some(option))
 }
@@ -92,7 +89,7 @@ fn translate_chdir(mut args: Vec<OsString>) -> Vec<OsString> {
 }
 
 /// The position of the command's name, after the global options.
-fn command_index(args: &[OsString]) -> Option<usize> {
+pub(crate) fn command_index(args: &[OsString]) -> Option<usize> {
     let parser = GlobalArgs::augment_args(Command::new("provender"));
     let matches = parser.allow_external_subcommands(true).try_get_matches_from(args).ok()?;
 
@@ -149,105 +146,7 @@ fn translate_option(arg: &OsString) -> Option<OsString> {
     Some(renamed.into())
 }
 
-/// The hint for a command line of `terraform` that has no translation, or for a wrong operand.
-pub(crate) fn compat_hint(args: &[OsString]) -> Option<Hint> {
-    if command_index(args).is_some_and(|start| args[start] == "providers") {
-        return Some("only `providers lock` and `providers mirror` are supported".into());
-    }
-
-    if let Some(hint) =
-        command_index(args).and_then(|start| other_command_hint(&arg_to_string(&args[start])))
-    {
-        return Some(hint.into());
-    }
-
-    if is_passed("--port", args) && is_passed("--listen", args) {
-        return Some("`--listen` includes the port, so remove `--port`".into());
-    }
-
-    single_hyphen_hint(args).or_else(|| mirror_address_hint(args)).map(Hint::from)
-}
-
-/// The hint for a command that other package managers have.
-fn other_command_hint(name: &str) -> Option<&'static str> {
-    Some(match name {
-        "why" => "to see what requires a package, run `provender tree --invert ADDRESS`",
-        "sync" => "to install what the configuration requires, run `provender install`",
-        "add" => {
-            "add a `module` block or an entry in `required_providers`, then run `provender install`"
-        }
-        "remove" => "remove it from the configuration, then run `provender lock --prune`",
-        "version" => "to see the version of this program, run `provender --version`",
-        "info" => "to see the versions of a package, run `provender versions ADDRESS`",
-        "run" => "to run a command with the locked packages, use `provender exec -- COMMAND`",
-        "whoami" => "to see your token for each host, run `provender auth status`",
-        _ => return None,
-    })
-}
-
-/// The hint for a rejected `option` that other package managers have.
-pub(crate) fn other_option_hint(option: &str, args: &[OsString]) -> Option<Hint> {
-    match option {
-        "--version" | "-V" => match versioned_address(option, args) {
-            Some(address) => Some(hint!("write the version after the address: {address}")),
-            None => other_command_hint("version").map(Hint::from),
-        },
-        "--frozen" | "--frozen-lockfile" => Some(hint!(
-            "to fail if a lock file would change, use `install --locked` or `lock --check`"
-        )),
-        _ => None,
-    }
-}
-
-/// Joins the first address in `args` and the value of `option` to `ADDRESS@VERSION`. `None` if
-/// either is missing.
-fn versioned_address(option: &str, args: &[OsString]) -> Option<ShellWords> {
-    let mut words = args.iter().map(arg_to_string);
-    let mut others = Vec::new();
-    let mut version = None;
-    while let Some(word) = words.next() {
-        match word.split_once('=') {
-            Some((name, value)) if name == option => version = Some(value.to_owned()),
-            None if word == option => version = words.next(),
-            Some(_) | None => others.push(word),
-        }
-    }
-    let version = version.filter(|version| !version.starts_with('-'))?;
-
-    // Only the parser can tell an address from the value of an option, such as `--to a/b`.
-    let matches = Cli::command().ignore_errors(true).try_get_matches_from(others).ok()?;
-    let (_, command) = innermost_command(&matches);
-    let first_value = |id| command.try_get_raw(id).ok()??.next()?.to_str();
-    let operand =
-        ["address", "addresses", "operands", "release"].into_iter().find_map(first_value)?;
-
-    let address = operand.split_once('@').map_or(operand, |(address, _)| address);
-    Some(shell::value(format!("{address}@{version}")))
-}
-
-/// The hint for a long option with one hyphen, e.g. `-upgrade`.
-fn single_hyphen_hint(args: &[OsString]) -> Option<String> {
-    let mut command = Cli::command();
-    command.build();
-
-    let mut words = args.iter().skip(1).map(arg_to_string).take_while(|arg| arg != "--");
-    let option = words.find(|arg| {
-        let name = arg.strip_prefix('-').unwrap_or_default();
-        let name = name.split('=').next().unwrap_or_default();
-        name.len() > 1 && has_option(&command, name)
-    })?;
-
-    // The value of a variable may be a secret.
-    let option = if option.starts_with("-var=") { "-var=NAME=VALUE" } else { &option };
-    Some(format!("use two hyphens: {}", shell::typed_option(&format!("-{option}"))))
-}
-
-fn has_option(command: &Command, name: &str) -> bool {
-    command.get_arguments().any(|arg| arg.get_long() == Some(name))
-        || command.get_subcommands().any(|command| has_option(command, name))
-}
-
-fn arg_to_string(arg: &OsString) -> String {
+pub(crate) fn arg_to_string(arg: &OsString) -> String {
     arg.to_string_lossy().into_owned()
 }
 
@@ -301,27 +200,6 @@ mod tests {
             ("p exec serve --port 80", "p exec serve --port 80"),
         ] {
             assert_eq!(translate_args(split_args(line)), split_args(expected), "{line}");
-        }
-    }
-
-    #[test]
-    fn untranslated_command_lines_get_a_hint() {
-        for (line, expected) in [
-            ("p providers", "providers lock"),
-            ("p serve --port=1 --listen :2", "remove `--port`"),
-            ("p install -upgrade", "`--upgrade`"),
-            ("p lock -platform=linux_amd64", "`--platform=linux_amd64`"),
-            ("p install -chdir=a", "`--chdir=a`"),
-        ] {
-            let hint =
-                crate::output::hint_text(&compat_hint(&split_args(line)).unwrap_or_default());
-            assert!(hint.contains(expected), "{line}: {hint}");
-        }
-
-        for line in
-            ["p", "p instal", "p lock -x", "p lock --upgrad", "p lock -- -upgrade", "p lock -- -U"]
-        {
-            assert_eq!(compat_hint(&split_args(line)), None, "{line}");
         }
     }
 }

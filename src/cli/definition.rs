@@ -1,5 +1,6 @@
 //! The whole command line as one clap definition. Help, man pages and completions come from it.
 
+use std::path::Path;
 use std::time::Duration;
 
 use clap::error::ErrorKind;
@@ -8,7 +9,8 @@ use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
 use provender_foundation::diagnostic::Diagnostic;
 
 use crate::args::{
-    GlobalArgs, SharedArgGroup, SharedArgs, no_report, shared_options, third_format,
+    GlobalArgs, SharedArgGroup, SharedArgs, mark_directories, no_report, shared_options,
+    third_format,
 };
 use crate::commands::{
     AuthArgs, CacheArgs, CheckArgs, CompletionsArgs, DiffArgs, ExecArgs, ExplainArgs, InstallArgs,
@@ -368,8 +370,16 @@ impl Command {
     /// Turns positional arguments such as `./envs/prod` into `--root`.
     ///
     /// Clap cannot tell paths from addresses, so this step also reports their conflicts with
-    /// options.
-    pub(super) fn move_paths_to_roots(&mut self) -> Result<(), Diagnostic> {
+    /// options. `dir` is the directory of `--chdir`.
+    pub(super) fn move_paths_to_roots(&mut self, dir: &Path) -> Result<(), Diagnostic> {
+        if let Self::Install(InstallArgs { addresses, dir: None, .. })
+        | Self::Lock(LockArgs { addresses, like_tool: false, .. })
+        | Self::Outdated(OutdatedArgs { addresses, .. })
+        | Self::Upgrade(UpgradeArgs { addresses, .. }) = self
+        {
+            mark_directories(addresses, dir);
+        }
+
         match self {
             Self::Install(args) => args.move_paths_to_roots(),
             Self::Lock(args) => args.move_paths_to_roots(),

@@ -30,6 +30,7 @@ mod serve_variables;
 mod session;
 mod shim;
 mod usage;
+mod usage_hints;
 mod user_command;
 
 pub use commands::{completion_script, man_pages, visible_subcommands};

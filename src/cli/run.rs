@@ -76,7 +76,8 @@ pub fn run(
         install_logger(&printer);
     }
 
-    if let Err(error) = cli.command.move_paths_to_roots() {
+    let dir = cli.global.chdir.as_deref().unwrap_or(Path::new("."));
+    if let Err(error) = cli.command.move_paths_to_roots(dir) {
         return finish(&printer, &cli.name, Err(error));
     }
 

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use provender_configuration::{ToolChoiceOrigin, VariableArg};
+use provender_configuration::{ToolChoiceOrigin, VariableArg, test_dir_arg};
 use provender_foundation::diagnostic::{ShellWords, shell};
 use provender_foundation::fs::to_slash_string;
 use provender_foundation::secret::register_path_tokens;
@@ -114,6 +114,8 @@ pub(crate) fn run_arguments(
         is_mirrored_by_roots: own.is_mirrored_by_roots && context.policy().rules.direct.is_empty(),
         selection: selection_options(own, options, context),
         root_count: 0,
+        assumed_roots: Vec::new(),
+        test_dir: options.test_dir.map(str::to_owned).or_else(|| test_dir_arg(context.environment)),
     }
 }
 

@@ -109,6 +109,10 @@ impl Console for Printer {
         RunArguments::set_root_count(count);
     }
 
+    fn set_assumed_roots(&self, names: Vec<String>) {
+        RunArguments::set_assumed_roots(names);
+    }
+
     fn set_network_mirror(&self, url: &Url) {
         RunArguments::set_network_mirror(url);
     }

@@ -11,12 +11,12 @@ use provender_foundation::diagnostic::{ErrorKind, Hint, hint};
 use provender_foundation::secret::register_path_tokens;
 
 use crate::commands::has_hcp_token;
-use crate::compatibility::{compat_hint, other_option_hint};
 use crate::definition::{Cli, innermost_command};
 use crate::exit_codes::exit_code;
 use crate::help::command_with_help;
 use crate::output::{Format, is_safe_line};
 use crate::runtime::{finish, plain_printer};
+use crate::usage_hints::usage_hint;
 
 /// Prints help, the version or a usage error. Uses clap's own output, which repeats arguments
 /// unchanged, unless that could break the layout, the format is JSON or there is a better hint.
@@ -29,9 +29,7 @@ pub(super) fn report_usage(args: &[OsString], error: clap::Error) -> process::Ex
     }
 
     let command = command_name(args);
-    if command != "exec" {
-        remove_escape_tip(&mut error);
-    }
+    remove_escape_tip(&mut error);
     suggest_whole_commands(&mut error, &command);
 
     // A misplaced argument may be a mirror's URL with a token in its path, which the error must
@@ -53,7 +51,7 @@ pub(super) fn report_usage(args: &[OsString], error: clap::Error) -> process::Ex
         return finish(&plain_printer(format), &command, Err(failure));
     }
 
-    let hint = other_option_hint(&rejected_argument(&error), args).or_else(|| compat_hint(args));
+    let hint = usage_hint(&rejected_argument(&error), args);
     let is_plain = args.iter().all(|arg| is_safe_line(&arg.to_string_lossy()));
     if format == Format::Text && hint.is_none() && is_plain {
         return print_clap_message(&error);
@@ -83,8 +81,8 @@ fn may_repeat_token(args: &[OsString], error: &clap::Error) -> bool {
     has_token_option && error.kind() == ClapErrorKind::ValueValidation
 }
 
-/// Removes clap's tip to write an unknown option after `--`, where it would be an address or a
-/// path.
+/// Removes clap's tip to write an unknown option after `--`, where it would be an address, a
+/// path or a program.
 fn remove_escape_tip(error: &mut clap::Error) {
     let Some(ContextValue::StyledStrs(mut tips)) = error.remove(ContextKind::Suggested) else {
         return;

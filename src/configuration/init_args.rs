@@ -99,13 +99,14 @@ pub fn plugin_dirs(environment: &Environment) -> Result<Vec<PathBuf>, &'static s
 }
 
 /// The last `-test-directory` in the arguments that the environment adds to `init`.
-pub(super) fn test_dir(environment: &Environment) -> String {
+pub fn test_dir_arg(environment: &Environment) -> Option<String> {
     let flags = parse_init_flags(environment).unwrap_or_default();
+    flags.iter().rfind(|(flag, _)| flag == "test-directory").map(|(_, dir)| clean_test_dir(dir))
+}
 
-    match flags.iter().rfind(|(flag, _)| flag == "test-directory") {
-        Some((_, dir)) => clean_test_dir(dir),
-        None => DEFAULT_TEST_DIR.to_owned(),
-    }
+/// The directory in which the tools' `init` looks for tests.
+pub(super) fn test_dir(environment: &Environment) -> String {
+    test_dir_arg(environment).unwrap_or_else(|| DEFAULT_TEST_DIR.to_owned())
 }
 
 /// Normalises the value of `-test-directory` to a relative path. The tools append even an absolute

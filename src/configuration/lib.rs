@@ -42,7 +42,9 @@ pub use discovery::{
     RootModuleSearch, RootModuleSearchError, find_root_modules, stale_stacks_error,
 };
 pub use eval::{EvalError, ModuleInputs, ValueRestriction};
-pub use init_args::{InitFlag, ParsedFlags, VariableArg, parse_flags, plugin_dirs, split_words};
+pub use init_args::{
+    InitFlag, ParsedFlags, VariableArg, parse_flags, plugin_dirs, split_words, test_dir_arg,
+};
 pub use module_call_error::{ModuleCallError, ModuleCallErrorKind};
 pub use module_walk::{
     DependencyGraph, GraphCall, GraphModule, ModuleWalk, PACKAGE_PLACEHOLDER, ParsedPackages,

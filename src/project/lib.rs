@@ -56,6 +56,7 @@ pub use inventory::{InventoryReport, PackageInventory, UsedProvider, inventory};
 pub use list::{ListReport, ListedDirectory, ListedPackage, list};
 pub use lock::{
     LockOptions, LockReport, LockRules, LockSelection, OutdatedFile, PackageHasher, lock,
+    version_hint,
 };
 pub use outdated::{OutdatedOptions, OutdatedReport, outdated};
 pub use resolve::{
@@ -66,8 +67,8 @@ pub use resolve::{
 pub(crate) use roots::discover_root_modules;
 pub use roots::{
     ConfiguredRoot, DependencyScope, FoundRoots, RunSummary, SourceId, SymlinkMode, add_root_dirs,
-    directory_hint, find_readable_roots, locate_lock_files, read_lock_file, reject_directories,
-    warn_about_unknown_parts,
+    directory_hint, exclusion_hint, find_readable_roots, locate_lock_files, read_lock_file,
+    reject_directories, warn_about_unknown_parts,
 };
 pub use tool_change::LockedVersion;
 pub use tree::{DependencyEdge, DependencyTree, TreeReport, TreeRequest, tree};

@@ -19,7 +19,7 @@ pub(crate) use global::{ColorChoice, GlobalArgs, ToolName};
 pub(crate) use keys::KeyArgs;
 pub(crate) use mirror::{MirrorArg, MirrorOperand, SourceArgs};
 pub(crate) use preview::PreviewArgs;
-pub(crate) use roots::{RootModuleArgs, is_path, parse_root_path};
+pub(crate) use roots::{RootModuleArgs, is_path, mark_directories, parse_root_path};
 pub(crate) use shared::{SharedArgGroup, SharedArgs, shared_options};
 pub(crate) use size::{parse_positive, parse_size};
 pub(crate) use variables::VariableArgs;

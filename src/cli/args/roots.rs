@@ -62,18 +62,34 @@ impl RootModuleArgs {
 }
 
 /// Whether `word` is `.` or `..`, or starts with `./`, `../` or `/`. On Windows, backslashes and
-/// drive letters count, too. Only spelling decides, so an argument means the same in every
-/// directory.
+/// drive letters count, too.
 pub(crate) fn is_path(word: impl AsRef<Path>) -> bool {
     !matches!(word.as_ref().components().next(), None | Some(Component::Normal(_)))
+}
+
+/// Whether `word` has several parts, like `envs/prod`. A single word such as `aws` is more likely a
+/// provider, even if a directory has that name.
+fn has_subdirectory(word: &str) -> bool {
+    word.contains(std::path::is_separator) && !word.contains(':')
+}
+
+/// Spells the directories of `base` among `addresses` as paths, e.g. `./envs/prod`.
+pub(crate) fn mark_directories(addresses: &mut [String], base: &Path) {
+    for word in addresses {
+        if !is_path(word.as_str()) && has_subdirectory(word) && base.join(&*word).is_dir() {
+            word.insert_str(0, "./");
+        }
+    }
 }
 
 /// Parses a positional argument of a command that takes paths but no addresses.
 pub(crate) fn parse_root_path(word: &str) -> Result<String, &'static str> {
     if is_path(word) {
         Ok(word.to_owned())
+    } else if has_subdirectory(word) {
+        Ok(format!("./{word}"))
     } else {
-        Err("the path of a root module starts with `./`, `../` or `/`")
+        Err("the path of a root module has a slash, as in `./prod`")
     }
 }
 

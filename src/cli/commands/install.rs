@@ -12,7 +12,7 @@ use provender_packages::context::parse_platforms;
 use provender_packages::provider::LockMode;
 use provender_project::{
     DependencyScope, InstallOptions, install, install_addresses, preview_install,
-    reject_directories,
+    reject_directories, version_hint,
 };
 
 use crate::args::{KeyArgs, PreviewArgs, RootModuleArgs, SourceArgs, VariableArgs};
@@ -181,9 +181,15 @@ impl InstallArgs {
             let addresses = self.addresses.iter().cloned();
             let lock = addresses
                 .fold(LockSuggestion::default(), |lock, address| lock.upgrade(address, None));
+            let has_version = |text: &&String| text.contains('@') && !text.contains("://");
+            let hint = match self.addresses.iter().find(has_version) {
+                Some(text) => version_hint(text),
+                None => hint!("run ", lock, ", then ", Suggestion::Install),
+            };
+
             return Err(ErrorKind::Usage
                 .error("`install --upgrade` upgrades all packages, and takes no addresses")
-                .hint(hint!("run ", lock, ", then ", Suggestion::Install)));
+                .hint(hint));
         }
 
         let command = shell::literal("install").append(self.addresses.iter().map(shell::value));

@@ -47,8 +47,9 @@ pub(crate) struct LockArgs {
     #[arg(long, hide = true, conflicts_with = "prune")]
     pub(crate) like_tool: bool,
 
-    /// The `-test-directory` of `providers lock`
-    #[arg(long, hide = true, value_name = "DIR")]
+    /// Directory with the tests of each root module, like `-test-directory` of `init` [default:
+    /// `tests`]
+    #[arg(long, hide_short_help = true, value_name = "DIR")]
     pub(crate) test_directory: Option<String>,
 
     /// The `-oci-mirror` of `providers lock`

@@ -103,11 +103,11 @@ impl UpgradeArgs {
             };
 
             let version = version.parse().map_err(|_| {
-                let error = format!("`{text}` has no version after the `@`");
+                let error = format!("`{text}` has no exact version after the `@`");
                 ErrorKind::Usage.error(error).hint(if version == "latest" {
                     "for the newest version, remove `@latest` and add `--major`"
                 } else {
-                    "name one version, e.g. `@5.80.0`"
+                    "name one version, e.g. `@5.80.0`; for a range, edit `version` in the configuration"
                 })
             })?;
             named.push((address.to_owned(), UpgradeGoal::Exactly(version)));

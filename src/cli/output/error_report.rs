@@ -11,9 +11,10 @@ use provender_foundation::diagnostic::{
     Diagnostic, ErrorKind, ErrorScope, Hint, Problem, ReasonKind, RequestFailure, Snippet,
     UserDisplay,
 };
+use provender_project::exclusion_hint;
 
 use crate::output::abbreviation::{format_list, is_verbose, omitted_roots_note, root_module_dir};
-use crate::output::hints::hint_text;
+use crate::output::hints::{RunArguments, hint_text};
 use crate::output::reasons::{fact_lines, headline, in_roots, package_list};
 
 #[derive(Default)]
@@ -107,7 +108,7 @@ fn has_variants(errors: &[&Diagnostic]) -> bool {
 }
 
 /// The hints of `errors`, with commands for all their root modules.
-fn hint_texts(errors: &[&Diagnostic]) -> Vec<String> {
+pub(super) fn hint_texts(errors: &[&Diagnostic]) -> Vec<String> {
     let mut hints = Vec::new();
     for error in errors {
         for mut hint in error.hints() {
@@ -116,6 +117,7 @@ fn hint_texts(errors: &[&Diagnostic]) -> Vec<String> {
             }
             hints.push(hint.for_roots(root_name(error)));
         }
+        hints.extend(assumed_root_hint(error));
     }
 
     // The other hints are about single packages, and would bury the command that adds them all.
@@ -127,6 +129,17 @@ fn hint_texts(errors: &[&Diagnostic]) -> Vec<String> {
     }
 
     Hint::merge(hints).iter().map(hint_text).collect()
+}
+
+/// The hint for a configuration that cannot be read in a directory that is only assumed to be a root
+/// module. Tests and examples are often not meant to be initialised where they are.
+fn assumed_root_hint(error: &Diagnostic) -> Option<Hint> {
+    let is_in_file =
+        |cause: &Diagnostic| cause.location().is_some() || !cause.problems().is_empty();
+    let is_unreadable = error.kind() == ErrorKind::Local && error.chain().any(is_in_file);
+
+    let name = root_name(error).filter(|_| is_unreadable && error.hints().is_empty())?;
+    exclusion_hint(name).filter(|_| RunArguments::is_assumed_root(name))
 }
 
 impl ErrorReport {

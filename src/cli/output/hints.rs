@@ -45,6 +45,10 @@ pub(crate) struct RunArguments {
     pub(crate) selection: Vec<ShellWords>,
     /// How many root modules `--recursive` and `--root` have selected; 0 without these options.
     pub(crate) root_count: usize,
+    /// The root modules that the search has found without a backend or a lock file.
+    pub(crate) assumed_roots: Vec<String>,
+    /// The `-test-directory` of the run. Of our commands, only `lock` has that option.
+    pub(crate) test_dir: Option<String>,
 }
 
 /// The text of `hint`, with commands that have the arguments of this process.
@@ -68,6 +72,15 @@ impl RunArguments {
         let mut current = CURRENT.write();
         current.selection = vec![shell::literal("--recursive")];
         current.root_count = 1;
+    }
+
+    pub(crate) fn set_assumed_roots(names: Vec<String>) {
+        CURRENT.write().assumed_roots = names;
+    }
+
+    /// Whether the directory `name` may be something else than a root module.
+    pub(super) fn is_assumed_root(name: &str) -> bool {
+        CURRENT.read().assumed_roots.iter().any(|assumed| assumed == name)
     }
 
     /// Records the user's network mirror, once the run has chosen to read from it.
@@ -108,6 +121,9 @@ impl RunArguments {
         }
         words.extend(arguments);
         words.extend(self.platform_option(suggestion));
+        if matches!(subcommand, "lock" | "providers lock") {
+            words.extend(self.test_dir.iter().map(|dir| shell::option("--test-directory", dir)));
+        }
         words.extend(self.common.iter().cloned());
 
         let source = self.source.for_suggestion(suggestion);

@@ -14,9 +14,10 @@ use tracing_subscriber::filter::Targets;
 use tracing_subscriber::layer::{Context, Layer, SubscriberExt};
 use tracing_subscriber::registry::{LookupSpan, Registry};
 
-use provender_foundation::diagnostic::LoggedHint;
+use provender_foundation::diagnostic::{Diagnostic, LoggedHint, with_causes};
 use provender_server::{ACCESS_LOG_TARGET, LOG_TARGET as SERVER_TARGET};
 
+use crate::output::error_report::hint_texts;
 use crate::output::hints::hint_text;
 use crate::output::printer::{Printer, Verbosity};
 
@@ -30,19 +31,26 @@ struct PrinterLayer {
 /// The value of a span's only field.
 struct SpanLabel(String);
 
-/// Writes the text of an event's only field, which is a message or a hint.
-struct EventText<'t>(&'t mut String);
+/// The content of an event's only field, which is a message or a [`Diagnostic`].
+#[derive(Default)]
+struct EventText {
+    text: String,
+    hints: Vec<String>,
+}
 
-impl Visit for EventText<'_> {
+impl Visit for EventText {
     fn record_debug(&mut self, _: &Field, value: &dyn fmt::Debug) {
-        *self.0 = format!("{value:?}");
+        self.text = format!("{value:?}");
     }
 
     fn record_error(&mut self, _: &Field, value: &(dyn Error + 'static)) {
-        *self.0 = match value.downcast_ref::<LoggedHint>() {
-            Some(LoggedHint(hint)) => hint_text(hint),
-            None => value.to_string(),
-        };
+        self.text = with_causes(value);
+        if let Some(LoggedHint(hint)) = value.downcast_ref() {
+            self.text = hint_text(hint);
+        }
+        if let Some(warning) = value.downcast_ref::<Diagnostic>() {
+            self.hints = hint_texts(&[warning]);
+        }
     }
 }
 
@@ -57,8 +65,9 @@ impl<S: Subscriber + for<'a> LookupSpan<'a>> Layer<S> for PrinterLayer {
     }
 
     fn on_event(&self, event: &Event<'_>, context: Context<'_, S>) {
-        let mut text = String::new();
-        event.record(&mut EventText(&mut text));
+        let mut content = EventText::default();
+        event.record(&mut content);
+        let EventText { mut text, hints } = content;
 
         if event.metadata().target() == ACCESS_LOG_TARGET {
             return self.printer.document(&(text + "\n"));
@@ -67,7 +76,7 @@ impl<S: Subscriber + for<'a> LookupSpan<'a>> Layer<S> for PrinterLayer {
         let level = *event.metadata().level();
         if level <= Level::WARN {
             // Omit the span's label, so that a warning that several packages cause is printed once.
-            return self.printer.warning(&text);
+            return self.printer.warning(&text, &hints);
         }
         if level == Level::INFO && event.metadata().target().starts_with(SERVER_TARGET) {
             return self.printer.note(&text);

@@ -335,8 +335,10 @@ impl Printer {
     }
 
     /// Prints a warning on stderr, unless `-q` is given. Repeated warnings, for example from
-    /// several root modules, are printed once. Other modules use `tracing::warn!`.
-    pub(super) fn warning(&self, text: &str) {
+    /// several root modules, are printed once. Other modules use [`Diagnostic::warn`].
+    pub(super) fn warning(&self, message: &str, hints: &[String]) {
+        // JSON and a log have one text for each warning.
+        let text = &[&[message.to_owned()], hints].concat().join("; ");
         self.record_warning(text);
         if self.options.verbosity == Verbosity::Quiet {
             return;
@@ -350,10 +352,16 @@ impl Printer {
         if warned.len() >= MAX_REMEMBERED_WARNINGS {
             warned.clear();
         }
-        warned.insert(text.to_owned(), Instant::now());
+        warned.insert(text.clone(), Instant::now());
         drop(warned);
 
-        self.write_stderr_line(&self.labelled("warning:", "33", text));
+        if self.has_timestamps {
+            return self.write_stderr_line(&self.labelled("warning:", "33", text));
+        }
+
+        let mut lines = vec![self.labelled("warning:", "33", message)];
+        lines.extend(hints.iter().map(|hint| self.labelled("hint:", "36", hint)));
+        self.write_stderr_line(&lines.join("\n"));
     }
 
     /// Prints an error on stderr: message, causes, a blank line, hints.
@@ -487,7 +495,7 @@ mod tests {
             printer.output("42");
             printer.note("not shown");
             printer.detail("not shown", false);
-            printer.warning("not shown");
+            printer.warning("not shown", &[]);
             printer.error(&broken());
         });
 
@@ -520,7 +528,7 @@ mod tests {
             printer.output(text);
             printer.note(text);
             printer.detail(text, true);
-            printer.warning(text);
+            printer.warning(text, &[]);
             printer.print_url(text);
             let mut table = Table::new(&["a"]);
             table.add_row(vec![text.to_owned()]);

@@ -58,6 +58,11 @@ impl RootModuleReason {
 }
 
 impl DirectoryRole {
+    /// Whether the directory is taken for a root module although it has no backend or lock file.
+    pub fn is_unmarked_root(&self) -> bool {
+        matches!(self, Self::Root(reason) if !reason.is_marker())
+    }
+
     /// The name of the role in reports.
     pub fn name(&self) -> &'static str {
         match self {

@@ -188,6 +188,11 @@ impl DependencyGraph {
     /// Like [`Self::describe_requirement`], with the file and line of `location`.
     pub fn explain(&self, key: &str, constraints: &str, location: &Location) -> String {
         let line = Location::new(&location.file, location.line);
+
+        // The files of a unit's source form the root module, but are not the user's.
+        let source = CallKey::unit_source();
+        let is_in_source = key.is_empty() && Self::is_downloaded(location);
+        let key = if is_in_source { source.as_str() } else { key };
         format!("{} ({line})", self.describe_requirement(key, constraints))
     }
 

@@ -245,7 +245,8 @@ impl ModuleBlock {
                 let text = format!(
                     "the module call `{name}` has a `version`, but its source is not a registry address"
                 );
-                return Err(problem(&version.location, text));
+                let problem = ConfigProblem::new(&version.location, text);
+                return Err(Box::new(problem.with_hint(versioned_source_hint(&address))));
             }
             (Some(version), Some(constraint)) => {
                 let text = constraint.to_text().ok_or_else(|| CONSTRAINT_NOT_STRING.to_owned());
@@ -256,6 +257,17 @@ impl ModuleBlock {
         };
 
         Ok((CallSource::Literal(address.to_string()), constraint))
+    }
+}
+
+/// The hint for a call with `version` whose source `address` is not a registry address.
+fn versioned_source_hint(address: &str) -> &'static str {
+    if ModuleSource::is_local(address) {
+        "remove `version`, since a local module has none"
+    } else if address.contains("::") || address.contains(['?', '@']) {
+        "remove `version`; to select a tag of a git repository, add `?ref=TAG` to the source"
+    } else {
+        "write a registry address as `[HOST/]NAMESPACE/NAME/SYSTEM`, without `https://` or further parts such as a subgroup; for any other source, remove `version`"
     }
 }
 

@@ -31,6 +31,11 @@ impl ConfigProblem {
 
         Self { location: location.clone(), message: message.into(), hint: None }
     }
+
+    /// Adds a hint, unless the problem has one.
+    pub(super) fn with_hint(self, hint: &'static str) -> Self {
+        Self { hint: self.hint.or(Some(hint)), ..self }
+    }
 }
 
 /// The maximum number of problems reported for a module. An untrusted file can have any number.

@@ -37,6 +37,23 @@ pub struct UserPath<'p> {
     base: Option<&'p Path>,
 }
 
+impl UserPath<'_> {
+    /// Also shortens the path with `..`, if it and the working directory are both in `top`.
+    pub fn within(&self, top: &Path) -> String {
+        let ancestors = self.base.into_iter().flat_map(Path::ancestors);
+        let mut up = PathBuf::new();
+
+        for base in ancestors.take_while(|base| base.starts_with(top) && base.parent().is_some()) {
+            if self.path.starts_with(base) {
+                let relative = UserPath { base: Some(base), ..*self }.to_string();
+                return up.join(relative).display().to_string();
+            }
+            up.push("..");
+        }
+        self.to_string()
+    }
+}
+
 impl fmt::Display for UserPath<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         // Do not shorten paths relative to `/`, which contains every path.

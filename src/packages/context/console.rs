@@ -24,6 +24,10 @@ pub trait Console: Send + Sync {
     /// Says how many root modules the run has, so that a hint for all of them need not name each.
     fn set_root_count(&self, count: usize);
 
+    /// Names the root modules that the search has only assumed to be such, so that an error in one
+    /// can say how to skip it.
+    fn set_assumed_roots(&self, names: Vec<String>);
+
     /// Says that the run reads from this `network_mirror` of the CLI configuration, so that hints
     /// neither send modules there nor need the registry.
     fn set_network_mirror(&self, url: &Url);

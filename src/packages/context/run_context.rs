@@ -6,7 +6,7 @@ use std::sync::{Arc, OnceLock};
 
 use parking_lot::Mutex;
 
-use provender_configuration::{DiscoveredRootModule, RootModule, ToolChoice, UnitEnvironment};
+use provender_configuration::{ClassifiedDirectory, DiscoveredRootModule, RootModule, ToolChoice, UnitEnvironment};
 use provender_foundation::address::{Hostname, ModuleRequest, Platform, ProviderRequest, Tool};
 use provender_foundation::diagnostic::{Diagnostic, Hint, UserDisplay};
 use provender_foundation::fs::TempDir;
@@ -135,6 +135,12 @@ impl<'e> RunContext<'e> {
     pub fn announce_roots(&self, roots: &[DiscoveredRootModule]) {
         self.console.set_root_count(roots.len());
         self.announce_tools(roots.iter().map(|root| root.tool.tool));
+    }
+
+    /// Tells the console which of the `searched` directories are root modules without a marker.
+    pub fn announce_assumed_roots(&self, searched: &[ClassifiedDirectory]) {
+        let assumed = searched.iter().filter(|dir| dir.role.is_unmarked_root());
+        self.console.set_assumed_roots(assumed.map(|dir| dir.name.clone()).collect());
     }
 
     /// Tells the console the tools of the run's root modules.

@@ -83,7 +83,8 @@ fn names_package(address: &str, package: &DependencyAddr, tool: Tool) -> bool {
 
     match package {
         DependencyAddr::Provider(addr) => {
-            ProviderAddr::parse(address, tool).is_ok_and(|own| own == *addr)
+            // Users know a provider by its type, whoever publishes it.
+            addr.ty() == address || ProviderAddr::parse(address, tool).is_ok_and(|own| own == *addr)
         }
         DependencyAddr::Module(_) => parsed().is_ok_and(|named| named == *package),
         DependencyAddr::Remote(source) => {

@@ -10,6 +10,7 @@ use provender_foundation::diagnostic::UserDisplay;
 use provender_foundation::fs;
 use provender_packages::module::start_walk;
 
+use crate::candidates::choice::UpgradeBlocker;
 use crate::candidates::files::{EditedFile, with_originals};
 
 /// The root modules of the repository that are not in the run.
@@ -42,8 +43,8 @@ pub(super) struct ProtectedFiles<'r> {
     /// The files with provider constraints in the local modules that the run's root modules call.
     /// Unlike the search, this covers hidden directories and computed sources.
     called_in_run: BTreeSet<PathBuf>,
-    used_by_others: OnceCell<BTreeMap<PathBuf, String>>,
-    used_by_failed: BTreeMap<PathBuf, String>,
+    used_by_others: OnceCell<BTreeMap<PathBuf, UpgradeBlocker>>,
+    used_by_failed: BTreeMap<PathBuf, UpgradeBlocker>,
     originals: TemplateOriginals,
 }
 
@@ -62,8 +63,8 @@ impl<'r> ProtectedFiles<'r> {
     /// Protects the files of a root module that has failed. Does blocking I/O.
     pub(super) fn add_failed_root(&mut self, name: &str, root: &RootModule) {
         for file in used_files(root, &self.originals) {
-            let reason = format!("{}, which has failed", describe_use(name, &file));
-            self.used_by_failed.entry(file).or_insert(reason);
+            let blocker = shared_file_blocker(name, root, &file, ", which has failed");
+            self.used_by_failed.entry(file).or_insert(blocker);
         }
     }
 
@@ -107,14 +108,16 @@ impl<'r> ProtectedFiles<'r> {
     }
 
     /// Why `file` must not be edited. Blocks the thread.
-    pub(super) fn reason(&self, file: &Path) -> Option<&String> {
+    pub(super) fn blocker(&self, file: &Path) -> Option<UpgradeBlocker> {
         let used_by_others = self.used_by_others.get_or_init(|| {
             let mut files = BTreeMap::new();
             for UnselectedRoot { name, module, hint } in &self.others().roots {
                 let Some(hint) = hint else { continue };
 
                 for file in used_files(module, &self.originals) {
-                    let reason = |file: &PathBuf| format!("{}; {hint}", describe_use(name, file));
+                    let reason = |file: &PathBuf| {
+                        shared_file_blocker(name, module, file, &format!("; {hint}"))
+                    };
                     files.entry(file).or_insert_with_key(reason);
                 }
             }
@@ -122,12 +125,16 @@ impl<'r> ProtectedFiles<'r> {
         });
 
         let in_template = || file.ancestors().find_map(|dir| self.others().templates.get(dir));
-        self.used_by_failed.get(file).or_else(|| used_by_others.get(file)).or_else(in_template)
+        let used = self.used_by_failed.get(file).or_else(|| used_by_others.get(file));
+        used.cloned().or_else(|| in_template().cloned().map(UpgradeBlocker::Other))
     }
 }
 
-fn describe_use(name: &str, file: &Path) -> String {
-    format!("`{}` is also used by the root module `{name}`", file.user_display())
+/// Says that the root module `name` uses `file`, too. `ending` completes the sentence.
+fn shared_file_blocker(name: &str, root: &RootModule, file: &Path, ending: &str) -> UpgradeBlocker {
+    let cause = format!("is also used by the root module `{name}`{ending}");
+    let reason = format!("`{}` {cause}", file.user_display().within(root.repository.dir()));
+    UpgradeBlocker::InFile { cause, reason }
 }
 
 /// The files of `root` and of its local modules that can have versions, as far as they are

@@ -27,4 +27,4 @@ pub use options::{InstallOptions, LockUpdate, StateProviders};
 pub(crate) use provider::add_to_cache;
 pub use roots::install_roots;
 pub use run::{InstallReport, install, preview_install};
-pub(crate) use run::{ensure_separate_data_dirs, unlocked_modules_note};
+pub(crate) use run::{ensure_separate_data_dirs, note_skipped_providers, unlocked_modules_note};

@@ -281,7 +281,7 @@ impl<'p> ProviderInRoot<'p> {
     fn note_missing_h1(&self) {
         let platform = &self.id.platform;
         self.downloader.reporter.suggest(&hint!(
-            "note: `{platform}` is not locked for some providers, so `verify` fails; run ",
+            "note: `{platform}` is not locked for some providers, so `verify` and `init -plugin-dir` fail; run ",
             LockSuggestion::default().platform(platform),
             " and commit the result"
         ));

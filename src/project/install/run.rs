@@ -1,6 +1,6 @@
 //! `install` for the root modules of a run.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::time::{Duration, Instant};
 
@@ -8,7 +8,7 @@ use serde::Serialize;
 
 use provender_configuration::{RootModule, RootModuleKind, is_configuration_file};
 use provender_foundation::diagnostic::{
-    Diagnostic, ErrorKind, Hint, ReasonKind, Suggestion, UserDisplay, hint,
+    Diagnostic, ErrorKind, Hint, ReasonKind, Suggestion, UserDisplay, hint, with_causes,
 };
 use provender_foundation::fs::{self, ResolvedPath};
 use provender_packages::context::{FetchRules, RunContext};
@@ -21,6 +21,7 @@ use crate::install::roots::install_roots;
 use crate::lock::OutdatedFile;
 use crate::roots::{
     ConfiguredRoot, RunSummary, SearchMode, SelectedRoots, explain_other_tool, update_copies,
+    warn_about_ignored_roots,
 };
 
 /// What `install` has done in each root module.
@@ -90,6 +91,7 @@ async fn find_and_install_roots(
         note_cache_only_roots(context, &roots);
     }
 
+    note_skipped_providers(context, results.iter().flatten());
     if !is_locked {
         note_needed_lock(context, &results);
     }
@@ -101,12 +103,20 @@ async fn find_and_install_roots(
         return Err(error.clone().in_root(write_mode.verb("install"), roots[0].name.as_deref()));
     }
 
-    let roots = RunSummary::new(write_mode.verb("install"), &roots, results);
-    if let (Some(markers), None) = (markers, roots.error_kind()) {
+    let summary = RunSummary::new(write_mode.verb("install"), &roots, results);
+    if is_locked {
+        Box::pin(warn_about_ignored_roots(&roots, &summary)).await;
+    }
+    if let (Some(markers), None) = (markers, summary.error_kind()) {
         markers.remove();
     }
 
-    Ok(InstallReport { roots, differences: Vec::new(), duration: start.elapsed(), write_mode })
+    Ok(InstallReport {
+        roots: summary,
+        differences: Vec::new(),
+        duration: start.elapsed(),
+        write_mode,
+    })
 }
 
 /// Finds what [`install`] would do, by a dry run of it. With `is_check`, any change is a failure.
@@ -197,6 +207,19 @@ pub(crate) fn ensure_separate_data_dirs<'r>(
     }
 
     Ok(())
+}
+
+/// Names the providers that are left out, in a fixed order. The tool fails if it needs one.
+pub(crate) fn note_skipped_providers<'s>(
+    context: &RunContext<'_>,
+    summaries: impl IntoIterator<Item = &'s Summary>,
+) {
+    let errors = summaries.into_iter().flat_map(|summary| &summary.optional_failures);
+    let causes: BTreeSet<_> = errors.map(|error| with_causes(error)).collect();
+
+    for cause in causes {
+        context.note(&format!("note: skipped a provider that only the state may need: {cause}"));
+    }
 }
 
 /// Says in one line if the run has left anything for `lock` to do.

@@ -5,7 +5,8 @@ use std::collections::BTreeSet;
 use serde::Serialize;
 
 use provender_foundation::address::{ModuleRequest, ProviderAddr, RepositoryTemplate};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint, Suggestion, hint};
+use provender_foundation::version::ModuleVersion;
 use provender_packages::context::{FetchRules, RunContext, SourceChoice};
 use provender_packages::report::WriteMode;
 
@@ -241,8 +242,23 @@ impl LockTargets {
 fn version_error(text: &str) -> Diagnostic {
     ErrorKind::Usage
         .error(format!("`{text}` has a version, but `lock` takes versions from the configuration"))
-        .hint(
-            hint!("remove the version")
-                .and(hint!("to change it, run ", Suggestion::Upgrade(Some(text.to_owned())))),
-        )
+        .hint(version_hint(text))
+}
+
+/// The hint for `ADDRESS@VERSION` in a command that takes versions from the configuration.
+pub fn version_hint(text: &str) -> Hint {
+    // An `@` that is followed by a path, as in `git@host:repo`, does not start a version.
+    let parts = text.rsplit_once('@').filter(|(_, rest)| !rest.contains(['/', ':']));
+
+    let change = match parts {
+        Some((address, "latest")) => {
+            hint!("to upgrade, run ", Suggestion::Upgrade(Some(address.to_owned())))
+        }
+        // `upgrade` takes only exact versions.
+        Some((_, version)) if version.parse::<ModuleVersion>().is_err() => {
+            hint!("to change the constraint, edit `version` in the configuration")
+        }
+        Some(_) | None => hint!("to change it, run ", Suggestion::Upgrade(Some(text.to_owned()))),
+    };
+    hint!("remove the version").and(change)
 }

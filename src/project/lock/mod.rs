@@ -20,7 +20,7 @@ mod tolerated;
 mod unpinned;
 mod write;
 
-pub use command::{LockReport, LockRules, LockSelection, OutdatedFile, lock};
+pub use command::{LockReport, LockRules, LockSelection, OutdatedFile, lock, version_hint};
 pub use hasher::PackageHasher;
 pub(crate) use hasher::attribute_cached_hashes;
 pub(crate) use modules::{apply_module_changes, change_action};

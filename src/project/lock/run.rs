@@ -25,7 +25,7 @@ use crate::resolve::{
 };
 use crate::roots::{
     ConfiguredRoot, DependencyScope, LockingCommand, LockingSettings, RunSummary,
-    report_written_locks, unlocked_provider_error, unlocked_unit_error,
+    report_written_locks, unlocked_provider_error, unlocked_unit_error, warn_about_ignored_roots,
 };
 
 /// Locks the modules that the root modules call, and the providers that they require.
@@ -86,6 +86,9 @@ pub(crate) async fn lock_resolved(
     let is_passed_check = request.options.is_check && summary.error_kind().is_none();
     if !is_passed_check && !request.unused_entries.are_ignored() {
         warn_about_ignored_lock_files(&needed).await;
+    }
+    if request.options.is_check {
+        warn_about_ignored_roots(&request.roots, &summary).await;
     }
 
     (summary, changes)
@@ -295,12 +298,21 @@ fn reject_unknown_names(
         .find(|addr| !readable().any(|root| root.constraints().contains_key(addr)));
     let module = request.only_modules.iter().find(|name| !readable().any(|root| calls(root, name)));
 
+    let similar = provider.and_then(|named| {
+        let mut required = readable().flat_map(|root| root.constraints().keys());
+        required.find(|addr| addr.ty() == named.ty()).cloned()
+    });
+
     if let Some(name) = provider.map(ToString::to_string).or(module.map(ToString::to_string))
         && let Some(first @ Ok(_)) = results.first_mut()
     {
         let message = format!("the configuration does not require `{name}`");
-        let hint =
-            hint!("run ", Suggestion::lock(), " without addresses to lock all that is required");
+        let hint = match similar {
+            Some(similar) => hint!("did you mean `{similar}`?"),
+            None => {
+                hint!("run ", Suggestion::lock(), " without addresses to lock all that is required")
+            }
+        };
         *first = Err(ErrorKind::NotFound.error(message).hint(hint));
     }
 }

@@ -3,10 +3,14 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use provender_configuration::RootModule;
+use provender_configuration::{RootModule, stack_lock_dir};
+use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::{self, ConfinedPath};
+use provender_packages::report::format_names;
 use provender_protocols::git::{GitClient, IgnoredFile};
 use provender_settings::find_repository_root;
+
+use crate::roots::{ConfiguredRoot, RunSummary, exclusion_hint};
 
 /// Like [`find_all_ignored_files`], without the files whose whole directory is ignored.
 pub(crate) async fn find_ignored_files(
@@ -44,6 +48,40 @@ pub(crate) async fn find_all_ignored_files(
     }
 
     ignored
+}
+
+/// Warns about the `roots` that have failed a check for outdated lock files, but are in a directory
+/// that git ignores. The error advises a commit, which would leave those files out.
+pub(crate) async fn warn_about_ignored_roots(roots: &[ConfiguredRoot<'_>], results: &RunSummary) {
+    let mut outdated = Vec::new();
+    for (root, summary) in roots.iter().zip(results.summaries()) {
+        // The units of a stack are meant to be ignored, and keep their lock files elsewhere.
+        if let Some(name) = &root.name
+            && summary.errors().any(Diagnostic::is_outdated_lock)
+            && stack_lock_dir(&root.module.dir).is_none()
+        {
+            outdated.push((name, root, root.module.lock_files.providers.own.clone()));
+        }
+    }
+    let Some((_, first, _)) = outdated.first() else { return };
+
+    let files: Vec<_> =
+        outdated.iter().map(|(_, root, file)| (&root.module, file.clone())).collect();
+    let ignored = find_all_ignored_files(&first.module_resolver.downloader.git, &files).await;
+    outdated.retain(|(_, _, file)| {
+        let path = absolute_path(file);
+        ignored.iter().any(|file| file.is_in_ignored_dir && Some(&file.path) == path.as_ref())
+    });
+    if outdated.is_empty() {
+        return;
+    }
+
+    let names: Vec<_> = outdated.iter().map(|(name, ..)| name.as_str()).collect();
+    let hints = names.iter().filter_map(|name| exclusion_hint(name));
+    let names = format_names(&names);
+    Diagnostic::warning(format!("lock files cannot be committed in {names}, which git ignores"))
+        .with_hints(hints)
+        .warn();
 }
 
 /// The path that an [`IgnoredFile`] has for `file`.

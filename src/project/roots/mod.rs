@@ -31,7 +31,7 @@ mod unpinned_source;
 mod unresolved;
 
 pub use configured_root::{ConfiguredRoot, SourceId};
-pub(crate) use ignored::{find_all_ignored_files, find_ignored_files};
+pub(crate) use ignored::{find_all_ignored_files, find_ignored_files, warn_about_ignored_roots};
 pub(crate) use lock_copy::{CopyRecord, record_unit_copy};
 pub use lock_file::read_lock_file;
 pub(crate) use lock_file::{
@@ -58,7 +58,7 @@ pub(crate) use search::discover_root_modules;
 pub(crate) use selection::{
     SearchMode, SelectedRoots, check_generating_stacks, list_directories, select_root_modules,
 };
-pub use selection::{add_root_dirs, directory_hint, reject_directories};
+pub use selection::{add_root_dirs, directory_hint, exclusion_hint, reject_directories};
 pub(crate) use sources::SourcePool;
 pub(crate) use tool_mismatch::explain_other_tool;
 pub use units::warn_about_unknown_parts;

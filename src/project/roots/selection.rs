@@ -125,6 +125,20 @@ pub fn directory_hint(dir: &str, is_recursive: bool) -> Hint {
     }
 }
 
+/// The hint that keeps the search from finding the root module `name`. `None` for the top directory,
+/// and for a name that `--exclude` would read as a pattern.
+pub fn exclusion_hint(name: &str) -> Option<Hint> {
+    if name == "." || name.starts_with("..") || name.contains(['*', '?', '[', '{', ',', '\\']) {
+        return None;
+    }
+
+    // Without a slash, the name would match at any depth.
+    let pattern = if name.contains('/') { name.to_owned() } else { format!("{name}/**") };
+    let hint = hint!("to skip a directory that is not one of your root modules, pass ")
+        .item(shell::option("--exclude", pattern).to_string());
+    Some(hint.or("add it to `exclude` in `provender.hcl`"))
+}
+
 /// How the search for root modules treats a directory that it cannot read, and a stale stack.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum SearchMode {
@@ -416,6 +430,7 @@ pub(super) fn finish_search(
     check_nested_project_files(context, &discovered.roots)?;
 
     context.announce_roots(&discovered.roots);
+    context.announce_assumed_roots(&discovered.directories);
     Ok(())
 }
 

@@ -34,6 +34,8 @@ use crate::verify::registry_modules::VerifiedModules;
 use crate::verify::results::{VerifyResults, finding_kind};
 use crate::verify::unused::RequiredProviders;
 
+const INCOMPLETE_RELEASE_HINT: &str = "the registry does not serve all of this release; try again later, or ask its operator for the missing platforms";
+
 /// The lock files of one tool, and the registries as that tool sees them.
 pub(crate) struct RegistryVerifier<'s> {
     pub(crate) source: &'s dyn PackageSource,
@@ -105,6 +107,13 @@ async fn verify_providers(
         match result {
             Ok(findings) => results.findings.extend(findings),
             Err(failures) => results.failures.extend(failures),
+        }
+    }
+
+    // The usual hints for these findings are about a mirror.
+    for finding in &mut results.findings {
+        if discovery.is_some() && finding.kind == FindingKind::UncheckedHash {
+            finding.hint = Some(INCOMPLETE_RELEASE_HINT.into());
         }
     }
 

@@ -16,7 +16,7 @@ use provender_packages::provider::VersionLimit;
 
 use crate::args::{is_path, parse_positive};
 use crate::commands::mirror::address::parse_address;
-use crate::commands::mirror::args::{DestinationArgs, TargetArgs};
+use crate::commands::mirror::args::{DestinationArgs, TargetArgs, reject_archive_destination};
 use crate::output::MirrorRole;
 use crate::session::{CommandOptions, Session};
 
@@ -103,6 +103,7 @@ impl AddArgs {
         let mut destination = self.destination.destination();
         destination.location =
             Box::pin(destination_from_paths(session, &self.paths(), destination.location)).await?;
+        reject_archive_destination(session, destination.location)?;
 
         let prereleases =
             if self.include_prereleases { Prereleases::Included } else { Prereleases::ExactOnly };

@@ -1,9 +1,10 @@
 //! Options that several subcommands of `provender mirror` share.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use clap::Args;
 use clap::builder::NonEmptyStringValueParser;
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, shell};
 
 use provender_foundation::address::DirPattern;
 use provender_mirror::providers::ExistingPackageCheck;
@@ -14,7 +15,7 @@ use provender_packages::provider::SignaturePolicy;
 
 use crate::args::{KeyArgs, PreviewArgs, VariableArgs};
 use crate::run_arguments::HintArguments;
-use crate::session::CommandOptions;
+use crate::session::{CommandOptions, Session};
 
 // Selects the packages that `mirror` stores, `mirror verify` requires and `mirror prune` keeps.
 // Unlike `RootModuleArgs`, these options select nothing by default, so there is no
@@ -140,6 +141,33 @@ impl DestinationArgs {
             mode: update_mode(self.preview),
         }
     }
+}
+
+/// Fails if the destination is named like an archive. The user expects one file, and would get a
+/// directory of that name.
+pub(super) fn reject_archive_destination(
+    session: &Session<'_>,
+    location: Option<&str>,
+) -> Result<(), Diagnostic> {
+    let Some(location) = location.filter(|location| is_archive(session, location)) else {
+        return Ok(());
+    };
+
+    let export = shell::literal("provender mirror export").value(location).literal("--mirror DIR");
+    Err(ErrorKind::Usage
+        .error(format!("`{location}` is named like an archive, but a mirror is a directory"))
+        .hint(format!("fill a mirror with `--to DIR`, then write it into one file with {export}")))
+}
+
+/// Whether `location` is a path with the extension of an archive, and not an existing directory.
+fn is_archive(session: &Session<'_>, location: &str) -> bool {
+    const EXTENSIONS: [&str; 7] = ["tar", "tgz", "gz", "bz2", "xz", "zst", "zip"];
+
+    let path = Path::new(location);
+    let extension = path.extension().unwrap_or_default();
+    EXTENSIONS.iter().any(|known| extension.eq_ignore_ascii_case(known))
+        && !location.contains("://")
+        && !session.resolve_path(path).is_dir()
 }
 
 /// The values of `--platform`, unless one of them is `all`.

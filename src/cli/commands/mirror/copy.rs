@@ -7,7 +7,9 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_mirror::{CopyRequest, UpdateReport};
 use provender_packages::context::SourceArg;
 
-use crate::commands::mirror::args::{DestinationArgs, listed_platforms};
+use crate::commands::mirror::args::{
+    DestinationArgs, listed_platforms, reject_archive_destination,
+};
 use crate::session::{CommandOptions, Session};
 
 #[derive(Debug, Args)]
@@ -46,6 +48,8 @@ impl CopyArgs {
             all_platforms: listed_platforms(&self.platform).is_none(),
             providers_only: self.providers_only,
         };
+
+        reject_archive_destination(session, request.destination.location)?;
 
         Box::pin(provender_mirror::copy(session, &request)).await
     }

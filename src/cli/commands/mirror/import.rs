@@ -15,6 +15,7 @@ use crate::output::{confirm_digest, is_interactive};
 use crate::session::{CommandOptions, Session};
 
 #[derive(Debug, Args)]
+#[command(mut_arg("mirror", |arg| arg.visible_alias("to")))]
 pub(super) struct ImportArgs {
     /// File that `mirror export` has written
     #[arg(value_name = "FILE")]

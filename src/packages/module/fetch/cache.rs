@@ -18,6 +18,7 @@ use std::time::{Duration, Instant};
 use provender_configuration::lockfile::LockedModule;
 use provender_foundation::address::{Getter, split_query};
 use provender_foundation::archive::{ModuleChecksum, check_hash_coverage};
+use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs;
 use provender_foundation::fs::{ConfinedPath, FileLock};
 use provender_foundation::hash::PackageIdentity;
@@ -115,7 +116,7 @@ impl ModuleCacheClient {
 
         // Offline, the caller reports a mismatch, which says more than a missing package would.
         if cache.is_trusted() && self.is_offline {
-            restore(cache, pointer, dest).await
+            self.restore_unverified(cache, pointer, origin, dest).await
         } else {
             restore_verified(cache, pointer, locked, dest).await
         }
@@ -160,12 +161,36 @@ impl ModuleCacheClient {
             Some(previous) if previous.identity == pointer.identity && !self.is_offline => {
                 restore_verified(&cache, pointer.clone(), previous, dest).await?
             }
-            Some(_) | None => restore(&cache, pointer.clone(), dest).await?,
+            Some(_) | None => {
+                self.restore_unverified(&cache, pointer.clone(), origin, dest).await?
+            }
         };
         run_blocking(move || cache.set_latest(&pointer))
             .await
             .unwrap_or_else(|error| tracing::info!("{error}"));
         Some(copy)
+    }
+
+    /// Like [`restore`]. Offline, no download replaces a damaged package, so this says why it is
+    /// missing.
+    async fn restore_unverified(
+        &self,
+        cache: &ModuleCache,
+        pointer: ModulePointer,
+        origin: &ModulePackageSource,
+        dest: &ConfinedPath,
+    ) -> Option<UnverifiedModule> {
+        let copy = restore(cache, pointer, dest).await;
+
+        if copy.is_none() && self.is_offline {
+            let source = origin.redacted();
+            Diagnostic::warning(format!(
+                "cannot use the cached package of `{source}`, whose files or file modes have changed"
+            ))
+            .hint("to open a cache to other users, use `chmod -R a+rX`, which makes no file executable")
+            .warn();
+        }
+        copy
     }
 
     /// Adds a fetched package to the cache. Its files are in `tree`.

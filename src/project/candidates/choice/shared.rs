@@ -107,10 +107,11 @@ fn move_constraints(
 
         let file = spans.version.file.user_display();
         let reason = format!("another root module or call that uses `{file}` does not take it");
+        let blocker = UpgradeBlocker::InFile { cause: "it is shared".to_owned(), reason };
 
         if let Some(release) = release {
             choice.constraints[index].text = choice.edit(index, release, conflict);
         }
-        choice.constraints[index].access = Editability::ReadOnly(UpgradeBlocker::Other(reason));
+        choice.constraints[index].access = Editability::ReadOnly(blocker);
     }
 }

@@ -390,9 +390,9 @@ fn protect_constraints(
     for constraint in &mut constraints {
         if let Some(spans) = constraint.spans()
             && dependency.may_rewrite(constraint)
-            && let Some(reason) = protected.reason(&spans.version.file)
+            && let Some(blocker) = protected.blocker(&spans.version.file)
         {
-            constraint.access = Editability::ReadOnly(UpgradeBlocker::Other(reason.clone()));
+            constraint.access = Editability::ReadOnly(blocker);
         }
     }
 

@@ -15,7 +15,7 @@ use crate::exec::install::failures::ModuleFallback;
 use crate::exec::install::{CallInstaller, NextStep, ShimProgress, ToolRun};
 use crate::exec::reporter::LockChangeReporter;
 use crate::exec::tool_call::ToolCommand;
-use crate::install::unlocked_modules_note;
+use crate::install::{note_skipped_providers, unlocked_modules_note};
 use crate::roots::{read_locks, root_requirements};
 use crate::{
     ConfiguredRoot, DependencyScope, InstallOptions, LockUpdate, StateProviders, UnusedEntries,
@@ -217,7 +217,7 @@ impl<'a> CallInstaller<'a> {
             context.suggest(&self.for_unit(note));
         }
         if let Ok(summary) = &result {
-            self.note_skipped_providers(summary);
+            note_skipped_providers(context, [summary]);
         }
         Ok(result)
     }
@@ -226,16 +226,6 @@ impl<'a> CallInstaller<'a> {
     fn tool_platform(&self) -> Platform {
         let platform = self.version().and_then(|version| version.platform.clone());
         platform.unwrap_or_else(Platform::current)
-    }
-
-    /// Names the providers that are left out, in a fixed order. The tool fails if it needs one.
-    fn note_skipped_providers(&self, summary: &Summary) {
-        let causes = summary.optional_failures.iter().map(|error| with_causes(error));
-
-        for cause in causes.collect::<BTreeSet<_>>() {
-            let note = format!("note: skipped a provider that only the state may need: {cause}");
-            self.context.note(&note);
-        }
     }
 
     /// Which providers a pass installs for the state. With our `-plugin-dir`, the tool cannot

@@ -238,7 +238,7 @@ impl NetworkMirrorClient {
         let message =
             format!("`{addr}` has a port in its hostname, which network mirrors do not support");
         Err(ErrorKind::NotFound.error(message).hint(format!(
-            "use the mirror's `client/registry.rc` or a `filesystem_mirror`; to ask the registry itself, add `exclude = [\"{host}/*/*\"]` to `network_mirror`, and a `direct` block"
+            "use a `filesystem_mirror`, or the `host` blocks from `provender mirror settings URL --mirror LOCATION`; to ask the registry itself, add `exclude = [\"{host}/*/*\"]` to `network_mirror`, and a `direct` block"
         )))
     }
 }

@@ -1,5 +1,6 @@
 //! What all commands share: arguments, settings, output and errors.
 
+mod advice;
 mod company_network;
 mod errors;
 mod help;

@@ -73,9 +73,9 @@ fn argument_that_names_no_root_module_is_refused() {
     }
 
     for (line, text) in [
-        ("install envs/prod --locked", "`--root envs/prod`"),
-        ("lock envs/prod", "`--root envs/prod`"),
-        ("verify envs/prod", "starts with `./`"),
+        ("install other --locked", "`--root other`"),
+        ("lock other", "`--root other`"),
+        ("verify other", "has a slash"),
         ("tree -r ./envs", "`--chdir ./envs`"),
         ("lock ./other acme/net --prune", "`--prune` cannot be used with addresses"),
         ("lock acme/net --modules-only", "`--modules-only` cannot be used with addresses"),

@@ -81,14 +81,14 @@ fn address_needs_a_target_directory() {
     ");
     assert_eq!(tree::names(&fixture.cx.home()), [""; 0]);
 
-    fixture.root_in("envs/dev", []);
-    assert_snapshot!(fixture.install(["envs/dev"]), @"
+    fixture.root_in("dev", []);
+    assert_snapshot!(fixture.install(["dev"]), @"
     code: 2
     --- stdout
     --- stderr
-    error: `envs/dev` is a directory, not an address
+    error: `dev` is a directory, not an address
 
-    hint: use `--root envs/dev` to work on the root module there
+    hint: use `--root dev` to work on the root module there
     ");
 }
 

@@ -82,7 +82,7 @@ fn locked_installs_without_changing_the_lock_file() {
     --- stdout
     installed 1 provider in [TIME]
     --- stderr
-    note: `linux_amd64` is not locked for some providers, so `verify` fails; run `provender lock --platform linux_amd64` and commit the result
+    note: `linux_amd64` is not locked for some providers, so `verify` and `init -plugin-dir` fail; run `provender lock --platform linux_amd64` and commit the result
     + registry.example.test/acme/net 1.0.0
     ");
 

@@ -224,6 +224,8 @@ fn each_problem_of_a_configuration_shows_its_line() {
         |
       6 | module "dns" {}
         | ^^^^^^
+
+    hint: remove `version`, since a local module has none
     "#);
 }
 

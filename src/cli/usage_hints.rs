@@ -1,0 +1,231 @@
+//! The hints for command lines that do not parse. Users guess commands and options from the tools
+//! and from other package managers, and clap can only suggest a name with a similar spelling.
+
+use std::ffi::OsString;
+
+use clap::{Command, CommandFactory};
+
+use provender_foundation::diagnostic::{Hint, ShellWords, hint, shell};
+
+use crate::commands::mirror_address_hint;
+use crate::compatibility::{arg_to_string, command_index, is_passed};
+use crate::definition::{Cli, innermost_command};
+
+/// The commands of the tools that have no counterpart here.
+const TOOL_COMMANDS: [&str; 11] = [
+    "apply",
+    "console",
+    "destroy",
+    "fmt",
+    "graph",
+    "output",
+    "plan",
+    "refresh",
+    "state",
+    "test",
+    "workspace",
+];
+
+/// The hint for `args`, if there is a better one than clap's. `rejected` is the argument that clap's
+/// error names, and may be empty.
+pub(crate) fn usage_hint(rejected: &str, args: &[OsString]) -> Option<Hint> {
+    let words = command_index(args).map_or(&[][..], |start| &args[start..]);
+    if let Some(hint) = words.first().and_then(|name| command_hint(&arg_to_string(name), args)) {
+        return Some(hint);
+    }
+    if is_passed("--port", args) && is_passed("--listen", args) {
+        return Some("`--listen` includes the port, so remove `--port`".into());
+    }
+
+    let mut program = Cli::command();
+    program.build();
+    let command = find_command(&program, words);
+
+    option_hint(command, rejected, args)
+        .or_else(|| single_hyphen_hint(command, args))
+        .or_else(|| mirror_address_hint(args).map(Hint::from))
+}
+
+/// The innermost subcommand of `command` that the first of `words` name.
+fn find_command<'c>(command: &'c Command, words: &[OsString]) -> &'c Command {
+    match words.first().and_then(|name| command.find_subcommand(name)) {
+        Some(subcommand) => find_command(subcommand, &words[1..]),
+        None => command,
+    }
+}
+
+/// The hint for a command that only the tools or other package managers have.
+fn command_hint(name: &str, args: &[OsString]) -> Option<Hint> {
+    let upgrades = ["-upgrade", "--upgrade", "-update"].iter().any(|name| is_passed(name, args));
+    let install = |command: &'static str| {
+        shell::literal(command).append(upgrades.then(|| shell::literal("--upgrade")))
+    };
+    let exec = shell::literal("provender exec -- terraform").value(name);
+
+    let text = match name {
+        "providers" => "only `providers lock` and `providers mirror` are supported",
+        "init" => {
+            let install = install("provender install");
+            return Some(hint!("run {install}, or {exec} to set up the backend, too"));
+        }
+        "get" => {
+            let install = install("provender install --modules-only");
+            return Some(hint!("to install the modules, run {install}"));
+        }
+        "validate" => {
+            "to check the lock files, run `provender lock --check`; to check the configuration, run `provender exec -- terraform validate`"
+        }
+        "self" | "self-update" | "selfupdate" => {
+            "`provender` does not update itself; install a new release as you installed this one"
+        }
+        "update" => "to move to newer versions, run `provender upgrade`",
+        "why" => "to see what requires a package, run `provender tree --invert ADDRESS`",
+        "sync" => "to install what the configuration requires, run `provender install`",
+        "add" => {
+            "add a `module` block or an entry in `required_providers`, then run `provender install`"
+        }
+        "remove" => "remove it from the configuration, then run `provender lock --prune`",
+        "clean" | "gc" => "to free the space of unused packages, run `provender cache gc`",
+        "prune" => {
+            "for unused lock entries, run `provender lock --prune`; for a mirror, see `provender mirror prune --help`"
+        }
+        "export" => "to write a mirror into a file, run `provender mirror export FILE`",
+        "import" => "to add an exported file to a mirror, run `provender mirror import FILE`",
+        "version" => "to see the version of this program, run `provender --version`",
+        "info" => "to see the versions of a package, run `provender versions ADDRESS`",
+        "run" => "to run a command with the locked packages, use `provender exec -- COMMAND`",
+        "whoami" => "to see your token for each host, run `provender auth status`",
+        _ if TOOL_COMMANDS.contains(&name) => {
+            return Some(hint!("to run the tool with the locked packages, use {exec}"));
+        }
+        _ => return None,
+    };
+    Some(text.into())
+}
+
+/// The hint for a rejected `option` that `command` lacks, but other commands or programs have.
+fn option_hint(command: &Command, option: &str, args: &[OsString]) -> Option<Hint> {
+    let text = match (command.get_name(), option) {
+        (_, "--version" | "-V") | ("upgrade", "--to") => {
+            return match versioned_address(option, args) {
+                Some(address) => Some(hint!("write the version after the address: {address}")),
+                None if option == "--to" => Some(hint!("name a version as `ADDRESS@VERSION`")),
+                None => command_hint("version", args),
+            };
+        }
+        (_, "--frozen" | "--frozen-lockfile") | ("lock", "--locked") => {
+            "to fail if a lock file would change, use `install --locked` or `lock --check`"
+        }
+        ("exec", "-r" | "--recursive") => {
+            "`exec` runs its command only once; to install all root modules, run `provender install --recursive`"
+        }
+        ("install" | "lock", "--from") => {
+            "to take the versions of another root module, run `provender upgrade` with `--from DIR`; to read a mirror, pass `--mirror LOCATION`"
+        }
+        ("export", "--to") => {
+            "name the file without an option: `provender mirror export FILE --mirror LOCATION`"
+        }
+        ("install", "--to") => "name the directory for addresses with `--dir DIR`",
+        (_, "--from" | "--to") if has_option(command, "mirror") && !has_option(command, "to") => {
+            "name the mirror with `--mirror LOCATION`"
+        }
+        (_, _) => return None,
+    };
+    Some(text.into())
+}
+
+/// Joins the first address in `args` and the value of `option` to `ADDRESS@VERSION`. `None` if
+/// either is missing.
+fn versioned_address(option: &str, args: &[OsString]) -> Option<ShellWords> {
+    let mut words = args.iter().map(arg_to_string);
+    let mut others = Vec::new();
+    let mut version = None;
+    while let Some(word) = words.next() {
+        match word.split_once('=') {
+            Some((name, value)) if name == option => version = Some(value.to_owned()),
+            None if word == option => version = words.next(),
+            Some(_) | None => others.push(word),
+        }
+    }
+    let version = version.filter(|version| !version.starts_with('-'))?;
+
+    // Only the parser can tell an address from the value of an option, such as `--to a/b`.
+    let matches = Cli::command().ignore_errors(true).try_get_matches_from(others).ok()?;
+    let (_, command) = innermost_command(&matches);
+    let first_value = |id| command.try_get_raw(id).ok()??.next()?.to_str();
+    let operand =
+        ["address", "addresses", "operands", "release"].into_iter().find_map(first_value)?;
+
+    let address = operand.split_once('@').map_or(operand, |(address, _)| address);
+    Some(shell::value(format!("{address}@{version}")))
+}
+
+/// The hint for a long option with one hyphen, as the tools have them, e.g. `-upgrade`.
+fn single_hyphen_hint(command: &Command, args: &[OsString]) -> Option<Hint> {
+    let mut words = args.iter().skip(1).map(arg_to_string).take_while(|word| word != "--");
+
+    words.find_map(|word| {
+        let name = word.strip_prefix('-')?.split('=').next()?;
+        if !has_option(command, name) {
+            return tool_option_hint(command, name.trim_start_matches('-')).map(Hint::from);
+        }
+
+        // The value of a variable may be a secret.
+        let option = if word.starts_with("-var=") { "-var=NAME=VALUE" } else { &word };
+        let option = shell::typed_option(&format!("-{option}"));
+        Some(hint!("use two hyphens: {option}"))
+    })
+}
+
+/// The hint for an option of the tools' `init` that `command` does not have under that `name`.
+fn tool_option_hint(command: &Command, name: &str) -> Option<&'static str> {
+    if has_option(command, name) {
+        return None;
+    }
+
+    let reads_root_modules = has_option(command, "root");
+    Some(match name {
+        "no-color" => "use `--color never`",
+        "lockfile" if has_option(command, "locked") => {
+            "to fail if the lock file would change, use `--locked`"
+        }
+        "test-directory" | "plugin-dir" | "backend-config" if reads_root_modules => {
+            "put this option of `init` into the variable `TF_CLI_ARGS_init`, which the tools read, too"
+        }
+        _ => return None,
+    })
+}
+
+fn has_option(command: &Command, name: &str) -> bool {
+    command.get_arguments().any(|arg| arg.get_long() == Some(name))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn hint_for(line: &str) -> Option<String> {
+        let args: Vec<_> = line.split(' ').map(OsString::from).collect();
+        usage_hint("", &args).as_ref().and_then(Hint::plain_text)
+    }
+
+    #[test]
+    fn untranslated_command_lines_get_a_hint() {
+        for (line, expected) in [
+            ("p providers", "providers lock"),
+            ("p serve --port=1 --listen :2", "remove `--port`"),
+            ("p install -upgrade", "`--upgrade`"),
+            ("p lock -platform=linux_amd64", "`--platform=linux_amd64`"),
+            ("p install -chdir=a", "`--chdir=a`"),
+        ] {
+            let hint = hint_for(line).unwrap_or_default();
+            assert!(hint.contains(expected), "{line}: {hint}");
+        }
+
+        for line in
+            ["p", "p instal", "p lock -x", "p lock --upgrad", "p lock -- -upgrade", "p lock -- -U"]
+        {
+            assert_eq!(hint_for(line), None, "{line}");
+        }
+    }
+}
