@@ -73,7 +73,7 @@ fn command_hint(name: &str, args: &[OsString]) -> Option<Hint> {
             return Some(hint!("to install the modules, run {install}"));
         }
         "validate" => {
-            "to check the lock files, run `provender lock --check`; to check the configuration, run `provender exec -- terraform validate`"
+            "to check the lock files, run `provender check`; to check the configuration, run `provender exec -- terraform validate`"
         }
         "self" | "self-update" | "selfupdate" => {
             "`provender` does not update itself; install a new release as you installed this one"
@@ -120,7 +120,7 @@ fn option_hint(command: &Command, option: &str, args: &[OsString]) -> Option<Hin
             "`exec` runs its command only once; to install all root modules, run `provender install --recursive`"
         }
         ("install" | "lock", "--from") => {
-            "to take the versions of another root module, run `provender upgrade` with `--from DIR`; to read a mirror, pass `--mirror LOCATION`"
+            "to take the versions of another root module, run `provender upgrade --from DIR`; to read a mirror, pass `--mirror LOCATION`"
         }
         ("export", "--to") => {
             "name the file without an option: `provender mirror export FILE --mirror LOCATION`"

@@ -2,7 +2,7 @@
 
 use tokio::runtime::{Builder, Runtime};
 
-use provender_foundation::diagnostic::{Diagnostic, hint, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, warning, with_causes};
 use provender_project::UserCommand;
 use provender_server::SourceServer;
 
@@ -17,8 +17,8 @@ pub(crate) fn run_user_command(session: &Session<'_>, mut command: UserCommand<'
         Ok(None) => return command.run(),
         Err(error) => {
             let cause = with_causes(&error);
-            hint!("Terragrunt will not get its sources from the mirror: {cause}")
-                .and(hint!("if their origins are out of reach, see the guide to the server, `docs/guides/server-clients.md`"))
+            warning!("Terragrunt will not get its sources from the mirror: {cause}")
+                .hint("if their origins are out of reach, see the guide to the server, `docs/guides/server-clients.md`")
                 .warn();
             return command.run();
         }

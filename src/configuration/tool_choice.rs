@@ -13,7 +13,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use provender_foundation::address::{Hostname, Tool};
-use provender_foundation::diagnostic::{UserDisplay, shell};
+use provender_foundation::diagnostic::{Diagnostic, UserDisplay, shell, warning};
 use provender_foundation::fs::{self, ReadRoot};
 use provender_foundation::hcl::MAX_HCL_BYTES;
 use provender_foundation::text;
@@ -144,19 +144,18 @@ impl ToolChoice {
 
     /// A note that the tool is only assumed. `None` if it was chosen or detected, or if `host` is
     /// not the tool's default registry.
-    pub fn default_tool_note(&self, host: &Hostname) -> Option<String> {
+    pub fn default_tool_warning(&self, host: &Hostname) -> Option<Diagnostic> {
         let is_default_host = host.for_comparison() == self.tool.default_host();
         if !is_default_host || self.chosen_by != ToolChoiceOrigin::Default {
             return None;
         }
 
         let other = self.tool.other();
-        Some(format!(
-            "assuming `{}`; for `{other}`, use {} or set {}",
-            self.tool,
+        Some(warning!("assuming `{}`", self.tool).hint(format!(
+            "for `{other}`, use {} or set {}",
             shell::option("--tool", other),
             shell::variable("PROVENDER_TOOL", other)
-        ))
+        )))
     }
 
     fn from_hints(hints: ToolIndicators, subject: &str) -> Option<Self> {

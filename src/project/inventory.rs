@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use provender_configuration::lockfile::ModuleLock;
 use provender_foundation::address::{CallKey, ProviderAddr};
-use provender_foundation::diagnostic::{Diagnostic, Suggestion, hint};
+use provender_foundation::diagnostic::{Diagnostic, Suggestion, hint, warning};
 use provender_foundation::hash::PackageHash;
 use provender_foundation::version::Version;
 use provender_packages::context::{FetchRules, RunContext};
@@ -89,8 +89,8 @@ fn warn_about_differences(differences: &[(&ConfiguredRoot<'_>, String)]) {
         count => format!(" (and {})", pluralize(count, "more difference")),
     };
 
-    hint!("the SBOM follows the configuration, not the lock files: {location}{first}{others}")
-        .and(hint!("run ", Suggestion::lock(), " first"))
+    warning!("the SBOM follows the configuration, not the lock files: {location}{first}{others}")
+        .hint(hint!("run ", Suggestion::lock(), " first"))
         .warn();
 }
 

@@ -14,11 +14,10 @@ use tracing_subscriber::filter::Targets;
 use tracing_subscriber::layer::{Context, Layer, SubscriberExt};
 use tracing_subscriber::registry::{LookupSpan, Registry};
 
-use provender_foundation::diagnostic::{Diagnostic, LoggedHint, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, with_causes};
 use provender_server::{ACCESS_LOG_TARGET, LOG_TARGET as SERVER_TARGET};
 
 use crate::output::error_report::hint_texts;
-use crate::output::hints::hint_text;
 use crate::output::printer::{Printer, Verbosity};
 
 /// The start of the names of our crates, and so of the targets of their events.
@@ -45,9 +44,6 @@ impl Visit for EventText {
 
     fn record_error(&mut self, _: &Field, value: &(dyn Error + 'static)) {
         self.text = with_causes(value);
-        if let Some(LoggedHint(hint)) = value.downcast_ref() {
-            self.text = hint_text(hint);
-        }
         if let Some(warning) = value.downcast_ref::<Diagnostic>() {
             self.hints = hint_texts(&[warning]);
         }

@@ -46,7 +46,7 @@ use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
 
 use provender_foundation::address::{DirPattern, Tool};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay, warning};
 use provender_foundation::fs::{DiskError, ReadRoot, WalkLimits, walk};
 use provender_foundation::task::parallel_map;
 use provender_settings::{
@@ -184,9 +184,9 @@ impl DiscoveredRootModules {
     }
 
     /// The warning about the stacks that are not generated, if there are any.
-    pub fn ungenerated_warning(&self) -> Option<String> {
+    pub fn ungenerated_warning(&self) -> Option<Diagnostic> {
         let stacks = describe_ungenerated(&self.ungenerated)?;
-        Some(format!("{stacks}; {GENERATE_HINT}; {TEMPLATE_HINT}"))
+        Some(warning!("{stacks}").with_hints([GENERATE_HINT, TEMPLATE_HINT]))
     }
 }
 

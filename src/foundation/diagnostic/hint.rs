@@ -4,7 +4,6 @@
 //! which [`Hint::merge`] combines.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
-use std::error::Error;
 use std::fmt;
 
 use crate::diagnostic::suggestion::Suggestion;
@@ -46,12 +45,6 @@ enum HintPart {
 /// need it. A command without names is for the whole run. Only merged [`Suggestion::Lock`],
 /// [`Suggestion::UpgradeTo`] and [`Suggestion::AddToMirror`] values give the map several entries.
 pub type Suggestions = BTreeMap<Suggestion, BTreeSet<String>>;
-
-/// Carries the hint of [`Hint::warn`] to the logger. Errors are the only values that keep their
-/// type in a `tracing` event.
-#[derive(Debug, thiserror::Error)]
-#[error("{0:?}")]
-pub struct LoggedHint(pub Hint);
 
 impl Hint {
     /// Appends text.
@@ -176,12 +169,6 @@ impl Hint {
     pub fn plain_text(&self) -> Option<String> {
         let has_command = self.0.iter().any(|part| matches!(part, HintPart::Command(_)));
         (!has_command).then(|| self.render(|_| String::new()))
-    }
-
-    /// Logs the hint as a warning. Use this for a warning that suggests a command.
-    pub fn warn(self) {
-        let logged: &(dyn Error + 'static) = &LoggedHint(self);
-        tracing::warn!(hint = logged);
     }
 }
 

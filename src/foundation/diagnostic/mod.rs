@@ -1,4 +1,4 @@
-//! Errors: [`Diagnostic`], its error kind and its hints.
+//! Errors and warnings: [`Diagnostic`], its error kind and its hints.
 //!
 //! A message says what is wrong. Hints are separate, so that they can be printed after the message
 //! and its causes. An error has a type of its own only if a caller matches on it; that type
@@ -7,7 +7,8 @@
 //! `value` has [`Diagnostic`], `error_kind` has [`ErrorKind`], `hint` has the `hint!` macro, and
 //! `source_text` finds the line of a file that an error shows. `user_path` shortens paths.
 //! `suggestion` has the commands in hints, and `reason` says which errors have one cause.
-//! [`shell`] quotes the values in every command and option that a message shows.
+//! [`shell`] quotes the values in every command and option that a message shows. `warning`
+//! logs a diagnostic that fails nothing.
 
 mod causes;
 mod classify;
@@ -20,11 +21,12 @@ mod source_text;
 mod suggestion;
 mod user_path;
 mod value;
+mod warning;
 
 pub use causes::with_causes;
 pub use classify::{Classification, Classify};
 pub use error_kind::ErrorKind;
-pub use hint::{Hint, LoggedHint, Suggestions, hint};
+pub use hint::{Hint, Suggestions, hint};
 pub use problems::{Problem, Problems};
 pub use reason::{Reason, ReasonDetail, ReasonKind, RequestFailure};
 pub use shell::ShellWords;
@@ -32,3 +34,4 @@ pub use source_text::{Position, Snippet, SourceText};
 pub use suggestion::{LockGoal, LockSuggestion, MirrorAddition, Suggestion, UpgradeTarget};
 pub use user_path::{UserDisplay, UserPath, normalize_path, shorten_paths_in};
 pub use value::{Diagnostic, ErrorScope, Location, LocationStyle, ResultExt};
+pub use warning::warning;

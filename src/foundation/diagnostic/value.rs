@@ -115,19 +115,6 @@ impl ErrorKind {
 }
 
 impl Diagnostic {
-    /// A problem that fails nothing, to be logged with [`Self::warn`].
-    #[must_use]
-    pub fn warning(message: impl Into<String>) -> Self {
-        ErrorKind::Local.error(message)
-    }
-
-    /// Logs this diagnostic as a warning, with its causes and its hints. Its kind is ignored. A
-    /// warning without hints only needs `tracing::warn!`.
-    pub fn warn(&self) {
-        // Errors are the only values that keep their type in an event.
-        tracing::warn!(warning = self as &(dyn Error + 'static));
-    }
-
     /// Copies the message and the causes of any error.
     pub fn from_error(kind: ErrorKind, error: &dyn Error) -> Self {
         let diagnostic = kind.error(error.to_string());

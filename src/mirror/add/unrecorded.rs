@@ -6,7 +6,7 @@ use std::path::Path;
 
 use futures_util::TryStreamExt;
 
-use provender_foundation::diagnostic::{Diagnostic, Hint, Suggestion, UserDisplay, hint};
+use provender_foundation::diagnostic::{Diagnostic, Hint, Suggestion, UserDisplay, hint, warning};
 use provender_packages::context::RunContext;
 use provender_packages::report::format_names;
 use provender_settings::{ReleaseRules, RuleAction};
@@ -104,12 +104,12 @@ impl<'a> UnrecordedRules<'a> {
 
         if !self.still_served.is_empty() {
             let names = format_names(&self.still_served);
-            hint!("denied by `{file}`, but still served: {names}").and(remedy()).warn();
+            warning!("denied by `{file}`, but still served: {names}").hint(remedy()).warn();
         }
         if !self.still_denied.is_empty() {
             let names = format_names(&self.still_denied);
-            hint!("allowed by `{file}`, but still denied by the mirror: {names}")
-                .and(remedy())
+            warning!("allowed by `{file}`, but still denied by the mirror: {names}")
+                .hint(remedy())
                 .warn();
         }
     }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use futures_util::future::ready;
 use futures_util::stream::{self, BoxStream, StreamExt, TryStreamExt};
 
-use provender_foundation::diagnostic::{Diagnostic, shell};
+use provender_foundation::diagnostic::{Diagnostic, shell, warning};
 use provender_foundation::hash::{PackageHash, Sha256Digest};
 use provender_foundation::version::Version;
 use provender_packages::report::pluralize;
@@ -104,10 +104,9 @@ impl Mirror {
 
         for scan in scans.iter().filter(|scan| scan.has_packages()) {
             let packages = pluralize(scan.packages().count(), "provider package");
-            tracing::warn!(
-                "not serving {packages} of `{}` that another program has added; run {adopt} to adopt such packages",
-                scan.addr
-            );
+            warning!("not serving {packages} of `{}` that another program has added", scan.addr)
+                .hint(format!("run {adopt} to adopt such packages"))
+                .warn();
         }
     }
 

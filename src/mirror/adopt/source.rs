@@ -10,7 +10,9 @@ use futures_util::{StreamExt, TryStreamExt, stream};
 use parking_lot::Mutex;
 
 use provender_foundation::address::PackageId;
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, MirrorAddition, hint, shell};
+use provender_foundation::diagnostic::{
+    Diagnostic, ErrorKind, MirrorAddition, hint, shell, warning,
+};
 use provender_foundation::fs::{canonicalize, sha256_file};
 use provender_foundation::task::run_cpu_bound;
 use provender_foundation::version::Version;
@@ -194,7 +196,7 @@ impl SourceMirror {
             let repair =
                 shell::literal("provender mirror").option("--to", self.backend().location());
             let problem = misplaced_hashes::describe(&catalog, &versions);
-            tracing::warn!("{problem}; {repair} repairs it");
+            warning!("{problem}").hint(format!("{repair} repairs it")).warn();
         }
 
         Ok(catalog)

@@ -7,7 +7,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, warning};
 use provender_foundation::hash::CommitId;
 use provender_packages::report::{Action, WriteMode};
 use provender_protocols::git::{
@@ -312,9 +312,9 @@ fn warn_about_moved_tag(old: &Repository, tag: &str, overwrite: Overwrite) {
     } else if old.refs.contains_key(&format!("{TAG_PREFIX}{tag}")) {
         tracing::warn!("the tag `{tag}` was moved in `{name}`; the mirror keeps the old one");
     } else {
-        tracing::warn!(
-            "the tag `{tag}` was moved in `{name}` since the mirror had it, and is left out; `provender mirror --replace` accepts it"
-        );
+        warning!("the tag `{tag}` was moved in `{name}` since the mirror had it, and is left out")
+            .hint("`provender mirror --replace` accepts it")
+            .warn();
     }
 }
 

@@ -9,7 +9,7 @@ use parking_lot::Mutex;
 use tokio::sync::{Notify, Semaphore, oneshot};
 
 use provender_foundation::address::{PackageId, ProviderAddr, Tool};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint, shell};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint, shell, warning};
 use provender_foundation::hash::{HashScheme, PackageHash, Sha256Digest};
 use provender_foundation::version::Version;
 use provender_packages::provider::{
@@ -179,9 +179,9 @@ impl<'a> HashesByVersion<'a> {
             } else {
                 let init = shell::literal(tool.name()).literal("init");
                 let lock = shell::literal("provender lock").option("--platform", &id.platform);
-                tracing::warn!(
-                    "{problem}; {init} with that lock file will reject the package; to add the platform, run {lock} in its root module"
-                );
+                warning!("{problem}; {init} with that lock file will reject the package")
+                    .hint(format!("to add the platform, run {lock} in its root module"))
+                    .warn();
             }
         }
 

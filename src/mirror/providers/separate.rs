@@ -9,7 +9,7 @@ use std::time::Duration;
 use futures_util::{StreamExt, stream};
 
 use provender_foundation::address::{PackageId, Platform};
-use provender_foundation::diagnostic::{Classify, ErrorKind};
+use provender_foundation::diagnostic::{Classify, ErrorKind, warning};
 use provender_packages::provider::{ExpectedChecksums, PackageMeta, PackageSource, SourceError};
 use provender_project::COMMON_PLATFORMS;
 
@@ -40,10 +40,11 @@ pub(super) async fn with_separate_platforms(
     if !unconfirmed.is_empty() {
         let PackageId { addr, version, .. } = &meta.id;
         let names: Vec<_> = unconfirmed.iter().map(|platform| format!("`{platform}`")).collect();
-        tracing::warn!(
-            "cannot find out whether `{addr}` {version} is published for {}, so `mirror verify` will not find a forged hash of that release; when the registry responds again, repeat the `mirror` command with `--replace`",
-            names.join(", ")
-        );
+        warning!(
+            "cannot find out whether `{addr}` {version} is published for {}, so `mirror verify` will not find a forged hash of that release", names.join(", ")
+        )
+        .hint("when the registry responds again, repeat the `mirror` command with `--replace`")
+        .warn();
     }
 
     if let ExpectedChecksums::Registry { shasums, .. } = &mut meta.checksums

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
+use provender_foundation::diagnostic::warning;
 use provender_packages::context::RunContext;
 
 /// How many names a message has. JSON output has all of them.
@@ -34,9 +35,9 @@ pub(super) fn report_left_out(context: &RunContext<'_>, files: &BTreeMap<String,
     for (reason, names) in by_reason {
         let names = name_list(&names);
         match reason {
-            ExclusionReason::Untracked => tracing::warn!(
-                "leaving out what git does not track: {names}; to publish one, add `--include PATH`"
-            ),
+            ExclusionReason::Untracked => warning!("leaving out what git does not track: {names}")
+                .hint("to publish one, add `--include PATH`")
+                .warn(),
             ExclusionReason::MayHaveSecrets => {
                 tracing::warn!("leaving out what may have secrets: {names}");
             }

@@ -9,7 +9,7 @@ use unicode_normalization::UnicodeNormalization as _;
 use provender_configuration::is_configuration_file;
 use provender_foundation::address::{PackageSubdir, normalize_file_name};
 use provender_foundation::archive::{ModuleLimits, PackedFiles};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay as _, shell};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay as _, shell, warning};
 use provender_foundation::fs::{
     ConfinedPath, DiskError, canonicalize, is_temp_name, to_slash_string,
 };
@@ -241,9 +241,9 @@ impl ModuleSelection {
         self.check_top_level(&names)?;
         for name in names.iter().filter(|name| name.split('/').any(may_have_secrets)) {
             if !self.included.contains(name) {
-                tracing::warn!(
-                    "including `{name}`, which git tracks; if it has secrets, add it to `.terraformignore`"
-                );
+                warning!("including `{name}`, which git tracks")
+                    .hint("if it has secrets, add it to `.terraformignore`")
+                    .warn();
             }
         }
 
@@ -275,7 +275,7 @@ impl ModuleSelection {
             ));
         }
 
-        tracing::warn!("{PROBLEM}; callers must add `//modules/NAME` to the address");
+        warning!("{PROBLEM}").hint("callers must add `//modules/NAME` to the address").warn();
         Ok(())
     }
 

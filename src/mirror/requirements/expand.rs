@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use parking_lot::Mutex;
 
 use provender_foundation::address::{Hostname, ModuleAddr, PackagePattern, ProviderAddr, Tool};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, shell};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, shell, warning};
 use provender_foundation::task::WaitGuard;
 use provender_packages::context::{Clients, RunContext};
 use provender_packages::report::pluralize;
@@ -263,9 +263,9 @@ impl PatternMatches {
 /// Warns if `text`, which was parsed as `pattern`, asks for modules that can have no address.
 pub(crate) fn warn_if_only_providers(text: &str, pattern: &PackagePattern) {
     if text.contains("**") && pattern.modules().is_none() {
-        tracing::warn!(
-            "`{text}` matches only providers, because no module address can begin like that; for modules, use a host with a dot, such as `127.0.0.1`"
-        );
+        warning!("`{text}` matches only providers, because no module address can begin like that")
+            .hint("for modules, use a host with a dot, such as `127.0.0.1`")
+            .warn();
     }
 }
 

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use provender_configuration::lockfile::ProviderLocks;
 use provender_foundation::address::{ModuleRequest, ModuleSource};
 use provender_foundation::diagnostic::{
-    Diagnostic, ErrorKind, Hint, LockGoal, LockSuggestion, Suggestion, UserDisplay, hint,
+    Diagnostic, ErrorKind, LockGoal, LockSuggestion, Suggestion, UserDisplay, hint, warning,
     with_causes,
 };
 use provender_foundation::fs::to_slash_string;
@@ -248,12 +248,12 @@ fn warn_if_stale(context: &RunContext<'_>, root: &NamedRoot, required_packages: 
         let hint =
             hint!("run ", LockSuggestion { goal, ..LockSuggestion::default() }).for_roots([dir]);
 
-        let problem = format!(
+        let problem = warning!(
             "the lock files in `{}` are stale, so it needs both the locked and the newly selected versions: {}",
             root.module.dir.user_display(),
             stale.join("; "),
         );
-        Hint::from(problem).and(hint).warn();
+        problem.hint(hint).warn();
     }
 }
 

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use provender_foundation::diagnostic::{Diagnostic, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, warning, with_causes};
 
 use crate::index::PLAIN_DOWNLOAD_LEN;
 use crate::layout::MODULE_ARCHIVE;
@@ -22,9 +22,11 @@ impl Mirror {
             let name = Catalog::new(id.clone()).name();
             match Box::pin(self.migrate_catalog(&id, &paths)).await {
                 Ok(false) => {}
-                Ok(true) => tracing::warn!(
-                    "renamed the archives of `{name}`, whose module is in a subdirectory; {SETTINGS_HINT}"
-                ),
+                Ok(true) => {
+                    warning!("renamed the archives of `{name}`, whose module is in a subdirectory")
+                        .hint(SETTINGS_HINT)
+                        .warn()
+                }
                 Err(error) => {
                     tracing::warn!(
                         "cannot rename the archives of `{name}`: {}",
@@ -38,10 +40,12 @@ impl Mirror {
     /// Warns about the modules that [`Self::migrate`] would change.
     pub(crate) async fn warn_about_unmigrated(&self) {
         for id in self.find_unmigrated().await.into_keys() {
-            tracing::warn!(
-                "behind a static web server, `terraform` may take the wrong directory of `{}`; `--fix` renames its archives",
+            warning!(
+                "behind a static web server, `terraform` may take the wrong directory of `{}`",
                 Catalog::new(id).name()
-            );
+            )
+            .hint("`--fix` renames its archives")
+            .warn();
         }
     }
 

@@ -8,7 +8,7 @@ use std::ops::Range;
 
 use provender_configuration::UnresolvedCall;
 use provender_foundation::address::{ModuleSource, PackageId, PackagePattern, Platform};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, warning, with_causes};
 use provender_foundation::version::ModuleVersion;
 use provender_packages::context::{FetchRules, MirrorLocation, RunContext};
 use provender_packages::report::{
@@ -188,9 +188,11 @@ impl CheckedRequirements {
             CallPackage::Hashed(_) | CallPackage::Installed if is_on_local_disk(module) => {
                 let in_root =
                     root.name.as_ref().map(|name| format!(" in `{name}`")).unwrap_or_default();
-                tracing::warn!(
-                    "module `{key}` from `{source}`{in_root} is on a local disk and is not mirrored; clients need it at the same path"
-                );
+                warning!(
+                    "module `{key}` from `{source}`{in_root} is on a local disk and is not mirrored"
+                )
+                .hint("clients need it at the same path")
+                .warn();
                 outcome.action = Action::Skipped;
             }
             CallPackage::Hashed(_) | CallPackage::Installed => outcome.action = Action::Verified,

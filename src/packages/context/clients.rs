@@ -7,7 +7,7 @@ use std::sync::Arc;
 use provender_configuration::plugin_dirs;
 use provender_foundation::address::{ProviderAddr, Tool};
 use provender_foundation::archive::ModuleLimits;
-use provender_foundation::diagnostic::{Diagnostic, ShellWords};
+use provender_foundation::diagnostic::{Diagnostic, ShellWords, warning};
 use provender_foundation::fs::ConfinedPath;
 use provender_protocols::git::{GitClient, LfsPointers, secrets_in_address};
 use provender_protocols::http::{AccessRules, AllowedHosts, Client, RetryPolicy};
@@ -126,9 +126,11 @@ impl RunContext<'_> {
 
         let location = &sources.installation()?.location;
         if self.is_in_checkout(&location.file) {
-            tracing::warn!(
-                "ignoring the `provider_installation` block ({location}), because a pull request could change it; move the file out of the checkout and any git repository"
-            );
+            warning!(
+                "ignoring the `provider_installation` block ({location}), because a pull request could change it"
+            )
+            .hint("move the file out of the checkout and any git repository")
+            .warn();
             return None;
         }
         Some(methods)
@@ -307,10 +309,11 @@ impl RunContext<'_> {
         config.hosts.retain(|host, block| {
             let is_in_checkout = self.is_in_checkout(&block.location.file);
             if is_in_checkout {
-                tracing::warn!(
-                    "ignoring the `host` block for `{host}` ({}), because a pull request could change it; move the file out of the checkout",
-                    block.location
-                );
+                warning!(
+                    "ignoring the `host` block for `{host}` ({}), because a pull request could change it", block.location
+                )
+                .hint("move the file out of the checkout")
+                .warn();
             }
             !is_in_checkout
         });

@@ -7,7 +7,7 @@ use provender_foundation::diagnostic::Hint;
 
 use crate::report::Reporter;
 
-/// Shows notes and progress. Warnings go through `tracing::warn!`.
+/// Shows notes and progress. Warnings go through `tracing`.
 pub trait Console: Send + Sync {
     /// Shows a message at normal verbosity.
     fn note(&self, text: &str);

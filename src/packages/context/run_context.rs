@@ -6,9 +6,11 @@ use std::sync::{Arc, OnceLock};
 
 use parking_lot::Mutex;
 
-use provender_configuration::{ClassifiedDirectory, DiscoveredRootModule, RootModule, ToolChoice, UnitEnvironment};
+use provender_configuration::{
+    ClassifiedDirectory, DiscoveredRootModule, RootModule, ToolChoice, UnitEnvironment,
+};
 use provender_foundation::address::{Hostname, ModuleRequest, Platform, ProviderRequest, Tool};
-use provender_foundation::diagnostic::{Diagnostic, Hint, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, Hint, UserDisplay, warning};
 use provender_foundation::fs::TempDir;
 use provender_protocols::git::ListedRefs;
 use provender_protocols::signature::RevokedKeys;
@@ -273,8 +275,8 @@ impl<'e> RunContext<'e> {
 
     /// Warns if the tool was neither chosen nor detected, and `host` is its default registry.
     pub fn warn_if_tool_is_assumed(&self, host: &Hostname) {
-        if let Some(text) = self.tool_choice().default_tool_note(host) {
-            tracing::warn!("{text}");
+        if let Some(warning) = self.tool_choice().default_tool_warning(host) {
+            warning.warn();
         }
     }
 
@@ -363,10 +365,10 @@ impl<'e> RunContext<'e> {
         let Err(error) = TempDir::create_scratch_in(self.shared.temp.dir()) else { return };
 
         let variable = if cfg!(windows) { environment::TEMP } else { environment::TMPDIR };
-        tracing::warn!(
-            "cannot write temporary files to `{}` ({}), so pulling modules and serving git repositories will fail; set `{variable}` to a writable directory outside the mirror",
-            self.shared.temp.dir().user_display(),
-            error.source.kind(),
-        );
+        warning!(
+            "cannot write temporary files to `{}` ({}), so pulling modules and serving git repositories will fail", self.shared.temp.dir().user_display(), error.source.kind()
+        )
+        .hint(format!("set `{variable}` to a writable directory outside the mirror"))
+        .warn();
     }
 }

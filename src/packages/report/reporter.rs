@@ -9,7 +9,7 @@
 use std::path::Path;
 
 use provender_foundation::address::PackageId;
-use provender_foundation::diagnostic::Hint;
+use provender_foundation::diagnostic::{Diagnostic, Hint, warning};
 
 use crate::report::module_outcome::ModuleOutcome;
 use crate::report::outcome::PackageOutcome;
@@ -34,8 +34,13 @@ pub enum WarningMode {
 impl WarningMode {
     /// Logs `text` as a warning, unless warnings are hidden.
     pub fn log(self, text: &str) {
+        self.warn(&warning!("{text}"));
+    }
+
+    /// Like [`Self::log`], for a warning with hints.
+    pub fn warn(self, warning: &Diagnostic) {
         match self {
-            Self::Show => tracing::warn!("{text}"),
+            Self::Show => warning.warn(),
             Self::Hide => {}
         }
     }

@@ -140,7 +140,7 @@ fn describe_conflict(choice: &UpgradeChoice, constraint: &Constraint) -> String 
         _ if dependency.selection == UpgradeRule::Excepted => "`--except` rules out",
         (Some(release), _) => match choice.rejection(release) {
             Some(blocker) => {
-                return format!("{needed}, which is held back: {}", blocker.reason());
+                return format!("{needed}, which is held back: {}", blocker.describe());
             }
             None if dependency.is_selected() => "other constraints exclude",
             None => "other constraints exclude; upgrade both together",

@@ -61,7 +61,7 @@ impl Serialize for UpgradeCandidates {
 #[derive(Serialize)]
 struct HeldBackFields<'h> {
     version: Option<&'h Release>,
-    reason: &'h str,
+    reason: String,
     until: Option<Timestamp>,
 }
 
@@ -76,7 +76,7 @@ impl Serialize for HeldBackRelease {
         };
 
         let version = self.release.as_ref();
-        HeldBackFields { version, reason: self.blocker.reason(), until }.serialize(serializer)
+        HeldBackFields { version, reason: self.blocker.describe(), until }.serialize(serializer)
     }
 }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use provender_foundation::address::ModuleSource;
-use provender_foundation::diagnostic::hint;
+use provender_foundation::diagnostic::warning;
 use provender_foundation::hash::PackageIdentity;
 use provender_foundation::version::ModuleVersion;
 use provender_packages::module::GitModule;
@@ -102,11 +102,11 @@ pub(crate) fn warn_about_unknown_constraints(rows: &[UpgradeCandidates]) {
     }
 
     for (name, roots) in held {
-        let mut warning = hint!("`{name}` keeps its version where its constraints are unknown");
-        if !roots.is_empty() {
-            warning = warning.text(format!(" ({})", format_names(&roots)));
-        }
-        warning.and(unknown_constraints_hint(name).for_roots(roots)).warn();
+        let names =
+            if roots.is_empty() { String::new() } else { format!(" ({})", format_names(&roots)) };
+        warning!("`{name}` keeps its version where its constraints are unknown{names}")
+            .hint(unknown_constraints_hint(name).for_roots(roots))
+            .warn();
     }
 }
 

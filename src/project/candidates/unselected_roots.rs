@@ -21,7 +21,7 @@ pub(crate) struct UnselectedRoots {
     pub(crate) called_dirs: BTreeSet<PathBuf>,
     /// The templates of the stacks that have lock files but no current units, each with the reason
     /// not to edit it.
-    pub(crate) templates: BTreeMap<PathBuf, String>,
+    pub(crate) templates: BTreeMap<PathBuf, UpgradeBlocker>,
 }
 
 /// A root module that an upgrade does not lock.
@@ -63,7 +63,7 @@ impl<'r> ProtectedFiles<'r> {
     /// Protects the files of a root module that has failed. Does blocking I/O.
     pub(super) fn add_failed_root(&mut self, name: &str, root: &RootModule) {
         for file in used_files(root, &self.originals) {
-            let blocker = shared_file_blocker(name, root, &file, ", which has failed");
+            let blocker = shared_file_blocker(name, root, &file, None);
             self.used_by_failed.entry(file).or_insert(blocker);
         }
     }
@@ -115,9 +115,8 @@ impl<'r> ProtectedFiles<'r> {
                 let Some(hint) = hint else { continue };
 
                 for file in used_files(module, &self.originals) {
-                    let reason = |file: &PathBuf| {
-                        shared_file_blocker(name, module, file, &format!("; {hint}"))
-                    };
+                    let reason =
+                        |file: &PathBuf| shared_file_blocker(name, module, file, Some(*hint));
                     files.entry(file).or_insert_with_key(reason);
                 }
             }
@@ -125,16 +124,25 @@ impl<'r> ProtectedFiles<'r> {
         });
 
         let in_template = || file.ancestors().find_map(|dir| self.others().templates.get(dir));
-        let used = self.used_by_failed.get(file).or_else(|| used_by_others.get(file));
-        used.cloned().or_else(|| in_template().cloned().map(UpgradeBlocker::Other))
+        self.used_by_failed
+            .get(file)
+            .or_else(|| used_by_others.get(file))
+            .or_else(in_template)
+            .cloned()
     }
 }
 
-/// Says that the root module `name` uses `file`, too. `ending` completes the sentence.
-fn shared_file_blocker(name: &str, root: &RootModule, file: &Path, ending: &str) -> UpgradeBlocker {
-    let cause = format!("is also used by the root module `{name}`{ending}");
+/// Says that the root module `name` uses `file`, too. Only one that has failed has no `remedy`.
+fn shared_file_blocker(
+    name: &str,
+    root: &RootModule,
+    file: &Path,
+    remedy: Option<&'static str>,
+) -> UpgradeBlocker {
+    let state = if remedy.is_some() { "" } else { ", which has failed" };
+    let cause = format!("is also used by the root module `{name}`{state}");
     let reason = format!("`{}` {cause}", file.user_display().within(root.repository.dir()));
-    UpgradeBlocker::InFile { cause, reason }
+    UpgradeBlocker::InFile { cause, reason, remedy }
 }
 
 /// The files of `root` and of its local modules that can have versions, as far as they are

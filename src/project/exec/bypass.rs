@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::process::ExitStatus;
 
+use provender_foundation::diagnostic::warning;
 use provender_settings::Environment;
 
 use crate::exec::command::ExecRequest;
@@ -30,7 +31,9 @@ pub(super) fn tool_path_advice(
 /// Warns that no tool is on `PATH`. `advice` is that of [`tool_path_advice`].
 pub(super) fn warn_about_missing_shims(advice: Option<&str>) {
     let advice = advice.unwrap_or(VERSION_MANAGER_ADVICE);
-    tracing::warn!("neither `terraform` nor `tofu` is on `PATH`, so there are no shims; {advice}");
+    warning!("neither `terraform` nor `tofu` is on `PATH`, so there are no shims")
+        .hint(advice)
+        .warn();
 }
 
 /// Warns that the command has ended without calling a shim. `advice` is that of
@@ -41,11 +44,12 @@ pub(super) fn warn_about_unused_shims(status: ExitStatus, advice: Option<&str>) 
         format!("the command did not run `terraform` or `tofu` through a shim, so {effect}");
 
     match advice {
-        Some(advice) => tracing::warn!("{bypass}; {advice}"),
-        None if status.success() => tracing::warn!(
-            "{bypass}; {VERSION_MANAGER_ADVICE}, or replace the tool's path with one from \
-             `provender exec --shims DIR`"
-        ),
+        Some(advice) => warning!("{bypass}")
+            .hint(advice)
+            .warn(),
+        None if status.success() => warning!("{bypass}")
+            .hint(format!("{VERSION_MANAGER_ADVICE}, or replace the tool's path with one from `provender exec --shims DIR`"))
+            .warn(),
         // The command may not have got as far as the tool, and its own error says why.
         None => tracing::warn!(
             "the command failed without running `terraform` or `tofu` through a shim, so {effect}"

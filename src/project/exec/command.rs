@@ -12,7 +12,7 @@ use tempfile::{NamedTempFile, TempPath};
 use tokio::sync::oneshot;
 
 use provender_foundation::address::Tool;
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint, hint};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs;
 use provender_foundation::process::{current_program, replace_with, run_and_exit, user_command};
 use provender_packages::context::{RunContext, resolve_mirror};
@@ -159,7 +159,7 @@ pub fn prepare_command<'c>(
             let checked = is_terragrunt
                 .then(|| refuse_unit_programs(request.args, &context.dir, environment));
             let error = checked?.err()?;
-            error.hints().into_iter().fold(hint!("{error}"), Hint::and).warn();
+            error.warn();
             Some(1)
         })
     });

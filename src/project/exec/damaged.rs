@@ -4,7 +4,7 @@
 //! refuses such a package and advises `init`, which would install the same files again.
 
 use provender_configuration::RootModuleKind;
-use provender_foundation::diagnostic::{Diagnostic, hint, shell};
+use provender_foundation::diagnostic::{Diagnostic, hint, shell, warning};
 use provender_foundation::fs;
 use provender_packages::cache::remove_damaged_packages;
 use provender_packages::context::RunContext;
@@ -55,8 +55,8 @@ pub fn remove_damaged_providers(
     let init = shell::literal(context.tool.name()).literal("init");
     for id in unlocked.iter().filter(|id| damaged.contains(id)) {
         fs::remove_dir_all(&providers_dir.dir(id))?;
-        hint!("the files of {id} have changed, so they were removed")
-            .and(hint!("run {init} through `exec` to install them again"))
+        warning!("the files of {id} have changed, so they were removed")
+            .hint(hint!("run {init} through `exec` to install them again"))
             .warn();
     }
     Ok(())

@@ -79,7 +79,7 @@ pub(super) async fn check_modules(
     }
 
     for warning in &result.warnings {
-        warning.clone().for_roots(unit).warn();
+        warning.clone().map_hints(|hint| hint.for_roots(unit)).warn();
     }
     Ok(result)
 }

@@ -3,7 +3,7 @@
 
 use provender_configuration::lockfile::LOCK_FILE_NAME;
 use provender_configuration::{HookScope, RootModule, UnitEnvironment, UnitSource};
-use provender_foundation::diagnostic::{Diagnostic, Suggestion, UserDisplay, hint};
+use provender_foundation::diagnostic::{Diagnostic, Suggestion, UserDisplay, hint, warning};
 use provender_foundation::fs::{self, FileFingerprint};
 use provender_packages::context::RunContext;
 use provender_packages::report::WriteMode;
@@ -72,11 +72,9 @@ pub(super) fn sync_lock_file(
 
             if call.command == ToolCommand::Init && call.upgrades() && !unit.is_partly_read() {
                 let path = file.current.user_display();
-                hint!(
-                    "the next run goes by `{path}` again; to upgrade that, run ",
-                    Suggestion::lock_newest()
-                )
-                .warn();
+                warning!("the next run goes by `{path}` again")
+                    .hint(hint!("to upgrade that, run ", Suggestion::lock_newest()))
+                    .warn();
             }
             Ok(())
         }

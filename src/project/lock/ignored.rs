@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use provender_configuration::{STACK_LOCKS_DIR, stack_lock_dir};
-use provender_foundation::diagnostic::UserDisplay;
+use provender_foundation::diagnostic::{Diagnostic, UserDisplay, warning};
 use provender_foundation::fs::ConfinedPath;
 use provender_packages::report::pluralize;
 use provender_protocols::git::IgnoredFile;
@@ -57,13 +57,13 @@ pub(super) async fn warn_about_ignored_lock_files(needed: &[NeededLockFiles<'_>]
     let mut ignored = find_ignored_files(git, &files).await;
     ignored.dedup_by(|a, b| a.path == b.path);
     if let Some(warning) = describe(&ignored) {
-        tracing::warn!("{warning}");
+        warning.warn();
     }
 }
 
 /// The warning about `ignored` lock files. It advises a `!` line in `.gitignore`, because the
 /// existing pattern may also be needed for `.terraform`.
-fn describe(ignored: &[IgnoredFile]) -> Option<String> {
+fn describe(ignored: &[IgnoredFile]) -> Option<Diagnostic> {
     let (first, others) = ignored.split_first()?;
     let first = first.path.user_display();
     let files = match others.len() {
@@ -76,9 +76,8 @@ fn describe(ignored: &[IgnoredFile]) -> Option<String> {
     let rules =
         join_distinct(ignored.iter().map(|file| format!("`{}`", file.gitignore.user_display())));
 
-    Some(format!(
-        "git ignores {files}, so checks fail on a fresh clone; add {lines} to the end of {rules}"
-    ))
+    let warning = warning!("git ignores {files}, so checks fail on a fresh clone");
+    Some(warning.hint(format!("add {lines} to the end of {rules}")))
 }
 
 fn join_distinct(texts: impl Iterator<Item = String>) -> String {

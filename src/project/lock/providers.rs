@@ -19,7 +19,7 @@ use futures_util::{StreamExt, stream};
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
 use provender_foundation::diagnostic::{
-    Diagnostic, ErrorKind, Hint, LockSuggestion, Suggestion, hint, shell, with_causes,
+    Diagnostic, ErrorKind, Hint, LockSuggestion, Suggestion, hint, shell, warning, with_causes,
 };
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::version::Version;
@@ -406,8 +406,8 @@ impl<'a> LockRun<'a, '_> {
             }
             PackageMatch::NeedsLock => {
                 let lock = LockSuggestion::default().platform(&id.platform);
-                hint!("left out {id}, because the mirror's package matches no locked hash")
-                    .and(hint!("run ", lock, " to add it"))
+                warning!("left out {id}, because the mirror's package matches no locked hash")
+                    .hint(hint!("run ", lock, " to add it"))
                     .warn();
                 record_skipped(state, id);
             }
@@ -432,10 +432,10 @@ impl<'a> LockRun<'a, '_> {
             && state.existing_hashes(id).contains(&hashed.h1)
             && update.added.iter().any(|hash| hash.scheme() == HashScheme::H1)
         {
-            let warning = hint!(
+            let warning = warning!(
                 "believed the mirror for {id}, whose archive has the locked files but another hash"
             );
-            warning.and(registry_check_hint()).warn();
+            warning.hint(registry_check_hint()).warn();
         }
     }
 
@@ -513,8 +513,8 @@ impl<'a> LockRun<'a, '_> {
                 }
 
                 let reason = owners.describe_unknown();
-                hint!("could not compare {id} with the locked hashes, because {reason}")
-                    .and(hint!("run ", Suggestion::VerifyPublished, " before you commit its hash"))
+                warning!("could not compare {id} with the locked hashes, because {reason}")
+                    .hint(hint!("run ", Suggestion::VerifyPublished, " before you commit its hash"))
                     .warn();
             } else if is_from_mirror && self.options.write_mode == WriteMode::Write {
                 warn_about_believed_mirror(&id);
@@ -598,8 +598,8 @@ fn record_skipped(state: &LockingState<'_>, id: &PackageId) {
 /// The warning never calls the platform new. A mirror can hide a replacement by offering the locked
 /// package under another platform.
 fn warn_about_believed_mirror(id: &PackageId) {
-    let warning = hint!("believed the mirror for {id}, which matches no locked hash");
-    warning.and(registry_check_hint()).warn();
+    let warning = warning!("believed the mirror for {id}, which matches no locked hash");
+    warning.hint(registry_check_hint()).warn();
 }
 
 fn registry_check_hint() -> Hint {

@@ -2,6 +2,7 @@
 
 use futures_util::{StreamExt, stream};
 
+use provender_foundation::diagnostic::warning;
 use provender_packages::module::RefsCache;
 use provender_packages::report::pluralize;
 
@@ -38,9 +39,9 @@ pub(super) async fn warn_about_moving_sources(plans: &[&LockPlan<'_>], jobs: usi
     ] {
         if let Some(first) = locations.first() {
             let units = pluralize(locations.len(), "unit");
-            tracing::warn!(
-                "Terragrunt downloads {what} for {units}, whatever is locked ({first}); name {pin}"
-            );
+            warning!("Terragrunt downloads {what} for {units}, whatever is locked ({first})")
+                .hint(format!("name {pin}"))
+                .warn();
         }
     }
 }

@@ -10,7 +10,7 @@ use provender_configuration::DependencyGraph;
 use provender_foundation::address::ProviderAddr;
 use provender_foundation::diagnostic::{
     Diagnostic, ErrorKind, Hint, Location, LocationStyle, LockSuggestion, ReasonKind, Suggestion,
-    hint,
+    hint, warning,
 };
 use provender_foundation::version::{Prereleases, Version, VersionConstraints};
 use provender_packages::provider::{
@@ -220,9 +220,9 @@ fn locked_version(
 
 /// Warns that the provider `name` moves because the user has named it.
 pub(crate) fn warn_about_unchecked_upgrade(name: &str) {
-    tracing::warn!(
-        "upgrading `{name}` also where its constraints are unknown; check that `init` accepts the version"
-    );
+    warning!("upgrading `{name}` also where its constraints are unknown")
+        .hint("check that `init` accepts the version")
+        .warn();
 }
 
 /// How to upgrade the provider `name` in the root modules where its constraints are unknown.
@@ -367,8 +367,8 @@ async fn warn_about_held_version(query: &VersionQuery<'_>) {
     }
 
     let name = query.addr.for_display(query.root.module.tool);
-    hint!("`{name}` keeps its version where its constraints are unknown")
-        .and(unknown_constraints_hint(name))
+    warning!("`{name}` keeps its version where its constraints are unknown")
+        .hint(unknown_constraints_hint(name))
         .warn();
 }
 
@@ -377,9 +377,9 @@ async fn warn_about_held_version(query: &VersionQuery<'_>) {
 fn warn_about_unchecked_replacement(query: &VersionQuery<'_>) {
     if query.rejected.is_some() && query.unresolved.may_constrain(query.addr) {
         let name = query.addr.for_display(query.root.module.tool);
-        tracing::warn!(
-            "`{name}` needs another version where some of its constraints are unknown; check that `init` accepts the version"
-        );
+        warning!("`{name}` needs another version where some of its constraints are unknown")
+            .hint("check that `init` accepts the version")
+            .warn();
     }
 }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use provender_configuration::{RootModule, stack_lock_dir};
-use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::diagnostic::{Diagnostic, warning};
 use provender_foundation::fs::{self, ConfinedPath};
 use provender_packages::report::format_names;
 use provender_protocols::git::{GitClient, IgnoredFile};
@@ -79,7 +79,7 @@ pub(crate) async fn warn_about_ignored_roots(roots: &[ConfiguredRoot<'_>], resul
     let names: Vec<_> = outdated.iter().map(|(name, ..)| name.as_str()).collect();
     let hints = names.iter().filter_map(|name| exclusion_hint(name));
     let names = format_names(&names);
-    Diagnostic::warning(format!("lock files cannot be committed in {names}, which git ignores"))
+    warning!("lock files cannot be committed in {names}, which git ignores")
         .with_hints(hints)
         .warn();
 }

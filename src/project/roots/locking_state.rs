@@ -14,7 +14,7 @@ use provender_configuration::lockfile::{
 };
 use provender_foundation::address::{PackageId, ProviderAddr, Tool};
 use provender_foundation::diagnostic::{
-    Diagnostic, ErrorKind, ErrorScope, Hint, LockSuggestion, Suggestion, hint,
+    Diagnostic, ErrorKind, ErrorScope, Hint, LockSuggestion, Suggestion, hint, warning,
 };
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::version::Version;
@@ -560,10 +560,10 @@ fn warn_about_unattributed_hashes(states: &[&LockingState<'_>]) {
     }
 
     for (addr, version) in releases {
-        let problem = hint!(
+        let problem = warning!(
             "added the checksums of `{addr}` {version} beside a locked hash that may belong to a replaced package"
         );
-        problem.and(hint!("run ", Suggestion::VerifyPublished, " to check it")).warn();
+        problem.hint(hint!("run ", Suggestion::VerifyPublished, " to check it")).warn();
     }
 }
 
@@ -581,5 +581,5 @@ fn warn_about_lost_platforms(states: &[&LockingState<'_>]) {
     } else {
         hint!("run ", LockSuggestion::default().platform(&"OS_ARCH"), " to add them")
     };
-    hint!("the new lock entries lack platforms that the old ones had").and(remedy).warn();
+    warning!("the new lock entries lack platforms that the old ones had").hint(remedy).warn();
 }

@@ -7,7 +7,7 @@ use provender_configuration::{RootModule, RootModuleSearchError, find_root_modul
 use provender_foundation::fs;
 use provender_packages::context::RunContext;
 
-use crate::candidates::{UnselectedRoot, UnselectedRoots};
+use crate::candidates::{UnselectedRoot, UnselectedRoots, UpgradeBlocker};
 use crate::roots::configured_root::ConfiguredRoot;
 use crate::roots::search::new_search;
 
@@ -53,11 +53,10 @@ pub(crate) fn find_other_roots(
 
     let mut templates = BTreeMap::new();
     for stack in found.ungenerated.into_iter().filter(|stack| stack.has_lock_files) {
-        let reason = format!(
-            "the stack in `{}` has the same template; run `terragrunt stack generate` there, then upgrade both together",
-            stack.name
-        );
-        templates.extend(stack.templates.into_iter().map(|dir| (dir, reason.clone())));
+        let reason = format!("the stack in `{}` has the same template", stack.name);
+        let remedy = Some("run `terragrunt stack generate` there, then upgrade both together");
+        let blocker = UpgradeBlocker::InFile { cause: reason.clone(), reason, remedy };
+        templates.extend(stack.templates.into_iter().map(|dir| (dir, blocker.clone())));
     }
 
     UnselectedRoots { templates, roots: others.collect(), called_dirs: found.called_dirs }

@@ -18,7 +18,7 @@ use provender_configuration::{
 };
 use provender_foundation::address::{Hostname, ProviderAddr, Tool};
 use provender_foundation::diagnostic::{
-    Diagnostic, ErrorKind, Location, ResultExt, Suggestion, UserDisplay, hint, with_causes,
+    Diagnostic, ErrorKind, Location, ResultExt, Suggestion, UserDisplay, hint, warning, with_causes,
 };
 use provender_foundation::version::{Prereleases, VersionConstraints};
 use provender_packages::module::{ModulesDir, start_walk};
@@ -117,8 +117,9 @@ impl ConfigRequirements {
         };
 
         let mut hosts = required.requirements.keys().map(ProviderAddr::hostname);
-        if let Some(text) = hosts.find_map(|host| root.tool_choice().default_tool_note(host)) {
-            warnings.log(&text);
+        if let Some(warning) = hosts.find_map(|host| root.tool_choice().default_tool_warning(host))
+        {
+            warnings.warn(&warning);
         }
 
         for failure in walk.failures {
@@ -406,11 +407,13 @@ fn require_locked_providers(
         if required.unresolved.has_hooks()
             && !constraints.allows(&lock.version, Prereleases::Included)
         {
-            warnings.log(&format!(
-                "`{addr}` stays at {} in `{}`, because a hook may lift the constraint `{constraints}`; if `init` refuses it, run `terragrunt run -- init -upgrade`",
+            let kept = warning!(
+                "`{addr}` stays at {} in `{}`, because a hook may lift the constraint `{constraints}`",
                 lock.version,
                 root.dir.user_display()
-            ));
+            );
+            warnings
+                .warn(&kept.hint("if `init` refuses it, run `terragrunt run -- init -upgrade`"));
             *constraints = VersionConstraints::default();
         }
         if may_have_more && constraints.allows(&lock.version, Prereleases::Included) {

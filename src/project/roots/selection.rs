@@ -8,7 +8,9 @@ use provender_configuration::{
     GenerationStatus, RootModuleSearch, RootModuleSearchError, ToolChoice, generating_stacks,
     stack_generation, stale_stacks_error,
 };
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint, UserDisplay, hint, shell};
+use provender_foundation::diagnostic::{
+    Diagnostic, ErrorKind, Hint, UserDisplay, hint, shell, warning,
+};
 use provender_foundation::fs::{self, ConfinedPath};
 use provender_packages::cache::PackageCache;
 use provender_packages::context::{FetchRules, RunContext, not_a_directory};
@@ -253,9 +255,9 @@ pub(crate) fn check_generating_stacks(
 }
 
 fn warn_about_changed_stack(name: &str) {
-    tracing::warn!(
-        "the Terragrunt stack in `{name}` has changed since it was generated; run `terragrunt stack generate` first"
-    );
+    warning!("the Terragrunt stack in `{name}` has changed since it was generated")
+        .hint("run `terragrunt stack generate` first")
+        .warn();
 }
 
 fn named_root_module(
@@ -421,7 +423,7 @@ pub(super) fn finish_search(
         tracing::warn!("{text}");
     }
     if let Some(warning) = discovered.ungenerated_warning() {
-        tracing::warn!("{warning}");
+        warning.warn();
     }
 
     for stack in discovered.ungenerated.iter().filter(|stack| stack.is_stale) {

@@ -4,7 +4,9 @@
 //! reads (promise 3). A repository with both tools therefore needs one run for each.
 
 use provender_configuration::{ToolChoice, ToolChoiceOrigin};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint, UserDisplay, hint, shell};
+use provender_foundation::diagnostic::{
+    Diagnostic, ErrorKind, Hint, UserDisplay, hint, shell, warning,
+};
 use provender_packages::context::RunContext;
 use provender_packages::report::Summary;
 
@@ -52,10 +54,11 @@ fn warn_about_project_tool(context: &RunContext<'_>, root: &ConfiguredRoot<'_>) 
         && let Some((named, path)) = project.tool()
         && named != tool
     {
-        tracing::warn!(
-            "`{}` still names `{named}`; change its `tool` to `{tool}`, or the next run moves the lock files back",
-            path.user_display()
-        );
+        warning!("`{}` still names `{named}`", path.user_display())
+            .hint(format!(
+                "change its `tool` to `{tool}`, or the next run moves the lock files back"
+            ))
+            .warn();
     }
 }
 

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use provender_configuration::lockfile::LOCK_FILE_NAME;
 use provender_configuration::{RootModule, UnitSource, UnresolvedUnitPart};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay, hint, shell};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay, hint, shell, warning};
 use provender_foundation::fs::normalize_path;
 use provender_packages::report::pluralize;
 
@@ -190,16 +190,16 @@ pub fn warn_about_unknown_parts<'r>(roots: impl IntoIterator<Item = &'r RootModu
             Some(names) => format!("allow variables with {}", shell::option("--allow-env", names)),
             None => "`-v` shows all reasons".to_owned(),
         };
-        tracing::warn!("using the lock file for {description}; {hint}");
+        warning!("using the lock file for {description}").hint(hint).warn();
     }
     if let Some(description) = unlocked.describe() {
         let hint = missing_lock_hint(&unlocked.first_parts);
-        tracing::warn!("no lock file for {description}; {hint}");
+        warning!("no lock file for {description}").hint(hint).warn();
     }
     if let Some(description) = switched_off.describe() {
-        tracing::warn!(
-            "no lock file for {description}; leave out switched-off units with `--exclude GLOB`"
-        );
+        warning!("no lock file for {description}")
+            .hint("leave out switched-off units with `--exclude GLOB`")
+            .warn();
     }
 }
 

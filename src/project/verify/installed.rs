@@ -18,7 +18,7 @@ use provender_configuration::lockfile::{LOCK_FILE_NAME, ProviderLock, ProviderLo
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
 use provender_foundation::archive::{DirectoryHashError, hash_directory};
 use provender_foundation::diagnostic::{
-    Classify, Diagnostic, ErrorKind, Suggestion, UserDisplay, hint, with_causes,
+    Classify, Diagnostic, ErrorKind, Suggestion, UserDisplay, hint, warning, with_causes,
 };
 use provender_foundation::fs;
 use provender_foundation::fs::{ConfinedPath, FileFingerprint};
@@ -495,8 +495,8 @@ fn warn_about_unlocked_copies(roots: &[ConfiguredRoot<'_>]) {
     }
 
     let names = format_names(names);
-    hint!("skipped providers that no lock file covers, in Terragrunt's working copy of {names}")
-        .and(hint!("add them to the unit's lock file, for example with ", Suggestion::lock()))
+    warning!("skipped providers that no lock file covers, in Terragrunt's working copy of {names}")
+        .hint(hint!("add them to the unit's lock file, for example with ", Suggestion::lock()))
         .warn();
 }
 

@@ -9,7 +9,7 @@ use std::path::Path;
 
 use url::Url;
 
-use provender_foundation::diagnostic::ErrorKind;
+use provender_foundation::diagnostic::{ErrorKind, warning};
 use provender_foundation::fs::ReadRoot;
 use provender_foundation::hash::CommitId;
 use provender_foundation::secret::redact_url;
@@ -100,9 +100,9 @@ impl LfsPointers {
         let problem = format!("`{}` uses git-lfs for `{file}`", redact_url(&source.url));
         match self {
             Self::Warn => {
-                tracing::warn!(
-                    "{problem}, which was not downloaded; mirrors have no such files, and other sources need `git lfs install`"
-                );
+                warning!("{problem}, which was not downloaded")
+                    .hint("mirrors have no such files, and other sources need `git lfs install`")
+                    .warn();
                 Ok(())
             }
             Self::Refuse => Err(ErrorKind::Verification

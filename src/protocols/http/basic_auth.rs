@@ -5,7 +5,7 @@ use base64::engine::general_purpose::STANDARD;
 use url::Url;
 
 use provender_foundation::address::unescape;
-use provender_foundation::diagnostic::shell;
+use provender_foundation::diagnostic::{shell, warning};
 use provender_foundation::secret::Secret;
 
 use crate::http::access::{AccessLevel, SpecifiedBy, host_and_port};
@@ -64,10 +64,14 @@ fn with_credentials(url: &Url, logins: &[BasicCredentials], access: AccessLevel)
 
     if access < AccessLevel::HostCredentials {
         if let (Some(_), Some(host)) = (matching, authority) {
-            tracing::warn!(
-                "not sending the login for `{host}`, because you did not name this URL yourself; if its contents may become public, allow it with {}",
+            warning!(
+                "not sending the login for `{host}`, because you did not name this URL yourself"
+            )
+            .hint(format!(
+                "if its contents may become public, allow it with {}",
                 shell::option("--allow-host", &host)
-            );
+            ))
+            .warn();
         }
         return url;
     }

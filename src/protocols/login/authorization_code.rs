@@ -7,7 +7,7 @@ use tokio::sync::mpsc;
 use url::Url;
 
 use provender_foundation::address::Hostname;
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ResultExt, shell};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ResultExt, shell, warning};
 use provender_foundation::secret::Secret;
 use provender_settings::Environment;
 
@@ -138,10 +138,9 @@ fn open_browser(login: &BrowserLogin<'_>, dialog: &Arc<dyn LoginDialog>, url: &U
     match browser.open() {
         Ok(()) => true,
         Err(error) => {
-            tracing::warn!(
-                "cannot start the browser `{}`: {error}; open the address yourself",
-                browser.program().display()
-            );
+            warning!("cannot start the browser `{}`: {error}", browser.program().display())
+                .hint("open the address yourself")
+                .warn();
             false
         }
     }

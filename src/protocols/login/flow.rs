@@ -7,7 +7,7 @@ use std::time::Duration;
 use url::Url;
 
 use provender_foundation::address::Hostname;
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay, warning};
 use provender_foundation::secret::Secret;
 use provender_settings::{
     CliConfig, Environment, environment, home_dir, tofu_xdg_config_dir, user_data_dir,
@@ -270,7 +270,9 @@ fn warn_about_shadowing(
         let instead = token_variable_name(host);
         let instead =
             instead.map_or_else(String::new, |variable| format!(", or set `{variable}` instead"));
-        tracing::warn!("`{name}` is set, so the tools do not read {storage}; unset it{instead}");
+        warning!("`{name}` is set, so the tools do not read {storage}")
+            .hint(format!("unset it{instead}"))
+            .warn();
     }
 
     if let Some(entry) = auth.config.credentials.get(host)

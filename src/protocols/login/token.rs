@@ -8,7 +8,7 @@ use serde_json::Value;
 use url::Url;
 
 use provender_foundation::address::Hostname;
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ResultExt, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ResultExt, warning, with_causes};
 use provender_foundation::secret::{Secret, sanitize_server_text};
 use provender_settings::Environment;
 
@@ -46,7 +46,7 @@ pub(crate) async fn prompt_for_token(
             && let Some(mut program) = Browser::find(environment, &page)
             && let Err(error) = program.open()
         {
-            tracing::warn!("cannot start the browser: {error}; open the page yourself");
+            warning!("cannot start the browser: {error}").hint("open the page yourself").warn();
         }
     }
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 
-use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::diagnostic::{Diagnostic, warning};
 use provender_mirror::{Catalog, CatalogId, Entry, EntryId, PackageFile};
 use provender_packages::report::format_bytes;
 
@@ -78,7 +78,7 @@ pub(super) async fn free_space(
 
     if let Some(insufficient_space) = &insufficient_space {
         if capacity.insufficient_space.lock().replace(insufficient_space.clone()).is_none() {
-            tracing::warn!("{insufficient_space}; {}", InsufficientSpace::REMEDY);
+            warning!("{insufficient_space}").hint(InsufficientSpace::REMEDY).warn();
         }
     } else if let SpaceRequest::Package(file) = request {
         capacity.reserved.lock().insert(file.path.clone(), file.size);

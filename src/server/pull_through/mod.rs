@@ -45,7 +45,7 @@ pub(super) use tasks::SharedTasks;
 pub(crate) use upstreams::Upstreams;
 
 use provender_foundation::address::{Hostname, ModuleAddr, Tool};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint, hint, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, warning, with_causes};
 use provender_mirror::{Catalog, CatalogId};
 use provender_packages::module::ModuleResolver;
 
@@ -160,8 +160,7 @@ fn upstream_error(metrics: &Metrics, subject: &str, error: &Diagnostic) -> Reque
     // Omit the hints of a verification error, which name options that `serve` lacks. The notice for
     // the operator has the remedy.
     let hints = if kind == ErrorKind::Verification { Vec::new() } else { error.hints() };
-    let problem = hint!("{subject}: ").text(with_causes(error));
-    hints.into_iter().fold(problem, Hint::and).warn();
+    warning!("{subject}").caused_by(error).with_hints(hints).warn();
 
     if kind == ErrorKind::Local {
         return RequestError::new(

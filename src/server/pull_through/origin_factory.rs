@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use provender_foundation::address::Tool;
-use provender_foundation::diagnostic::{Diagnostic, shell};
+use provender_foundation::diagnostic::{Diagnostic, shell, warning};
 use provender_packages::context::{FetchRules, PackageSources, RunContext, SentCredentials};
 use provender_packages::module::{ModuleDownloader, ModuleResolver};
 use provender_packages::provider::{OriginPolicy, OriginSource};
@@ -102,12 +102,11 @@ fn warn_about_ignored_config(
                 || !method.exclude.is_empty()
         })
     {
-        tracing::warn!(
-            "ignoring `provider_installation` in {}: the server asks the origin registries; \
-             if it cannot reach them, set `HTTPS_PROXY`, or fill its mirror with \
-             `provender mirror copy`",
-            block.location
-        );
+        warning!(
+            "ignoring `provider_installation` in {}: the server asks the origin registries", block.location
+        )
+        .hint("if it cannot reach them, set `HTTPS_PROXY`, or fill its mirror with `provender mirror copy`")
+        .warn();
     }
 
     for host in upstreams.registries() {
@@ -115,9 +114,9 @@ fn warn_about_ignored_config(
 
         if !is_allowed && sources.credentials.configured_token(host).is_some() {
             let option = shell::option("--allow-host", host);
-            tracing::warn!(
-                "ignoring the token for `{host}`: pass {option} to let every client read what it opens"
-            );
+            warning!("ignoring the token for `{host}`")
+                .hint(format!("pass {option} to let every client read what it opens"))
+                .warn();
         }
     }
 }

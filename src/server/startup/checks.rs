@@ -4,7 +4,7 @@
 
 use std::collections::BTreeSet;
 
-use provender_foundation::diagnostic::{Diagnostic, shell, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, shell, warning, with_causes};
 use provender_mirror::{CatalogId, Entry, Mirror};
 use provender_packages::context::RunContext;
 use provender_protocols::git::GitClient;
@@ -56,7 +56,7 @@ pub(super) async fn check_serving(mirror: &Mirror, environment: &Environment) {
 
     match mirror.backend().catalog_ids().await {
         Ok(ids) if ids.iter().any(|id| matches!(id, CatalogId::Repository(_))) => {
-            tracing::warn!("clients cannot clone the mirror's repositories; install `git`");
+            warning!("clients cannot clone the mirror's repositories").hint("install `git`").warn();
         }
         Ok(_) => {}
         Err(error) => tracing::warn!("{}", with_causes(&error)),
@@ -87,9 +87,11 @@ pub(super) async fn check_own_hosts(mirror: &Mirror, url: &BaseUrl) -> Result<()
 
     for host in others {
         let option = shell::option("--public-url", format!("https://{host}"));
-        tracing::warn!(
-            "own releases are stored under `{host}`, but this server is `{own}`, so clients find them only with its settings; to serve them as `{host}`, pass {option}"
-        );
+        warning!(
+            "own releases are stored under `{host}`, but this server is `{own}`, so clients find them only with its settings"
+        )
+        .hint(format!("to serve them as `{host}`, pass {option}"))
+        .warn();
     }
     Ok(())
 }

@@ -2,7 +2,7 @@
 
 use url::Url;
 
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, warning};
 use provender_packages::context::RunContext;
 use provender_protocols::http::{is_https_or_loopback, is_loopback, is_private_ip, resolve_host};
 
@@ -63,9 +63,9 @@ fn check_open_server(
             .hint("correct the variable's name or value, or unset it"));
     }
 
-    tracing::warn!(
-        "this server is open to other machines without a token; `--token-file` requires one"
-    );
+    warning!("this server is open to other machines without a token")
+        .hint("`--token-file` requires one")
+        .warn();
     Ok(())
 }
 

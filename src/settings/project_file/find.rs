@@ -19,7 +19,7 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay, shell};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay, shell, warning};
 use provender_foundation::fs::to_slash_string;
 
 use crate::checkout::may_be_sparse;
@@ -171,11 +171,9 @@ impl ProjectFiles {
             return Ok(None);
         }
         if scope.is_foreign(&path) {
-            tracing::warn!(
-                "ignoring `{}`, because it belongs to another user; to apply it, pass {}",
-                path.user_display(),
-                shell::option("--config", path.display())
-            );
+            warning!("ignoring `{}`, because it belongs to another user", path.user_display())
+                .hint(format!("to apply it, pass {}", shell::option("--config", path.display())))
+                .warn();
             return Ok(None);
         }
 
@@ -213,11 +211,9 @@ fn warn_about_ignored_settings(outer: &ProjectSettings, nested: &LoadedProjectFi
     if let Some(top) = outer.files().first()
         && !nested.file.rules.direct.is_empty()
     {
-        tracing::warn!(
-            "ignoring `direct` in `{}`; move it to the top project file, `{}`",
-            nested.path.user_display(),
-            top.path.user_display()
-        );
+        warning!("ignoring `direct` in `{}`", nested.path.user_display())
+            .hint(format!("move it to the top project file, `{}`", top.path.user_display()))
+            .warn();
     }
 }
 

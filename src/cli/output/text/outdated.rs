@@ -4,13 +4,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::diagnostic::{Diagnostic, warning};
 use provender_packages::report::pluralize;
 use provender_project::{
     HeldBackRelease, OutdatedReport, Release, UpgradeBlocker, UpgradeCandidates,
 };
 
 use crate::output::abbreviation::is_verbose;
+use crate::output::error_report::hint_texts;
 use crate::output::lines::Lines;
 use crate::output::markdown::candidates_table;
 use crate::output::table::{Detail, Table};
@@ -133,7 +134,7 @@ fn group_rows<'r>(
 /// What follows the table.
 fn sentences(report: &OutdatedReport) -> Vec<String> {
     let mut sentences = deprecation_lines(&report.rows);
-    sentences.extend(held_back_lines(&report.rows));
+    sentences.extend(held_back_warnings(&report.rows).iter().map(sentence_with_hints));
     sentences.extend(summary_lines(&report.rows));
     sentences.extend(unchecked_lines(&report.rows, report.unknown_sources));
     sentences
@@ -186,12 +187,13 @@ fn deprecation_lines(rows: &[UpgradeCandidates]) -> Vec<String> {
 struct HeldBackGroup<'r> {
     /// The text for each file that has the cause.
     reasons: BTreeSet<&'r str>,
+    remedy: Option<&'static str>,
     roots: BTreeSet<String>,
 }
 
 impl HeldBackGroup<'_> {
-    /// The sentence that starts with `subject`. It names the first file, and counts the others.
-    fn sentence(self, subject: &str) -> String {
+    /// The warning that starts with `subject`. It names the first file, and counts the others.
+    fn warning(self, subject: &str) -> Diagnostic {
         let sentence = if self.roots.is_empty() {
             subject.to_owned()
         } else {
@@ -199,21 +201,27 @@ impl HeldBackGroup<'_> {
         };
 
         let reason = self.reasons.first().copied().unwrap_or_default();
-        match self.reasons.len() {
-            0 | 1 => format!("{sentence}: {reason}"),
+        let warning = match self.reasons.len() {
+            0 | 1 => warning!("{sentence}: {reason}"),
             count => {
                 let others = pluralize(count - 1, "more file");
-                format!("{sentence}: {reason} (likewise in {others}; `-v` names all)")
+                warning!("{sentence}: {reason} (likewise in {others}; `-v` names all)")
             }
-        }
+        };
+        warning.with_hints(self.remedy)
     }
 }
 
-/// A sentence for each release that is held back, and each cause; with `-v`, for each file, too.
+/// A warning as a part of the result, which has no hints of its own.
+fn sentence_with_hints(warning: &Diagnostic) -> String {
+    [vec![warning.to_string()], hint_texts(&[warning])].concat().join("; ")
+}
+
+/// A warning for each release that is held back, and each cause; with `-v`, for each file, too.
 /// Releases that are too new are left out, because a warning has already named them.
-pub(super) fn held_back_lines<'r>(
+pub(super) fn held_back_warnings<'r>(
     rows: impl IntoIterator<Item = &'r UpgradeCandidates>,
-) -> Vec<String> {
+) -> Vec<Diagnostic> {
     let mut grouped: BTreeMap<_, BTreeMap<&str, HeldBackGroup<'_>>> = BTreeMap::new();
     for row in rows {
         if let Some(HeldBackRelease { release, blocker }) = &row.held_back
@@ -224,25 +232,26 @@ pub(super) fn held_back_lines<'r>(
 
             let group = groups.entry(key).or_default();
             group.reasons.insert(blocker.reason());
+            group.remedy = group.remedy.or(blocker.remedy());
             group.roots.extend(row.root.clone());
         }
     }
 
     let limit = if is_verbose() { usize::MAX } else { MAX_REASONS };
-    let mut lines = Vec::new();
+    let mut warnings = Vec::new();
     for ((address, release), groups) in grouped {
         let version = release.as_ref().map(|release| format!(" {release}")).unwrap_or_default();
         let subject = format!("`{address}`{version} is held back");
         let omitted = groups.len().saturating_sub(limit);
 
-        lines.extend(groups.into_values().take(limit).map(|group| group.sentence(&subject)));
+        warnings.extend(groups.into_values().take(limit).map(|group| group.warning(&subject)));
         if omitted > 0 {
             let more = pluralize(omitted, "more reason");
-            lines.push(format!("{subject} for {more}; `-v` shows all"));
+            warnings.push(warning!("{subject} for {more}").hint("`-v` shows all"));
         }
     }
 
-    lines
+    warnings
 }
 
 /// Counts packages, however many root modules and calls use them. The packages that can be

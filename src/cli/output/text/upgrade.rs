@@ -14,7 +14,7 @@ use crate::output::abbreviation::{format_long_list, is_verbose};
 use crate::output::lines::{Lines, sanitize_line};
 use crate::output::markdown::{ReleaseDetails, changes_table};
 use crate::output::printer::Printer;
-use crate::output::text::outdated::{held_back_lines, unchecked_lines};
+use crate::output::text::outdated::{held_back_warnings, unchecked_lines};
 use crate::output::{Format, Report};
 
 /// How many edited files are named without `-v`. More are only counted.
@@ -62,8 +62,8 @@ impl Report for UpgradeReport {
 fn print_blockers(report: &UpgradeReport, printer: &Printer) {
     // A provider with unknown constraints already has a warning, with a hint.
     let rows = report.candidates.iter().filter(|row| !row.is_held_by_unknown_constraints());
-    for line in held_back_lines(rows) {
-        tracing::warn!("{line}");
+    for warning in held_back_warnings(rows) {
+        warning.warn();
     }
 
     for line in unchecked_lines(&report.candidates, 0) {

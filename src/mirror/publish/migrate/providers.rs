@@ -7,7 +7,7 @@ use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use tokio::sync::Semaphore;
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ResultExt as _};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ResultExt as _, warning};
 use provender_foundation::fs::{ConfinedPath, Durability, TempDir, TempFile};
 use provender_packages::provider::{
     PackageMeta, SkipReason, SourceError, UnpackMode, WorkerSlot, versions_error,
@@ -99,9 +99,11 @@ impl Migration<'_> {
         let mut keys = former_keys(&former.releases);
         match self.run.target {
             PublishTarget::Nowhere => return Vec::new(),
-            PublishTarget::Server(_) if keys.len() > 1 => tracing::warn!(
-                "a server takes only one new key from a token; to add several, pass `--mirror LOCATION`"
-            ),
+            PublishTarget::Server(_) if keys.len() > 1 => {
+                warning!("a server takes only one new key from a token")
+                    .hint("to add several, pass `--mirror LOCATION`")
+                    .warn()
+            }
             PublishTarget::Server(_) | PublishTarget::Mirror(..) => {}
         }
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use jiff::Timestamp;
 
-use provender_foundation::diagnostic::{Diagnostic, shell};
+use provender_foundation::diagnostic::{Diagnostic, shell, warning};
 use provender_packages::report::{PolicyDecision, PolicyOutcome, Summary, WriteMode};
 use provender_settings::RuleAction;
 
@@ -204,7 +204,7 @@ impl Importer<'_> {
         if !matches!(pass, ImportPass::Verify(..)) {
             let location = self.mirror.backend().location();
             for id in &kept {
-                tracing::warn!("{}", deletion_advice(stored, id, &location));
+                deletion_warning(stored, id, &location).warn();
             }
         }
         Ok(())
@@ -240,12 +240,11 @@ fn reservation_outcome(catalog: &Catalog, reservation: &VersionReservation) -> P
 
 /// Says how to delete a version at `destination` that its source has deleted. A transfer deletes
 /// nothing, because the destination may have the only copy.
-fn deletion_advice(catalog: &Catalog, id: &EntryId, destination: &str) -> String {
+fn deletion_warning(catalog: &Catalog, id: &EntryId, destination: &str) -> Diagnostic {
     let release = format!("{}@{}", catalog.name(), id.version().unwrap_or_default());
     let delete =
         shell::literal("provender mirror delete").value(&release).option("--mirror", destination);
 
-    format!(
-        "`{release}` is deleted in the source mirror, but `{destination}` still has it; to delete it there, run {delete}"
-    )
+    warning!("`{release}` is deleted in the source mirror, but `{destination}` still has it")
+        .hint(format!("to delete it there, run {delete}"))
 }

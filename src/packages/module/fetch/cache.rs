@@ -18,7 +18,7 @@ use std::time::{Duration, Instant};
 use provender_configuration::lockfile::LockedModule;
 use provender_foundation::address::{Getter, split_query};
 use provender_foundation::archive::{ModuleChecksum, check_hash_coverage};
-use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::diagnostic::warning;
 use provender_foundation::fs;
 use provender_foundation::fs::{ConfinedPath, FileLock};
 use provender_foundation::hash::PackageIdentity;
@@ -184,9 +184,9 @@ impl ModuleCacheClient {
 
         if copy.is_none() && self.is_offline {
             let source = origin.redacted();
-            Diagnostic::warning(format!(
+            warning!(
                 "cannot use the cached package of `{source}`, whose files or file modes have changed"
-            ))
+            )
             .hint("to open a cache to other users, use `chmod -R a+rX`, which makes no file executable")
             .warn();
         }

@@ -37,7 +37,7 @@ pub struct ModuleDrift {
     pub uncompared: Vec<(CallKey, Diagnostic)>,
     /// One warning for each module that `install` would keep although some of its files have
     /// changed.
-    pub warnings: Vec<Hint>,
+    pub warnings: Vec<Diagnostic>,
     /// The calls that no longer match their lock entries, and so are not compared with them.
     pub unmatched: Vec<CallKey>,
     /// The calls that still have to pass [`ModuleResolver::check_pin`], which makes a request.

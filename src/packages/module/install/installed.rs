@@ -12,7 +12,7 @@ use provender_configuration::lockfile::{LockedModule, ModuleLock};
 use provender_configuration::{ModuleWalk, UnresolvedCall};
 use provender_foundation::address::CallKey;
 use provender_foundation::diagnostic::{
-    Classify, ErrorKind, Hint, Suggestion, UserDisplay, hint, with_causes,
+    Classify, Diagnostic, ErrorKind, Hint, Suggestion, UserDisplay, hint, warning, with_causes,
 };
 use provender_foundation::fs;
 use provender_foundation::fs::ResolvedPath;
@@ -59,7 +59,7 @@ pub(super) struct KeptModule {
     pub(super) record: Option<InstallRecord>,
     /// How the installed files differ from the locked package.
     pub(super) changes: ModuleChanges,
-    pub(super) warning: Option<Hint>,
+    pub(super) warning: Option<Diagnostic>,
 }
 
 impl KeptModule {
@@ -219,8 +219,8 @@ impl LockedCall<'_> {
             InstallDecision::KeepAndName => {
                 let dir = self.package.user_display();
                 let kept =
-                    hint!("kept `{dir}`, which differs from the locked package ({difference})");
-                Some(kept.and(restore_hint(Suggestion::RepairInstalled)))
+                    warning!("kept `{dir}`, which differs from the locked package ({difference})");
+                Some(kept.hint(restore_hint(Suggestion::RepairInstalled)))
             }
         };
         Ok(KeptModule { entry, package: Some(self.package), record, changes, warning }.into_state())
@@ -494,7 +494,7 @@ impl LockedCall<'_> {
     }
 }
 
-/// The end of a warning about the changed files of a kept module.
+/// The hint for a warning about the changed files of a kept module.
 pub(super) fn restore_hint(command: Suggestion) -> Hint {
     hint!("a plan may have written that, and ", command, " restores it")
 }

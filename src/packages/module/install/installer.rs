@@ -20,7 +20,7 @@ use provender_configuration::{
     has_stack_file,
 };
 use provender_foundation::address::CallKey;
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint, UserDisplay, shell};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay, shell, warning};
 use provender_foundation::fs;
 use provender_foundation::fs::ConfinedPath;
 use provender_foundation::hash::CommitId;
@@ -106,7 +106,7 @@ struct TreeInstaller<'s, 'i> {
     /// The module in `changed` of which the walk has read a changed file. The walk then ends, and a
     /// new pass replaces that module.
     changed_input: Option<CallKey>,
-    warnings: Vec<Hint>,
+    warnings: Vec<Diagnostic>,
     outcomes: Vec<ModuleOutcome>,
 }
 
@@ -552,11 +552,13 @@ impl TreeInstaller<'_, '_> {
 
         let is_locked = self.lock_check.lock_entry(call).is_some();
         let expected = if is_locked { "locked package" } else { "pinned commit" };
-        tracing::warn!(
-            "module `{}` differs from the {expected} ({difference}), and was moved to `{}`; make any saved plan again",
+        warning!(
+            "module `{}` differs from the {expected} ({difference}), and was moved to `{}`",
             call.key,
             backup.user_display()
-        );
+        )
+        .hint("make any saved plan again")
+        .warn();
         Ok(())
     }
 
@@ -680,7 +682,7 @@ impl TreeInstaller<'_, '_> {
         }
 
         for warning in &self.warnings {
-            warning.clone().for_roots(self.root_name).warn();
+            warning.clone().map_hints(|hint| hint.for_roots(self.root_name)).warn();
         }
         self.lock_check.report(self.installer.reporter);
 

@@ -7,7 +7,7 @@
 
 use provender_configuration::UnresolvedCall;
 use provender_configuration::lockfile::{LockedModule, ModuleLock};
-use provender_foundation::diagnostic::{Suggestion, UserDisplay, hint, with_causes};
+use provender_foundation::diagnostic::{Suggestion, UserDisplay, warning, with_causes};
 use provender_foundation::hash::CommitId;
 use provender_protocols::git::checked_out_commit;
 
@@ -83,7 +83,7 @@ impl InstalledTree<'_> {
                 Err(error) => {
                     let dir = package.user_display();
                     let cause = with_causes(&error);
-                    kept.warning = Some(hint!(
+                    kept.warning = Some(warning!(
                         "kept `{dir}` without comparing it with the pinned commit: {cause}"
                     ));
                 }
@@ -118,8 +118,9 @@ impl InstalledTree<'_> {
             let package = self.finder.modules_dir.package_dir(&call.key);
             let dir = package.user_display();
             let changes = &kept.changes;
-            let warning = hint!("kept `{dir}`, which differs from the pinned commit ({changes})");
-            kept.warning = Some(warning.and(restore_hint(Suggestion::ReinstallModules)));
+            let warning =
+                warning!("kept `{dir}`, which differs from the pinned commit ({changes})");
+            kept.warning = Some(warning.hint(restore_hint(Suggestion::ReinstallModules)));
         }
         Ok(state)
     }

@@ -9,7 +9,7 @@ use jiff::Timestamp;
 use parking_lot::Mutex;
 
 use provender_foundation::address::{Hostname, ModuleSource, ProviderAddr, RemoteModule};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, warning, with_causes};
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::version::Version;
 use provender_settings::{
@@ -171,9 +171,9 @@ impl ReleasePolicy {
             self.is_mirror_unreachable.store(true, Ordering::Relaxed);
         }
         tracing::info!("{}", with_causes(&error));
-        tracing::warn!(
-            "cannot ask the mirror which versions it denies; `--verbose` shows why, and `--offline` does not wait for it"
-        );
+        warning!("cannot ask the mirror which versions it denies")
+            .hint("`--verbose` shows why, and `--offline` does not wait for it")
+            .warn();
         None
     }
 

@@ -13,7 +13,9 @@ use async_trait::async_trait;
 use jiff::Timestamp;
 
 use provender_foundation::address::{PackageId, ProviderAddr};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, UserDisplay, hint};
+use provender_foundation::diagnostic::{
+    Diagnostic, ErrorKind, Suggestion, UserDisplay, hint, warning,
+};
 use provender_foundation::version::Version;
 use provender_protocols::registry::{AvailableVersion, AvailableVersions};
 use provender_protocols::signature::Verdict;
@@ -264,12 +266,14 @@ impl SourceFilter {
 
 /// Warns that `terraform` and `tofu` never reach the method that has the package.
 fn warn_unreachable_method(id: &PackageId, source: &ChainedSource) {
-    tracing::warn!(
-        "`terraform` and `tofu` cannot download `{}` {}: they stop at {}, which does not have it; move that method to the end, or exclude the provider from it",
+    warning!(
+        "`terraform` and `tofu` cannot download `{}` {}: they stop at {}, which does not have it",
         id.addr,
         id.version,
         source.name
-    );
+    )
+    .hint("move that method to the end, or exclude the provider from it")
+    .warn();
 }
 
 async fn check_local_mirrors(dirs: &[PathBuf], addr: &ProviderAddr) -> FilterDecision {

@@ -41,6 +41,8 @@ pub enum UpgradeBlocker {
         cause: String,
         /// The text, which names the file.
         reason: String,
+        /// How to lift the blocker.
+        remedy: Option<&'static str>,
     },
     /// The module's requirements conflict with the rest of the configuration, so that `init` would
     /// fail with it. Worded like [`Self::Other`].
@@ -61,6 +63,17 @@ impl UpgradeBlocker {
             Self::UnknownConstraints => "an unresolved part may exclude it",
             Self::InFile { reason, .. } | Self::Conflict(reason) | Self::Other(reason) => reason,
         }
+    }
+
+    /// What the user can do to get the release.
+    pub fn remedy(&self) -> Option<&'static str> {
+        if let Self::InFile { remedy, .. } = self { *remedy } else { None }
+    }
+
+    /// The reason and the remedy as one text, for a place that has no hints.
+    pub(crate) fn describe(&self) -> String {
+        let parts: Vec<_> = std::iter::once(self.reason()).chain(self.remedy()).collect();
+        parts.join("; ")
     }
 
     /// A key that is equal for blockers that differ only in their file.
@@ -292,11 +305,12 @@ impl UpgradeChoice {
         Some(match &constraint.access {
             Editability::ReadOnly(blocker) => blocker.clone(),
             Editability::Editable(_) | Editability::EditableIfNeeded(_) => {
-                let mut reason = explanation.clone();
-                if dependency.parse([&raised]).allows(release) {
-                    reason.push_str("; `--major` or a named version raises upper bounds");
+                let can_raise = dependency.parse([&raised]).allows(release);
+                UpgradeBlocker::InFile {
+                    cause: constraint.text.clone(),
+                    reason: explanation.clone(),
+                    remedy: can_raise.then_some("`--major` or a named version raises upper bounds"),
                 }
-                UpgradeBlocker::InFile { cause: constraint.text.clone(), reason }
             }
             Editability::Downloaded(_) => UpgradeBlocker::Other(explanation.clone()),
         })
@@ -319,7 +333,9 @@ impl UpgradeChoice {
             }
 
             if let Some(held_back) = self.held_back() {
-                let error = ErrorKind::NotFound.error(held_back.blocker.reason());
+                let error = ErrorKind::NotFound
+                    .error(held_back.blocker.reason())
+                    .with_hints(held_back.blocker.remedy());
                 let error = error.context(format!("cannot select `{package}` {version}"));
                 return Some(error.hint("name another version, or edit the constraints by hand"));
             }
@@ -387,8 +403,10 @@ impl UpgradeChoice {
         if let Some(best) = dependency.releases_in_goal().next()
             && let Some(blocker) = self.rejection(best)
         {
-            let fact =
-                ReasonDetail::new(best.to_string(), format!("is held back: {}", blocker.reason()));
+            let fact = ReasonDetail::new(
+                best.to_string(),
+                format!("is held back: {}", blocker.describe()),
+            );
             lines.push(fact.to_string());
             reason.facts.push(fact);
         }

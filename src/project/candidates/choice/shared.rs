@@ -107,7 +107,8 @@ fn move_constraints(
 
         let file = spans.version.file.user_display();
         let reason = format!("another root module or call that uses `{file}` does not take it");
-        let blocker = UpgradeBlocker::InFile { cause: "it is shared".to_owned(), reason };
+        let blocker =
+            UpgradeBlocker::InFile { cause: "it is shared".to_owned(), reason, remedy: None };
 
         if let Some(release) = release {
             choice.constraints[index].text = choice.edit(index, release, conflict);

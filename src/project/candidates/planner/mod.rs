@@ -12,7 +12,7 @@ use std::rc::Rc;
 
 use futures_util::{FutureExt, StreamExt, stream};
 
-use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::diagnostic::{Diagnostic, warning};
 use provender_packages::provider::ProviderDownloader;
 use provender_packages::report::format_names;
 
@@ -161,10 +161,9 @@ impl<'r> UpgradePlanner<'r> {
     pub(crate) fn warn_about_excluded_roots(&self, edited: &[EditedFile]) {
         let names = self.protected.excluded_users(edited);
         if !names.is_empty() {
-            tracing::warn!(
-                "the edits also affect excluded root modules; check the constraints in {}",
-                format_names(names)
-            );
+            warning!("the edits also affect excluded root modules")
+                .hint(format!("check the constraints in {}", format_names(names)))
+                .warn();
         }
     }
 

@@ -305,37 +305,44 @@ impl DependencyReader<'_> {
             && let Some(generated) = unit.generated_file(&location.file)
         {
             let block = format!("`generate \"{}\"`", generated.name.escape_debug());
-            let reason = format!(
-                "its version is in {block} in `{}`; edit it there, then run this command again",
-                generated.declared_in.user_display()
-            );
-            return Err(UpgradeBlocker::InFile { cause: block, reason });
+            let reason =
+                format!("its version is in {block} in `{}`", generated.declared_in.user_display());
+            let remedy = Some("edit it there, then run this command again");
+            return Err(UpgradeBlocker::InFile { cause: block, reason, remedy });
         }
 
         let line = Location::new(normalize_path(&location.file), location.line);
-        let refuse = |cause: &str| UpgradeBlocker::InFile {
+        let refuse = |cause: &str, remedy| UpgradeBlocker::InFile {
             cause: cause.to_owned(),
             reason: format!("cannot edit `{line}`, because {cause}"),
+            remedy,
         };
 
-        let file = self.files.open(self.root, &location.file).map_err(|reason| refuse(&reason))?;
+        let file =
+            self.files.open(self.root, &location.file).map_err(|reason| refuse(&reason, None))?;
         if file.is_generated && stack_lock_dir(&self.root.dir).is_some() {
             return Err(refuse(
-                "a stack generates it; edit `terragrunt.stack.hcl` or the unit's template, run `terragrunt stack generate`, then lock again",
+                "a stack generates it",
+                Some(
+                    "edit `terragrunt.stack.hcl` or the unit's template, run `terragrunt stack generate`, then lock again",
+                ),
             ));
         }
         if file.is_generated {
             return Err(refuse(
-                "the file is generated; edit its template and generate it, then run this command again",
+                "the file is generated",
+                Some("edit its template and generate it, then run this command again"),
             ));
         }
         if self.files.is_ignored(&file) {
             return Err(refuse(
-                "git ignores the file; change the version where it is defined, then run this command again",
+                "git ignores the file",
+                Some("change the version where it is defined, then run this command again"),
             ));
         }
 
-        let span = file.find(location, find).ok_or_else(|| refuse("it is not a plain string"))?;
+        let span =
+            file.find(location, find).ok_or_else(|| refuse("it is not a plain string", None))?;
         let written = file.text(&span);
         Ok((span, written))
     }

@@ -1,7 +1,9 @@
 //! The checks before `plan` and the other commands that evaluate the configuration.
 
 use provender_configuration::{RootModule, RootModuleKind, find_backend_host};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint, Suggestion, hint, shell};
+use provender_foundation::diagnostic::{
+    Diagnostic, ErrorKind, Hint, Suggestion, hint, shell, warning,
+};
 use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::provider::LockMode;
 use provender_packages::report::{SilentReporter, Summary, WriteMode};
@@ -66,9 +68,11 @@ impl CallInstaller<'_> {
 
         for key in &modules.unmatched {
             let lock = self.for_unit(hint!("run ", Suggestion::lock()));
-            hint!("module `{key}` runs unlocked, because its lock entry does not match the call")
-                .and(lock)
-                .warn();
+            warning!(
+                "module `{key}` runs unlocked, because its lock entry does not match the call"
+            )
+            .hint(lock)
+            .warn();
         }
 
         let hint: Hint = match (unit, mode) {

@@ -1,9 +1,7 @@
 //! Decides whether the tool may run after an installation has failed.
 
 use provender_configuration::ModuleWalk;
-use provender_foundation::diagnostic::{
-    Diagnostic, ErrorKind, Hint, ReasonKind, hint, with_causes,
-};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint, ReasonKind, warning};
 use provender_packages::report::{Summary, WarningMode};
 use provender_settings::{CliConfigProblem, CliConfigWarning, InstallationProblem};
 
@@ -113,8 +111,10 @@ impl CallInstaller<'_> {
             let outdated = errors.iter().filter(|error| error.is_outdated_lock());
             let hints = Hint::merge(outdated.flat_map(Diagnostic::hints));
 
-            let problem = hint!("`{tool}` installs without `provender`: ").text(with_causes(first));
-            hints.into_iter().fold(problem, Hint::and).warn();
+            warning!("`{tool}` installs without `provender`")
+                .caused_by(first)
+                .with_hints(hints)
+                .warn();
         }
 
         let mut args = Vec::new();

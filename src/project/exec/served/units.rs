@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use provender_configuration::{RootModule, UnitEnvironment, UnitSource};
 use provender_foundation::address::{Getter, ModuleAddr, ModuleSource, Tool};
-use provender_foundation::diagnostic::{UserDisplay as _, hint};
+use provender_foundation::diagnostic::{UserDisplay as _, warning};
 use provender_packages::context::RunContext;
 use provender_settings::environment;
 
@@ -59,8 +59,8 @@ impl UnitSources {
             }
 
             let dir = unit.dir.user_display();
-            hint!("`exec` cannot serve the source of `{dir}` from the mirror, because {reason}")
-                .and(hint!("if its origin is out of reach, see the guide to the server, `docs/guides/server-clients.md`"))
+            warning!("`exec` cannot serve the source of `{dir}` from the mirror, because {reason}")
+                .hint("if its origin is out of reach, see the guide to the server, `docs/guides/server-clients.md`")
                 .warn();
             return;
         }

@@ -10,7 +10,7 @@ use provender_configuration::{
 use provender_foundation::address::PackageSubdir;
 use provender_foundation::archive::{FileChanges, FileList};
 use provender_foundation::diagnostic::{
-    Diagnostic, Hint, Suggestion, UserDisplay, hint, with_causes,
+    Diagnostic, Hint, Suggestion, UserDisplay, hint, warning, with_causes,
 };
 use provender_foundation::fs::{self, ConfinedPath};
 use provender_packages::module::{GitModule, ModuleChanges, ModuleInstallError};
@@ -421,8 +421,8 @@ impl<'c> UnitSourceVerifier<'c> {
             describe(self.select(comparison, ChangedFileAction::Warn), &comparison.expected);
         if !named.is_empty() {
             let subject = self.expected.subject();
-            hint!("the unit's source differs from {subject}: {named}; this may have come with the download")
-                .and(self.hint(files))
+            warning!("the unit's source differs from {subject}: {named}; this may have come with the download")
+                .hint(self.hint(files))
                 .warn();
         }
     }

@@ -26,7 +26,9 @@ use provender_configuration::{
     UnresolvedCall,
 };
 use provender_foundation::address::{CallKey, ModuleSource};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, UserDisplay, hint};
+use provender_foundation::diagnostic::{
+    Diagnostic, ErrorKind, Suggestion, UserDisplay, hint, warning,
+};
 use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::module::{find_binding_entry, read_module_lock};
 use provender_packages::report::WarningMode;
@@ -164,12 +166,12 @@ fn warn_if_unlocked(
     };
 
     if has_entry {
-        hint!("the unit's source runs unlocked, because its lock entry does not match it")
-            .and(hint!("run ", Suggestion::lock()).for_roots([unit.dir.display().to_string()]))
+        warning!("the unit's source runs unlocked, because its lock entry does not match it")
+            .hint(hint!("run ", Suggestion::lock()).for_roots([unit.dir.display().to_string()]))
             .warn();
     } else if call.needs_lock_entry() && warnings == WarningMode::Show {
-        hint!("the unit's source is not in `{MODULE_LOCK_NAME}`")
-            .and(hint!("run ", Suggestion::lock(), " to lock it"))
+        warning!("the unit's source is not in `{MODULE_LOCK_NAME}`")
+            .hint(hint!("run ", Suggestion::lock(), " to lock it"))
             .warn();
     }
 }

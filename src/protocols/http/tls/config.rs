@@ -10,6 +10,7 @@ use rustls_pki_types::pem::PemObject;
 use rustls_pki_types::{CertificateDer, PrivateKeyDer};
 use rustls_platform_verifier::Verifier as PlatformVerifier;
 
+use provender_foundation::diagnostic::warning;
 use provender_foundation::fs::read_capped;
 
 use crate::http::error::HttpError;
@@ -72,9 +73,9 @@ fn build_verifier(options: &ClientOptions) -> Result<CertificateVerifier, HttpEr
     }
 
     if verifier.count() == 0 {
-        tracing::warn!(
-            "found no CA certificates; install the system's, or check `SSL_CERT_FILE` and `SSL_CERT_DIR`"
-        );
+        warning!("found no CA certificates")
+            .hint("install the system's, or check `SSL_CERT_FILE` and `SSL_CERT_DIR`")
+            .warn();
     }
     Ok(verifier)
 }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeSet, HashSet};
 use std::hash::{BuildHasher, RandomState};
 
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, warning};
 use provender_foundation::json::{self, JsonError};
 
 use crate::registry::api_client::{ApiClient, ApiRequest, ApiResponse};
@@ -87,9 +87,9 @@ impl PagedListing<'_> {
             && page.entries.iter().any(is_marked)
         {
             let host = self.request.host;
-            tracing::warn!(
-                "`{host}` may list internal modules only by namespace; to include them, write `{host}/NAMESPACE/**`"
-            );
+            warning!("`{host}` may list internal modules only by namespace")
+                .hint(format!("to include them, write `{host}/NAMESPACE/**`"))
+                .warn();
         }
     }
 

@@ -73,7 +73,7 @@ impl ToolChoiceFixture {
             [true, true] => "both",
         };
 
-        let line = "warning: assuming `terraform`; for `tofu`, use `--tool tofu` or set `PROVENDER_TOOL=tofu`\n";
+        let line = "warning: assuming `terraform`\nhint: for `tofu`, use `--tool tofu` or set `PROVENDER_TOOL=tofu`\n";
         assert_eq!(
             outcome.stderr.matches("assuming").count(),
             outcome.stderr.matches(line).count()

@@ -21,14 +21,16 @@ fn repository(gitignore: &str) -> Fixture {
 fn warnings(fixture: &Fixture, options: &[&str], code: i32) -> Vec<String> {
     let arguments = ["lock", "--recursive", "--platform", LINUX];
     let stderr = fixture.cx.run(arguments.iter().chain(options)).expect_code(code).stderr;
-    stderr.lines().filter(|line| line.starts_with("warning")).map(str::to_owned).collect()
+    let lines: Vec<_> = stderr.lines().collect();
+    let with_hints = lines.windows(2).filter(|pair| pair[0].starts_with("warning"));
+    with_hints.map(|pair| pair.join("\n")).collect()
 }
 
 #[test]
 fn lock_warns_once_until_its_advice_is_followed() {
     let fixture = repository("*.lock.hcl\n");
     let expected = [
-        "warning: git ignores `a/.terraform.lock.hcl` and 3 more lock files, so checks fail on a fresh clone; add `!.provender.lock.hcl` and `!.terraform.lock.hcl` to the end of `.gitignore`",
+        "warning: git ignores `a/.terraform.lock.hcl` and 3 more lock files, so checks fail on a fresh clone\nhint: add `!.provender.lock.hcl` and `!.terraform.lock.hcl` to the end of `.gitignore`",
     ];
 
     assert_eq!(warnings(&fixture, &["--check"], exit_code::DIFFERENCE), expected);
@@ -45,7 +47,7 @@ fn tracked_files_and_ignored_directories_cause_no_warning() {
     let fixture = repository("b/\n");
     fixture.cx.write(".git/info/exclude", ".provender*\n");
     let expected = [
-        "warning: git ignores `a/.provender.lock.hcl`, so checks fail on a fresh clone; add `!.provender.lock.hcl` to the end of `.gitignore`",
+        "warning: git ignores `a/.provender.lock.hcl`, so checks fail on a fresh clone\nhint: add `!.provender.lock.hcl` to the end of `.gitignore`",
     ];
     assert_eq!(warnings(&fixture, &[], 0), expected);
 

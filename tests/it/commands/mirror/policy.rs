@@ -214,7 +214,7 @@ fn unnamed_project_file_only_selects() {
 
     let outcome = fixture.mirror([NET]).expect_code(0);
 
-    assert!(outcome.stderr.contains(&format!("still served: `{NET} 1.1.0`;")), "{outcome}");
+    assert!(outcome.stderr.contains(&format!("still served: `{NET} 1.1.0`\n")), "{outcome}");
     assert_visible(&fixture, &["1.0.0", "1.1.0"]);
     assert_eq!(version_list_warnings(&fixture), Value::Null);
 }

@@ -59,7 +59,7 @@ fn narrowed_package_does_not_call_tracked_neighbours_untracked() {
 
     let stderr =
         run_words(&cx, &format!("publish {VPC}@1.0.0 vpc//app --dry-run")).expect_code(0).stderr;
-    assert!(stderr.contains("git does not track: `app/built.zip`;"), "{stderr}");
+    assert!(stderr.contains("git does not track: `app/built.zip`\n"), "{stderr}");
     assert!(stderr.contains("names: `.terraformignore`, `main.tf`, `other/`"), "{stderr}");
 }
 

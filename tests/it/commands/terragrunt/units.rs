@@ -210,7 +210,8 @@ fn partly_unreadable_unit_falls_back_to_its_lock_file() {
     --- stdout
     kept 1 provider package (1.3 KiB)
     --- stderr
-    warning: using the lock file for 1 Terragrunt unit that cannot be read completely; in `unit/terragrunt.hcl`, cannot compute `generate "p"`: it depends on the environment variable `PINS`; allow variables with `--allow-env PINS`
+    warning: using the lock file for 1 Terragrunt unit that cannot be read completely; in `unit/terragrunt.hcl`, cannot compute `generate "p"`: it depends on the environment variable `PINS`
+    hint: allow variables with `--allow-env PINS`
     note: `registry.example.test/acme/net` stays locked, as an unresolved part may need it
     "#);
     assert_eq!(fixture.cx.read(LOCK), before);
@@ -367,7 +368,10 @@ fn verify_names_a_working_copy_with_providers_that_no_lock_file_covers() {
     fixture.root_in(dir, [("acme/dns", ""), ("acme/net", "")]);
     fixture.install_in(dir, []).expect_code(0);
     let warning = run(&fixture, &["verify"]).expect_code(0).stderr;
-    assert_snapshot!(warning, @"warning: skipped providers that no lock file covers, in Terragrunt's working copy of `unit`; add them to the unit's lock file, for example with `provender lock --chdir unit`");
+    assert_snapshot!(warning, @"
+    warning: skipped providers that no lock file covers, in Terragrunt's working copy of `unit`
+    hint: add them to the unit's lock file, for example with `provender lock --chdir unit`
+    ");
 
     // The directory of the other provider stays, but the tool no longer runs it.
     let own = fixture.cx.read("unit/.terraform.lock.hcl");
