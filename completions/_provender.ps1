@@ -112,7 +112,7 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
         }
         'provender;lock' {
             [CompletionResult]::new('--platform', '--platform', [CompletionResultType]::ParameterName, 'Platforms, e.g. `linux_amd64,darwin_arm64`; repeatable [default: those of the project file, or else the current one]')
-            [CompletionResult]::new('--test-directory', '--test-directory', [CompletionResultType]::ParameterName, 'The `-test-directory` of `providers lock`')
+            [CompletionResult]::new('--test-directory', '--test-directory', [CompletionResultType]::ParameterName, 'Directory with the tests of each root module, like `-test-directory` of `init` [default: `tests`]')
             [CompletionResult]::new('--oci-mirror', '--oci-mirror', [CompletionResultType]::ParameterName, 'The `-oci-mirror` of `providers lock`')
             [CompletionResult]::new('--root', '--root', [CompletionResultType]::ParameterName, 'Use the root module in DIR; repeatable')
             [CompletionResult]::new('--exclude', '--exclude', [CompletionResultType]::ParameterName, 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable')

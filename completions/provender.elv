@@ -107,7 +107,7 @@ set edit:completion:arg-completer[provender] = {|@words|
         }
         &'provender;lock'= {
             cand --platform 'Platforms, e.g. `linux_amd64,darwin_arm64`; repeatable [default: those of the project file, or else the current one]'
-            cand --test-directory 'The `-test-directory` of `providers lock`'
+            cand --test-directory 'Directory with the tests of each root module, like `-test-directory` of `init` [default: `tests`]'
             cand --oci-mirror 'The `-oci-mirror` of `providers lock`'
             cand --root 'Use the root module in DIR; repeatable'
             cand --exclude 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable'

@@ -110,7 +110,7 @@ complete -c provender -n "__fish_provender_using_subcommand install" -l json -d 
 complete -c provender -n "__fish_provender_using_subcommand install" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand install" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand lock" -l platform -d 'Platforms, e.g. `linux_amd64,darwin_arm64`; repeatable [default: those of the project file, or else the current one]' -r
-complete -c provender -n "__fish_provender_using_subcommand lock" -l test-directory -d 'The `-test-directory` of `providers lock`' -r -f -a "(__fish_complete_directories)"
+complete -c provender -n "__fish_provender_using_subcommand lock" -l test-directory -d 'Directory with the tests of each root module, like `-test-directory` of `init` [default: `tests`]' -r -f -a "(__fish_complete_directories)"
 complete -c provender -n "__fish_provender_using_subcommand lock" -l oci-mirror -d 'The `-oci-mirror` of `providers lock`' -r
 complete -c provender -n "__fish_provender_using_subcommand lock" -l root -d 'Use the root module in DIR; repeatable' -r -f -a "(__fish_complete_directories)"
 complete -c provender -n "__fish_provender_using_subcommand lock" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable' -r
