@@ -99,23 +99,8 @@ impl<'a> PendingInstall<'a> {
         }
 
         let mut overrides = lock_update.overrides(options.lock_mode);
-        let mut optional = BTreeSet::new();
-        if options.state_providers == StateProviders::Locked
-            && options.scope != DependencyScope::Modules
-        {
-            for (addr, lock) in state_providers(&resolved) {
-                // `lock` changes no entry that the configuration does not require.
-                if options.lock_update == LockUpdate::LikeLock {
-                    if !is_usable(addr, lock, root) {
-                        continue;
-                    }
-                    overrides.providers.insert(addr.clone(), lock.version.clone());
-                }
-
-                constraints.insert(addr.clone(), lock.constraints.clone());
-                optional.insert(addr.clone());
-            }
-        }
+        let optional =
+            add_state_providers(&mut constraints, &mut overrides, &resolved, root, options);
 
         exclude_dev_overrides(&mut constraints, &resolved, root);
         let mut dropped = dropped_entries(&resolved, lock_update, options.unused_entries);
@@ -305,16 +290,44 @@ fn providers_to_install(
     constraints
 }
 
-/// The lock entries that only an unread state may need.
-fn state_providers(
+/// Adds the locked providers that only an unread state may need, if `options` ask for them, and
+/// returns them.
+fn add_state_providers(
+    constraints: &mut ProviderConstraints,
+    overrides: &mut VersionOverrides,
     resolved: &ResolvedRoot,
-) -> impl Iterator<Item = (&ProviderAddr, &Arc<ProviderLock>)> {
+    root: &ConfiguredRoot<'_>,
+    options: &InstallOptions,
+) -> BTreeSet<ProviderAddr> {
     // A local backend counts, too, because `-backend-config` may give it another path.
     let required = resolved.required();
     let has_state = required.backend.is_some() || required.has_unread_state;
+    if !has_state
+        || options.state_providers == StateProviders::Installed
+        || options.scope == DependencyScope::Modules
+    {
+        return BTreeSet::new();
+    }
 
-    let locks = resolved.locks().on_disk.providers.iter();
-    locks.filter(move |(addr, _)| has_state && !required.requirements.contains_key(*addr))
+    let mut added = BTreeSet::new();
+    for (addr, lock) in &resolved.locks().on_disk.providers {
+        if required.requirements.contains_key(addr) {
+            continue;
+        }
+
+        // Unlike `init`, `lock` changes no entry that the configuration does not require.
+        if options.lock_update == LockUpdate::LikeLock {
+            if !is_usable(addr, lock, root) {
+                continue;
+            }
+            overrides.providers.insert(addr.clone(), lock.version.clone());
+        }
+
+        constraints.insert(addr.clone(), lock.constraints.clone());
+        added.insert(addr.clone());
+    }
+
+    added
 }
 
 /// Whether the version of `lock` can be selected again, so that no other one would replace it.

@@ -88,7 +88,7 @@ pub(crate) async fn lock_resolved(
         warn_about_ignored_lock_files(&needed).await;
     }
     if request.options.is_check {
-        warn_about_ignored_roots(&request.roots, &summary).await;
+        Box::pin(warn_about_ignored_roots(&request.roots, &summary)).await;
     }
 
     (summary, changes)

@@ -77,8 +77,8 @@ pub(crate) async fn warn_about_ignored_roots(roots: &[ConfiguredRoot<'_>], resul
     }
 
     let names: Vec<_> = outdated.iter().map(|(name, ..)| name.as_str()).collect();
-    let hints = names.iter().filter_map(|name| exclusion_hint(name));
-    let names = format_names(&names);
+    let hints: Vec<_> = names.iter().copied().filter_map(exclusion_hint).collect();
+    let names = format_names(names);
     warning!("lock files cannot be committed in {names}, which git ignores")
         .with_hints(hints)
         .warn();
