@@ -482,7 +482,7 @@ complete -c provender -n "__fish_provender_using_subcommand login" -l color -d '
 always\t'Always'
 never\t'Never'"
 complete -c provender -n "__fish_provender_using_subcommand login" -l no-browser -d 'Print the login URL instead of opening a browser'
-complete -c provender -n "__fish_provender_using_subcommand login" -l token-stdin -d 'Read a token from the first line of standard input; needs HOST'
+complete -c provender -n "__fish_provender_using_subcommand login" -l token-stdin -d 'Read a token from standard input; needs HOST'
 complete -c provender -n "__fish_provender_using_subcommand login" -l offline -d 'Do not use the network'
 complete -c provender -n "__fish_provender_using_subcommand login" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
 complete -c provender -n "__fish_provender_using_subcommand login" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
@@ -1059,7 +1059,7 @@ complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_see
 always\t'Always'
 never\t'Never'"
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -l no-browser -d 'Print the login URL instead of opening a browser'
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -l token-stdin -d 'Read a token from the first line of standard input; needs HOST'
+complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -l token-stdin -d 'Read a token from standard input; needs HOST'
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -l offline -d 'Do not use the network'
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'

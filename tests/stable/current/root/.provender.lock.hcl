@@ -17,13 +17,13 @@ module "nested" {
 }
 
 module "network" {
-  source  = "https://localhost:43689/downloads/network.zip"
+  source  = "https://localhost:40013/downloads/network.zip"
   archive = "sha256:6496df6e73bbf9ec054aff1185c54d4a746461c1f92f7d3d0c4e0d1fd17bb98a"
   hash    = "h1:xgs/21ailyMVxpopVa+jSnmLcw9O+lHfHkjU6yyANU0="
 }
 
 module "vpc" {
   source = "git::https://git.example.test/vpc?ref=v1"
-  commit = "fa9353eec948cb8602932542d53012bf5bda198d"
+  commit = "f957df700ef672d4b0d3e987ed9ac84456a5de10"
   hash   = "h1:PA9HBWeXEK6xjBzUxYB5rKJUhksSzQnGAd0baB3fc2c="
 }
