@@ -25,7 +25,7 @@ impl Mirror {
                 Ok(true) => {
                     warning!("renamed the archives of `{name}`, whose module is in a subdirectory")
                         .hint(SETTINGS_HINT)
-                        .warn()
+                        .warn();
                 }
                 Err(error) => {
                     tracing::warn!(

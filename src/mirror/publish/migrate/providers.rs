@@ -102,7 +102,7 @@ impl Migration<'_> {
             PublishTarget::Server(_) if keys.len() > 1 => {
                 warning!("a server takes only one new key from a token")
                     .hint("to add several, pass `--mirror LOCATION`")
-                    .warn()
+                    .warn();
             }
             PublishTarget::Server(_) | PublishTarget::Mirror(..) => {}
         }
