@@ -18,7 +18,7 @@ pub(crate) fn run_user_command(session: &Session<'_>, mut command: UserCommand<'
         Err(error) => {
             let cause = with_causes(&error);
             warning!("Terragrunt will not get its sources from the mirror: {cause}")
-                .hint("if their origins are out of reach, see the guide to the server, `docs/guides/server-clients.md`")
+                .hint("if their origins are out of reach, see the guide to the server, `docs/guides/server.md`")
                 .warn();
             return command.run();
         }

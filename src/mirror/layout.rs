@@ -1,4 +1,4 @@
-//! The paths of the files in a mirror (`docs/reference/mirror-layout.md`; facts/providers 6.1).
+//! The paths of the files in a mirror (`docs/reference/files.md`; facts/providers 6.1).
 //!
 //! A directory is both a filesystem mirror and the document root of a web server, so:
 //!

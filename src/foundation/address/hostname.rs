@@ -52,7 +52,7 @@ pub struct Hostname {
 }
 
 impl Hostname {
-    /// Whether the first part of an address is a host, and not a namespace (`docs/concepts/addresses.md`).
+    /// Whether the first part of an address is a host, and not a namespace (`docs/concepts/projects.md`).
     pub fn looks_like(part: &str) -> bool {
         part.contains(['.', ':']) || part == "localhost"
     }

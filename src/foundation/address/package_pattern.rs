@@ -1,4 +1,4 @@
-//! Patterns that stand for the packages of one registry (`docs/concepts/addresses.md`).
+//! Patterns that stand for the packages of one registry (`docs/concepts/projects.md`).
 
 use std::fmt;
 

@@ -185,6 +185,19 @@ fn commands_in_the_documentation_parse() {
 }
 
 #[test]
+fn commands_in_the_examples_parse() {
+    let mut commands = CommandLines::default();
+    for dir in ["examples/ci", "examples/listings", "examples/server"] {
+        let entries = fs::read_dir(repository_root().join(dir)).unwrap();
+        for (name, text) in read_all(entries.map(|entry| entry.unwrap().path())) {
+            commands.add_code(&name, &text);
+        }
+    }
+
+    commands.assert_valid(7);
+}
+
+#[test]
 fn commands_in_the_help_parse() {
     let mut commands = CommandLines::default();
     commands.add_help(&mut command_with_help());

@@ -1,4 +1,4 @@
-//! The pages for users: `README.md`, `SECURITY.md` and `docs`.
+//! The pages for users: `README.md`, `SECURITY.md`, `CONTRIBUTING.md` and `docs`.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -94,7 +94,8 @@ fn pages_name_only_options_that_exist() {
     let mut known = visible_options(&command());
     known.extend(FOREIGN_OPTIONS.iter().copied().map(str::to_owned));
 
-    for page in pages() {
+    // The steps of a release run only `git`, `gh` and `cargo`.
+    for page in pages().into_iter().filter(|page| !page.ends_with("contributing/release.md")) {
         let mentioned = options_in(&read(&page));
         let unknown: Vec<_> = mentioned.difference(&known).collect();
         assert!(unknown.is_empty(), "{} mentions {unknown:?}", page.display());
@@ -146,6 +147,12 @@ fn readme_has_at_most_800_words() {
 }
 
 #[test]
+fn security_policy_has_at_most_1000_words() {
+    let words = read(&repository_root().join("SECURITY.md")).split_whitespace().count();
+    assert!(words <= 1000, "{words} words");
+}
+
+#[test]
 fn relative_links_lead_to_files_and_headings() {
     for page in pages() {
         let text = read(&page);
@@ -181,6 +188,8 @@ fn summary_and_introduction_link_to_every_page() {
     let docs = repository_root().join("docs");
     let mut names = tree::names(&docs);
     names.retain(|name| name.contains('/') && !name.starts_with("images/"));
+    // Comments cite the facts; they are no part of the book.
+    names.retain(|name| !name.starts_with("contributing/facts/"));
 
     for index in ["SUMMARY.md", "README.md"] {
         let text = read(&docs.join(index));
@@ -204,12 +213,12 @@ fn anchors(page: &Path) -> BTreeSet<String> {
 }
 
 #[test]
-fn readme_shows_the_demo_and_the_tests_and_then_the_installation() {
+fn readme_starts_with_the_commands_to_install_run_and_test() {
     let readme = read(&repository_root().join("README.md"));
     let blocks: Vec<&str> = readme.split("```").skip(1).step_by(2).collect();
 
-    assert_eq!(blocks[0], "sh\ncargo run --example demo\ncargo test\n");
-    assert_eq!(blocks[1], "sh\ncargo install --locked --path .\n");
+    let expected = "sh\ncargo install --locked --path .\ncargo run --example demo\ncargo test\n";
+    assert_eq!(blocks[0], expected);
 }
 
 #[test]

@@ -9,8 +9,8 @@ use walkdir::WalkDir;
 
 /// The Markdown pages of the documentation.
 pub(super) fn pages() -> Vec<PathBuf> {
-    let mut pages =
-        vec![repository_root().join("README.md"), repository_root().join("SECURITY.md")];
+    let top = ["README.md", "SECURITY.md", "CONTRIBUTING.md"];
+    let mut pages = top.map(|name| repository_root().join(name)).to_vec();
 
     let entries = WalkDir::new(repository_root().join("docs")).into_iter();
     let paths = entries.map(|entry| entry.unwrap().into_path());

@@ -31,9 +31,7 @@ const INPUTS: &[&str] = &[
 
 #[test]
 fn hooks_match_the_files_that_decide_the_locks() {
-    for (file, count) in
-        [(".pre-commit-hooks.yaml", 2), ("docs/guides/integrations/pre-commit.md", 1)]
-    {
+    for (file, count) in [(".pre-commit-hooks.yaml", 2), ("docs/guides/ci.md", 1)] {
         let text = fs::read_to_string(repository_root().join(file)).unwrap();
         let patterns: Vec<_> =
             text.lines().filter_map(|line| line.trim().strip_prefix("files: ")).collect();

@@ -9,34 +9,40 @@ use provender_cli::{Section, sections, visible_subcommands as verbs};
 use super::directory::Directory;
 use super::inputs::command;
 
-/// Each page, its heading, and the section of the manual that it shows.
-const PAGES: [(&str, &str, &str); 6] = [
-    ("environment.md", "Environment variables", "ENVIRONMENT"),
-    ("exit-codes.md", "Exit codes", "EXIT STATUS"),
-    ("files.md", "Files", "FILES"),
-    ("json.md", "JSON document", "JSON DOCUMENT"),
-    ("mirror-layout.md", "Mirror layout", "MIRROR LAYOUT"),
-    ("problems.md", "Problems that `provender verify` reports", "PROBLEMS"),
+/// Each page, and its headings with the sections of the manual that they show.
+const PAGES: [(&str, &[(&str, &str)]); 4] = [
+    ("environment.md", &[("# Environment variables", "ENVIRONMENT")]),
+    ("exit-codes.md", &[("# Exit codes", "EXIT STATUS"), ("## Problems", "PROBLEMS")]),
+    ("files.md", &[("# Files", "FILES"), ("## Mirror layout", "MIRROR LAYOUT")]),
+    ("json.md", &[("# JSON document", "JSON DOCUMENT")]),
 ];
 
 /// The pages that are not generated.
-const HAND_WRITTEN: [&str; 9] = [
+const HAND_WRITTEN: [&str; 6] = [
     "benchmarks.md",
     "glossary.md",
-    "hosted-services.md",
-    "limits.md",
     "output.md",
     "settings.md",
-    "stability.md",
-    "tool-versions.md",
+    "support.md",
     "troubleshooting.md",
 ];
 
 /// An option is described only once if this many commands have it with the same help.
 const MIN_SHARING_COMMANDS: usize = 7;
 
+/// A help text with more words than this is not repeated, but linked.
+const MAX_REPEATED_WORDS: usize = 25;
+
 /// The term and the meaning of an option.
 type OptionEntry = (String, String);
+
+/// The options that the page of commands does not describe again.
+struct KnownOptions {
+    /// Those at the end of the page.
+    shared: BTreeSet<OptionEntry>,
+    /// Those with a long help text, and the command that has described each.
+    described: BTreeMap<OptionEntry, String>,
+}
 
 #[test]
 fn reference_is_current() {
@@ -49,9 +55,12 @@ fn reference_is_current() {
     }
 
     let manual = [sections(None), sections(Some("verify"))].concat();
-    for (file, heading, title) in PAGES {
-        let section = manual.iter().find(|section| section.title == title).unwrap();
-        directory.add(file, format!("# {heading}\n{}", markdown(section)));
+    let part = |(heading, title): &(&str, &str)| {
+        let section = manual.iter().find(|section| section.title == *title).unwrap();
+        format!("{heading}\n{}", markdown(section))
+    };
+    for (file, parts) in PAGES {
+        directory.add(file, parts.iter().map(part).collect::<Vec<_>>().join("\n"));
     }
 
     directory.write_or_compare();
@@ -73,17 +82,17 @@ fn commands() -> String {
     let addresses = addresses.unwrap().introduction;
     let mut page = format!("# Commands\n\n{addresses}\n");
 
-    let shared = shared_options(&command);
+    let mut known = KnownOptions { shared: shared_options(&command), described: BTreeMap::new() };
     for verb in verbs(&command) {
-        page += &with_options(verb, "##", &shared);
-        page.extend(verbs(verb).map(|part| with_options(part, "###", &shared)));
+        page += &with_options(verb, "##", &mut known);
+        page.extend(verbs(verb).map(|part| with_options(part, "###", &mut known)));
     }
 
     page += "\n## Shared options\n";
     page += &markdown(&Section {
         title: "",
         introduction: "Each command above names those that it takes.".to_owned(),
-        entries: shared.into_iter().collect(),
+        entries: known.shared.into_iter().collect(),
     });
 
     let global = options(&command, Arg::is_global_set);
@@ -105,12 +114,21 @@ fn shared_options(command: &Command) -> BTreeSet<OptionEntry> {
 }
 
 /// Describes the command's own options, and only names its shared ones.
-fn option_list(command: &Command, shared: &BTreeSet<OptionEntry>) -> String {
+fn option_list(command: &Command, known: &mut KnownOptions) -> String {
+    let KnownOptions { shared, described } = known;
     let mut section = options(command, |arg| !arg.is_global_set());
     let taken = section.entries.iter().filter(|entry| shared.contains(*entry));
     let terms: Vec<String> = taken.map(|(term, _)| format!("`{term}`")).collect();
 
     section.entries.retain(|entry| !shared.contains(entry));
+    for entry in &mut section.entries {
+        if let Some(first) = described.get(entry) {
+            entry.1 = format!("As for [`{first}`](#{}).", first.replace(' ', "-"));
+        } else if entry.1.split(' ').count() > MAX_REPEATED_WORDS {
+            described.insert(entry.clone(), command.get_bin_name().unwrap().to_owned());
+        }
+    }
+
     let own = markdown(&section);
     if terms.is_empty() {
         return own;
@@ -118,12 +136,12 @@ fn option_list(command: &Command, shared: &BTreeSet<OptionEntry>) -> String {
     format!("{own}\n[Shared options](#shared-options): {}.\n", terms.join(", "))
 }
 
-fn with_options(command: &Command, level: &str, shared: &BTreeSet<OptionEntry>) -> String {
+fn with_options(command: &Command, level: &str, known: &mut KnownOptions) -> String {
     let about = command.get_long_about().or(command.get_about()).unwrap().to_string();
     let usage = command.clone().render_usage().to_string();
     let usage = usage.trim_start_matches("Usage: ");
     let name = command.get_bin_name().unwrap();
-    let options = option_list(command, shared);
+    let options = option_list(command, known);
 
     format!("\n{level} {name}\n\n{about}\n\n```text\n{usage}\n```\n{options}")
 }

@@ -1,4 +1,4 @@
-//! `docs/guides/migration/terraform-init.md`, in a repository that has used only the tool so far.
+//! `docs/guides/adopt.md`, in a repository that has used only the tool so far.
 
 use super::example::{self, PROD, both_tools};
 use super::machine::Machine;

@@ -6,9 +6,10 @@ use provender_test_support::terraform::RealTool;
 use provender_test_support::{Reply, TestBucket, exit_code, programs};
 
 use super::example::{self, NULL, NULL_RESOURCE, PROD, apply_prod, both_tools, default_tool};
+use super::inner_sources;
 use super::machine::Machine;
 use super::network::Network;
-use super::page::{AIR_GAP, CARRY_UPDATES, INTRODUCTION, Page};
+use super::page::{AIR_GAP, INTRODUCTION, Page};
 use super::recipe::Recipe;
 
 /// Both sides, and the recipes that later sections refer to.
@@ -105,8 +106,8 @@ impl<'a> AirGapFixture<'a> {
     }
 
     fn use_mirror(&mut self) {
-        let [exec, install, init, serve] = self.page.steps("Use it");
-        self.client(&self.inside).follow_all(&[install, init]);
+        let [exec, install_and_init, serve] = self.page.steps("Use it");
+        self.client(&self.inside).follow(&install_and_init);
         self.client(&self.inside).follow(&exec);
         example::init_through_server(&self.inside, &self.inside.serve(&serve), PROD);
 
@@ -119,7 +120,7 @@ impl<'a> AirGapFixture<'a> {
         let archive = zip(&[program]);
         let server = &self.outside.network.registry;
 
-        let [call, _] = self.page.files();
+        let [call, _, _, _] = self.page.files();
         let call = call.replace("https://releases.hashicorp.com", &server.url("/releases"));
         let call = call.replace("DIGEST", &archive_digest(&archive));
         self.outside.context.write("tools/main.tf", call);
@@ -138,51 +139,50 @@ impl<'a> AirGapFixture<'a> {
         assert!(client.follow(&install).ends_with("carried\n"));
     }
 
-    fn use_one_way_link(&self, page: &mut Page) {
+    fn use_one_way_link(&self, first: &Recipe, later: &Recipe) {
         let site = self.new_site();
-        let [first, later] = page.steps("Use a one-way link");
         let send = |recipe: &Recipe| {
             let exported = self.outside.follow(recipe);
             self.outside.carry("update.tar", &site);
             self.import(&site, &exported);
         };
 
-        send(&first);
-        self.assert_supplies(&site, "3.6.3");
+        send(first);
+        self.assert_supplies(&site, "3.7.2");
 
         self.outside.run("provender mirror hashicorp/null@3.3.0");
-        send(&later);
+        send(later);
         assert!(site.run("provender versions hashicorp/null").contains("3.3.0"));
     }
 
-    fn supply_a_site_on_small_media(&self, page: &mut Page) {
+    fn supply_a_site_on_small_media(&mut self, export: &Recipe) {
         let site = self.new_site();
         site.run("provender mirror receipt berlin.json");
         site.carry("berlin.json", &self.outside);
 
-        let [export] = page.steps("Supply several sites");
-        let exported = self.outside.follow(&export);
+        let exported = self.outside.follow(export);
         self.outside.run("mv berlin.tar update.tar");
 
-        let [split, join] = page.steps("Use small media");
+        let [split, join] = self.page.steps("Use small media");
         self.outside.follow(&split);
         self.outside.carry("update.tar.part-aa", &site);
         site.follow(&join);
 
         self.import(&site, &exported);
-        self.assert_supplies(&site, "3.6.3");
+        self.assert_supplies(&site, "3.7.2");
     }
 
     fn deny_upgrade_and_prune(&mut self) {
         self.outside.network.publish_new_releases();
-        let [_, denial] = self.page.files();
+        let [upgrade] = self.page.steps("Move to newer versions");
+        let [_, denial, _, _] = self.page.files();
         let denial = denial.replace("3.7.2", "3.6.3");
         let [record, lock] = self.page.steps("Deny a version");
         self.record_denial(&record, &denial, "3.6.3");
 
         self.add_to_project_file(&denial);
         self.outside.follow(&lock);
-        self.outside.follow_all(&self.page.section("Move to newer versions"));
+        self.outside.follow(&upgrade);
         self.update_mirror();
         assert!(
             !self.inside.run("cat /srv/mirror/*/hashicorp/random/index.json").contains("3.6.3")
@@ -210,13 +210,13 @@ impl<'a> AirGapFixture<'a> {
         self.assert_supplies(&self.inside, "3.7.2");
     }
 
-    fn copy_from_bucket(&self, page: &mut Page) {
+    fn copy_from_bucket(&mut self) {
         let mut gateway = self.outside.fresh_clone();
         let bucket = TestBucket::start(&mut gateway.context);
         let url = bucket.url("mirror");
         gateway.run(&format!("provender mirror --recursive --to {url}"));
 
-        let [copy] = page.steps("Copy without a file");
+        let [copy] = self.page.steps("Copy without a file");
         gateway.run(&copy.commands.join("\n").replace("s3://outside/mirror", &url));
         self.assert_supplies(&gateway, "3.7.2");
     }
@@ -228,17 +228,17 @@ fn commands_work_in_order() {
         let network = Network::start();
         let mut fixture = AirGapFixture::new(&network, &tool);
 
-        let mut other_ways = Page::read(CARRY_UPDATES);
         fixture.use_mirror();
         fixture.carry_the_tool();
-        fixture.use_one_way_link(&mut other_ways);
-        fixture.supply_a_site_on_small_media(&mut other_ways);
         fixture.deny_upgrade_and_prune();
         fixture.inside.follow_all(&fixture.page.section("Back up the mirror"));
         fixture.repair();
-        fixture.copy_from_bucket(&mut other_ways);
-        fixture.page.finish();
-        other_ways.finish();
+
+        let [first, later, for_one_site] = fixture.page.steps("Use a one-way link");
+        fixture.use_one_way_link(&first, &later);
+        fixture.supply_a_site_on_small_media(&for_one_site);
+        fixture.copy_from_bucket();
+        fixture.page.finish_before(inner_sources::FIRST_SECTION);
     }
 }
 
@@ -249,13 +249,12 @@ fn init_works_before_and_after_the_apply_that_removes_a_provider() {
 
     let network = Network::start();
     let mut fixture = AirGapFixture::new(&network, &tool);
-    let [exec, install, init, _serve] = fixture.page.steps("Use it");
+    let [exec, install_and_init, _serve] = fixture.page.steps("Use it");
     let initialize = || {
         fixture.client(&fixture.inside).follow(&exec);
 
         let client = fixture.client(&fixture.inside);
-        client.follow(&install);
-        client.follow(&init);
+        client.follow(&install_and_init);
         client
     };
     apply_prod(&initialize(), "1 added");

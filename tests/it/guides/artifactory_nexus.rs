@@ -1,5 +1,5 @@
-//! `docs/guides/integrations/artifactory-nexus.md`, with a plain network mirror and no access to the
-//! public registry.
+//! `docs/guides/artifactory-nexus.md`, with a plain network mirror and no access to the public
+//! registry.
 
 use provender_test_support::repository::git_init;
 use provender_test_support::terraform::RealTool;
@@ -35,7 +35,6 @@ fn commands_work_in_order() {
         laptop.follow_all(&page.section("Install"));
         laptop.cd("");
         laptop.follow_all(&page.section("Lock"));
-        laptop.follow_all(&page.section("Add a platform with Terraform"));
         laptop.follow_all(&page.section("Add a platform with OpenTofu"));
         laptop.commit();
 

@@ -1,4 +1,4 @@
-//! The guides for CI, in a repository that has followed the guide to adoption.
+//! `docs/guides/ci.md` and `examples/ci`, in a repository that has followed the guide to adoption.
 
 use serde_json::Value;
 
@@ -8,9 +8,7 @@ use super::example::{self, PROD, default_tool};
 use super::job::{TOP, follow_hints};
 use super::machine::Machine;
 use super::network::Network;
-use super::page::{
-    CI, GITHUB_ACTIONS, GITLAB, HCP_TERRAFORM, INTRODUCTION, PRE_COMMIT, Page, RENOVATE,
-};
+use super::page::{CI, INTRODUCTION, OUTDATED_WORKFLOW, Page, UPGRADE_WORKFLOW};
 
 #[test]
 fn commands_work_in_order() {
@@ -19,37 +17,26 @@ fn commands_work_in_order() {
     let network = Network::start();
     let laptop = example::adopted(&network, &tool);
 
-    deploy(&mut page, &laptop, PROD);
+    deploy(&mut page, INTRODUCTION, &laptop, PROD);
     laptop.fresh_clone().follow_all(&page.section("Check pull requests"));
     check_a_missing_platform(&mut page, &laptop.fresh_clone());
+    deploy(&mut page, "GitHub Actions", &laptop, TOP);
+    deploy(&mut page, "GitLab CI", &laptop, TOP);
+    laptop.follow_all(&page.section("Renovate and Dependabot"));
+    laptop.follow_all(&page.section("pre-commit"));
+    deploy(&mut page, "Hosted runners", &laptop, PROD);
     check_both_tools(&mut page, &laptop.fresh_clone());
     write_sbom(&mut page, &laptop.fresh_clone());
-    laptop.follow_all(&page.section("Keep the cache small"));
     page.finish();
 
-    for (name, dir) in [(GITLAB, TOP), (HCP_TERRAFORM, PROD)] {
-        let mut page = Page::read(name);
-        deploy(&mut page, &laptop, dir);
-        page.finish();
-    }
-
-    let mut page = Page::read(GITHUB_ACTIONS);
-    deploy(&mut page, &laptop, TOP);
-    upgrade(&mut page, &laptop);
-    page.finish();
-
-    for name in [PRE_COMMIT, RENOVATE] {
-        let mut page = Page::read(name);
-        laptop.follow_all(&page.section(INTRODUCTION));
-        page.finish();
-    }
+    upgrade(&laptop);
 }
 
-/// Runs the job with which a page opens.
-fn deploy(page: &mut Page, laptop: &Machine<'_>, dir: &str) {
+/// Runs the job of a section.
+fn deploy(page: &mut Page, section: &str, laptop: &Machine<'_>, dir: &str) {
     let runner = laptop.fresh_clone();
     runner.cd(dir);
-    runner.follow_all(&page.section(INTRODUCTION));
+    runner.follow_all(&page.section(section));
 
     runner.assert_installed(PROD, "random", "3.6.3");
     assert!(runner.has("envs/prod/.terraform/terraform.tfstate"), "the job set up no backend");
@@ -77,15 +64,14 @@ fn check_both_tools(page: &mut Page, laptop: &Machine<'_>) {
 }
 
 /// After a new release, the scheduled check fails until the scheduled upgrade is merged.
-fn upgrade(page: &mut Page, laptop: &Machine<'_>) {
+fn upgrade(laptop: &Machine<'_>) {
     laptop.network.publish_new_releases();
 
-    let [outdated, check] = page.steps("Look for new versions");
-    assert!(laptop.follow(&outdated).contains("3.7.2"));
+    let check = Page::read_workflow(OUTDATED_WORKFLOW).main_recipe(INTRODUCTION);
     laptop.fresh_clone().try_follow(&check).expect_code(exit_code::DIFFERENCE);
 
     let bot = laptop.fresh_clone();
-    bot.follow_all(&page.section("Open a pull request with upgrades"));
+    bot.follow(&Page::read_workflow(UPGRADE_WORKFLOW).main_recipe(INTRODUCTION));
     assert!(bot.run("cat \"$RUNNER_TEMP/summary.md\"").contains("3.7.2"));
     bot.commit();
     bot.fresh_clone().follow(&check);

@@ -1,4 +1,5 @@
-//! `docs/guides/inner-sources.md`, with a module on a git server that only the inside can reach.
+//! The inner sources of `docs/guides/air-gap.md`: a module on a git server that only the inside can
+//! reach.
 
 use provender_test_support::exit_code;
 use provender_test_support::module::{call, versioned_call};
@@ -9,7 +10,11 @@ use super::air_gap::AirGapFixture;
 use super::example::{PROD, RANDOM, default_tool};
 use super::machine::Machine;
 use super::network::{Network, VPC_MODULE};
-use super::page::{INNER_SOURCES, Page};
+use super::page::{AIR_GAP, Page};
+use super::recipe::Recipe;
+
+/// The first section about inner sources that has a recipe.
+pub(super) const FIRST_SECTION: &str = "Add public packages";
 
 const GIT_SERVER: &str = "https://git.inner.example";
 
@@ -17,13 +22,15 @@ const GIT_SERVER: &str = "https://git.inner.example";
 fn commands_work_in_order() {
     let Some(tool) = default_tool() else { return };
     let network = Network::start();
-    let mut page = Page::read(INNER_SOURCES);
-    let [direct, packages, denial] = page.files();
+    let mut page = Page::read(AIR_GAP);
+    let [_, denial, direct, packages] = page.files();
+    let record = page.main_recipe("Deny a version");
+    page.skip_to(FIRST_SECTION);
     let fixture = with_inner_module(&network, &tool, &direct);
 
     add_public_packages(&fixture, &mut page, &packages);
     upgrade(&fixture, &mut page);
-    deny(&fixture, &mut page, &denial);
+    deny(&fixture, &mut page, &record, &denial);
 
     fixture.inside.run("mkdir ~/ci && cp provender.hcl ~/ci");
     fixture.inside.follow_all(&page.section("Check pull requests"));
@@ -50,7 +57,7 @@ fn with_inner_module<'a>(network: &'a Network, tool: &RealTool, direct: &str) ->
 }
 
 fn add_public_packages(fixture: &AirGapFixture<'_>, page: &mut Page, blocks: &str) {
-    let [lock] = page.steps("Add public packages");
+    let [lock] = page.steps(FIRST_SECTION);
     fixture.inside.run("mkdir /srv/mirror");
 
     let outcome = fixture.inside.try_follow(&lock).expect_code(exit_code::NOT_FOUND);
@@ -68,13 +75,13 @@ fn upgrade(fixture: &AirGapFixture<'_>, page: &mut Page) {
     fixture.outside.network.publish_new_releases();
     fixture.update_mirror();
 
-    fixture.inside.follow_all(&page.section("Move to newer versions"));
+    fixture.inside.follow_all(&page.section("Upgrade inside"));
     install_and_carry_out(fixture, "3.7.2");
 }
 
-fn deny(fixture: &AirGapFixture<'_>, page: &mut Page, denial: &str) {
-    let [record, lock] = page.steps("Deny a version");
-    fixture.record_denial(&record, denial, "3.7.2");
+fn deny(fixture: &AirGapFixture<'_>, page: &mut Page, record: &Recipe, denial: &str) {
+    let [lock] = page.steps("Replace a denied version");
+    fixture.record_denial(record, denial, "3.7.2");
 
     fixture.outside.network.publish_provider("random", &["3.6.3", "3.7.2", "3.7.3"]);
     fixture.add_to_project_file(denial);

@@ -5,7 +5,7 @@ use pulldown_cmark::{Event, Parser};
 
 use super::example::PROD;
 use super::machine::Machine;
-use super::page::{ADOPT, GITHUB_ACTIONS, GITLAB, INTRODUCTION, PRE_COMMIT, Page};
+use super::page::{ADOPT, INTRODUCTION, Page};
 use super::recipe::{Recipe, program};
 
 /// The directory of a job for the whole repository.
@@ -27,8 +27,8 @@ impl CiJob {
     pub(super) fn deployments(ci: &Page) -> Vec<Self> {
         vec![
             Self::new(ci, INTRODUCTION, PROD),
-            Self::new(&Page::read(GITHUB_ACTIONS), INTRODUCTION, TOP),
-            Self::new(&Page::read(GITLAB), INTRODUCTION, TOP),
+            Self::new(ci, "GitHub Actions", TOP),
+            Self::new(ci, "GitLab CI", TOP),
         ]
     }
 
@@ -36,7 +36,7 @@ impl CiJob {
     pub(super) fn checks(ci: &Page) -> Vec<Self> {
         vec![
             Self::new(ci, "Check pull requests", TOP),
-            Self::new(&Page::read(PRE_COMMIT), INTRODUCTION, TOP),
+            Self::new(ci, "pre-commit", TOP),
             Self::new(&Page::read(ADOPT), "Check it in CI", TOP),
         ]
     }

@@ -10,19 +10,14 @@ use super::skipped::SKIPPED;
 
 pub(super) const README: &str = "README.md";
 pub(super) const FIRST_STEPS: &str = "docs/getting-started/first-steps.md";
-pub(super) const ADOPT: &str = "docs/guides/migration/terraform-init.md";
-pub(super) const CI: &str = "docs/guides/integrations/ci.md";
+pub(super) const ADOPT: &str = "docs/guides/adopt.md";
+pub(super) const CI: &str = "docs/guides/ci.md";
 pub(super) const AIR_GAP: &str = "docs/guides/air-gap.md";
-pub(super) const CARRY_UPDATES: &str = "docs/guides/carry-updates.md";
-pub(super) const INNER_SOURCES: &str = "docs/guides/inner-sources.md";
 pub(super) const LOGIN_GUIDE: &str = "docs/guides/login.md";
 pub(super) const MIRROR_GUIDE: &str = "docs/guides/mirror.md";
-pub(super) const ARTIFACTORY_NEXUS: &str = "docs/guides/integrations/artifactory-nexus.md";
-pub(super) const GITHUB_ACTIONS: &str = "docs/guides/integrations/github-actions.md";
-pub(super) const GITLAB: &str = "docs/guides/integrations/gitlab.md";
-pub(super) const HCP_TERRAFORM: &str = "docs/guides/integrations/hcp-terraform.md";
-pub(super) const PRE_COMMIT: &str = "docs/guides/integrations/pre-commit.md";
-pub(super) const RENOVATE: &str = "docs/guides/integrations/renovate.md";
+pub(super) const ARTIFACTORY_NEXUS: &str = "docs/guides/artifactory-nexus.md";
+pub(super) const OUTDATED_WORKFLOW: &str = "examples/ci/github-outdated.yml";
+pub(super) const UPGRADE_WORKFLOW: &str = "examples/ci/github-upgrade.yml";
 
 /// The name of the section between the title and the first heading.
 pub(super) const INTRODUCTION: &str = "";
@@ -43,6 +38,11 @@ pub(super) struct Page {
 impl Page {
     pub(super) fn read(name: &'static str) -> Self {
         Self::parse(name, &read_text(name))
+    }
+
+    /// Reads a workflow from `examples`, as a page with one recipe in its introduction.
+    pub(super) fn read_workflow(name: &'static str) -> Self {
+        Self::parse(name, &format!("```yaml\n{}```\n", read_text(name)))
     }
 
     /// Panics if a command is neither known nor skipped, or if a skipped command is gone.
@@ -132,12 +132,24 @@ impl Page {
         self.recipes.drain(..count).collect()
     }
 
+    /// Drops the recipes before the section with this heading, which another test runs.
+    pub(super) fn skip_to(&mut self, heading: &str) {
+        let count = self.recipes.iter().take_while(|recipe| recipe.section != heading).count();
+        self.recipes.drain(..count);
+    }
+
     /// Like [`Self::section`], for a test that acts between the recipes.
     #[track_caller]
     pub(super) fn steps<const N: usize>(&mut self, heading: &str) -> [Recipe; N] {
         let recipes = self.section(heading);
         assert_eq!(recipes.len(), N, "the number of recipes has changed: {recipes:#?}");
         recipes.try_into().unwrap()
+    }
+
+    /// Asserts that the test has taken every recipe before this section. Another test runs the rest.
+    #[track_caller]
+    pub(super) fn finish_before(mut self, heading: &str) {
+        self.section(heading);
     }
 
     /// Asserts that the test has taken every recipe.

@@ -1,7 +1,6 @@
 //! `README.md`, first in one root module and then in a monorepo.
 
 use provender_test_support::repository::git_init;
-use provender_test_support::{ProviderSpec, listing};
 
 use super::example::{self, both_tools};
 use super::machine::Machine;
@@ -19,34 +18,20 @@ fn commands_work_in_order() {
         laptop.context.write(".gitignore", ".terraform/\n");
         laptop.commit();
         laptop.fresh_clone().follow_all(&page.section(INTRODUCTION));
+        laptop.fresh_clone().follow_all(&page.section("Limits"));
 
-        let [install, init] = page.steps("Install");
+        let [install, init, others] = page.steps("Use it");
         laptop.follow(&install);
         laptop.follow_without_downloads(&init);
-        laptop.follow_all(&page.section("Lock"));
-        assert!(laptop.has(".provender.lock.hcl"));
-        laptop.commit();
-
-        mirror(&mut page, &laptop);
-        laptop.follow_all(&page.section("Verify"));
-
-        let [serve] = page.steps("Run a server for your team");
-        example::init_through_server(&laptop, &laptop.serve(&serve), ".");
+        laptop.follow(&others);
+        assert!(laptop.has(".provender.lock.hcl") && laptop.has("mirror/catalogs"));
 
         let monorepo = example::unlocked(&network, &tool);
         monorepo.follow_all(&page.section("Work on a monorepo"));
         monorepo.assert_installed(example::PROD, "null", "3.3.0");
+
+        let [serve] = page.steps("Run a server for your team");
+        example::init_through_server(&laptop, &laptop.serve(&serve), ".");
         page.finish();
     }
-}
-
-fn mirror(page: &mut Page, laptop: &Machine<'_>) {
-    let registry = &laptop.network.registry;
-    registry.publish(&ProviderSpec::new("integrations/github").version("6.0.0"));
-    listing::list(registry, "providers", &["hashicorp/random", "integrations/github"]);
-
-    let [project, patterns] = page.steps("Mirror");
-    laptop.follow(&project);
-    laptop.follow(&patterns);
-    assert!(laptop.run("ls -d mirror/*/integrations/*").contains("integrations/github"));
 }

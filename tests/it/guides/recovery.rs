@@ -6,11 +6,7 @@ use super::example::{self, PROD, apply_prod, default_tool, drop_provider};
 use super::job::{CiJob, TOP};
 use super::machine::Machine;
 use super::network::Network;
-use super::page::{GITHUB_ACTIONS, INTRODUCTION, Page, RENOVATE};
-
-/// The pages and sections whose recipes update the lock files themselves.
-const BOTS: [(&str, &str); 2] =
-    [(GITHUB_ACTIONS, "Open a pull request with upgrades"), (RENOVATE, INTRODUCTION)];
+use super::page::{INTRODUCTION, OUTDATED_WORKFLOW, Page, UPGRADE_WORKFLOW};
 
 /// Commits a `change` after which the lock files in `dir` are stale, and runs each recipe for `dir`.
 pub(super) fn assert_ci_recovers(ci: &Page, dir: &str, change: impl Fn(&Machine<'_>)) {
@@ -25,12 +21,14 @@ pub(super) fn assert_ci_recovers(ci: &Page, dir: &str, change: impl Fn(&Machine<
             job.assert_hint_repairs(&laptop);
         }
     }
-    CiJob::new(&Page::read(GITHUB_ACTIONS), "Look for new versions", TOP)
+    CiJob::new(&Page::read_workflow(OUTDATED_WORKFLOW), INTRODUCTION, TOP)
         .assert_hint_repairs(&laptop);
 
-    for (name, section) in BOTS {
+    // These recipes update the lock files themselves.
+    let scheduled = Page::read_workflow(UPGRADE_WORKFLOW).main_recipe(INTRODUCTION);
+    for recipe in [scheduled, ci.main_recipe("Renovate and Dependabot")] {
         let bot = laptop.fresh_clone();
-        bot.follow(&Page::read(name).main_recipe(section));
+        bot.follow(&recipe);
         bot.commit();
         CiJob::new(ci, "Check pull requests", TOP).assert_passes(&bot);
     }

@@ -1,22 +1,22 @@
 //! The commands in the pages that no test runs.
 
-use super::page::{GITHUB_ACTIONS, GITLAB, LOGIN_GUIDE, MIRROR_GUIDE, PRE_COMMIT, README};
+use super::page::{CI, LOGIN_GUIDE, MIRROR_GUIDE, OUTDATED_WORKFLOW, README, UPGRADE_WORKFLOW};
+
+const BUILD_ON_GITHUB: &str = "cargo install --locked --git ${{ vars.PROVENDER_GIT }} \
+                               --rev ${{ vars.PROVENDER_REV }} provender";
 
 /// The page, the first line of the command, and the reason. An entry that matches nothing fails.
 pub(super) const SKIPPED: &[(&str, &str, &str)] = &[
     (README, "cargo install --locked --path .", "builds the program"),
     (README, "cargo run --example demo", "builds the program"),
     (README, "cargo test", "runs this test"),
-    (README, "provender login registry.example.com", "needs a browser"),
-    (PRE_COMMIT, "- id: terraform_providers_lock", "configures a script of pre-commit-terraform"),
-    (
-        GITHUB_ACTIONS,
-        "cargo install --locked --git ${{ vars.PROVENDER_GIT }} \
-         --rev ${{ vars.PROVENDER_REV }} provender",
-        "builds the program",
-    ),
-    (GITLAB, "test -x .cache/bin/provender ||", "builds the program"),
-    (GITLAB, "curl -fsS -o /tmp/terraform.zip \\", "needs the internet"),
+    (README, "provender login registry.example.com      # OAuth with PKCE", "needs a browser"),
+    (CI, "- id: terraform_providers_lock", "configures a script of pre-commit-terraform"),
+    (CI, BUILD_ON_GITHUB, "builds the program"),
+    (CI, "test -x .cache/bin/provender ||", "builds the program"),
+    (CI, "curl -fsS -o /tmp/terraform.zip \\", "needs the internet"),
+    (OUTDATED_WORKFLOW, BUILD_ON_GITHUB, "builds the program"),
+    (UPGRADE_WORKFLOW, BUILD_ON_GITHUB, "builds the program"),
     (LOGIN_GUIDE, "provender auth install-helper", "needs a keyring"),
     (MIRROR_GUIDE, "rsync -a --delete mirror/ build-host:/srv/mirror/", "needs another host"),
 ];

@@ -147,7 +147,7 @@ fn terragrunt_copies_only_allowed_versions_from_a_source_and_all_their_hashes() 
 
 /// The shell script of the `init` step in the guide.
 fn atlantis_step() -> String {
-    let guide = include_str!("../../../docs/guides/integrations/atlantis.md");
+    let guide = include_str!("../../../docs/guides/atlantis.md");
     let (_, rest) = guide.split_once("```yaml\n").unwrap();
     let settings: serde_json::Value =
         serde_saphyr::from_str(rest.split("```").next().unwrap()).unwrap();

@@ -303,5 +303,5 @@ fn source_that_cannot_be_served_names_the_guide() {
     let outcome = origins.terragrunt(PLAN_ALL).expect_code(1);
 
     assert!(outcome.stderr.contains("cannot serve the source of `zip`"), "{outcome}");
-    assert!(outcome.stderr.contains("docs/guides/server-clients.md"), "{outcome}");
+    assert!(outcome.stderr.contains("docs/guides/server.md"), "{outcome}");
 }

@@ -1,4 +1,4 @@
-//! The formats that `docs/reference/stability.md` promises, checked with the samples in `tests/stable`.
+//! The formats that `docs/reference/support.md` promises, checked with the samples in `tests/stable`.
 
 mod old_mirrors;
 mod outline;

@@ -64,7 +64,7 @@ impl ModuleAddr {
     }
 
     /// Whether an address looks like that of a module and not of a provider: it has four parts, or
-    /// three of which the first is not a host name (`docs/concepts/addresses.md`).
+    /// three of which the first is not a host name (`docs/concepts/projects.md`).
     pub fn looks_like(text: &str) -> bool {
         let parts: Vec<&str> = text.split('/').collect();
         match parts[..] {

@@ -1,4 +1,4 @@
-//! A provider on the command line: `ADDRESS[@CONSTRAINT]` (`docs/concepts/addresses.md`).
+//! A provider on the command line: `ADDRESS[@CONSTRAINT]` (`docs/concepts/projects.md`).
 
 use crate::address::module::{ModuleRequest, parse_constraint};
 use crate::address::package_pattern::PackagePattern;

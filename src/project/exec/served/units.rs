@@ -60,7 +60,7 @@ impl UnitSources {
 
             let dir = unit.dir.user_display();
             warning!("`exec` cannot serve the source of `{dir}` from the mirror, because {reason}")
-                .hint("if its origin is out of reach, see the guide to the server, `docs/guides/server-clients.md`")
+                .hint("if its origin is out of reach, see the guide to the server, `docs/guides/server.md`")
                 .warn();
             return;
         }

@@ -1,4 +1,4 @@
-//! TLS by `rustls`, with the two additions that `SECURITY.md` names.
+//! TLS by `rustls`, with the two additions that `docs/concepts/authentication.md` names.
 //!
 //! `config` combines the `algorithms`, the `trust_store` and the `verifier` for a client.
 

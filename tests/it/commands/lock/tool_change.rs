@@ -464,7 +464,7 @@ fn mirror_for_both_tools_lets_a_move_keep_its_versions() {
     }
 }
 
-/// `docs/concepts/tool.md` shows this output.
+/// `docs/concepts/projects.md` shows this output.
 #[test]
 fn move_of_a_repository_lists_its_packages() {
     let fixture = MoveFixture::new(Tool::Terraform, &ALL_VERSIONS);

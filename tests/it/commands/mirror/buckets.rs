@@ -294,7 +294,7 @@ fn minio_enforces_the_policy_of_the_guide() {
     store.put("/private", b"");
 
     let guide =
-        fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/guides/buckets.md")).unwrap();
+        fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/guides/storage.md")).unwrap();
     let policy = guide.split("```").find_map(|block| block.strip_prefix("json")).unwrap().trim();
     let dir = format!("/terraform/{HOST}/acme/net");
     let index = format!("{dir}/index.json");
