@@ -4,7 +4,7 @@ use std::fs;
 
 use provender_test_support::fixtures::git::mirror_root_a;
 use provender_test_support::fixtures::module_server::ModuleFixture;
-use provender_test_support::fixtures::upgrade::upgrade_as_announced;
+use provender_test_support::fixtures::upgrade::{start_module_lock, upgrade_as_announced};
 use provender_test_support::module::call;
 use provender_test_support::repository::{Repository, git};
 use provender_test_support::{Outcome, exit_code};
@@ -29,6 +29,7 @@ fn commit_pin_moves_only_if_its_comment_names_its_tag() {
         let others = pin("bare", &old, "") + &pin("wrong", &new, "# v1.0.0");
         fixture.cx.write("a/main.tf", pin("right", &old, "// tag: 1.0.0, reviewed") + &others);
         mirror_root_a(&modules, &[]).expect_code(0);
+        start_module_lock(fixture, "a");
 
         upgrade_as_announced(fixture, options);
 
