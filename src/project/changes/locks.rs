@@ -1,10 +1,12 @@
 //! Compares two states of a lock file, without any I/O.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use provender_configuration::lockfile::{LockedModule, ModuleLock, ProviderLock, ProviderLocks};
 use provender_foundation::address::{
-    CallKey, ModuleSource, RepositoryName, Tool, query_pairs, split_query, split_subdir,
+    CallKey, ModuleSource, ProviderAddr, RepositoryName, Tool, query_pairs, split_query,
+    split_subdir,
 };
 use provender_foundation::hash::{HashScheme, PackageHash, PackageIdentity};
 
@@ -92,6 +94,74 @@ pub(crate) fn compare_modules(old: &ModuleLock, new: &ModuleLock) -> Vec<Version
         }
     }
     changes
+}
+
+/// The distinct entries of deleted lock files. A new lock file may be one of those under another
+/// path, and a move must not hide a new hash.
+#[derive(Default)]
+pub(crate) struct DeletedLocks {
+    providers: BTreeMap<ProviderAddr, Vec<Arc<ProviderLock>>>,
+    modules: Vec<(CallKey, LockedModule)>,
+}
+
+impl DeletedLocks {
+    pub(crate) fn add_providers(&mut self, locks: ProviderLocks) {
+        for (addr, lock) in locks.providers {
+            let known = self.providers.entry(addr).or_default();
+            if !known.contains(&lock) {
+                known.push(lock);
+            }
+        }
+    }
+
+    pub(crate) fn add_modules(&mut self, lock: ModuleLock) {
+        for (key, locked) in lock.calls {
+            if !self.modules.iter().any(|(_, known)| *known == locked) {
+                self.modules.push((key, locked));
+            }
+        }
+    }
+
+    /// The providers of a `new` file whose hashes contradict each deleted entry of their version.
+    pub(crate) fn replaced_providers(&self, new: &ProviderLocks) -> Vec<VersionChange> {
+        let replaced = new.providers.iter().filter_map(|(addr, lock)| {
+            let twins = self.providers.get(addr)?.iter().filter(|old| old.version == lock.version);
+            let content = common_change(twins.map(|old| compare_hashes(old, lock)))?;
+
+            let release = Some(Release::from_provider(&lock.version));
+            let package = DependencyAddr::Provider(addr.clone());
+            Some(VersionChange {
+                package,
+                old: release.clone(),
+                new: release,
+                content: Some(content),
+            })
+        });
+        replaced.collect()
+    }
+
+    /// The modules of a `new` file whose content contradicts each deleted entry of their release.
+    pub(crate) fn replaced_modules(&self, new: &ModuleLock) -> Vec<VersionChange> {
+        let deleted: Vec<_> =
+            self.modules.iter().map(|(key, old)| Entry::new((key, old))).collect();
+
+        let replaced = new.calls.iter().map(Entry::new).filter_map(|entry| {
+            let twins: Vec<_> = deleted.iter().filter(|old| old.is_same_release(&entry)).collect();
+            let changes = twins.iter().map(|old| compare_content(old.locked, entry.locked));
+            let content = Some(common_change(changes)?);
+            Some(VersionChange { content, ..entry.change_from(twins.first().copied()) })
+        });
+        replaced.collect()
+    }
+}
+
+/// The first of `changes`, unless one of the comparisons has found the same packages.
+fn common_change(changes: impl Iterator<Item = Option<ContentChange>>) -> Option<ContentChange> {
+    let changes: Vec<_> = changes.collect::<Option<_>>()?;
+    if changes.contains(&ContentChange::MoreHashes) {
+        return None;
+    }
+    changes.into_iter().next()
 }
 
 /// An entry of a module lock, with its source split into package and version.

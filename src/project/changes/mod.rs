@@ -7,5 +7,5 @@
 mod locks;
 mod versions;
 
-pub(crate) use locks::{compare_modules, compare_providers};
+pub(crate) use locks::{DeletedLocks, compare_modules, compare_providers};
 pub use versions::{ChangeDetails, ChangeKind, ContentChange, VersionChange, VersionChanges};

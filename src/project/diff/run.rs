@@ -18,7 +18,9 @@ use provender_packages::report::format_bytes;
 use provender_protocols::git::History;
 use provender_settings::find_repository_root;
 
-use crate::changes::{VersionChange, VersionChanges, compare_modules, compare_providers};
+use crate::changes::{
+    DeletedLocks, VersionChange, VersionChanges, compare_modules, compare_providers,
+};
 use crate::diff::report::DiffReport;
 use crate::diff::snapshot::{FileBytes, Repository, Snapshot, name_in};
 use crate::diff::unlocked::find_unlocked_roots;
@@ -52,12 +54,18 @@ pub async fn diff(
         },
     )?;
 
-    let files = changed_lock_files(&repository, [&old, &new], &scope).await?;
+    let mut files = changed_lock_files(&repository, [&old, &new], &scope).await?;
+    let unlocked =
+        find_unlocked_roots(&repository, &new, &scope, &context.settings.excluded).await?;
+
+    // A root module that has lost its module lock may still call those modules.
+    let unseen: BTreeSet<_> =
+        unlocked.remote.iter().chain(&unlocked.unknown).map(String::as_str).collect();
+    files.retain(|file| file.name != MODULE_LOCK_NAME || !unseen.contains(file.root));
+
     let commits = [old_commit.as_ref(), new_commit.as_ref()];
     let (changes, failures) = compare_files(context, &files, commits);
 
-    let unlocked =
-        find_unlocked_roots(&repository, &new, &scope, &context.settings.excluded).await?;
     Ok(DiffReport {
         old_commit,
         new_commit,
@@ -174,8 +182,9 @@ fn compare_files(
     let distinct: BTreeMap<_, _> =
         files.iter().filter_map(|file| Some((file.key()?, file))).collect();
     let tool = context.tool;
+    let deleted = &deleted_locks(distinct.values().copied(), tool, commits);
     let results = parallel_map(&Vec::from_iter(distinct), |(key, file)| {
-        Some((*key, file.compare(tool, commits).ok()?))
+        Some((*key, file.compare(tool, commits, deleted).ok()?))
     });
     let results: BTreeMap<_, _> = results.into_iter().flatten().collect();
 
@@ -186,7 +195,7 @@ fn compare_files(
         // An error names its file, so it is not shared.
         let result = match file.key().and_then(|key| results.get(&key)) {
             Some(comparison) => Ok(comparison.clone()),
-            None => share_large_stack(|| file.compare(tool, commits)),
+            None => share_large_stack(|| file.compare(tool, commits, deleted)),
         };
 
         match result {
@@ -194,7 +203,8 @@ fn compare_files(
                 changes.extend(0, Some(file.root), comparison.changes);
                 tools.extend(comparison.tools);
             }
-            Err(error) => failures.push(error),
+            Err(error) if file.root == "." => failures.push(error),
+            Err(error) => failures.push(error.about_roots([&file.root.to_owned()])),
         }
     }
 
@@ -202,6 +212,31 @@ fn compare_files(
         context.announce_tools(tools);
     }
     (changes, failures)
+}
+
+/// The entries of those `files` that the new revision lacks. Their errors are left to the comparison.
+fn deleted_locks<'f>(
+    files: impl Iterator<Item = &'f ChangedFile<'f>>,
+    tool: Tool,
+    commits: [Option<&CommitId>; 2],
+) -> DeletedLocks {
+    let files: Vec<_> = files.filter(|file| file.bytes[1].is_none()).collect();
+    let parsed = parallel_map(&files, |file| file.parse_locks(tool, commits).ok());
+
+    let mut deleted = DeletedLocks::default();
+    for locks in parsed.into_iter().flatten() {
+        match locks {
+            ParsedLocks::Providers([old, _]) => deleted.add_providers(old),
+            ParsedLocks::Modules([old, _]) => deleted.add_modules(old),
+        }
+    }
+    deleted
+}
+
+/// The old and the new side of a [`ChangedFile`].
+enum ParsedLocks {
+    Providers([ProviderLocks; 2]),
+    Modules([ModuleLock; 2]),
 }
 
 #[derive(Clone)]
@@ -228,17 +263,40 @@ impl ChangedFile<'_> {
         &self,
         tool: Tool,
         commits: [Option<&CommitId>; 2],
+        deleted: &DeletedLocks,
     ) -> Result<Comparison, Diagnostic> {
+        let is_new = self.bytes[0].is_none();
+
+        Ok(match self.parse_locks(tool, commits)? {
+            ParsedLocks::Modules([old, new]) => {
+                let mut changes = compare_modules(&old, &new);
+                if is_new {
+                    changes.extend(deleted.replaced_modules(&new));
+                }
+                Comparison { changes, tools: Vec::new() }
+            }
+            ParsedLocks::Providers([old, new]) => {
+                let mut changes = compare_providers(&old, &new);
+                if is_new {
+                    changes.extend(deleted.replaced_providers(&new));
+                }
+                Comparison { changes, tools: old.header.into_iter().chain(new.header).collect() }
+            }
+        })
+    }
+
+    fn parse_locks(
+        &self,
+        tool: Tool,
+        commits: [Option<&CommitId>; 2],
+    ) -> Result<ParsedLocks, Diagnostic> {
         if self.name == MODULE_LOCK_NAME {
-            let [old, new] = self.parse(commits, ModuleLock::parse)?;
-            return Ok(Comparison { changes: compare_modules(&old, &new), tools: Vec::new() });
+            return self.parse(commits, ModuleLock::parse).map(ParsedLocks::Modules);
         }
 
-        let [old, new] = self.parse(commits, |text| {
-            ProviderLocks::parse_with(text, tool, NonCanonicalConstraints::Accept)
-        })?;
-        let tools = old.header.into_iter().chain(new.header).collect();
-        Ok(Comparison { changes: compare_providers(&old, &new), tools })
+        let parse =
+            |text: &str| ProviderLocks::parse_with(text, tool, NonCanonicalConstraints::Accept);
+        self.parse(commits, parse).map(ParsedLocks::Providers)
     }
 
     /// Parses both sides. A missing file has no entries.

@@ -321,6 +321,54 @@ fn linked_lock_file_changes_with_its_target() {
 }
 
 #[test]
+fn moved_root_module_hides_no_new_hash() {
+    for (content, expected) in [('a', 0), ('b', 2)] {
+        let cx = checkout();
+        let write = |dir, content| {
+            write_providers(&cx, dir, &[provider("aws", "5.0.0", &[h1(content)])]);
+            write_modules(&cx, dir, &[module("vpc", &format!("{NETWORK}?ref=v1.0.0"), content)]);
+        };
+        write("prod", 'a');
+        commit(&cx);
+        fs::remove_dir_all(cx.work_dir().join("prod")).unwrap();
+        write("live", content);
+
+        let text = diff_text(&cx, &[]);
+
+        assert_eq!(
+            text.lines().take_while(|line| line.starts_with('!')).count(),
+            expected,
+            "{text}"
+        );
+    }
+}
+
+#[test]
+fn deleted_module_lock_removes_no_module() {
+    let cx = checkout();
+    let source = format!("{NETWORK}?ref=v1.0.0");
+    cx.write("prod/main.tf", call("vpc", &source));
+    write_aws(&cx, "prod", "5.0.0");
+    write_modules(&cx, "prod", &[module("vpc", &source, 'a')]);
+    commit(&cx);
+    fs::remove_file(cx.work_dir().join("prod/.provender.lock.hcl")).unwrap();
+
+    let text = diff_text(&cx, &[]);
+
+    assert!(text.contains("no module lock") && !text.contains("removed"), "{text}");
+}
+
+#[test]
+fn hint_for_a_merge_conflict_names_the_root_module() {
+    let cx = checkout();
+    cx.write("prod/.terraform.lock.hcl", "<<<<<<< HEAD\n=======\n>>>>>>> other\n");
+
+    let outcome = run_diff(&cx, &[]).expect_code(1);
+
+    assert!(outcome.stderr.contains("`provender lock --root prod"), "{outcome}");
+}
+
+#[test]
 fn invalid_lock_file_fails_and_the_others_are_compared() {
     let cx = checkout();
     write_aws(&cx, "a", "5.0.0");
