@@ -110,6 +110,8 @@ fn comments_and_layout_of_the_lock_file_stay_as_long_as_nothing_changes() {
     roots.edit_lock(|text| text.replace('\n', "\r\n"));
     roots.assert_same("line ends of Windows");
 
+    // Only `terraform` would drop the comment.
+    roots.edit_lock(|text| text.replace("# kept by hand\r\n", ""));
     roots.require(&[("net", ">= 1.0"), ("dns", "")]);
     roots.assert_same("one more");
 

@@ -213,6 +213,7 @@ fn failing_root_module_does_not_stop_the_others() {
         |
       1 | x {
         |   ^
+    hint: to skip a directory that is not one of your root modules, pass `--exclude 'd/**'`, or add it to `exclude` in `provender.hcl`
 
     error: cannot install the root module `e`
       caused by: no version of `registry.example.test/acme/net` matches `>= 9.0.0`

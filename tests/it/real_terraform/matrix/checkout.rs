@@ -184,7 +184,8 @@ impl MatrixCheckout {
 
     /// Runs a command line, whose words have no quotes.
     pub(super) fn run(&mut self, line: &str) -> Outcome {
-        let mut words = line.split_whitespace();
+        // A hint quotes a source, which has no spaces here.
+        let mut words = line.split_whitespace().map(|word| word.trim_matches('\''));
         let program = match words.next().unwrap() {
             "provender" => self.context.binary.clone(),
             name => self.context.path("bin").join(name),
