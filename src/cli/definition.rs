@@ -199,7 +199,7 @@ pub(crate) enum Command {
     /// Changes nothing in the checkout.
     ///
     /// Reports all problems, and the command that updates the lock files. The exit code is 10 if a
-    /// hash is wrong, and 11 if lock files are only out of date.
+    /// hash is wrong, and else 11 if a lock file is out of date.
     ///
     /// The comparison of hashes trusts nothing in the checkout. Module sources use `TF_VAR_*` only
     /// with `--allow-env`.

@@ -80,7 +80,11 @@ pub(crate) fn run_arguments(
     common.extend(config_option(options, context));
     common.extend(variable_options(options, context));
 
-    let mut source = RunSource { role: own.mirror_role, ..RunSource::default() };
+    let mut source = RunSource {
+        role: own.mirror_role,
+        has_mirror: context.installs_from_mirror(),
+        ..RunSource::default()
+    };
     match options.source {
         SourceArg::Configured => {}
         SourceArg::Mirror(location) => {

@@ -15,6 +15,7 @@ use provender_protocols::registry::mirror_host;
 use provender_settings::InstallationMethodKind;
 
 use crate::resolve::{ModuleReadMode, resolve_for_display};
+use crate::roots::UnlockedUnits;
 use crate::roots::{SearchMode, SelectedRoots};
 
 /// The result of `explain`.
@@ -90,7 +91,7 @@ async fn root_version(context: &RunContext<'_>, request: &ProviderRequest) -> Op
         .await
         .inspect_err(log)
         .ok()?;
-    let roots = found.with_sources(context).await;
+    let roots = found.with_sources(context, UnlockedUnits::Skipped).await;
 
     let resolved =
         resolve_for_display(context, &roots, ModuleReadMode::PackagesOrInstalled).await.pop()?;

@@ -11,6 +11,7 @@ use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::report::pluralize;
 
 use crate::resolve::{LockDiff, ModuleReadMode, ResolvedRoot, UnusedEntries, resolve_for_display};
+use crate::roots::UnlockedUnits;
 use crate::roots::{ConfiguredRoot, SearchMode, SelectedRoots};
 
 /// The packages of one root module.
@@ -51,7 +52,7 @@ pub struct InventoryReport {
 /// the report.
 pub async fn inventory(context: &RunContext<'_>) -> Result<InventoryReport, Diagnostic> {
     let found = SelectedRoots::find(context, SearchMode::Strict, FetchRules::RESOLVE).await?;
-    let roots = found.with_sources(context).await;
+    let roots = found.with_sources(context, UnlockedUnits::Skipped).await;
 
     let results = resolve_for_display(context, &roots, ModuleReadMode::Packages).await;
 

@@ -66,9 +66,9 @@ pub use resolve::{
 };
 pub(crate) use roots::discover_root_modules;
 pub use roots::{
-    ConfiguredRoot, DependencyScope, FoundRoots, RunSummary, SourceId, SymlinkMode, add_root_dirs,
-    directory_hint, exclusion_hint, find_readable_roots, locate_lock_files, read_lock_file,
-    reject_directories, warn_about_unknown_parts,
+    ConfiguredRoot, DependencyScope, FoundRoots, RunSummary, SourceId, SymlinkMode, UnlockedUnits,
+    add_root_dirs, directory_hint, exclusion_hint, find_readable_roots, locate_lock_files,
+    read_lock_file, reject_directories, warn_about_unknown_parts,
 };
 pub use tool_change::LockedVersion;
 pub use tree::{DependencyEdge, DependencyTree, TreeReport, TreeRequest, tree};

@@ -14,6 +14,7 @@ use crate::candidates::{
 };
 use crate::lock::LockOptions;
 use crate::resolve::ModuleReadMode;
+use crate::roots::UnlockedUnits;
 use crate::roots::{SearchMode, SelectedRoots, find_other_roots, reject_directories};
 
 /// The input of `outdated`.
@@ -56,7 +57,7 @@ pub async fn outdated(
     let found =
         SelectedRoots::find(context, SearchMode::strict_if(options.is_check), FetchRules::RESOLVE)
             .await?;
-    let roots = found.with_sources(context).await;
+    let roots = found.with_sources(context, UnlockedUnits::Skipped).await;
     let named = options.addresses.iter().map(|address| (address.clone(), UpgradeGoal::Compatible));
     let request = UpgradeRequest {
         roots: &roots,

@@ -27,6 +27,8 @@ pub(crate) struct RunSource {
     /// The location of the mirror on the command line, which may contain a secret.
     pub(crate) mirror: Option<String>,
     pub(crate) role: MirrorRole,
+    /// Whether an option, a variable or the project file gives the run a mirror.
+    pub(crate) has_mirror: bool,
     /// Whether the run has `--no-mirror`.
     pub(crate) ignores_mirror: bool,
     /// The `network_mirror` of the CLI configuration, if the run reads from it.

@@ -106,6 +106,10 @@ impl RunArguments {
 
     fn command(&self, suggestion: &Suggestion, roots: &BTreeSet<String>) -> String {
         let (subcommand, arguments) = spell(suggestion);
+        if matches!(suggestion, Suggestion::GenerateStacks(_)) {
+            return self.terragrunt_command(arguments);
+        }
+
         let program = shell::literal("provender").literal(subcommand);
         let takes_roots = matches!(
             subcommand,
@@ -150,6 +154,19 @@ impl RunArguments {
             return command;
         }
         format!("{command} with your `{}`", secret_options.join("` and `"))
+    }
+
+    /// A call of Terragrunt. Only `exec` gives it the run's mirror, which may be all that is in reach.
+    fn terragrunt_command(&self, arguments: Vec<ShellWords>) -> String {
+        let exec = shell::literal("provender exec");
+        let program = match &self.source.mirror {
+            Some(mirror) if is_printable_mirror(mirror) => {
+                exec.option("--mirror", mirror).literal("-- terragrunt")
+            }
+            _ if self.source.has_mirror => exec.literal("-- terragrunt"),
+            _ => shell::literal("terragrunt"),
+        };
+        program.append(arguments).to_string()
     }
 
     /// The one command that adds all of `additions` to their mirror.
@@ -346,6 +363,11 @@ fn spell(suggestion: &Suggestion) -> (&'static str, Vec<ShellWords>) {
         }
         Suggestion::RepairMirror(mirror) => {
             ("mirror verify", vec![shell::option("--mirror", mirror), shell::literal("--fix")])
+        }
+        Suggestion::GenerateStacks(dir) => {
+            let mut words = vec![shell::literal("stack generate")];
+            words.extend(dir.iter().map(|dir| shell::option("--working-dir", dir)));
+            ("exec", words)
         }
     }
 }

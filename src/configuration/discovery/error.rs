@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use provender_foundation::diagnostic::{
-    Classification, Classify, Diagnostic, ErrorKind, UserDisplay, shell,
+    Classification, Classify, Diagnostic, ErrorKind, Hint, Suggestion, UserDisplay, hint, shell,
 };
 use provender_foundation::fs::DiskError;
 
@@ -45,9 +45,13 @@ pub struct UngeneratedStack {
     pub has_lock_files: bool,
 }
 
-pub(super) const GENERATE_HINT: &str = "run `terragrunt stack generate` first";
 pub(super) const TEMPLATE_HINT: &str =
     "if a stack is only a template, add it to `exclude` in `provender.hcl`";
+
+/// The hint for stacks in `dir`, or in the current directory, whose units are missing or out of date.
+pub(super) fn generate_hint(dir: Option<&str>) -> Hint {
+    hint!("run ", Suggestion::GenerateStacks(dir.map(str::to_owned)), " first")
+}
 
 /// A message that lists the `stacks` whose units are missing; `None` if there are no such stacks.
 pub(super) fn describe_ungenerated(stacks: &[UngeneratedStack]) -> Option<String> {
@@ -63,7 +67,7 @@ pub(super) fn describe_ungenerated(stacks: &[UngeneratedStack]) -> Option<String
 
 pub(super) fn ungenerated_error(stacks: &[UngeneratedStack]) -> Option<Diagnostic> {
     let Some(message) = describe_ungenerated(stacks) else { return stale_error(stacks) };
-    Some(ErrorKind::Local.error(message).hint(GENERATE_HINT).hint(TEMPLATE_HINT))
+    Some(ErrorKind::Local.error(message).hint(generate_hint(None)).hint(TEMPLATE_HINT))
 }
 
 pub(super) fn stale_error(stacks: &[UngeneratedStack]) -> Option<Diagnostic> {
@@ -84,12 +88,8 @@ pub fn stale_stacks_error(dirs: &[&Path]) -> Option<Diagnostic> {
         ),
     };
     let hint = match &names[..] {
-        [name] if name != "." => {
-            let generate =
-                shell::literal("terragrunt stack generate").option("--working-dir", name);
-            format!("run {generate} first")
-        }
-        _ => GENERATE_HINT.to_owned(),
+        [name] if name != "." => generate_hint(Some(name)),
+        _ => generate_hint(None),
     };
     Some(ErrorKind::Local.error(message).hint(hint))
 }

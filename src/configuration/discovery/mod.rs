@@ -58,7 +58,7 @@ use crate::discovery::call_graph::CallGraph;
 use crate::discovery::candidate::{CandidateDir, DirSymlink, UnitReferences, is_config_file};
 use crate::discovery::classification::RootModuleReason;
 use crate::discovery::error::{
-    GENERATE_HINT, SkippedDirectory, TEMPLATE_HINT, UngeneratedStack, describe_ungenerated,
+    SkippedDirectory, TEMPLATE_HINT, UngeneratedStack, describe_ungenerated, generate_hint,
     stale_error, ungenerated_error,
 };
 use crate::discovery::git_status::{TrackedLockDirs, dirs_with_leftover_locks, is_lock_file};
@@ -186,7 +186,7 @@ impl DiscoveredRootModules {
     /// The warning about the stacks that are not generated, if there are any.
     pub fn ungenerated_warning(&self) -> Option<Diagnostic> {
         let stacks = describe_ungenerated(&self.ungenerated)?;
-        Some(warning!("{stacks}").with_hints([GENERATE_HINT, TEMPLATE_HINT]))
+        Some(warning!("{stacks}").hint(generate_hint(None)).hint(TEMPLATE_HINT))
     }
 }
 

@@ -52,10 +52,12 @@ impl GeneratedText {
     }
 
     /// The text of a configuration file. Fails with the reasons of those unknown parts that can
-    /// change a requirement. Needs a [large stack](provender_foundation::task::with_large_stack).
+    /// change a requirement. The unit needs the providers with the local names `needed` in any case.
+    /// Needs a [large stack](provender_foundation::task::with_large_stack).
     pub(crate) fn for_configuration(
         path: &str,
         contents: &Value,
+        needed: &BTreeSet<String>,
         limit: &CostLimit,
     ) -> Result<Self, Vec<EvalError>> {
         let all_reasons = || contents.unknown_reasons().into_iter().cloned().collect::<Vec<_>>();
@@ -71,7 +73,11 @@ impl GeneratedText {
             parsed.or_else(|| Some(vec![Self::parse(path, contents)?])).ok_or_else(all_reasons)?;
 
         let mut reasons = Vec::new();
-        for (text, outline) in &parsed {
+        for (text, outline) in &mut parsed {
+            outline
+                .requirements
+                .retain(|pieces| !provider_name(pieces).is_some_and(|name| needed.contains(name)));
+
             let pieces = outline.requirements.iter().flatten();
             reasons.extend(pieces.flat_map(|piece| text.reasons_in(piece)).cloned());
         }
@@ -146,6 +152,12 @@ impl GeneratedText {
         Outline::read(path, &self.text).is_some_and(|outline| outline == Outline::default())
     }
 
+    /// The local names of the providers that the file at `path` configures or uses.
+    pub(crate) fn provider_names(&self, path: &str) -> Vec<String> {
+        let requirements = Outline::read(path, &self.text).unwrap_or_default().requirements;
+        requirements.iter().filter_map(|pieces| provider_name(pieces).map(str::to_owned)).collect()
+    }
+
     /// Makes the values in `content` that are not known fail if a module source uses them.
     pub(super) fn hide_unknown_values(&self, content: &mut Content) {
         for block in &mut content.blocks {
@@ -170,6 +182,14 @@ fn choice_reasons(value: &Value) -> Vec<EvalError> {
             [reason.clone()].into_iter().chain(values.iter().flat_map(choice_reasons)).collect()
         }
         Some(Unknown::Any(_) | Unknown::Object { .. }) | None => Vec::new(),
+    }
+}
+
+/// The local name in a requirement of an [`Outline`], if it says only that this provider is needed.
+fn provider_name(pieces: &[String]) -> Option<&str> {
+    match pieces {
+        [kind, name] if kind == "provider" => Some(name),
+        _ => None,
     }
 }
 

@@ -1,5 +1,6 @@
 //! `generate` blocks: files that Terragrunt writes beside the module's own files.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use provender_foundation::address::clean_path;
@@ -42,8 +43,28 @@ pub(crate) enum IfExists {
 /// affect requirements. Fails with the reasons of the unknown values that can.
 type GenerateResult = Result<Option<GeneratedFile>, Vec<EvalError>>;
 
+/// The generated files of the merged `scopes`, by label.
+pub(super) fn generated_files(scopes: &[Option<Scope<'_>>]) -> BTreeMap<String, GenerateResult> {
+    let read = |needed: &BTreeSet<String>| -> BTreeMap<_, _> {
+        scopes.iter().flatten().flat_map(|scope| read_blocks(scope, needed)).collect()
+    };
+
+    let files = read(&BTreeSet::new());
+    if files.values().all(Result::is_ok) {
+        return files;
+    }
+
+    // One block often configures a provider, and another one adds aliases for unknown regions.
+    let known = files.values().flatten().flatten();
+    let written =
+        known.filter(|file| file.if_exists == IfExists::Overwrite && !file.path.contains('/'));
+    let needed: BTreeSet<_> =
+        written.flat_map(|file| file.contents.provider_names(&file.path)).collect();
+    if needed.is_empty() { files } else { read(&needed) }
+}
+
 /// The `generate` blocks of a file, and the members of its argument `generate`, by label.
-pub(super) fn generated_files(scope: &Scope<'_>) -> Vec<(String, GenerateResult)> {
+fn read_blocks(scope: &Scope<'_>, needed: &BTreeSet<String>) -> Vec<(String, GenerateResult)> {
     let mut files = Vec::new();
     for (label, block) in &scope.file.generate {
         let argument = |name: &str| {
@@ -52,7 +73,10 @@ pub(super) fn generated_files(scope: &Scope<'_>) -> Vec<(String, GenerateResult)
             }
             scope.block(&format!("generate.{label}"), block, &[name], 0)
         };
-        files.push((label.clone(), GenerateBlock { scope, label, argument: &argument }.decode()));
+        files.push((
+            label.clone(),
+            GenerateBlock { scope, label, argument: &argument, needed }.decode(),
+        ));
     }
 
     if scope.file.arguments.contains_key("generate") {
@@ -62,7 +86,7 @@ pub(super) fn generated_files(scope: &Scope<'_>) -> Vec<(String, GenerateResult)
                     let argument = &|name: &str| member(block, name);
                     files.push((
                         label.to_string(),
-                        GenerateBlock { scope, label, argument }.decode(),
+                        GenerateBlock { scope, label, argument, needed }.decode(),
                     ));
                 }
             }
@@ -79,6 +103,8 @@ struct GenerateBlock<'b> {
     label: &'b str,
     /// The value of an argument, which is null if it is missing.
     argument: &'b dyn Fn(&str) -> EvalResult,
+    /// The local names of the providers that other generated files need.
+    needed: &'b BTreeSet<String>,
 }
 
 impl GenerateBlock<'_> {
@@ -166,7 +192,12 @@ impl GenerateBlock<'_> {
         } else if path.trim_end_matches(".json").ends_with(".tfvars") {
             GeneratedText::for_variables(path, &value)
         } else {
-            return GeneratedText::for_configuration(path, &value, &self.scope.context.limit);
+            return GeneratedText::for_configuration(
+                path,
+                &value,
+                self.needed,
+                &self.scope.context.limit,
+            );
         };
         text.map_err(|reason| vec![reason])
     }

@@ -1,6 +1,6 @@
 //! A unit: its own file, merged with the files that it includes.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -265,8 +265,7 @@ impl Unit {
     }
 
     fn read_generated(&mut self, files: &[Option<Scope<'_>>]) {
-        let by_label: BTreeMap<_, _> = files.iter().flatten().flat_map(generated_files).collect();
-        for (label, file) in by_label {
+        for (label, file) in generated_files(files) {
             match file {
                 Ok(file) => self.generated.extend(file),
                 Err(reasons) => {

@@ -59,6 +59,8 @@ pub enum Suggestion {
         fix: bool,
     },
     RepairMirror(String),
+    /// Generate the Terragrunt stacks in this directory, or in the current one.
+    GenerateStacks(Option<String>),
 }
 
 impl Suggestion {

@@ -13,8 +13,8 @@ use provender_foundation::fs::{normalize_path, real_path};
 use provender_packages::context::{MirrorLocation, RunContext, discover_project_files};
 use provender_packages::provider::PlatformChoice;
 use provender_project::{
-    FoundRoots, LockFileLocation, NamedRoot, SymlinkMode, add_root_dirs, find_readable_roots,
-    locate_lock_files, named_lock_files, warn_about_unknown_parts,
+    FoundRoots, LockFileLocation, NamedRoot, SymlinkMode, UnlockedUnits, add_root_dirs,
+    find_readable_roots, locate_lock_files, named_lock_files, warn_about_unknown_parts,
 };
 use provender_settings::{LoadedProjectFile, RunStart};
 
@@ -307,7 +307,7 @@ impl<'a> TargetGroups<'a> {
         locate_lock_files(context, roots.map(|root| &mut root.module)).await;
 
         let roots = self.groups.iter().flat_map(|group| &group.roots);
-        warn_about_unknown_parts(roots.map(|root| &root.module));
+        warn_about_unknown_parts(roots.map(|root| &root.module), UnlockedUnits::Skipped);
 
         let paths: Vec<_> = self.groups.iter().flat_map(TargetGroup::paths).collect();
         let checkouts = Arc::new(Checkouts::read(&context.local_git(), &paths).await);

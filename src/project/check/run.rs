@@ -11,6 +11,7 @@ use crate::check::report::CheckReport;
 use crate::install::ensure_separate_data_dirs;
 use crate::lock::{LockRequest, lock_resolved, resolve_for_lock};
 use crate::resolve::{ModuleReadMode, NamedRoot, ResolvedRoot};
+use crate::roots::UnlockedUnits;
 use crate::roots::{ConfiguredRoot, SearchMode, SelectedRoots, explain_other_tool};
 use crate::verify::{
     PublishedTargets, UNTRUSTED_CHECKOUT, VerifiedModules, check_published,
@@ -27,7 +28,7 @@ pub async fn check(context: &RunContext<'_>) -> Result<CheckReport, Diagnostic> 
 
     let mut found = SelectedRoots::find(configured, SearchMode::Check, FetchRules::RESOLVE).await?;
     let search = found.search.take();
-    let mut roots = found.with_sources(configured).await;
+    let mut roots = found.with_sources(configured, UnlockedUnits::Refused).await;
     ensure_separate_data_dirs(roots.iter().map(|root| &root.module))?;
 
     // The configuration comes from an unreviewed pull request, and could put the job's secrets into

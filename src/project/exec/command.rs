@@ -24,7 +24,9 @@ use crate::exec::invocation::Invocation;
 use crate::exec::program::{ToolProgram, is_terragrunt, terragrunt_file_name};
 use crate::exec::redirect::ToolRedirector;
 use crate::exec::served::{ServedMirror, TerragruntRun};
-use crate::exec::terragrunt::{downloading_run, refuse_unit_programs, without_provider_cache};
+use crate::exec::terragrunt::{
+    downloading_run, refuse_unit_programs, runs_units, without_provider_cache,
+};
 
 /// The command that `exec` runs.
 pub struct ExecRequest<'a> {
@@ -153,7 +155,9 @@ pub fn prepare_command<'c>(
         Box::new(move |status| {
             // The first shim has removed the marker.
             marker.close().ok()?;
-            warn_about_unused_shims(status, advice.as_deref());
+            if !is_terragrunt || runs_units(request.args, environment) {
+                warn_about_unused_shims(status, advice.as_deref());
+            }
 
             // The units of a stack may exist only now.
             let checked = is_terragrunt

@@ -164,6 +164,11 @@ pub(super) fn downloading_run(
     Some(TerragruntRun { start_dir, is_recursive })
 }
 
+/// Whether a call of Terragrunt with `args` exists to run the tool, unlike `stack generate`.
+pub(super) fn runs_units(args: &[OsString], environment: &Environment) -> bool {
+    matches!(UnitSelection::parse(args, environment), UnitSelection::One | UnitSelection::All)
+}
+
 fn has_real_tool(dir: &Path, environment: &Environment) -> bool {
     let variables = UnitEnvironment::unrestricted(environment);
     let unit = RootModule::new(dir, environment, ToolChoice::default());

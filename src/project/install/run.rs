@@ -19,6 +19,7 @@ use crate::install::options::InstallOptions;
 use crate::install::pending::difference;
 use crate::install::roots::install_roots;
 use crate::lock::OutdatedFile;
+use crate::roots::UnlockedUnits;
 use crate::roots::{
     ConfiguredRoot, RunSummary, SearchMode, SelectedRoots, explain_other_tool, update_copies,
     warn_about_ignored_roots,
@@ -69,7 +70,7 @@ async fn find_and_install_roots(
     let cache = context.writable_cache();
     let downloader = found.downloader(&*reporter, cache.as_ref());
 
-    let roots = found.with_sources(context).await;
+    let roots = found.with_sources(context, UnlockedUnits::Skipped).await;
     ensure_separate_data_dirs(roots.iter().map(|root| &root.module))?;
     note_skipped_current_dir(context, &roots);
 

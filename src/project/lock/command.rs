@@ -14,6 +14,7 @@ use crate::changes::VersionChanges;
 use crate::lock::request::{LockOptions, LockRequest};
 use crate::lock::run::lock_roots;
 use crate::resolve::{ModuleSelector, RejectedVersions, UnusedEntries, as_downgrade};
+use crate::roots::UnlockedUnits;
 use crate::roots::{
     DependencyScope, HashCommand, RunSummary, SearchMode, SelectedRoots, explain_other_tool,
     reject_directories, update_copies,
@@ -136,8 +137,13 @@ pub async fn lock(
 
     let tool = found.tool().unwrap_or(context.tool_choice());
     let targets = LockTargets::parse(&context.with_tool(tool), selection)?;
+    let locks_all_providers =
+        selection.addresses.is_empty() && selection.scope != DependencyScope::Modules;
+    let unlocked =
+        if locks_all_providers { UnlockedUnits::Refused } else { UnlockedUnits::Skipped };
+
     let request = LockRequest {
-        roots: found.with_sources(context).await,
+        roots: found.with_sources(context, unlocked).await,
         only_providers: targets.providers,
         only_modules: targets.modules,
         scope: selection.scope,

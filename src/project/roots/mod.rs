@@ -61,7 +61,7 @@ pub(crate) use selection::{
 pub use selection::{add_root_dirs, directory_hint, exclusion_hint, reject_directories};
 pub(crate) use sources::SourcePool;
 pub(crate) use tool_mismatch::explain_other_tool;
-pub use units::warn_about_unknown_parts;
+pub use units::{UnlockedUnits, warn_about_unknown_parts};
 pub(crate) use units::{
     environment_hint, main_cause, root_error, uncomputed_source_hint, unknown_source_error,
     unlocked_unit_error, unverifiable_module_error,

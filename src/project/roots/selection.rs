@@ -9,7 +9,7 @@ use provender_configuration::{
     stack_generation, stale_stacks_error,
 };
 use provender_foundation::diagnostic::{
-    Diagnostic, ErrorKind, Hint, UserDisplay, hint, shell, warning,
+    Diagnostic, ErrorKind, Hint, Suggestion, UserDisplay, hint, shell, warning,
 };
 use provender_foundation::fs::{self, ConfinedPath};
 use provender_packages::cache::PackageCache;
@@ -20,7 +20,7 @@ use provender_packages::report::{Reporter, pluralize};
 use crate::NamedRoot;
 use crate::roots::search::{new_search, run_search};
 use crate::roots::sources::SourcePool;
-use crate::{ConfiguredRoot, locate_lock_files, warn_about_unknown_parts};
+use crate::{ConfiguredRoot, UnlockedUnits, locate_lock_files, warn_about_unknown_parts};
 
 /// At least one root module, with the clients that serve each.
 pub(crate) struct SelectedRoots {
@@ -75,7 +75,11 @@ impl SelectedRoots {
     }
 
     /// Each root module, paired with its sources.
-    pub(crate) async fn with_sources(&self, context: &RunContext<'_>) -> Vec<ConfiguredRoot<'_>> {
+    pub(crate) async fn with_sources(
+        &self,
+        context: &RunContext<'_>,
+        unlocked: UnlockedUnits,
+    ) -> Vec<ConfiguredRoot<'_>> {
         let modules = self.roots.iter().map(|root| {
             let name = context.settings.has_many_roots().then(|| root.name.clone());
             NamedRoot { name, module: context.root_module(root.dir.clone(), root.tool.clone()) }
@@ -83,7 +87,7 @@ impl SelectedRoots {
 
         let mut configured = self.sources.attach(modules);
         locate_lock_files(context, configured.iter_mut().map(|root| &mut root.module)).await;
-        warn_about_unknown_parts(configured.iter().map(|root| &root.module));
+        warn_about_unknown_parts(configured.iter().map(|root| &root.module), unlocked);
         configured
     }
 }
@@ -256,7 +260,7 @@ pub(crate) fn check_generating_stacks(
 
 fn warn_about_changed_stack(name: &str) {
     warning!("the Terragrunt stack in `{name}` has changed since it was generated")
-        .hint("run `terragrunt stack generate` first")
+        .hint(hint!("run ", Suggestion::GenerateStacks(None), " first"))
         .warn();
 }
 
@@ -268,7 +272,7 @@ fn named_root_module(
         let error = not_a_directory(dir);
         let is_generated = dir.iter().any(|name| name == GENERATED_UNITS_DIR);
         return Err(if is_generated {
-            error.hint("run `terragrunt stack generate` first")
+            error.hint(hint!("run ", Suggestion::GenerateStacks(None), " first"))
         } else {
             error
         });

@@ -161,9 +161,21 @@ pub(crate) fn environment_hint(parts: &[UnresolvedUnitPart]) -> Option<String> {
     Some(set.into_iter().chain(allow).collect::<Vec<_>>().join(", and "))
 }
 
+/// What a command does with a unit that cannot be read completely and has no lock file.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum UnlockedUnits {
+    /// It goes on with the known parts, so the user needs a warning.
+    Skipped,
+    /// It fails, and its error has the cause and the hint.
+    Refused,
+}
+
 /// Warns about the units among `roots` that have parts which cannot be computed: once about those
 /// with a lock file, and once for each remedy about the others. Blocks the thread.
-pub fn warn_about_unknown_parts<'r>(roots: impl IntoIterator<Item = &'r RootModule>) {
+pub fn warn_about_unknown_parts<'r>(
+    roots: impl IntoIterator<Item = &'r RootModule>,
+    treatment: UnlockedUnits,
+) {
     let mut locked = IncompleteUnits::default();
     let mut unlocked = IncompleteUnits::default();
     let mut switched_off = IncompleteUnits::default();
@@ -177,6 +189,10 @@ pub fn warn_about_unknown_parts<'r>(roots: impl IntoIterator<Item = &'r RootModu
 
         let units = if root.lock_files.providers.exists() {
             &mut locked
+        } else if treatment == UnlockedUnits::Refused
+            && !unit.unknown.iter().all(UnresolvedUnitPart::is_hook)
+        {
+            continue;
         } else if !unit.unknown.is_empty() && root.is_switched_off() {
             &mut switched_off
         } else {

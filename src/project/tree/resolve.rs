@@ -12,6 +12,7 @@ use crate::candidates::ReleaseLists;
 use crate::resolve::{
     CallPackage, ModuleReadMode, ResolvedCall, ResolvedRoot, resolve_for_display,
 };
+use crate::roots::UnlockedUnits;
 use crate::roots::{ConfiguredRoot, SearchMode, SelectedRoots};
 use crate::tree::dependency::{DependencyTree, ProviderVersions, all_dependencies};
 use crate::tree::invert::{InvertTarget, dependencies_on};
@@ -44,7 +45,7 @@ pub async fn tree(
     }
 
     let found = SelectedRoots::find(context, SearchMode::Lenient, FetchRules::RESOLVE).await?;
-    let roots = found.with_sources(context).await;
+    let roots = found.with_sources(context, UnlockedUnits::Skipped).await;
 
     let results = resolve_for_display(context, &roots, ModuleReadMode::PackagesOrInstalled).await;
 

@@ -17,6 +17,7 @@ use crate::candidates::{
 use crate::changes::VersionChanges;
 use crate::lock::{LockOptions, LockPlan, hash_providers, unlocked_provider_errors};
 use crate::resolve::{ModuleReadMode, ResolvedCall, ResolvedRoot, UnusedEntries};
+use crate::roots::UnlockedUnits;
 use crate::roots::{
     HashCommand, LockingCommand, LockingSettings, RunSummary, SearchMode, SelectedRoots,
     find_other_roots, report_written_locks, update_copies,
@@ -54,7 +55,7 @@ pub async fn upgrade(
 
     let mode = SearchMode::strict_if(options.lock.is_check);
     let found = SelectedRoots::find(context, mode, FetchRules::RESOLVE).await?;
-    let roots = found.with_sources(context).await;
+    let roots = found.with_sources(context, UnlockedUnits::Skipped).await;
     let request = UpgradeRequest {
         roots: &roots,
         goals: options.goals,

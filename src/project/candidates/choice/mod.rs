@@ -270,8 +270,13 @@ impl UpgradeChoice {
 
     /// Explains why the newest release within the goal was not chosen, if it was not.
     pub(super) fn held_back(&self) -> Option<HeldBackRelease> {
-        if self.dependency.error.is_some() {
-            let blocker = UpgradeBlocker::Other("its versions cannot be listed".to_owned());
+        if let Some(error) = &self.dependency.error {
+            let reason = if error.kind() == ErrorKind::Verification {
+                "its content cannot be verified"
+            } else {
+                "its versions cannot be listed"
+            };
+            let blocker = UpgradeBlocker::Other(reason.to_owned());
             return Some(HeldBackRelease { release: None, blocker });
         }
 

@@ -82,7 +82,7 @@ fn unserved_reason(
 
             let download = unit.predict_download(&UnitEnvironment::unrestricted(variables));
             if !download.uses_default_registry() {
-                return Some("it names the host of its registry");
+                return Some("it names the host of its registry, unlike `tfr:///`");
             }
             served
                 .registry_host

@@ -126,6 +126,17 @@ fn changed_file_wins_in_a_generated_unit_that_cannot_be_read() {
 }
 
 #[test]
+fn stack_is_generated_from_the_mirror_of_the_run() {
+    let fixture = repository();
+    fixture.cx.write("provender.hcl", "mirror = \"./mirror\"\n");
+
+    let outcome = run_line(&fixture, "lock --check -r").expect_code(1);
+
+    let hint = "run `provender exec -- terragrunt stack generate` first";
+    assert!(outcome.stderr.contains(hint), "{outcome}");
+}
+
+#[test]
 fn stack_that_is_not_generated_fails_what_has_to_be_complete() {
     let fixture = repository();
     let outcome = run_line(&fixture, "lock -r").expect_code(0);

@@ -71,6 +71,21 @@ fn generated_constraint_is_read_beside_an_unknown_value() {
 }
 
 #[test]
+fn unknown_aliases_of_a_generated_provider_change_no_requirement() {
+    let main = generate("net.tf", "\"provider \\\"net\\\" {}\"", "").replace("\"g\"", "\"main\"");
+
+    for (name, code) in [("net", 0), ("dns", exit_code::DIFFERENCE)] {
+        let aliases = format!(
+            "<<END\n%{{ for region in dependency.a.outputs.regions }}\nprovider \"{name}\" {{ alias = \"${{region}}\" }}\n%{{ endfor }}\nEND"
+        );
+        let dependency = "dependency \"a\" {\n  config_path = \"../a\"\n}\n";
+        let text = format!("{SOURCE}{dependency}{main}{}", generate("aliases.tf", &aliases, ""));
+
+        lock(&repository(&text), "").expect_code(code);
+    }
+}
+
+#[test]
 fn unknown_condition_of_a_backend_matters_only_if_it_would_replace_a_file() {
     let backend = "\"terraform {\\n backend \\\"local\\\" {}\\n}\\n\"";
     let disable = "disable = get_env(\"LOCAL\", \"false\")";
