@@ -37,7 +37,7 @@ mod tests {
 
     #[test]
     fn redacted_urls_are_truncated() {
-        let url: Url = format!("https://example.com/{}", "a".repeat(9999)).parse().unwrap();
+        let url: Url = format!("https://example.com/{}", "a/".repeat(9999)).parse().unwrap();
         assert_eq!(RedactedUrl::new(&url).to_string().chars().count(), MAX_URL_LEN + 1);
     }
 

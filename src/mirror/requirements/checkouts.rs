@@ -118,7 +118,8 @@ mod tests {
     fn remote_has_one_name_without_its_login() {
         for (url, expected) in [
             ("https://ci:hunter2@github.com/Acme/infra.git", Some("github.com/acme/infra")),
-            ("https://github.com/acme/infra/?token=hunter2", Some("github.com/acme/infra")),
+            ("https://github.com/acme/infra/", Some("github.com/acme/infra")),
+            ("https://github.com/acme/infra?token=hunter2", None),
             ("git@github.com:acme/infra.git", Some("github.com/acme/infra")),
             ("ssh://git@ssh.github.com:443/acme/infra", Some("github.com/acme/infra")),
             ("https://a@dev.azure.com/a/My%20Team/_git/b", Some("dev.azure.com/a/my team/b")),

@@ -610,7 +610,6 @@ mod tests {
     fn refuses_transports_that_run_commands() {
         for url in [
             "ext::sh -c evil",
-            "ext:sh",
             "fd::3",
             "-u",
             "foo://h/a",

@@ -20,7 +20,10 @@ pub fn upgrade_reference(from: &Url, to: &str) -> String {
 
     let is_at_start = getter.trim_end_matches("::").chars().all(|c| c.is_ascii_alphanumeric());
     let upgraded = Url::parse(&format!("https://{authority}"));
-    if is_at_start && upgraded.is_ok_and(|upgraded| is_same_origin(from, &upgraded)) {
+
+    // The parser ends the host at a backslash, but git does not.
+    let is_own = |upgraded: Url| upgraded.path() == "/" && is_same_origin(from, &upgraded);
+    if is_at_start && upgraded.is_ok_and(is_own) {
         return format!("{getter}https://{authority}{path}");
     }
     to.to_owned()
