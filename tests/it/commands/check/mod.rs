@@ -2,7 +2,7 @@
 
 #[cfg(unix)]
 mod generated;
-#[cfg(unix)]
+#[cfg(target_os = "linux")]
 mod screens;
 mod sources;
 

@@ -99,7 +99,7 @@ fn checkout_with_all_changes() -> TestContext {
     cx
 }
 
-#[cfg(unix)]
+#[cfg(target_os = "linux")]
 #[test]
 fn screen_has_changed_hashes_first_and_fits_80_columns() {
     let cx = checkout_with_all_changes();

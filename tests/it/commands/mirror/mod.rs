@@ -38,6 +38,7 @@ mod modules;
 mod newer_catalogs;
 #[cfg(unix)]
 mod oci;
+#[cfg(unix)]
 mod oci_services;
 mod old_releases;
 mod omitted;

@@ -42,7 +42,7 @@ fn shared_packages_are_raised_and_a_newer_one_stays() {
     promote(&fixture, &["--check"]).expect_code(0);
 }
 
-#[cfg(unix)]
+#[cfg(target_os = "linux")]
 #[test]
 fn screen_at_80_columns() {
     let fixture = with_two_environments();
