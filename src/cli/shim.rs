@@ -264,7 +264,7 @@ impl<'s> Shim<'s> {
     /// Names the providers that the tool will not mention, and a change of their lock file.
     fn name_skipped(&self, skipped: &[PackageId], has_new_locks: bool) {
         let providers = skipped.iter().map(|PackageId { addr, version, .. }| {
-            format!("Using {addr} {version}, which matches the lock file")
+            format!("Using {addr} v{version}, which matches the lock file")
         });
         let change =
             has_new_locks.then(|| "The lock file has changed; review and commit it".to_owned());

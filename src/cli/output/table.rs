@@ -185,6 +185,11 @@ impl Table {
     }
 }
 
+/// Whether tables have the columns that would not fit a screen. Scripts read them from a pipe.
+pub(crate) fn shows_everything() -> bool {
+    fitted_width().is_none()
+}
+
 /// The width that tables have to fit into; `None` in a pipe, and with `-v`, which shows everything.
 fn fitted_width() -> Option<usize> {
     stdout_width().filter(|_| !is_verbose())

@@ -96,7 +96,7 @@ fn requirement(name: &str, constraints: &str) -> String {
 
 /// Whether the shim has named `acme/net` in place of the tool.
 fn has_skipped(outcome: &Outcome) -> bool {
-    let is_named = outcome.stderr.contains(&format!("Using {HOST}/acme/net 1.0.0"));
+    let is_named = outcome.stderr.contains(&format!("Using {HOST}/acme/net v1.0.0, which"));
     let is_reused =
         outcome.stdout.contains(&format!("Reusing previous version of {HOST}/acme/net"));
     assert!(!(is_named && is_reused), "{outcome}");

@@ -21,7 +21,7 @@ use provender_server::SettingsReport;
 use crate::output::abbreviation::is_verbose;
 use crate::output::lines::Lines;
 use crate::output::progress::describe_verdict;
-use crate::output::table::{Detail, Table};
+use crate::output::table::{Detail, Table, shows_everything};
 use crate::output::text::omitted::{omitted_lines, skipped_match_lines};
 use crate::output::text::summary::{SummaryFormat, plan_lines, update_lines};
 use crate::output::wrap::message_lines;
@@ -307,10 +307,10 @@ fn mirror_lines(entries: &[ListedEntry]) -> Lines {
     lines
 }
 
-/// With `-v`, also says who has published each release, and from where.
+/// With `-v` and in a pipe, also says who has published each release, and from where.
 fn own_table(entries: &[&ListedEntry], detail: Detail) -> Table {
     let mut headers = vec!["address", "version", "platforms", "size", "published"];
-    if is_verbose() {
+    if shows_everything() {
         headers.extend(["by", "from"]);
     }
 
@@ -320,7 +320,7 @@ fn own_table(entries: &[&ListedEntry], detail: Detail) -> Table {
 
         let mut cells = Vec::from(content_cells(entry, detail));
         cells.push(Offset::UTC.to_datetime(*date).date().to_string());
-        if is_verbose() {
+        if shows_everything() {
             cells.extend([or_dash(token.as_ref()), source_cell(source)]);
         }
         table.add_row(cells);
@@ -337,10 +337,10 @@ fn source_cell(source: &ReleaseSource) -> String {
     or_dash((!words.is_empty()).then(|| words.join(" ")))
 }
 
-/// With `-v`, also says when each entry was signed and requested, and by whom.
+/// With `-v` and in a pipe, also says when each entry was signed and requested, and by whom.
 fn mirrored_table(listed: &[&ListedEntry], detail: Detail) -> Table {
     let mut headers = vec!["address", "version", "platforms", "size", "verified as"];
-    if is_verbose() {
+    if shows_everything() {
         headers.extend(["signed", DATE_HEADER, "requested by"]);
     }
 
@@ -353,7 +353,7 @@ fn mirrored_table(listed: &[&ListedEntry], detail: Detail) -> Table {
             }
             (verdict, _) => or_dash(verdict.as_ref().map(verdict_cell)),
         });
-        if is_verbose() {
+        if shows_everything() {
             cells.push(or_dash(entry.signed.map(|time| Offset::UTC.to_datetime(time).date())));
             cells.extend(request_cells(entry));
         }

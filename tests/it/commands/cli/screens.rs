@@ -155,6 +155,7 @@ fn verbose_tables_and_pipes_have_whole_addresses() {
         for shown in [verbose, run_line(&modules.base, line).stdout] {
             assert!(shown.contains("/terraform-modules-of-the-central-platform-team"), "{shown}");
             assert!(!shown.contains('…'), "{shown}");
+            assert_eq!(shown.contains("requested by"), line.starts_with("mirror"), "{shown}");
         }
     }
 }
