@@ -90,8 +90,12 @@ pub(super) fn run_git_shim(args: &[OsString], environment: &Environment) -> proc
 
     let written =
         stdout().write_all(&output.stdout).and_then(|()| stderr().write_all(&output.stderr));
+    if written.is_err() {
+        return process::ExitCode::FAILURE;
+    }
+
     let code = output.status.code().and_then(|code| u8::try_from(code).ok());
-    code.filter(|_| written.is_ok()).map_or(process::ExitCode::FAILURE, process::ExitCode::from)
+    code.map_or(process::ExitCode::FAILURE, process::ExitCode::from)
 }
 
 fn finish_shim(result: Result<ErrorKind, Diagnostic>) -> process::ExitCode {

@@ -138,8 +138,12 @@ fn assumed_root_hint(error: &Diagnostic) -> Option<Hint> {
         |cause: &Diagnostic| cause.location().is_some() || !cause.problems().is_empty();
     let is_unreadable = error.kind() == ErrorKind::Local && error.chain().any(is_in_file);
 
-    let name = root_name(error).filter(|_| is_unreadable && error.hints().is_empty())?;
-    exclusion_hint(name).filter(|_| RunArguments::is_assumed_root(name))
+    let name = root_name(error)?;
+    if !is_unreadable || !error.hints().is_empty() || !RunArguments::is_assumed_root(name) {
+        return None;
+    }
+
+    exclusion_hint(name)
 }
 
 impl ErrorReport {

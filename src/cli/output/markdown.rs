@@ -1,6 +1,6 @@
 //! Tables for the description of a pull request.
 //!
-//! Names and versions may come from a stranger's lock file. They appear only in code spans, and in
+//! Names and versions may come from an untrusted lock file. They appear only in code spans, and in
 //! links only if they have no character with a meaning there (promise 1).
 
 use std::collections::BTreeSet;

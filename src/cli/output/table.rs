@@ -192,7 +192,7 @@ pub(crate) fn shows_everything() -> bool {
 
 /// The width that tables have to fit into; `None` in a pipe, and with `-v`, which shows everything.
 fn fitted_width() -> Option<usize> {
-    stdout_width().filter(|_| !is_verbose())
+    if is_verbose() { None } else { stdout_width() }
 }
 
 fn total_width(widths: &[usize]) -> usize {

@@ -695,8 +695,10 @@ impl<'e> Evaluator<'e> {
             };
 
             // An unknown part may still fail, unless it was computed outside of the argument.
-            let is_found = value.as_unknown().is_none() && self.is_reference(argument);
-            let Some(reason) = value.unknown_reason().filter(|_| !is_found) else {
+            if value.as_unknown().is_none() && self.is_reference(argument) {
+                return Ok(value);
+            }
+            let Some(reason) = value.unknown_reason() else {
                 return Ok(value);
             };
 

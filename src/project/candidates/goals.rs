@@ -83,7 +83,7 @@ fn names_package(address: &str, package: &DependencyAddr, tool: Tool) -> bool {
 
     match package {
         DependencyAddr::Provider(addr) => {
-            // Users know a provider by its type, whoever publishes it.
+            // Users know a provider by its type, in any namespace.
             addr.ty() == address || ProviderAddr::parse(address, tool).is_ok_and(|own| own == *addr)
         }
         DependencyAddr::Module(_) => parsed().is_ok_and(|named| named == *package),

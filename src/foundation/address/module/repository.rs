@@ -91,7 +91,7 @@ mod tests {
     fn short_forms_of_git_get_a_name_that_rules_accept() {
         for (source, expected) in [
             ("git::git.example.com:acme/vpc.git?ref=v1", "git.example.com/acme/vpc"),
-            ("git::work:acme/vpc.git", "ssh://work/acme/vpc"),
+            ("git::corp:acme/vpc.git", "ssh://corp/acme/vpc"),
             ("git::codecommit://dev@vpc", "git-codecommit.amazonaws.com/v1/repos/vpc"),
         ] {
             assert_eq!(short_repository(source), expected);

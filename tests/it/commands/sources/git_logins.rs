@@ -187,7 +187,7 @@ fn renamed_program_can_be_replaced_while_it_runs() {
 
 #[test]
 fn redirect_is_followed_with_one_request_and_stores_no_login() {
-    for login in ["", "stranger:pw@"] {
+    for login in ["", "other:pw@"] {
         let fixture = ModuleFixture::new();
         fixture.repository("net").commit([("main.tf", "# moved")], "v1");
         let target = format!(
