@@ -30,9 +30,6 @@ pub(super) async fn write_locks_if_finished(install: &PendingInstall<'_>) {
     let is_read_only = install.options.lock_mode == LockMode::Locked
         || state.resolved.scope() == DependencyScope::Modules
         || install.module().is_cache_only();
-    if !is_read_only {
-        state.merge_concurrent_hashes(&mut new);
-    }
 
     let mut diff = install.lock_diff();
     diff.keep_overridden_calls(&state.resolved, |text| tracing::info!("{text}"));
@@ -40,6 +37,21 @@ pub(super) async fn write_locks_if_finished(install: &PendingInstall<'_>) {
     let on_disk = &state.resolved.locks().on_disk;
     let has_old_header = on_disk.header.is_some_and(|tool| tool != state.resolved.header_tool());
     let is_outdated = !is_read_only && (has_old_header || on_disk.is_outdated_by(&new));
+    let changes_modules = install.lock_update == LockUpdate::LikeLock && !diff.modules.is_empty();
+
+    // Most runs change neither file, and so take no lock.
+    let will_write = install.writes_data_dir() && (is_outdated || changes_modules);
+    let _guard = if will_write { Some(state.exclude_other_writers().await) } else { None };
+    if changes_modules && let Err(error) = state.check_concurrent_modules(&diff) {
+        return state.fail(error);
+    }
+    if is_outdated && let Err(error) = state.check_concurrent_providers(&new) {
+        return state.fail(error);
+    }
+    if !is_read_only {
+        state.merge_concurrent_hashes(&mut new);
+    }
+
     let changed = is_outdated.then_some(&new);
     if install.writes_data_dir() {
         write_provider_locks(install, changed).await;

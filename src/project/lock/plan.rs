@@ -102,6 +102,17 @@ impl<'r> LockPlan<'r> {
         if let Some(error) = self.state.lost_entry_error() {
             self.state.fail(error);
         }
+
+        let _guard = match write_mode {
+            WriteMode::Write => Some(self.state.exclude_other_writers().await),
+            WriteMode::DryRun => None,
+        };
+        if write_mode == WriteMode::Write
+            && let Err(error) = self.check_concurrent_changes()
+        {
+            self.state.fail(error);
+        }
+
         let is_blocked = write_mode == WriteMode::Write && self.state.has_failed();
 
         if self.locks_modules && !is_blocked {
@@ -120,6 +131,19 @@ impl<'r> LockPlan<'r> {
         if self.locks_providers {
             self.apply_provider_changes(write_mode).await;
         }
+    }
+
+    /// Checks both lock files before either is written.
+    fn check_concurrent_changes(&self) -> Result<(), Diagnostic> {
+        if self.locks_modules {
+            self.state.check_concurrent_modules(&self.diff)?;
+        }
+        if self.locks_providers
+            && let Some(new) = self.state.peek_locks()
+        {
+            self.state.check_concurrent_providers(&new)?;
+        }
+        Ok(())
     }
 
     fn record_module_changes(&self) {

@@ -5,7 +5,7 @@
 //! and write the lock file last. They differ in what they do with a package.
 
 use std::cell::RefCell;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use provender_configuration::RootModuleKind;
@@ -24,7 +24,6 @@ use provender_packages::report::{
 
 use crate::resolve::{ProviderConstraints, ResolvedRoot, SelectedProviders};
 use crate::roots::configured_root::ConfiguredRoot;
-use crate::roots::lock_file::read_locks_leniently;
 use crate::roots::lock_hashes::{HashCommand, HashRules};
 use crate::tool_change::report_moves;
 
@@ -345,37 +344,9 @@ impl<'r> LockingState<'r> {
         self.results.borrow_mut().locks.take()
     }
 
-    /// Adds to the `new` locks what another process has locked for the same versions during this
-    /// run. Call it right before the write, which would otherwise undo that work.
-    pub(crate) fn merge_concurrent_hashes(&self, new: &mut ProviderLocks) {
-        for (addr, added) in self.concurrently_added_locks() {
-            if let Some(lock) = new.providers.get_mut(&addr) {
-                merge_if_same_version(lock, &added);
-            }
-        }
-    }
-
-    /// The hashes that another process has added to the lock file, e.g. for other platforms.
-    fn concurrently_added_locks(&self) -> BTreeMap<ProviderAddr, Arc<ProviderLock>> {
-        let current = read_locks_leniently(&self.root.module).unwrap_or_else(|error| {
-            tracing::info!("cannot read the lock file again: {error}");
-            ProviderLocks::default()
-        });
-
-        let mut current = current.providers;
-        for (addr, lock) in &mut current {
-            let old_hashes = self
-                .resolved
-                .locks()
-                .on_disk
-                .providers
-                .get(addr)
-                .map_or(&[][..], |old| &old.hashes);
-            Arc::make_mut(lock).hashes.retain(|hash| !old_hashes.contains(hash));
-        }
-
-        current.retain(|_, lock| !lock.hashes.is_empty());
-        current
+    /// The new locks so far, unless they have been taken.
+    pub(crate) fn peek_locks(&self) -> Option<ProviderLocks> {
+        self.results.borrow().locks.clone()
     }
 
     /// The packages that have failed so far, with their errors.
@@ -492,7 +463,7 @@ fn add_lock(locks: &mut ProviderLocks, addr: &ProviderAddr, mut lock: Arc<Provid
 }
 
 /// Adds the hashes of `other` to `lock` if both have the same version.
-fn merge_if_same_version(lock: &mut Arc<ProviderLock>, other: &ProviderLock) {
+pub(super) fn merge_if_same_version(lock: &mut Arc<ProviderLock>, other: &ProviderLock) {
     if lock.version == other.version {
         let hashes: BTreeSet<_> = lock.hashes.iter().chain(&other.hashes).cloned().collect();
         Arc::make_mut(lock).hashes = hashes.into_iter().collect();

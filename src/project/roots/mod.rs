@@ -6,10 +6,12 @@
 //! `requirements` reads their required providers, and `unresolved` lists
 //! what is missing from these. `locking_state` tracks one root module during `install` or `lock`.
 //! `lock_hashes` decides which hashes to lock, and `lock_file` reads and writes the file.
+//! `concurrent` keeps the changes of other processes.
 //! `lock_location` says where the lock files of units are, for which `ignored` asks git.
 //! `lock_copy` decides between two copies of such a file.
 //! `units` has the warnings and errors for Terragrunt units that cannot be read.
 
+mod concurrent;
 mod configured_root;
 mod ignored;
 mod lock_copy;

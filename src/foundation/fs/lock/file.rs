@@ -1,4 +1,4 @@
-//! A lock between processes, on a dedicated file.
+//! A lock between processes, on a dedicated file or a directory.
 
 use std::fs::{File, OpenOptions, TryLockError};
 use std::path::Path;
@@ -10,6 +10,9 @@ use crate::fs::error::DiskError;
 use crate::fs::path::confined::ConfinedPath;
 use crate::fs::system;
 use crate::task::{POLL_INTERVAL, POLLS_BEFORE_NOTICE};
+
+/// How often [`FileLock::exclusive_dir`] tries, which takes two seconds.
+const MAX_DIR_POLLS: usize = 40;
 
 /// A held lock. It is released when it is dropped or the process ends in any way.
 ///
@@ -54,6 +57,26 @@ impl FileLock {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Self { file: None }),
             Err(error) => Err(DiskError::wrap("open the lock file", path.unchecked())(error)),
         }
+    }
+
+    /// Locks the directory `dir` itself, for a short step of reading and then writing files in it.
+    /// That leaves no file in a checkout. Blocks the thread.
+    ///
+    /// Continues without the lock where directories cannot be locked, as on Windows. It also does so
+    /// after a while, because the caller's own parent may hold the lock, as in `flock . COMMAND`.
+    pub fn exclusive_dir(dir: &Path) -> Self {
+        let Ok(file) = File::open(dir) else { return Self { file: None } };
+
+        for _ in 0..MAX_DIR_POLLS {
+            match file.try_lock() {
+                Ok(()) => return Self { file: Some(file) },
+                Err(TryLockError::WouldBlock) => thread::sleep(POLL_INTERVAL),
+                Err(TryLockError::Error(_)) => break,
+            }
+        }
+
+        tracing::info!("continuing without a lock on `{}`", dir.display());
+        Self { file: None }
     }
 
     fn acquire(

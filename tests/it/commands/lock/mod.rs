@@ -1,6 +1,7 @@
 //! `lock`, and the lock files of providers and modules.
 
 mod branches;
+mod concurrent;
 mod failed_runs;
 mod fresh_clone;
 mod hash_rules;

@@ -578,24 +578,6 @@ fn commands_agree_on_which_missing_platforms_fail() {
 }
 
 #[test]
-fn hashes_that_another_process_has_locked_meanwhile_are_kept() {
-    let fixture = Fixture::standard();
-    fixture.root([("acme/net", "1.0.0")]);
-    let archive = paths::archive("acme/net", "1.0.0", MACOS);
-    fixture.registry.fault(&archive, Fault::Stall { after: 100 });
-
-    let slow = fixture.cx.spawn(["lock", "--platform", MACOS]);
-    fixture.registry.wait_for(&archive, 1);
-    fixture.run(["lock", "--platform", LINUX]).expect_code(0);
-
-    fixture.registry.resume_stalled();
-    slow.wait().expect_code(0);
-
-    let lock_file = fixture.cx.read(".terraform.lock.hcl");
-    assert_eq!(lock_file.matches("\"h1:").count(), 2, "{lock_file}");
-}
-
-#[test]
 fn upgrade_learns_the_locked_platforms_from_the_cache() {
     let fixture = Fixture::standard();
     fixture.root([("acme/net", "1.0.0")]);
