@@ -64,6 +64,8 @@ struct Objects {
     uploads: BTreeMap<String, (String, Object, BTreeMap<usize, Bytes>)>,
     rejection: Option<Rejection>,
     ignores_conditions: bool,
+    /// The key whose next write is undone.
+    overwritten_key: Option<String>,
     /// How many more writes are served, before all requests are refused.
     writes_left: Option<usize>,
 }
@@ -145,6 +147,11 @@ impl TestBucket {
         lock_objects(&self.objects).ignores_conditions = true;
     }
 
+    /// Undoes the next write of `key` at once, as a writer does that has read the object before.
+    pub fn overwrite_next_write(&self, key: &str) {
+        lock_objects(&self.objects).overwritten_key = Some(key.to_owned());
+    }
+
     /// Whether any multipart upload is neither completed nor aborted.
     pub fn has_open_uploads(&self) -> bool {
         !lock_objects(&self.objects).uploads.is_empty()
@@ -185,6 +192,13 @@ impl Objects {
             ("GET", _) if query.contains_key("list-type") => self.list(&query),
             ("GET" | "HEAD", _) => self.read(key),
             ("PUT", Some(upload)) => self.upload_part(&upload, &query, request),
+            ("PUT", None) if self.overwritten_key.as_deref() == Some(key) => {
+                self.overwritten_key = None;
+                let before = self.by_key.clone();
+                let reply = self.write(key, request);
+                self.by_key = before;
+                reply
+            }
             ("PUT", None) => self.write(key, request),
             ("POST", Some(upload)) => self.complete_upload(&upload),
             ("POST", None) if query.contains_key("uploads") => self.create_upload(key, request),

@@ -31,6 +31,7 @@ use provender_protocols::bucket::{
 use provender_protocols::http::Client;
 
 use crate::Overwrite;
+use crate::backend::emulated_swap::EmulatedSwap;
 use crate::backend::files::{FileStore, ListedFile, Listing};
 use crate::backend::local::RemoteStagingDir;
 use crate::backend::{
@@ -61,8 +62,8 @@ pub(crate) struct BucketStore {
     has_conditional_puts: OnceCell<bool>,
     /// Whether the store has refused a write for lack of room.
     is_full: AtomicBool,
-    /// Serializes this process's catalog writes if the bucket has no conditional puts.
-    swap_guard: tokio::sync::Mutex<()>,
+    /// Writes the catalogs if the bucket has no conditional puts.
+    emulated: EmulatedSwap,
 }
 
 /// Shows only the location, because the `Debug` output of `object_store` includes credentials.
@@ -93,7 +94,7 @@ impl BucketStore {
             scratch: RemoteStagingDir::create_in(temp_dir)?,
             has_conditional_puts: OnceCell::new(),
             is_full: AtomicBool::new(false),
-            swap_guard: tokio::sync::Mutex::default(),
+            emulated: EmulatedSwap::default(),
         })
     }
 
@@ -229,10 +230,7 @@ impl BucketStore {
             }
         }
 
-        tracing::info!(
-            "`{}` has no conditional puts, so it takes one writer at a time",
-            self.location
-        );
+        tracing::info!("`{}` has no conditional puts", self.location);
         Ok(false)
     }
 
@@ -341,16 +339,17 @@ impl FileStore for BucketStore {
         bytes: Vec<u8>,
         expected: Option<&Revision>,
     ) -> Result<Option<Revision>, Diagnostic> {
-        let is_conditional = self.has_conditional_puts().await?;
-        let _guard = if is_conditional { None } else { Some(self.swap_guard.lock().await) };
-
-        if !is_conditional && self.revision(path).await?.as_ref() != expected {
-            return Ok(None);
+        let key = self.key(path)?;
+        if !self.has_conditional_puts().await? {
+            let put = async {
+                let result = self.put_bytes(&key, bytes, PutMode::Overwrite, CACHE_CATALOG).await;
+                let written = result.map_err(|error| self.error("write", path, error))?;
+                Ok(self.to_revision(written.e_tag, written.version))
+            };
+            return self.emulated.swap(expected, || self.revision(path), put).await;
         }
 
-        let mode = if !is_conditional {
-            PutMode::Overwrite
-        } else if let Some(Revision(revision)) = expected {
+        let mode = if let Some(Revision(revision)) = expected {
             PutMode::Update(UpdateVersion {
                 e_tag: Some(revision.clone()),
                 version: Some(revision.clone()),
@@ -359,7 +358,7 @@ impl FileStore for BucketStore {
             PutMode::Create
         };
 
-        match self.put_bytes(&self.key(path)?, bytes, mode, CACHE_CATALOG).await {
+        match self.put_bytes(&key, bytes, mode, CACHE_CATALOG).await {
             Ok(written) => Ok(Some(self.to_revision(written.e_tag, written.version))),
             Err(error) if is_conflict(&error) => Ok(None),
             Err(error) => Err(self.error("write", path, error)),

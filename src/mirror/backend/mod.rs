@@ -9,6 +9,7 @@
 mod bucket;
 mod chunks;
 mod directory;
+mod emulated_swap;
 mod files;
 mod http;
 mod local;

@@ -8,9 +8,6 @@
 //! | | `VERSION`, `latest` | a listed version, as OpenTofu reads it |
 //! | | `published` | the digests of those versions' manifests |
 //! | | `quarantine_DIGEST` | a doubtful package that `mirror verify --fix` has set aside |
-//!
-//! Registries have no conditional writes. A writer therefore reads its catalog again, which notices
-//! another writer unless that one stalls between its last two requests.
 
 mod location;
 mod plan;
@@ -21,7 +18,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::path::Path;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
 
 use async_trait::async_trait;
 use tokio::sync::Mutex;
@@ -33,6 +29,7 @@ use provender_foundation::hash::Sha256Digest;
 use provender_foundation::task::SingleFlightCache;
 use provender_protocols::oci::{OciClient, OciError, OciManifest, OciMirrorLocation};
 
+use crate::backend::emulated_swap::EmulatedSwap;
 use crate::backend::local::{RemoteStagingDir, stream_file};
 use crate::backend::oci::repository::{Repository, try_map};
 use crate::backend::oci::tags::{CATALOG_PREFIX, catalog_tag, package_manifest, package_tag};
@@ -40,9 +37,6 @@ use crate::backend::{ByteStream, LocalCopy, MirrorRead, MirrorWrite, Revision};
 use crate::catalog::{Catalog, CatalogId};
 use crate::layout::{MirrorPath, PackageFile};
 use crate::plan::{IndexScope, MirrorPlan};
-
-/// The shortest wait before a catalog that was just written is read again.
-const MIN_SETTLING_TIME: Duration = Duration::from_millis(150);
 
 #[derive(Debug)]
 pub(crate) struct OciBackend {
@@ -54,8 +48,8 @@ pub(crate) struct OciBackend {
     /// The path of each catalog by its tag. A tag is the digest of a name, so its path never
     /// changes.
     paths_by_tag: Mutex<BTreeMap<String, MirrorPath>>,
-    /// Serializes this process's catalog writes, because registries have no conditional writes.
-    swap_guard: Mutex<()>,
+    /// Registries have no conditional writes.
+    emulated: EmulatedSwap,
 }
 
 impl OciBackend {
@@ -73,7 +67,7 @@ impl OciBackend {
             repositories: SingleFlightCache::default(),
             with_config: Mutex::default(),
             paths_by_tag: Mutex::default(),
-            swap_guard: Mutex::default(),
+            emulated: EmulatedSwap::default(),
         })
     }
 
@@ -196,18 +190,8 @@ impl MirrorWrite for OciBackend {
         let path = id.path();
         let manifest = self.catalogs().upload(&tag, path.as_str(), bytes).await?;
 
-        let guard = self.swap_guard.lock().await;
-        let compared = Instant::now();
-        if self.revision(id).await?.as_ref() != expected {
-            return Ok(None);
-        }
-        let written = Some(Revision(self.catalogs().push(&manifest).await?.to_string()));
-        drop(guard);
-
-        // A writer that has compared before this push needs about as long to overwrite it. The caller
-        // then applies its change again.
-        tokio::time::sleep(MIN_SETTLING_TIME.max(2 * compared.elapsed())).await;
-        Ok(self.revision(id).await?.filter(|stored| Some(stored) == written.as_ref()))
+        let push = async { Ok(Revision(self.catalogs().push(&manifest).await?.to_string())) };
+        self.emulated.swap(expected, || self.revision(id), push).await
     }
 
     fn owns_strays(&self) -> bool {

@@ -145,6 +145,24 @@ fn install_reads_only_the_catalog_and_the_package() {
 }
 
 #[test]
+fn change_that_another_writer_overwrites_is_repeated_without_conditional_writes() {
+    let (fixture, bucket) = with_empty_bucket(["1.0.0", "1.1.0"]);
+    bucket.ignore_conditions();
+    let url = bucket.url("mirror");
+    let add = |version: &str| {
+        let address = format!("{HOST}/acme/net@{version}");
+        fixture.run(["mirror", &address, "--to", &url, "--platform", LINUX]).expect_code(0);
+    };
+    add("1.0.0");
+
+    bucket.overwrite_next_write(&format!("mirror/catalogs/providers/{HOST}/acme/net.json"));
+    add("1.1.0");
+
+    let verified = fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(0);
+    assert!(verified.stdout.contains("verified 2 provider packages"), "{verified}");
+}
+
+#[test]
 fn conditional_writes_are_used_only_if_the_store_supports_them() {
     for is_obeyed in [true, false] {
         let (fixture, bucket) = with_empty_bucket(["1.0.0", "1.1.0"]);
