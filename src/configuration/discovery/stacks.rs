@@ -6,9 +6,10 @@ use std::path::{Path, PathBuf};
 use provender_foundation::task::parallel_map;
 
 use crate::discovery::classification::{ClassifiedDirectory, DirectoryRole, RootModuleReason};
+use crate::discovery::entries::list_dir;
 use crate::discovery::error::{SkippedDirectory, UngeneratedStack};
 use crate::discovery::templates::{FoundStack, StackTemplates};
-use crate::discovery::{DiscoveryWalk, display_name, list_dir};
+use crate::discovery::walk::{DiscoveryWalk, display_name};
 use crate::terragrunt::{GENERATED_UNITS_DIR, GenerationStatus, Stack, unused_lock_dirs};
 
 impl DiscoveryWalk<'_> {

@@ -1,5 +1,11 @@
 //! Directory trees and the root modules in them.
 
+use std::fs;
+use std::path::Path;
+
+use provender_foundation::address::Tool;
+
+use crate::discovery::walk::{MAX_DEPTH, QueuedDir};
 use crate::discovery::*;
 use crate::lockfile::LOCK_FILE_NAME;
 

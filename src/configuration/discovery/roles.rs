@@ -1,0 +1,211 @@
+//! The last step of the search, which reads the directories and gives each its role.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use provender_foundation::address::Tool;
+use provender_foundation::task::parallel_map;
+
+use crate::discovery::call_graph::CallGraph;
+use crate::discovery::candidate::{CandidateDir, UnitReferences};
+use crate::discovery::classification::RootModuleReason;
+use crate::discovery::entries::DirEntries;
+use crate::discovery::error::SkippedDirectory;
+use crate::discovery::git_status::dirs_with_leftover_locks;
+use crate::discovery::templates::StackTemplates;
+use crate::discovery::tools::choose_tools;
+use crate::discovery::walk::{DiscoveryWalk, QueuedDir, display_name};
+use crate::discovery::{
+    ClassifiedDirectory, DirectoryRole, DiscoveredRootModule, DiscoveredRootModules,
+};
+use crate::scan::LocalCalls;
+use crate::terragrunt::Unit;
+use crate::tool_choice::ToolChoice;
+
+impl DiscoveryWalk<'_> {
+    pub(super) fn finish(mut self) -> DiscoveredRootModules {
+        let templates = self.check_stacks();
+        let mut candidates = self.read_candidates();
+        let mut graph = CallGraph::new(&Vec::from_iter(&candidates));
+
+        // A linter's `init` leaves a lock file in a module, which the team does not commit.
+        let called = graph.called_dirs();
+        let may_be_leftover = |dir: &&CandidateDir| {
+            let is_only_marker = dir.reason == RootModuleReason::LockFile;
+            (dir.has_lock_file && called.contains(&dir.real))
+                || (is_only_marker && self.search.is_like_fresh_clone)
+        };
+        let dirs: Vec<_> =
+            candidates.iter().filter(may_be_leftover).map(|dir| &*dir.real).collect();
+
+        let units = running_units(&candidates, &graph, &templates);
+        let leftovers = dirs_with_leftover_locks(&*self.search.git, &dirs, &units);
+        if !leftovers.is_empty() {
+            for (queued, _, entries) in &mut self.to_read {
+                entries.has_leftovers = leftovers.contains(&queued.real);
+                entries.has_lock_file &= !entries.has_leftovers;
+            }
+            candidates = self.read_candidates();
+            graph = CallGraph::new(&Vec::from_iter(&candidates));
+        }
+
+        let roles = graph.roles();
+        let uncertain_libraries = graph.uncertain_libraries(&roles);
+        let called_dirs = graph.called_dirs();
+
+        let mut roots = Vec::new();
+        let mut indirect = Vec::new();
+        let mut links = BTreeMap::new();
+        let mut directories = Vec::new();
+        for (candidate, role) in candidates.into_iter().zip(roles) {
+            let role = role.map(|role| terragrunt_role(&candidate, role, &templates));
+            let CandidateDir { root, link, .. } = candidate;
+            let Some(role) = role else {
+                links.extend(link.map(|link| (link.relative, link.target)));
+                indirect.push(root);
+                continue;
+            };
+
+            directories.push(ClassifiedDirectory { name: root.name.clone(), role: role.clone() });
+            match role {
+                DirectoryRole::Root(_) => roots.push(root),
+                DirectoryRole::EmptyUnit
+                | DirectoryRole::Template(_)
+                | DirectoryRole::UnitSource(_)
+                | DirectoryRole::Component(_) => indirect.push(root),
+                DirectoryRole::Included(_)
+                | DirectoryRole::Snippets(_)
+                | DirectoryRole::Called(_)
+                | DirectoryRole::Library => {}
+            }
+        }
+
+        let links = links
+            .into_iter()
+            .map(|(link, target)| SkippedDirectory::Linked { link: display_name(&link), target });
+        choose_tools(&mut roots);
+        let unchecked_templates = self.unchecked_templates(&templates, &directories);
+        let skipped = self.skipped.into_iter().chain(links).collect();
+
+        let patterns = self.search.excluded.iter().zip(self.matched);
+        let unmatched =
+            patterns.filter(|(_, has_matched)| !has_matched).map(|(pattern, _)| pattern.clone());
+        let unmatched = unmatched.collect();
+        let Self { ungenerated, project_dirs, visited_links, .. } = self;
+        DiscoveredRootModules {
+            roots,
+            indirect,
+            directories,
+            uncertain_libraries,
+            uncertain_hidden_dirs: self.uncertain_hidden_dirs.into_iter().collect(),
+            unchecked_templates,
+            called_dirs,
+            skipped,
+            ungenerated,
+            unmatched,
+            project_dirs,
+            has_leftover_locks: !leftovers.is_empty(),
+            links: visited_links,
+        }
+    }
+
+    /// Reads the directories that may be root modules, on all cores. Returns them ordered by path.
+    fn read_candidates(&mut self) -> Vec<CandidateDir> {
+        self.to_read.sort_by(|(a, ..), (b, ..)| a.relative.cmp(&b.relative));
+
+        let candidates = parallel_map(&self.to_read, |(queued, dir, entries)| {
+            self.read_candidate(queued, dir.clone(), entries)
+        });
+        candidates.into_iter().flatten().collect()
+    }
+
+    fn read_candidate(
+        &self,
+        queued: &QueuedDir,
+        dir: PathBuf,
+        entries: &DirEntries,
+    ) -> Option<CandidateDir> {
+        // An invalid project file is reported if a root module depends on it.
+        let project = self.search.project_files.for_dir(&dir).unwrap_or_default();
+        let choice = self.search.tool.with_project(&project);
+
+        // OpenTofu reads all files that Terraform reads.
+        let tool = if choice.is_named() { choice.tool } else { Tool::Tofu };
+
+        // Errors in a root module are reported when it is installed.
+        let calls = LocalCalls::read(&dir, tool).unwrap_or_else(|_| Some(LocalCalls::default()));
+        if calls.is_none() && !entries.has_lock_file && entries.marker.is_none() {
+            return None;
+        }
+
+        let calls = calls.unwrap_or_default();
+        let data_dir = &self.search.data_dir;
+        let counts_data_dir = !self.search.is_like_fresh_clone && !entries.has_leftovers;
+        let has_data_dir = counts_data_dir && data_dir.is_relative() && dir.join(data_dir).is_dir();
+        let reason = entries.root_reason(&calls, has_data_dir);
+        let unit =
+            if reason == RootModuleReason::Unit { self.read_unit(&dir, &choice) } else { None };
+
+        Some(CandidateDir {
+            root: DiscoveredRootModule {
+                name: display_name(&queued.relative),
+                dir,
+                tool: choice,
+                is_assumed: matches!(
+                    reason,
+                    RootModuleReason::DataDir | RootModuleReason::Uncalled
+                ),
+            },
+            real: queued.real.clone(),
+            reason,
+            has_lock_file: entries.has_lock_file,
+            link: queued.link.clone(),
+            calls,
+            unit: unit.as_ref().map(UnitReferences::new).unwrap_or_default(),
+            is_empty_unit: !entries.has_config_files
+                && unit.is_some_and(|unit| unit.adds_nothing()),
+        })
+    }
+
+    /// The unit in `dir`, if it is valid. Its errors are reported when a command works on it.
+    fn read_unit(&self, dir: &Path, tool: &ToolChoice) -> Option<Unit> {
+        let repository = self.repository_of(dir, tool.clone());
+        Unit::read(dir, &repository, tool.tool, &self.search.unit_environment).ok()
+    }
+}
+
+/// The units in which Terragrunt runs the tool. Templates and included files name a source, too,
+/// but never need a lock file.
+fn running_units<'c>(
+    candidates: &'c [CandidateDir],
+    graph: &CallGraph<'_>,
+    templates: &StackTemplates,
+) -> Vec<&'c CandidateDir> {
+    let mut units = Vec::new();
+    for (candidate, role) in candidates.iter().zip(graph.roles()) {
+        let role = role.map(|role| terragrunt_role(candidate, role, templates));
+        if role == Some(DirectoryRole::Root(RootModuleReason::Unit)) {
+            units.push(candidate);
+        }
+    }
+    units
+}
+
+/// Corrects `role` for a unit in which Terragrunt would not run the tool: a stack's template, or an
+/// empty unit. The call graph treats such units as root modules, so that the modules they use do
+/// not become root modules.
+fn terragrunt_role(
+    candidate: &CandidateDir,
+    role: DirectoryRole,
+    templates: &StackTemplates,
+) -> DirectoryRole {
+    if role != DirectoryRole::Root(RootModuleReason::Unit) {
+        return role;
+    }
+
+    match templates.stack_of(&candidate.real) {
+        Some(stack) if !candidate.runs_in_place() => DirectoryRole::Template(stack.clone()),
+        Some(_) | None if candidate.is_empty_unit => DirectoryRole::EmptyUnit,
+        Some(_) | None => role,
+    }
+}
