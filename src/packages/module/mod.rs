@@ -49,10 +49,12 @@ pub use lock::verify::{
     UnverifiedModule, check_directory, check_downloaded, check_files, is_locked_package,
 };
 pub use mirror::{CatalogSource, MirroredRelease, ModuleMirror, TagStatuses, UncatalogedModules};
+pub use resolve::location::FetchedRelease;
 pub use resolve::pins::tags_of_commit;
 pub use resolve::releases::{OfflineVersions, VersionListingMirror};
+pub use resolve::resolver::ModuleResolver;
 pub(crate) use resolve::resolver::ModuleVersionCache;
-pub use resolve::resolver::{FetchedRelease, ModuleResolver, prerelease_syntax};
+pub use resolve::selection::prerelease_syntax;
 pub use resolve::tags::{GitModule, RefsCache};
 pub use resolve::versions::{list_module_versions, list_tags, module_versions_error};
 pub use visitor::{ModuleVisitor, VisitDriver, fetch_each, visit_modules};

@@ -13,10 +13,10 @@ use provender_protocols::git::TagDates;
 
 use crate::module::download::ModuleDownloadError;
 use crate::module::error::ModuleInstallError;
+use crate::module::resolve::errors::no_matching_module_version;
 use crate::module::resolve::releases::OfflineVersions;
-use crate::module::resolve::resolver::{
-    ModuleResolver, no_matching_module_version, prerelease_syntax,
-};
+use crate::module::resolve::resolver::ModuleResolver;
+use crate::module::resolve::selection::prerelease_syntax;
 use crate::module::resolve::tags::{GitModule, RefsCache};
 
 /// Versions of a module, newest first.
