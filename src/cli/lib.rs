@@ -20,6 +20,7 @@ mod embedded;
 mod exit_codes;
 mod help;
 mod interrupt;
+mod json_reference;
 mod manual;
 mod output;
 mod panics;

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use futures_util::StreamExt;
 use jiff::Timestamp;
 use jiff::civil::Date;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use provender_foundation::address::Platform;
@@ -21,7 +22,7 @@ use crate::{
 };
 
 /// The entries that `mirror list` or `mirror prune` reports.
-#[derive(Debug, Default, Serialize)]
+#[derive(Debug, Default, Serialize, JsonSchema)]
 pub struct Listing {
     pub entries: Vec<ListedEntry>,
     /// The packages of the entries that clients see.
@@ -30,11 +31,12 @@ pub struct Listing {
 }
 
 /// One catalog entry as `mirror list` and `mirror prune` report it.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct ListedEntry {
     /// The address, or the source of a repository or an archive.
     #[serde(rename = "address")]
     pub name: String,
+    /// Null for a repository or an archive.
     pub version: Option<String>,
     /// A repository's tags, or else its commit; empty for other entries. For details, see
     /// [`EntryContents::revisions`].
@@ -56,13 +58,17 @@ pub struct ListedEntry {
     /// Whether another program has added the entry's packages.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub adopted: bool,
+    #[schemars(with = "Vec<String>")]
     pub platforms: Vec<Platform>,
     /// The total size of its packages, in bytes.
     pub size: u64,
     #[serde(skip)]
     pub verdict: Option<Verdict>,
+    /// A time.
+    #[schemars(with = "Option<String>")]
     pub signed: Option<Timestamp>,
-    /// The day of the last request, in UTC.
+    /// The day on which it was last mirrored or served, in UTC.
+    #[schemars(with = "Option<String>")]
     pub requested: Option<Date>,
     /// The root modules, files and modules that require the entry.
     pub required_by: BTreeSet<String>,

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
+use schemars::JsonSchema;
 use serde::{Serialize, Serializer};
 
 use provender_foundation::address::{ModuleAddr, PackageId, PackagePattern, Platform};
@@ -17,20 +18,22 @@ use crate::{Catalog, EntryId, Status};
 ///
 /// The commands that add to a mirror or export it collect this list for their reports, so that no
 /// package is dropped silently. A failure always overrides a harmless reason.
-#[derive(Debug, Default)]
+#[derive(Debug, Default, JsonSchema)]
+#[schemars(with = "Vec<OmissionRow<'static>>")]
 pub struct OmittedPackages {
     packages: BTreeMap<PackageName, Omission>,
     hints: BTreeMap<OmissionReason, Hint>,
 }
 
 /// Names one package, all packages of a version, or all packages of an address.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
 pub struct PackageName {
     /// An address, a module source without secrets, or the path of a file that has neither.
     pub address: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub version: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Option<String>")]
     pub platform: Option<Platform>,
 }
 
@@ -72,11 +75,10 @@ pub enum OmissionReason {
 }
 
 /// How many providers and modules the patterns of a run have matched.
-#[derive(Debug, Default, Clone, Copy, Serialize)]
+#[derive(Debug, Default, Clone, Copy, Serialize, JsonSchema)]
 pub struct MatchCount {
     pub total: usize,
-    /// How many matches have no package in the run, because of a rule or a reason in its
-    /// [`OmittedPackages`].
+    /// How many have no package in the run.
     pub skipped: usize,
 }
 
@@ -95,10 +97,13 @@ enum Omission {
     Failed(Diagnostic),
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct OmissionRow<'r> {
     #[serde(flatten)]
     name: &'r PackageName,
+    /// `denied`, `held_back`, `pruned`, `deleted`, `filtered`, `unrunnable`, `unpublished`,
+    /// `blocked`, `built_in`, `unknown`, `no_release`, `direct`, `twin`, `invalid`, `local`,
+    /// `superseded`, `not_exported` or `missing`. Only the last two fail the command.
     reason: &'static str,
     #[serde(skip_serializing_if = "Option::is_none")]
     detail: Option<String>,

@@ -1,5 +1,6 @@
 //! `explain`: the sources, hosts and credentials that this project would use for a provider.
 
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use provender_foundation::address::{Hostname, Platform, ProviderRequest};
@@ -15,11 +16,10 @@ use provender_protocols::registry::mirror_host;
 use provender_settings::InstallationMethodKind;
 
 use crate::resolve::{ModuleReadMode, resolve_for_display};
-use crate::roots::UnlockedUnits;
-use crate::roots::{SearchMode, SelectedRoots};
+use crate::roots::{SearchMode, SelectedRoots, UnlockedUnits};
 
 /// The result of `explain`.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct ExplainReport {
     #[serde(flatten)]
     pub explanation: SourceExplanation,
@@ -28,8 +28,9 @@ pub struct ExplainReport {
 }
 
 /// How a host is reached, and with which credentials.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct HostReport {
+    #[schemars(with = "String")]
     pub host: Hostname,
     /// The credentials source in words, never the token.
     pub credentials: String,

@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use futures_util::StreamExt;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use provender_configuration::{ClassifiedDirectory, RootModule};
@@ -22,7 +23,7 @@ use crate::roots::{
 };
 
 /// What the root modules of a run have locked and installed.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct ListReport {
     pub listed: Vec<ListedPackage>,
     /// With `--recursive`: how the search has classified each directory.
@@ -37,16 +38,16 @@ pub struct ListReport {
 }
 
 /// A provider or module call of a root module.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct ListedPackage {
     /// `provider` or `module`.
     kind: &'static str,
     /// The address of a provider, or the source of a module.
     pub address: String,
-    /// Only for modules: names of the module calls from the root, joined with `.`.
+    /// The call of a module, as in `modules.json`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub key: Option<String>,
-    /// The name of the root module; `None` if the run has only one.
+    /// The root module, if there are several.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub root: Option<String>,
     pub is_locked: bool,
@@ -61,9 +62,11 @@ pub struct ListedPackage {
 }
 
 /// A directory that `--recursive` has visited, the role that it was given, and why.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct ListedDirectory {
     pub directory: String,
+    /// `root`, `unit` or `stack` for a root module; else `source`, `component`, `included`,
+    /// `snippets`, `module` or `library`.
     pub role: &'static str,
     pub reason: String,
 }

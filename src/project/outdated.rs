@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
@@ -14,8 +15,9 @@ use crate::candidates::{
 };
 use crate::lock::LockOptions;
 use crate::resolve::ModuleReadMode;
-use crate::roots::UnlockedUnits;
-use crate::roots::{SearchMode, SelectedRoots, find_other_roots, reject_directories};
+use crate::roots::{
+    SearchMode, SelectedRoots, UnlockedUnits, find_other_roots, reject_directories,
+};
 
 /// The input of `outdated`.
 #[derive(Debug)]
@@ -29,7 +31,7 @@ pub struct OutdatedOptions<'a> {
 }
 
 /// The candidates of all dependencies that the user asks for, whether outdated or not.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct OutdatedReport {
     /// Sorted by address, root module and key.
     #[serde(rename = "outdated")]

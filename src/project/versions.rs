@@ -1,6 +1,7 @@
 //! `versions`: the versions of a provider, module or repository that this project's sources have.
 
 use jiff::Timestamp;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use provender_foundation::address::{ModuleRequest, ModuleSource, RepositoryRequest};
@@ -10,7 +11,7 @@ use provender_packages::module::{list_module_versions, list_tags};
 use provender_packages::provider::list_versions;
 
 /// The versions that match the requested constraints, newest first.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 #[serde(tag = "kind", rename_all = "lowercase")]
 pub enum VersionsReport {
     Provider { address: String, versions: Vec<VersionRow> },
@@ -19,11 +20,12 @@ pub enum VersionsReport {
 }
 
 /// An available version, or a tag. Only a provider has `protocols` and `platforms`.
-#[derive(Debug, Default, Serialize)]
+#[derive(Debug, Default, Serialize, JsonSchema)]
 pub struct VersionRow {
     pub version: String,
-    /// `None` if the source lists no date.
+    /// If the source lists that time.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Option<String>")]
     pub released: Option<Timestamp>,
     /// Plugin protocol versions, as written by the registry.
     pub protocols: Vec<String>,

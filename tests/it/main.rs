@@ -37,3 +37,12 @@ mod sequences;
 mod stable;
 #[cfg(test)]
 mod support_selftest;
+
+/// Runs after the harness has printed its result.
+#[dtor::dtor(unsafe)]
+fn print_skipped_tests() {
+    use std::io::Write as _;
+
+    let summary = provender_test_support::skipped::summary();
+    std::io::stdout().write_all(summary.as_bytes()).expect("stdout is open");
+}

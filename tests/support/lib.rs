@@ -26,7 +26,7 @@
 //! | `interactive` | a running program that prompts for input |
 //! | `nginx`, `external_store` | a real web server; real object stores |
 //! | `serve` | a running `provender serve`, and a raw HTTP client |
-//! | `programs`, `probe` | finding and trying other programs, and reporting what is skipped |
+//! | `programs`, `probe`, `skipped` | finding and trying other programs; counting the tests that lack one |
 //! | `keyring_session` | a desktop session with its own keyring |
 //! | `exit_code` | names for the exit codes |
 //! | `context`, `process`, `filter`, `tree`, `terraform` | running programs, checking results |
@@ -76,6 +76,7 @@ pub mod script;
 pub mod serve;
 pub mod server;
 pub mod signing;
+pub mod skipped;
 pub mod state;
 #[cfg(target_os = "linux")]
 pub mod terminal;

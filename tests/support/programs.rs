@@ -1,12 +1,11 @@
-//! Other programs that tests need, and what happens without them: a test is skipped with a note,
+//! Other programs that tests need, and what happens without them: a test counts as skipped,
 //! or fails if `PROVENDER_REQUIRE_TOOLS` is set.
 //!
 //! A program counts as installed only if the tests can use it. A version manager's shim, for
 //! example, does not start without the user's home directory.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::env;
-use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -15,6 +14,7 @@ use parking_lot::Mutex;
 use super::context::TestContext;
 use super::fixtures::names::NEWER_TERRAFORM;
 use super::probe;
+pub use super::skipped::report_skipped;
 
 /// Where Unix systems have their utilities and servers, whatever `PATH` says.
 const SYSTEM_DIRS: [&str; 4] = ["/usr/bin", "/bin", "/usr/sbin", "/usr/local/sbin"];
@@ -123,16 +123,6 @@ fn report_missing(name: &str, requirement: &str) {
     );
 
     report_skipped(requirement);
-}
-
-/// Reports that tests are skipped because they need `requirement`, once per requirement.
-pub fn report_skipped(requirement: &str) {
-    static REPORTED: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
-    if REPORTED.lock().insert(requirement.to_owned()) {
-        // The harness would hide `eprintln!` in a test that passes.
-        let line = format!("skipped: tests that need {requirement}\n");
-        io::stderr().write_all(line.as_bytes()).expect("stderr is open");
-    }
 }
 
 /// `git`, for building repositories. It gets none of the user's variables, such as a proxy. Some of

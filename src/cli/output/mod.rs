@@ -14,7 +14,7 @@ mod dialog;
 mod error_report;
 mod hint_source;
 mod hints;
-mod json;
+pub(crate) mod json;
 mod lines;
 mod logger;
 mod markdown;

@@ -10,16 +10,18 @@
 //! - *A hidden file in a package, which the tools leave out of copies*, so that they compute
 //!   another source: refused.
 
+use std::collections::BTreeSet;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use serde_json::Value;
 
 use provender_foundation::address::clean_path;
 use provender_foundation::fs::ReadRoot;
 use provender_foundation::hcl::MAX_HCL_BYTES;
 
-use crate::eval::accessed_paths::AccessedPaths;
 use crate::eval::error::EvalError;
 
 const MAY_CONTAIN_SECRETS: &str = "it may contain secrets";
@@ -308,3 +310,25 @@ mod tests {
         assert!(FileAccess::default().find("a").is_err());
     }
 }
+
+/// The paths that expressions have read or tested, whether they exist or not. Clones share them.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct AccessedPaths(Arc<Mutex<BTreeSet<PathBuf>>>);
+
+impl AccessedPaths {
+    pub(super) fn insert(&self, path: PathBuf) {
+        self.0.lock().insert(path);
+    }
+
+    pub(crate) fn paths(&self) -> BTreeSet<PathBuf> {
+        self.0.lock().clone()
+    }
+}
+
+impl PartialEq for AccessedPaths {
+    fn eq(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.0, &other.0)
+    }
+}
+
+impl Eq for AccessedPaths {}

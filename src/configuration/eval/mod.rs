@@ -6,7 +6,6 @@
 //! the type system, and `unknown` adds the values that a Terragrunt file leaves open. `cost_limit`
 //! and `file_access` restrict untrusted expressions.
 
-mod accessed_paths;
 mod conversion;
 mod cost_limit;
 mod error;
@@ -26,12 +25,11 @@ mod unknown;
 mod value;
 mod variable;
 
-pub(crate) use accessed_paths::AccessedPaths;
 pub(crate) use cost_limit::CostLimit;
 pub use error::{EvalError, ValueRestriction};
 pub(crate) use evaluator::{Evaluator, ReferenceResolver, expect_string, select};
 pub(crate) use expression_text::{ExpressionText, JsonStringMode};
-pub(crate) use file_access::{FileAccess, is_state_file};
+pub(crate) use file_access::{AccessedPaths, FileAccess, is_state_file};
 pub(crate) use functions::{encode_json, merge};
 pub(crate) use inputs::InputValue;
 pub use inputs::ModuleInputs;

@@ -15,7 +15,6 @@ mod error;
 mod h1;
 mod layout;
 mod module;
-mod plugin_name;
 mod streaming;
 #[cfg(test)]
 mod tests;
@@ -27,6 +26,7 @@ mod zip_records;
 pub use archive_bytes::DownloadState;
 pub use error::{ArchiveError, ZipAmbiguity};
 pub use h1::{DirectoryHashError, hash_directory, hash_zip};
+pub use layout::is_plugin_name;
 pub use module::{
     ChecksumSource, FileChanges, FileList, HiddenFiles, ModuleArchiveError, ModuleChecksum,
     ModuleFilesError, ModuleFormat, ModuleHashError, ModuleHashes, ModuleLimits, ModuleWriter,
@@ -34,7 +34,6 @@ pub use module::{
     digest_module, hash_installable, hash_module, is_visible_copy, is_within_limits, pack_module,
     unpack_module,
 };
-pub use plugin_name::is_plugin_name;
 pub use streaming::{StreamedContents, StreamingArchive};
 pub use unpack::{PackageContents, inspect, unpack};
 pub use zip_reader::{ZipEntry, ZipReader};

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use provender_foundation::address::PackagePattern;
@@ -32,7 +33,7 @@ impl UpdateMode {
 }
 
 /// What `mirror`, `mirror copy` or `mirror import` did, or would do.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct UpdateReport {
     pub dry_run: bool,
     /// The providers whose packages another program had stored, and that this run has adopted.
@@ -40,9 +41,11 @@ pub struct UpdateReport {
     pub adopted: Vec<AdoptedProvider>,
     #[serde(flatten)]
     pub summary: Summary,
+    /// The required packages that the mirror does not serve. Those that could not be fetched are in
+    /// `packages` instead.
     #[serde(skip_serializing_if = "OmittedPackages::is_empty")]
     pub omitted: OmittedPackages,
-    /// How many addresses the patterns have matched; `None` if no pattern has a match.
+    /// Only with patterns.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub matches: Option<MatchCount>,
     /// Whether a preview lacks the dependencies of modules, because it has not downloaded them.

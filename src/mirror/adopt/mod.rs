@@ -32,6 +32,7 @@ mod unindexed;
 use std::collections::BTreeSet;
 
 use futures_util::future::BoxFuture;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 pub(crate) use archives::HashedArchive;
@@ -53,7 +54,7 @@ use crate::{CatalogId, CatalogSnapshot, Mirror};
 const DEFAULT_JOBS: usize = 4;
 
 /// The packages of one provider that a run has adopted, or would adopt.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct AdoptedProvider {
     pub address: String,
     /// The number of packages, including the external ones.

@@ -4,6 +4,7 @@
 //! registry protocols never get it.
 
 use jiff::Timestamp;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use provender_foundation::address::RepositoryName;
@@ -12,10 +13,11 @@ use provender_foundation::hash::CommitId;
 const MAX_NAME_LEN: usize = 300;
 
 /// Describes the first successful `publish` of a version.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Provenance {
     /// When the version was published, by the clock of the server, or of the machine that wrote to
     /// the mirror.
+    #[schemars(with = "String")]
     pub date: Timestamp,
     /// The name of the token in the server's token file; `None` without a server.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -25,13 +27,14 @@ pub struct Provenance {
 }
 
 /// Where the files came from, according to the publisher. Nothing verifies it.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct ReleaseSource {
     /// The git repository, as `HOST[:PORT]/PATH`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub repository: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Option<String>")]
     pub commit: Option<CommitId>,
     /// Whether tracked files differed from `commit`.
     #[serde(skip_serializing_if = "std::ops::Not::not")]

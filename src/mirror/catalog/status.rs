@@ -3,6 +3,7 @@
 use std::fmt;
 
 use jiff::Timestamp;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use provender_settings::format_utc_minute;
@@ -12,7 +13,9 @@ use crate::catalog::{Catalog, EntryId};
 const MAX_REASON_LEN: usize = 300;
 
 /// Whether index files list an entry, and if not, why.
-#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(
+    Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+)]
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum Status {
     /// Clients can find and download the entry's packages.
@@ -27,12 +30,14 @@ pub enum Status {
     /// The version was too new to be mirrored, so the entry has no packages.
     HeldBack {
         /// When the release is old enough, if that is known.
+        #[schemars(with = "Option<String>")]
         until: Option<Timestamp>,
     },
     /// `mirror prune` has found the entry unused. Its packages stay for a grace period, during
     /// which a request lists it again.
     Pruned {
         /// The start of the grace period.
+        #[schemars(with = "String")]
         at: Timestamp,
     },
 }

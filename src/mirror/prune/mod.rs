@@ -14,6 +14,7 @@ use std::time::Duration;
 use futures_util::StreamExt;
 use futures_util::future::BoxFuture;
 use jiff::{SignedDuration, Timestamp};
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
@@ -67,7 +68,7 @@ pub enum Confirmation<'a> {
 }
 
 /// What `mirror prune` did, or would do.
-#[derive(Debug, Default, Serialize)]
+#[derive(Debug, Default, Serialize, JsonSchema)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a fact of its own")]
 pub struct PruneReport {
     pub dry_run: bool,
@@ -75,12 +76,13 @@ pub struct PruneReport {
     /// its status from before the run.
     #[serde(flatten)]
     pub listing: Listing,
-    /// Whether no listed entry remains.
+    /// Whether no listed entry remains. `entries` has the unused versions, with their status before
+    /// the run.
     pub(crate) empties_mirror: bool,
     /// How many unused versions stay only because they are adopted.
     #[serde(skip)]
     pub kept_adopted: usize,
-    /// The unused versions that stay for requesters which the run has not read, by their names.
+    /// The unused versions that stay, by the unread root module or file that has asked for them.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub kept_for: BTreeMap<String, Vec<String>>,
     /// Whether the mirror knows no git remote of one of these requesters.

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ResultExt as _};
@@ -40,14 +41,14 @@ pub struct PublishRequest<'a> {
 }
 
 /// What `publish` did with a release, or would do, and which files the release has.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct PublishReport {
     pub address: String,
     pub version: String,
     pub action: PublishAction,
     /// The files of the release, relative to the published directory.
     pub files: Vec<String>,
-    /// The files that the package lacks. The name of a directory ends with `/`.
+    /// The reason for each file that the package lacks. The name of a directory ends with `/`.
     pub left_out: BTreeMap<String, ExclusionReason>,
     /// The total size of the archives, in bytes.
     pub size: u64,

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use provender_foundation::address::{
@@ -36,7 +37,7 @@ pub struct DeleteRequest<'a> {
 }
 
 /// The version that `mirror delete` has removed, or would remove.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct DeleteReport {
     pub dry_run: bool,
     pub address: String,

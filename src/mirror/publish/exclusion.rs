@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use provender_foundation::diagnostic::warning;
@@ -12,7 +13,7 @@ const MAX_NAMES: usize = 40;
 
 /// Why `publish` leaves a file out of a module package. State files and the tools' local data are
 /// left out without being reported.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum ExclusionReason {
     /// Git does not track the file.

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::{mem, slice};
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
@@ -16,7 +17,7 @@ use crate::{
 };
 
 /// The outcome of publishing one release.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum PublishAction {
     Published,

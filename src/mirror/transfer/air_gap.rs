@@ -7,6 +7,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay, shell};
@@ -47,10 +48,13 @@ pub struct ReceiptRequest<'a> {
 }
 
 /// The result of `mirror receipt`: either the name of the written file or the receipt itself.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct ReceiptReport {
     pub file: Option<String>,
+    /// A number.
     pub packages: usize,
+    /// The receipt itself, unless it is written to `file`.
+    #[schemars(with = "Option<serde_json::Map<String, serde_json::Value>>")]
     pub receipt: Option<Receipt>,
 }
 
@@ -85,7 +89,7 @@ pub struct ExportRequest<'a> {
 }
 
 /// The file of `mirror export`, and what it contains.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct ExportReport {
     /// The path of the file, as the user wrote it.
     pub file: String,

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use futures_util::{StreamExt, TryStreamExt, stream};
 use jiff::Timestamp;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
@@ -18,7 +19,7 @@ use crate::transfer::receipt::Receipt;
 use crate::{Catalog, OmittedPackages, PackageFile};
 
 /// The result of an export.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct Export {
     /// The file's digest, as `sha256:HEX`.
     pub digest: String,

@@ -27,9 +27,9 @@ use crate::index::status_warnings;
 use crate::layout::{MirrorPath, PackageFile};
 use crate::plan::MirrorPlan;
 use crate::trust::{TrustError, TrustPolicy, verify_release};
+use crate::verify::fix::Repair;
 use crate::verify::hashes::ArchiveHashes;
-use crate::verify::repairs::Repair;
-use crate::verify::request::VerifyMirrorRequest;
+use crate::verify::run::VerifyMirrorRequest;
 
 /// How often a catalog with problems is verified while a writer keeps changing it.
 const MAX_ATTEMPTS: usize = 3;

@@ -21,12 +21,10 @@ use crate::providers::{
     ExistingPackageCheck, MirrorProviderWriter, ProviderOptions, mirrored_platforms,
 };
 use crate::trust::{NewKeyPolicy, TrustPolicy};
-use crate::verify::fix::MirrorRepairer;
+use crate::verify::fix::{MirrorRepairer, Repairs};
 use crate::verify::lock_files::{LockVerifier, verify_mirrored};
-use crate::verify::repairs::Repairs;
-use crate::verify::request::VerifyMirrorRequest;
 use crate::verify::roots::{CheckedRequirements, CoverageVerifier};
-use crate::verify::run::verify_mirror;
+use crate::verify::run::{VerifyMirrorRequest, verify_mirror};
 use crate::verify::unusable::unrunnable_errors;
 use crate::{
     AddRequest, Destination, LockFileRule, Mirror, MirrorContext, MirrorTargets, Overwrite,

@@ -5,14 +5,16 @@
 //! damaged one. If the origin or the signature contradicts the catalog, the file stays. A published
 //! version has no origin, and is left as it is.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
+use provender_foundation::hash::PackageHash;
 use provender_foundation::task::run_blocking;
 use provender_packages::module::ModuleResolver;
 
-use crate::catalog::{Catalog, CatalogId};
+use crate::catalog::{Catalog, CatalogId, EntryId};
+use crate::layout::{MirrorPath, PackageFile};
 use crate::modules::repair_module;
 use crate::plan::IndexScope;
 use crate::providers::MirrorProviderWriter;
@@ -20,7 +22,6 @@ use crate::store::mirror::Mirror;
 use crate::store::uploads::cataloged_paths;
 use crate::trust::TrustPolicy;
 use crate::verify::catalog::signers;
-use crate::verify::repairs::{Repair, Repairs};
 
 const AIR_GAP_HINT: &str = "in an air gap, import an export that has this package: one made without `--since`, or with a new receipt of this mirror";
 
@@ -185,4 +186,25 @@ impl MirrorRepairer<'_> {
 
         Ok(())
     }
+}
+
+/// The problems in a mirror that `mirror verify --fix` will try to repair.
+#[derive(Debug, Default)]
+pub struct Repairs {
+    pub(super) catalogs: BTreeMap<CatalogId, Repair>,
+    /// The partial downloads that an interrupted `providers mirror` of the tools has left.
+    pub(super) partial_downloads: Vec<MirrorPath>,
+    /// The packages at our own paths that no catalog, index file or marker explains.
+    pub(super) unexplained: Vec<(CatalogId, MirrorPath)>,
+}
+
+/// The problems of one catalog. Wrong index files are not recorded, since `--fix` plans them again.
+#[derive(Debug, Default)]
+pub(super) struct Repair {
+    pub(super) missing: Vec<PackageFile>,
+    pub(super) damaged: Vec<PackageFile>,
+    /// Provider versions whose signature does not verify.
+    pub(super) untrusted: BTreeSet<EntryId>,
+    /// The computed `h1:` hashes of intact packages whose hash in the catalog is wrong.
+    pub(super) hashes: Vec<(PackageFile, PackageHash)>,
 }

@@ -8,7 +8,7 @@ use provender_foundation::fs::to_slash_string;
 use provender_packages::report::{Finding, FindingKind};
 
 use crate::store::uploads::UploadState;
-use crate::verify::repairs::Repairs;
+use crate::verify::fix::Repairs;
 use crate::{CatalogId, Mirror, MirrorPath};
 
 /// Drops the findings for the files of running writers, and turns those for leftovers into findings

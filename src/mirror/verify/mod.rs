@@ -4,7 +4,7 @@
 //! - `run` verifies a mirror by itself, offline. For each `catalog`, that is the plan, the `hashes`
 //!   of the packages and the signatures. `uncataloged` covers the rest of a directory, and
 //!   `leftovers` finds what interrupted writers have left.
-//! - `fix` applies the `repairs` that `run` has collected.
+//! - `fix` applies the repairs that `run` has collected.
 //! - `roots` checks the requirements of targets, and `selection` finds the provider packages among
 //!   them. `unusable` finds the packages that may be absent.
 //! - `lock_files` compares lock files with the packages that a mirror serves, and `lock_catalogs`
@@ -17,8 +17,6 @@ mod hashes;
 mod leftovers;
 mod lock_catalogs;
 mod lock_files;
-mod repairs;
-mod request;
 mod roots;
 mod run;
 mod selection;
@@ -27,5 +25,4 @@ mod unusable;
 
 pub(crate) use hashes::ArchiveHashes;
 
-pub use request::VerifyMirrorRequest;
-pub use run::verify_mirror;
+pub use run::{VerifyMirrorRequest, verify_mirror};

@@ -2,8 +2,10 @@
 //! mirror.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use futures_util::{StreamExt, stream};
+use provender_protocols::git::GitClient;
 use tokio::sync::Semaphore;
 
 use provender_foundation::diagnostic::Diagnostic;
@@ -12,10 +14,11 @@ use provender_packages::report::{Finding, FindingKind, Reporter, VerifiedAgainst
 use provender_project::VerifyResults;
 use provender_protocols::signature::Verdict;
 
+use crate::store::mirror::Mirror;
+use crate::trust::TrustPolicy;
 use crate::verify::catalog::verify_catalog;
+use crate::verify::fix::Repairs;
 use crate::verify::leftovers::classify_strays;
-use crate::verify::repairs::Repairs;
-use crate::verify::request::VerifyMirrorRequest;
 use crate::verify::uncataloged::UncatalogedVerifier;
 
 /// Verifies everything in a mirror, and says what `--fix` would do. Changes nothing, and asks no
@@ -74,4 +77,19 @@ fn report_unsigned(results: &mut VerifyResults) {
             results.findings.push(finding.because("`--require-signature` is set"));
         }
     }
+}
+
+/// A mirror to verify, and how.
+#[derive(Debug, Clone)]
+pub struct VerifyMirrorRequest {
+    /// The mirror, which verification does not change.
+    pub mirror: Mirror,
+    /// Which keys may sign which providers.
+    pub trust: Arc<TrustPolicy>,
+    /// Whether unsigned packages are accepted.
+    pub signatures: SignaturePolicy,
+    /// Opens repositories, to find refs without their objects; `None` without `git`.
+    pub git: Option<GitClient>,
+    /// How many packages are read at once.
+    pub jobs: usize,
 }

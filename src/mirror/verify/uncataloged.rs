@@ -21,8 +21,8 @@ use provender_protocols::signature::Verdict;
 
 use crate::adopt::{HashedArchive, Layout, MirrorInventory, MirrorScan, UnindexedPackage};
 use crate::layout::{CATALOGS_DIR, is_os_metadata};
-use crate::verify::repairs::Repairs;
-use crate::verify::request::VerifyMirrorRequest;
+use crate::verify::fix::Repairs;
+use crate::verify::run::VerifyMirrorRequest;
 use crate::{Catalog, CatalogId, MirrorPath};
 
 /// Verifies the files that no catalog records, and adds the findings to `results`.

@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use schemars::JsonSchema;
 use serde::{Serialize, Serializer};
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
@@ -21,13 +22,15 @@ pub struct CacheDir {
 }
 
 /// The location and the size of a cache.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct CacheTotals {
     #[serde(serialize_with = "serialize_lossy")]
+    #[schemars(with = "String")]
     pub directory: PathBuf,
     /// The provider packages that have an archive, unpacked files, or both.
     #[serde(skip)]
     pub providers: usize,
+    /// A number.
     pub archives: usize,
     pub archive_bytes: u64,
     pub unpacked_bytes: u64,
@@ -36,7 +39,7 @@ pub struct CacheTotals {
 }
 
 /// A cached module package in the output of the `cache` commands.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct CachedModuleRow {
     source: String,
     /// The commit or the digest.
@@ -45,15 +48,17 @@ pub struct CachedModuleRow {
 }
 
 /// The result of `cache dir`.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct CacheLocation {
     #[serde(serialize_with = "serialize_lossy")]
+    #[schemars(with = "String")]
     pub directory: PathBuf,
 }
 
 /// The result of `cache info`.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct CacheListing {
+    /// At the end of the command.
     pub cache: CacheTotals,
     /// Every package, with the action `Kept`.
     #[serde(flatten)]
@@ -63,7 +68,7 @@ pub struct CacheListing {
 }
 
 /// The result of `cache verify`.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct CacheVerifyReport {
     /// The entries that were checked.
     pub cache: CacheTotals,
@@ -73,14 +78,14 @@ pub struct CacheVerifyReport {
 }
 
 /// The result of `cache gc`.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct CacheGcReport {
     /// The entries that remain.
     pub cache: CacheTotals,
     /// The packages that were deleted, or would be.
     #[serde(flatten)]
     pub summary: Summary,
-    /// The size of the other deleted files, such as the archives of unpacked providers.
+    /// The size of the deleted files that `packages` does not list.
     pub redundant_bytes: u64,
     #[serde(skip)]
     pub removed: CacheContents,

@@ -31,7 +31,6 @@ mod modules;
 mod packages;
 mod queries;
 mod record;
-mod summary;
 mod tool_versions;
 mod unpacked;
 mod verify;

@@ -2,8 +2,8 @@
 //! damaged entries.
 
 use futures_util::{FutureExt, StreamExt, stream};
+use schemars::JsonSchema;
 use serde::{Serialize, Serializer};
-use serde_json::json;
 
 use provender_foundation::address::PackageId;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
@@ -17,7 +17,8 @@ use crate::cache::modules::{CachedModule, ModuleCache};
 use crate::cache::packages::{CachedProvider, PackageCache};
 
 /// A problem in the cache, and the packages that it affects.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, JsonSchema)]
+#[schemars(with = "CacheFindingRow")]
 pub struct CacheFinding {
     /// Provider packages; empty if nothing is recorded about the archive.
     pub packages: Vec<PackageId>,
@@ -36,20 +37,34 @@ impl CacheFinding {
     }
 }
 
+#[derive(Serialize, JsonSchema)]
+struct CacheFindingRow {
+    /// `mismatch` or `missing`.
+    kind: &'static str,
+    /// Each as `ADDRESS VERSION PLATFORM`.
+    packages: Vec<String>,
+    /// The source of a module package.
+    module: Option<String>,
+    path: String,
+    /// A hash.
+    got: Option<String>,
+    expected: String,
+}
+
 impl Serialize for CacheFinding {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let describe = |id: &PackageId| format!("{} {} {}", id.addr, id.version, id.platform);
         let packages: Vec<String> = self.packages.iter().map(describe).collect();
 
-        let object = json!({
-            "kind": self.kind(),
-            "packages": packages,
-            "module": self.module,
-            "path": self.corruption.path.to_string_lossy(),
-            "got": self.corruption.actual,
-            "expected": self.corruption.expected,
-        });
-        object.serialize(serializer)
+        let row = CacheFindingRow {
+            kind: self.kind(),
+            packages,
+            module: self.module.clone(),
+            path: self.corruption.path.to_string_lossy().into_owned(),
+            got: self.corruption.actual.as_ref().map(ToString::to_string),
+            expected: self.corruption.expected.to_string(),
+        };
+        row.serialize(serializer)
     }
 }
 

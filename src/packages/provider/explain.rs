@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use provender_foundation::address::{Hostname, PackageId, Platform, ProviderAddr, ProviderRequest};
@@ -30,15 +31,17 @@ pub struct ExplainRequest {
 }
 
 /// The version and the installation method that an installation would use.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct SourceExplanation {
     #[serde(rename = "address")]
+    #[schemars(with = "String")]
     pub addr: ProviderAddr,
     /// The plugin's directory, if `dev_overrides` sets one. Nothing is installed then.
     pub dev_override: Option<PathBuf>,
     /// All installation methods, in the order in which they are tried.
     pub methods: Vec<ExplainedMethod>,
     /// The version of the root module, or else the newest one that matches.
+    #[schemars(with = "Option<String>")]
     pub version: Option<Version>,
     pub is_from_root_module: bool,
     /// Why no package was found.
@@ -47,7 +50,7 @@ pub struct SourceExplanation {
 }
 
 /// An installation method and the result of querying it.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct ExplainedMethod {
     /// Description of the method, with file and line if it is configured.
     #[serde(rename = "method")]
@@ -71,13 +74,15 @@ pub struct ExplainedMethod {
 }
 
 /// The result of service discovery for a host.
-#[derive(Debug, Default, Serialize)]
+#[derive(Debug, Default, Serialize, JsonSchema)]
 pub struct ExplainedHost {
     /// Every URL requested for the discovery document, including redirects; empty if no request was
     /// made.
     #[serde(rename = "discovery")]
+    #[schemars(with = "Vec<String>")]
     pub redirect_chain: Vec<RedactedUrl>,
     /// The URL of the provider registry.
+    #[schemars(with = "Option<String>")]
     pub registry: Option<RedactedUrl>,
     /// Why there is no registry.
     pub failure: Option<String>,

@@ -1,7 +1,10 @@
 //! What a run did with a package or module.
 
+use schemars::JsonSchema;
+
 /// What was done with a package, or would be done.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, JsonSchema)]
+#[schemars(rename_all = "snake_case")]
 pub enum Action {
     /// Downloaded, verified and placed in an install directory.
     Installed,

@@ -1,7 +1,9 @@
-//! The serialized form of outcomes, summaries and findings. The manual describes the fields.
+//! The serialized form of outcomes, summaries and findings. The comments of the fields are
+//! their text in the manual.
 
 use std::collections::BTreeMap;
 
+use schemars::JsonSchema;
 use serde::{Serialize, Serializer};
 
 use provender_foundation::diagnostic::Diagnostic;
@@ -15,9 +17,10 @@ use crate::report::policy_outcome::PolicyOutcome;
 use crate::report::verification::VerifyReport;
 
 /// The packages of one or more summaries, and their totals.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct SummaryDocument {
     packages: Vec<PackageRow>,
+    /// The versions that the project file denies, holds back or allows.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     policy: Vec<PolicyRow>,
     #[serde(rename = "summary")]
@@ -61,14 +64,15 @@ impl Serialize for Action {
 }
 
 /// The counts and the size in the JSON form of a summary.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct Totals {
     /// The number of packages for each action that occurs.
     #[serde(flatten)]
+    #[schemars(with = "BTreeMap<String, usize>")]
     actions: BTreeMap<Action, usize>,
-    /// The number of failures, including those that concern no single package.
+    /// The number of errors. Each other `action` that occurs has its number of packages, too.
     failed: usize,
-    /// The size of the new packages. A package that several root modules use counts once.
+    /// The size of the new packages, each counted once.
     bytes: u64,
 }
 
@@ -92,23 +96,30 @@ impl Totals {
 }
 
 /// What happened to a provider package or a module.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct PackageRow {
     /// `provider` or `module`.
     kind: &'static str,
     /// The address of a provider, or the source of a module.
     address: String,
+    /// For a module, only if it comes from a registry.
     #[serde(skip_serializing_if = "Option::is_none")]
     version: Option<String>,
+    /// Only for a provider.
     #[serde(skip_serializing_if = "Option::is_none")]
     platform: Option<String>,
+    /// The call of a module, as in `modules.json`.
     #[serde(skip_serializing_if = "String::is_empty")]
     key: String,
+    /// The root module, if there are several.
     #[serde(skip_serializing_if = "Option::is_none")]
     root: Option<String>,
     action: Action,
+    /// `signed`, `checksum` or `unauthenticated`.
     verdict: Option<&'static str>,
+    /// A key id.
     signed_by: Option<String>,
+    /// In bytes. In the `cache` commands, with the unpacked files.
     size: Option<u64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     error: Option<ErrorRow>,
@@ -157,7 +168,7 @@ impl PackageRow {
 }
 
 /// The error of a package or a root module. Its causes and hints are in the run's list of errors.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct ErrorRow {
     kind: &'static str,
     message: String,
@@ -171,10 +182,11 @@ impl ErrorRow {
 }
 
 /// A version that a mirror denies, holds back or allows again.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 struct PolicyRow {
     address: String,
     version: String,
+    /// `denied`, `held_back`, `allowed` or `reserved`.
     decision: &'static str,
     message: String,
 }
@@ -186,8 +198,8 @@ impl PolicyRow {
     }
 }
 
-#[derive(Serialize)]
-struct VerifyDocument<'r> {
+#[derive(Serialize, JsonSchema)]
+pub(super) struct VerifyDocument<'r> {
     #[serde(flatten)]
     summary: &'r Summary,
     findings: &'r [Finding],
@@ -199,19 +211,22 @@ impl Serialize for VerifyReport {
     }
 }
 
-#[derive(Serialize)]
-struct FindingRow<'f> {
+#[derive(Serialize, JsonSchema)]
+pub(super) struct FindingRow<'f> {
     kind: &'static str,
     address: Option<String>,
     version: Option<String>,
     platform: Option<String>,
+    /// The call of a module, whose source is the `address`.
     #[serde(skip_serializing_if = "Option::is_none")]
     key: Option<String>,
     path: Option<String>,
     got: Option<&'f str>,
     expected: Option<&'f str>,
     explanation: Option<&'f str>,
+    /// Whether `--fix` has repaired it.
     fixed: bool,
+    /// Only with several lock files.
     #[serde(skip_serializing_if = "Option::is_none")]
     root: Option<String>,
 }

@@ -6,11 +6,14 @@ use std::path::{Path, PathBuf};
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
 use provender_foundation::diagnostic::{ErrorKind, Hint, LockSuggestion, Suggestion, hint, shell};
 use provender_foundation::version::Version;
+use schemars::JsonSchema;
 
+use crate::report::document::FindingRow;
 use crate::report::reasons::update_locks_hint;
 
 /// One problem that `verify` found.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, JsonSchema)]
+#[schemars(with = "FindingRow<'static>")]
 pub struct Finding {
     pub kind: FindingKind,
     pub subject: FindingSubject,

@@ -8,8 +8,10 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::version::Version;
 use provender_protocols::signature::Verdict;
 use provender_settings::PROJECT_FILE_NAME;
+use schemars::JsonSchema;
 
 use crate::report::action::Action;
+use crate::report::document::SummaryDocument;
 use crate::report::module_outcome::ModuleOutcome;
 use crate::report::policy_outcome::PolicyOutcome;
 use crate::report::reasons::attribute_to_registry;
@@ -89,7 +91,8 @@ pub fn package_error(verb: &str, id: &PackageId, cause: impl Into<Diagnostic>) -
 }
 
 /// The results of a command for one root module, mirror or cache.
-#[derive(Debug, Default)]
+#[derive(Debug, Default, JsonSchema)]
+#[schemars(with = "SummaryDocument")]
 pub struct Summary {
     /// Sorted by address, version and platform.
     pub packages: Vec<PackageOutcome>,

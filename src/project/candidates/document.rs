@@ -1,35 +1,51 @@
 //! The serialized form of candidates.
 
 use jiff::Timestamp;
+use schemars::JsonSchema;
 use serde::{Serialize, Serializer};
 
 use crate::candidates::choice::{HeldBackRelease, UpgradeBlocker};
 use crate::candidates::release::Release;
 use crate::candidates::report::UpgradeCandidates;
 
-/// [`UpgradeCandidates`] describes the fields.
-#[derive(Serialize)]
-struct CandidatesRow<'c> {
+#[derive(Serialize, JsonSchema)]
+pub(super) struct CandidatesRow<'c> {
     /// `provider` or `module`.
     kind: &'static str,
     address: String,
+    /// The call of a module, as in `modules.json`.
     #[serde(skip_serializing_if = "Option::is_none")]
     key: Option<String>,
+    /// The root module, if there are several.
     #[serde(skip_serializing_if = "Option::is_none")]
     root: Option<&'c str>,
     constraints: &'c str,
+    /// The locked version, or else the installed one, or else what `lock` would select. The
+    /// versions of a git source are its tags, or the commits of its branch.
+    #[schemars(with = "Option<String>")]
     current: Option<&'c Release>,
+    /// Why the current version is deprecated.
     #[serde(skip_serializing_if = "Option::is_none")]
     deprecation: Option<&'c str>,
+    #[schemars(with = "Option<String>")]
     locked: Option<&'c Release>,
+    /// The newest version that the constraints allow.
+    #[schemars(with = "Option<String>")]
     allowed: Option<&'c Release>,
+    /// What `upgrade` selects, which is `current` if nothing can move.
+    #[schemars(with = "Option<String>")]
     compatible: Option<&'c Release>,
+    #[schemars(with = "Option<String>")]
     newest: Option<&'c Release>,
+    #[schemars(with = "Option<String>")]
     newer_prerelease: Option<&'c Release>,
+    /// A newer compatible version that `upgrade` cannot take.
     #[serde(skip_serializing_if = "Option::is_none")]
     held_back: Option<&'c HeldBackRelease>,
+    /// Why a module is not compared.
     #[serde(skip_serializing_if = "Option::is_none")]
     unchecked: Option<&'static str>,
+    /// Whether it fails `--check`.
     behind: bool,
 }
 
@@ -58,10 +74,14 @@ impl Serialize for UpgradeCandidates {
     }
 }
 
-#[derive(Serialize)]
-struct HeldBackFields<'h> {
+#[derive(Serialize, JsonSchema)]
+pub(super) struct HeldBackFields<'h> {
+    /// Null if the source is unreachable.
+    #[schemars(with = "Option<String>")]
     version: Option<&'h Release>,
     reason: String,
+    /// When it has the minimum age.
+    #[schemars(with = "Option<String>")]
     until: Option<Timestamp>,
 }
 

@@ -8,11 +8,13 @@ use provender_foundation::hash::PackageIdentity;
 use provender_foundation::version::ModuleVersion;
 use provender_packages::module::GitModule;
 use provender_packages::report::{format_names, git_ref};
+use schemars::JsonSchema;
 
 use crate::candidates::choice::{HeldBackRelease, UpgradeBlocker, UpgradeChoice};
 use crate::candidates::dependency::{
     Constraint, Dependency, DependencyId, Requirement, UpgradeGoal,
 };
+use crate::candidates::document::CandidatesRow;
 use crate::candidates::planner::UpgradePlan;
 use crate::candidates::release::{DependencyAddr, Release, ReleaseKind};
 use crate::candidates::rewrite::lower_bound;
@@ -21,7 +23,8 @@ use crate::resolve::{
 };
 
 /// The versions of a provider or a module call in one root module.
-#[derive(Debug)]
+#[derive(Debug, JsonSchema)]
+#[schemars(with = "CandidatesRow<'static>")]
 pub struct UpgradeCandidates {
     pub package: DependencyAddr,
     pub id: DependencyId,

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use futures_util::{StreamExt, stream};
 use jiff::Timestamp;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use provender_foundation::address::{PackageId, ProviderAddr};
@@ -27,7 +28,7 @@ pub struct VersionChange {
 }
 
 /// How a lock entry has changed under the same version.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
 #[serde(untagged)]
 pub enum ContentChange {
     /// A provider has only gained hashes, as it does for a new platform.
@@ -39,7 +40,7 @@ pub enum ContentChange {
 }
 
 /// What a reviewer needs to know about a change.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum ChangeKind {
     /// A hash or a commit has changed under the same version.

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use schemars::JsonSchema;
 use serde::{Serialize, Serializer};
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ErrorScope};
@@ -10,7 +11,8 @@ use provender_packages::report::{Finding, FindingKind, Summary, VerifyReport};
 use crate::roots::RunSummary;
 
 /// The problems of all root modules.
-#[derive(Debug)]
+#[derive(Debug, JsonSchema)]
+#[schemars(with = "CheckDocument<'static>")]
 pub struct CheckReport {
     /// What `lock --check` and `install --locked` would report.
     pub roots: RunSummary,
@@ -120,11 +122,14 @@ fn split_root(error: &Diagnostic) -> (Option<&str>, &Diagnostic) {
     }
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct CheckDocument<'r> {
     #[serde(flatten)]
     published: &'r VerifyReport,
+    /// The root modules. The other fields are about the comparison of hashes; other problems are
+    /// only in `errors`.
     checked_roots: Vec<&'r str>,
+    /// Those that a problem names.
     failed_roots: Vec<&'r str>,
 }
 

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use schemars::JsonSchema;
 use serde::{Serialize, Serializer};
 
 use provender_foundation::diagnostic::Diagnostic;
@@ -12,13 +13,16 @@ use crate::changes::{ChangeKind, ContentChange, VersionChanges};
 
 /// What differs between the lock files of two revisions. Root modules are named by their paths from
 /// `--chdir`.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct DiffReport {
     /// `None` in a repository without commits.
+    #[schemars(with = "Option<String>")]
     pub(super) old_commit: Option<CommitId>,
     /// `None` for the working tree.
+    #[schemars(with = "Option<String>")]
     pub(super) new_commit: Option<CommitId>,
     #[serde(serialize_with = "serialize_changes")]
+    #[schemars(with = "Vec<ChangeRow<'static>>")]
     pub changes: VersionChanges,
     /// The root modules of the new revision that have remote modules, but no module lock.
     pub without_module_lock: Vec<String>,
@@ -29,12 +33,16 @@ pub struct DiffReport {
     pub failures: Vec<Diagnostic>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct ChangeRow<'r> {
     address: String,
     change: ChangeKind,
+    #[schemars(with = "Option<String>")]
     old: Option<&'r Release>,
+    #[schemars(with = "Option<String>")]
     new: Option<&'r Release>,
+    /// The numbers of hashes that a provider has lost and gained, or the field of a module with
+    /// both values.
     content: Option<&'r ContentChange>,
     roots: &'r BTreeSet<String>,
 }

@@ -7,6 +7,7 @@ use std::process::{Command, ExitStatus};
 use std::sync::mpsc;
 use std::thread;
 
+use schemars::JsonSchema;
 use serde::Serialize;
 use tempfile::{NamedTempFile, TempPath};
 use tokio::sync::oneshot;
@@ -37,7 +38,7 @@ pub struct ExecRequest<'a> {
 }
 
 /// The result of `exec --shims`.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct ShimFiles {
     /// An absolute path for each tool.
     pub shims: Vec<PathBuf>,

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::time::{Duration, Instant};
 
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use provender_configuration::{RootModule, RootModuleKind, is_configuration_file};
@@ -19,19 +20,17 @@ use crate::install::options::InstallOptions;
 use crate::install::pending::difference;
 use crate::install::roots::install_roots;
 use crate::lock::OutdatedFile;
-use crate::roots::UnlockedUnits;
 use crate::roots::{
-    ConfiguredRoot, RunSummary, SearchMode, SelectedRoots, explain_other_tool, update_copies,
-    warn_about_ignored_roots,
+    ConfiguredRoot, RunSummary, SearchMode, SelectedRoots, UnlockedUnits, explain_other_tool,
+    update_copies, warn_about_ignored_roots,
 };
 
 /// What `install` has done in each root module.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct InstallReport {
     #[serde(flatten)]
     pub roots: RunSummary,
-    /// The files that `install` would change in root modules that lack no package. Only a dry run
-    /// fills this.
+    /// What `--dry-run` would change besides packages.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub differences: Vec<OutdatedFile>,
     #[serde(skip)]

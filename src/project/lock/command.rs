@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use provender_foundation::address::{ModuleRequest, ProviderAddr, RepositoryTemplate};
@@ -14,10 +15,9 @@ use crate::changes::VersionChanges;
 use crate::lock::request::{LockOptions, LockRequest};
 use crate::lock::run::lock_roots;
 use crate::resolve::{ModuleSelector, RejectedVersions, UnusedEntries, as_downgrade};
-use crate::roots::UnlockedUnits;
 use crate::roots::{
-    DependencyScope, HashCommand, RunSummary, SearchMode, SelectedRoots, explain_other_tool,
-    reject_directories, update_copies,
+    DependencyScope, HashCommand, RunSummary, SearchMode, SelectedRoots, UnlockedUnits,
+    explain_other_tool, reject_directories, update_copies,
 };
 
 /// Which dependencies to lock.
@@ -48,7 +48,7 @@ pub enum LockRules<'a> {
 }
 
 /// What `lock` has done in each root module, or would do.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct LockReport {
     #[serde(flatten)]
     pub roots: RunSummary,
@@ -65,9 +65,9 @@ pub struct LockReport {
 }
 
 /// How a lock file, or another file that `install` writes, would change.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct OutdatedFile {
-    /// Empty if the run has only one root module.
+    /// The root module, if there are several.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub root: String,
     pub message: String,

@@ -1,5 +1,6 @@
 //! The results for the root modules of a tree.
 
+use schemars::JsonSchema;
 use serde::{Serialize, Serializer};
 
 use provender_foundation::address::Tool;
@@ -9,7 +10,8 @@ use provender_packages::report::{ErrorRow, Summary, SummaryDocument, Totals};
 use crate::roots::configured_root::ConfiguredRoot;
 
 /// The results of a command for all of its root modules.
-#[derive(Debug, Default)]
+#[derive(Debug, Default, JsonSchema)]
+#[schemars(with = "RunSummaryDocument<'static>")]
 pub struct RunSummary {
     /// In the order of the request.
     pub roots: Vec<RootModuleOutcome>,
@@ -64,19 +66,22 @@ impl RunSummary {
     }
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct RunSummaryDocument<'r> {
     #[serde(flatten)]
     all: SummaryDocument,
+    /// Only for several root modules.
+    #[schemars(with = "Option<Vec<RootModuleRow<'static>>>")]
     roots: Vec<RootModuleRow<'r>>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct RootModuleRow<'r> {
+    /// The relative path, or `.`.
     root: &'r str,
     tool: &'static str,
     summary: Totals,
-    /// The errors that do not belong to a single package.
+    /// Those that are not about a single package.
     errors: Vec<ErrorRow>,
 }
 

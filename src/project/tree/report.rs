@@ -1,5 +1,6 @@
 //! The result of `tree`, and its serialized form.
 
+use schemars::JsonSchema;
 use serde::{Serialize, Serializer};
 
 use provender_foundation::diagnostic::Diagnostic;
@@ -8,9 +9,11 @@ use provender_foundation::fs::to_slash_string;
 use crate::tree::dependency::{DependencyEdge, DependencyTree};
 
 /// The trees of the root modules, as far as they can be resolved.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct TreeReport {
+    /// The edges of the graph. With `--invert`, only those that lead to that package.
     #[serde(rename = "dependencies", serialize_with = "serialize_edges")]
+    #[schemars(with = "Vec<DependencyRow>")]
     pub trees: Vec<DependencyTree>,
     /// Only with `--invert`: how many levels above the package the trees have.
     #[serde(skip)]
@@ -27,21 +30,26 @@ fn serialize_edges<S: Serializer>(
 }
 
 /// An element of `dependencies`: an edge of the graph.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 struct DependencyRow {
     /// `provider` or `module`.
     kind: &'static str,
     address: String,
+    /// The call of a module, as in `modules.json`.
     #[serde(skip_serializing_if = "Option::is_none")]
     key: Option<String>,
+    /// The root module, if there are several.
     #[serde(skip_serializing_if = "Option::is_none")]
     root: Option<String>,
     /// The key of a module; empty for the root module.
     required_by: String,
     constraints: String,
+    /// The selected one.
     version: Option<String>,
+    /// In a downloaded module, it begins with `<package>`.
     file: String,
     line: usize,
+    /// With `--invert`, if the package has a newer version.
     #[serde(skip_serializing_if = "Option::is_none")]
     newest: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]

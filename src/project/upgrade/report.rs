@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
+use schemars::JsonSchema;
 use serde::{Serialize, Serializer};
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
@@ -15,6 +16,8 @@ use crate::changes::VersionChanges;
 use crate::roots::RunSummary;
 
 /// What an upgrade has changed, or would change.
+#[derive(JsonSchema)]
+#[schemars(with = "UpgradeDocument<'static>")]
 pub struct UpgradeReport {
     pub roots: RunSummary,
     pub files: Vec<EditedFile>,
@@ -64,24 +67,30 @@ impl UpgradeReport {
     }
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct UpgradeDocument<'r> {
     upgrades: Vec<UpgradeRow<'r>>,
+    /// The configuration files.
     edited_files: Vec<String>,
     held_back: Vec<HeldBackRow<'r>>,
     #[serde(flatten)]
     roots: &'r RunSummary,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct UpgradeRow<'r> {
     address: String,
+    /// Null for a dependency that a new module version adds.
+    #[schemars(with = "Option<String>")]
     old: Option<&'r Release>,
+    /// Null for a dependency that a new module version drops.
+    #[schemars(with = "Option<String>")]
     new: Option<&'r Release>,
+    /// Empty for a single root module.
     roots: &'r BTreeSet<String>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct HeldBackRow<'r> {
     address: String,
     #[serde(flatten)]

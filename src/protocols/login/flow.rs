@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use schemars::JsonSchema;
 use url::Url;
 
 use provender_foundation::address::Hostname;
@@ -20,6 +21,7 @@ use crate::login::callback::ResultPage;
 use crate::login::confirm_hosts::confirm_hosts;
 use crate::login::confirmed_hosts::ConfirmedHosts;
 use crate::login::dialog::LoginDialog;
+use crate::login::json::LoginDocument;
 use crate::login::method::{LoginMethod, TFE_V2, discovery_error, select_login_method};
 use crate::login::oauth::TokenResponse;
 use crate::login::token::{
@@ -47,7 +49,8 @@ pub enum TokenSource {
 }
 
 /// The result of a successful login, without the token.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, JsonSchema)]
+#[schemars(with = "LoginDocument")]
 pub struct LoginOutcome {
     pub host: Hostname,
     /// Where the token is stored.

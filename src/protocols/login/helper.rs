@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use provender_foundation::diagnostic::Diagnostic;
@@ -12,7 +13,7 @@ use crate::credentials::{HELPER_NAME, install_helper};
 use crate::login::auth_session::AuthSession;
 
 /// Where the helper is, and whether the tools use it.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct InstalledHelper {
     pub path: PathBuf,
     /// File and line of the block that selects the helper. `None` if the user has to add it.

@@ -1,14 +1,14 @@
 //! The JSON form of the results of `login`, `logout` and `auth status`. None has a token.
 
 use jiff::Timestamp;
+use schemars::JsonSchema;
 use serde::{Serialize, Serializer};
-use serde_json::json;
 
 use crate::credentials::{CredentialsSource, TokenStorage};
 use crate::login::{HostStatus, LoginOutcome, LogoutOutcome};
 
 /// Where a token is stored, as the JSON output shows it.
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct TokenLocation {
     /// `variable`, `file` or `helper`.
     source: &'static str,
@@ -39,44 +39,71 @@ impl TokenLocation {
     }
 }
 
+#[derive(Serialize, JsonSchema)]
+pub(super) struct LoginDocument {
+    host: String,
+    #[serde(flatten)]
+    stored: TokenLocation,
+    account: Option<String>,
+    /// In seconds since 1970.
+    expires_at: Option<i64>,
+}
+
 impl Serialize for LoginOutcome {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let stored = TokenLocation::from_storage(&self.storage);
         let now = Timestamp::now().as_second();
 
-        let object = json!({
-            "host": self.host,
-            "source": stored.source,
-            "location": stored.location,
-            "account": self.account,
-            "expires_at": self.expires_in.map(|seconds| now.saturating_add_unsigned(seconds)),
-        });
-        object.serialize(serializer)
+        let document = LoginDocument {
+            host: self.host.to_string(),
+            stored: TokenLocation::from_storage(&self.storage),
+            account: self.account.clone(),
+            expires_at: self.expires_in.map(|seconds| now.saturating_add_unsigned(seconds)),
+        };
+        document.serialize(serializer)
     }
+}
+
+#[derive(Serialize, JsonSchema)]
+pub(super) struct LogoutDocument {
+    host: String,
+    removed_from: Option<TokenLocation>,
+    /// What still provides a token.
+    remaining: Option<TokenLocation>,
 }
 
 impl Serialize for LogoutOutcome {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let object = json!({
-            "host": self.host,
-            "removed_from": self.removed_from.as_ref().map(TokenLocation::from_storage),
-            "remaining": self.remaining.as_ref().map(TokenLocation::from_source),
-        });
-        object.serialize(serializer)
+        let document = LogoutDocument {
+            host: self.host.to_string(),
+            removed_from: self.removed_from.as_ref().map(TokenLocation::from_storage),
+            remaining: self.remaining.as_ref().map(TokenLocation::from_source),
+        };
+        document.serialize(serializer)
     }
+}
+
+#[derive(Serialize, JsonSchema)]
+pub(super) struct HostRow {
+    host: String,
+    /// `variable`, `file` or `helper`.
+    source: Option<&'static str>,
+    location: Option<String>,
+    has_token: bool,
+    /// Why the helper has failed.
+    failure: Option<String>,
 }
 
 impl Serialize for HostStatus {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let token = self.source.as_ref().map(TokenLocation::from_source);
 
-        let object = json!({
-            "host": self.host,
-            "source": token.as_ref().map(|token| token.source),
-            "location": token.as_ref().map(|token| &token.location),
-            "has_token": self.has_token,
-            "failure": self.failure.as_ref().map(ToString::to_string),
-        });
-        object.serialize(serializer)
+        let row = HostRow {
+            host: self.host.to_string(),
+            source: token.as_ref().map(|token| token.source),
+            location: token.map(|token| token.location),
+            has_token: self.has_token,
+            failure: self.failure.as_ref().map(ToString::to_string),
+        };
+        row.serialize(serializer)
     }
 }

@@ -3,13 +3,16 @@
 
 use provender_foundation::address::Hostname;
 use provender_foundation::diagnostic::Diagnostic;
+use schemars::JsonSchema;
 
 use crate::credentials::{CredentialsSource, TokenStorage};
 use crate::login::auth_session::AuthSession;
+use crate::login::json::LogoutDocument;
 use crate::login::status::host_status;
 
 /// Where a token was deleted, and whether the host still has another one.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, JsonSchema)]
+#[schemars(with = "LogoutDocument")]
 pub struct LogoutOutcome {
     pub host: Hostname,
     /// The storage from which the token was deleted; `None` if there was no token.

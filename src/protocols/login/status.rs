@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use provender_foundation::address::Hostname;
@@ -10,10 +11,12 @@ use provender_foundation::secret::Secret;
 
 use crate::credentials::{Credentials, CredentialsSource};
 use crate::login::auth_session::AuthSession;
+use crate::login::json::HostRow;
 use crate::login::method::manual_token_hint;
 
 /// Describes a host's credentials, but never contains the token.
-#[derive(Debug)]
+#[derive(Debug, JsonSchema)]
+#[schemars(with = "HostRow")]
 pub struct HostStatus {
     pub host: Hostname,
     /// The source that takes precedence, if any has the host.
@@ -25,7 +28,7 @@ pub struct HostStatus {
 }
 
 /// The result of `auth status`.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct AuthStatus {
     /// Sorted by host.
     pub credentials: Vec<HostStatus>,

@@ -4,14 +4,12 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use axum::body::Body;
-use axum::http::header::{
-    ACCEPT_RANGES, CONTENT_LENGTH, CONTENT_RANGE, CONTENT_TYPE, ETAG, IF_NONE_MATCH, IF_RANGE,
-    RANGE,
-};
+use axum::http::header::{ACCEPT_RANGES, CONTENT_LENGTH, CONTENT_RANGE, CONTENT_TYPE, ETAG, RANGE};
 use axum::http::request::Parts;
 use axum::http::{Method, StatusCode};
 use axum::response::{AppendHeaders, IntoResponse, Response};
 use futures_util::TryStreamExt as _;
+use headers::{ETag, HeaderMapExt as _, IfNoneMatch, IfRange};
 
 use provender_foundation::diagnostic::with_causes;
 use provender_mirror::backend::ByteStream;
@@ -35,13 +33,20 @@ pub(crate) async fn send_package(
 
     let size = file.size;
     let tag = format!("\"{}\"", file.sha256);
-    let header = |name| header_text(&request.headers, name);
-    if header(IF_NONE_MATCH).is_some_and(|tags| tags.contains(&tag)) {
+    let entity_tag = tag.parse::<ETag>().expect("a quoted digest is a valid entity tag");
+    let known_tags = request.headers.typed_get::<IfNoneMatch>();
+    if known_tags.is_some_and(|tags| !tags.precondition_passes(&entity_tag)) {
         return Ok((StatusCode::NOT_MODIFIED, [(ETAG, tag)]).into_response());
     }
 
-    let is_unchanged = header(IF_RANGE).is_none_or(|expected| expected == tag);
-    let range = if is_unchanged { header(RANGE) } else { None };
+    // An invalid `If-Range` does not show that the client has the same file.
+    let is_unchanged = match request.headers.typed_try_get::<IfRange>() {
+        Ok(expected) => {
+            expected.is_none_or(|expected| !expected.is_modified(Some(&entity_tag), None))
+        }
+        Err(_) => false,
+    };
+    let range = if is_unchanged { header_text(&request.headers, RANGE) } else { None };
     let part = range.and_then(|range| parse_range(range, size));
     if part.as_ref().is_some_and(Range::is_empty) {
         let range = [(CONTENT_RANGE, format!("bytes */{size}"))];
@@ -104,7 +109,8 @@ fn content_type(catalog: &CatalogId) -> &'static str {
 }
 
 /// The bytes that a `Range` header selects, which may be none. `None` if the header is to be
-/// ignored, as for several ranges.
+/// ignored, as for several ranges. The `headers` crate would drop a suffix that is longer than the
+/// file.
 fn parse_range(header: &str, size: u64) -> Option<Range<u64>> {
     match header.strip_prefix("bytes=")?.split_once('-')? {
         ("", len) => Some(size.saturating_sub(len.parse().ok()?)..size),

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use provender_foundation::address::Hostname;
@@ -28,7 +29,7 @@ pub struct SettingsRequest<'a> {
 }
 
 /// The files that `mirror settings` can generate.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum SettingsKind {
     /// The CLI configuration of clients.
@@ -38,7 +39,7 @@ pub enum SettingsKind {
 }
 
 /// The file that `mirror settings` has generated.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct SettingsReport {
     pub(crate) kind: SettingsKind,
     /// The text of the file.

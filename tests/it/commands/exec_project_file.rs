@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use provender_test_support::fixtures::basic::{Fixture, run_line, write_program};
 use provender_test_support::fixtures::names::HOST;
 use provender_test_support::fixtures::real_tool::portable_provider;
+use provender_test_support::programs::report_skipped;
 use provender_test_support::repository::{commit_all, git};
 use provender_test_support::{Outcome, exit_code, tree};
 
@@ -216,7 +217,7 @@ fn file_of_another_user_above_the_start_is_ignored_as_root() {
     check_out(&fixture, Checkout::CopyWithoutGit, &[(".", &deny("planted"))]);
     let file = fixture.cx.work_dir().join("provender.hcl");
     if std::os::unix::fs::chown(file, Some(54321), None).is_err() {
-        return eprintln!("skipped: only root can give a file to another user");
+        return report_skipped("root, to give files to another user");
     }
 
     fixture.run(["install", "--chdir=envs/prod"]).expect_failure(exit_code::NOT_FOUND, "planted");

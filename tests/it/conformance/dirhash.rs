@@ -115,7 +115,7 @@ fn check_tree(case: &Value) -> Result<(), String> {
 #[cfg(not(unix))]
 #[expect(clippy::unnecessary_wraps, reason = "it has the signature of the function for Unix")]
 fn check_tree(_: &Value) -> Result<(), String> {
-    println!("skipped: names and links that only Unix has");
+    provender_test_support::programs::report_skipped("the names and links of Unix");
     Ok(())
 }
 

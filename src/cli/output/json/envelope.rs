@@ -1,5 +1,6 @@
 //! The top level of the JSON document, which is the same for all commands.
 
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
@@ -8,12 +9,18 @@ use crate::exit_codes::exit_code;
 use crate::output::error_report::ErrorReport;
 
 /// The top-level object of the JSON output. Later versions may add fields, but do not remove any.
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 pub(crate) struct Envelope<'a, R: Serialize> {
+    /// `1.0`.
     format_version: &'static str,
+    /// Such as `mirror prune`; empty if the command line names none.
     command: &'a str,
+    /// Depends on the command. If that stopped early, it has the `packages` that were finished and
+    /// their `summary`, or is null.
     result: &'a R,
+    /// Messages that are on stderr too, unless you pass `--quiet`.
     warnings: Vec<String>,
+    /// Empty on success. The first has the exit code of the run.
     errors: Vec<ErrorRow>,
 }
 
@@ -28,7 +35,7 @@ impl<'a, R: Serialize> Envelope<'a, R> {
     }
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct ErrorRow {
     kind: &'static str,
     exit_code: u8,

@@ -5,4 +5,4 @@ mod cyclonedx;
 mod envelope;
 
 pub(crate) use cyclonedx::SbomReport;
-pub(super) use envelope::Envelope;
+pub(crate) use envelope::Envelope;

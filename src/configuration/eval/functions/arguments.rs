@@ -1,5 +1,6 @@
-//! The arguments of a function call.
+//! The signature of a function, and the arguments of a call.
 
+use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use provender_foundation::hcl::Number;
@@ -8,7 +9,7 @@ use crate::eval::conversion::type_mismatch;
 use crate::eval::cost_limit::CostLimit;
 use crate::eval::error::EvalError;
 use crate::eval::file_access::FileAccess;
-use crate::eval::value::{MappingKind, ObjectMap, SequenceKind, Value};
+use crate::eval::value::{EvalResult, MappingKind, ObjectMap, SequenceKind, Value};
 
 /// The arguments of a call, converted to the types that the function needs.
 #[derive(Clone, Copy)]
@@ -94,3 +95,9 @@ pub(super) const NON_ASCII_TEXT: EvalError = EvalError::Unsupported("functions o
 pub(super) fn is_plain_ascii(text: &str) -> bool {
     text.bytes().all(|byte| matches!(byte, b'\t' | b'\n' | b' '..=b'~'))
 }
+
+/// The name of a function, its number of arguments, and its implementation.
+pub(super) type Function = (&'static str, RangeInclusive<usize>, fn(&Arguments<'_>) -> EvalResult);
+
+/// The maximum argument count of a function that takes any number of arguments.
+pub(super) const VARIADIC: usize = usize::MAX;

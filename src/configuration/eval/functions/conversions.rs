@@ -1,8 +1,7 @@
 //! Functions that convert values, and those for sensitive and ephemeral values.
 
 use crate::eval::error::EvalError;
-use crate::eval::functions::arguments::Arguments;
-use crate::eval::functions::definition::Function;
+use crate::eval::functions::arguments::{Arguments, Function};
 use crate::eval::types::Type;
 use crate::eval::value::{EvalResult, Value};
 

@@ -14,8 +14,7 @@ use provender_foundation::json::{JsonTree, to_go_string};
 use provender_foundation::text::PartCount;
 
 use crate::eval::error::EvalError;
-use crate::eval::functions::arguments::Arguments;
-use crate::eval::functions::definition::Function;
+use crate::eval::functions::arguments::{Arguments, Function};
 use crate::eval::value::{EvalResult, Value};
 
 pub(super) const FUNCTIONS: &[Function] = &[

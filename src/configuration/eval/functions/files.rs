@@ -12,8 +12,7 @@ use sha1::Sha1;
 use provender_foundation::hash::Sha256Hasher;
 
 use crate::eval::error::EvalError;
-use crate::eval::functions::arguments::Arguments;
-use crate::eval::functions::definition::Function;
+use crate::eval::functions::arguments::{Arguments, Function};
 use crate::eval::functions::encodings::{decode_utf8, hex};
 
 pub(super) const FUNCTIONS: &[Function] = &[

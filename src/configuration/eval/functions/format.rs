@@ -2,8 +2,9 @@
 
 use crate::eval::conversion::type_mismatch;
 use crate::eval::error::EvalError;
-use crate::eval::functions::arguments::{Arguments, NON_ASCII_TEXT, is_plain_ascii};
-use crate::eval::functions::definition::{Function, VARIADIC};
+use crate::eval::functions::arguments::{
+    Arguments, Function, NON_ASCII_TEXT, VARIADIC, is_plain_ascii,
+};
 use crate::eval::functions::encodings::encode_json;
 use crate::eval::value::{EvalResult, SequenceKind, Value};
 

@@ -9,7 +9,6 @@ mod arguments;
 mod collections;
 mod conversions;
 mod decode_cache;
-mod definition;
 mod encodings;
 mod files;
 mod format;

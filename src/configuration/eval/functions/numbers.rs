@@ -6,8 +6,7 @@ use provender_foundation::hcl::Number;
 
 use crate::eval::conversion::type_mismatch;
 use crate::eval::error::{EvalError, INEXACT_RESULT};
-use crate::eval::functions::arguments::Arguments;
-use crate::eval::functions::definition::{Function, VARIADIC};
+use crate::eval::functions::arguments::{Arguments, Function, VARIADIC};
 use crate::eval::value::{EvalResult, Value};
 
 pub(super) const FUNCTIONS: &[Function] = &[

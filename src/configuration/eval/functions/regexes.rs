@@ -9,8 +9,7 @@ use std::sync::LazyLock;
 use regex::{Captures, Regex, RegexBuilder};
 
 use crate::eval::error::EvalError;
-use crate::eval::functions::arguments::Arguments;
-use crate::eval::functions::definition::Function;
+use crate::eval::functions::arguments::{Arguments, Function};
 use crate::eval::types::Type;
 use crate::eval::value::{EvalResult, SequenceKind, Value};
 

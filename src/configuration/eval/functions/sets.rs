@@ -2,9 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use crate::eval::functions::arguments::Arguments;
+use crate::eval::functions::arguments::{Arguments, Function, VARIADIC};
 use crate::eval::functions::collections::unified_items;
-use crate::eval::functions::definition::{Function, VARIADIC};
 use crate::eval::types::Type;
 use crate::eval::value::{EvalResult, SequenceKind, Value};
 

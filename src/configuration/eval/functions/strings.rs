@@ -3,8 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::eval::error::EvalError;
-use crate::eval::functions::arguments::Arguments;
-use crate::eval::functions::definition::{Function, VARIADIC};
+use crate::eval::functions::arguments::{Arguments, Function, VARIADIC};
 use crate::eval::functions::regexes;
 use crate::eval::types::Type;
 use crate::eval::value::{EvalResult, SequenceKind, Value};

@@ -3,9 +3,8 @@
 use crate::eval::cost_limit::CostLimit;
 use crate::eval::error::EvalError;
 use crate::eval::file_access::FileAccess;
-use crate::eval::functions::arguments::Arguments;
+use crate::eval::functions::arguments::{Arguments, Function};
 use crate::eval::functions::decode_cache::{DECODERS, decode_once};
-use crate::eval::functions::definition::Function;
 use crate::eval::functions::{
     collections, conversions, encodings, files, format, numbers, partial, regexes, sets, strings,
     yaml,

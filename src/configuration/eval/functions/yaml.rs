@@ -19,8 +19,7 @@ use provender_foundation::text;
 
 use crate::eval::cost_limit::CostLimit;
 use crate::eval::error::EvalError;
-use crate::eval::functions::arguments::Arguments;
-use crate::eval::functions::definition::Function;
+use crate::eval::functions::arguments::{Arguments, Function};
 use crate::eval::value::{EvalResult, Value};
 
 pub(super) const FUNCTIONS: &[Function] = &[("yamldecode", 1..=1, yamldecode)];

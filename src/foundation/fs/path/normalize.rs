@@ -1,14 +1,12 @@
 //! Lexical operations on paths, which do not access the disk.
 
-use std::path::{Component, Path, PathBuf};
+use std::path::{Path, PathBuf};
 
 pub use crate::diagnostic::normalize_path;
 
 /// The path that leads from the directory `from` to `to`. Both must be absolute and normalised.
 pub fn relative_path(from: &Path, to: &Path) -> PathBuf {
-    let common = from.components().zip(to.components()).take_while(|(a, b)| a == b).count();
-    let up = from.components().skip(common).map(|_| Component::ParentDir);
-    normalize_path(&up.chain(to.components().skip(common)).collect::<PathBuf>())
+    normalize_path(&pathdiff::diff_paths(to, from).unwrap_or_else(|| to.to_owned()))
 }
 
 /// The directory that contains `path`.

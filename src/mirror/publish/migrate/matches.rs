@@ -4,6 +4,7 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 
 use futures_util::{StreamExt as _, stream};
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use provender_foundation::address::{PackagePattern, Tool};
@@ -24,7 +25,7 @@ const MAX_TARGET_FAILURES: usize = 5;
 
 /// The report of `publish --from` for a pattern: the providers and modules that were migrated, or
 /// would be.
-#[derive(Debug, Default, Serialize)]
+#[derive(Debug, Default, Serialize, JsonSchema)]
 pub struct MigratedMatches {
     /// The pattern of the new addresses.
     pub address: String,

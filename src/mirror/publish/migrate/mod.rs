@@ -16,6 +16,7 @@ use std::fmt;
 use std::rc::Rc;
 
 use futures_util::future::BoxFuture;
+use schemars::JsonSchema;
 use serde::Serialize;
 use tokio::sync::{Mutex, Semaphore};
 
@@ -63,7 +64,7 @@ pub enum KeyConfirmation<'a> {
 }
 
 /// A key that has signed releases in the former registry.
-#[derive(Debug, Clone, Serialize)]
+#[derive(Debug, Clone, Serialize, JsonSchema)]
 pub struct SourceRegistryKey {
     /// The key's fingerprint, in upper-case hex digits.
     pub fingerprint: String,
@@ -104,7 +105,7 @@ pub enum MigrationReport {
 }
 
 /// The versions of one module or provider that have moved, or would move, and those that failed.
-#[derive(Debug, Default, Serialize)]
+#[derive(Debug, Default, Serialize, JsonSchema)]
 pub struct MigratedPackage {
     pub address: String,
     /// The address in the former registry.
@@ -128,7 +129,7 @@ impl MigratedPackage {
 }
 
 /// A version from the former registry, and what publishing did with it.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct MigratedVersion {
     pub version: String,
     pub action: PublishAction,

@@ -27,9 +27,8 @@ use provender_protocols::signature::Verdict;
 use crate::provider::verify::authenticate::{
     AuthenticationError, PackageExpectation, authenticate_with_h1,
 };
-use crate::provider::verify::content_hashes::ContentHashes;
 use crate::provider::verify::published_hashes::{PublishedHashes, TrustSource};
-use crate::provider::verify::verified::{UnverifiedPackage, VerifiedPackage};
+use crate::provider::verify::verified::{ContentHashes, UnverifiedPackage, VerifiedPackage};
 
 /// The cache's metadata for an archive, not yet checked against the file.
 #[derive(Debug, Clone)]

@@ -9,7 +9,6 @@
 
 mod authenticate;
 mod cached_archive;
-mod content_hashes;
 mod published_hashes;
 mod unpacked;
 mod verified;
@@ -21,8 +20,7 @@ pub use authenticate::{
 pub(crate) use cached_archive::{
     CachedArchive, CachedVerification, CheckLevel, IntactArchive, unix_seconds,
 };
-pub use content_hashes::ContentHashes;
 pub use published_hashes::{PublishedHashes, SignerIdentity, TrustSource};
 pub use unpacked::UnpackedPackage;
 pub(crate) use unpacked::find_plugin;
-pub use verified::{LockMatch, UnverifiedPackage, VerifiedPackage};
+pub use verified::{ContentHashes, LockMatch, UnverifiedPackage, VerifiedPackage};

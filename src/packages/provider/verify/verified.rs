@@ -11,8 +11,7 @@ use provender_foundation::archive::{
 use provender_foundation::fs::ConfinedPath;
 use provender_foundation::hash::{HashScheme, PackageHash, Sha256Digest};
 use provender_protocols::signature::Verdict;
-
-use crate::provider::verify::content_hashes::ContentHashes;
+use serde::{Deserialize, Serialize};
 
 /// An unchecked archive on disk. Its digest was computed during the download.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -194,4 +193,26 @@ pub(crate) fn get_or_compute_h1<'c>(
 
     let computed = hash_zip(path)?;
     Ok(cell.get_or_init(|| computed))
+}
+
+/// The `h1:` hashes of an archive whose contents were validated for one provider type.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ContentHashes {
+    /// The provider type, e.g. `aws`.
+    pub(crate) ty: String,
+    /// The hash of the archive's entries, including directories.
+    pub h1_zip: PackageHash,
+    /// The hash of the unpacked files.
+    pub h1_directory: PackageHash,
+}
+
+impl ContentHashes {
+    /// The hashes of contents that are valid for a provider of type `ty`.
+    pub(crate) fn new(ty: &str, contents: &PackageContents) -> Self {
+        Self {
+            ty: ty.to_owned(),
+            h1_zip: contents.h1_zip.clone(),
+            h1_directory: contents.h1_directory.clone(),
+        }
+    }
 }

@@ -11,6 +11,7 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use jiff::Timestamp;
+use schemars::JsonSchema;
 
 use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::{
@@ -21,6 +22,7 @@ use provender_foundation::version::Prereleases;
 use crate::candidates::dependency::{
     Constraint, Dependency, DependencyId, Editability, Requirement, UpgradeGoal, UpgradeRule,
 };
+use crate::candidates::document::HeldBackFields;
 use crate::candidates::files::Edits;
 use crate::candidates::release::{Release, ReleaseKind};
 use crate::candidates::replacement::Denial;
@@ -83,7 +85,8 @@ impl UpgradeBlocker {
 }
 
 /// The newest release within a dependency's upgrade goal, and why the upgrade cannot take it.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, JsonSchema)]
+#[schemars(with = "HeldBackFields<'static>")]
 pub struct HeldBackRelease {
     /// `None` if the releases are unknown.
     pub release: Option<Release>,

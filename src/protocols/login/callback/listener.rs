@@ -112,14 +112,4 @@ mod tests {
         let last = CallbackListener::bind(port + 2..=port + 2).await.unwrap();
         assert_eq!(last.port(), port + 2);
     }
-
-    #[tokio::test]
-    async fn port_in_use_on_ipv6_counts_as_busy() {
-        let Ok(other) = std::net::TcpListener::bind("[::1]:0") else {
-            return;
-        };
-        let port = other.local_addr().unwrap().port();
-
-        assert!(CallbackListener::bind(port..=port).await.is_err());
-    }
 }

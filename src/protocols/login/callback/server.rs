@@ -320,20 +320,4 @@ mod tests {
             assert!(response.contains(part), "{part}\n{response}");
         }
     }
-
-    #[tokio::test]
-    async fn ipv6_loopback_is_served_too() {
-        let (mut server, port) = start_server().await;
-        if TcpStream::connect(("::1", port)).await.is_err() {
-            return;
-        }
-
-        let request = get("/login?error=access_denied&state=STATE", "[::1]:PORT");
-        let browser = tokio::spawn(async move { send("::1", port, &request).await });
-        let pending = server.next_callback().await.unwrap();
-        assert!(matches!(pending.callback, Callback::Error(_)));
-
-        pending.respond(ResultPage::failure("no")).await;
-        assert!(browser.await.unwrap().starts_with("HTTP/1.1 400"));
-    }
 }

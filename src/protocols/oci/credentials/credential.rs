@@ -1,5 +1,6 @@
-//! A password or token for an OCI registry.
+//! A password or token for an OCI registry, and the repositories that it is for.
 
+use crate::oci::credentials::docker_helper::DockerCredentialHelper;
 use provender_foundation::secret::Secret;
 
 /// A login for an OCI registry. It is sent only to this registry and to its token server.
@@ -35,4 +36,18 @@ pub(crate) struct OciLogin {
     pub(crate) credential: OciCredential,
     /// The file or helper that has the credential, as the words after "the login from" in a hint.
     pub(crate) source: String,
+}
+
+/// A login, and the repositories that it is for.
+#[derive(Debug, Clone)]
+pub(super) struct CredentialEntry {
+    /// `DOMAIN` or `DOMAIN/PATH`. `None` for all registries.
+    pub(super) prefix: Option<String>,
+    pub(super) source: EntrySource,
+}
+
+#[derive(Debug, Clone)]
+pub(super) enum EntrySource {
+    Static(OciLogin),
+    Helper(DockerCredentialHelper),
 }

@@ -8,10 +8,9 @@ use provender_foundation::fs;
 use provender_foundation::fs::DiskError;
 use provender_settings::{Environment, environment, home_dir};
 
-use crate::oci::credentials::credential::{OciCredential, OciLogin};
+use crate::oci::credentials::credential::{CredentialEntry, EntrySource, OciCredential, OciLogin};
 use crate::oci::credentials::docker_config::DockerConfig;
 use crate::oci::credentials::docker_helper::DockerCredentialHelper;
-use crate::oci::credentials::entry::{CredentialEntry, EntrySource};
 
 /// The size limit for a credentials file of Docker or Podman, far above any real one.
 const MAX_FILE_SIZE: u64 = 1 << 20;

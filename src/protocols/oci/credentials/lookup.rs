@@ -10,12 +10,11 @@ use provender_foundation::task::{SingleFlightCache, run_blocking};
 use provender_settings::{Environment, OciAuthMethod, OciSettings, SettingLocation, environment};
 
 use crate::credentials::usable_token;
-use crate::oci::credentials::credential::{OciCredential, OciLogin};
+use crate::oci::credentials::credential::{CredentialEntry, EntrySource, OciCredential, OciLogin};
 use crate::oci::credentials::docker_files::{
     read_configured_entries, read_default_entries, read_variable_entries,
 };
 use crate::oci::credentials::docker_helper::DockerCredentialHelper;
-use crate::oci::credentials::entry::{CredentialEntry, EntrySource};
 
 /// The variables that name files with logins. `tofu` ignores them.
 const VARIABLES: [&str; 2] = [environment::REGISTRY_AUTH_FILE, environment::DOCKER_CONFIG];

@@ -7,7 +7,6 @@ mod credential;
 mod docker_config;
 mod docker_files;
 mod docker_helper;
-mod entry;
 mod lookup;
 
 pub(crate) use credential::{OciCredential, OciLogin};

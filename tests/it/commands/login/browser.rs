@@ -1,7 +1,8 @@
 //! `login` by the browser, and `logout`.
 
 use std::fs;
-use std::net::TcpListener;
+use std::io::{Read as _, Write as _};
+use std::net::{TcpListener, TcpStream};
 
 use insta::assert_snapshot;
 use provender_test_support::fixtures::login::{LoginFixture, REGISTRY_TOKEN, with_token_response};
@@ -277,6 +278,46 @@ fn all_ports_busy_is_reported_before_any_browser() {
         "{outcome}"
     );
     assert!(!outcome.stderr.contains("code_challenge"), "{outcome}");
+}
+
+/// A listener on the IPv6 loopback address. Without one, reports that the test is skipped.
+fn ipv6_listener() -> Option<TcpListener> {
+    let listener = TcpListener::bind("[::1]:0").ok();
+    if listener.is_none() {
+        programs::report_skipped("an IPv6 loopback address");
+    }
+    listener
+}
+
+#[test]
+fn port_in_use_on_ipv6_counts_as_busy() {
+    let Some(busy) = ipv6_listener() else { return };
+    let port = busy.local_addr().unwrap().port();
+    let fixture = LoginFixture::new();
+    let mut login = fixture.oauth.login_service();
+    login["ports"] = json!([port, port]);
+    fixture.announce(&login);
+
+    fixture.cx.run(fixture.login_arguments([])).expect_failure(exit_code::LOCAL, "cannot listen");
+}
+
+#[test]
+fn callback_is_served_on_ipv6_too() {
+    let Some(_) = ipv6_listener() else { return };
+    let fixture = LoginFixture::new();
+    let login = fixture.cx.spawn_interactive(fixture.login_arguments([]));
+    let callback: url::Url = redirect_target(&login.wait_for_url()).parse().unwrap();
+    let port = callback.port().unwrap();
+    let target = &callback[url::Position::BeforePath..];
+
+    let mut stream = TcpStream::connect(("::1", port)).unwrap();
+    write!(stream, "GET {target} HTTP/1.1\r\nHost: [::1]:{port}\r\nConnection: close\r\n\r\n")
+        .unwrap();
+    let mut status = [0; 12];
+    stream.read_exact(&mut status).unwrap();
+
+    assert_eq!(&status, b"HTTP/1.1 200");
+    login.wait().expect_code(0);
 }
 
 #[test]
