@@ -115,15 +115,21 @@ impl RunArguments {
             subcommand,
             "install" | "lock" | "providers lock" | "tree" | "upgrade" | "verify"
         );
+
+        // Of the suggestions for `mirror` that get here, only this one runs on root modules.
         if !takes_roots && *suggestion != Suggestion::MirrorAllPlatforms {
             return program.append(arguments).to_string();
         }
 
         let mut words = self.root_options(suggestion, roots);
+
+        // A repair has to cover what this run has covered, such as the addresses that it names.
+        // Another subcommand would not accept these arguments.
         if is_repair(suggestion) && subcommand == self.subcommand {
             words.extend(self.own.iter().filter(|word| !arguments.contains(word)).cloned());
         }
         words.extend(arguments);
+
         words.extend(self.platform_option(suggestion));
         if matches!(subcommand, "lock" | "providers lock") {
             words.extend(self.test_dir.iter().map(|dir| shell::option("--test-directory", dir)));
@@ -136,6 +142,8 @@ impl RunArguments {
             words.push(providers_only);
         }
 
+        // An option whose value may be a secret stays out of the command, and is only named after
+        // it (promise 5).
         let mut secret_options = self.secret_options.clone();
         match source {
             HintSource::Configured => {}
@@ -205,6 +213,7 @@ impl RunArguments {
 
         words.extend(platform_list(platforms));
 
+        // The mirror still has the files of a pruned package, so it needs no origin to restore it.
         let offline = shell::literal("--offline");
         if additions[0].is_pruned && !words.contains(&offline) {
             words.push(offline);
@@ -400,11 +409,13 @@ fn combine_locks(suggestions: &Suggestions) -> Suggestions {
     let mut by_root = BTreeMap::<Option<&String>, LockSuggestion>::new();
 
     for (suggestion, roots) in suggestions {
+        // Only suggestions to lock can be combined.
         let Suggestion::Lock(lock) = suggestion else { return suggestions.clone() };
         shared.goal.clone_from(&lock.goal);
         shared.allows_downgrade |= lock.allows_downgrade;
         shared.platforms.extend(lock.platforms.iter().cloned());
 
+        // A suggestion without root modules applies to the whole run, which has the key `None`.
         let whole_run = roots.is_empty().then_some(None);
         for root in roots.iter().map(Some).chain(whole_run) {
             let own = by_root.entry(root).or_default();

@@ -40,6 +40,7 @@ impl Report for UpdateReport {
         if self.dry_run {
             printer.result(adopted_lines("would adopt", &self.adopted));
 
+            // If the run would only adopt packages, the table of the plan would have no rows.
             let Summary { packages, modules, .. } = &self.summary;
             if self.adopted.is_empty() || !packages.is_empty() || !modules.is_empty() {
                 printer.output(plan_lines(&self.summary));
@@ -48,6 +49,7 @@ impl Report for UpdateReport {
     }
 
     fn print_summary(&self, printer: &Printer) {
+        // For a dry run, `print_text` has already listed the adopted packages.
         if !self.dry_run {
             printer.summary(adopted_lines("adopted", &self.adopted));
         }
@@ -56,6 +58,8 @@ impl Report for UpdateReport {
             printer.summary(skipped_match_lines(matches));
         }
 
+        // A run that only records rules or adopts packages prints no totals, since they would all
+        // be zero.
         let Summary { packages, modules, policy, .. } = &self.summary;
         let is_empty = packages.is_empty() && modules.is_empty() && policy.is_empty();
         if is_empty && self.changes_rules && self.summary.failures.is_empty() {
@@ -109,12 +113,14 @@ impl Report for PruneReport {
             return printer.summary(SummaryFormat::Packages.lines(summary));
         }
 
+        // If the user had to confirm, `confirm_prune` has already shown this table.
         if self.dry_run {
             printer.output(prune_lines(entries));
         } else if !self.was_shown {
             printer.summary(prune_lines(entries));
         }
 
+        // The entries have their status from before the run, so an unlisted one was pruned earlier.
         let deleted = entries.iter().filter(|entry| !entry.status.is_listed()).count();
         if deleted < entries.len() {
             printer.summary(SummaryFormat::Packages.lines(summary));
