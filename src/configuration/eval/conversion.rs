@@ -137,9 +137,12 @@ impl Value {
 
     /// The result of `==`, which also compares types. The types of empty lists are unknown.
     pub(crate) fn equals(&self, other: &Self) -> Result<bool, EvalError> {
+        // An unknown part leaves the result open, unless the known parts already differ.
         if let Some(reason) = self.unknown_reason().or(other.unknown_reason()) {
             return if self.certainly_differs(other) { Ok(false) } else { Err(reason.clone()) };
         }
+
+        // Nulls are equal whatever their types are, so they must not reach the comparison of types.
         if self.is_null() || other.is_null() {
             return Ok(self.is_null() && other.is_null());
         }

@@ -73,6 +73,7 @@ struct TemplateVariables<'v>(&'v Value);
 impl ReferenceResolver for TemplateVariables<'_> {
     fn resolve(&self, root: &str, path: &[&str], _: usize) -> EvalResult {
         match select(self.0.clone(), &[root]) {
+            // The template has no such variable. Any other error comes from the variable's value.
             Err(problem) if problem.is_mistake() => Err(EvalError::not_static(root, path)),
             value => select(value?, path),
         }
@@ -139,6 +140,8 @@ impl<'e> Evaluator<'e> {
 
     /// The value that is one of two branches, if `reason` leaves open which.
     fn either(&self, reason: EvalError, branch: impl Fn(&Self, bool) -> EvalResult) -> EvalResult {
+        // Only a condition that we cannot compute leaves a choice. An invalid one fails in the
+        // tools too, and an exceeded limit has to end the evaluation.
         if self.definition.is_none() || reason.is_invalid() || reason == EvalError::TooLarge {
             return Err(reason);
         }
@@ -451,6 +454,7 @@ impl<'e> Evaluator<'e> {
         bindings: &Bindings<'_>,
         depth: usize,
     ) -> EvalResult {
+        // A name that a `for` has bound hides the reference of the same name.
         if let Expression::Name(root) = operand
             && bindings.get(root).is_none()
         {
@@ -618,6 +622,8 @@ impl<'e> Evaluator<'e> {
             "can" => {
                 let value = self.eval_try(&call.arguments, bindings, depth);
                 return match value {
+                    // `can` is false only for an error that the tools would have too. If we merely
+                    // cannot compute the argument, the result is not known.
                     Err(problem) if !problem.is_invalid() => Err(problem),
                     Ok(value) => value.require_shape().map(|_| true.into()),
                     Err(_) => Ok(false.into()),
@@ -687,6 +693,8 @@ impl<'e> Evaluator<'e> {
         let inner = Self { is_in_try: true, ..*self };
         for (index, argument) in arguments.iter().enumerate() {
             let value = match inner.eval(argument, bindings, depth) {
+                // Only an invalid argument is skipped. The tools may get a value from one that we
+                // cannot compute, and would then return that.
                 Err(problem) if problem.is_invalid() => {
                     last = problem;
                     continue;
@@ -844,6 +852,7 @@ fn select_attribute(operand: &Value, name: &str) -> EvalResult {
 }
 
 fn index_value(operand: &Value, key: &Value) -> EvalResult {
+    // Whatever an unknown key turns out to be, it can only select one of the members.
     if let (Some(reason), Some((_, members))) = (key.unknown_reason(), operand.as_mapping())
         && !members.is_empty()
     {
@@ -887,6 +896,7 @@ fn apply_binary(operator: BinaryOperator, left: &Value, right: &Value) -> EvalRe
         result.map(Value::from).ok_or(INEXACT_RESULT)
     };
 
+    // `true || x` and `false && x` have the same result for every `x`, so `x` may be unknown.
     let is_decided_by = |decisive| {
         [(left, right), (right, left)]
             .iter()
@@ -896,6 +906,7 @@ fn apply_binary(operator: BinaryOperator, left: &Value, right: &Value) -> EvalRe
     let result = match operator {
         BinaryOperator::Or if is_decided_by(true) => true,
         BinaryOperator::And if is_decided_by(false) => false,
+        // `|` and `&` do not short-circuit, so an operand that is not a bool is always an error.
         BinaryOperator::Or => expect_bool(left)? | expect_bool(right)?,
         BinaryOperator::And => expect_bool(left)? & expect_bool(right)?,
         BinaryOperator::Equal => left.equals(right)?,

@@ -193,9 +193,11 @@ impl<'s> EvalScope<'s> {
     fn resolve_name(&self, root: &str, name: &str, depth: usize) -> EvalResult {
         let inputs = self.inputs;
         match (root, name) {
+            // Only variables and locals need an evaluation, and so the cache below.
             ("var" | "local", _) => {}
             ("path", "module") => return Ok(Value::from(&*inputs.module_path)),
             ("path", "root") => return Ok(Value::from(".")),
+            // Terraform has neither `path.cwd` nor the workspace here (facts/modules 5.4).
             ("path", "cwd") if self.tool == Tool::Tofu => {
                 return inputs.files.absolute(".").map(Value::from);
             }
@@ -210,6 +212,7 @@ impl<'s> EvalScope<'s> {
             return cached.clone();
         }
 
+        // A definition that refers to itself finds this entry, and fails instead of recursing.
         let cycle = EvalError::Cycle { name: full_name.clone() };
         self.cache.borrow_mut().insert(full_name.clone(), Err(cycle));
 
@@ -220,6 +223,7 @@ impl<'s> EvalScope<'s> {
         };
         let value = value.map_err(|problem| problem.in_definition(&full_name).truncate());
 
+        // Failures are cached too, so that no definition is evaluated twice.
         self.cache.borrow_mut().insert(full_name, value.clone());
         value
     }

@@ -105,6 +105,8 @@ impl UnitSource {
         let package = &*expand_hosted(package);
         let remote = |package: &str| RemoteModule::parse(&join_subdir(package, subdir), tool);
         let from_remote = |module: RemoteModule| {
+            // Only a path that is the same in every checkout can be locked. That excludes a
+            // relative path, one that climbs with `..`, and one in the unit's own repository.
             let is_checkout_relative = local_path(&module).is_some_and(|path| {
                 let (written, _) = split_query(package.trim_start_matches("git::"));
                 let is_absolute =
@@ -123,6 +125,8 @@ impl UnitSource {
         let path = match remote(package) {
             _ if Path::new(path).is_absolute() => PathBuf::from(path),
             Ok(module) if module.getter() == Getter::File => local_path(&module)?,
+            // A relative path without `./` is no source for the tools, but it is for Terragrunt
+            // (facts/modules 1.1).
             Err(ModuleSourceError::Unrecognised(_)) if is_relative_path(path) => {
                 context.unit_dir.join(path)
             }
@@ -134,6 +138,8 @@ impl UnitSource {
             return Some(Self::Local { package, subdir: subdir.to_owned() });
         }
 
+        // With `git::`, the path names a repository to clone, not a directory to copy. The query is
+        // kept, because it has the `ref`.
         let mut url = Url::from_file_path(package).ok()?;
         url.set_query(Some(query).filter(|query| !query.is_empty()));
         remote(&format!("git::{url}")).ok().map(from_remote)
