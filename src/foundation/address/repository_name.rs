@@ -277,6 +277,8 @@ fn userless_scp_url(address: &str) -> Option<String> {
 /// `None` also for an address with another transport nested in it, since that could run a command
 /// (promise 1).
 fn codecommit_url(address: &str) -> Option<String> {
+    // The address is untrusted. These character sets leave no room for `::` or `/`, and so none for
+    // a nested transport or another host.
     let is_name = |text: &str| {
         text.starts_with(|c: char| c.is_ascii_alphanumeric())
             && text.chars().all(|c| c.is_ascii_alphanumeric() || "._-+".contains(c))
@@ -287,14 +289,17 @@ fn codecommit_url(address: &str) -> Option<String> {
 
     let (region, repository) = address.strip_prefix(CODECOMMIT)?.split_once("://")?;
     let domain = match region.strip_prefix("::") {
+        // Without a region in the address, the region is not known here, so the host omits it.
         None if region.is_empty() => "amazonaws.com".to_owned(),
         Some(region) if is_region(region) => {
+            // The regions in China have their own domain.
             let suffix = if region.starts_with("cn-") { ".cn" } else { "" };
             format!("{region}.amazonaws.com{suffix}")
         }
         Some(_) | None => return None,
     };
 
+    // The profile keeps its `@`, so that it becomes the user of the URL, or else is empty.
     let (profile, name) = repository.split_at(repository.find('@').map_or(0, |at| at + 1));
     let is_valid = is_name(name) && profile.strip_suffix('@').is_none_or(is_name);
     is_valid.then(|| format!("{CODECOMMIT}://{profile}git-codecommit.{domain}/v1/repos/{name}"))

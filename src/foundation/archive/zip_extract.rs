@@ -147,6 +147,8 @@ fn copy_content(
             }
         };
 
+        // Stop before writing more than the declared size, however much the entry inflates to
+        // (promise 8). `check_size` then reports the mismatch.
         size += count as u64;
         if size > entry.size {
             break;

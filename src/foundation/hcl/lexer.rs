@@ -366,9 +366,14 @@ fn literal_length(text: &[u8], is_quoted: bool) -> usize {
         let next = text.get(offset + 1);
         offset += match byte {
             b'$' | b'%' if next == Some(&b'{') => return offset,
+            // `$${` and `%%{` are escapes. Skip all three bytes, or the last two would start a
+            // sequence.
             b'$' | b'%' if next == Some(byte) && text.get(offset + 2) == Some(&b'{') => 3,
             b'"' | b'\r' | b'\n' if is_quoted => return offset,
+            // Skip the escaped byte, so that `\"` does not end the string. A backslash cannot
+            // escape a line break, which has to stay visible to `quoted`.
             b'\\' if is_quoted && !matches!(next, None | Some(b'\r' | b'\n')) => 2,
+            // A heredoc is read line by line, because each line may be its closing marker.
             b'\n' => return offset + 1,
             _ => 1,
         };
@@ -397,6 +402,7 @@ fn number_length(text: &str) -> usize {
         let is_signed = matches!(text.get(offset + 1), Some(b'+' | b'-'));
         let exponent = offset + 1 + usize::from(is_signed);
         match byte {
+            // A dot counts only if more of the number follows, so `length` does not advance here.
             b'.' => {
                 offset += 1;
                 continue;

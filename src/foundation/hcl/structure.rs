@@ -100,6 +100,9 @@ impl<'t> Scanner<'t> {
             if first.kind == TokenKind::Newline {
                 continue;
             }
+
+            // The lexer matches the brackets. It returns neither `End` inside a block nor `}`
+            // outside of one, so both can end any body.
             if first.kind == TokenKind::End || first.is_symbol("}") {
                 return Ok(body);
             }
@@ -120,6 +123,8 @@ impl<'t> Scanner<'t> {
                 self.lexer.next_token()?
             };
 
+            // `}` is not enough here: only a block on a single line may end right after its
+            // argument.
             if !matches!(end.kind, TokenKind::Newline | TokenKind::End) {
                 return Err(end.error("expected the end of the line"));
             }
@@ -136,6 +141,8 @@ impl<'t> Scanner<'t> {
         let mut last = first;
         let mut next = first;
         loop {
+            // A line break inside brackets or a template does not end the expression. A smaller
+            // depth means that the `}` of the block was read.
             let is_line_end = matches!(next.kind, TokenKind::Newline | TokenKind::End);
             if self.lexer.depth() < depth || (self.lexer.depth() == depth && is_line_end) {
                 break;
@@ -210,6 +217,7 @@ impl<'t> Scanner<'t> {
             return Ok(Body::default());
         }
 
+        // A block on a single line has exactly one argument, and no nested block.
         if first.kind != TokenKind::Name {
             return Err(first.error("expected an argument, `}` or the end of the line"));
         }

@@ -252,6 +252,7 @@ fn parse_escape(text: &str) -> Option<(char, usize)> {
     let mut chars = text.chars();
     let first = chars.next()?;
     if first != '\\' {
+        // Consume only the doubled sign. The `{` after it is then copied as plain text.
         let is_doubled = text.starts_with("$${") || text.starts_with("%%{");
         return Some((first, if is_doubled { 2 } else { 1 }));
     }
@@ -266,6 +267,7 @@ fn parse_escape(text: &str) -> Option<(char, usize)> {
         _ => return None,
     };
 
+    // `from_str_radix` alone would also accept a leading `+`.
     let code = text.get(2..2 + digits)?;
     if !code.bytes().all(|byte| byte.is_ascii_hexdigit()) {
         return None;

@@ -45,6 +45,7 @@ impl TermErrorKind {
             ("≤", "<="),
         ];
 
+        // `~>` is valid, although it starts with the unsupported `~`.
         let unsupported = UNSUPPORTED_OPERATORS.iter().find(|(symbol, _)| term.starts_with(symbol));
         if let Some((_, replacement)) = unsupported
             && !term.starts_with("~>")
@@ -52,6 +53,8 @@ impl TermErrorKind {
             return Self::UnsupportedOperator(replacement);
         }
 
+        // The order matters: leading whitespace would also pass for a separator between terms, and
+        // `v1 v2` needs a comma before its prefix is worth a hint.
         if number.starts_with(char::is_whitespace) {
             return Self::ExtraWhitespace;
         }

@@ -130,6 +130,8 @@ impl FromStr for CallKey {
             return Err(CallKeyError::TooLong);
         }
 
+        // Only the first and the last name have to be identifiers. In the key of a test's module,
+        // the parts between them come from the path of the test file (facts/modules 3.1).
         let is_forbidden = |c: char| c.is_control() || FORBIDDEN_CHARS.contains(&c);
         let names: Vec<&str> = text.split('.').collect();
         let ends = names.iter().take(1).chain(names.last());
@@ -137,6 +139,7 @@ impl FromStr for CallKey {
             return Err(CallKeyError::InvalidName(text.to_owned()));
         }
 
+        // A call `json` in a module `modules` has this key. File systems may ignore its case.
         if fold_case(text) == MANIFEST_FILE_NAME {
             return Err(CallKeyError::ManifestName(text.to_owned()));
         }

@@ -191,6 +191,8 @@ impl FileList {
     /// directory of this list. Does nothing if the list has any of the hidden files. Blocks the
     /// thread.
     fn complete_visible_copy(&mut self, dir: &Path, package: &Self) {
+        // The tools leave out all hidden files. If one is there, this is not such a copy, and the
+        // others count as removed.
         if package.0.keys().any(|name| is_hidden(name) && self.0.contains_key(name)) {
             return;
         }
@@ -199,6 +201,8 @@ impl FileList {
         for (name, digest) in &package.0 {
             let resolved = ResolvedPath::resolve(&dir.join(to_text(name)));
 
+            // Excuse a name only if it leads to a missing hidden file in the package, and that file
+            // has the expected content. A link that was redirected to other content still differs.
             if let Ok(ResolvedPath { target, .. }) = resolved
                 && target.starts_with(&dir)
                 && !target.exists()

@@ -122,6 +122,8 @@ impl ModuleFiles {
         let mut entries =
             walk(root, WalkLimits { entries: limits.entries, ..WalkLimits::default() });
         while let Some(entry) = entries.next().transpose().map_err(read_error)? {
+            // Look for a repository before any entry is skipped: `.git` itself is a marker, and git
+            // also sees the files that `filter` rejects.
             let dir = entry.path().parent().unwrap_or(root);
             markers.add(dir, &normalize_file_name(&entry.file_name().to_string_lossy()));
 
@@ -130,6 +132,7 @@ impl ModuleFiles {
             if entry.file_name() == GIT_DIR_NAME || !is_selected {
                 entries.exclude(&entry);
             } else if !entry.file_type().is_dir() {
+                // A link counts with its own size, because its target may be outside the package.
                 let metadata = entry.path().symlink_metadata();
                 let metadata =
                     metadata.map_err(DiskError::wrap("read", dir)).map_err(read_error)?;

@@ -240,6 +240,7 @@ impl<'f> FileCollector<'f> {
         let base_depth = self.ancestors.len();
         let mut entries = crate::fs::walk(dir, crate::fs::WalkLimits::default());
         while let Some(entry) = entries.next().transpose()? {
+            // The walk does not report when it leaves a directory, so go by the depth of the entry.
             self.ancestors.truncate(base_depth + entry.depth() - 1);
             let real = self.ancestors.last().unwrap_or(&self.root).join(entry.file_name());
             if !self.is_selected(&real, entry.file_type().is_dir()) {
@@ -252,6 +253,7 @@ impl<'f> FileCollector<'f> {
             if entry.file_name() == GIT_DIR_NAME || !self.collect_entry(entry.path(), &name)? {
                 entries.exclude(&entry);
             } else if entry.file_type().is_symlink() {
+                // The walk follows no links, so a linked directory needs a walk of its own.
                 self.collect_dir(entry.path(), &format!("{name}/"))?;
             }
         }
@@ -263,6 +265,8 @@ impl<'f> FileCollector<'f> {
     fn collect_entry(&mut self, path: &Path, name: &str) -> Result<bool, Diagnostic> {
         let link_metadata = path.symlink_metadata().map_err(DiskError::wrap("read", path))?;
 
+        // Directories and links count too. A few links to directories can otherwise expand to an
+        // exponential number of entries without adding a byte (promise 8).
         self.entries += 1;
         if self.entries > self.limits.entries {
             let message = format!("the module has more than {} files", self.limits.entries);
@@ -276,12 +280,15 @@ impl<'f> FileCollector<'f> {
         let metadata = path.metadata().map_err(DiskError::wrap("read", path))?;
         if metadata.is_dir() {
             let real = canonicalize(path)?;
+
+            // A link to the root or to a directory above the link would form a cycle.
             if !link_metadata.is_symlink() || real != self.root && !self.ancestors.contains(&real) {
                 self.ancestors.push(real);
                 return Ok(true);
             }
         }
 
+        // A directory that gets here is behind such a cyclic link, which becomes a placeholder.
         if !metadata.is_file() {
             return self.collect_link_target(path, name);
         }
