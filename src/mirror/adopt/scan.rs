@@ -283,6 +283,7 @@ impl Mirror {
             return Ok(());
         }
 
+        // A package that the catalog has is adopted again only if its archive has moved.
         let is_moved = path.as_ref().is_some_and(|path| files.is_moved(&catalog, &id, path));
         if find_package(&catalog, &id).is_some() && !is_moved {
             if path.is_some_and(|path| files.is_restored(&catalog, &id, &path)) {
@@ -291,6 +292,9 @@ impl Mirror {
             return Ok(());
         }
 
+        // The mirror moves and deletes the archives that it manages. So an archive stays external
+        // if it belongs to another package, is missing from the version's SHA256SUMS, or is behind
+        // a symlink, which could lead out of the mirror (promise 2).
         let package_dir = catalog.id.package_dir();
         let managed = path
             .filter(|path| !files.claimed.contains(path) && !is_unpublished(&catalog, &id))
@@ -335,6 +339,8 @@ impl Mirror {
             return self.is_link(id, path, size).await;
         }
 
+        // A listing shows a symlink as a file, and nothing below it. So a parent of `path` that is
+        // listed as a file may be a link.
         let text = path.as_str();
         let mut parents =
             text.match_indices('/').filter_map(|(end, _)| MirrorPath::new(&text[..end]));

@@ -22,6 +22,7 @@ pub(super) fn add_release(
         (got != expected).then(|| format!("the SHA-256 for {platform} is {got}, not {expected}"))
     });
 
+    // Both functions also change `old`, so they have to run even if there already is a conflict.
     let conflict = conflict.or(replace_spelling(old, &new)).or(replace_external(old, &new));
 
     old.released = old.released.max(new.released);
@@ -117,6 +118,8 @@ fn add_checksums(
     new: &mut ProviderRelease,
     overwrite: Overwrite,
 ) -> Option<String> {
+    // Restore the stored reports first, so that the comparison below ignores the changes that are
+    // not allowed.
     for stored in old.all_checksums() {
         for added in new.checksums.documents_mut() {
             keep_reported(stored, added, overwrite);
@@ -129,8 +132,12 @@ fn add_checksums(
     let is_signed = |release: &ProviderRelease| !release.signing_keys().is_empty();
     let dropped = unlisted(old, new);
     let added = unlisted(new, old);
+
+    // If `new` brings no package that the stored document lacks, that document stays. It is not
+    // given up for none, for an unsigned one, or for one that lists fewer of the packages.
     let is_weaker = !new.has_checksums() || is_signed(old) && !is_signed(new);
     if old.has_checksums() && added.is_empty() && (is_weaker || !dropped.is_empty()) {
+        // Without checksums, `add_packages` also keeps the verdicts of the stored packages.
         new.checksums = ChecksumsLayout::None;
         return None;
     }
@@ -147,6 +154,8 @@ fn add_checksums(
             .map(|platform| format!("the new SHA256SUMS does not list its package for {platform}"))
     };
 
+    // The document has to list every package. The caller decides whether to accept the conflict,
+    // and with it the loss of these packages.
     old.packages.retain(|platform, _| !dropped.contains(platform));
     old.checksums.clone_from(&new.checksums);
     conflict.or(replaced)

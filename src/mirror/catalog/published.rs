@@ -169,6 +169,8 @@ impl Catalog {
         let id = new.id();
         let is_twin = |other: &&Entry| are_twins(&other.id(), &id);
 
+        // A version that has no packages here yet must not arrive beside a published, pending or
+        // deleted twin (promise 9).
         if !self.has_packages(&id)
             && let Some(published) = self.immutable_entries().find(is_twin)
         {
@@ -177,6 +179,8 @@ impl Catalog {
             return Err(self.immutable_error(new, &problem));
         }
 
+        // In the opposite order, the twin is there first. A reservation counts, because the merge
+        // turns it into a published version. A twin without files gives clients nothing.
         let becomes_published =
             !self.is_published(&id) && (new.is_published() || self.reserved.contains_key(&id));
         if becomes_published

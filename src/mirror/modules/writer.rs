@@ -140,16 +140,22 @@ impl<'w> MirrorModuleWriter<'w> {
     ) -> Result<Option<StoredPackage>, ModuleInstallError> {
         let ModuleOptions { overwrite, mode, .. } = *self.options;
         let may_fetch = mode == WriteMode::Write;
+
+        // With `--replace`, the origin may have other content by now. So the stored package is used
+        // only if the run cannot or must not download.
         let asks_origin =
             overwrite == Overwrite::Replace && may_fetch && !self.origins.is_offline();
 
         if !asks_origin && let Some(kept) = self.read_stored(package, catalog, entry).await? {
+            // A stored package has to match the lock files too (promise 4).
             expected.check(&kept.files, &kept.prefix).await?;
 
             if may_fetch && let ModulePackage::Release(addr, version) = package {
                 Box::pin(self.correct_date(addr, version, catalog)).await;
             }
 
+            // An unlisted version is reported as new although its file is there, because clients do
+            // not see it yet.
             let action = match (catalog.is_unlisted(entry), mode) {
                 (false, _) => kept.action,
                 (true, WriteMode::Write) => Action::Mirrored,
@@ -173,14 +179,20 @@ impl<'w> MirrorModuleWriter<'w> {
             ModulePackage::Release(addr, version) => downloader.release(addr, version).await?,
             ModulePackage::Remote(module) => downloader.archive(module).await?,
         };
+
+        // Verify before storing: a mirror stores no package that contradicts a lock file
+        // (promise 3).
         expected.check(&files, &prefix).await?;
         expected.check_skipped(&files, skipped)?;
 
+        // Merge into a copy, so that a conflict fails before the file is stored. The real merge
+        // follows in `write_catalogs`.
         let is_new = catalog.clone().merge(contents.clone(), overwrite)?;
         if overwrite == Overwrite::Refuse {
             self.check_later_name(&catalog.id, &contents).await?;
         }
 
+        // Check this before `put`, after which a restored file would look as if it had been there.
         let is_kept = match stored_package(catalog, entry) {
             Some((_, stored)) if !is_new => self.mirror.locate(&stored).await?.is_some(),
             Some(_) | None => false,

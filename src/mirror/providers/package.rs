@@ -138,11 +138,14 @@ impl ProviderMirrorRun<'_> {
     /// Handles a package whose source has failed with `error`. Keeps the mirror's copy if there is
     /// a usable one, even if the registry has withdrawn the package. Otherwise skips it or fails.
     pub(super) async fn without_source(&self, job: &PackageJob, error: SourceError) -> JobResult {
+        // A source that fails verification may have been tampered with. A copy in the mirror must
+        // not hide that error.
         let may_keep = error.kind() != ErrorKind::Verification;
         if may_keep && self.is_intact(job).await {
             return Ok((self.kept(&job.provider, job.id.clone()), None));
         }
 
+        // The catalog has no usable entry, but the mirror may have files that it does not list.
         if may_keep && let Some(addition) = self.accept_unverified(job).await? {
             tracing::warn!(
                 "some archives in the mirror could not be compared with their registry; they stay listed as `unauthenticated`"
@@ -154,6 +157,7 @@ impl ProviderMirrorRun<'_> {
             return Ok((outcome, None));
         }
 
+        // Only a package that the mirror lacks is skipped as unpublished, so this check comes last.
         if error.is_unpublished(&job.id.platform) {
             return Ok((self.unpublished(job.id.clone(), error), None));
         }

@@ -124,6 +124,8 @@ impl Retention {
 
         match *entry.status() {
             Status::Listed if !is_required && !self.is_recently_requested(entry) => {
+                // The origin has withdrawn or changed this package, so no option allows removing
+                // what may be the only copy.
                 if is_withdrawn {
                     PruneAction::KeepWithdrawn
                 } else if entry.origin() == EntryOrigin::Adopted && !self.includes_adopted {
@@ -136,6 +138,7 @@ impl Retention {
                     PruneAction::Hide
                 }
             }
+            // Files outlive their listing by the grace period, and stay if they are required again.
             Status::Pruned { at } if !is_required && self.now.duration_since(at) >= self.grace => {
                 if is_withdrawn {
                     PruneAction::KeepWithdrawn
@@ -143,6 +146,7 @@ impl Retention {
                     PruneAction::Delete
                 }
             }
+            // Such an entry has no packages. It only records a wait, which is now over.
             Status::HeldBack { .. } if is_old_enough(entry, self.now) => PruneAction::Delete,
             Status::Listed
             | Status::Pruned { .. }

@@ -213,6 +213,8 @@ fn called_dir(
         invalid(format!("{caller} calls `{}`, which is {problem}", source.escape_debug()))
     };
 
+    // An absolute path does not count as a local source (facts/modules 1.1), so the next check
+    // would take it for a download.
     if source.starts_with('/') || source.starts_with("file:") {
         return Err(refuse("outside the package").hint("use a relative path"));
     }
@@ -220,6 +222,8 @@ fn called_dir(
         return Ok(None);
     }
 
+    // The tools read backslashes as slashes (facts/modules 1.2). Parsing fails if `..` leads above
+    // the package.
     let Ok(called) = format!("{dir}/{}", source.replace('\\', "/")).parse::<PackageSubdir>() else {
         return Err(refuse("outside the package").hint(PARENT_HINT));
     };

@@ -282,6 +282,8 @@ impl ModuleSelection {
     fn decide(&self, path: &Path, is_dir: bool) -> FileDecision {
         let name = to_name(path);
         let is_mirror = self.mirror.as_ref().is_some_and(|dir| *dir == self.root.join(path));
+
+        // This check comes first, so that state is not published even if git tracks it.
         if is_mirror || name.split('/').any(|part| is_never_published(part) || is_temp_name(part)) {
             return FileDecision::Skip;
         }
@@ -289,17 +291,21 @@ impl ModuleSelection {
             return FileDecision::SkipAndReport(ExclusionReason::Ignored);
         }
 
+        // A path that `--include` names is published even if it looks like a secret. So are the
+        // directories above it, which the walk would otherwise not enter.
         let is_tracked = self.tracked.as_ref().is_some_and(|tracked| tracked.contains(&name));
         let mut included = self.included.iter();
         if is_tracked || included.clone().any(|included| Path::new(included).starts_with(&name)) {
             return FileDecision::Publish;
         }
 
+        // Including a directory does not include the secrets in it (promise 5).
         if name.split('/').any(may_have_secrets) {
             FileDecision::SkipAndReport(ExclusionReason::MayHaveSecrets)
         } else if self.tracked.is_none() || included.any(|dir| Path::new(&name).starts_with(dir)) {
             FileDecision::Publish
         } else if self.ignored.contains(&name) {
+            // Git tracks files here, but `.terraformignore` leaves out all of them.
             FileDecision::SkipAndReport(ExclusionReason::Ignored)
         } else {
             FileDecision::SkipAndReport(ExclusionReason::Untracked)

@@ -108,6 +108,8 @@ impl RecordedRules {
         let (own, mut received) = self.stored_lists();
 
         for ParsedList { stored: incoming, .. } in source.own.iter().chain(&source.received) {
+            // Keep only the newest state of a list, and ignore this mirror's own list when it comes
+            // back.
             if let Some(known) = received.iter_mut().find(|known| known.covers(incoming)) {
                 known.merge_exceptions(incoming);
             } else if !own.as_ref().is_some_and(|own| own.covers(incoming)) {
@@ -159,12 +161,16 @@ impl RecordedRules {
             return changed;
         }
 
+        // The flag stops releases that know no rules from changing the catalog (see `store`).
         if !catalog.is_empty() {
             catalog.has_rules = true;
         }
 
         for id in catalog.entries().map(Entry::id).collect::<Vec<_>>() {
             let Some(entry) = catalog.get(&id) else { continue };
+
+            // Recorded rules only add: an entry keeps the denial or deprecation that it has, with
+            // its reason.
             let denial = if entry.status().is_denied() { None } else { self.denial(catalog, &id) };
             let deprecation = if entry.deprecation_reason().is_none() {
                 self.deprecation(catalog, &id)
@@ -178,11 +184,14 @@ impl RecordedRules {
             if let Some(reason) = deprecation {
                 catalog.deprecate(&id, Some(reason.to_owned()));
             }
+
+            // A deprecation is not reported for an entry that clients do not see.
             if denial.is_some() || (deprecation.is_some() && !catalog.is_unlisted(&id)) {
                 changed.push(id);
             }
         }
 
+        // A repository is one entry, so the loop above does not cover its single tags.
         for list in self.own.iter().chain(&self.received) {
             list.enforce_for_tags(catalog);
         }

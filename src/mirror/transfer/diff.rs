@@ -48,6 +48,8 @@ impl TransferDiff<'_> {
     fn find_omitted(&self, entry: &Entry, omitted: &mut OmittedPackages) {
         let id = entry.id();
         let name = PackageName::for_entry(self.source, &id);
+
+        // A deletion or a denial explains the whole entry, so its files are not looked at.
         if self.destination.is_deleted(&id) {
             return omitted.omit(name, OmissionReason::Deleted);
         }
@@ -65,15 +67,20 @@ impl TransferDiff<'_> {
         let is_repository = matches!(entry.contents(), EntryContents::Repository(_));
         for file in entry.files(&self.source.id) {
             let omission = (self.omission)(&file);
+
+            // An export leaves out bundles, which users do not know. Report them as missing
+            // commits.
             if is_repository && omission == Some(OmissionReason::NotExported) {
                 omitted.omit_commits(name.clone());
             } else if let Some(reason) = omission {
                 omitted.omit(self.package_name(&file), reason);
             } else if let Some(stored) = stored {
+                // The file was not left out, but the destination may hide its version from clients.
                 omitted.omit_for_status(name.clone(), stored.status());
             }
         }
 
+        // This comes after all known reasons, because it fails for each missing file without one.
         self.fail_unexplained(entry, omitted);
         if stored.is_some_and(|stored| has_other_refs(entry, stored)) {
             omitted.omit(name, OmissionReason::Superseded);

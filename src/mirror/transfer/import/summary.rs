@@ -22,6 +22,8 @@ impl Importer<'_> {
         addition: CatalogImport,
         action: Action,
     ) -> (Summary, OmittedPackages) {
+        // This pass stores nothing. The pass that follows it prints the warnings and finds the
+        // omissions.
         if matches!(pass, ImportPass::Verify(..)) {
             return (addition.summary, OmittedPackages::default());
         }
@@ -37,10 +39,15 @@ impl Importer<'_> {
             if self.filter.excludes(file) {
                 return Some(OmissionReason::Filtered);
             }
+
+            // The transfer has carried this file. If it is still missing, `TransferDiff` fails for
+            // it.
             if !pass.omits(file) {
                 return None;
             }
 
+            // The export relies on a receipt that lists this file. That is right if this mirror has
+            // removed the file since. Otherwise the mirror has never had it, and the import fails.
             let was_pruned = merged.has_removed(file);
             Some(if was_pruned { OmissionReason::Pruned } else { OmissionReason::NotExported })
         };
@@ -114,6 +121,8 @@ impl CatalogImport {
                 self.summary.policy.extend(is_new.then(|| {
                     outcome(&self.merged, &entry.id(), merged.status(), merged.deprecation_reason())
                 }));
+
+                // A denied version comes without its packages, unless it is a published one.
                 if !merged.is_published() {
                     continue;
                 }
@@ -130,6 +139,7 @@ impl CatalogImport {
                 self.summary.packages.extend(file.package_id().map(outcome));
             }
 
+            // A repository may have several files. It counts as kept only if all of them were.
             let modules = files.iter().filter(|file| file.platform.is_none());
             if let Some(action) = modules.map(action).min_by_key(|action| *action == Action::Kept) {
                 let outcome = ModuleOutcome::new("", self.incoming.name(), None, action);
