@@ -234,6 +234,9 @@ impl RunContext<'_> {
 
         let tool = self.tool;
         let mut config = self.cli_config();
+
+        // Drop the settings that this command must not follow before credentials and service
+        // discovery are built from them (promises 3 and 5).
         if rules.bypasses_servers(&kind) {
             config = config.without_server_settings(tool, self.environment);
         }
@@ -251,6 +254,8 @@ impl RunContext<'_> {
         let credentials = self.credentials(&config);
         let with_token =
             credentials.hosts().filter(|host| credentials.configured_token(host).is_some());
+
+        // Without the allowed hosts and `.netrc`, only the registries' own tokens can be sent.
         let (allowed, logins) = if rules.credentials == SentCredentials::RegistryTokens {
             (AllowedHosts::default(), Vec::new())
         } else {
@@ -260,11 +265,15 @@ impl RunContext<'_> {
         let access = access.with_tokens(with_token.map(|host| host.url("/")));
         let http = self.build_http_client(logins, access)?;
 
+        // A revocation that an earlier run has seen holds even if a registry no longer sends it.
         self.shared.revocations.extend(self.signer_files(None).read_revoked()?);
 
         let environment = self.environment;
         let credentials = Arc::new(credentials);
         let discovery = self.discovery(tool, &http, &config, Arc::clone(&credentials));
+
+        // An offline run depends on the cache. Record why that cannot serve it, for the error
+        // message.
         let cache_limitation = if self.is_online() {
             None
         } else if rules.works_from_cache {

@@ -97,6 +97,8 @@ impl ModuleOutcome {
     /// Names the `old` lock entry that `new` replaces, if it is another package of the same module.
     #[must_use]
     pub fn replacing(self, old: &LockedModule, new: &LockedModule) -> Self {
+        // The query has the `ref`, so it differs between two revisions of one module. A move to the
+        // other tool changes only the registry's host.
         let is_same_module = split_query(old.source.as_str()).0
             == split_query(new.source.as_str()).0
             || old.source.is_counterpart_of(&new.source);
@@ -114,6 +116,8 @@ impl ModuleOutcome {
             return self;
         }
 
+        // The content has changed under the same version or revision, so only a digest can show the
+        // difference.
         Self { revision: Some(content_label(new)), previous: Some(content_label(old)), ..self }
     }
 

@@ -79,6 +79,7 @@ where
     let mut outcomes = Vec::with_capacity(items.size_hint().0);
 
     loop {
+        // Prepare more items than there are slots, so that there are sizes to choose from.
         while preparing.len() < jobs && preparing.len() + ready.len() < MAX_PREFETCH {
             let Some(item) = items.next() else { break };
             let span = span(&item);
@@ -86,10 +87,13 @@ where
                 .push(prepare(item).instrument(span.clone()).map(move |prepared| (prepared, span)));
         }
 
+        // With nothing in progress, the loop above has stopped only because no item is left.
         if preparing.is_empty() && ready.is_empty() && working.is_empty() {
             return outcomes;
         }
 
+        // Wait for a slot in the same `select!`, because running tasks advance only while they are
+        // polled. The item is chosen once the slot is free, when the most sizes are known.
         tokio::select! {
             Some((prepared, span)) = preparing.next() => match prepared {
                 PreparedWork::Done(outcome) => outcomes.push(outcome),

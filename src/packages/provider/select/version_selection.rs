@@ -153,6 +153,7 @@ where
     let mut held_back = 0;
 
     for version in candidates {
+        // Skip, and do not stop: an older version may belong to a group that still has room.
         if !quota.has_room_for(version) {
             continue;
         }
@@ -163,6 +164,8 @@ where
                 selection.versions.push(version.clone());
             }
             Eligibility::Unsupported => selection.unsupported.push(version.clone()),
+            // It is unclear whether the `deny` block means this release. Selecting another version
+            // would decide that silently, so the selection fails with this error alone.
             Eligibility::Blocked(rejected) if rejected.is_ambiguous() => {
                 selection.versions.clear();
                 selection.rejected = vec![*rejected];
@@ -170,6 +173,8 @@ where
                 break;
             }
             Eligibility::Blocked(rejected) => {
+                // Only releases that are newer than the first chosen one are reported, and count
+                // towards the limits.
                 if selection.versions.is_empty() {
                     held_back += usize::from(rejected.has_cost_a_request());
                     selection.rejected.push(*rejected);

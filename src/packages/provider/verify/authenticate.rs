@@ -231,15 +231,18 @@ fn check_mirror(
     hashes: &[PackageHash],
     h1_zip: &OnceLock<PackageHash>,
 ) -> Result<Verdict, AuthenticationError> {
+    // The tools do not check a package whose mirror lists no hashes (facts/providers 8.7).
     if hashes.is_empty() {
         return Ok(Verdict::Unauthenticated);
     }
 
+    // Hashes that can never match must not pass for a check (facts/providers 4.1).
     let has_scheme = |scheme| hashes.iter().any(|hash| hash.scheme() == scheme);
     if !has_scheme(HashScheme::Zh) && !has_scheme(HashScheme::H1) {
         return Err(AuthenticationError::NoKnownScheme(hashes.to_vec()));
     }
 
+    // The `zh:` hash is already known, whereas `h1:` takes a pass over all files in the archive.
     let mut got = vec![PackageHash::zh(package.digest)];
     if !hashes.contains(&got[0]) && has_scheme(HashScheme::H1) {
         got.push(
