@@ -62,6 +62,7 @@ pub(super) async fn find_unlocked_roots(
         if has_file(dir, MODULE_LOCK_NAME) {
             has_module_locks = true;
         } else if !is_excluded(name) && (has_file(dir, LOCK_FILE_NAME) || !is_hidden(scope, dir)) {
+            // As in the search for root modules, a hidden directory counts only with a lock file.
             candidates.insert(dir, name);
         }
     }
@@ -74,6 +75,9 @@ pub(super) async fn find_unlocked_roots(
     let mut unlocked = UnlockedRoots::default();
     for (dir, name) in candidates {
         let module = &modules[dir];
+
+        // The rule of the search for root modules: an unmarked directory must not be called. If
+        // other directories are marked, it also needs a `provider` block, or else it is a library.
         let is_root = module.is_marked
             || (!called.contains(dir) && (module.has_provider_block || !has_marks));
         if !is_root {
@@ -86,6 +90,7 @@ pub(super) async fn find_unlocked_roots(
             RemoteCalls::None => {}
         }
     }
+
     Ok(unlocked)
 }
 
@@ -160,6 +165,8 @@ impl ModuleOutline {
                     module.remote_calls = module.remote_calls.max(RemoteCalls::Unknown);
                     continue;
                 };
+
+                // The slash makes a bare `.` or `..` count as a local source.
                 if !ModuleSource::is_local(&format!("{source}/")) {
                     module.remote_calls = RemoteCalls::Some;
                     continue;

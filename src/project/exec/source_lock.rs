@@ -42,12 +42,16 @@ impl WorkingCopyLockFile {
         unit: Option<&RootModule>,
     ) -> Result<Option<Self>, DiskError> {
         let Some(unit) = unit else { return Ok(None) };
+
+        // Only a working copy in Terragrunt's download can have the lock file of a source.
         if dir.downloaded.is_none() || !has_unit_file(&dir.path) {
             return Ok(None);
         }
 
         let is_copied = call.writes_lock_file();
 
+        // A new lock file replaces the hidden one. Otherwise the hidden file is restored only for
+        // `init` and `providers lock`, which check it again before Terragrunt copies it.
         let path = dir.path.join(LOCK_FILE_NAME);
         let hidden = dir.path.join(HIDDEN_NAME);
         if hidden.is_file() && has_entry(&path) {

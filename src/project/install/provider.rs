@@ -77,11 +77,15 @@ impl<'p> ProviderInRoot<'p> {
         let root = install.root();
         let locked = self.locked_hashes();
 
+        // For a unit or a stack, the cache is the destination, so a cached package needs no further
+        // step.
         if root.module.is_cache_only() {
             let is_cached = self.find_in_cache().await?.is_some();
             return Ok(if is_cached { ProviderPlan::Keep } else { ProviderPlan::Download });
         }
 
+        // Mark the cache entry as used even if the package is already installed. It would otherwise
+        // look unused, and be evicted.
         if let Some(cache) = self.cached_fetcher().cache() {
             cache.keep_provider(id);
         }

@@ -18,12 +18,16 @@ pub(super) async fn write_lock_file(
     reporter: &dyn Reporter,
 ) -> Result<WriteOutcome, Diagnostic> {
     if let Some(source) = file.source_dir() {
+        // A unit shares the file of its source for as long as that covers its requirements.
         if is_covered()? {
             return Ok(WriteOutcome::Unchanged);
         }
         if write_mode == WriteMode::DryRun {
             return Ok(WriteOutcome::WouldChange);
         }
+
+        // Git ignores the unit's own file, so a lock written there would reach nobody else. Only
+        // the source's file can fix this.
         if file.owner == LockOwner::OnlySource {
             let message = format!(
                 "the unit uses `{}`, because git ignores its own lock file",
@@ -38,6 +42,8 @@ pub(super) async fn write_lock_file(
     let is_new = !path.unchecked().exists();
     let outcome = run_blocking(move || update_lock_file(&path, &text, write_mode)).await?;
 
+    // Generated units keep their lock files in a directory that the user may not expect, so name it
+    // when a file is created there.
     let is_in_stack = file.own.unchecked().starts_with(file.own.root().join(STACK_LOCKS_DIR));
     if is_new && is_in_stack && outcome == WriteOutcome::Written {
         reporter.note(&format!(

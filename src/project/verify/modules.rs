@@ -317,6 +317,8 @@ impl CallVerifier<'_> {
     }
 
     async fn compare_files(&self, record: &ModuleRecord) -> Result<Option<Finding>, Diagnostic> {
+        // The tools load the module from the directory in the manifest, which is untrusted. Hashing
+        // any other directory would verify files that do not run (promise 4).
         let directory = &self.locked.directory;
         let package = self.modules_dir.find_package(self.key, &record.dir, directory);
         let is_trusted = package.is_some()
@@ -341,10 +343,13 @@ impl CallVerifier<'_> {
                     return Ok(None);
                 }
 
+                // The hash also changes for harmless differences, such as files that a plan has
+                // added.
                 let (actual, expected) = hash.differing_hashes(&self.locked.hash);
                 let finding = finding(FindingKind::Mismatch).actual(actual).expected(expected);
                 let Some(changes) = self.explain_mismatch(&package).await else { return Ok(None) };
 
+                // An untouched package of an earlier lock entry is outdated, not modified.
                 let is_outdated = locked.identity.commit().is_some()
                     && modules_dir.is_of_other_entry(self.key, locked, &package);
                 Ok(Some(if is_outdated {
@@ -353,6 +358,8 @@ impl CallVerifier<'_> {
                     finding.because(changes)
                 }))
             }
+            // A package that cannot be hashed because of its content is a finding. Any other error
+            // means that the check itself has failed.
             Err(error) if error.kind() == ErrorKind::Verification => {
                 Ok(Some(finding(FindingKind::Damaged).actual(&with_causes(&error))))
             }

@@ -20,6 +20,7 @@ pub(super) enum ModuleFallback {
 
 impl CallInstaller<'_> {
     pub(super) fn after_root_error(&self, error: Diagnostic, pass: InstallPass<'_>) -> NextStep {
+        // The tool could install the very package that has failed verification.
         if error.kind() == ErrorKind::Verification {
             return NextStep::Stop(vec![error]);
         }
@@ -53,6 +54,8 @@ impl CallInstaller<'_> {
         let unevaluated =
             root_requirements(&self.root, WarningMode::Hide).map(|required| required.failures);
 
+        // The tool may be able to evaluate a part that we cannot, or find a provider by an
+        // installation method that we do not know.
         let tool_may_succeed = |error: &Diagnostic| {
             matches!(error.kind(), ErrorKind::Local | ErrorKind::Difference)
                 || unevaluated.as_ref().is_ok_and(|failures| failures.contains(error))
@@ -64,6 +67,8 @@ impl CallInstaller<'_> {
         if !errors.iter().all(tool_may_succeed) || errors.iter().any(is_downgrade) {
             return NextStep::Stop(errors);
         }
+
+        // The tool would download a failed module without checking its pinned commit (promise 4).
         if let Some(restriction) =
             summary.modules.iter().find_map(DownloadRestriction::from_outcome)
         {
@@ -71,6 +76,8 @@ impl CallInstaller<'_> {
             return NextStep::Stop(errors);
         }
 
+        // A part that we could not evaluate may call further modules, which the tool would
+        // download.
         let has_all_modules = unevaluated.is_ok_and(|failures| failures.is_empty())
             && summary.modules.iter().all(|module| module.error.is_none());
         self.leave_to_tool(
@@ -118,6 +125,8 @@ impl CallInstaller<'_> {
         }
 
         let mut args = Vec::new();
+
+        // An upgrade by the tool would download the installed modules again, and ignore their lock.
         if modules == ModuleFallback::Done && self.call.upgrades() {
             args.push(self.call.keep_modules_flag().into());
         }

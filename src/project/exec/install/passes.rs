@@ -57,6 +57,8 @@ impl<'a> CallInstaller<'a> {
                 Err(error) => return Ok(self.after_root_error(error, pass)),
             };
 
+            // Record these before looking for errors: a failed pass may have installed providers
+            // too, and the checkpoint has to know them.
             let new = summary.packages.iter().filter(|package| package.action == Action::Installed);
             installed.extend(new.map(|package| providers_dir.dir(&package.id)));
 
@@ -68,12 +70,17 @@ impl<'a> CallInstaller<'a> {
         }
 
         let mut step = self.after_success();
+
+        // This only saves the tool its requests, so a failure does not stop the call.
         if let NextStep::RunTool(run) = &mut step
             && self.has_selected_providers()
             && let Err(error) = self.offer_providers(run, &packages)
         {
             tracing::info!("`init` asks the registry: {}", with_causes(&error));
         }
+
+        // The tool does not notice new lock entries for providers that it skips, so the shim has to
+        // tell the user.
         if let NextStep::RunTool(run) = &mut step {
             run.has_new_locks = !run.skipped.is_empty() && locked() != locked_before;
         }

@@ -19,6 +19,9 @@ impl CallInstaller<'_> {
         let tool = self.context.tool;
         let restriction = DownloadRestriction::from_settings(&self.context);
         let mut args = self.tool_args();
+
+        // The checks below read the configuration again. They matter only under a restriction, with
+        // a module lock, or for an upgrade.
         if restriction.is_none() && self.module_lock.is_none() && !self.call.upgrades() {
             return NextStep::run_tool(args);
         }
@@ -28,6 +31,8 @@ impl CallInstaller<'_> {
         };
         let unresolved = &required.unresolved;
 
+        // The tool would download a locked module behind a call that we cannot read, and ignore its
+        // hash (promise 4).
         let mut locked_calls = self.module_lock.iter().flat_map(|lock| lock.calls.keys());
         if self.call.gets_modules() && locked_calls.any(|key| unresolved.is_in_unresolved_call(key))
         {
@@ -35,6 +40,8 @@ impl CallInstaller<'_> {
         }
 
         if let Some(restriction) = restriction {
+            // Modules that we cannot read are acceptable only if an earlier `init` has installed
+            // them. `-get=false` then keeps the tool from downloading them again.
             let leaves_modules =
                 self.call.gets_modules() && !unresolved.unlocked_downloads(None).is_empty();
             if self.leaves_providers(&required)
@@ -53,6 +60,7 @@ impl CallInstaller<'_> {
         if self.call.upgrades() && !unresolved.is_empty() {
             tracing::warn!("the parts that are not understood are not upgraded");
         }
+
         NextStep::run_tool(args)
     }
 

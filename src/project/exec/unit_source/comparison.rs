@@ -251,12 +251,16 @@ impl<'c> UnitSourceVerifier<'c> {
     /// the commit has been compared, or if it applies a saved plan.
     fn without_files(&self, error: ModuleInstallError, has_commit: bool) -> Result<(), Diagnostic> {
         let ExpectedSource { context, unit, mode, .. } = self.expected;
+
+        // A saved plan has its own copy of the configuration, and its check makes no request.
         if mode == ShimCheck::SavedPlan {
             context.note(
                 "note: the files of the unit's source are not compared, because its package is not in the cache",
             );
             return Ok(());
         }
+
+        // The commit already shows that the download is the pinned revision.
         if has_commit {
             tracing::warn!(
                 "the unit's source has the locked commit, but its files are not compared: {}",
@@ -264,6 +268,9 @@ impl<'c> UnitSourceVerifier<'c> {
             );
             return Ok(());
         }
+
+        // Nothing shows that the download is the locked package, so the tool must not run
+        // (promise 4).
         if let Some(mismatch) = error.mismatch() {
             return Err(self.expected.moved(&mismatch.to_string()));
         }

@@ -136,16 +136,22 @@ impl ExpectedSource<'_> {
         difference: &str,
         clock: DownloadClock,
     ) -> Result<bool, Diagnostic> {
+        // A source without a lock entry is pinned to a full commit id, which cannot move.
         let Some(locked) = self.pin.locked() else { return Ok(true) };
         if self.mode == ShimCheck::SavedPlan {
+            // The check before a saved plan makes no request.
             return Ok(false);
         }
 
+        // Ask where Terragrunt downloads from. A mirror may still have the locked package after the
+        // origin has moved.
         let rules = if self.is_routed_to_mirror(clock) { FetchRules::INSTALL } else { FROM_ORIGIN };
         let clients = self.context.clients(rules)?;
         let root = ConfiguredRoot::new(&clients, self.unit.clone());
         let Err(error) = self.check_source(&root, locked).await else { return Ok(true) };
 
+        // An outage, a missing login or `--offline` says nothing about the source. Any other
+        // failure, such as a deleted tag, means that it no longer serves the locked package.
         let is_online = self.context.is_online();
         let is_unavailable = matches!(error.kind(), ErrorKind::Remote | ErrorKind::Authentication);
         if error.kind() == ErrorKind::Verification || (is_online && !is_unavailable) {

@@ -219,12 +219,16 @@ impl UnitDownloadDiffer<'_> {
 
     fn kind(&self, path: &Path, change: FileChange, modules: &BTreeSet<PathBuf>) -> FileKind {
         let may_be_generated = match self.effect(path) {
+            // Terragrunt does not overwrite such a file, so it cannot explain a change to the
+            // package.
             Some(GenerateEffect::AddsIfMissing) => change == FileChange::Added,
             Some(GenerateEffect::Replaces | GenerateEffect::Unknown) => true,
             None => false,
         };
         let is_loaded = |dir: &Path| match &self.loaded {
             Some(loaded) => loaded.dirs.contains(dir) || loaded.files.contains(path),
+            // If the loaded modules are not known, every module of the package counts, and so does
+            // each directory to which the unit adds configuration.
             None => {
                 modules.contains(dir)
                     || self.in_unit(dir).is_some_and(|own| has_configuration(&own))
@@ -232,6 +236,8 @@ impl UnitDownloadDiffer<'_> {
         };
         let is_ascii = || path.strip_prefix(self.dir).is_ok_and(|name| name.as_os_str().is_ascii());
 
+        // The first match wins. A generated file is usually configuration too, but has to be judged
+        // as generated.
         if self.is_tool_file(path) {
             FileKind::Tool
         } else if may_be_generated {

@@ -57,10 +57,13 @@ pub(super) async fn check_unit_source(
     let lock = read_module_lock(unit)?;
     let call = source_call(unit);
 
+    // The rules come first, because they also apply to a source that is replaced or not pinned.
     let locked =
         lock.as_ref().zip(call.as_ref()).and_then(|(lock, call)| find_binding_entry(lock, call));
     let version = locked.and_then(|locked| locked.version.as_ref());
     check_source_rules(unit, &context.policy().rules, version, environment)?;
+
+    // A rule may deny a tag that the source names only by its commit.
     if let Some(call) = &call
         && let ModuleSource::Remote(module) = &call.source
         && context.policy().rules.depends_on_tags(module)
@@ -68,6 +71,8 @@ pub(super) async fn check_unit_source(
         context.clients(FetchRules::INSTALL)?.modules.check_pin(call).await?;
     }
 
+    // Another address is fine if the user has asked for it. Otherwise we have misread the unit, and
+    // have applied the lock and the rules to a source that does not run (promise 4).
     let download = &unit.predict_download(&UnitEnvironment::unrestricted(environment));
     if is_replaced(unit, downloaded, download) {
         if !dir.invocation.terragrunt.replaces_source(environment) {
@@ -85,6 +90,8 @@ pub(super) async fn check_unit_source(
         warn_if_unlocked(unit, lock, call.as_ref(), warnings);
     }
 
+    // A source that cannot be computed is compared with its lock entry. A difference may then only
+    // mean that we lack an environment variable, so each error gets that hint.
     let hint = call.is_none().then_some(UNKNOWN_SOURCE_HINT);
     let add_hint = |error: Diagnostic| error.with_hints(hint);
     let Some((call, pin)) = find_pin(unit, call, lock.as_ref()).map_err(add_hint)? else {
