@@ -151,6 +151,8 @@ impl Service {
         let client = &self.client;
         check_metadata_access(client, &url)?;
 
+        // The response begins only after the whole body is sent, so the timeout grows with its
+        // size.
         let size = body.content_length() as u64;
         let timeout = if is_metadata_url(&url) {
             METADATA_TIMEOUT
@@ -161,6 +163,9 @@ impl Service {
         let http_client =
             client.client_for(client.package_pool(), &url, client.specified_by()).await?;
         tracing::info!("{} `{}`", head.method, RedactedUrl::new(&url));
+
+        // Collect the secrets before the request is consumed. An error response may repeat them
+        // (promise 5).
         let is_get = head.method == Method::GET;
         let asks_azure_identity = head.headers.contains_key(AZURE_IDENTITY_HEADER);
         let form = if head.method == Method::POST { body.as_bytes() } else { None };
@@ -171,6 +176,8 @@ impl Service {
         let pending = pending.body(reqwest::Body::wrap(body)).send();
         let response =
             match receive_with_timeout(pending, &url, TransportErrorKind::Stalled, timeout).await {
+                // Outside a cloud, nothing responds at this address. That means that there are no
+                // credentials, and is not a network failure to retry.
                 Err(error) if is_metadata_url(&url) => {
                     tracing::info!(
                         "no credentials from `{}`: {}",
@@ -185,16 +192,23 @@ impl Service {
         let status = response.status();
         let headers = response.headers().clone();
         tracing::info!("{} from `{}`", status.as_u16(), RedactedUrl::new(&url));
+
+        // A metadata endpoint that refuses the request has no credentials for us, unless a retry
+        // may succeed.
         let is_retried = is_transient_status(status.as_u16())
             || (asks_azure_identity && is_identity_pending(status));
         if is_metadata_url(&url) && !status.is_success() && !is_retried {
             return Err(HttpError::NoBucketCredentials.into());
         }
+
+        // S3 redirects a request for the wrong region, and names the right one in this header.
         if status.is_redirection() {
             let region = headers.get("x-amz-bucket-region").and_then(|value| value.to_str().ok());
             return Err(HttpError::BucketRedirect { region: region.map(str::to_owned) }.into());
         }
 
+        // Only objects are streamed. The library would read any other body into memory without a
+        // limit (promise 8).
         let body = if is_get && status.is_success() && !is_listing(&url) {
             stream_body(response, url, client.timeouts().stall)
         } else {

@@ -162,10 +162,12 @@ impl GitClient {
 
     /// Decides which settings and credentials git gets for `source`.
     pub(crate) async fn prepare_remote(&self, source: &GitSource) -> Result<GitRemote, GitError> {
+        // Without an HTTP client, the run is offline.
         if self.http.is_none() && !source.is_local() {
             return Err(GitError::Offline);
         }
 
+        // Files that stay on this machine need no access rules, so git has the user's settings.
         let user_remote = GitRemote::with_user_credentials(source);
         let Some(http) = self.mirroring_client() else {
             return Ok(
@@ -173,6 +175,8 @@ impl GitClient {
             );
         };
 
+        // From here on, the files go into a mirror. A third party must not get a repository on this
+        // disk or the user's logins to fill it (promise 6).
         if source.is_local() {
             return match source.specified_by {
                 SpecifiedBy::User => Ok(user_remote),
@@ -185,9 +189,14 @@ impl GitClient {
             return self.anonymous_remote(http, source, url).await;
         }
 
+        // The restriction has to name the address that git requests, which is the one after
+        // `insteadOf`.
         let rewritten = self.apply_instead_of(&user_remote).await?;
         let mut restriction =
             restrict_to_url_config(rewritten.expose(), Some(self.user_config().await?));
+
+        // `apply_instead_of` may have rejected one of the user's rules, which git would still
+        // apply. A rule for the whole address overrides it, because the longest match wins.
         if self.url_rewrites != UrlRewrites::All && rewritten == user_remote.address {
             restriction.push_str(&keep_url_config(rewritten.expose()));
         }
@@ -208,6 +217,8 @@ impl GitClient {
         let address = workspace.git(CommandKind::Remote, &arguments, GitInput::Nothing).await?;
         let address = String::from_utf8_lossy(&address);
 
+        // `provender serve` has its repositories below `/git/HOST/`. A server that followed a rule
+        // to such an address could fetch from itself.
         let host = remote.source.fetch_url().as_ref().and_then(host_and_port).unwrap_or_default();
         if self.url_rewrites != UrlRewrites::All && address.contains(&format!("/git/{host}/")) {
             return Ok(remote.address.clone());

@@ -60,12 +60,17 @@ impl PromptMonitor<'_> {
             if helpers.is_running() {
                 self.show_messages(prompt_start, subcommand)?;
             } else if helpers.is_accepted || self.workspace.objects_size().await > initial_size {
+                // The login is over once it is accepted, or once objects arrive, which also shows
+                // it for ssh.
                 return Ok(());
             } else if !self.may_be_prompting() {
+                // Git waits for the server. That is not activity, so the stall timeout keeps
+                // running.
                 prompt_start = Instant::now();
                 continue;
             }
 
+            // Git may be waiting for the user, which is not a stall, and has a limit of its own.
             if prompt_start.elapsed() > PROMPT_TIMEOUT.max(self.workspace.stall_timeout) {
                 let git = shell::literal("git").value(subcommand);
                 let error = format!("stopped {git}: the login did not finish");

@@ -51,6 +51,8 @@ fn with_credentials(url: &Url, logins: &[BasicCredentials], access: AccessLevel)
         return url;
     }
 
+    // An entry in `.netrc` may name the default port or leave it out. Any other port has to be
+    // named (facts/providers 2.9).
     let authority = host_and_port(&url);
     let with_port = url.host_str().zip(url.port_or_known_default());
     let with_port = with_port.map(|(host, port)| format!("{host}:{port}"));
@@ -62,6 +64,8 @@ fn with_credentials(url: &Url, logins: &[BasicCredentials], access: AccessLevel)
         |login: &&BasicCredentials| login.host.is_none() && access == AccessLevel::Full;
     let matching = logins.iter().find(matches_host);
 
+    // A third party has chosen this URL, and must not get a private package with the user's login
+    // (promise 6). Warn only if there is a login to withhold.
     if access < AccessLevel::HostCredentials {
         if let (Some(_), Some(host)) = (matching, authority) {
             warning!(

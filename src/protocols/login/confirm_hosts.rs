@@ -46,6 +46,7 @@ pub(crate) async fn confirm_hosts(
         .collect();
     others.dedup();
 
+    // A confirmation covers the origin of each endpoint, so the user is asked again if one changes.
     let origins: LoginOrigins = endpoints
         .iter()
         .map(|(role, url)| ((*role).to_owned(), url.origin().ascii_serialization()))
@@ -83,6 +84,7 @@ pub(crate) async fn confirm_hosts(
         }
     }
 
+    // The user has confirmed this login, so it goes on even if that cannot be saved.
     if let Some(Err(error)) = confirmed.map(|known| known.insert(host, origins)) {
         tracing::warn!("cannot save your confirmation, so you will be asked again: {error}");
     }

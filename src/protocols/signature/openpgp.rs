@@ -312,6 +312,9 @@ impl CandidateKey<'_> {
     /// expiry, in the order of facts/providers 3.7.
     fn validate(&self, signature: &Signature, now: SystemTime) -> Result<Signer, SignatureError> {
         let key_id = self.certificate.key_id();
+
+        // The signatures that bind the key count too, since a critical rule there may limit its
+        // use.
         if let Some(rule) = std::iter::once(signature)
             .chain(self.signing_key.signatures())
             .find_map(find_unknown_critical)
@@ -329,11 +332,16 @@ impl CandidateKey<'_> {
             Validity::NotYetValid(at) => return Err(SignatureError::NotYetValid { key_id, at }),
         }
 
+        // An expired key is only reported here. The caller decides whether to accept it, since the
+        // tools differ (facts/providers 3.8).
         let expired = match self.signing_key.key_validity(self.certificate, now) {
             Validity::Current => None,
             Validity::Expired(at) => Some(KeyExpiry::Expired(at)),
             Validity::NotYetValid(at) => Some(KeyExpiry::NotYetValid(at)),
         };
+
+        // A key outside its validity period is already reported as such. For any other key, the
+        // signatures that allow it to sign have to be current.
         let mut bindings = self.signing_key.signatures();
         if expired.is_none()
             && bindings.any(|binding| signature_validity(binding, now) != Validity::Current)
