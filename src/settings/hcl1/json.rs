@@ -50,6 +50,9 @@ fn object(parser: &mut Parser<'_>) -> Result<ValueKind, SyntaxError> {
             return expected_in_object(parser, "`:`");
         }
         parser.advance()?;
+
+        // `value` would report the end of the file as an error for the tools too, but they accept a
+        // truncated object (facts/login 6.4).
         if parser.token == Token::End {
             return expected_in_object(parser, "a value");
         }
@@ -60,6 +63,7 @@ fn object(parser: &mut Parser<'_>) -> Result<ValueKind, SyntaxError> {
         if parser.token == Token::Comma {
             parser.advance()?;
         } else if parser.token != Token::CloseBrace {
+            // The tools end the object at a missing comma, and lose the rest (facts/login 6.4).
             return parser.expected("`,` or `}`").map_err(SyntaxError::tolerated_by_tools);
         }
     }

@@ -214,6 +214,8 @@ fn quoted_length(text: &str, dialect: Dialect) -> Option<usize> {
         match character {
             '\n' if braces == 0 => return None,
             '"' if braces == 0 => return Some(offset + 1),
+            // Only `${` starts the count, so a lone brace is plain text. In JSON, `${` is plain
+            // text too.
             '$' if braces == 0
                 && dialect == Dialect::Native
                 && characters.next_if(|(_, next)| *next == '{').is_some() =>
@@ -223,6 +225,8 @@ fn quoted_length(text: &str, dialect: Dialect) -> Option<usize> {
             '{' if braces > 0 => braces += 1,
             '}' if braces > 0 => braces -= 1,
             '\\' => {
+                // Skip the escaped character, but not a line break, which still has to end the
+                // string.
                 characters.next_if(|(_, next)| *next != '\n');
             }
             _ => {}

@@ -99,10 +99,13 @@ impl<'t> Parser<'t> {
     /// The tools skip a `}` that cuts a value short. So they read the file if that brace is one too
     /// many, and the others close all objects.
     fn classify(&mut self, error: SyntaxError) -> SyntaxError {
+        // The error has to be about this very `}`, and inside an object (facts/login 6.4).
         if self.depth == 0 || self.token != Token::CloseBrace || self.position != error.position {
             return error;
         }
 
+        // The first `advance` skips the spare brace. Consuming the rest is harmless, because
+        // parsing fails either way.
         let mut open = self.depth;
         while self.advance().is_ok() {
             if self.token == Token::OpenBrace {
