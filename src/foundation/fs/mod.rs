@@ -68,9 +68,10 @@ pub use system::private_dir::{create_private_dir_all, is_world_writable};
 pub use system::space::{is_disk_full, is_mount_point};
 pub use system::{available_space, canonicalize, has_same_owner, read_cached};
 pub(crate) use system::{is_owner_executable, name_to_bytes, read_at};
-pub use tree::copy::{CopyMethod, CopyOptions, copy_tree, copy_tree_hashed};
+pub use tree::copy::{CopyMethod, CopyOptions, copy_tree, copy_tree_again, copy_tree_hashed};
 pub use tree::digest::{TreeDigest, hash_tree};
 pub use tree::directory::{TempDir, create_dir_all, remove_dir_all};
+pub use tree::file_contents::FileContents;
 pub use tree::fingerprint::{
     FileFingerprint, PortableFingerprint, backdate_and_fingerprint, backdate_files,
     fingerprint_files, fingerprint_paths, fingerprint_tree, list_dirs_recursively,

@@ -12,6 +12,7 @@ use crate::fs::error::{
 use crate::fs::path::confined::ConfinedPath;
 use crate::fs::system;
 use crate::fs::tree::digest::{TreeDigest, TreeHasher};
+use crate::fs::tree::file_contents::FileContents;
 use crate::fs::tree::walk::{WalkLimits, metadata, walk};
 
 /// How files were copied, from the cheapest and most independent method to the most expensive one.
@@ -107,7 +108,18 @@ pub fn copy_tree(
         SymlinkPolicy::Refuse | SymlinkPolicy::Preserve => from.to_owned(),
     };
 
-    Copier { from: &from, options, hasher: None }.run(to)
+    Copier { from: &from, options, hasher: None, contents: None }.run(to)
+}
+
+/// Like [`copy_tree()`] with `options` that resolve no symlinks, for one of several copies that
+/// share `contents`.
+pub fn copy_tree_again(
+    from: &Path,
+    to: &ConfinedPath,
+    options: CopyOptions,
+    contents: &FileContents,
+) -> Result<CopyMethod, DiskError> {
+    Copier { from, options, hasher: None, contents: Some(contents) }.run(to)
 }
 
 /// Like [`copy_tree()`] with plain copies and preserved symlinks, but returns the digest and size
@@ -117,7 +129,7 @@ pub fn copy_tree(
 pub fn copy_tree_hashed(from: &Path, to: &ConfinedPath) -> Result<TreeDigest, DiskError> {
     let options = CopyOptions::new(&[CopyMethod::Copy], SymlinkPolicy::Preserve);
     let mut hasher = TreeHasher::new();
-    Copier { from, options, hasher: Some(&mut hasher) }.run(to)?;
+    Copier { from, options, hasher: Some(&mut hasher), contents: None }.run(to)?;
     Ok(hasher.finish())
 }
 
@@ -126,6 +138,7 @@ struct Copier<'a> {
     /// The options, whose `methods` lose each copy method that has failed.
     options: CopyOptions,
     hasher: Option<&'a mut TreeHasher>,
+    contents: Option<&'a FileContents>,
 }
 
 impl Copier<'_> {
@@ -200,7 +213,10 @@ impl Copier<'_> {
             self.options.methods = rest;
         }
 
-        copy_file(from, to)
+        match self.contents {
+            Some(contents) => contents.copy(from, to),
+            None => copy_file(from, to),
+        }
     }
 }
 

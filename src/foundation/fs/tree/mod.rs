@@ -6,6 +6,7 @@
 pub(super) mod copy;
 pub(super) mod digest;
 pub(super) mod directory;
+pub(super) mod file_contents;
 pub(super) mod fingerprint;
 pub(super) mod list;
 pub(super) mod unshare;

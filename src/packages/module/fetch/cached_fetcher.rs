@@ -5,13 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use parking_lot::Mutex as SyncMutex;
+use provender_foundation::fs::{ConfinedPath, FileContents, TempDir};
 use tokio::sync::Mutex;
 
 use provender_configuration::lockfile::LockedModule;
 use provender_foundation::address::{ModuleAddr, PackageSubdir};
 use provender_foundation::archive::check_installable;
 use provender_foundation::fs;
-use provender_foundation::fs::{ConfinedPath, TempDir};
 use provender_foundation::hash::PackageIdentity;
 use provender_foundation::task::run_blocking;
 use provender_foundation::version::ModuleVersion;
@@ -157,11 +157,12 @@ impl<'g> CachedModuleFetcher<'g> {
     }
 
     /// Puts the package of a call into the directory `target`, replacing what is there. If it is
-    /// not the locked package, `target` does not change.
+    /// not the locked package, `target` does not change. The calls of one package share `contents`.
     pub(crate) async fn install(
         &self,
         resolved: &ResolvedModuleJob,
         target: &ConfinedPath,
+        contents: &FileContents,
     ) -> Result<InstalledPackage, ModuleInstallError> {
         let job = &resolved.job;
         let locked = job.binding_entry();
@@ -175,7 +176,8 @@ impl<'g> CachedModuleFetcher<'g> {
         let identity = existing.downloaded.identity.clone();
         if existing.dir != *target {
             check_package_of_job(&existing.downloaded, job).await?;
-            copy_package(existing.dir.unchecked().to_owned(), target.to_owned()).await?;
+            let from = existing.dir.unchecked().to_owned();
+            copy_package(from, target.to_owned(), contents.clone()).await?;
             record_copy(
                 &mut *copies.lock().await,
                 PackageCopy { dir: target.to_owned(), ..existing },

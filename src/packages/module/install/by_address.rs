@@ -3,6 +3,7 @@
 
 use std::path::{Path, PathBuf};
 
+use provender_foundation::fs::{ConfinedPath, CopyOptions, DiskError, FileContents, TempDir};
 use tracing::Instrument;
 
 use provender_configuration::UnresolvedCall;
@@ -10,7 +11,6 @@ use provender_foundation::address::{ModuleSource, PackageSubdir, RegistryModule}
 use provender_foundation::archive::{ModuleLimits, PackedFiles};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ResultExt, UserDisplay};
 use provender_foundation::fs;
-use provender_foundation::fs::{ConfinedPath, CopyOptions, DiskError, TempDir};
 use provender_foundation::task::run_blocking;
 use provender_foundation::version::{ModuleConstraints, ModuleVersion};
 
@@ -115,7 +115,8 @@ async fn install(
 
     let staged = create_staging_dir(dir).await?;
     let package = staged.path().join("package");
-    let subdir = module_fetcher.install(&resolved, &package).await?.subdir;
+    let subdir =
+        module_fetcher.install(&resolved, &package, &FileContents::default()).await?.subdir;
 
     let dir = dir.to_owned();
     run_blocking(move || extract_module(&staged, &package, &subdir, &dir)).await?;

@@ -8,6 +8,7 @@
 //! Terragrunt unit or a stack, whose modules only go to the cache.
 
 use futures_util::{StreamExt, stream};
+use provender_foundation::fs::{ConfinedPath, FileContents};
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -22,7 +23,6 @@ use provender_configuration::{
 use provender_foundation::address::CallKey;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay, shell, warning};
 use provender_foundation::fs;
-use provender_foundation::fs::ConfinedPath;
 use provender_foundation::hash::CommitId;
 use provender_foundation::task::run_blocking;
 use provender_foundation::version::ModuleVersion;
@@ -340,12 +340,13 @@ impl ModuleVisitor for TreeInstaller<'_, '_> {
         &self,
         calls: Vec<ResolvedModuleJob>,
     ) -> Vec<(ModuleJob, Result<NewModule, ModuleInstallError>)> {
+        let contents = FileContents::default();
         let fetch = async |resolved: &ResolvedModuleJob| {
             // Acquiring a permit cannot fail, because the semaphore is never closed.
             let _permit = self.installer.permits.acquire().await;
 
             if writes_data_dir(self.root, self.tree.write_mode) {
-                self.install_package(resolved).await
+                self.install_package(resolved, &contents).await
             } else {
                 Box::pin(self.read_package(resolved)).await
             }
@@ -581,11 +582,12 @@ impl TreeInstaller<'_, '_> {
     async fn install_package(
         &self,
         resolved: &ResolvedModuleJob,
+        contents: &FileContents,
     ) -> Result<NewModule, ModuleInstallError> {
         let ModuleJob { call, version, .. } = &resolved.job;
         let target = self.modules_dir.package_dir(&call.key);
         let package = target.unchecked().to_owned();
-        let installed = self.installer.module_fetcher.install(resolved, &target).await?;
+        let installed = self.installer.module_fetcher.install(resolved, &target, contents).await?;
 
         let dir = self.modules_dir.manifest_dir(&call.key, &installed.subdir);
         let entry = manifest_entry(call, version.as_ref(), dir);
@@ -741,7 +743,10 @@ fn no_configuration(root: &RootModule, has_tests: bool) -> Diagnostic {
         let files = root.lock_files.both().into_iter().filter(|file| file.exists());
         let names: Vec<_> =
             files.map(|file| format!("`{}`", file.current.user_display())).collect();
-        format!("if the root module was removed, delete the leftover {}", names.join(" and "))
+        let names = names.join(" and ");
+        format!(
+            "if the root module was removed, delete the leftover {names}; if symlinks lead there, exclude the directory instead"
+        )
     } else {
         format!("{search} for all root modules below, or choose one with `--chdir DIR`")
     };

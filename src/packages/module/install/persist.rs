@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use provender_foundation::fs;
-use provender_foundation::fs::{ConfinedPath, CopyOptions, Durability, TempDir};
+use provender_foundation::fs::{ConfinedPath, CopyOptions, Durability, FileContents, TempDir};
 use provender_foundation::task::run_blocking;
 
 use crate::module::download::ModuleDownload;
@@ -38,6 +38,7 @@ pub(crate) async fn persist_package(
 pub(crate) async fn copy_package(
     from: PathBuf,
     target: ConfinedPath,
+    contents: FileContents,
 ) -> Result<(), ModuleInstallError> {
     let copied = run_blocking(move || {
         if let Ok(linked) = from.read_link() {
@@ -50,7 +51,7 @@ pub(crate) async fn copy_package(
 
         let is_second_use = from.parent() == target.unchecked().parent();
         let options = if is_second_use { CopyOptions::VISIBLE } else { CopyOptions::WHOLE };
-        let copy_method = fs::copy_tree(&from, &content, options)?;
+        let copy_method = fs::copy_tree_again(&from, &content, options, &contents)?;
         tracing::debug!("installed `{}` by {copy_method}", target.display());
 
         // Not synced here: the module manifest is written to the same directory later, which syncs
