@@ -38,10 +38,20 @@ impl GitClient {
         let paths = paths.filter(|path| !path.as_os_str().is_empty());
         let input = GitInput::from_text(paths.map(|path| pathspec(path) + "\0").collect());
 
-        let arguments = ["check-ignore", "--stdin", "-z", "--verbose"];
+        // With the index, git would compare each path with each tracked file.
+        let arguments = ["check-ignore", "--no-index", "--stdin", "-z", "--verbose"];
         let checkout = WorkTree::new(self.create_empty_workspace().await?, work_tree)?;
         let output = checkout.git(work_tree, &arguments, input).await?;
-        let sources = parse_matches(&String::from_utf8_lossy(&output));
+        let mut sources = parse_matches(&String::from_utf8_lossy(&output));
+
+        // No rule applies to a tracked file, or to a directory that has one.
+        if !sources.is_empty() {
+            for tracked in checkout.tracked_files(work_tree).await? {
+                for path in tracked.path.ancestors() {
+                    sources.remove(&pathspec(path));
+                }
+            }
+        }
 
         let mut ignored = Vec::new();
         for file in files {
