@@ -6,11 +6,11 @@ use crate::task::run_blocking;
 use crate::task::waiting::WaitGuard;
 
 /// The pause between attempts to take a lock. Polling is used because a blocking system call could
-/// not be interrupted.
-pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(50);
+/// not be interrupted. The pause is short, because parallel units wait for each other's downloads.
+pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// The number of checks before the user is informed, which take about a second.
-pub(crate) const POLLS_BEFORE_NOTICE: usize = 20;
+pub(crate) const POLLS_BEFORE_NOTICE: usize = 100;
 
 /// Runs the closures that `poll` returns on the blocking pool, until one returns a value. Calls
 /// `on_wait` once if that takes longer than a second. Dropping the future ends the wait.

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 
-use provender_foundation::fs::FileFingerprint;
+use provender_foundation::fs::{FileFingerprint, FileLock};
 
 use crate::cache::lifecycle::{read_json, write_json};
 use crate::cache::packages::PackageCache;
@@ -31,10 +31,18 @@ impl PackageCache {
         }
 
         let path = self.layout().tool_version(program);
-        if let Some(entry) = read_json::<VersionEntry>(&path)
-            && entry.program == fingerprint
-        {
-            return Some(entry.output);
+        let remembered = || {
+            let entry = read_json::<VersionEntry>(&path)?;
+            (entry.program == fingerprint).then_some(entry.output)
+        };
+        if let Some(output) = remembered() {
+            return Some(output);
+        }
+
+        // Terragrunt starts many shims at once, and only one of them needs to ask.
+        let _lock = FileLock::exclusive_dir(self.layout().locks().unchecked());
+        if let Some(output) = remembered() {
+            return Some(output);
         }
 
         let entry = VersionEntry { program: fingerprint, output: ask()? };

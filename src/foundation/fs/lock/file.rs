@@ -12,7 +12,7 @@ use crate::fs::system;
 use crate::task::{POLL_INTERVAL, POLLS_BEFORE_NOTICE};
 
 /// How often [`FileLock::exclusive_dir`] tries, which takes two seconds.
-const MAX_DIR_POLLS: usize = 40;
+const MAX_DIR_POLLS: usize = 200;
 
 /// A held lock. It is released when it is dropped or the process ends in any way.
 ///
