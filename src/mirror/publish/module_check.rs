@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 use std::io::Read as _;
 use std::path::Path;
 
+use provender_foundation::address::{
+    ModuleSource, PackageSubdir, Tool, contains_git_dir, normalize_file_name,
+};
 use serde::{Deserialize, Serialize};
 
 use provender_configuration::{is_configuration_file, literal_call_sources};
-use provender_foundation::address::{
-    ModuleSource, PackageSubdir, contains_git_dir, normalize_file_name,
-};
 use provender_foundation::archive::{
     ModuleFormat, ModuleLimits, ZipReader, check_installable, unpack_module,
 };
@@ -215,7 +215,9 @@ fn called_dir(
 
     // An absolute path does not count as a local source (facts/modules 1.1), so the next check
     // would take it for a download.
-    if source.starts_with('/') || source.starts_with("file:") {
+    // A getter such as `git::` can name a path, too.
+    let is_on_disk = matches!(ModuleSource::parse(source, Tool::Tofu), Ok(ModuleSource::Remote(module)) if module.is_local_path());
+    if is_on_disk || source.starts_with('/') || source.starts_with("file:") {
         return Err(refuse("outside the package").hint("use a relative path"));
     }
     if !ModuleSource::is_local(source) {

@@ -33,8 +33,7 @@ pub struct MigratedMatches {
     pub from: String,
     pub dry_run: bool,
     pub matches: MatchCount,
-    /// The results for each matching provider or module of which at least one version was
-    /// attempted.
+    /// Each match of which a version was attempted.
     pub packages: Vec<MigratedPackage>,
     /// The new addresses of the matches that have not moved completely.
     pub failed: Vec<String>,

@@ -115,7 +115,7 @@ pub struct MigratedPackage {
     pub keys: Vec<SourceRegistryKey>,
     /// The versions that are now published under the new address, newest first.
     pub versions: Vec<MigratedVersion>,
-    /// The versions that were not published, because they failed or the run stopped before them.
+    /// The versions that have failed, or were not attempted.
     pub failed: Vec<String>,
     #[serde(skip)]
     pub errors: Vec<Diagnostic>,

@@ -110,6 +110,7 @@ fn incomplete_module_is_refused() {
         ("main.tf", "module {".to_owned(), "is invalid: main.tf:1"),
         ("main.tf", call("a", "../vpc"), "outside the package"),
         ("main.tofu", call("a", "/srv/vpc"), "outside the package"),
+        ("main.tf", call("a", "git::file:///srv/vpc"), "outside the package"),
         ("modules/a/main.tf", call("a", "../../../bad/modules"), "outside the package"),
         ("main.tf", call("a", "./missing"), "not in the package"),
     ] {
