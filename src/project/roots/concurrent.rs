@@ -24,8 +24,8 @@ impl LockingState<'_> {
         run_blocking(move || FileLock::exclusive_dir(&dir)).await
     }
 
-    /// Fails if writing the `new` locks would undo a version that was added, removed or replaced
-    /// during this run.
+    /// Fails if an entry has changed during this run, and the `new` locks have another version.
+    /// Even a hash counts, because the new version would lack its platform.
     pub(crate) fn check_concurrent_providers(&self, new: &ProviderLocks) -> Result<(), Diagnostic> {
         let file = &self.root.module.lock_files.providers;
         if is_shared(file) {
@@ -35,9 +35,10 @@ impl LockingState<'_> {
         let old = &self.resolved.locks().on_disk;
         let current = read_locks_leniently(&self.root.module)?;
         let is_undone = |addr: &ProviderAddr| {
-            let [old, current, new] = [old, &current, new]
-                .map(|locks| locks.providers.get(addr).map(|lock| &lock.version));
-            current != old && current != new
+            let [old, current, new] = [old, &current, new].map(|locks| locks.providers.get(addr));
+            let has_other_version =
+                current.map(|lock| &lock.version) != new.map(|lock| &lock.version);
+            current != old && has_other_version
         };
 
         if old.providers.keys().chain(current.providers.keys()).any(is_undone) {

@@ -60,6 +60,25 @@ fn upgrade_by_another_process_is_not_undone() {
 }
 
 #[test]
+fn upgrade_does_not_drop_a_platform_that_another_process_has_added() {
+    let fixture =
+        Fixture::with_providers([ProviderSpec::new("acme/net").version("1.0.0").version("1.1.0")]);
+    fixture.root([("acme/net", "1.0.0")]);
+    fixture.run(["lock", "--platform", LINUX]).expect_code(0);
+    fixture.root([("acme/net", ">= 1.0.0")]);
+
+    let archive = paths::archive("acme/net", "1.1.0", LINUX);
+    fixture.registry.fault(&archive, Fault::Stall { after: 100 });
+    let slow = fixture.cx.spawn(["lock", "--upgrade", "--platform", LINUX]);
+    fixture.registry.wait_for(&archive, 1);
+    fixture.run(["lock", "--platform", MACOS]).expect_code(0);
+    fixture.registry.resume_stalled();
+
+    slow.wait().expect_failure(exit_code::LOCAL, CHANGED);
+    fixture.run(["lock", "--check", "--platform", LINUX, "--platform", MACOS]).expect_code(0);
+}
+
+#[test]
 fn modules_that_another_process_has_locked_meanwhile_are_kept() {
     let mut fixture = Fixture::standard();
     let origins = ModuleOrigins::publish(&fixture.registry, HOST);
