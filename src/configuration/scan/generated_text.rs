@@ -96,7 +96,9 @@ impl GeneratedText {
             return Err(reasons);
         }
 
-        text.open_choice = choice_reasons(contents).into_iter().next().filter(|_| has_other_values);
+        if has_other_values {
+            text.open_choice = choice_reasons(contents).into_iter().next();
+        }
         Ok(text)
     }
 
@@ -165,7 +167,9 @@ impl GeneratedText {
             for attribute in &mut block.content.attributes {
                 let reason = self.reasons_in(expression(attribute)).next();
                 let reason = reason.or(self.open_choice.as_ref()).cloned();
-                if let Some(reason) = reason.filter(|_| is_value(kind, &attribute.name)) {
+                if let Some(reason) = reason
+                    && is_value(kind, &attribute.name)
+                {
                     attribute.text = ExpressionText::Unknown(Box::new(reason));
                 }
             }

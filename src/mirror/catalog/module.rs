@@ -147,7 +147,8 @@ impl Repository {
     /// The rule that a tag does not move: the name of the tag that setting the ref `name` to `object`
     /// would move or remove, if there is one.
     pub fn moved_tag<'n>(&self, name: &'n str, object: &CommitId) -> Option<&'n str> {
-        name.strip_prefix(TAG_PREFIX).filter(|_| self.displaces(name, object))
+        let tag = name.strip_prefix(TAG_PREFIX)?;
+        self.displaces(name, object).then_some(tag)
     }
 
     fn conflicts(&self, name: &str) -> Vec<String> {

@@ -59,8 +59,10 @@ pub(super) fn removed_repository(catalog: &Catalog) -> Option<&Repository> {
 
 /// The full name of the branch that a `source` with `depth` means, if the repository has it.
 pub(super) fn shallow_branch(source: &GitSource) -> Option<String> {
-    let name = if source.depth.is_some() { source.reference.as_ref() } else { None };
-    name.filter(|_| source.commit().is_none()).map(|name| format!("{BRANCH_PREFIX}{name}"))
+    if source.depth.is_none() || source.commit().is_some() {
+        return None;
+    }
+    source.reference.as_ref().map(|name| format!("{BRANCH_PREFIX}{name}"))
 }
 
 /// A client for opening a mirror's repositories; `None` if `git` is not installed. A machine that only

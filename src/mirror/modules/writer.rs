@@ -449,9 +449,10 @@ impl ExpectedModule {
         skipped: SkippedEntries,
     ) -> Result<(), Diagnostic> {
         let is_repacked = self.0.iter().all(|locked| locked.identity != files.identity);
-        let Some(locked) = self.0.first().filter(|_| is_repacked && skipped.has_git_files) else {
+        if !is_repacked || !skipped.has_git_files {
             return Ok(());
-        };
+        }
+        let Some(locked) = self.0.first() else { return Ok(()) };
 
         let relock = Suggestion::relock(locked.source.to_string());
         Err(ErrorKind::Verification

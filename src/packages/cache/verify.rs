@@ -61,8 +61,8 @@ impl Serialize for CacheFinding {
             packages,
             module: self.module.clone(),
             path: self.corruption.path.to_string_lossy().into_owned(),
-            got: self.corruption.actual.as_ref().map(ToString::to_string),
-            expected: self.corruption.expected.to_string(),
+            got: self.corruption.actual.clone(),
+            expected: self.corruption.expected.clone(),
         };
         row.serialize(serializer)
     }

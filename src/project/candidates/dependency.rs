@@ -254,7 +254,10 @@ impl Dependency {
         let allowed = || self.releases.iter().filter(|release| requirement.allows(release));
 
         let current = self.current.as_ref().filter(|current| current.is_denied);
-        current.or_else(|| allowed().next().filter(|_| allowed().all(|release| release.is_denied)))
+        if current.is_none() && allowed().all(|release| release.is_denied) {
+            return allowed().next();
+        }
+        current
     }
 
     /// Whether the version that is locked for the other tool is not among the known releases.

@@ -114,7 +114,7 @@ async fn resolve_revisions(
     if let Some((start, end)) = old.split_once("...") {
         let [start, end] = [resolve_end(start).await?, resolve_end(end).await?];
         Ok([Some(history.merge_base([&start, &end]).await?), Some(end)])
-    } else if let Some((start, end)) = old.split_once("..").filter(|_| !is_path) {
+    } else if !is_path && let Some((start, end)) = old.split_once("..") {
         Ok([Some(resolve_end(start).await?), Some(resolve_end(end).await?)])
     } else {
         Ok([Some(resolve(old).await?), None])

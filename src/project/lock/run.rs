@@ -135,7 +135,7 @@ pub(crate) async fn resolve_for_lock(
         scope: request.scope,
         files,
         // A cached module says nothing about what its source serves today.
-        cache: downloader.cache.filter(|_| files != ModuleReadMode::Published),
+        cache: if files == ModuleReadMode::Published { None } else { downloader.cache },
         reporter: downloader.reporter,
         jobs: request.options.jobs,
         temp_dir: &request.options.temp_dir,

@@ -134,7 +134,9 @@ impl OperatorNotices {
         let key = (id.clone(), entry.cloned());
         let earlier = damage.remove(&key);
 
-        if let Some(notice) = notice.filter(|_| damage.len() < MAX_FAILURES) {
+        if let Some(notice) = notice
+            && damage.len() < MAX_FAILURES
+        {
             let since = earlier.map_or(notice.since, |earlier| earlier.since);
             damage.insert(key, Notice { since, ..notice });
         }

@@ -143,7 +143,7 @@ impl RequestedModule<'_, '_> {
 
         let from_mirror = async |addr: &ModuleAddr| -> Result<_, Diagnostic> {
             let (_, subdir) = mirror.locate(addr, version).await?;
-            let subdir = Some(subdir.as_str()).filter(|_| !subdir.is_root());
+            let subdir = (!subdir.is_root()).then(|| subdir.as_str());
 
             let version = version.normalized();
             let archive = module_archive(&CatalogId::Module(addr.clone()), &version);
@@ -173,7 +173,8 @@ impl RequestedModule<'_, '_> {
         from_origin: impl AsyncFn(&ModuleRegistryClient) -> Result<T, Diagnostic>,
     ) -> Result<(T, DownloadOutcome), Diagnostic> {
         let mut miss = None;
-        for addr in [&self.addr, &self.counterpart].into_iter().filter(|_| !self.is_direct()) {
+        let mirrored = if self.is_direct() { vec![] } else { vec![&self.addr, &self.counterpart] };
+        for addr in mirrored {
             match from_mirror(addr).await {
                 Ok(found) => return Ok((found, DownloadOutcome::FromMirror)),
                 Err(error) => {

@@ -32,8 +32,8 @@ pub(super) async fn respond(
     };
 
     // Every fetch begins with the list of refs, so only that request checks the ref.
-    let reference = header_text(&request.headers, GIT_REF_HEADER);
-    let reference = reference.filter(|_| matches!(route, GitRoute::Refs));
+    let lists_refs = matches!(route, GitRoute::Refs);
+    let reference = if lists_refs { header_text(&request.headers, GIT_REF_HEADER) } else { None };
     let source = parse_source(&address, reference).ok_or_else(RequestError::not_found)?;
     if state.server.context.policy().rules.direct.has_source(&format!("git::{}", source.url)) {
         return Err(RequestError::not_found());

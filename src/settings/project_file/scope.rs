@@ -118,7 +118,10 @@ pub(super) fn shared_dir(command_dir: &Path, dir: &Path, home: Option<&Path>) ->
             above.any(|dir| dir.join(PROJECT_FILE_NAME).exists())
         }
     };
-    command_dir.parent().filter(|_| is_below_top).unwrap_or(&command_dir).to_owned()
+    match command_dir.parent() {
+        Some(parent) if is_below_top => parent.to_owned(),
+        Some(_) | None => command_dir,
+    }
 }
 
 fn is_unit(dir: &Path) -> bool {

@@ -191,7 +191,7 @@ impl MirrorWrite for OciBackend {
         let manifest = self.catalogs().upload(&tag, path.as_str(), bytes).await?;
 
         let push = async { Ok(Revision(self.catalogs().push(&manifest).await?.to_string())) };
-        self.emulated.swap(expected, || self.revision(id), push).await
+        Box::pin(self.emulated.swap(expected, || self.revision(id), push)).await
     }
 
     fn owns_strays(&self) -> bool {

@@ -45,7 +45,7 @@ pub fn run_git(args: &[OsString], environment: &Environment) -> Result<Output, D
     let git = RealGit::find(environment)?;
 
     let is_in_hook = environment.get(environment::TG_CTX_HOOK_NAME).is_some();
-    let served = ServedMirror::from_environment(environment).filter(|_| !is_in_hook);
+    let served = if is_in_hook { None } else { ServedMirror::from_environment(environment) };
     let words: Option<Vec<&str>> = args.iter().map(|arg| arg.to_str()).collect();
 
     if let (Some(served), Some(words)) = (&served, &words)
@@ -175,7 +175,9 @@ impl<'a> RoutedDownload<'a> {
             Route::Mirror => Some(DownloadOutcome::FromMirror),
             Route::Origin => Some(DownloadOutcome::FromOrigin),
         };
-        if let Some(outcome) = outcome.filter(|_| output.status.success()) {
+        if let Some(outcome) = outcome
+            && output.status.success()
+        {
             self.served.log().add(self.name.clone(), outcome);
         }
         Ok(output)

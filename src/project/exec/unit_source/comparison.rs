@@ -367,8 +367,11 @@ impl<'c> UnitSourceVerifier<'c> {
         files: &UnitDownloadDiffer<'_>,
         differences: &[FileDifference],
     ) -> BTreeSet<String> {
-        let record = if self.current_record().is_none() { self.record.as_ref() } else { None };
-        let earlier = record.filter(|_| !differences.is_empty()).and_then(|record| {
+        if differences.is_empty() || self.current_record().is_some() {
+            return BTreeSet::new();
+        }
+
+        let earlier = self.record.as_ref().and_then(|record| {
             let package = files.downloaded_part(&record.files()?);
             Some((files.compare(&package).ok()?, self.is_same_download(record)))
         });
@@ -462,7 +465,7 @@ impl<'c> UnitSourceVerifier<'c> {
             key: self.expected.pin.key(),
             package: comparison.package.to_json(),
             downloaded: self.clock.marker.map(|marker| marker.modified),
-            fingerprint: comparison.fingerprint.clone().filter(|_| is_intact),
+            fingerprint: if is_intact { comparison.fingerprint.clone() } else { None },
             edits,
         };
         if self.record.as_ref() != Some(&record) {

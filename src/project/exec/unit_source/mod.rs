@@ -120,7 +120,11 @@ pub(crate) async fn verify_unit_source(
     let download = &unit.predict_download(&context.settings.unit_environment);
 
     let pin = find_pin(unit, source_call(unit), lock.as_ref())?;
-    let Some((call, pin)) = pin.filter(|_| !is_replaced(unit, downloaded, download)) else {
+    let pin = match pin {
+        Some(_) if is_replaced(unit, downloaded, download) => None,
+        pin => pin,
+    };
+    let Some((call, pin)) = pin else {
         if lock.as_ref().is_some_and(|lock| lock.calls.contains_key(&CallKey::unit_source())) {
             tracing::warn!(
                 "skipped the source of `{}`, because Terragrunt last ran with another address than the locked one",
