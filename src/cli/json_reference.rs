@@ -126,10 +126,9 @@ impl Reference {
             }
         }
 
-        if !labels.is_empty() {
-            sentences.insert(0, format!("{}.", labels.join(", ")));
-        }
-        self.entries[index].1 = sentences.join(" ");
+        // The first line follows the term, so it has only the fields without a note.
+        sentences.insert(0, labels.join(", "));
+        self.entries[index].1 = sentences.join("\n");
     }
 
     /// The label of a field, and the sentences about it. Adds the entry of an object in it.
@@ -148,7 +147,9 @@ impl Reference {
 
         let mut notes = Vec::new();
         if let Some(comment) = field.schemas[0]["description"].as_str() {
-            notes.push(comment.replace('\n', " ").replace("`None`", "Null"));
+            notes.push(
+                comment.replace('\n', " ").replace("; `None`", "; null").replace("`None`", "Null"),
+            );
         }
 
         let values = self.allowed_values(elements);
@@ -159,7 +160,8 @@ impl Reference {
         let inner = self.fields(elements);
         if !inner.is_empty() {
             let suffix = format!(": {name}{list}");
-            match self.terms.get(&Vec::from_iter(inner.keys().cloned())) {
+            let names: Vec<_> = inner.keys().cloned().collect();
+            match self.terms.get(&names) {
                 Some(known) if known.ends_with(&suffix) => {}
                 Some(known) => notes.push(format!("Like `{known}`.")),
                 None => self.add_object(&format!("{command}{suffix}"), &inner),

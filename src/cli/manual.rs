@@ -21,7 +21,7 @@ pub struct Section {
     pub title: &'static str,
     /// The text before the entries; may be empty.
     pub introduction: String,
-    /// Terms with their explanations.
+    /// Terms with their explanations, which may have several lines.
     pub entries: Vec<(String, String)>,
 }
 

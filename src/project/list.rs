@@ -52,7 +52,7 @@ pub struct ListedPackage {
     pub root: Option<String>,
     pub is_locked: bool,
     pub is_installed: bool,
-    /// The locked version. Modules that do not come from a registry have no version.
+    /// The locked version, of a provider or a registry module.
     pub locked: Option<String>,
     /// The installed versions, usually one.
     pub installed: Vec<String>,

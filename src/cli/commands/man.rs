@@ -131,7 +131,12 @@ fn append_section(roff: &mut Roff, section: &Section) {
     for (term, meaning) in &section.entries {
         roff.control("TP", []);
         roff.text([bold(term)]);
-        roff.text([roman(meaning)]);
+        for (index, line) in meaning.trim_start().lines().enumerate() {
+            if index > 0 {
+                roff.control("br", []);
+            }
+            roff.text([roman(line)]);
+        }
     }
 }
 

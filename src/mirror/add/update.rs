@@ -36,7 +36,7 @@ impl UpdateMode {
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct UpdateReport {
     pub dry_run: bool,
-    /// The providers whose packages another program had stored, and that this run has adopted.
+    /// The providers whose packages this run has adopted.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub adopted: Vec<AdoptedProvider>,
     #[serde(flatten)]

@@ -59,8 +59,7 @@ pub struct AdoptedProvider {
     pub address: String,
     /// The number of packages, including the external ones.
     pub packages: usize,
-    /// How many of the packages are external: the mirror lists their URLs, but does not manage
-    /// their files.
+    /// How many packages the mirror lists only by their URLs.
     pub external: usize,
     /// The total size of the adopted archives, in bytes.
     pub size: u64,

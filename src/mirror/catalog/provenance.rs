@@ -15,8 +15,7 @@ const MAX_NAME_LEN: usize = 300;
 /// Describes the first successful `publish` of a version.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Provenance {
-    /// When the version was published, by the clock of the server, or of the machine that wrote to
-    /// the mirror.
+    /// By the clock of the machine that wrote to the mirror.
     #[schemars(with = "String")]
     pub date: Timestamp,
     /// The name of the token in the server's token file; `None` without a server.

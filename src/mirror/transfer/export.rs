@@ -28,7 +28,7 @@ pub struct Export {
     pub provider_packages: usize,
     /// The number of module versions, repositories and archives with a package in the export.
     pub modules: usize,
-    /// The total size of the packages in the file. Identical packages are stored and counted once.
+    /// The size of the packages. Identical ones count once.
     pub bytes: u64,
     /// The packages of this mirror that cannot be exported, each with its reason.
     #[serde(skip_serializing_if = "OmittedPackages::is_empty")]

@@ -76,8 +76,7 @@ pub struct ExplainedMethod {
 /// The result of service discovery for a host.
 #[derive(Debug, Default, Serialize, JsonSchema)]
 pub struct ExplainedHost {
-    /// Every URL requested for the discovery document, including redirects; empty if no request was
-    /// made.
+    /// Every URL requested for the discovery document, including redirects.
     #[serde(rename = "discovery")]
     #[schemars(with = "Vec<String>")]
     pub redirect_chain: Vec<RedactedUrl>,

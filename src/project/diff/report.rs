@@ -26,7 +26,7 @@ pub struct DiffReport {
     pub changes: VersionChanges,
     /// The root modules of the new revision that have remote modules, but no module lock.
     pub without_module_lock: Vec<String>,
-    /// Those without a module lock whose sources are computed or unreadable, and so may be remote.
+    /// The root modules without a module lock whose sources are unknown.
     pub unknown_sources: Vec<String>,
     /// The errors of the lock files that cannot be compared.
     #[serde(skip)]

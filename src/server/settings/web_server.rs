@@ -44,7 +44,7 @@ pub struct SettingsReport {
     pub(crate) kind: SettingsKind,
     /// The text of the file.
     pub content: String,
-    /// Whether the mirror has git repositories, which a web server cannot serve to git.
+    /// A web server cannot serve these to git.
     pub has_repositories: bool,
 }
 

@@ -100,7 +100,11 @@ fn field_names(value: &Value) -> Vec<&str> {
 }
 
 fn markdown(section: &Section) -> String {
-    let entry = |(term, meaning): &(String, String)| format!("- `{term}`: {meaning}");
+    let entry = |(term, meaning): &(String, String)| {
+        // A backslash ends a line in Markdown.
+        let entry = format!("- `{term}`: {meaning}").replace(": \n", ":\n");
+        entry.replace('\n', "\\\n  ")
+    };
     let entries: Vec<String> = section.entries.iter().map(entry).collect();
     let parts = [section.introduction.clone(), entries.join("\n")].into_iter();
     let parts: Vec<String> =

@@ -40,7 +40,7 @@ struct ErrorRow {
     kind: &'static str,
     exit_code: u8,
     message: String,
-    /// The messages of the causes, outermost first, followed by the problems found in a file.
+    /// Outermost first, followed by the problems found in a file.
     causes: Vec<String>,
     hints: Vec<String>,
 }
