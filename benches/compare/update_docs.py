@@ -30,6 +30,8 @@ REASONS = {
         "On this processor, `tofu` fills a cold mirror faster: it omits the `h1:` hashes, which `provender` computes if a registry states none.",
 }
 
+WARM_STATES: tuple[str, ...] = ("warm cache", "restored cache", "nothing to do")
+
 INSTALL_FOOTNOTE = """\
 ¹ `install` does less than `init` here. You still run `init` afterwards, and without `exec` it hashes every provider itself. The rows "until
 init is done" show what you wait for in all."""
@@ -59,7 +61,7 @@ def main():
         [f"- {line}" for line in setup],
         list(time_table(results, ranges, build)),
         [INSTALL_FOOTNOTE],
-        ["The same jobs use this much processor time, and this much memory in their largest process:"],
+        ["With empty caches, the jobs use this much processor time, and this much memory in their largest process:"],
         list(resource_table(results, build)),
         [describe_sizes(read_saved_sizes(path), build)],
     )
@@ -129,7 +131,7 @@ def resource_table(results, build):
     yield "|---" * len(header) + "|"
 
     for job, medians in results.items():
-        if fastest_peer(medians):
+        if fastest_peer(medians) and not any(state in job for state in WARM_STATES):
             used = (medians[tool] for tool in (build, *PEERS))
             cells = [f"{cpu:.3g} s<br>{kib / 1024:.0f}&nbsp;MiB" for _, cpu, kib in used]
             yield f"| {job} | {' | '.join(cells)} |"

@@ -463,3 +463,21 @@ fn probe_accepts_only_a_program_that_starts_and_is_recent() {
     assert!(probe::run(missing.command(["version"])).unwrap_err().starts_with("it does not start"));
     assert!(probe::trust("terraform", &shell.binary).is_err());
 }
+
+#[test]
+fn test_without_its_program_is_counted_with_the_reason() {
+    const IS_CHILD: &str = "PROVENDER_TEST_IS_CHILD";
+    if std::env::var_os(IS_CHILD).is_some() {
+        assert_eq!(provender_test_support::programs::find("no-such-program"), None);
+        return;
+    }
+
+    let name = std::thread::current().name().unwrap().to_owned();
+    let mut child = std::process::Command::new(std::env::current_exe().unwrap());
+    child.args(["--exact", &name]).env(IS_CHILD, "1").env_remove("PROVENDER_REQUIRE_TOOLS");
+    let stdout = String::from_utf8(child.output().unwrap().stdout).unwrap();
+
+    let summary =
+        "not run, or only in part: 1 of the passed tests\n    1 without `no-such-program` on PATH";
+    assert!(stdout.contains(summary), "{stdout}");
+}

@@ -18,6 +18,7 @@ pub(super) struct AirGapFixture<'a> {
     pub(super) outside: Machine<'a>,
     pub(super) inside: Machine<'a>,
     set_mirror: Recipe,
+    first_lock: Recipe,
     update: [Recipe; 4],
 }
 
@@ -25,6 +26,7 @@ impl<'a> AirGapFixture<'a> {
     /// Follows the page up to the first import.
     fn new(network: &'a Network, tool: &RealTool) -> Self {
         let fixture = Self::without_mirrors(example::adopted(network, tool));
+        fixture.outside.follow(&fixture.first_lock);
         fixture.update_mirror();
         fixture
     }
@@ -38,8 +40,9 @@ impl<'a> AirGapFixture<'a> {
         outside.follow(&set_mirror);
         inside.follow(&set_mirror);
 
-        let update = page.steps("Update the mirror");
-        Self { page, outside, inside, set_mirror, update }
+        let [receipt, first_lock, mirror, export, import] = page.steps("Update the mirror");
+        let update = [receipt, mirror, export, import];
+        Self { page, outside, inside, set_mirror, first_lock, update }
     }
 
     pub(super) fn update_mirror(&self) {
@@ -174,7 +177,7 @@ impl<'a> AirGapFixture<'a> {
 
     fn deny_upgrade_and_prune(&mut self) {
         self.outside.network.publish_new_releases();
-        let [upgrade] = self.page.steps("Move to newer versions");
+        let [upgrade, upgrade_constraints] = self.page.steps("Move to newer versions");
         let [_, denial, _, _] = self.page.files();
         let denial = denial.replace("3.7.2", "3.6.3");
         let [record, lock] = self.page.steps("Deny a version");
@@ -183,6 +186,7 @@ impl<'a> AirGapFixture<'a> {
         self.add_to_project_file(&denial);
         self.outside.follow(&lock);
         self.outside.follow(&upgrade);
+        self.outside.follow(&upgrade_constraints);
         self.update_mirror();
         assert!(
             !self.inside.run("cat /srv/mirror/*/hashicorp/random/index.json").contains("3.6.3")

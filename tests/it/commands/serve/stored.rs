@@ -95,6 +95,8 @@ fn assert_serves_large_package(fixture: &Fixture, location: &str) {
     assert_eq!(get(&[&format!("Range: bytes={size}-")]).status(), 416);
     assert_eq!(get(&["Range: bytes=0-9", "If-Range: \"other\""]).body.len(), size);
     assert_eq!(get(&[&format!("If-None-Match: {}", head.header("etag").unwrap())]).status(), 304);
+    assert_eq!(get(&["If-None-Match: *"]).status(), 304);
+    assert_eq!(get(&["If-None-Match: \"other\""]).status(), 200);
 }
 
 #[test]
