@@ -71,7 +71,7 @@ impl ModuleResolver {
     /// Fetches a package into the empty directory `dir`. For a git branch, fetches the `locked`
     /// commit.
     ///
-    /// Fails like [`ModuleDownloader::fetch`], or if the mirror cannot supply the package.
+    /// Fails like `ModuleDownloader::fetch`, or if the mirror cannot supply the package.
     pub async fn fetch(
         &self,
         origin: &ModulePackageSource,
