@@ -5,7 +5,6 @@ use std::fs;
 
 use clap::{Arg, Command};
 use provender_cli::{Section, sections, visible_subcommands as verbs};
-use serde_json::Value;
 
 use super::directory::Directory;
 use super::inputs::command;
@@ -65,38 +64,6 @@ fn reference_is_current() {
     }
 
     directory.write_or_compare();
-}
-
-#[test]
-fn json_reference_names_every_field_of_the_samples() {
-    let section = sections(None).into_iter().find(|section| section.title == "JSON DOCUMENT");
-    let page = markdown(&section.unwrap()).replace("[]", "").replace('?', "");
-
-    let samples = Directory::new("tests/stable/current/json").path;
-    for entry in fs::read_dir(samples).unwrap() {
-        let path = entry.unwrap().path();
-        let sample: Value = serde_json::from_slice(&fs::read(&path).unwrap()).unwrap();
-
-        for name in field_names(&sample) {
-            assert!(page.contains(&format!("`{name}`")), "{name} of {}", path.display());
-        }
-    }
-}
-
-fn field_names(value: &Value) -> Vec<&str> {
-    let mut names = Vec::new();
-    for item in value.as_array().into_iter().flatten() {
-        names.extend(field_names(item));
-    }
-
-    for (name, field) in value.as_object().into_iter().flatten() {
-        names.push(name);
-        // The keys of these are data.
-        if !["left_out", "kept_for", "receipt"].contains(&name.as_str()) {
-            names.extend(field_names(field));
-        }
-    }
-    names
 }
 
 fn markdown(section: &Section) -> String {

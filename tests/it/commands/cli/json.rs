@@ -52,8 +52,9 @@ fn commands_print_the_envelope_with_documented_keys() {
     collect_keys(&fixture.run(["verify", "--json", "--bogus"]).json(), &mut keys);
 
     let manual = sections(None).into_iter().find(|section| section.title == "JSON DOCUMENT");
-    for (term, meaning) in manual.unwrap().entries {
-        keys.retain(|key| *key != term && !meaning.contains(&format!("`{key}`")));
+    for (_, meaning) in manual.unwrap().entries {
+        let meaning = meaning.replace("[]", "").replace('?', "");
+        keys.retain(|key| !meaning.contains(&format!("`{key}`")));
     }
     assert_eq!(keys, BTreeSet::new(), "the manual lacks these keys");
 }
