@@ -63,13 +63,15 @@ fn samples_are_current() {
 }
 
 #[test]
-fn samples_of_the_first_release_are_frozen() {
-    let files = tree::tree_with_digests(&samples_dir().join("0.1.0")).join("\n");
+fn released_samples_are_frozen() {
+    for (release, digest) in [
+        ("0.1.0", "e42228bedd16946c1c68f4a6a2259a50f9c1f4c851d9590d87a0139fd5cccbbd"),
+        ("0.1.0-3eefefcd", "0e6b81d808c516e997fff29e1c84e40ba376ff118937b1b61d572695f0af24a2"),
+    ] {
+        let files = tree::tree_with_digests(&samples_dir().join(release)).join("\n");
 
-    assert_eq!(
-        archive_digest(files.as_bytes()),
-        "e42228bedd16946c1c68f4a6a2259a50f9c1f4c851d9590d87a0139fd5cccbbd"
-    );
+        assert_eq!(archive_digest(files.as_bytes()), digest, "{release}");
+    }
 }
 
 #[test]
