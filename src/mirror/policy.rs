@@ -11,6 +11,7 @@ use std::sync::Arc;
 use futures_util::TryStreamExt;
 use jiff::Timestamp;
 
+use provender_foundation::address::Release;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::secret::sanitize_server_text;
 use provender_packages::context::RunContext;
@@ -20,8 +21,8 @@ use provender_packages::report::{
     Action, PackageOutcome, PolicyDecision, PolicyOutcome, Summary, WriteMode,
 };
 use provender_settings::{
-    AgeLimit, BlockReason, BlockedRelease, IN_THIS_MIRROR, KnownProviders, ReleaseName,
-    ReleaseRules, Rule, RuleAction,
+    AgeLimit, BlockReason, BlockedRelease, IN_THIS_MIRROR, KnownProviders, ReleaseRules, Rule,
+    RuleAction,
 };
 
 use crate::add::update::MirrorUpdate;
@@ -378,14 +379,12 @@ pub(crate) fn refused_releases(catalog: &Catalog, rules: &ReleaseRules) -> Vec<B
     refused.map(|release| *release).collect()
 }
 
-fn release_name(catalog: &CatalogId, id: &EntryId) -> Option<ReleaseName> {
+fn release_name(catalog: &CatalogId, id: &EntryId) -> Option<Release> {
     match (catalog, id) {
         (CatalogId::Provider(addr), EntryId::Provider(version)) => {
-            Some(ReleaseName::provider(addr, version))
+            Some(Release::provider(addr, version))
         }
-        (CatalogId::Module(addr), EntryId::Module(version)) => {
-            Some(ReleaseName::module(addr, version))
-        }
+        (CatalogId::Module(addr), EntryId::Module(version)) => Some(Release::module(addr, version)),
         (_, _) => None,
     }
 }
@@ -396,7 +395,9 @@ pub(crate) fn check_denied_source(
     rules: &ReleaseRules,
 ) -> Result<(), Diagnostic> {
     let reason = stored_denial(catalog, &EntryId::Source, rules);
-    reason.map_or(Ok(()), |reason| Err(reason.source_error(&catalog.name())))
+    reason.map_or(Ok(()), |reason| {
+        Err(BlockedRelease::new(Release::repository(&catalog.name()), reason).into())
+    })
 }
 
 fn stored_denial(catalog: &Catalog, id: &EntryId, rules: &ReleaseRules) -> Option<BlockReason> {
@@ -453,15 +454,15 @@ pub(crate) async fn warn_about_typos(
 /// `catalog`, since only its entry has its name.
 pub fn find_rule<'r>(catalog: &Catalog, id: &EntryId, rules: &'r ReleaseRules) -> Option<&'r Rule> {
     if let (CatalogId::Provider(addr), EntryId::Provider(version)) = (&catalog.id, id) {
-        rules.provider_rule(addr, version)
+        rules.mirror_rule(&Release::provider(addr, version))
     } else if let (CatalogId::Module(addr), EntryId::Module(version)) = (&catalog.id, id) {
-        rules.module_rule(addr, version)
+        rules.mirror_rule(&Release::module(addr, version))
     } else {
         catalog.get(id)?;
         match catalog.id {
-            CatalogId::Repository(_) => rules.repository_rule(&catalog.name()),
+            CatalogId::Repository(_) => rules.mirror_rule(&Release::repository(&catalog.name())),
             CatalogId::Provider(_) | CatalogId::Module(_) | CatalogId::Archive(_) => {
-                rules.archive_rule(&catalog.name())
+                rules.mirror_rule(&Release::archive(&catalog.name()))
             }
         }
     }
@@ -483,9 +484,9 @@ pub fn find_deprecation<'r>(
     rules: &'r ReleaseRules,
 ) -> Option<&'r str> {
     if let (CatalogId::Provider(addr), EntryId::Provider(version)) = (catalog, id) {
-        rules.provider_deprecation(addr, version)
+        rules.deprecation(&Release::provider(addr, version))
     } else if let (CatalogId::Module(addr), EntryId::Module(version)) = (catalog, id) {
-        rules.module_deprecation(addr, version)
+        rules.deprecation(&Release::module(addr, version))
     } else {
         None
     }
@@ -494,9 +495,9 @@ pub fn find_deprecation<'r>(
 /// How old an entry has to be; `None` if it may have any age.
 pub fn age_limit(catalog: &CatalogId, id: &EntryId, rules: &ReleaseRules) -> Option<AgeLimit> {
     if let (CatalogId::Provider(addr), EntryId::Provider(version)) = (catalog, id) {
-        rules.provider_age_limit(addr, version)
+        rules.age_limit(&Release::provider(addr, version))
     } else if let (CatalogId::Module(addr), EntryId::Module(version)) = (catalog, id) {
-        rules.module_age_limit(addr, version)
+        rules.age_limit(&Release::module(addr, version))
     } else {
         None
     }
@@ -628,22 +629,21 @@ fn lists_a_version(catalog: &Catalog) -> bool {
 fn is_added(summary: &Summary, release: &BlockedRelease) -> bool {
     let is_new = |action| matches!(action, Action::Mirrored | Action::WouldFetch);
     let mut packages = summary.packages.iter().filter(|package| is_new(package.action));
-    packages.any(|PackageOutcome { id, .. }| {
-        ReleaseName::provider(&id.addr, &id.version) == release.name
-    })
+    packages
+        .any(|PackageOutcome { id, .. }| Release::provider(&id.addr, &id.version) == release.name)
 }
 
 /// Builds a catalog entry without packages, which records why `release` is denied or held back.
 /// `None` for a tag, which has no entry of its own.
 pub(crate) fn skipped_entry(release: &BlockedRelease) -> Option<(CatalogId, Entry)> {
     let (id, contents) = match release.name.clone() {
-        ReleaseName::Provider(addr, version) => {
+        Release::Provider(addr, version) => {
             (CatalogId::Provider(addr), EntryContents::Provider(ProviderRelease::new(version)))
         }
-        ReleaseName::Module(addr, version) => {
+        Release::Module(addr, version) => {
             (CatalogId::Module(addr), EntryContents::Module(ModuleRelease::new(version)))
         }
-        ReleaseName::Tag(..) => return None,
+        Release::Archive(_) | Release::Git(_) => return None,
     };
 
     let status = match &release.reason {

@@ -8,6 +8,7 @@
 //! - `package_pattern`: [`PackagePattern`], which stands for many packages of one registry.
 //! - `package_id`: [`PackageId`]. `archive_name` decides which file names belong to it.
 //! - `hostname`, `platform`, `oci_repository`: the other parts of a package's location.
+//! - `release`: [`Release`], the one identity of a release of any kind.
 //! - `repository_name`: [`RepositoryName`], which all spellings of a repository's address share.
 //! - `source_path`: [`SourcePath`], the one reading of a source's path for all rules.
 //! - `tool`: [`Tool`], which selects the rules of Terraform or OpenTofu.
@@ -28,6 +29,7 @@ mod path_pattern;
 mod per_tool;
 mod platform;
 mod provider;
+mod release;
 mod repository_name;
 mod source_path;
 mod tool;
@@ -58,6 +60,7 @@ pub use provider::{
     ProviderAddr, ProviderAddrError, ProviderPattern, ProviderPatternError, ProviderRequest,
     ProviderSource,
 };
+pub use release::{GitRelease, Release, SourceAddr, evident_tags, release_tags};
 pub use repository_name::{CanonicalName, RepositoryName};
 pub use source_path::SourcePath;
 pub use tool::Tool;

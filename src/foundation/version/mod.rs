@@ -28,4 +28,5 @@ pub use module_version::{ModuleVersion, ModuleVersionError};
 pub use provider_version::Version;
 pub use sort_key::VersionSortKey;
 pub use tag::VersionTag;
+pub(crate) use tag::tag_name;
 pub use tag_constraint::TagConstraint;

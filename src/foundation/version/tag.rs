@@ -67,6 +67,22 @@ impl VersionTag {
         &self.text[..self.span.start]
     }
 
+    /// The text before the version, without its `v`. In a repository with several modules, it names
+    /// one of them.
+    pub fn series(&self) -> &str {
+        self.prefix().trim_end_matches(['v', 'V'])
+    }
+
+    /// Whether both have the same version in the same series.
+    pub(crate) fn is(&self, other: &Self) -> bool {
+        self.version == other.version && self.series() == other.series()
+    }
+
+    /// How many numbers the version has, up to the three of a full release.
+    pub fn precision(&self) -> usize {
+        self.version.segment_count().min(3)
+    }
+
     /// The text after the version.
     pub fn suffix(&self) -> &str {
         &self.text[self.span.end..]
@@ -119,6 +135,12 @@ impl VersionTag {
     fn pattern(&self) -> (&str, usize, &str) {
         (self.prefix(), self.version.segment_count(), self.suffix())
     }
+}
+
+/// The name of the tag on which a `ref` depends, as `refs/tags/v1` and `v1~2` depend on `v1`.
+pub(crate) fn tag_name(reference: &str) -> &str {
+    let name = reference.trim_start_matches("refs/").trim_start_matches("tags/");
+    name.split(['~', '^']).next().unwrap_or_default()
 }
 
 impl fmt::Display for VersionTag {

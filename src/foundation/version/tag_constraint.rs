@@ -3,7 +3,7 @@
 use std::fmt;
 
 use crate::version::module_constraints::ModuleConstraints;
-use crate::version::tag::VersionTag;
+use crate::version::tag::{VersionTag, tag_name};
 
 /// The length to which git abbreviates a commit id.
 const MIN_COMMIT_ID_LEN: usize = 7;
@@ -34,17 +34,18 @@ impl TagConstraint {
 
     /// Whether the constraint matches the tag that `reference` names, with or without its `v`.
     pub fn allows(&self, reference: &str) -> bool {
-        let name = reference.trim_start_matches("refs/").trim_start_matches("tags/");
-        let name = name.split(['~', '^']).next().unwrap_or_default();
-        let Some(tag) = VersionTag::parse(name) else { return false };
+        let Some(tag) = VersionTag::parse(tag_name(reference)) else { return false };
+        self.names(reference)
+            || self.versions.as_ref().is_some_and(|range| range.spans(tag.version()))
+    }
 
-        let without_v = |tag: &VersionTag| {
-            let prefix = tag.prefix().trim_end_matches(['v', 'V']);
-            format!("{prefix}{}{}", tag.version_text(), tag.suffix())
+    /// Like [`Self::allows`], but only if the constraint is written as that tag.
+    pub fn names(&self, reference: &str) -> bool {
+        let without_v = |text| {
+            let tag = VersionTag::parse(text)?;
+            Some(format!("{}{}{}", tag.series(), tag.version_text(), tag.suffix()))
         };
-        let is_named =
-            VersionTag::parse(&self.text).is_some_and(|named| without_v(&named) == without_v(&tag));
-        is_named || self.versions.as_ref().is_some_and(|versions| versions.spans(tag.version()))
+        without_v(&self.text).is_some_and(|named| Some(named) == without_v(tag_name(reference)))
     }
 }
 

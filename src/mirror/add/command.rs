@@ -12,6 +12,7 @@ use std::collections::BTreeSet;
 use std::slice;
 
 use provender_configuration::has_configuration;
+use provender_foundation::address::Release;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
 use provender_foundation::version::Prereleases;
 use provender_packages::context::{Clients, MirrorLocation, RunContext};
@@ -20,7 +21,7 @@ use provender_packages::provider::{
 };
 use provender_packages::report::{Action, ModuleOutcome, Summary};
 use provender_project::{NamedRoot, ResolvedCall};
-use provender_settings::{BlockedRelease, PROJECT_FILE_NAME, ReleaseName};
+use provender_settings::{BlockedRelease, PROJECT_FILE_NAME};
 
 use crate::add::unrecorded::{record_rules_hint, warn_about_unrecorded_rules};
 use crate::add::update::MirrorUpdate;
@@ -323,7 +324,7 @@ fn refusal_error(
     let mut dirs = BTreeSet::new();
     for required in &requirements.providers {
         if let Some(locked) = &required.previous
-            && refused.name == ReleaseName::provider(&required.addr, locked)
+            && refused.name == Release::provider(&required.addr, locked)
         {
             dirs.extend(required.by.clone());
         }

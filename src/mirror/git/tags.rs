@@ -3,11 +3,12 @@
 //! A mirror stores a repository as a whole, so it keeps a denied tag with all the others. Its catalog
 //! names the tag, and readers and the server refuse it.
 
+use provender_foundation::address::Release;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::module::{TagStatuses, tags_of_commit};
 use provender_protocols::git::{BRANCH_PREFIX, GitSource, TAG_PREFIX};
 use provender_settings::{
-    BlockReason, BlockedRelease, IN_THIS_MIRROR, ReleaseName, ReleaseRules, Rule, RuleAction,
+    BlockReason, BlockedRelease, IN_THIS_MIRROR, ReleaseRules, Rule, RuleAction,
 };
 
 use crate::catalog::KEPT_TAG_PREFIX;
@@ -29,18 +30,18 @@ pub fn tag_statuses(catalog: &Catalog, rules: &ReleaseRules) -> TagStatuses {
 
     // The status of the entry covers a repository that is denied as a whole.
     let is_denial = |rule: &&Rule| rule.action == RuleAction::Deny;
-    if !rules.blocks().any(|rule| rule.names_repository(source))
-        || rules.repository_rule(source).as_ref().is_some_and(is_denial)
+    if !rules.blocks().any(|rule| rule.names(&Release::repository(source)))
+        || rules.mirror_rule(&Release::repository(source)).as_ref().is_some_and(is_denial)
     {
         return statuses;
     }
 
     let refs = repository.refs.keys().filter(|name| !name.starts_with(KEPT_TAG_PREFIX));
     for name in refs.map(|name| short_name(name)).chain([HEAD]) {
-        if let Some(rule) = rules.tag_rule(source, name).filter(is_denial) {
+        if let Some(rule) = rules.mirror_rule(&Release::tag(source, name)).filter(is_denial) {
             statuses.denied.insert(name.to_owned(), rule.reason.clone());
         }
-        if let Some(reason) = rules.tag_deprecation(source, name) {
+        if let Some(reason) = rules.deprecation(&Release::tag(source, name)) {
             statuses.deprecated.insert(name.to_owned(), reason.to_owned());
         }
     }
@@ -56,7 +57,7 @@ pub(crate) fn recorded_tag_statuses(catalog: &Catalog, rules: &ReleaseRules) -> 
     let mut statuses = tag_statuses(catalog, rules);
     statuses.denied.retain(|name, _| exception(name).is_none());
     statuses.deprecated.retain(|name, _| {
-        rules.tag_deprecation(&source, name).is_some()
+        rules.deprecation(&Release::tag(&source, name)).is_some()
             || !exception(name).is_some_and(Rule::allows_tag_of_any_age)
     });
     statuses
@@ -97,7 +98,7 @@ impl RepositoryCopy {
             if let Some(reason) = denied.get(name) {
                 let file = IN_THIS_MIRROR.to_owned();
                 let reason = BlockReason::Denied { reason: reason.clone(), file };
-                return Err(BlockedRelease::new(ReleaseName::tag(&source.url, name), reason).into());
+                return Err(BlockedRelease::new(Release::tag(&source.url, name), reason).into());
             }
         }
         Ok(())
@@ -105,7 +106,9 @@ impl RepositoryCopy {
 }
 
 fn allow_block<'r>(repository: &str, tag: &str, rules: &'r ReleaseRules) -> Option<&'r Rule> {
-    rules.tag_rule(repository, tag).filter(|rule| rule.action == RuleAction::Allow)
+    rules
+        .mirror_rule(&Release::tag(repository, tag))
+        .filter(|rule| rule.action == RuleAction::Allow)
 }
 
 /// The name of a tag or a branch, without the prefixes that git accepts before it.

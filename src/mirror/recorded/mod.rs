@@ -16,6 +16,7 @@ use serde::{Deserialize, Serialize};
 
 pub(crate) use store::{RulesCache, is_rules_id};
 
+use provender_foundation::address::Release;
 use provender_foundation::json::JsonError;
 use provender_settings::{BlockReason, IN_THIS_MIRROR, ReleaseRules, Rule, RuleAction};
 
@@ -231,9 +232,11 @@ impl ParsedList {
         tags.deprecated.retain(|tag, _| {
             let source = catalog.name();
             let mut blocks = self.deprecations.iter().take_while(|block| {
-                !block.tag_rule(&source, tag).is_some_and(Rule::allows_tag_of_any_age)
+                !block
+                    .mirror_rule(&Release::tag(&source, tag))
+                    .is_some_and(Rule::allows_tag_of_any_age)
             });
-            blocks.any(|block| block.tag_deprecation(&source, tag).is_some())
+            blocks.any(|block| block.deprecation(&Release::tag(&source, tag)).is_some())
         });
         tags.add(&stored);
         catalog.set_tag_statuses(tags);
@@ -344,9 +347,9 @@ mod tests {
         let rules = recorded(&["deny \"https://me:hunter2@files.example.test/**\" {}"]);
 
         assert!(!String::from_utf8(rules.render()).unwrap().contains("hunter2"));
-        assert!(
-            rules.all().all(|list| list.archive_rule("https://files.example.test/a").is_some())
-        );
+        assert!(rules.all().all(|list| {
+            list.mirror_rule(&Release::archive("https://files.example.test/a")).is_some()
+        }));
     }
 
     #[test]

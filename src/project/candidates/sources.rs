@@ -8,7 +8,7 @@ use jiff::Timestamp;
 use tokio::sync::OnceCell;
 use tracing::Instrument;
 
-use provender_foundation::address::{PackageId, Platform, ProviderAddr};
+use provender_foundation::address::{self, PackageId, Platform, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::secret::sanitize_server_text;
 use provender_foundation::version::LatestVersions;
@@ -18,7 +18,7 @@ use provender_packages::provider::{
 };
 use provender_packages::report::{WarningMode, labelled_span};
 use provender_protocols::registry::AvailableVersions;
-use provender_settings::{BlockedRelease, ReleaseName};
+use provender_settings::BlockedRelease;
 
 use crate::candidates::dependency::{Dependency, NewestReleases};
 use crate::candidates::release::{DependencyAddr, Release, ReleaseKind};
@@ -119,15 +119,21 @@ fn deprecation<'r>(
     release: &Release,
 ) -> Option<&'r str> {
     match package {
-        DependencyAddr::Provider(addr) => {
-            root.source.policy().rules.provider_deprecation(addr, release.provider_version()?)
-        }
-        DependencyAddr::Module(addr) => {
-            root.module_resolver.policy.rules.module_deprecation(addr, &release.version)
-        }
-        DependencyAddr::Remote(source) => {
-            root.module_resolver.policy.rules.tag_deprecation(source, release.tag()?.name())
-        }
+        DependencyAddr::Provider(addr) => root
+            .source
+            .policy()
+            .rules
+            .deprecation(&address::Release::provider(addr, release.provider_version()?)),
+        DependencyAddr::Module(addr) => root
+            .module_resolver
+            .policy
+            .rules
+            .deprecation(&address::Release::module(addr, &release.version)),
+        DependencyAddr::Remote(source) => root
+            .module_resolver
+            .policy
+            .rules
+            .deprecation(&tag_release(source, release.tag()?.name())),
     }
 }
 
@@ -146,7 +152,7 @@ pub(super) fn denial(
         }
         DependencyAddr::Remote(source) => match release.kind {
             ReleaseKind::Tag { .. } | ReleaseKind::LostTag => {
-                root.module_resolver.policy.rules.tag_denial(source, &release.name)
+                root.module_resolver.policy.rules.check(&tag_release(source, &release.name)).err()
             }
             ReleaseKind::Provider { .. }
             | ReleaseKind::Module
@@ -154,6 +160,13 @@ pub(super) fn denial(
             | ReleaseKind::Reference => None,
         },
     }
+}
+
+/// The module in `source`, which may have a subdirectory, at `tag`.
+fn tag_release(source: &str, tag: &str) -> address::Release {
+    let split = address::split_subdir(source);
+    let release = address::GitRelease::at(&split.package, tag, vec![tag.to_owned()]);
+    address::Release::Git(address::GitRelease { subdir: Some(split.subdir), ..release })
 }
 
 /// The release policy of a root module for one package.
@@ -208,7 +221,7 @@ impl<'p> ReleaseFilter<'p> {
     ) -> Result<Option<Box<BlockedRelease>>, Diagnostic> {
         let resolver = self.root.module_resolver;
         let (Some(dependency), Some(tag)) = (self.tagged, release.tag()) else { return Ok(None) };
-        let limit = resolver.policy.rules.tag_age_limit(source, tag.name());
+        let limit = resolver.policy.rules.age_limit(&tag_release(source, tag.name()));
         let (Some((module, refs)), Some(limit)) = (&dependency.tag_source, limit) else {
             return Ok(None);
         };
@@ -224,7 +237,7 @@ impl<'p> ReleaseFilter<'p> {
 
         let made = refs.tag_date(resolver, module, tag.name(), next).await?;
         let reason = made.and_then(|made| limit.block_reason(made, Timestamp::now()));
-        Ok(reason.map(|reason| BlockedRelease::new(ReleaseName::tag(source, tag.name()), reason)))
+        Ok(reason.map(|reason| BlockedRelease::new(tag_release(source, tag.name()), reason)))
     }
 
     /// Selects the newest matching release that the policy allows. A deprecated release counts only

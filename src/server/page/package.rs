@@ -8,7 +8,7 @@ use axum::response::Response;
 use jiff::Timestamp;
 use maud::{Markup, html};
 
-use provender_foundation::address::Platform;
+use provender_foundation::address::{Platform, Release};
 use provender_mirror::catalog::{Archive, ModuleRelease, PinnedKey, Provenance};
 use provender_mirror::{Catalog, CatalogId, Entry, EntryContents, EntryId, Status};
 use provender_packages::report::format_bytes;
@@ -367,8 +367,8 @@ impl<'a> PackagePage<'a> {
         let applies = |rule: &&Rule| match &self.catalog.id {
             CatalogId::Provider(addr) => rule.releases.names_provider(addr),
             CatalogId::Module(addr) => rule.releases.names_module(addr),
-            CatalogId::Repository(_) => rule.names_repository(&self.catalog.name()),
-            CatalogId::Archive(_) => rule.names_archive(&self.catalog.name()),
+            CatalogId::Repository(_) => rule.names(&Release::repository(&self.catalog.name())),
+            CatalogId::Archive(_) => rule.names(&Release::archive(&self.catalog.name())),
         };
         let current = self.policy.current();
         let rules: Vec<_> = current.releases.blocks().filter(applies).collect();

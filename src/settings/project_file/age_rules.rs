@@ -4,6 +4,8 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 
+use provender_foundation::address::Release;
+
 use crate::project_file::blocked_release::{AgeScope, BlockReason};
 use crate::project_file::release_pattern::ReleasePattern;
 use crate::project_file::source_pattern::SourcePattern;
@@ -34,6 +36,19 @@ pub struct AgeLimit {
     min_age: Duration,
     scope: AgeScope,
     not_after: Option<Timestamp>,
+}
+
+impl AgeOverride {
+    pub(super) fn matches(&self, release: &Release) -> bool {
+        match (release, &self.releases) {
+            // Only a `module` block can have a path pattern.
+            (Release::Provider(..), ReleasePattern::Path(_)) => false,
+            (Release::Provider(..) | Release::Module(..), releases) => releases.matches(release),
+            (Release::Archive(_) | Release::Git(_), _) => {
+                self.sources.as_ref().is_some_and(|pattern| pattern.matches(release))
+            }
+        }
+    }
 }
 
 impl AgeRules {

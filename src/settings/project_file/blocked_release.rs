@@ -6,17 +6,13 @@ use std::fmt;
 use jiff::Timestamp;
 use jiff::tz::Offset;
 
-use provender_foundation::address::{
-    Hostname, ModuleAddr, PathPattern, ProviderAddr, Tool, short_repository,
-};
+use provender_foundation::address::{PathPattern, Release, Tool};
 use provender_foundation::diagnostic::{
     Classification, Classify, Diagnostic, ErrorKind, Hint, ReasonDetail, ReasonKind, Suggestion,
     hint,
 };
-use provender_foundation::secret::redact_url;
-use provender_foundation::version::{ModuleVersion, Version};
 
-use crate::project_file::release_rules::Rule;
+use crate::project_file::rule::Rule;
 use crate::requester::Requester;
 
 /// Stands in place of a file for a denial that a mirror has stored.
@@ -25,7 +21,7 @@ pub const IN_THIS_MIRROR: &str = "in this mirror";
 /// A release that is denied or held back. It is also the error for requiring that release.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct BlockedRelease {
-    pub name: ReleaseName,
+    pub name: Release,
     pub reason: BlockReason,
     /// The root modules and files that need it, as far as they are known.
     pub needed_by: BTreeSet<String>,
@@ -40,6 +36,8 @@ pub(super) enum Remedy {
     Exception,
     /// The block may or may not mean this release.
     AddHost(MissingHost),
+    /// The block may match the source, whose URL has several readings. The text says so.
+    UnambiguousUrl(String),
 }
 
 /// A `deny` block without a host, whose address is also that of a package on a private host.
@@ -57,11 +55,11 @@ pub(super) struct MissingHost {
 }
 
 impl MissingHost {
-    pub(super) fn new(file: &str, rule: &Rule, address: &str) -> Self {
+    pub(super) fn new(file: &str, rule: &Rule, address: String) -> Self {
         Self {
             label: rule.label.clone(),
             location: format!("{file}:{}", rule.line),
-            address: address.escape_debug().to_string(),
+            address,
             versions: rule.versions().map(|versions| format!("@{versions}")).unwrap_or_default(),
         }
     }
@@ -75,62 +73,6 @@ impl Classify for MissingHost {
         ErrorKind::Usage.hint(format!(
             "write `deny \"{address}{versions}\" {{}}` for that package, or `deny \"{terraform}/{label}\" {{}}` and `deny \"{tofu}/{label}\" {{}}` for the public one"
         ))
-    }
-}
-
-/// A version of a provider or of a registry module, or a git tag.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub enum ReleaseName {
-    Provider(ProviderAddr, Version),
-    Module(ModuleAddr, ModuleVersion),
-    /// The short name of a repository, and one of its tags.
-    Tag(String, String),
-}
-
-impl ReleaseName {
-    /// Names a provider's release, for all of its platforms.
-    pub fn provider(addr: &ProviderAddr, version: &Version) -> Self {
-        Self::Provider(addr.clone(), version.clone())
-    }
-
-    /// Names a registry module's release.
-    pub fn module(addr: &ModuleAddr, version: &ModuleVersion) -> Self {
-        Self::Module(addr.clone(), version.clone())
-    }
-
-    /// Names a tag of the repository in `source`, which may have secrets.
-    pub fn tag(source: &str, tag: &str) -> Self {
-        Self::Tag(printable_name(source), tag.escape_debug().to_string())
-    }
-
-    /// The host of the release's origin registry; `None` for a tag.
-    pub fn hostname(&self) -> Option<&Hostname> {
-        match self {
-            Self::Provider(addr, _) => Some(addr.hostname()),
-            Self::Module(addr, _) => Some(addr.hostname()),
-            Self::Tag(..) => None,
-        }
-    }
-
-    /// The package as `upgrade` takes it.
-    pub fn address(&self) -> String {
-        self.parts().0.to_string()
-    }
-
-    fn parts(&self) -> (&dyn fmt::Display, &dyn fmt::Display) {
-        match self {
-            Self::Provider(addr, version) => (addr, version),
-            Self::Module(addr, version) => (addr, version),
-            Self::Tag(repository, tag) => (repository, tag),
-        }
-    }
-}
-
-/// The address in backticks, then the version.
-impl fmt::Display for ReleaseName {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (addr, version) = self.parts();
-        write!(f, "`{addr}` {version}")
     }
 }
 
@@ -164,7 +106,7 @@ pub enum AgeScope {
 
 impl BlockedRelease {
     /// A blocked release with an empty `needed_by`. It is boxed for use as an error.
-    pub fn new(name: ReleaseName, reason: BlockReason) -> Box<Self> {
+    pub fn new(name: Release, reason: BlockReason) -> Box<Self> {
         Box::new(Self { name, reason, needed_by: BTreeSet::new(), remedy: Remedy::OtherVersion })
     }
 
@@ -197,7 +139,7 @@ impl BlockedRelease {
     /// Whether it has taken a request of its own to hold the release back. The dates of tags come
     /// in batches.
     pub fn has_cost_a_request(&self) -> bool {
-        !self.is_denied() && !matches!(self.name, ReleaseName::Tag(..))
+        !self.is_denied() && !matches!(self.name, Release::Git(_))
     }
 
     /// When the release reaches the minimum age. `None` if waiting does not unblock it.
@@ -207,12 +149,6 @@ impl BlockedRelease {
 }
 
 impl BlockReason {
-    /// The error for a repository or an archive that is denied for this reason.
-    pub fn source_error(&self, package: &str) -> Diagnostic {
-        let name = printable_name(package);
-        with_source_hints(ErrorKind::NotFound.error(format!("`{name}` is {self}")), package)
-    }
-
     /// When the release reaches the minimum age. `None` if waiting does not unblock it.
     pub fn until(&self) -> Option<Timestamp> {
         match self {
@@ -220,24 +156,6 @@ impl BlockReason {
             Self::Denied { .. } | Self::Deleted | Self::AfterCutoff { .. } | Self::Undated => None,
         }
     }
-}
-
-fn printable_name(source: &str) -> String {
-    short_repository(&redact_url(source).to_string()).escape_debug().to_string()
-}
-
-/// Adds the ways out to the `error` for a repository or an archive that is or may be denied.
-pub(super) fn with_source_hints(mut error: Diagnostic, package: &str) -> Diagnostic {
-    if PathPattern::is_ambiguous(package) {
-        error = error
-            .context("the URL of the source is ambiguous")
-            .hint("write it without `\\`, `..`, `;`, double escapes and unusual characters; for git, also without unknown query keys");
-    }
-
-    error.with_hints(PathPattern::suggest(package).map(|pattern| {
-        let pattern = pattern.escape_debug();
-        format!("to use it anyway, add `allow \"{pattern}\" {{}}` to the end of that file")
-    }))
 }
 
 /// Formats a time as `2026-12-01 12:00 UTC`.
@@ -250,6 +168,7 @@ impl fmt::Display for BlockedRelease {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.remedy {
             Remedy::AddHost(block) => block.fmt(f),
+            Remedy::UnambiguousUrl(message) => f.write_str(message),
             Remedy::OtherVersion | Remedy::Exception => {
                 write!(f, "{} is {}", self.name, self.reason)
             }
@@ -290,7 +209,11 @@ impl Classify for BlockedRelease {
             return block.classify();
         }
 
-        let (addr, version) = self.name.parts();
+        let Some(version) = self.name.version().filter(|_| !self.has_ambiguous_url()) else {
+            return ErrorKind::NotFound.hints(self.source_hints());
+        };
+
+        let addr = self.name.address();
         let allow = format!("`allow \"{addr}@{version}\" {{}}`");
         let needed_by: Vec<String> =
             self.needed_by.iter().map(|name| format!("`{}`", Requester::label(name))).collect();
@@ -299,8 +222,7 @@ impl Classify for BlockedRelease {
 
         let hints = match &self.reason {
             BlockReason::Denied { file, .. } => {
-                let other = (self.remedy == Remedy::OtherVersion)
-                    .then(|| Self::other_version_hint(addr.to_string()));
+                let other = (self.remedy == Remedy::OtherVersion).then(|| self.replacement_hint());
                 let place = if file == IN_THIS_MIRROR {
                     " to the operator's file of rules, and record that in the mirror with `--config`"
                 } else {
@@ -311,7 +233,7 @@ impl Classify for BlockedRelease {
             }
             BlockReason::Deleted => vec![hint!(
                 "ask for another version; if a lock file has this one, run ",
-                Suggestion::relock(addr.to_string())
+                Suggestion::relock(addr.clone())
             )],
             BlockReason::TooNew { scope: AgeScope::All, .. } => vec![hint!(
                 "to use it now, add {allow} to the project file, or pass `--min-age 0d`"
@@ -329,10 +251,53 @@ impl Classify for BlockedRelease {
         };
 
         let fact =
-            ReasonDetail::new(format!("`{addr}`"), format!("is {}", self.reason)).version(version);
+            ReasonDetail::new(format!("`{addr}`"), format!("is {}", self.reason)).version(&version);
         let is_shared = matches!(self.reason, BlockReason::Denied { .. }) && needed.is_none();
         let reason = is_shared.then(|| ReasonKind::Denied.with([fact]));
 
         ErrorKind::NotFound.hints(needed.into_iter().chain(hints)).with_reason(reason)
+    }
+
+    fn to_diagnostic(&self) -> Diagnostic {
+        let error = self.classify().into_diagnostic(self);
+        if self.has_ambiguous_url() {
+            return error.context("the URL of the source is ambiguous");
+        }
+        error
+    }
+}
+
+impl BlockedRelease {
+    /// Whether programs may read the URL of the repository or archive in different ways.
+    fn has_ambiguous_url(&self) -> bool {
+        !self.is_ambiguous() && self.name.source().is_some_and(PathPattern::is_ambiguous)
+    }
+
+    /// How to get a release that is not denied. A tag that moves stays in the source.
+    fn replacement_hint(&self) -> Hint {
+        let address = self.name.address();
+        match &self.name {
+            Release::Git(git) if git.is_behind_moving_tag() => {
+                hint!(
+                    "once the tag has moved to another release, run ",
+                    Suggestion::relock(address)
+                )
+            }
+            Release::Provider(..) | Release::Module(..) | Release::Archive(_) | Release::Git(_) => {
+                Self::other_version_hint(address)
+            }
+        }
+    }
+
+    /// The ways out for a repository or an archive that is or may be denied as a whole.
+    fn source_hints(&self) -> impl Iterator<Item = String> {
+        let rewrite = self.has_ambiguous_url().then(|| {
+            "write it without `\\`, `..`, `;`, double escapes and unusual characters; for git, also without unknown query keys".to_owned()
+        });
+        let exception = self.name.source().and_then(PathPattern::suggest).map(|pattern| {
+            let pattern = pattern.escape_debug();
+            format!("to use it anyway, add `allow \"{pattern}\" {{}}` to the end of that file")
+        });
+        rewrite.into_iter().chain(exception)
     }
 }

@@ -3,7 +3,7 @@
 //! `find` locates the file within its `scope`, `loaded` reads it from disk, and `read` parses it into a
 //! [`ProjectFile`]. `release_rules` applies its `allow` and `deny` blocks, and `age_rules` its
 //! `min_age` and `not_after`. `nested` combines the files of a directory and its parents.
-//! `label` reads what a block names, and `source_rules` applies it to repositories and archives.
+//! `label` reads what a block names, and `rule` matches it with a release.
 //! `direct` matches the sources that bypass a mirror.
 
 mod age_rules;
@@ -19,15 +19,13 @@ mod read;
 mod recorded;
 mod release_pattern;
 mod release_rules;
+mod rule;
 mod scope;
 mod source_pattern;
-mod source_rules;
 mod suggestion;
 
 pub use age_rules::AgeLimit;
-pub use blocked_release::{
-    BlockReason, BlockedRelease, IN_THIS_MIRROR, ReleaseName, format_utc_minute,
-};
+pub use blocked_release::{BlockReason, BlockedRelease, IN_THIS_MIRROR, format_utc_minute};
 pub use direct::DirectSources;
 pub use file::{PROJECT_FILE_NAME, ProjectFile};
 pub use find::{ProjectFiles, RunStart};
@@ -35,4 +33,5 @@ pub use loaded::LoadedProjectFile;
 pub use nested::ProjectSettings;
 pub use partly_known_source::PartlyKnownSource;
 pub use release_pattern::KnownProviders;
-pub use release_rules::{ReleaseRules, Rule, RuleAction};
+pub use release_rules::ReleaseRules;
+pub use rule::{Rule, RuleAction};

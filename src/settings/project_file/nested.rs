@@ -118,10 +118,11 @@ pub(super) fn canonical(path: &Path) -> PathBuf {
 #[cfg(test)]
 mod tests {
     use jiff::Timestamp;
+    use provender_foundation::address::Release;
 
     use super::*;
     use crate::duration::parse_duration;
-    use crate::project_file::release_rules::RuleAction;
+    use crate::project_file::rule::RuleAction;
     use provender_foundation::address::ProviderAddr;
     use provender_foundation::version::Version;
 
@@ -148,7 +149,7 @@ mod tests {
         let released: Timestamp = "2026-06-01T00:00:00Z".parse().unwrap();
         let now: Timestamp = "2026-06-04T00:00:00Z".parse().unwrap();
         let version = Version::new(1, 0, 0);
-        let limit = rules.provider_age_limit(&net(), &version);
+        let limit = rules.age_limit(&Release::provider(&net(), &version));
 
         rules.check_provider(&net(), &version).is_ok()
             && limit.and_then(|limit| limit.block_reason(released, now)).is_none()
@@ -195,7 +196,7 @@ mod tests {
             (&["", ALLOW], 2, None),
         ] {
             let rules = settings(texts).rules(None, &settings(&texts[..files_of_run]));
-            let rule = rules.provider_rule(&net(), &Version::new(1, 0, 0));
+            let rule = rules.mirror_rule(&Release::Provider(net(), Version::new(1, 0, 0)));
 
             assert_eq!(rule.map(|rule| rule.action), expected, "{texts:?} {files_of_run}");
         }

@@ -6,7 +6,8 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::version::ModuleConstraints;
 
 use crate::project_file::release_pattern::ReleasePattern;
-use crate::project_file::release_rules::{ReleaseRules, Rule, RuleAction};
+use crate::project_file::release_rules::ReleaseRules;
+use crate::project_file::rule::{Rule, RuleAction};
 
 /// What is known about a module that cannot be named exactly.
 #[derive(Debug, Clone, Copy)]
@@ -31,7 +32,7 @@ impl ReleaseRules {
         for Self { file, rules, .. } in self.files() {
             if let Some(rule @ Rule { action: RuleAction::Deny, .. }) = rules.iter().rfind(decides)
             {
-                return Err(may_be_denied_error(file, rule));
+                return Err(ErrorKind::NotFound.error(may_be_denied(file, rule)));
             }
         }
 
@@ -39,10 +40,9 @@ impl ReleaseRules {
     }
 }
 
-/// The error for a source that the `deny` block `rule` of `file` may match.
-pub(super) fn may_be_denied_error(file: &str, rule: &Rule) -> Diagnostic {
-    let label = rule.label.escape_debug();
-    ErrorKind::NotFound.error(format!("it may be denied by the rule for `{label}` ({file})"))
+/// The message for a source that the `deny` block `rule` of `file` may match.
+pub(super) fn may_be_denied(file: &str, rule: &Rule) -> String {
+    format!("it may be denied by the rule for `{}` ({file})", rule.label.escape_debug())
 }
 
 impl PartlyKnownSource<'_> {

@@ -30,7 +30,8 @@ use crate::project_file::direct::DirectSources;
 use crate::project_file::file::{MirrorEntry, ProjectFile};
 use crate::project_file::label::{Label, read_label, read_releases};
 use crate::project_file::release_pattern::ReleasePattern;
-use crate::project_file::release_rules::{ReleaseRules, Rule, RuleAction};
+use crate::project_file::release_rules::ReleaseRules;
+use crate::project_file::rule::{Rule, RuleAction};
 use crate::project_file::suggestion::unknown_name_message;
 
 /// The maximum number of `exclude` patterns. Each directory is matched against all of them.

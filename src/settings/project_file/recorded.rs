@@ -1,7 +1,8 @@
 //! The blocks of a project file apart from that file, as a mirror records them.
 
 use crate::project_file::label::{Label, read_label};
-use crate::project_file::release_rules::{ReleaseRules, Rule, RuleAction};
+use crate::project_file::release_rules::ReleaseRules;
+use crate::project_file::rule::{Rule, RuleAction};
 
 impl Rule {
     /// The block with these parts; `None` if the label is invalid.

@@ -5,11 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use provender_foundation::address::{
     ModuleAddr, ModulePattern, PackagePattern, PathPattern, PatternRequest, PerTool, ProviderAddr,
-    ProviderPattern, Tool,
+    ProviderPattern, Release, Tool,
 };
-use provender_foundation::version::{
-    ModuleConstraints, ModuleVersion, Prereleases, Version, VersionConstraints,
-};
+use provender_foundation::version::{ModuleConstraints, Prereleases, Version, VersionConstraints};
 
 use crate::project_file::suggestion::find_similar_provider;
 
@@ -98,19 +96,25 @@ impl ReleasePattern {
         matches!(self, Self::Path(pattern) if pattern.matches(package))
     }
 
-    pub(crate) fn matches_provider(&self, addr: &ProviderAddr, version: &Version) -> bool {
-        let has_version = match self {
-            Self::Provider(_, constraints) => constraints.allows(version, Prereleases::Included),
-            Self::Module(..) | Self::Path(_) | Self::Nothing => true,
-        };
-        has_version && self.names_provider(addr)
+    /// Whether the address matches, whatever the version. Only a registry's packages do.
+    pub(super) fn names(&self, release: &Release) -> bool {
+        match release {
+            Release::Provider(addr, _) => self.names_provider(addr),
+            Release::Module(addr, _) => self.names_module(addr),
+            Release::Archive(_) | Release::Git(_) => false,
+        }
     }
 
-    pub(crate) fn matches_module(&self, addr: &ModuleAddr, version: &ModuleVersion) -> bool {
-        let has_version = match self {
-            Self::Module(_, constraints) => constraints.allows(version),
-            Self::Provider(..) | Self::Path(_) | Self::Nothing => true,
+    pub(super) fn matches(&self, release: &Release) -> bool {
+        let has_version = match (self, release) {
+            (Self::Provider(_, constraints), Release::Provider(_, version)) => {
+                constraints.allows(version, Prereleases::Included)
+            }
+            (Self::Module(_, constraints), Release::Module(_, version)) => {
+                constraints.allows(version)
+            }
+            (_, _) => true,
         };
-        has_version && self.names_module(addr)
+        has_version && self.names(release)
     }
 }

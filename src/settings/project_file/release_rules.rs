@@ -5,15 +5,17 @@ use std::collections::BTreeSet;
 use std::iter;
 
 use provender_foundation::address::{
-    Hostname, ModuleAddr, ModuleSource, ProviderAddr, Tool, split_versions,
+    GitRelease, Hostname, ModuleAddr, ModuleSource, ProviderAddr, Release, Tool,
 };
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::version::{ModuleVersion, Version};
 
-use crate::project_file::age_rules::{AgeLimit, AgeOverride, AgeRules};
-use crate::project_file::blocked_release::{BlockedRelease, MissingHost, ReleaseName, Remedy};
+use crate::project_file::age_rules::{AgeLimit, AgeRules};
+use crate::project_file::blocked_release::{BlockReason, BlockedRelease, MissingHost, Remedy};
 use crate::project_file::direct::DirectSources;
+use crate::project_file::partly_known_source::may_be_denied;
 use crate::project_file::release_pattern::{KnownProviders, ReleasePattern};
+use crate::project_file::rule::{Rule, RuleAction};
 use crate::project_file::source_pattern::SourcePattern;
 
 /// Limits the search for typos. It compares each rule with all providers, and an untrusted file can
@@ -43,80 +45,6 @@ pub struct ReleaseRules {
     pub(super) backend_host: Option<Hostname>,
     /// The sources that bypass a mirror. Those of the `nested` files do not count.
     pub direct: DirectSources,
-}
-
-/// An `allow`, `deny` or `deprecate` block.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Rule {
-    pub action: RuleAction,
-    /// The providers and registry modules that the label names.
-    pub releases: ReleasePattern,
-    /// The repositories and archives that the label names.
-    pub(crate) sources: Option<SourcePattern>,
-    pub reason: Option<String>,
-    /// The label of the block.
-    pub(crate) label: String,
-    /// Where the block begins.
-    pub(crate) line: usize,
-}
-
-/// What a rule does to the releases that it matches.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum RuleAction {
-    /// Overrides the earlier `deny` blocks of its own file. See also [`Rule::allows_any_age`].
-    Allow,
-    Deny,
-    /// Marks the releases as deprecated. This does not affect whether they are allowed.
-    Deprecate,
-}
-
-impl Rule {
-    /// The constraint in its label, if it has one.
-    pub fn versions(&self) -> Option<&str> {
-        split_versions(&self.label).1
-    }
-
-    /// Whether the label names one provider or module without a host, and so names it on the public
-    /// registries.
-    pub(super) fn names_public_package(&self) -> bool {
-        let address = self.address();
-        let parts_without_host = match self.releases {
-            ReleasePattern::Provider(..) => 2,
-            ReleasePattern::Module(..) => 3,
-            ReleasePattern::Path(_) | ReleasePattern::Nothing => return false,
-        };
-
-        address.split('/').count() == parts_without_host && !address.contains('*')
-    }
-
-    /// The label without its constraint.
-    pub(super) fn address(&self) -> &str {
-        split_versions(&self.label).0
-    }
-
-    /// The one release that the label names for `tool`; `None` for a range or a pattern.
-    fn exact_release(&self, tool: Tool) -> Option<ReleaseName> {
-        let (address, _) = self.label.split_once('@')?;
-
-        match &self.releases {
-            ReleasePattern::Provider(_, constraints) => {
-                let addr = ProviderAddr::parse(address, tool).ok()?;
-                Some(ReleaseName::Provider(addr, constraints.exact_version()?))
-            }
-            ReleasePattern::Module(_, constraints) => {
-                let addr = ModuleAddr::parse(address, tool).ok()?;
-                Some(ReleaseName::Module(addr, constraints.exact_version()?.normalized()))
-            }
-            ReleasePattern::Path(_) | ReleasePattern::Nothing => None,
-        }
-    }
-
-    /// Whether this rule exempts its releases from the age rules of its file. An `allow` block with
-    /// a path pattern does not, or a list of allowed hosts would turn the minimum age off for
-    /// everything.
-    pub fn allows_any_age(&self) -> bool {
-        self.action == RuleAction::Allow && !matches!(self.releases, ReleasePattern::Path(_))
-    }
 }
 
 impl ReleaseRules {
@@ -170,12 +98,7 @@ impl ReleaseRules {
             .flatten()
             .collect();
 
-        let denials = names.iter().filter_map(|name| match name {
-            ReleaseName::Provider(addr, version) => self.check_provider(addr, version).err(),
-            ReleaseName::Module(addr, version) => self.check_module(addr, version).err(),
-            ReleaseName::Tag(..) => None,
-        });
-        denials.map(|denial| *denial).collect()
+        names.iter().filter_map(|name| Some(*self.check(name).err()?)).collect()
     }
 
     /// Whether any release could be denied or too new.
@@ -205,76 +128,99 @@ impl ReleaseRules {
         Self { age: AgeRules::none(), nested, ..self.clone() }
     }
 
-    /// Applies the rules to one version of a provider.
+    /// Applies the `allow` and `deny` blocks to a release, but not its age. A git release passes if
+    /// that [depends on its tags](Self::depends_on_tags).
     ///
-    /// Fails if the version is denied. Its age is not checked.
+    /// Fails if it is denied, or if its URL is ambiguous and a `deny` block may match.
+    pub fn check(&self, release: &Release) -> Result<(), Box<BlockedRelease>> {
+        if !self.can_deny() {
+            return Ok(());
+        }
+
+        // An alias can get a release denied, but not allowed.
+        let names = self.names_of(release);
+        let real = &names[0];
+        let mut denial = self.first_denial(|rule| rule.decides(real));
+        if denial.is_none() && names.len() > 1 {
+            denial = self.first_denial(|rule| names.iter().any(|name| rule.decides(name)));
+        }
+        if let Some((file, rule)) = denial {
+            return Err(self.denied(release, file, rule));
+        }
+
+        // A block without a host may as well be meant for a public package of the same name.
+        let Some((file, rule)) = self.first_denial(|rule| rule.decides_on_any_host(real)) else {
+            return Ok(());
+        };
+        let address = match real.hostname() {
+            Some(host) => format!("{host}/{}", rule.address().escape_debug()),
+            None => real.address(),
+        };
+        let remedy = Remedy::AddHost(MissingHost::new(&file.file, rule, address));
+        Err(BlockedRelease::new(release.clone(), file.denied_by(rule)).with_remedy(remedy))
+    }
+
+    /// The error for a `release` that `rule` of `file` denies. It names the tag that is denied.
+    fn denied(&self, release: &Release, file: &Self, rule: &Rule) -> Box<BlockedRelease> {
+        let reason = file.denied_by(rule);
+        if release.hostname().is_some() {
+            let names = self.names_of(release);
+            let is_total = self.denies_all_versions(|own| names.iter().any(|name| own.names(name)));
+            let remedy = if is_total { Remedy::Exception } else { Remedy::OtherVersion };
+            return BlockedRelease::new(release.clone(), reason).with_remedy(remedy);
+        }
+
+        let mut name = release.clone();
+        if let Release::Git(GitRelease { tags, .. }) = &mut name {
+            let tag = rule.sources.as_ref().and_then(|own| own.matching_tag(release));
+            *tags = tag.map(|tag| vec![tag.clone()]);
+        }
+
+        let denied = BlockedRelease::new(name, reason);
+        if rule.names(release) {
+            return denied;
+        }
+        denied.with_remedy(Remedy::UnambiguousUrl(may_be_denied(&file.file, rule)))
+    }
+
+    /// [`Self::check`] for a version of a provider.
     pub fn check_provider(
         &self,
         addr: &ProviderAddr,
         version: &Version,
     ) -> Result<(), Box<BlockedRelease>> {
-        let name = || ReleaseName::provider(addr, version);
-        let real = addr.resolve_alias(self.backend_host());
-
-        let names = |releases: &ReleasePattern| {
-            releases.names_provider(addr) || releases.names_provider(&real)
-        };
-
-        self.check(name, names, |releases| releases.matches_provider(&real, version))?;
-        self.check(name, names, self.provider_matcher(addr, version))?;
-        self.check_host(name, real.hostname(), |releases, host| {
-            releases.matches_provider(&addr.with_hostname(host), version)
-        })
+        self.check(&Release::provider(addr, version))
     }
 
-    /// Applies the rules to one version of a registry module.
-    ///
-    /// Fails if the version is denied. Its age is not checked.
+    /// [`Self::check`] for a version of a registry module.
     pub fn check_module(
         &self,
         addr: &ModuleAddr,
         version: &ModuleVersion,
     ) -> Result<(), Box<BlockedRelease>> {
-        let name = || ReleaseName::module(addr, version);
-
-        let names = |releases: &ReleasePattern| releases.names_module(addr);
-
-        self.check(name, names, |releases| releases.matches_module(addr, version))?;
-        self.check(name, names, self.module_matcher(addr, version))?;
-        self.check_host(name, addr.hostname(), |releases, host| {
-            releases.matches_module(&addr.with_hostname(host), version)
-        })
+        self.check(&Release::module(addr, version))
     }
 
-    /// Fails if a `deny` block would deny an allowed release of `host`, if its address had that
-    /// host. The block may as well be meant for a public package of the same name. `is_match` says
-    /// whether a pattern matches the release under a given host.
-    fn check_host(
+    /// [`Self::check`] for a repository as a whole.
+    pub fn check_source(&self, package: &str) -> Result<(), Diagnostic> {
+        Ok(self.check(&Release::repository(package))?)
+    }
+
+    /// [`Self::check`] for the module of a call. A registry module without a `version` passes.
+    pub fn check_call(
         &self,
-        name: impl Fn() -> ReleaseName,
-        host: &Hostname,
-        is_match: impl Fn(&ReleasePattern, &Hostname) -> bool,
-    ) -> Result<(), Box<BlockedRelease>> {
-        if !self.can_deny() {
-            return Ok(());
-        }
+        source: &ModuleSource,
+        version: Option<&ModuleVersion>,
+    ) -> Result<(), Diagnostic> {
+        Release::from_call(source, version).map_or(Ok(()), |release| Ok(self.check(&release)?))
+    }
 
-        let public: Hostname =
-            Tool::Terraform.default_host().parse().expect("the default host is valid");
-        let would_decide = |rule: &Rule| {
-            let named_host = if rule.names_public_package() { &public } else { host };
-            is_match(&rule.releases, named_host)
-        };
+    /// Whether it takes the tags of the commit of `release` to tell whether it is denied.
+    pub fn depends_on_tags(&self, release: &Release) -> bool {
+        let is_open = |own: &SourcePattern| own.covers(release).is_none() && own.may_name(release);
 
-        for file in self.files() {
-            if let Some(rule) = file.find_denial(would_decide) {
-                let address = format!("{host}/{}", rule.address());
-                let remedy = Remedy::AddHost(MissingHost::new(&file.file, rule, &address));
-                return Err(BlockedRelease::new(name(), file.denied_by(rule)).with_remedy(remedy));
-            }
-        }
-
-        Ok(())
+        let blocks = self.blocks().filter(|rule| rule.action != RuleAction::Deprecate);
+        self.can_deny() && blocks.filter_map(|rule| rule.sources.as_ref()).any(is_open)
     }
 
     /// Whether the rules deny every possible version of an address. `is_match` says whether a
@@ -290,24 +236,6 @@ impl ReleaseRules {
         decisive.any(|rule| rule.action == RuleAction::Deny)
     }
 
-    /// Applies the rules to the module of a call. A registry module without a `version` passes. So
-    /// does a pinned commit that [depends on its tags](Self::depends_on_tags).
-    ///
-    /// Fails if it is denied.
-    pub fn check_call(
-        &self,
-        source: &ModuleSource,
-        version: Option<&ModuleVersion>,
-    ) -> Result<(), Diagnostic> {
-        match (source, version) {
-            (ModuleSource::Registry(module), Some(version)) => {
-                Ok(self.check_module(&module.addr, version)?)
-            }
-            (ModuleSource::Remote(module), _) => self.check_remote(module),
-            (ModuleSource::Registry(_), None) | (ModuleSource::Local(_), _) => Ok(()),
-        }
-    }
-
     /// Describes the blocks that seem to have a typo. `known` lists the providers of a mirror. It
     /// includes the published versions of each provider whose registry was queried.
     pub fn likely_typos(&self, known: &KnownProviders) -> Vec<String> {
@@ -319,121 +247,73 @@ impl ReleaseRules {
         typos.chain(self.nested.iter().flat_map(|file| file.likely_typos(known))).collect()
     }
 
-    /// The rule that decides the status of a provider's version in a mirror.
-    pub fn provider_rule(&self, addr: &ProviderAddr, version: &Version) -> Option<&Rule> {
-        self.mirror_rule(|rule| rule.releases.matches_provider(addr, version))
-    }
+    /// The reason of the last `deprecate` block for a release.
+    pub fn deprecation(&self, release: &Release) -> Option<&str> {
+        let names = self.names_of(release);
 
-    /// The rule that decides the status of a module's version in a mirror.
-    pub fn module_rule(&self, addr: &ModuleAddr, version: &ModuleVersion) -> Option<&Rule> {
-        self.mirror_rule(|rule| rule.releases.matches_module(addr, version))
-    }
-
-    /// The reason of the last `deprecate` block for a provider's version.
-    pub fn provider_deprecation(&self, addr: &ProviderAddr, version: &Version) -> Option<&str> {
-        let is_match = self.provider_matcher(addr, version);
-        self.deprecation(|rule| is_match(&rule.releases))
-    }
-
-    /// The reason of the last `deprecate` block for a module's version.
-    pub fn module_deprecation(&self, addr: &ModuleAddr, version: &ModuleVersion) -> Option<&str> {
-        let is_match = self.module_matcher(addr, version);
-        self.deprecation(|rule| is_match(&rule.releases))
-    }
-
-    /// The limit for the age of a provider's version; `None` if it may have any age.
-    pub fn provider_age_limit(&self, addr: &ProviderAddr, version: &Version) -> Option<AgeLimit> {
-        let real = addr.resolve_alias(self.backend_host());
-
-        // Only a `module` block can have a path pattern.
-        let applies = |block: &AgeOverride| !matches!(block.releases, ReleasePattern::Path(_));
-        let limits = [
-            self.age_limit(applies, |releases| releases.matches_provider(&real, version)),
-            self.age_limit(applies, self.provider_matcher(addr, version)),
-        ];
-        limits.into_iter().flatten().reduce(AgeLimit::strictest)
-    }
-
-    /// The limit for the age of a module's version; `None` if it may have any age.
-    pub fn module_age_limit(&self, addr: &ModuleAddr, version: &ModuleVersion) -> Option<AgeLimit> {
-        let limits = [
-            self.age_limit(|_| true, |releases| releases.matches_module(addr, version)),
-            self.age_limit(|_| true, self.module_matcher(addr, version)),
-        ];
-        limits.into_iter().flatten().reduce(AgeLimit::strictest)
-    }
-
-    fn provider_matcher(
-        &self,
-        addr: &ProviderAddr,
-        version: &Version,
-    ) -> impl Fn(&ReleasePattern) -> bool {
-        let names = [addr.clone(), addr.resolve_alias(self.backend_host.as_ref())];
-        move |releases| names.iter().any(|name| releases.matches_provider(name, version))
-    }
-
-    /// Returns a test for patterns that match the release under its real host, which `addr` has, or
-    /// under an alias such as `localterraform.com`.
-    fn module_matcher(
-        &self,
-        addr: &ModuleAddr,
-        version: &ModuleVersion,
-    ) -> impl Fn(&ReleasePattern) -> bool {
-        let mut names = vec![addr.clone()];
-        if self.backend_host.as_ref() == Some(addr.hostname()) {
-            names.extend(Hostname::backend_aliases().map(|alias| addr.with_hostname(&alias)));
-        }
-        move |releases| names.iter().any(|name| releases.matches_module(name, version))
-    }
-
-    /// Fails if a `deny` block decides about a release. `names` says whether a pattern has its
-    /// address, and `is_match` whether it has its version, too.
-    fn check(
-        &self,
-        name: impl Fn() -> ReleaseName,
-        names: impl Fn(&ReleasePattern) -> bool,
-        is_match: impl Fn(&ReleasePattern) -> bool,
-    ) -> Result<(), Box<BlockedRelease>> {
-        let denial = self.files().find_map(|file| {
-            Some(file.denied_by(file.find_denial(|rule| is_match(&rule.releases))?))
-        });
-        let Some(reason) = denial else { return Ok(()) };
-
-        let remedy =
-            if self.denies_all_versions(names) { Remedy::Exception } else { Remedy::OtherVersion };
-        Err(BlockedRelease::new(name(), reason).with_remedy(remedy))
-    }
-
-    pub(super) fn deprecation(&self, is_match: impl Fn(&Rule) -> bool) -> Option<&str> {
         let rules = self.blocks().filter(|rule| rule.action == RuleAction::Deprecate);
-        rules.filter(|rule| is_match(rule)).last()?.reason.as_deref()
+        rules.filter(|rule| names.iter().any(|name| rule.matches(name))).last()?.reason.as_deref()
     }
 
-    /// The limit for a release. `applies` selects the `provider` and `module` blocks for its kind.
-    fn age_limit(
-        &self,
-        applies: impl Fn(&AgeOverride) -> bool,
-        is_match: impl Fn(&ReleasePattern) -> bool,
-    ) -> Option<AgeLimit> {
-        let limits =
-            self.files().filter_map(|file| match file.find_rule(|rule| is_match(&rule.releases)) {
-                Some(rule) if rule.allows_any_age() => None,
-                Some(_) | None => {
-                    file.age.limit(|block| applies(block) && is_match(&block.releases))
-                }
-            });
-        limits.reduce(AgeLimit::strictest)
+    /// The limit for the age of a release; `None` if it may have any age.
+    pub fn age_limit(&self, release: &Release) -> Option<AgeLimit> {
+        let is_tag = matches!(release, Release::Git(_));
+        let is_exemption = if is_tag { Rule::allows_tag_of_any_age } else { Rule::allows_any_age };
+
+        let limit = |file: &Self, names: &[Release]| {
+            let rule = file.find_rule(|rule| names.iter().any(|name| rule.decides(name)));
+            if rule.is_some_and(is_exemption) {
+                return None;
+            }
+            file.age.limit(|block| names.iter().any(|name| block.matches(name)))
+        };
+
+        // An alias can make the limit stricter, but not lift it.
+        let names = self.names_of(release);
+        let limits = self.files().flat_map(|file| [limit(file, &names[..1]), limit(file, &names)]);
+        limits.flatten().reduce(AgeLimit::strictest)
     }
 
     /// The rule that decides the status of a release in a mirror. A nested file can deny a release,
     /// but only the outermost file can lift a denial.
-    pub(super) fn mirror_rule(&self, is_match: impl Fn(&Rule) -> bool) -> Option<&Rule> {
+    pub fn mirror_rule(&self, release: &Release) -> Option<&Rule> {
         if self.is_selection_only {
             return None;
         }
 
+        let decides = |rule: &Rule| rule.decides(release);
         let mut files = self.files().filter(|rules| !rules.is_selection_only);
-        files.find_map(|rules| rules.find_denial(&is_match)).or_else(|| self.find_rule(&is_match))
+        files.find_map(|rules| rules.find_denial(decides)).or_else(|| self.find_rule(decides))
+    }
+
+    /// The reason that the `deny` block `rule` of this file gives.
+    pub fn denied_by(&self, rule: &Rule) -> BlockReason {
+        BlockReason::Denied { reason: rule.reason.clone(), file: self.file.clone() }
+    }
+
+    /// `release` under its real host, and then under aliases such as `localterraform.com`.
+    fn names_of(&self, release: &Release) -> Vec<Release> {
+        let mut names = vec![release.clone()];
+        match release {
+            Release::Provider(addr, version) => {
+                names.insert(
+                    0,
+                    Release::provider(&addr.resolve_alias(self.backend_host()), version),
+                );
+                names.dedup();
+            }
+            Release::Module(addr, version) if self.backend_host() == Some(addr.hostname()) => {
+                let alias = |host| Release::module(&addr.with_hostname(&host), version);
+                names.extend(Hostname::backend_aliases().map(alias));
+            }
+            Release::Module(..) | Release::Archive(_) | Release::Git(_) => {}
+        }
+        names
+    }
+
+    /// The first file whose last matching block is a `deny` block, and that block.
+    fn first_denial(&self, is_match: impl Fn(&Rule) -> bool) -> Option<(&Self, &Rule)> {
+        self.files().find_map(|file| Some((file, file.find_denial(&is_match)?)))
     }
 
     /// The rules of each file, the outermost first.
@@ -441,12 +321,179 @@ impl ReleaseRules {
         iter::once(self).chain(&self.nested)
     }
 
-    pub(super) fn find_denial(&self, is_match: impl Fn(&Rule) -> bool) -> Option<&Rule> {
+    fn find_denial(&self, is_match: impl Fn(&Rule) -> bool) -> Option<&Rule> {
         self.find_rule(is_match).filter(|rule| rule.action == RuleAction::Deny)
     }
 
     /// The last `allow` or `deny` block that matches.
-    pub(super) fn find_rule(&self, is_match: impl Fn(&Rule) -> bool) -> Option<&Rule> {
+    fn find_rule(&self, is_match: impl Fn(&Rule) -> bool) -> Option<&Rule> {
         self.rules.iter().rfind(|rule| rule.action != RuleAction::Deprecate && is_match(rule))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::ProjectFile;
+
+    use super::*;
+
+    const VPC: &str = "git::https://git.test/acme/vpc.git";
+
+    fn rules(text: &str) -> ReleaseRules {
+        ProjectFile::parse(text, "provender.hcl").unwrap_or_else(|error| panic!("{error:?}")).rules
+    }
+
+    fn is_denied(rules: &ReleaseRules, source: &str) -> bool {
+        rules.check_call(&ModuleSource::parse(source, Tool::Tofu).unwrap(), None).is_err()
+    }
+
+    #[test]
+    fn tag_is_denied_in_every_spelling() {
+        for (source, addresses) in [
+            (
+                VPC,
+                &[
+                    "git.test/acme/vpc",
+                    "git.test/Acme/VPC.git",
+                    "git.test:2222/acme/vpc",
+                    "git.test/acme/*",
+                    "https://git.test/acme/vpc",
+                    "git::ssh://git@git.test/acme/vpc.git",
+                    "ssh://git@git.test/acme/vpc.git",
+                    "git@git.test:acme/vpc.git",
+                ][..],
+            ),
+            ("github.com/acme/terraform-aws-vpc", &["github.com/acme/terraform-aws-vpc"]),
+            ("github.com/acme/vpc", &["github.com/acme/*", "git@github.com:acme/*"]),
+            ("git@git.test:vpc.git", &["git.test/vpc", "git@git.test:vpc.git"]),
+            ("git::https://git.test/a/b/c/d.git", &["git.test/a/b/c/d"]),
+            ("git::https://git.test/a/b/c.git", &["git.test/a/b/c"]),
+            ("git::file:///srv/vpc", &["file:///srv/vpc", "git::file:///srv/vpc"]),
+        ] {
+            for address in addresses {
+                for versions in ["v2.5.0", "2.5.0", ">= 2.5.0", "~> v2.5"] {
+                    let rules = rules(&format!("deny \"{address}@{versions}\" {{}}"));
+                    let label = format!("{address}@{versions}");
+
+                    assert!(is_denied(&rules, &format!("{source}?ref=v2.5.0")), "{label}");
+                    assert!(!is_denied(&rules, &format!("{source}?ref=v2.4.0")), "{label}");
+                    assert!(!is_denied(&rules, source), "{label}");
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn label_selects_tags_and_directories() {
+        for (label, rest, expected) in [
+            ("@v2.5.0", "?ref=2.5.0", true),
+            ("@v2.5.0", "?ref=refs/tags/v2.5.0", true),
+            ("@v2.5.0", "?ref=v2.5.0^{}", true),
+            ("@v2.5.0", "//a?ref=a/v2.5.0&depth=1", true),
+            ("@v2.5.0", "?ref=v2.5.0-rc1", false),
+            ("@v2.5.0", "?ref=main", false),
+            ("@>= 2.5.0", "?ref=v2.6.0-rc1", true),
+            ("@a/v2.5.0", "?ref=a/v2.5.0", true),
+            ("@a/2.5.0", "?ref=a/v2.5.0", true),
+            ("@a/v2.5.0", "?ref=b/v2.5.0", false),
+            ("@2.5.0-aws", "?ref=v2.5.0-aws", true),
+            ("@2.5.0-aws", "?ref=v2.5.0-gcp", false),
+            ("//a@2.5.0", "//a/b?ref=v2.5.0", true),
+            ("//a@2.5.0", "//*?ref=v2.5.0", true),
+            ("//a@2.5.0", "//ab?ref=v2.5.0", false),
+            ("", "?ref=main", true),
+        ] {
+            let rules = rules(&format!("deny \"git.test/acme/vpc{label}\" {{}}"));
+            assert_eq!(is_denied(&rules, &format!("{VPC}{rest}")), expected, "{label} {rest}");
+        }
+    }
+
+    #[test]
+    fn moving_tag_is_judged_as_the_release_that_it_points_to() {
+        for (label, expected) in [
+            ("v1.1.0", true),
+            (">= 1.1.0", true),
+            ("v1", true),
+            ("v1.0.0", false),
+            ("< 1.1.0", false),
+        ] {
+            let rules = rules(&format!("deny \"git.test/acme/vpc@{label}\" {{}}"));
+            let release = Release::Git(GitRelease::at(VPC, "v1", vec!["v1.1.0".to_owned()]));
+
+            assert_eq!(rules.check(&release).is_err(), expected, "{label}");
+            assert_eq!(is_denied(&rules, &format!("{VPC}?ref=v1")), label == "v1", "{label}");
+        }
+    }
+
+    #[test]
+    fn allowed_tag_keeps_its_repository_available() {
+        let rules = rules("deny \"**\" {}\nallow \"git.test/acme/vpc@v1.0.0\" {}");
+
+        assert!(rules.check_source(VPC).is_ok());
+        assert!(!is_denied(&rules, &format!("{VPC}?ref=v1.0.0")));
+        assert!(is_denied(&rules, &format!("{VPC}?ref=v1.1.0")) && is_denied(&rules, VPC));
+    }
+
+    #[test]
+    fn label_in_the_shape_of_an_address_names_both() {
+        let rules = rules("deny \"git.test/acme/vpc@v1.0.0\" {}\ndeny \"git.test/other/*\" {}");
+        let provider = "git.test/acme/vpc".parse().unwrap();
+
+        assert!(rules.check_provider(&provider, &"1.0.0".parse().unwrap()).is_err());
+        assert!(is_denied(&rules, "git::https://git.test/other/dns.git"));
+        assert!(!is_denied(&rules, "https://git.test/other/dns.zip"));
+    }
+
+    #[test]
+    fn pattern_for_any_registry_names_no_repository() {
+        assert!(!is_denied(&rules("deny \"*/*/*\" {}"), VPC));
+        assert!(is_denied(&rules("deny \"**\" {}\nallow \"*/*/*\" {}"), VPC));
+    }
+
+    #[test]
+    fn mistyped_label_is_refused() {
+        for label in [
+            "git.test/acme/vpc@main",
+            "git.test/acme/vpc@1.x",
+            "git.test/acme/vpc@^1.2",
+            "git.test/**@1.0.0",
+            "git.test/*",
+            "registry.terraform.io/acme",
+            "oci://git.test/acme/vpc@1.0.0",
+            "https://h.test/net@1.0.0.zip",
+        ] {
+            let text = format!("deny \"{label}\" {{}}");
+            assert!(ProjectFile::parse(&text, "provender.hcl").is_err(), "{label}");
+        }
+    }
+
+    #[test]
+    fn tag_is_exempt_from_the_minimum_age_only_on_request() {
+        for (block, is_exempt) in [
+            ("", false),
+            ("allow \"git.test/acme/vpc@v1.0.0\" {}", true),
+            ("allow \"git.test/acme/vpc@v1.1.0\" {}", false),
+            ("allow \"git@git.test:acme/vpc.git\" {}", true),
+            ("allow \"git.test/acme/**\" {}", false),
+            ("module \"git.test/acme/*\" { min_age = \"0d\" }", true),
+            ("module \"git.test/**\" { min_age = \"0d\" }", true),
+            ("module \"git.test/other/**\" { min_age = \"0d\" }", false),
+            ("provider \"git.test/acme/*\" { min_age = \"0d\" }", false),
+        ] {
+            let rules = rules(&format!("min_age = \"7d\"\n{block}"));
+            assert_eq!(
+                rules.age_limit(&Release::tag(VPC, "v1.0.0")).is_none(),
+                is_exempt,
+                "{block}"
+            );
+        }
+    }
+
+    #[test]
+    fn mirror_denies_an_ambiguous_archive_that_a_block_may_match() {
+        let rules = rules("deny \"h.test/bad/**\" {}");
+
+        assert!(rules.mirror_rule(&Release::archive("http://h.test/bad/a;b/m.zip")).is_some());
+        assert!(rules.mirror_rule(&Release::archive("http://other.test/bad/a;b/m.zip")).is_none());
     }
 }

@@ -1,7 +1,7 @@
 //! Patterns that match repositories and archives, or some tags of a repository.
 
 use provender_foundation::address::{
-    Getter, ModuleSource, PathPattern, RemoteModule, Tool, commit_prefix, split_subdir,
+    Getter, ModuleSource, PathPattern, Release, Tool, split_subdir,
 };
 use provender_foundation::version::TagConstraint;
 
@@ -15,18 +15,6 @@ pub(crate) struct SourcePattern {
     subdir: String,
     /// `None` for the whole repository, with its branches and commits.
     tags: Option<TagConstraint>,
-}
-
-/// A repository or an archive, and the part of it that is wanted.
-#[derive(Debug, Clone)]
-pub(super) struct SourcePart {
-    /// The address in any spelling, without a subdirectory.
-    pub(super) package: String,
-    pub(super) is_git: bool,
-    /// The module's directory; `None` if it may be any.
-    subdir: Option<String>,
-    /// The tags that name the wanted commit; `None` if it may have any.
-    pub(super) tags: Option<Vec<String>>,
 }
 
 impl SourcePattern {
@@ -63,29 +51,41 @@ impl SourcePattern {
         Ok(Self { names, is_git_only: true, subdir: subdir.to_lowercase(), tags: Some(tags) })
     }
 
-    /// Whether the pattern singles out some tags.
-    pub(super) fn has_tags(&self) -> bool {
-        self.tags.is_some()
+    /// The tag of `release` that the pattern singles out; `None` if it has the whole repository.
+    ///
+    /// A label that is written as a moving tag has that tag, wherever it points.
+    pub(super) fn matching_tag<'r>(&self, release: &'r Release) -> Option<&'r String> {
+        let (Some(constraint), Release::Git(git)) = (&self.tags, release) else { return None };
+
+        let tag = git.tags.iter().flatten().find(|tag| constraint.allows(tag));
+        tag.or(git.reference.as_ref().filter(|reference| constraint.names(reference)))
     }
 
-    /// Whether the pattern is certain to name the package of `source`.
-    pub(super) fn names(&self, source: &SourcePart) -> bool {
-        (source.is_git || !self.is_git_only) && self.names.matches(&source.package)
+    /// Whether the pattern is certain to name the repository or archive of `release`.
+    pub(super) fn names(&self, release: &Release) -> bool {
+        self.source_of(release).is_some_and(|source| self.names.matches(source))
     }
 
     /// Like [`Self::names`], but an ambiguous address counts.
-    pub(super) fn may_name(&self, source: &SourcePart) -> bool {
-        (source.is_git || !self.is_git_only) && self.names.may_match(&source.package)
+    pub(super) fn may_name(&self, release: &Release) -> bool {
+        self.source_of(release).is_some_and(|source| self.names.may_match(source))
     }
 
-    /// Whether the pattern has the directory and a tag of `source`; `None` if that depends on what
-    /// `source` leaves open.
-    pub(super) fn covers(&self, source: &SourcePart) -> Option<bool> {
-        let Some(constraint) = &self.tags else { return Some(true) };
+    fn source_of<'r>(&self, release: &'r Release) -> Option<&'r str> {
+        let has_kind = matches!(release, Release::Git(_)) || !self.is_git_only;
+        if has_kind { release.source() } else { None }
+    }
 
-        let has_tag =
-            source.tags.as_ref().map(|tags| tags.iter().any(|tag| constraint.allows(tag)));
-        let has_subdir = match &source.subdir {
+    /// Whether the pattern has the directory and a tag of `release`; `None` if that depends on what
+    /// `release` leaves open.
+    pub(super) fn covers(&self, release: &Release) -> Option<bool> {
+        let (Some(_), Release::Git(git)) = (&self.tags, release) else { return Some(true) };
+
+        let has_tag = match self.matching_tag(release) {
+            Some(_) => Some(true),
+            None => git.tags.is_some().then_some(false),
+        };
+        let has_subdir = match &git.subdir {
             _ if self.subdir.is_empty() => Some(true),
             // A glob in a source may select any directory.
             Some(subdir) => Some(subdir.contains(['*', '?', '[']) || self.has_subdir(subdir)),
@@ -98,9 +98,9 @@ impl SourcePattern {
         }
     }
 
-    /// Whether the pattern is certain to match `source`.
-    pub(super) fn matches(&self, source: &SourcePart) -> bool {
-        self.covers(source) == Some(true) && self.names(source)
+    /// Whether the pattern is certain to match `release`.
+    pub(super) fn matches(&self, release: &Release) -> bool {
+        self.covers(release) == Some(true) && self.names(release)
     }
 
     fn has_subdir(&self, subdir: &str) -> bool {
@@ -114,41 +114,4 @@ impl SourcePattern {
 fn split(address: &str) -> (String, String) {
     let split = split_subdir(address);
     (split.package, split.subdir)
-}
-
-impl SourcePart {
-    /// Any part of the repository at `package`.
-    pub(super) fn repository(package: &str) -> Self {
-        Self { package: package.to_owned(), is_git: true, subdir: None, tags: None }
-    }
-
-    pub(super) fn archive(package: &str) -> Self {
-        Self { is_git: false, ..Self::repository(package) }
-    }
-
-    /// The commit with these `tags` in `source`, which is a repository and may have a subdirectory.
-    pub(super) fn tagged(source: &str, tags: Vec<String>) -> Self {
-        let (package, subdir) = split(source);
-        Self { package, is_git: true, subdir: Some(subdir), tags: Some(tags) }
-    }
-
-    /// Any module at one tag of a repository.
-    pub(super) fn tag(package: &str, tag: &str) -> Self {
-        Self { tags: Some(vec![tag.to_owned()]), ..Self::repository(package) }
-    }
-
-    /// What the source of a call says. Only the repository knows the tags of a pinned commit.
-    pub(super) fn from_module(module: &RemoteModule) -> Self {
-        let tags = match module.git_ref() {
-            Some(reference) if commit_prefix(&reference).is_some() => None,
-            reference => Some(Vec::from_iter(reference)),
-        };
-
-        Self {
-            package: module.package().to_owned(),
-            is_git: module.getter() == Getter::Git,
-            subdir: Some(module.subdir().to_owned()),
-            tags,
-        }
-    }
 }

@@ -4,7 +4,9 @@
 //! repository cannot be asked, or if it has lost the tag, as a bad release often does.
 
 use provender_configuration::UnresolvedCall;
-use provender_foundation::address::{ModuleSource, commit_prefix};
+use provender_foundation::address::{
+    GitRelease, ModuleSource, Release, commit_prefix, release_tags,
+};
 use provender_foundation::diagnostic::{Diagnostic, Location, with_causes};
 use provender_foundation::fs::read_capped;
 use provender_foundation::hcl::{ArgumentSpans, MAX_CONFIG_BYTES};
@@ -18,7 +20,7 @@ use crate::module::resolve::tags::{GitModule, RefsCache};
 impl ModuleResolver {
     /// Whether `call` pins a commit in a repository that has rules for single tags.
     pub fn needs_pin_check(&self, call: &UnresolvedCall) -> bool {
-        matches!(&call.source, ModuleSource::Remote(module) if self.policy.rules.depends_on_tags(module))
+        matches!(&call.source, ModuleSource::Remote(module) if self.policy.rules.depends_on_tags(&Release::from_remote(module)))
     }
 
     /// Applies the rules to the tags of the commit that `call` pins. Makes a request only if
@@ -28,7 +30,10 @@ impl ModuleResolver {
     pub async fn check_pin(&self, call: &UnresolvedCall) -> Result<(), Diagnostic> {
         let ModuleSource::Remote(module) = &call.source else { return Ok(()) };
         let rules = &self.policy.rules;
-        if !rules.depends_on_tags(module) {
+        let Some(pin) = GitRelease::from_remote(module) else { return Ok(()) };
+        let check =
+            |tags| Ok(rules.check(&Release::Git(GitRelease { tags: Some(tags), ..pin.clone() }))?);
+        if !self.needs_pin_check(call) {
             return Ok(());
         }
         let Some(git) = GitModule::from_call(call) else { return Ok(()) };
@@ -41,7 +46,7 @@ impl ModuleResolver {
             Ok(refs) => {
                 let tags = tags_of_commit(&refs, git.reference(), &commented);
                 if !tags.is_empty() {
-                    return rules.check_commit(module, tags);
+                    return check(tags);
                 }
 
                 // A tag that exists belongs to another commit, as in "a fix on top of v1.2.0".
@@ -57,37 +62,22 @@ impl ModuleResolver {
         }
 
         // Anybody can write a comment, so it can get a commit denied, but not allowed.
-        rules.check_commit(module, commented.iter().map(ToString::to_string).collect())?;
-        rules.check_commit(module, Vec::new())
+        check(commented.iter().map(ToString::to_string).collect())?;
+        check(Vec::new())
     }
 }
 
-/// The tags by which the commit of `reference` is judged.
-///
-/// One commit may be a release of several modules. If the comment names one of its tags, only those
-/// of that module count. A moving tag such as `v2` does not count beside `v2.5.0`.
+/// The [`release_tags`] of `reference` in a repository with these `refs`, which must be peeled.
 pub fn tags_of_commit(refs: &Refs, reference: &str, commented: &[VersionTag]) -> Vec<String> {
-    if refs.tag_commit(reference).is_some() {
-        return vec![reference.to_owned()];
+    if refs.branch_head(reference).is_some() && commit_prefix(reference).is_none() {
+        return Vec::new();
     }
 
-    let prefix = commit_prefix(reference).unwrap_or(reference).to_ascii_lowercase();
-    let mut tags: Vec<_> = version_tags(refs.tags_at(&prefix)).collect();
-
-    let module_name = |tag: &VersionTag| tag.prefix().trim_end_matches(['v', 'V']).to_owned();
-    let is_commented = |tag: &&VersionTag| {
-        let is_same = |word: &VersionTag| {
-            word.version() == tag.version() && module_name(word) == module_name(tag)
-        };
-        commented.iter().any(is_same)
+    let commit = match refs.tag_commit(reference) {
+        Some(commit) => commit.to_string(),
+        None => commit_prefix(reference).unwrap_or(reference).to_ascii_lowercase(),
     };
-    if let Some(name) = tags.iter().find(is_commented).map(module_name) {
-        tags.retain(|tag| module_name(tag) == name);
-    }
-
-    let precision = |tag: &VersionTag| tag.version().segment_count().min(3);
-    let highest = tags.iter().map(precision).max();
-    tags.iter().filter(|tag| Some(precision(tag)) == highest).map(ToString::to_string).collect()
+    release_tags(reference, &refs.tags_at(&commit), commented)
 }
 
 fn version_tags(names: Vec<String>) -> impl Iterator<Item = VersionTag> {

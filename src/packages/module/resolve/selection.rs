@@ -6,12 +6,12 @@ use std::sync::Arc;
 
 use jiff::Timestamp;
 
-use provender_foundation::address::{ModuleAddr, Tool};
+use provender_foundation::address::{ModuleAddr, Release, Tool};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::version::{
     LatestVersions, ModuleConstraints, ModuleVersion, PrereleaseSyntax, Prereleases,
 };
-use provender_settings::{BlockedRelease, ReleaseName};
+use provender_settings::BlockedRelease;
 
 use crate::module::download::ModuleDownloadError;
 use crate::module::error::ModuleInstallError;
@@ -227,12 +227,12 @@ impl ModuleResolver {
             return Ok(Some(denied));
         }
 
-        let stored_name = ReleaseName::module(addr, &version.normalized());
+        let stored_name = Release::module(addr, &version.normalized());
         if let Some(refused) = self.policy.check_destination(&stored_name) {
             return Ok(Some(refused));
         }
 
-        let Some(limit) = rules.module_age_limit(addr, version) else {
+        let Some(limit) = rules.age_limit(&Release::module(addr, version)) else {
             return Ok(None);
         };
         if locked == Some(version) {
@@ -249,7 +249,7 @@ impl ModuleResolver {
             None => self.registry_date(addr, version).await?,
         };
 
-        Ok(self.policy.check_age(ReleaseName::module(addr, version), limit, released))
+        Ok(self.policy.check_age(Release::module(addr, version), limit, released))
     }
 
     /// Asks Terraform's public registry for a date that the mirror lacks. No other registry has a

@@ -8,13 +8,11 @@ use std::time::Duration;
 use jiff::Timestamp;
 use parking_lot::Mutex;
 
-use provender_foundation::address::{Hostname, ModuleSource, ProviderAddr, RemoteModule};
+use provender_foundation::address::{Hostname, ModuleSource, ProviderAddr, Release, RemoteModule};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, warning, with_causes};
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::version::Version;
-use provender_settings::{
-    AgeLimit, BlockReason, BlockedRelease, ReleaseName, ReleaseRules, RuleAction,
-};
+use provender_settings::{AgeLimit, BlockReason, BlockedRelease, ReleaseRules, RuleAction};
 
 use crate::provider::source::{PackageMeta, SourceError};
 use crate::report::WarningMode;
@@ -33,7 +31,7 @@ pub struct ReleasePolicy {
     undated_hosts: Mutex<BTreeSet<Hostname>>,
     rejected: Mutex<BTreeSet<BlockedRelease>>,
     /// The releases that the destination mirror does not accept, even if the rules allow them.
-    refused: Mutex<BTreeMap<ReleaseName, BlockedRelease>>,
+    refused: Mutex<BTreeMap<Release, BlockedRelease>>,
     /// The lists of blocks that the destination mirror has recorded.
     recorded: Mutex<Vec<Arc<ReleaseRules>>>,
     /// The releases in `refused` that version selection has actually skipped.
@@ -72,7 +70,7 @@ impl ReleasePolicy {
     /// Why a release is too new; `None` if it is not, or if it has no date.
     pub(crate) fn check_age(
         &self,
-        name: ReleaseName,
+        name: Release,
         limit: AgeLimit,
         released: Option<Timestamp>,
     ) -> Option<Box<BlockedRelease>> {
@@ -97,7 +95,7 @@ impl ReleasePolicy {
         limit: AgeLimit,
         released: Option<Timestamp>,
     ) -> Option<Box<BlockedRelease>> {
-        let rejected = self.check_age(ReleaseName::provider(addr, version), limit, released);
+        let rejected = self.check_age(Release::provider(addr, version), limit, released);
         if rejected.is_none() {
             self.accepted.lock().insert((addr.clone(), version.clone()), limit);
         }
@@ -143,12 +141,16 @@ impl ReleasePolicy {
             } else {
                 h1_hashes.is_empty() || h1_hashes.iter().any(|hash| locked.contains(hash))
             };
-            if is_locked { None } else { self.rules.provider_age_limit(&id.addr, &id.version) }
+            if is_locked {
+                None
+            } else {
+                self.rules.age_limit(&Release::provider(&id.addr, &id.version))
+            }
         };
 
         let limit = self.accepted.lock().get(&release).copied().or_else(unless_locked)?;
         let reason = limit.block_reason(meta.signed_at()?, Timestamp::now())?;
-        Some(BlockedRelease::new(ReleaseName::provider(&id.addr, &id.version), reason))
+        Some(BlockedRelease::new(Release::provider(&id.addr, &id.version), reason))
     }
 
     /// Awaits the `request` for a mirror's denial of a package that is installed or cached. Such a
@@ -196,13 +198,9 @@ impl ReleasePolicy {
     }
 
     /// The denial of a version by a rule that the destination mirror has recorded.
-    pub fn recorded_denial(&self, name: &ReleaseName) -> Option<Box<BlockedRelease>> {
+    pub fn recorded_denial(&self, name: &Release) -> Option<Box<BlockedRelease>> {
         self.recorded.lock().iter().find_map(|list| {
-            let rule = match name {
-                ReleaseName::Provider(addr, version) => list.provider_rule(addr, version),
-                ReleaseName::Module(addr, version) => list.module_rule(addr, version),
-                ReleaseName::Tag(repository, tag) => list.tag_rule(repository, tag),
-            };
+            let rule = list.mirror_rule(name);
             let denial = rule.filter(|rule| rule.action == RuleAction::Deny)?;
             Some(BlockedRelease::new(name.clone(), list.denied_by(denial)))
         })
@@ -216,7 +214,7 @@ impl ReleasePolicy {
 
     /// Holds back a release of a public registry whose date neither its mirror nor that registry
     /// has given.
-    pub(crate) fn hold_back_undated(&self, name: ReleaseName) -> Box<BlockedRelease> {
+    pub(crate) fn hold_back_undated(&self, name: Release) -> Box<BlockedRelease> {
         let rejected = BlockedRelease::new(name, BlockReason::Undated);
         self.record_rejected(&rejected);
         rejected
@@ -224,7 +222,7 @@ impl ReleasePolicy {
 
     /// Why the destination mirror does not accept a release, which is then recorded as skipped;
     /// `None` if it does.
-    pub(crate) fn check_destination(&self, name: &ReleaseName) -> Option<Box<BlockedRelease>> {
+    pub(crate) fn check_destination(&self, name: &Release) -> Option<Box<BlockedRelease>> {
         let refused = self.refused.lock().get(name).cloned();
         let refused = refused.or_else(|| self.recorded_denial(name).map(|denied| *denied))?;
         self.skipped.lock().insert(refused.clone());

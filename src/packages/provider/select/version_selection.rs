@@ -1,12 +1,12 @@
 //! Selects versions among those that a source has (facts/providers 11.9).
 
-use provender_foundation::address::{PackageId, Platform, ProviderAddr};
+use provender_foundation::address::{PackageId, Platform, ProviderAddr, Release};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, MirrorAddition, Suggestion, hint};
 use provender_foundation::version::{
     LatestVersions, MajorMinor, Prereleases, Version, VersionConstraints,
 };
 use provender_protocols::registry::AvailableVersions;
-use provender_settings::{BlockReason, BlockedRelease, ReleaseName};
+use provender_settings::{BlockReason, BlockedRelease};
 
 use crate::provider::select::release_policy::ReleasePolicy;
 use crate::provider::select::requirement::RequirementKind;
@@ -387,11 +387,11 @@ pub async fn check_provider_release(
     if let Err(denied) = policy.rules.check_provider(addr, version) {
         return Ok(Some(denied));
     }
-    if let Some(refused) = policy.check_destination(&ReleaseName::provider(addr, version)) {
+    if let Some(refused) = policy.check_destination(&Release::provider(addr, version)) {
         return Ok(Some(refused));
     }
 
-    let Some(limit) = policy.rules.provider_age_limit(addr, version) else {
+    let Some(limit) = policy.rules.age_limit(&Release::provider(addr, version)) else {
         return Ok(None);
     };
 
@@ -408,7 +408,7 @@ pub async fn check_provider_release(
         RegistryDate::Known(date) => policy.check_provider_age(addr, version, limit, Some(date)),
         RegistryDate::Undated => policy.check_provider_age(addr, version, limit, None),
         RegistryDate::Unavailable => {
-            Some(policy.hold_back_undated(ReleaseName::provider(addr, version)))
+            Some(policy.hold_back_undated(Release::provider(addr, version)))
         }
     })
 }
@@ -532,7 +532,7 @@ mod tests {
     fn error_names_the_newest_of_the_undated_releases() {
         let addr = ProviderAddr::parse_canonical("example.com/acme/net").unwrap();
         let [newest, oldest] = [1, 0].map(|minor| {
-            let name = ReleaseName::provider(&addr, &Version::new(1, minor, 0));
+            let name = Release::provider(&addr, &Version::new(1, minor, 0));
             *BlockedRelease::new(name, BlockReason::Undated)
         });
         let selection = VersionSelection::<Version> {
@@ -598,7 +598,7 @@ mod tests {
             let refusal = async |version: &Version| {
                 checked.set(checked.get() + 1);
                 let addr = ProviderAddr::parse_canonical("a.example/acme/net").unwrap();
-                let name = provender_settings::ReleaseName::provider(&addr, version);
+                let name = Release::provider(&addr, version);
                 let refusal = || BlockedRelease::new(name, refusal.clone());
                 Ok::<_, Diagnostic>((checked.get() <= rejected).then(refusal))
             };

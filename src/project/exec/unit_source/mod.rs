@@ -25,7 +25,7 @@ use provender_configuration::{
     DownloadedSource, ModuleWalk, RootModule, UnitDownload, UnitEnvironment, UnitSource,
     UnresolvedCall,
 };
-use provender_foundation::address::{CallKey, ModuleSource};
+use provender_foundation::address::{CallKey, ModuleSource, Release};
 use provender_foundation::diagnostic::{
     Diagnostic, ErrorKind, Suggestion, UserDisplay, hint, warning,
 };
@@ -66,7 +66,7 @@ pub(super) async fn check_unit_source(
     // A rule may deny a tag that the source names only by its commit.
     if let Some(call) = &call
         && let ModuleSource::Remote(module) = &call.source
-        && context.policy().rules.depends_on_tags(module)
+        && context.policy().rules.depends_on_tags(&Release::from_remote(module))
     {
         context.clients(FetchRules::INSTALL)?.modules.check_pin(call).await?;
     }

@@ -3,6 +3,7 @@
 use crate::project_file::age_rules::AgeLimit;
 use crate::project_file::blocked_release::BlockReason;
 use crate::project_file::read::*;
+use provender_foundation::address::Release;
 
 fn parse(text: &str) -> ProjectFile {
     ProjectFile::parse(text, "provender.hcl").unwrap_or_else(|error| panic!("{text}: {error:?}"))
@@ -146,13 +147,14 @@ allow "example.com/evil/net@1.0.0" {}
         ("example.com/acme/net", "1.0.0", None),
         ("example.com/acme/dns", "1.0.0", Some("2026-12-08T14:00:00Z")),
     ] {
-        let limit = rules.provider_age_limit(&addr.parse().unwrap(), &version.parse().unwrap());
+        let limit =
+            rules.age_limit(&Release::Provider(addr.parse().unwrap(), version.parse().unwrap()));
         assert_eq!(until(limit).as_deref(), expected, "{addr} {version}");
     }
 
     // An hour old is old enough.
     let module = ModuleAddr::parse("example.com/a/b/c", Tool::Terraform).unwrap();
-    let limit = rules.module_age_limit(&module, &"1.0.0".parse().unwrap());
+    let limit = rules.age_limit(&Release::Module(module, "1.0.0".parse().unwrap()));
     assert!(limit.is_some() && until(limit).is_none());
 }
 

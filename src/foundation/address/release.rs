@@ -1,0 +1,341 @@
+//! [`Release`]: what a rule denies, a lock entry pins, and a catalog lists.
+//!
+//! A git release has many names: any spelling of its repository, with its tag, a shorter tag that
+//! moves, or its commit id. [`SourceAddr`] makes the spellings equal, and [`release_tags`] leads
+//! from the other names to the tag.
+
+use std::cmp::Ordering;
+use std::fmt;
+
+use crate::address::git_name::commit_prefix;
+use crate::address::module::{Getter, ModuleAddr, ModuleSource, RemoteModule, short_repository};
+use crate::address::{Hostname, ProviderAddr, RepositoryName};
+use crate::secret::redact_url;
+use crate::version::{ModuleVersion, Version, VersionTag, tag_name};
+
+/// A release of any kind of package. `Display` prints the address in backticks, then the version.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Release {
+    /// A version of a provider, for all of its platforms.
+    Provider(ProviderAddr, Version),
+    /// A version of a registry module.
+    Module(ModuleAddr, ModuleVersion),
+    /// A module from any source other than a registry or git.
+    Archive(SourceAddr),
+    Git(GitRelease),
+}
+
+/// A commit of a repository, as far as it is known.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub struct GitRelease {
+    pub repository: SourceAddr,
+    /// The `ref` of the source; `None` for the default branch.
+    pub reference: Option<String>,
+    /// The tags by which rules judge the commit, from [`release_tags`]. `None` if the commit may have
+    /// any, until the repository has been asked.
+    pub tags: Option<Vec<String>>,
+    /// The module's directory; `None` if it may be any.
+    pub subdir: Option<String>,
+}
+
+/// The address of a repository or an archive. All spellings of one repository are equal. `Display`
+/// and `Debug` print it without secrets.
+#[derive(Clone)]
+pub struct SourceAddr {
+    written: String,
+    /// `None` if only the same text is the same source.
+    shared_name: Option<String>,
+}
+
+impl Release {
+    pub fn provider(addr: &ProviderAddr, version: &Version) -> Self {
+        Self::Provider(addr.clone(), version.clone())
+    }
+
+    pub fn module(addr: &ModuleAddr, version: &ModuleVersion) -> Self {
+        Self::Module(addr.clone(), version.clone())
+    }
+
+    /// The archive at `package`, which has no subdirectory.
+    pub fn archive(package: &str) -> Self {
+        Self::Archive(SourceAddr { written: package.to_owned(), shared_name: None })
+    }
+
+    /// Any commit of the repository at `package`.
+    pub fn repository(package: &str) -> Self {
+        Self::Git(GitRelease::any(package))
+    }
+
+    /// Any module at one tag of the repository at `package`, judged by the tag's own name.
+    pub fn tag(package: &str, tag: &str) -> Self {
+        Self::Git(GitRelease::at(package, tag, vec![tag.to_owned()]))
+    }
+
+    /// What a remote source says about its release.
+    pub fn from_remote(module: &RemoteModule) -> Self {
+        match GitRelease::from_remote(module) {
+            Some(git) => Self::Git(git),
+            None => Self::archive(module.package()),
+        }
+    }
+
+    /// The release of a call; `None` for a local module, and a registry module without a `version`.
+    pub fn from_call(source: &ModuleSource, version: Option<&ModuleVersion>) -> Option<Self> {
+        match source {
+            ModuleSource::Registry(module) => Some(Self::module(&module.addr, version?)),
+            ModuleSource::Remote(module) => Some(Self::from_remote(module)),
+            ModuleSource::Local(_) => None,
+        }
+    }
+
+    /// The host of the release's registry.
+    pub fn hostname(&self) -> Option<&Hostname> {
+        match self {
+            Self::Provider(addr, _) => Some(addr.hostname()),
+            Self::Module(addr, _) => Some(addr.hostname()),
+            Self::Archive(_) | Self::Git(_) => None,
+        }
+    }
+
+    /// The repository or the archive as it was written, with its secrets.
+    pub fn source(&self) -> Option<&str> {
+        match self {
+            Self::Provider(..) | Self::Module(..) => None,
+            Self::Archive(addr) | Self::Git(GitRelease { repository: addr, .. }) => {
+                Some(&addr.written)
+            }
+        }
+    }
+
+    /// The package for people, as `upgrade` takes it.
+    pub fn address(&self) -> String {
+        match self {
+            Self::Provider(addr, _) => addr.to_string(),
+            Self::Module(addr, _) => addr.to_string(),
+            Self::Archive(addr) | Self::Git(GitRelease { repository: addr, .. }) => {
+                addr.to_string()
+            }
+        }
+    }
+
+    /// The version or the tag for people; `None` for an archive, and a commit without a known tag.
+    pub fn version(&self) -> Option<String> {
+        match self {
+            Self::Provider(_, version) => Some(version.to_string()),
+            Self::Module(_, version) => Some(version.to_string()),
+            Self::Archive(_) => None,
+            Self::Git(git) => Some(git.tags.as_ref()?.first()?.escape_debug().to_string()),
+        }
+    }
+}
+
+impl fmt::Display for Release {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "`{}`", self.address())?;
+        self.version().map_or(Ok(()), |version| write!(f, " {version}"))
+    }
+}
+
+impl GitRelease {
+    fn any(package: &str) -> Self {
+        let repository = SourceAddr::repository(package);
+        Self { repository, reference: None, tags: None, subdir: None }
+    }
+
+    /// Any module at `reference`, which is judged by `tags`.
+    pub fn at(package: &str, reference: &str, tags: Vec<String>) -> Self {
+        Self { reference: Some(reference.to_owned()), tags: Some(tags), ..Self::any(package) }
+    }
+
+    /// What a git source says; `None` for any other source.
+    pub fn from_remote(module: &RemoteModule) -> Option<Self> {
+        (module.getter() == Getter::Git).then(|| Self {
+            reference: module.git_ref(),
+            tags: evident_tags(module.git_ref().as_deref().unwrap_or("HEAD")),
+            subdir: Some(module.subdir().to_owned()),
+            ..Self::any(module.package())
+        })
+    }
+
+    /// Whether the ref is a tag such as `v1`, which points to a release with another name.
+    pub fn is_behind_moving_tag(&self) -> bool {
+        let (Some(reference), Some(tags)) = (&self.reference, &self.tags) else { return false };
+        commit_prefix(reference).is_none()
+            && tags.iter().any(|tag| tag_name(tag) != tag_name(reference))
+    }
+
+    /// Whether both have one repository and one ref, and so share a locked commit (promise 4). A
+    /// short name, such as `v1`, stands for the tag as well as for the branch.
+    pub fn has_same_pin(&self, other: &Self) -> bool {
+        let is_same_ref = |prefixes: &[&str; 2]| {
+            let [own, other] = [self, other].map(|release| {
+                let name = release.reference.as_deref().unwrap_or("HEAD");
+                prefixes.iter().find_map(|prefix| name.strip_prefix(prefix)).unwrap_or(name)
+            });
+            own == other
+        };
+
+        self.repository == other.repository
+            && [["refs/tags/", "tags/"], ["refs/heads/", "origin/"]].iter().any(is_same_ref)
+    }
+}
+
+impl SourceAddr {
+    fn repository(package: &str) -> Self {
+        let shared_name = RepositoryName::parse(package).and_then(|name| {
+            let canonical = name.canonical()?;
+
+            // Unlike a server, a disk may have two repositories whose names differ in case.
+            if name.is_local() {
+                return Some(format!("file:{}", name.stored()?));
+            }
+            Some(format!("{}/{}", canonical.host(), canonical.path()))
+        });
+        Self { written: package.to_owned(), shared_name }
+    }
+
+    fn identity(&self) -> Result<&str, &str> {
+        self.shared_name.as_deref().ok_or(&self.written)
+    }
+}
+
+impl PartialEq for SourceAddr {
+    fn eq(&self, other: &Self) -> bool {
+        self.identity() == other.identity()
+    }
+}
+
+impl Eq for SourceAddr {}
+
+impl Ord for SourceAddr {
+    fn cmp(&self, other: &Self) -> Ordering {
+        self.identity().cmp(&other.identity())
+    }
+}
+
+impl PartialOrd for SourceAddr {
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
+impl fmt::Display for SourceAddr {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        short_repository(&redact_url(&self.written).to_string()).escape_debug().fmt(f)
+    }
+}
+
+impl fmt::Debug for SourceAddr {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Display::fmt(self, f)
+    }
+}
+
+/// The [`release_tags`] of `reference` if its name is enough to tell them; `None` if it may be a
+/// commit id or a tag that moves, such as `v1` or `stable`.
+pub fn evident_tags(reference: &str) -> Option<Vec<String>> {
+    if commit_prefix(reference).is_some() {
+        return None;
+    }
+    if VersionTag::parse(tag_name(reference)).is_some_and(|tag| tag.precision() == 3) {
+        return Some(vec![tag_name(reference).to_owned()]);
+    }
+
+    let is_branch = ["HEAD", "main", "master", "origin"].contains(&reference)
+        || ["refs/heads/", "origin/"].iter().any(|prefix| reference.starts_with(prefix));
+    is_branch.then(Vec::new)
+}
+
+/// The tags by which rules judge `reference`, which is a tag or a commit id. `at_commit` are all
+/// tags of its commit, and `commented` those in the comment after the source.
+///
+/// - A tag with three numbers is its own release.
+/// - A shorter tag is the release that it points to. One commit may be a release of several modules,
+///   so `vpc/v1` looks only at its own series. Without a longer tag, it is its own release.
+/// - Any other name has the longest tags of its commit. If the comment names one of them, only
+///   those of that series count.
+pub fn release_tags(
+    reference: &str,
+    at_commit: &[String],
+    commented: &[VersionTag],
+) -> Vec<String> {
+    let name = tag_name(reference);
+    let is_tag = commit_prefix(reference).is_none() || at_commit.iter().any(|tag| tag == name);
+    let named = VersionTag::parse(name).filter(|_| is_tag);
+
+    let mut tags: Vec<_> = at_commit.iter().filter_map(|tag| VersionTag::parse(tag)).collect();
+    if let Some(named) = named {
+        tags.retain(|tag| {
+            tag.precision() > named.precision()
+                && tag.series() == named.series()
+                && tag.suffix() == named.suffix()
+        });
+        tags.push(named);
+    } else if let Some(chosen) = commented.iter().find(|word| tags.iter().any(|tag| tag.is(word))) {
+        tags.retain(|tag| tag.series() == chosen.series());
+    }
+
+    let highest = tags.iter().map(VersionTag::precision).max();
+    tags.iter().filter(|tag| Some(tag.precision()) == highest).map(ToString::to_string).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::address::Tool;
+
+    #[test]
+    fn every_name_of_a_commit_leads_to_its_release() {
+        let commit = "2734b8e";
+
+        for (reference, at_commit, comment, expected) in [
+            ("v1.2.0", "v1 v1.2.0 v2.0.0", "", "v1.2.0"),
+            ("refs/tags/v1.2.0", "v1.2.0", "", "v1.2.0"),
+            ("v1", "v1 v1.2 v1.2.0", "", "v1.2.0"),
+            ("tags/v1.2", "v1 v1.2 1.2.3", "", "1.2.3"),
+            ("v1", "v1 v1.2", "", "v1.2"),
+            ("v1.2", "v1 v1.2 v1.3", "", "v1.2"),
+            ("v1", "v1.1.0", "", "v1.1.0"),
+            ("v1", "", "", "v1"),
+            ("vpc/v1", "vpc/v1 vpc/v1.0.0 dns/v2.0.0 v3.0.0", "", "vpc/v1.0.0"),
+            ("v1-aws", "v1-aws v1.1.0-aws v1.2.0-gcp", "", "v1.1.0-aws"),
+            ("stable", "stable v1 v1.2.0", "", "v1.2.0"),
+            ("stable", "stable", "", ""),
+            (commit, "v1 v1.2.0 dns/v2.0.0", "", "v1.2.0 dns/v2.0.0"),
+            (commit, "v1 v1.2.0 dns/v2.0.0", "1.2.0", "v1.2.0"),
+            (commit, "v1.2.0", "dns/v1.2.0", "v1.2.0"),
+            ("v1.0.0-3-g2734b8e", "v1.2.0", "", "v1.2.0"),
+        ] {
+            let at_commit: Vec<_> = at_commit.split_whitespace().map(str::to_owned).collect();
+            let commented = Vec::from_iter(VersionTag::parse(comment));
+
+            let tags = release_tags(reference, &at_commit, &commented);
+            assert_eq!(tags.join(" "), expected, "{reference} among {at_commit:?}");
+        }
+    }
+
+    #[test]
+    fn only_a_full_version_or_a_branch_needs_no_request() {
+        for (reference, expected) in [
+            ("refs/tags/v1.2.0", Some("v1.2.0")),
+            ("main", Some("")),
+            ("refs/heads/v1", Some("")),
+            ("v1", None),
+            ("vpc/1.2", None),
+            ("stable", None),
+            ("2734b8e", None),
+        ] {
+            let tags = evident_tags(reference).map(|tags| tags.join(" "));
+            assert_eq!(tags.as_deref(), expected, "{reference}");
+        }
+    }
+
+    #[test]
+    fn release_is_printed_without_secrets() {
+        let source = "git::https://me:hunter2@git.test/acme/vpc.git//sub?ref=v1.2.0";
+        let release = Release::from_call(&ModuleSource::parse(source, Tool::Tofu).unwrap(), None);
+
+        assert_eq!(release.as_ref().unwrap().to_string(), "`git.test/acme/vpc` v1.2.0");
+        assert!(!format!("{release:?}").contains("hunter2"));
+    }
+}
