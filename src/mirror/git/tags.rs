@@ -88,7 +88,7 @@ impl RepositoryCopy {
 
         let reference = source.reference.as_deref().unwrap_or(HEAD);
         let names = if source.may_pin_commit() {
-            tags_of_commit(&self.repository.peeled_tags().await?, reference, &[])
+            tags_of_commit(&self.repository.peeled_tags().await?, reference, None, &[])
         } else {
             vec![short_name(reference.split(['~', '^']).next().unwrap_or_default()).to_owned()]
         };

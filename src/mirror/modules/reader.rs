@@ -7,7 +7,9 @@ use std::sync::Arc;
 use tokio::sync::OwnedMutexGuard;
 use url::Url;
 
-use provender_foundation::address::{Getter, RemoteModule, encode_pairs, query_pairs, split_query};
+use provender_foundation::address::{
+    Getter, RemoteModule, encode_pairs, evident_tags, query_pairs, split_query,
+};
 use provender_foundation::archive::{ChecksumSource, ModuleChecksum, ModuleFormat, unpack_module};
 use provender_foundation::diagnostic::{
     Diagnostic, ErrorKind, MirrorAddition, ReasonDetail, ReasonKind,
@@ -111,21 +113,25 @@ impl MirrorModuleReader {
     }
 
     /// The branches and tags that the mirror has of a repository. Annotated tags are peeled only if
-    /// `source` is pinned to a commit.
+    /// `source` names a commit or a tag that may move.
     pub(crate) async fn refs(&self, source: &GitSource) -> Result<Refs, Diagnostic> {
         let (id, name) = source_id(source)?;
         let mut slot = self.copies.lock(&id).await;
         let catalog = self.read_repository(&id, source).await?;
         self.require_listed(&catalog, &name)?;
 
-        if source.may_pin_commit() {
+        let stored = stored_repository(&catalog);
+        let mut refs = stored
+            .map(|stored| Refs::new(&stored.refs, stored.head.as_deref()))
+            .unwrap_or_default();
+
+        let is_moving_tag = |name| evident_tags(name).is_none() && refs.branch_head(name).is_none();
+        if source.may_pin_commit() || source.reference.as_deref().is_some_and(is_moving_tag) {
             let copy =
                 RepositoryCopy::open_in(&mut slot, &self.downloader.git, &self.mirror, &catalog);
-            return Ok(copy.await?.repository().peeled_tags().await?);
+            refs.extend(copy.await?.repository().peeled_tags().await?);
         }
-
-        let stored = stored_repository(&catalog);
-        Ok(stored.map(|stored| Refs::new(&stored.refs, stored.head.as_deref())).unwrap_or_default())
+        Ok(refs)
     }
 
     /// The tags of a repository that the mirror denies or deprecates.

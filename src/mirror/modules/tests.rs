@@ -6,7 +6,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use jiff::Timestamp;
 
-use provender_foundation::address::{ModuleAddr, PackageSubdir};
+use provender_foundation::address::{ModuleAddr, PackageSubdir, Release};
 use provender_foundation::diagnostic::{Diagnostic, with_causes};
 use provender_foundation::fs::ConfinedPath;
 use provender_foundation::hash::{PackageIdentity, Sha256Digest};
@@ -17,6 +17,7 @@ use provender_packages::module::{
 use provender_packages::report::SilentReporter;
 use provender_protocols::git::{GitSource, LockedCommit, Refs, TagDates};
 use provender_protocols::registry::SpecifiedModule;
+use provender_settings::BlockedRelease;
 
 use super::*;
 use crate::{CatalogId, Mirror};
@@ -62,16 +63,16 @@ impl ModuleMirror for PanickingOrigin {
         Ok(BTreeMap::new())
     }
 
-    async fn release_denial(
+    async fn denial(
         &self,
-        _: &ModuleAddr,
-        _: &ModuleVersion,
-    ) -> Result<Option<Diagnostic>, Diagnostic> {
+        _: CatalogSource<'_>,
+        _: &Release,
+    ) -> Result<Option<Box<BlockedRelease>>, Diagnostic> {
         Ok(None)
     }
 
-    async fn source_denial(&self, _: &SpecifiedModule) -> Result<Option<Diagnostic>, Diagnostic> {
-        Ok(None)
+    async fn denies_tags(&self, _: CatalogSource<'_>) -> Result<bool, Diagnostic> {
+        Ok(false)
     }
 
     async fn release_date(

@@ -7,7 +7,7 @@ use async_trait::async_trait;
 use jiff::Timestamp;
 use tokio::sync::OnceCell;
 
-use provender_foundation::address::{Getter, ModuleAddr, PackageSubdir};
+use provender_foundation::address::{GitRelease, ModuleAddr, PackageSubdir, Release};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::ConfinedPath;
 use provender_foundation::hash::PackageIdentity;
@@ -19,14 +19,13 @@ use provender_packages::module::{
 use provender_packages::provider::attribute_to_mirror;
 use provender_protocols::git::{GitSource, LockedCommit, Refs, TagDates, source_errors};
 use provender_protocols::registry::{AvailableModuleVersions, SpecifiedModule};
-use provender_settings::ReleaseRules;
+use provender_settings::{BlockReason, BlockedRelease, IN_THIS_MIRROR};
 
 use crate::backend::PullTarget;
 use crate::catalog::{Catalog, CatalogId, Entry, EntryContents, EntryId, ModulePackage, Status};
 use crate::git::source_id;
 use crate::layout::PackageFile;
 use crate::modules::{MirrorModuleReader, archive_id, stored_package, unpack_package};
-use crate::policy::check_denied_source;
 use crate::source::reader::MirrorReader;
 
 /// Reads registry modules, repositories and archives from the catalogs of a mirror.
@@ -102,6 +101,43 @@ impl MirrorModules {
     }
 }
 
+fn catalog_id(source: CatalogSource<'_>) -> Result<CatalogId, Diagnostic> {
+    Ok(match source {
+        CatalogSource::Registry(addr) => CatalogId::Module(addr.clone()),
+        CatalogSource::Repository(source) => source_id(source)?.0,
+        CatalogSource::Archive(source) => archive_id(source).ok_or_else(source_errors::bad_url)?,
+    })
+}
+
+/// The denial that `catalog` has for `release`: that of its entry, or else of one of its tags.
+fn stored_denial(catalog: &Catalog, release: &Release) -> Option<Box<BlockedRelease>> {
+    let denied = |name, reason: &Option<String>| {
+        let file = IN_THIS_MIRROR.to_owned();
+        BlockedRelease::new(name, BlockReason::Denied { reason: reason.clone(), file })
+    };
+
+    let entry = catalog.get(&match release {
+        Release::Module(_, version) => EntryId::Module(version.normalized()),
+        Release::Provider(..) | Release::Archive(_) | Release::Git(_) => EntryId::Source,
+    })?;
+    let Release::Git(git) = release else {
+        let Status::Denied { reason } = entry.status() else { return None };
+        return Some(denied(release.clone(), reason));
+    };
+    if let Status::Denied { reason } = entry.status() {
+        return Some(denied(Release::Git(GitRelease { tags: None, ..git.clone() }), reason));
+    }
+
+    // If the rules allow only some tags, `HEAD` is denied, and with it every commit without a tag.
+    let untagged = git.tags.as_ref().is_some_and(Vec::is_empty).then_some("HEAD");
+    let tags = git.tags.iter().flatten().map(String::as_str);
+    tags.chain(git.reference.as_deref()).chain(untagged).find_map(|name| {
+        let reason = entry.tags().denied.get(name)?;
+        let tags = Some(vec![name.to_owned()]);
+        Some(denied(Release::Git(GitRelease { tags, ..git.clone() }), reason))
+    })
+}
+
 #[async_trait]
 impl ModuleMirror for MirrorModules {
     fn location(&self) -> &str {
@@ -113,22 +149,17 @@ impl ModuleMirror for MirrorModules {
         source: CatalogSource<'_>,
         downloader: &ModuleDownloader,
     ) -> Result<bool, Diagnostic> {
-        match source {
-            CatalogSource::Registry(addr) => {
-                let id = CatalogId::Module(addr.clone());
+        let id = catalog_id(source)?;
+        Ok(match source {
+            CatalogSource::Registry(_) => {
                 let pullable = self.reader.pullable_versions(&id, AvailableModuleVersions::parse);
-                Ok(!self.reader.catalog(&id).await?.is_empty() || pullable.await?.is_some())
+                !self.reader.catalog(&id).await?.is_empty() || pullable.await?.is_some()
             }
             CatalogSource::Repository(source) => {
-                let (id, _) = source_id(source)?;
-                let catalog = self.sources(downloader).await?.read_repository(&id, source).await?;
-                Ok(!catalog.is_empty())
+                !self.sources(downloader).await?.read_repository(&id, source).await?.is_empty()
             }
-            CatalogSource::Archive(source) => {
-                let id = archive_id(source).ok_or_else(source_errors::bad_url)?;
-                Ok(!self.reader.catalog(&id).await?.is_empty())
-            }
-        }
+            CatalogSource::Archive(_) => !self.reader.catalog(&id).await?.is_empty(),
+        })
     }
 
     async fn versions(
@@ -187,37 +218,18 @@ impl ModuleMirror for MirrorModules {
         Ok(dates.collect())
     }
 
-    async fn release_denial(
+    async fn denial(
         &self,
-        addr: &ModuleAddr,
-        version: &ModuleVersion,
-    ) -> Result<Option<Diagnostic>, Diagnostic> {
-        let catalog = self.reader.catalog(&CatalogId::Module(addr.clone())).await?;
-        let entry = catalog.get(&EntryId::Module(version.normalized()));
-
-        let denied = entry.filter(|entry| entry.status().is_denied());
-        Ok(denied.and_then(|entry| self.unlisted(addr, version, entry)))
+        source: CatalogSource<'_>,
+        release: &Release,
+    ) -> Result<Option<Box<BlockedRelease>>, Diagnostic> {
+        let catalog = self.reader.catalog(&catalog_id(source)?).await?;
+        Ok(stored_denial(&catalog, release))
     }
 
-    async fn source_denial(
-        &self,
-        module: &SpecifiedModule,
-    ) -> Result<Option<Diagnostic>, Diagnostic> {
-        let (id, reference) = if module.module.getter() == Getter::Git {
-            let source = GitSource::from_module(module)?;
-            (source_id(&source)?.0, source.reference)
-        } else {
-            (archive_id(&module.module).ok_or_else(source_errors::bad_url)?, None)
-        };
-
-        let catalog = self.reader.catalog(&id).await?;
-        let denied_tag = || {
-            let tag = reference.as_deref()?;
-            let tag = tag.strip_prefix("refs/tags/").unwrap_or(tag);
-            let reason = catalog.get(&EntryId::Source)?.tags().denied.get(tag)?.clone();
-            Some(self.reader.unlisted(catalog.name(), tag, &Status::Denied { reason }))
-        };
-        Ok(check_denied_source(&catalog, &ReleaseRules::none()).err().or_else(denied_tag))
+    async fn denies_tags(&self, source: CatalogSource<'_>) -> Result<bool, Diagnostic> {
+        let catalog = self.reader.catalog(&catalog_id(source)?).await?;
+        Ok(catalog.get(&EntryId::Source).is_some_and(|entry| !entry.tags().denied.is_empty()))
     }
 
     async fn release_date(

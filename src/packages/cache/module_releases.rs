@@ -79,7 +79,7 @@ impl ModuleReleaseIndex {
         let modules = self.cache.modules();
         let mut entries = self.entries(addr, scope.tool)?;
         entries.retain(|entry| {
-            entry.mirror == scope.mirror && modules.latest(entry.release.key).is_some()
+            entry.mirror == scope.mirror && modules.latest(entry.release.key, None).is_some()
         });
         Ok(entries.into_iter().map(|entry| entry.version).collect())
     }

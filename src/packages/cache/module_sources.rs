@@ -3,10 +3,12 @@
 //! ```text
 //! v1/module-sources/KEY.IDENTITY    the tree that the source has supplied for a commit or archive
 //! v1/module-sources/KEY.latest      the same for the last known package of the source
+//! v1/module-sources/KEY.MIRROR      the same, according to a mirror
 //! ```
 //!
 //! A source reaches only trees that were downloaded from it, so it cannot claim the files of
-//! another source by naming their commit. A pointer whose tree is gone counts as absent.
+//! another source by naming their commit. A mirror may have another commit for a tag than the
+//! origin, so each has its own last known package. A pointer whose tree is gone counts as absent.
 
 use serde::{Deserialize, Serialize};
 
@@ -54,14 +56,23 @@ impl ModuleCache {
             .filter(|pointer| pointer.key == key && pointer.identity == *identity)
     }
 
-    /// The last known package of a source, if it is cached. Blocks the thread.
-    pub(crate) fn latest(&self, key: ModuleCacheKey) -> Option<ModulePointer> {
-        self.read_pointer(&self.latest_path(key)).filter(|pointer| pointer.key == key)
+    /// The last known package of a source at its origin, or in the `mirror` with that digest, if it
+    /// is cached. Blocks the thread.
+    pub(crate) fn latest(
+        &self,
+        key: ModuleCacheKey,
+        mirror: Option<Sha256Digest>,
+    ) -> Option<ModulePointer> {
+        self.read_pointer(&self.latest_path(key, mirror)).filter(|pointer| pointer.key == key)
     }
 
-    /// Records a package as the current one of its source. Blocks the thread.
-    pub(crate) fn set_latest(&self, pointer: &ModulePointer) -> Result<(), CacheError> {
-        write_json(&self.latest_path(pointer.key), pointer)
+    /// Records a package as the result of [`Self::latest`]. Blocks the thread.
+    pub(crate) fn set_latest(
+        &self,
+        pointer: &ModulePointer,
+        mirror: Option<Sha256Digest>,
+    ) -> Result<(), CacheError> {
+        write_json(&self.latest_path(pointer.key, mirror), pointer)
     }
 
     /// Takes the lock that tells other processes that this source is being downloaded. Returns
@@ -108,7 +119,8 @@ impl ModuleCache {
         self.layout().module_sources().join(format!("{}.{name}", key.0))
     }
 
-    fn latest_path(&self, key: ModuleCacheKey) -> ConfinedPath {
-        self.layout().module_sources().join(format!("{}.latest", key.0))
+    fn latest_path(&self, key: ModuleCacheKey, mirror: Option<Sha256Digest>) -> ConfinedPath {
+        let name = mirror.map_or("latest".to_owned(), |mirror| mirror.to_string());
+        self.layout().module_sources().join(format!("{}.{name}", key.0))
     }
 }

@@ -80,7 +80,7 @@ impl ModuleCache {
     pub(crate) fn mark_used(&self, key: ModuleCacheKey, locked: Option<&PackageIdentity>) {
         let locked = locked.and_then(|locked| self.find(key, locked));
 
-        if let Some(pointer) = locked.or_else(|| self.latest(key)) {
+        if let Some(pointer) = locked.or_else(|| self.latest(key, None)) {
             self.cache.mark_used(pointer.tree);
         }
     }

@@ -23,7 +23,8 @@ use crate::context::overrides::{DevOverride, dev_overrides};
 use crate::context::package_sources::{PackageSources, Sources};
 use crate::context::run_context::RunContext;
 use crate::module::{
-    ModuleDownloader, ModuleMirror, ModuleResolver, ModuleVersionCache, UncatalogedModules,
+    ModuleDownloader, ModuleMirror, ModuleResolver, ModuleVersionCache, RefsCache,
+    UncatalogedModules,
 };
 use crate::provider::{
     NetworkMirrorMethods, PackageSizes, PackageSource, PluginCache, PolicySource,
@@ -204,6 +205,7 @@ impl RunContext<'_> {
             },
             policy: self.policy(),
             version_cache: ModuleVersionCache::default(),
+            refs: RefsCache::default(),
         }
     }
 

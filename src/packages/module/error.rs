@@ -17,7 +17,7 @@ pub enum ModuleInstallError {
     Fetch(#[from] ModuleDownloadError),
     #[error(transparent)]
     LockMismatch(#[from] Box<ModuleMismatch>),
-    /// Every version that the call accepts is denied or held back.
+    /// The gate refuses every release that the call accepts.
     #[error(transparent)]
     Blocked(#[from] Box<BlockedRelease>),
     /// A failure of one call, which other calls of the same package need not have.
@@ -94,7 +94,8 @@ impl Classify for ModuleInstallError {
     fn to_diagnostic(&self) -> Diagnostic {
         match self {
             Self::Call(error) => error.clone(),
-            Self::Fetch(_) | Self::LockMismatch(_) | Self::Blocked(_) | Self::Other(_) => {
+            Self::Blocked(release) => release.to_diagnostic(),
+            Self::Fetch(_) | Self::LockMismatch(_) | Self::Other(_) => {
                 self.classify().into_diagnostic(self)
             }
         }

@@ -8,6 +8,7 @@ use provender_foundation::version::ModuleVersion;
 use provender_protocols::git::{CommitScope, LockedCommit};
 use provender_protocols::registry::SpecifiedModule;
 
+use crate::gate::Admitted;
 use crate::module::download::Subdir;
 use crate::module::lock::entries::pins_package;
 
@@ -111,6 +112,7 @@ impl ModuleJob {
 /// A call, and the package that it leads to.
 pub struct ResolvedModuleJob {
     pub job: ModuleJob,
+    pub release: Admitted,
     pub package: ModulePackage,
     /// The module's directory in the package, as the call names it.
     pub subdir: Subdir,

@@ -7,13 +7,14 @@ use async_trait::async_trait;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use provender_foundation::address::{ModuleAddr, PackageSubdir, RemoteModule};
+use provender_foundation::address::{ModuleAddr, PackageSubdir, Release, RemoteModule};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::ConfinedPath;
 use provender_foundation::hash::{PackageIdentity, Sha256Digest};
 use provender_foundation::version::ModuleVersion;
 use provender_protocols::git::{GitSource, LockedCommit, Refs, TagDates};
 use provender_protocols::registry::SpecifiedModule;
+use provender_settings::BlockedRelease;
 
 use crate::module::download::{ModuleDownload, ModuleDownloadError, ModuleDownloader};
 
@@ -113,20 +114,17 @@ pub trait ModuleMirror: fmt::Debug + Send + Sync {
         addr: &ModuleAddr,
     ) -> Result<BTreeMap<ModuleVersion, Timestamp>, Diagnostic>;
 
-    /// The error for a version that the mirror denies; `None` for any other.
+    /// The mirror's denial of `release`, which is from `source`; `None` if it has none.
     ///
     /// Fails if the mirror cannot be read.
-    async fn release_denial(
+    async fn denial(
         &self,
-        addr: &ModuleAddr,
-        version: &ModuleVersion,
-    ) -> Result<Option<Diagnostic>, Diagnostic>;
+        source: CatalogSource<'_>,
+        release: &Release,
+    ) -> Result<Option<Box<BlockedRelease>>, Diagnostic>;
 
-    /// Like [`Self::release_denial`], for a repository or an archive.
-    async fn source_denial(
-        &self,
-        module: &SpecifiedModule,
-    ) -> Result<Option<Diagnostic>, Diagnostic>;
+    /// Whether the mirror denies some tags of the repository `source`. Fails like [`Self::denial`].
+    async fn denies_tags(&self, source: CatalogSource<'_>) -> Result<bool, Diagnostic>;
 
     /// When a version was released; `None` if the mirror does not know.
     ///
@@ -137,8 +135,8 @@ pub trait ModuleMirror: fmt::Debug + Send + Sync {
         version: &ModuleVersion,
     ) -> Result<Option<Timestamp>, Diagnostic>;
 
-    /// The branches and tags of a repository. Annotated tags are peeled only if `source` is pinned
-    /// to a commit, because that takes a copy of the repository.
+    /// The branches and tags of a repository. Annotated tags are peeled only if `source` names
+    /// a commit or a tag that may move, because that takes a copy of the repository.
     ///
     /// Fails if the mirror cannot be read or does not have the repository.
     async fn refs(

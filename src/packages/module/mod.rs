@@ -49,8 +49,8 @@ pub use lock::verify::{
     UnverifiedModule, check_directory, check_downloaded, check_files, is_locked_package,
 };
 pub use mirror::{CatalogSource, MirroredRelease, ModuleMirror, TagStatuses, UncatalogedModules};
+pub use resolve::admission::tags_of_commit;
 pub use resolve::location::FetchedRelease;
-pub use resolve::pins::tags_of_commit;
 pub use resolve::releases::{OfflineVersions, VersionListingMirror};
 pub use resolve::resolver::ModuleResolver;
 pub(crate) use resolve::resolver::ModuleVersionCache;

@@ -37,7 +37,6 @@ pub use locked_hashes::{LockMode, LockedHashes};
 pub use select::release_policy::ReleasePolicy;
 pub use select::requirement::{ProviderRequirement, RequirementKind, VersionLimit};
 pub use select::resolution::{PlatformChoice, Resolution, RetainedVersions, SkipReason, resolve};
-pub use select::version_selection::check_provider_release;
 pub(crate) use select::version_selection::with_min_age_hint;
 pub use select::version_selection::{
     Eligibility, VersionCandidates, VersionChoice, VersionSelection, nearest_versions,
@@ -48,7 +47,7 @@ pub(crate) use source::AliasSource;
 pub use source::{
     AcceptedLayouts, ChainedSource, DownloadUrl, ExpectedChecksums, FilesystemMirrorSource,
     HashTrust, MirrorUse, NetworkMirrorSource, OfflineSource, OriginPolicy, OriginSource,
-    PackageLocation, PackageMeta, PackageSource, RegistryDate, ReleaseChecksums, SourceChain,
+    PackageLocation, PackageMeta, PackageSource, ReleaseChecksums, ReleaseDate, SourceChain,
     SourceError, SourceFilter, SourceTrust, StoredArchive, Supplier, add_to_mirror_hint,
     attribute_to_mirror, find_packages, restore_hint,
 };

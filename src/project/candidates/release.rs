@@ -4,7 +4,8 @@ use std::cmp::Ordering;
 use std::fmt;
 
 use provender_foundation::address::{
-    ModuleAddr, ModuleSource, Platform, ProviderAddr, short_source, split_query, split_subdir,
+    self, GitRelease, ModuleAddr, ModuleSource, Platform, ProviderAddr, short_source, split_query,
+    split_subdir,
 };
 use provender_foundation::hash::CommitId;
 use provender_foundation::version::{MajorMinor, ModuleVersion, Version, VersionTag};
@@ -83,6 +84,8 @@ pub(super) enum ReleaseKind {
     Tag {
         tag: VersionTag,
         commit: CommitId,
+        /// The tags by which rules judge it, which differ from its name if it moves.
+        judged_as: Vec<String>,
     },
     /// A denied tag that the configuration names, and that the repository no longer has.
     LostTag,
@@ -124,8 +127,9 @@ impl Release {
         Self::new(version.to_string(), Some(version.clone()), ReleaseKind::Module)
     }
 
-    pub(super) fn from_tag(tag: VersionTag, commit: CommitId) -> Self {
-        Self::new(tag.to_string(), Some(tag.version().clone()), ReleaseKind::Tag { tag, commit })
+    pub(super) fn from_tag(tag: VersionTag, commit: CommitId, judged_as: Vec<String>) -> Self {
+        let version = Some(tag.version().clone());
+        Self::new(tag.to_string(), version, ReleaseKind::Tag { tag, commit, judged_as })
     }
 
     pub(super) fn from_lost_tag(tag: &VersionTag) -> Self {
@@ -140,6 +144,31 @@ impl Release {
     pub(crate) fn from_reference(name: &str) -> Self {
         let version = VersionTag::parse(name).map(|tag| tag.version().clone());
         Self::new(name.to_owned(), version, ReleaseKind::Reference)
+    }
+
+    /// This release of `package` as the rules and the gate know it. `None` for a branch or another
+    /// ref that is not compared.
+    pub(super) fn identity(&self, package: &DependencyAddr) -> Option<address::Release> {
+        let source = match package {
+            DependencyAddr::Provider(addr) => {
+                return Some(address::Release::provider(addr, self.provider_version()?));
+            }
+            DependencyAddr::Module(addr) => {
+                return Some(address::Release::module(addr, &self.version));
+            }
+            DependencyAddr::Remote(source) => split_subdir(source),
+        };
+
+        let tags = match &self.kind {
+            ReleaseKind::Tag { judged_as, .. } => judged_as.clone(),
+            ReleaseKind::LostTag => vec![self.name.clone()],
+            ReleaseKind::Provider { .. }
+            | ReleaseKind::Module
+            | ReleaseKind::Commit
+            | ReleaseKind::Reference => return None,
+        };
+        let git = GitRelease::at(&source.package, &self.name, tags);
+        Some(address::Release::Git(GitRelease { subdir: Some(source.subdir), ..git }))
     }
 
     /// The normal form of a version, a whole `ref`, or a full commit id.

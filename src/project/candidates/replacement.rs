@@ -63,7 +63,7 @@ pub(super) async fn find_denial(
     });
 
     let filter = ReleaseFilter::new(root, dependency);
-    let check = async |release| filter.check(release).await;
+    let check = async |release| filter.admit(release).await;
     let selection = select_latest(candidates, LatestVersions::ONE, check).await?;
     Ok(Some(Denial { release, replacement: selection.newest().cloned() }))
 }

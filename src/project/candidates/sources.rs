@@ -4,7 +4,6 @@ use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-use jiff::Timestamp;
 use tokio::sync::OnceCell;
 use tracing::Instrument;
 
@@ -12,12 +11,14 @@ use provender_foundation::address::{self, PackageId, Platform, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::secret::sanitize_server_text;
 use provender_foundation::version::LatestVersions;
-use provender_packages::module::{ModuleDownloadError, OfflineVersions, module_versions_error};
+use provender_packages::gate::{Admission, Purpose, admit_provider};
+use provender_packages::module::{
+    ModuleDownloadError, ModuleInstallError, OfflineVersions, module_versions_error,
+};
 use provender_packages::provider::{
-    VersionCandidates, VersionSelection, report_registry_warnings, select_latest, versions_error,
+    ReleaseDate, VersionSelection, report_registry_warnings, select_latest, versions_error,
 };
 use provender_packages::report::{WarningMode, labelled_span};
-use provender_protocols::registry::AvailableVersions;
 use provender_settings::BlockedRelease;
 
 use crate::candidates::dependency::{Dependency, NewestReleases};
@@ -103,38 +104,16 @@ pub(super) fn apply_rules(
     package: &DependencyAddr,
     mut releases: Vec<Release>,
 ) -> Rc<[Release]> {
+    let rules = &root.module_resolver.policy.rules;
     for release in &mut releases {
-        release.is_denied |= denial(root, package, release).is_some();
-        if let Some(reason) = deprecation(root, package, release) {
+        let Some(identity) = release.identity(package) else { continue };
+
+        release.is_denied |= rules.check(&identity).is_err();
+        if let Some(reason) = rules.deprecation(&identity) {
             release.deprecation = Some(sanitize_server_text(reason));
         }
     }
     releases.into()
-}
-
-/// The reason of the `deprecate` block that matches `release`, if any.
-fn deprecation<'r>(
-    root: &'r ConfiguredRoot<'_>,
-    package: &DependencyAddr,
-    release: &Release,
-) -> Option<&'r str> {
-    match package {
-        DependencyAddr::Provider(addr) => root
-            .source
-            .policy()
-            .rules
-            .deprecation(&address::Release::provider(addr, release.provider_version()?)),
-        DependencyAddr::Module(addr) => root
-            .module_resolver
-            .policy
-            .rules
-            .deprecation(&address::Release::module(addr, &release.version)),
-        DependencyAddr::Remote(source) => root
-            .module_resolver
-            .policy
-            .rules
-            .deprecation(&tag_release(source, release.tag()?.name())),
-    }
 }
 
 /// The `deny` block that matches `release`, if any.
@@ -143,30 +122,7 @@ pub(super) fn denial(
     package: &DependencyAddr,
     release: &Release,
 ) -> Option<Box<BlockedRelease>> {
-    match package {
-        DependencyAddr::Provider(addr) => {
-            root.source.policy().rules.check_provider(addr, release.provider_version()?).err()
-        }
-        DependencyAddr::Module(addr) => {
-            root.module_resolver.policy.rules.check_module(addr, &release.version).err()
-        }
-        DependencyAddr::Remote(source) => match release.kind {
-            ReleaseKind::Tag { .. } | ReleaseKind::LostTag => {
-                root.module_resolver.policy.rules.check(&tag_release(source, &release.name)).err()
-            }
-            ReleaseKind::Provider { .. }
-            | ReleaseKind::Module
-            | ReleaseKind::Commit
-            | ReleaseKind::Reference => None,
-        },
-    }
-}
-
-/// The module in `source`, which may have a subdirectory, at `tag`.
-fn tag_release(source: &str, tag: &str) -> address::Release {
-    let split = address::split_subdir(source);
-    let release = address::GitRelease::at(&split.package, tag, vec![tag.to_owned()]);
-    address::Release::Git(address::GitRelease { subdir: Some(split.subdir), ..release })
+    root.module_resolver.policy.rules.check(&release.identity(package)?).err()
 }
 
 /// The release policy of a root module for one package.
@@ -185,48 +141,41 @@ impl<'p> ReleaseFilter<'p> {
         Self { root, package: &dependency.package, current: dependency.current.as_ref(), tagged }
     }
 
-    /// The rule that blocks `release`, if any. May request its date.
-    pub(super) async fn check(
-        &self,
-        release: &Release,
-    ) -> Result<Option<Box<BlockedRelease>>, Diagnostic> {
-        let is_current = self.current == Some(release);
+    /// Asks the gate about `release`. May request its date.
+    pub(super) async fn admit(&self, release: &Release) -> Result<Admission, Diagnostic> {
+        let purpose = Purpose::for_listed(self.current == Some(release));
+        let resolver = self.root.module_resolver;
 
-        match (self.package, release.provider_version()) {
-            (DependencyAddr::Provider(addr), Some(version)) => {
-                let available = AvailableVersions::default();
-                let exempt = is_current.then_some(version);
-                let candidates = VersionCandidates::new(self.root.source, addr, &available, exempt);
-                candidates.check_release(version).await
+        match release.identity(self.package) {
+            Some(address::Release::Provider(addr, version)) => {
+                admit_provider(self.root.source, &addr, &version, purpose).await
             }
-            (DependencyAddr::Module(addr), _) => {
-                let exempt = is_current.then_some(&release.version);
-                let resolver = self.root.module_resolver;
-                let blocked = resolver.check_release(addr, &release.version, exempt).await;
-                blocked.map_err(|error| module_versions_error(addr, error))
+            Some(address::Release::Module(addr, version)) => {
+                let admission = resolver.admit_version(&addr, &version, purpose).await;
+                admission
+                    .map_err(|error| module_versions_error(&addr, ModuleInstallError::Call(error)))
             }
-            (DependencyAddr::Remote(source), _) => match denial(self.root, self.package, release) {
-                None if !is_current => self.check_tag_age(source, release).await,
-                denied => Ok(denied),
-            },
-            (DependencyAddr::Provider(_), None) => Ok(None),
+            tag => {
+                // The head of a branch is no release, so only its repository counts.
+                let repository = || address::Release::repository(&self.package.address());
+                let identity = tag.unwrap_or_else(repository);
+                let denial = async { Ok(None) };
+                resolver.policy.admit(identity, purpose, denial, self.tag_date(release)).await
+            }
         }
     }
 
-    /// Why a tag of `source` is too new. The tag that the configuration names may have any age.
-    async fn check_tag_age(
-        &self,
-        source: &str,
-        release: &Release,
-    ) -> Result<Option<Box<BlockedRelease>>, Diagnostic> {
-        let resolver = self.root.module_resolver;
-        let (Some(dependency), Some(tag)) = (self.tagged, release.tag()) else { return Ok(None) };
-        let limit = resolver.policy.rules.age_limit(&tag_release(source, tag.name()));
-        let (Some((module, refs)), Some(limit)) = (&dependency.tag_source, limit) else {
-            return Ok(None);
+    /// The date of a tag. The tag that the configuration names may have any age.
+    async fn tag_date(&self, release: &Release) -> Result<ReleaseDate, Diagnostic> {
+        let (Some(dependency), ReleaseKind::Tag { judged_as, .. }) = (self.tagged, &release.kind)
+        else {
+            return Ok(ReleaseDate::Undated);
+        };
+        let (Some((module, refs)), Some(tag)) = (&dependency.tag_source, judged_as.first()) else {
+            return Ok(ReleaseDate::Undated);
         };
         if dependency.requirement().allows(release) {
-            return Ok(None);
+            return Ok(ReleaseDate::Undated);
         }
 
         // The search goes on with the older tags, and ends at the current one.
@@ -235,9 +184,8 @@ impl<'p> ReleaseFilter<'p> {
         let next =
             next.filter(|other| !other.is_denied).filter_map(|other| Some(other.tag()?.name()));
 
-        let made = refs.tag_date(resolver, module, tag.name(), next).await?;
-        let reason = made.and_then(|made| limit.block_reason(made, Timestamp::now()));
-        Ok(reason.map(|reason| BlockedRelease::new(tag_release(source, tag.name()), reason)))
+        let made = refs.tag_date(self.root.module_resolver, module, tag, next).await?;
+        Ok(made.map_or(ReleaseDate::Undated, ReleaseDate::Known))
     }
 
     /// Selects the newest matching release that the policy allows. A deprecated release counts only
@@ -259,7 +207,7 @@ impl<'p> ReleaseFilter<'p> {
         if matching.iter().any(|release| is_advised(release) && !release.is_denied) {
             matching.retain(|release| is_advised(release));
         }
-        select_latest(matching, LatestVersions::ONE, async |release| self.check(release).await)
+        select_latest(matching, LatestVersions::ONE, async |release| self.admit(release).await)
             .await
     }
 

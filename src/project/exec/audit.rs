@@ -14,12 +14,13 @@ use provender_foundation::task::run_blocking;
 use provender_foundation::version::Version;
 use provender_packages::cache::PackageCache;
 use provender_packages::context::{Clients, FetchRules, RunContext};
+use provender_packages::gate::{Purpose, admit_provider};
 use provender_packages::module::{ModuleRecord, ModulesDir, is_locked_package};
-use provender_packages::provider::{ProvidersDir, check_provider_release};
+use provender_packages::provider::ProvidersDir;
 use provender_packages::report::WarningMode;
 use provender_settings::ReleaseRules;
 
-use crate::exec::denied::{check_module, find_denied};
+use crate::exec::denied::{RecordedModule, find_denied};
 use crate::roots::{read_locks_leniently, root_requirements};
 
 /// The locked providers and the downloaded modules of a root module at one moment.
@@ -168,7 +169,8 @@ impl PostRunAudit<'_> {
             None => {}
         }
 
-        let mut violations = find_denied(root, rules, &self.kept);
+        let mut violations =
+            find_denied(root, self.module_lock, &clients.modules, &self.kept).await;
         for (addr, lock) in &self.added.providers {
             if let Err(cause) = self.check_provider(addr, lock, &clients).await {
                 let error = cause
@@ -179,9 +181,7 @@ impl PostRunAudit<'_> {
         }
 
         for (key, record) in &self.added.modules {
-            let source = recorded_source(record, root.tool, rules);
-
-            if let Err(cause) = self.check_module(key, record, source.as_ref(), &clients).await {
+            if let Err(cause) = self.check_module(key, record, &clients).await {
                 let name = key.escape_debug();
                 let error = cause.context(format!("`{}` has installed module `{name}`", root.tool));
                 violations
@@ -199,15 +199,14 @@ impl PostRunAudit<'_> {
         clients: &Clients,
     ) -> Result<(), Diagnostic> {
         let source = &*clients.source;
-        let error = match check_provider_release(source, source.policy(), addr, &lock.version).await
-        {
-            Ok(None) => return Ok(()),
-            Ok(Some(blocked)) if blocked.is_denied() => {
+        let error = match admit_provider(source, addr, &lock.version, Purpose::Add).await {
+            Ok(Ok(_)) => return Ok(()),
+            Ok(Err(blocked)) if blocked.is_denied() => {
                 let hint = "if only the state needs it, allow it until its resources are destroyed";
                 let hint = self.may_be_for_state(addr, lock).then_some(hint);
                 return Err(Diagnostic::from(blocked).with_hints(hint));
             }
-            Ok(Some(blocked)) => {
+            Ok(Err(blocked)) => {
                 let hint =
                     hint!("run ", Suggestion::lock(), " to select a release that is old enough");
                 Diagnostic::from(blocked).hint(hint)
@@ -237,12 +236,11 @@ impl PostRunAudit<'_> {
     }
 
     /// Fails if a module that the tool has installed differs from its lock entry or breaks the
-    /// release policy. `source` is `None` if it cannot be parsed.
+    /// release policy.
     async fn check_module(
         &self,
         key: &str,
         record: &ModuleRecord,
-        source: Option<&ModuleSource>,
         clients: &Clients,
     ) -> Result<(), Diagnostic> {
         let locked = self.lock_entry(key, record);
@@ -254,15 +252,9 @@ impl PostRunAudit<'_> {
             return Err(error.hint(hint!("if the call has changed, run ", Suggestion::lock())));
         }
 
-        let (Some(ModuleSource::Registry(module)), Some(version)) = (source, &record.version)
-        else {
-            return check_module(&clients.modules.policy.rules, source, None, None);
-        };
-        let locked_version = locked.and_then(|(_, locked)| locked.version.as_ref());
-        match clients.modules.check_release(&module.addr, version, locked_version).await? {
-            Some(blocked) => Err(blocked.into()),
-            None => Ok(()),
-        }
+        let purpose = if locked.is_some() { Purpose::Keep } else { Purpose::Add };
+        let module = RecordedModule { root: self.root, lock: self.module_lock, key, record };
+        module.admit(&clients.modules, purpose, || None).await
     }
 
     /// The lock entry that `record` has to match. A call with another source is not locked, unless

@@ -7,9 +7,7 @@ use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::cache::PackageCache;
 use provender_packages::context::{FetchRules, RunContext};
-use provender_packages::module::{
-    ChangedFiles, ModuleDrift, ModuleInstallError, ModuleInstaller, ModuleResolver,
-};
+use provender_packages::module::{ChangedFiles, ModuleDrift, ModuleInstaller, ModuleResolver};
 use provender_packages::report::SilentReporter;
 
 /// How thoroughly a shim compares modules with the module lock.
@@ -66,16 +64,6 @@ pub(super) async fn check_modules(
     } else if !result.uncompared.is_empty() {
         let clients = context.clients(FetchRules::INSTALL)?;
         result = check(&clients.modules, context.writable_cache()).await?;
-    }
-
-    if !result.unchecked_pins.is_empty() {
-        let resolver = context.clients(FetchRules::INSTALL)?.modules;
-        for call in &result.unchecked_pins {
-            if let Err(denied) = resolver.check_pin(call).await {
-                let error = ModuleInstallError::Call(denied);
-                result.denied.push(resolver.call_error("verify", call, lock, error));
-            }
-        }
     }
 
     for warning in &result.warnings {

@@ -14,7 +14,7 @@ use provender_configuration::{RootModule, has_unit_file};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::DiskError;
 use provender_packages::context::{FetchRules, RunContext};
-use provender_packages::provider::check_provider_release;
+use provender_packages::gate::{Purpose, admit_provider};
 use provender_packages::report::{WarningMode, WriteMode};
 
 use crate::exec::tool_call::ToolCall;
@@ -99,10 +99,9 @@ pub(super) async fn apply_release_policy(
     let usable = required.as_ref().unwrap_or(&unknown).usable_locks(&locks, root);
 
     for (addr, lock) in &usable.providers {
-        let checked = check_provider_release(source, source.policy(), addr, &lock.version).await;
-        let cause = match checked {
-            Ok(None) => continue,
-            Ok(Some(blocked)) => blocked.into(),
+        let cause = match admit_provider(source, addr, &lock.version, Purpose::Add).await {
+            Ok(Ok(_)) => continue,
+            Ok(Err(blocked)) => blocked.into(),
             Err(error) => error,
         };
         if required.as_ref().map_err(Clone::clone)?.may_require(addr) {

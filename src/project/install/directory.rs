@@ -8,6 +8,7 @@ use provender_foundation::fs::ConfinedPath;
 use provender_foundation::task::run_blocking;
 use provender_foundation::version::Prereleases;
 use provender_packages::cache::NeededContent;
+use provender_packages::gate::Purpose;
 use provender_packages::provider::{
     CachedProviderFetcher, LockedHashes, PackageError, PackageMeta, PackageSource, PlatformChoice,
     PreparedWork, ProviderDownloader, ProviderRequirement, ProvidersDir, RequirementKind,
@@ -76,7 +77,11 @@ pub(crate) async fn install_into_directory(
         }
     };
     let work = |(id, meta): (PackageId, PackageMeta), slot: WorkerSlot| async move {
-        match installer.install(&id, Some(meta), LockedHashes::Unlocked, &slot).await {
+        let installed = async {
+            let admitted = installer.cached_fetcher.admit(&id, Purpose::Recheck).await?;
+            installer.install(&admitted, &id, Some(meta), LockedHashes::Unlocked, &slot).await
+        };
+        match installed.await {
             Ok(package) => finished(installed_outcome(id, package)),
             Err(failure) => failed(id, failure),
         }

@@ -8,6 +8,7 @@ use provender_foundation::address::PackageId;
 use provender_foundation::hash::PackageHash;
 use provender_foundation::task::{run_blocking, run_cpu_bound};
 use provender_packages::cache::{CacheError, NeededContent};
+use provender_packages::gate::Admitted;
 use provender_packages::provider::verify::UnpackedPackage;
 use provender_packages::provider::{
     CachedProviderFetcher, FetchedProviderPackage, LockedHashes, PackageError, PackageLocation,
@@ -32,6 +33,7 @@ impl ProviderInstaller<'_> {
     /// matches a locked hash. `meta` is `None` if the source has not been queried yet.
     pub(crate) async fn install(
         &self,
+        _: &Admitted,
         id: &PackageId,
         meta: Option<PackageMeta>,
         locked_hashes: LockedHashes<'_>,

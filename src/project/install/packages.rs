@@ -16,6 +16,7 @@ use provender_foundation::address::PackageId;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::task::run_blocking;
 use provender_packages::cache::PackageCache;
+use provender_packages::gate::Admitted;
 use provender_packages::provider::{
     PackageError, PackageMeta, PreparedWork, ProviderDownloader, WorkerSlot, run_largest_first,
 };
@@ -71,7 +72,7 @@ async fn record_and_write_locks(
 /// A package that is missing in some root modules.
 struct MissingPackage<'a> {
     id: PackageId,
-    missing: Vec<(&'a PendingInstall<'a>, ProviderPlan)>,
+    missing: Vec<(&'a PendingInstall<'a>, Admitted, ProviderPlan)>,
     /// The source's description of the package, if the first root module in `missing` downloads it.
     meta: Option<Result<PackageMeta, PackageError>>,
 }
@@ -108,7 +109,7 @@ impl InstallRun<'_> {
         for (install, plan) in join_all(checks).await {
             match plan {
                 Ok(None) => {}
-                Ok(Some(plan)) => missing.push((install, plan)),
+                Ok(Some((admitted, plan))) => missing.push((install, admitted, plan)),
                 Err(failure) => {
                     let error = package_error(install.state.options.verb(), &id, failure);
                     record_and_write_locks(install, &id, Err(error)).await;
@@ -118,7 +119,7 @@ impl InstallRun<'_> {
 
         let meta = match missing.first() {
             None => return PreparedWork::Done(()),
-            Some((install, ProviderPlan::Download)) => {
+            Some((install, _, ProviderPlan::Download)) => {
                 Some(install.root().source.package_meta(&id).await.map_err(PackageError::from))
             }
             Some(_) => None,
@@ -136,19 +137,20 @@ impl InstallRun<'_> {
         &self,
         install: &PendingInstall<'_>,
         id: &PackageId,
-    ) -> Result<Option<ProviderPlan>, PackageError> {
+    ) -> Result<Option<(Admitted, ProviderPlan)>, PackageError> {
         let _permit = self.check_permits.acquire().await;
         let provider = ProviderInRoot::new(install, id, self.downloader);
 
-        let result = match provider.plan().await? {
-            plan @ (ProviderPlan::FromCache | ProviderPlan::Download) => return Ok(Some(plan)),
-            plan @ (ProviderPlan::Keep | ProviderPlan::Link(_))
+        let (admitted, plan) = provider.plan().await?;
+        let result = match plan {
+            ProviderPlan::FromCache | ProviderPlan::Download => return Ok(Some((admitted, plan))),
+            ProviderPlan::Keep | ProviderPlan::Link(_)
                 if install.options.write_mode == WriteMode::DryRun =>
             {
                 provider.preview(&plan).await?
             }
-            ProviderPlan::Keep => provider.keep().await?,
-            ProviderPlan::Link(entry) => provider.link(entry).await?,
+            ProviderPlan::Keep => provider.keep(&admitted).await?,
+            ProviderPlan::Link(entry) => provider.link(&admitted, entry).await?,
         };
         record_and_write_locks(install, id, Ok(result)).await;
         Ok(None)
@@ -167,7 +169,7 @@ impl InstallRun<'_> {
         // A download that has failed is not repeated for the next root module, unless that one has
         // another source.
         let mut failures: BTreeMap<SourceId, Diagnostic> = BTreeMap::new();
-        for (install, plan) in missing {
+        for (install, admitted, plan) in missing {
             if plan == ProviderPlan::Download
                 && let Some(earlier_error) = failures.get(&install.root().source_id)
             {
@@ -179,7 +181,7 @@ impl InstallRun<'_> {
             let result = match (meta.take().transpose(), install.options.write_mode) {
                 (Err(failure), _) => Err(failure),
                 (Ok(_), WriteMode::DryRun) => provider.preview(&plan).await,
-                (Ok(meta), WriteMode::Write) => provider.install(meta, &slot).await,
+                (Ok(meta), WriteMode::Write) => provider.install(&admitted, meta, &slot).await,
             };
 
             let is_package_error = result.as_ref().is_err_and(PackageError::is_package_error);

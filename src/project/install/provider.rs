@@ -12,10 +12,11 @@ use provender_foundation::diagnostic::{LockSuggestion, UserDisplay, hint};
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::task::run_blocking;
 use provender_packages::cache::NeededContent;
+use provender_packages::gate::{Admitted, Purpose};
 use provender_packages::provider::verify::LockMatch;
 use provender_packages::provider::{
     CachedProviderFetcher, LockMode, LockedHashes, PackageError, PackageMeta, ProviderDownloader,
-    SourceError, Supplier, WorkerSlot,
+    Supplier, WorkerSlot,
 };
 use provender_packages::report::{Action, PackageOutcome};
 
@@ -58,16 +59,16 @@ impl<'p> ProviderInRoot<'p> {
 
     /// Decides how the package gets into its destination. Changes nothing in the root module.
     ///
-    /// Fails if the mirror denies a package that would not be requested from it.
-    pub(super) async fn plan(&self) -> Result<ProviderPlan, PackageError> {
+    /// Fails if the gate refuses the release.
+    pub(super) async fn plan(&self) -> Result<(Admitted, ProviderPlan), PackageError> {
         let plan = self.find_nearest_copy().await?;
-        if matches!(plan, ProviderPlan::Keep | ProviderPlan::Link(_))
-            && let Some(denied) = self.cached_fetcher().mirror_denial(self.id).await
-        {
-            return Err(SourceError::NotFound(denied).into());
-        }
 
-        Ok(plan)
+        // The fetcher and the source ask the mirror for the packages that they supply.
+        let purpose = match plan {
+            ProviderPlan::Keep | ProviderPlan::Link(_) => Purpose::Keep,
+            ProviderPlan::FromCache | ProviderPlan::Download => Purpose::Recheck,
+        };
+        Ok((self.cached_fetcher().admit(self.id, purpose).await?, plan))
     }
 
     /// Looks for the package on this machine. Each place costs disk reads, so the search ends with
@@ -147,7 +148,7 @@ impl<'p> ProviderInRoot<'p> {
     }
 
     /// Applies [`ProviderPlan::Keep`].
-    pub(super) async fn keep(&self) -> Result<PackageResult, PackageError> {
+    pub(super) async fn keep(&self, _: &Admitted) -> Result<PackageResult, PackageError> {
         self.make_executable().await?;
         Ok(self.unchanged_result(Action::Kept, None))
     }
@@ -155,6 +156,7 @@ impl<'p> ProviderInRoot<'p> {
     /// Applies [`ProviderPlan::Link`].
     pub(super) async fn link(
         &self,
+        _: &Admitted,
         entry: PluginCacheEntry,
     ) -> Result<PackageResult, PackageError> {
         let PendingInstall { state, providers_dir, .. } = self.install;
@@ -176,6 +178,7 @@ impl<'p> ProviderInRoot<'p> {
     /// is the package's metadata, if that has been requested already.
     pub(super) async fn install(
         &self,
+        admitted: &Admitted,
         meta: Option<PackageMeta>,
         slot: &WorkerSlot,
     ) -> Result<PackageResult, PackageError> {
@@ -195,7 +198,7 @@ impl<'p> ProviderInRoot<'p> {
             providers_dir,
             plugin_cache: state.root.plugin_cache,
         };
-        let installed = installer.install(&id, meta, self.locked_hashes(), slot).await?;
+        let installed = installer.install(admitted, &id, meta, self.locked_hashes(), slot).await?;
         self.make_executable().await?;
         Ok(self.installed_result(installed).await)
     }

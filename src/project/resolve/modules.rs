@@ -16,6 +16,7 @@ use provender_foundation::archive::ModuleHashes;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs;
 use provender_foundation::version::ModuleVersion;
+use provender_packages::gate::Purpose;
 use provender_packages::module::{
     FetchedModulePackage, ModuleInstallError, ModuleJob, ModuleRecord, ModuleVisitor, ModulesDir,
     ModulesManifest, ResolvedModuleJob, UnverifiedModule, VisitDriver, check_directory,
@@ -307,9 +308,8 @@ impl<'t> ModuleTree<'t> {
         }
 
         let resolver = self.reading.loader.resolver();
-        let is_allowed = call.constraints.as_ref().is_none_or(|allowed| allowed.allows(locked))
-            && resolver.policy.rules.check_module(&module.addr, locked).is_ok();
-        if !is_allowed || resolver.mirror_denial(call, Some(locked)).await.is_some() {
+        let fits = call.constraints.as_ref().is_none_or(|allowed| allowed.allows(locked));
+        if !fits || resolver.admit_version(&module.addr, locked, Purpose::Keep).await?.is_err() {
             return Ok(());
         }
 

@@ -13,6 +13,7 @@ use provender_foundation::diagnostic::{
     hint, warning,
 };
 use provender_foundation::version::{Prereleases, Version, VersionConstraints};
+use provender_packages::gate::{Purpose, admit_provider};
 use provender_packages::provider::{
     MirrorUse, SourceError, VersionCandidates, VersionChoice, report_registry_warnings,
     versions_error,
@@ -410,7 +411,8 @@ impl VersionQuery<'_> {
                 &selected,
             )));
         }
-        if self.nearest.is_none() && self.is_denied(locked).await {
+        let admission = admit_provider(self.root.source, self.addr, locked, Purpose::Keep);
+        if self.nearest.is_none() && admission.await?.is_err() {
             return Ok(selected);
         }
 
@@ -422,13 +424,6 @@ impl VersionQuery<'_> {
             LackingSource::Mirror
         };
         Err(unavailable_error(self.addr, locked, &selected, source))
-    }
-
-    /// Whether the project file or the mirror denies `version`.
-    async fn is_denied(&self, version: &Version) -> bool {
-        let source = self.root.source;
-        source.policy().rules.check_provider(self.addr, version).is_err()
-            || matches!(source.denial_reason(self.addr, version).await, Ok(Some(_)))
     }
 
     async fn select(&self, available: &AvailableVersions) -> Result<Version, Diagnostic> {

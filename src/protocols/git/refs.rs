@@ -87,6 +87,21 @@ impl Refs {
         }
     }
 
+    /// Adds the branches and tags of `other`, in place of those with the same names.
+    pub fn extend(&mut self, other: Self) {
+        self.by_name.extend(other.by_name);
+    }
+
+    /// The names of the tags of each commit.
+    pub fn tags_by_commit(&self) -> BTreeMap<&CommitId, Vec<String>> {
+        let mut tags: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for (name, target) in &self.by_name {
+            let tag = name.strip_prefix(TAG_PREFIX).map(str::to_owned);
+            tags.entry(target.commit()).or_default().extend(tag);
+        }
+        tags
+    }
+
     /// The full name of each branch and tag, with the id of the object that it points to.
     pub fn objects(&self) -> impl Iterator<Item = (&str, &CommitId)> {
         self.by_name.iter().map(|(name, target)| (name.as_str(), &target.object))

@@ -14,13 +14,13 @@ use ring::hmac;
 use serde_json::json;
 use tokio::io::AsyncReadExt as _;
 
-use provender_foundation::address::{ModuleAddr, Tool};
+use provender_foundation::address::{ModuleAddr, Release, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::DiskError;
 use provender_foundation::version::ModuleVersion;
 use provender_mirror::layout::module_archive;
 use provender_mirror::{CatalogId, MirrorDownloads};
-use provender_packages::module::ModuleDownloadError;
+use provender_packages::module::{CatalogSource, ModuleDownloadError};
 use provender_project::{DownloadOutcome, UnitSources};
 use provender_protocols::registry::{ModuleLocation, ModuleRegistryClient};
 
@@ -135,10 +135,12 @@ impl RequestedModule<'_, '_> {
         urls: &Urls<'_>,
     ) -> Result<Reply, Diagnostic> {
         let mirror = self.downloads.modules();
+        let release = Release::module(&self.addr, version);
         if !self.is_direct()
-            && let Ok(Some(denial)) = mirror.release_denial(&self.addr, version).await
+            && let Ok(Some(denial)) =
+                mirror.denial(CatalogSource::Registry(&self.addr), &release).await
         {
-            return Err(denial);
+            return Err(denial.into());
         }
 
         let from_mirror = async |addr: &ModuleAddr| -> Result<_, Diagnostic> {

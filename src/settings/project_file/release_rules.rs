@@ -103,12 +103,16 @@ impl ReleaseRules {
 
     /// Whether any release could be denied or too new.
     pub fn can_block(&self) -> bool {
+        self.can_deny() || self.can_hold_back()
+    }
+
+    /// Whether any release could be too new.
+    pub fn can_hold_back(&self) -> bool {
         let overrides = self.age.min_age_overrides.iter().map(|block| &block.min_age);
 
-        self.can_deny()
-            || self.age.not_after.is_some()
+        self.age.not_after.is_some()
             || overrides.chain(&self.age.min_age).any(|min_age| !min_age.is_zero())
-            || self.nested.iter().any(Self::can_block)
+            || self.nested.iter().any(Self::can_hold_back)
     }
 
     /// Whether any file has a `deny` block.

@@ -32,6 +32,7 @@ use crate::module::error::ModuleInstallError;
 use crate::module::fetch::package_source::ModulePackageSource;
 use crate::module::job::{ModuleJob, ResolvedModuleJob};
 use crate::module::lock::verify::{UnverifiedModule, check_package, may_be_repacked};
+use crate::module::resolve::resolver::ModuleResolver;
 use crate::provider::tolerate_cache_error;
 
 /// How long to wait for another process that downloads the same module. That process may be stopped
@@ -41,16 +42,16 @@ const ANNOUNCE_WAIT_AFTER: Duration = Duration::from_secs(1);
 const POLL_INTERVAL: Duration = Duration::from_millis(25);
 
 /// An async wrapper around the optional module cache. Cache errors never fail a run.
-pub(crate) struct ModuleCacheClient {
+pub(crate) struct ModuleCacheClient<'r> {
+    resolver: &'r ModuleResolver,
     cache: Option<ModuleCache>,
     /// Whether locked packages may come from an untrusted cache.
     pub(super) accepts_untrusted: bool,
-    is_offline: bool,
 }
 
-impl ModuleCacheClient {
-    pub(crate) fn new(cache: Option<&PackageCache>, is_offline: bool) -> Self {
-        Self { cache: cache.map(PackageCache::modules), accepts_untrusted: false, is_offline }
+impl<'r> ModuleCacheClient<'r> {
+    pub(crate) fn new(cache: Option<&PackageCache>, resolver: &'r ModuleResolver) -> Self {
+        Self { resolver, cache: cache.map(PackageCache::modules), accepts_untrusted: false }
     }
 
     pub(crate) fn is_trusted(&self) -> bool {
@@ -78,7 +79,7 @@ impl ModuleCacheClient {
         let key = origin.cache_key(package);
         let find = || match job.locked_package() {
             Some(locked) => cache.find(key, &locked.identity),
-            None => cache.latest(key),
+            None => cache.latest(key, self.resolver.ref_scope(package)),
         };
 
         let start = Instant::now();
@@ -115,7 +116,7 @@ impl ModuleCacheClient {
         let pointer = cache.find(origin.cache_key(package), &locked.identity)?;
 
         // Offline, the caller reports a mismatch, which says more than a missing package would.
-        if cache.is_trusted() && self.is_offline {
+        if cache.is_trusted() && self.resolver.is_offline() {
             self.restore_unverified(cache, pointer, origin, dest).await
         } else {
             restore_verified(cache, pointer, locked, dest).await
@@ -132,7 +133,7 @@ impl ModuleCacheClient {
     ) -> Option<UnverifiedModule> {
         let cache = self.for_job(job)?;
         let locked = job.locked_package()?;
-        let latest = cache.latest(origin.cache_key(package))?;
+        let latest = cache.latest(origin.cache_key(package), None)?;
         if latest.identity == locked.identity || !may_be_repacked(&latest.identity, locked) {
             return None;
         }
@@ -146,26 +147,28 @@ impl ModuleCacheClient {
         &self,
         resolved: &ResolvedModuleJob,
         origin: &ModulePackageSource,
-        downloader: &ModuleDownloader,
         dest: &ConfinedPath,
     ) -> Option<UnverifiedModule> {
         let cache = self.cache.clone().filter(ModuleCache::is_trusted)?;
         let key = origin.cache_key(&resolved.package);
 
         // If the cache has no package of this source, do not ask the server for its current commit.
-        let latest = cache.latest(key)?;
-        let pointer =
-            cache.find(key, &current_identity(origin, latest.identity, downloader).await?)?;
+        let scope = self.resolver.ref_scope(&resolved.package);
+        let latest = cache.latest(key, scope)?;
+        let current = current_identity(origin, latest.identity, &self.resolver.downloader).await?;
+        let pointer = cache.find(key, &current)?;
 
         let copy = match &resolved.job.previous {
-            Some(previous) if previous.identity == pointer.identity && !self.is_offline => {
+            Some(previous)
+                if previous.identity == pointer.identity && !self.resolver.is_offline() =>
+            {
                 restore_verified(&cache, pointer.clone(), previous, dest).await?
             }
             Some(_) | None => {
                 self.restore_unverified(&cache, pointer.clone(), origin, dest).await?
             }
         };
-        run_blocking(move || cache.set_latest(&pointer))
+        run_blocking(move || cache.set_latest(&pointer, scope))
             .await
             .unwrap_or_else(|error| tracing::info!("{error}"));
         Some(copy)
@@ -182,7 +185,7 @@ impl ModuleCacheClient {
     ) -> Option<UnverifiedModule> {
         let copy = restore(cache, pointer, dest).await;
 
-        if copy.is_none() && self.is_offline {
+        if copy.is_none() && self.resolver.is_offline() {
             let source = origin.redacted();
             warning!(
                 "cannot use the cached package of `{source}`, whose files or file modes have changed"
@@ -211,16 +214,17 @@ impl ModuleCacheClient {
         let key = origin.cache_key(&resolved.package);
         let source = origin.cache_label(&resolved.package);
         let may_be_old = resolved.job.is_locked_commit(&identity);
+        let scope = self.resolver.ref_scope(&resolved.package);
         let tree = tree.to_owned();
 
         let inserted = run_blocking(move || {
             let pointer = cache.insert(key, &source, &identity, &tree)?;
 
             // A locked commit does not replace the latest package, which `--offline` uses.
-            if may_be_old && cache.latest(key).is_some() {
+            if may_be_old && cache.latest(key, scope).is_some() {
                 return Ok(());
             }
-            cache.set_latest(&pointer)
+            cache.set_latest(&pointer, scope)
         });
         ok_or_warn(inserted.await);
     }

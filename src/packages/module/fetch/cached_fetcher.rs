@@ -93,7 +93,7 @@ pub(crate) struct InstalledPackage {
 pub struct CachedModuleFetcher<'g> {
     resolver: &'g ModuleResolver,
     releases: Option<ModuleReleaseIndex>,
-    cache: ModuleCacheClient,
+    cache: ModuleCacheClient<'g>,
     in_place: Option<InPlacePackages>,
     /// The first copy in each modules directory, by `ModulePackageSource::key`.
     copies: SyncMutex<BTreeMap<String, PackageCopies>>,
@@ -110,7 +110,7 @@ impl<'g> CachedModuleFetcher<'g> {
         Self {
             resolver,
             releases: cache.map(PackageCache::module_releases),
-            cache: ModuleCacheClient::new(cache, resolver.is_offline()),
+            cache: ModuleCacheClient::new(cache, resolver),
             in_place: cache.map(InPlacePackages::new),
             copies: SyncMutex::default(),
             downloads: SyncMutex::default(),
@@ -225,7 +225,7 @@ impl<'g> CachedModuleFetcher<'g> {
     /// the cache cannot supply the package.
     async fn locate(
         &self,
-        ResolvedModuleJob { job, package, subdir }: &ResolvedModuleJob,
+        ResolvedModuleJob { job, package, subdir, .. }: &ResolvedModuleJob,
     ) -> Result<(ModulePackageSource, Subdir), ModuleInstallError> {
         let (addr, version) = match package {
             ModulePackage::Release(addr, version) => (addr, version),
@@ -384,8 +384,7 @@ impl<'g> CachedModuleFetcher<'g> {
         } else if resolved.job.locked_package().is_some() {
             self.cache.restore_repacked(resolved, origin, content).await
         } else {
-            let downloader = &self.resolver.downloader;
-            self.cache.restore_current(resolved, origin, downloader, content).await
+            self.cache.restore_current(resolved, origin, content).await
         };
 
         if let Some(files) = cached {

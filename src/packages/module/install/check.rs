@@ -12,7 +12,6 @@ use provender_foundation::diagnostic::{
 };
 use provender_foundation::fs;
 use provender_foundation::hash::CommitId;
-use provender_protocols::git::checked_out_commit;
 
 use crate::module::error::ModuleInstallError;
 use crate::module::install::changes::ModuleChanges;
@@ -40,10 +39,6 @@ pub struct ModuleDrift {
     pub warnings: Vec<Diagnostic>,
     /// The calls that no longer match their lock entries, and so are not compared with them.
     pub unmatched: Vec<CallKey>,
-    /// The calls that still have to pass [`ModuleResolver::check_pin`], which makes a request.
-    ///
-    /// [`ModuleResolver::check_pin`]: crate::module::ModuleResolver::check_pin
-    pub unchecked_pins: Vec<UnresolvedCall>,
 }
 
 impl ModuleDrift {
@@ -218,10 +213,6 @@ impl TreeChecker<'_> {
             return None;
         }
 
-        if resolver.needs_pin_check(call) {
-            self.result.unchecked_pins.push(call.clone());
-        }
-
         let state = match locked {
             Some(locked) => tree.check_locked(call, lock, locked).await,
             None => tree.check_unlocked(call, &tree.manifest).await,
@@ -261,10 +252,8 @@ impl TreeChecker<'_> {
         };
 
         let tree = &self.tree;
-        let package = tree.finder.modules_dir.package_dir(&call.key);
-        let record = tree.records.get(&call.key, tree.manifest.records.get(&call.key));
-        let installed = checked_out_commit(package.unchecked())
-            .or_else(|| record?.commit.as_ref()?.parse().ok())?;
+        let entry = tree.manifest.records.get(&call.key);
+        let installed = tree.records.installed_commit(tree.finder.modules_dir, &call.key, entry)?;
 
         (installed != expected).then_some(installed)
     }

@@ -25,9 +25,9 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay, shell
 use provender_foundation::fs;
 use provender_foundation::hash::CommitId;
 use provender_foundation::task::run_blocking;
-use provender_foundation::version::ModuleVersion;
 
 use crate::cache::PackageCache;
+use crate::gate::{Admission, Admitted, Purpose};
 use crate::module::error::ModuleInstallError;
 use crate::module::fetch::cached_fetcher::{CachedModuleFetcher, FetchedModulePackage};
 use crate::module::fetch::scratch_dir::ScratchDir;
@@ -447,11 +447,8 @@ impl TreeInstaller<'_, '_> {
     async fn check_installed(
         &self,
         call: &UnresolvedCall,
+        _: &Admitted,
     ) -> Result<InstallState, ModuleInstallError> {
-        if self.is_denied(call).await {
-            return Ok(InstallState::Outdated);
-        }
-
         // The lock entry also holds with `--upgrade` and below a replaced module, for which the
         // new manifest has no records.
         match self.lock_check.lock_entry(call) {
@@ -460,42 +457,36 @@ impl TreeInstaller<'_, '_> {
         }
     }
 
-    /// Whether the locked version of `call`, or else the installed one, is denied.
-    async fn is_denied(&self, call: &UnresolvedCall) -> bool {
-        let version = self.current_version(call);
+    /// Asks the gate about the locked release of `call`, or else the installed one; `None` if there
+    /// is neither.
+    async fn admit_current(&self, call: &UnresolvedCall) -> Result<Option<Admission>, Diagnostic> {
         let resolver = self.installer.resolver();
-        resolver.policy.rules.check_call(&call.source, version).is_err()
-            || resolver.check_pin(call).await.is_err()
-    }
-
-    /// The locked version of `call`, or else the installed one.
-    fn current_version(&self, call: &UnresolvedCall) -> Option<&ModuleVersion> {
-        match self.lock_check.lock_entry(call) {
-            Some(locked) => locked.version.as_ref(),
-            None => self.manifest.records.get(&call.key).and_then(|record| record.version.as_ref()),
+        if let Some(LockedModule { version, identity, .. }) = self.lock_check.lock_entry(call) {
+            return resolver
+                .admit_call(call, version.as_ref(), identity.commit(), Purpose::Keep)
+                .await;
         }
+
+        let Some(entry) = self.manifest.records.get(&call.key) else { return Ok(None) };
+        let commit = self.tree.records.installed_commit(self.modules_dir, &call.key, Some(entry));
+        resolver.admit_call(call, entry.version.as_ref(), commit.as_ref(), Purpose::Keep).await
     }
 
     /// The state of a call, after making its directory ready to be kept or replaced.
     async fn prepare(&self, call: &UnresolvedCall) -> Result<InstallState, ModuleInstallError> {
-        // Neither an installed nor a cached package is requested from the mirror, so ask it first.
-        let version = self.current_version(call);
-        if let Some(denied) = Box::pin(self.installer.resolver().mirror_denial(call, version)).await
-        {
-            let may_select_another =
-                version.is_some() && self.lock_check.lock_entry(call).is_none();
-            if !may_select_another {
-                return Err(ModuleInstallError::Call(denied));
-            }
-            return Ok(InstallState::Outdated);
-        }
-
         // The tool never uses modules in the data directory of a unit or a stack.
         if self.root.is_cache_only() {
             return Ok(InstallState::Missing);
         }
 
-        let mut state = self.check_installed(call).await?;
+        // The resolver replaces a refused release, or else fails with the reason.
+        let admission = self.admit_current(call).await?;
+        let is_admitted = matches!(admission, Some(Ok(_)));
+        let mut state = match admission {
+            None => InstallState::Missing,
+            Some(Err(_)) => InstallState::Outdated,
+            Some(Ok(admitted)) => self.check_installed(call, &admitted).await?,
+        };
         if self.tree.write_mode == WriteMode::DryRun {
             return Ok(state);
         }
@@ -511,7 +502,7 @@ impl TreeInstaller<'_, '_> {
         // detect that.
         if matches!(state, InstallState::Outdated)
             && self.lock_check.lock_entry(call).is_some()
-            && !self.is_denied(call).await
+            && is_admitted
         {
             self.installer
                 .reporter

@@ -15,6 +15,7 @@ use provender_foundation::address::CallKey;
 use provender_foundation::fs;
 use provender_foundation::fs::DiskError;
 use provender_foundation::hash::{CommitId, PackageHash, Sha256Digest};
+use provender_protocols::git::checked_out_commit;
 
 use crate::module::install::manifest_format::{ModuleRecord, ModulesManifest};
 use crate::module::install::modules_dir::ModulesDir;
@@ -78,6 +79,14 @@ impl InstallRecord {
     }
 }
 
+impl ModulesDir {
+    /// The commit that is installed for the call `key`, whose record in the manifest is `entry`.
+    /// Blocks the thread.
+    pub fn installed_commit(&self, key: &CallKey, entry: &ModuleRecord) -> Option<CommitId> {
+        InstallRecords::read(self).installed_commit(self, key, Some(entry))
+    }
+}
+
 /// The records of a root module, by call key. All methods block briefly.
 #[derive(Default)]
 pub(crate) struct InstallRecords {
@@ -101,6 +110,17 @@ impl InstallRecords {
     ) -> Option<&InstallRecord> {
         let record = self.records.get(key.as_str())?;
         entry.is_none_or(|entry| record.describes(entry)).then_some(record)
+    }
+
+    /// The commit that is installed for a call, according to its clone or else its record.
+    pub(crate) fn installed_commit(
+        &self,
+        modules_dir: &ModulesDir,
+        key: &CallKey,
+        entry: Option<&ModuleRecord>,
+    ) -> Option<CommitId> {
+        checked_out_commit(modules_dir.package_dir(key).unchecked())
+            .or_else(|| self.get(key, entry)?.commit.as_ref()?.parse().ok())
     }
 
     pub(crate) fn insert(&mut self, key: &CallKey, record: InstallRecord) {

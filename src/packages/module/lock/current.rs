@@ -23,7 +23,12 @@ pub async fn check_current_package(
 ) -> Result<(), ModuleInstallError> {
     // Pass only the version. Given the lock entry, git would fetch the locked commit and not the
     // current one.
-    let job = ModuleJob { version: locked.version.clone(), ..ModuleJob::new(call.clone(), None) };
+    let previous = Some(Box::new(locked.clone()));
+    let job = ModuleJob {
+        version: locked.version.clone(),
+        previous,
+        ..ModuleJob::new(call.clone(), None)
+    };
     let fetcher = CachedModuleFetcher::new(resolver, None);
     let job =
         resolver.resolve(job, fetcher.offline_versions()).await.map_err(|(_, error)| error)?;

@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use provender_foundation::hash::Sha256Digest;
 
-use provender_configuration::UnresolvedCall;
 use provender_foundation::address::{ModuleAddr, ModuleSource, RegistryModule, SourceAuthor, Tool};
 use provender_foundation::archive::ModuleLimits;
 use provender_foundation::diagnostic::Diagnostic;
@@ -16,11 +15,13 @@ use provender_protocols::registry::{ModuleRegistryClient, SpecifiedModule};
 use provender_settings::{DirectSources, Environment};
 
 use crate::cache::{CacheLimitation, ReleaseScope};
+use crate::gate::{Admitted, Purpose};
 use crate::module::download::{ModuleDownloadError, ModuleDownloader, Subdir};
 use crate::module::error::ModuleInstallError;
 use crate::module::job::{ModuleJob, ModulePackage, ResolvedModuleJob};
 use crate::module::mirror::{CatalogSource, ModuleMirror, UncatalogedModules};
 use crate::module::resolve::releases::OfflineVersions;
+use crate::module::resolve::tags::RefsCache;
 use crate::provider::ReleasePolicy;
 
 /// Selects the version of a module call, locates its package, and downloads it without the cache.
@@ -49,6 +50,8 @@ pub struct ModuleResolver {
     pub cache_limitation: Option<CacheLimitation>,
     /// Lets all calls of a module share one list of versions.
     pub version_cache: ModuleVersionCache,
+    /// Lets the gate list the refs of each repository once.
+    pub refs: RefsCache,
 }
 
 /// The versions of each module that a run can choose from, newest first. Of several equal ones, the
@@ -78,6 +81,7 @@ impl ModuleResolver {
             is_behind_mirror: false,
             cache_limitation: None,
             version_cache: ModuleVersionCache::default(),
+            refs: RefsCache::default(),
         }
     }
 
@@ -109,10 +113,22 @@ impl ModuleResolver {
 
     /// The mirror that replaces the server of `module`.
     pub(crate) fn mirror_for(&self, module: &SpecifiedModule) -> Option<&dyn ModuleMirror> {
+        if self.bypasses_mirror(module) { None } else { self.mirror.as_deref() }
+    }
+
+    /// The digest of the mirror that says where the ref of `package` points; `None` if its origin
+    /// does, or if it cannot move.
+    pub(crate) fn ref_scope(&self, package: &ModulePackage) -> Option<Sha256Digest> {
+        let ModulePackage::Remote(module) = package else { return None };
+
+        let is_pinned = GitSource::from_module(module).is_ok_and(|git| git.commit().is_some());
+        if is_pinned || self.bypasses_mirror(module) { None } else { self.mirror_id }
+    }
+
+    fn bypasses_mirror(&self, module: &SpecifiedModule) -> bool {
         let is_local = module.module.is_local_path()
             || GitSource::from_module(module).is_ok_and(|source| source.is_local());
-        let is_direct = self.direct.has_source(module.module.package());
-        if is_local || is_direct { None } else { self.mirror.as_deref() }
+        is_local || self.direct.has_source(module.module.package())
     }
 
     /// Like [`Self::registry_mirror`], but `None` if the module falls back to its registry.
@@ -147,11 +163,11 @@ impl ModuleResolver {
         self.register_call_host(&job.call);
 
         match self.resolve_package(&job, offline).await {
-            Ok((package, subdir)) => {
+            Ok((release, package, subdir)) => {
                 if let ModulePackage::Release(_, version) = &package {
                     job.version = Some(version.clone());
                 }
-                Ok(ResolvedModuleJob { job, package, subdir })
+                Ok(ResolvedModuleJob { job, release, package, subdir })
             }
             Err(error) => Err((job, error)),
         }
@@ -161,53 +177,33 @@ impl ModuleResolver {
         &self,
         job: &ModuleJob,
         offline: OfflineVersions<'_>,
-    ) -> Result<(ModulePackage, Subdir), ModuleInstallError> {
+    ) -> Result<(Admitted, ModulePackage, Subdir), ModuleInstallError> {
         let call = &job.call;
-        self.policy.rules.check_call(&call.source, None).map_err(ModuleInstallError::Call)?;
-        self.check_pin(call).await.map_err(ModuleInstallError::Call)?;
-        let dir = call.source.directory().map_err(ModuleDownloadError::from)?;
+        let directory = || call.source.directory().map_err(ModuleDownloadError::from);
 
         match &call.source {
             ModuleSource::Registry(RegistryModule { addr, .. }) => {
+                let subdir = Subdir::Literal(directory()?);
                 let version = self.version_for(job, addr, offline).await?;
-                Ok((ModulePackage::Release(addr.clone(), version), Subdir::Literal(dir)))
-            }
-            ModuleSource::Remote(module)
-                if module.is_local_path() && call.origin != SourceAuthor::FirstParty =>
-            {
-                Err(ModuleDownloadError::local_path_in_download().into())
+                let release = Box::pin(self.admit_version(addr, &version, Purpose::Keep)).await??;
+                Ok((release, ModulePackage::Release(addr.clone(), version), subdir))
             }
             ModuleSource::Remote(module) => {
-                let specified_by = SpecifiedBy::from(call.origin);
-                let module = module.with_subdir("");
-                Ok((
-                    ModulePackage::Remote(SpecifiedModule { module, specified_by }),
-                    Subdir::Pattern(dir),
-                ))
-            }
-            ModuleSource::Local(path) => Err(ModuleDownloadError::no_local(path.as_ref()).into()),
-        }
-    }
+                let purpose = if job.locked.is_some() { Purpose::Keep } else { Purpose::Add };
+                let entry = job.locked.as_ref().or(job.previous.as_deref());
+                let commit = entry.and_then(|entry| entry.identity.commit());
+                let release = Box::pin(self.admit_remote(call, module, commit, purpose)).await??;
 
-    /// Why the mirror refuses the module of `call`, which may already be on this machine. `None` if
-    /// it does not, or cannot be reached.
-    pub async fn mirror_denial(
-        &self,
-        call: &UnresolvedCall,
-        version: Option<&ModuleVersion>,
-    ) -> Option<Diagnostic> {
-        match &call.source {
-            ModuleSource::Registry(RegistryModule { addr, .. }) => {
-                self.policy
-                    .ask_mirror(self.registry_mirror(addr)?.release_denial(addr, version?))
-                    .await
-            }
-            ModuleSource::Remote(module) => {
+                let subdir = Subdir::Pattern(directory()?);
+                if module.is_local_path() && call.origin != SourceAuthor::FirstParty {
+                    return Err(ModuleDownloadError::local_path_in_download().into());
+                }
+
                 let specified_by = SpecifiedBy::from(call.origin);
                 let module = SpecifiedModule { module: module.with_subdir(""), specified_by };
-                self.policy.ask_mirror(self.mirror_for(&module)?.source_denial(&module)).await
+                Ok((release, ModulePackage::Remote(module), subdir))
             }
-            ModuleSource::Local(_) => None,
+            ModuleSource::Local(path) => Err(ModuleDownloadError::no_local(path.as_ref()).into()),
         }
     }
 }

@@ -6,20 +6,20 @@ use std::sync::Arc;
 
 use jiff::Timestamp;
 
-use provender_foundation::address::{ModuleAddr, Release, Tool};
+use provender_foundation::address::{ModuleAddr, Tool};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::version::{
     LatestVersions, ModuleConstraints, ModuleVersion, PrereleaseSyntax, Prereleases,
 };
-use provender_settings::BlockedRelease;
 
+use crate::gate::{Admission, Purpose};
 use crate::module::download::ModuleDownloadError;
 use crate::module::error::ModuleInstallError;
 use crate::module::job::ModuleJob;
 use crate::module::resolve::errors::{add_match_hint, no_matching_module_version};
 use crate::module::resolve::releases::OfflineVersions;
 use crate::module::resolve::resolver::ModuleResolver;
-use crate::provider::{VersionSelection, select_latest, with_min_age_hint};
+use crate::provider::{VersionSelection, select_latest};
 
 /// The maximum number of versions of a module that are compared with the constraints of each call.
 /// No module has that many.
@@ -33,7 +33,6 @@ impl ModuleResolver {
         offline: OfflineVersions<'_>,
     ) -> Result<ModuleVersion, ModuleInstallError> {
         if let Some(version) = &job.version {
-            self.policy.rules.check_module(addr, version)?;
             return Ok(version.clone());
         }
 
@@ -41,11 +40,11 @@ impl ModuleResolver {
         if let Some(version) = &job.preferred
             && self.available_versions(addr, offline).await?.contains(version)
         {
-            match self.check_release(addr, version, previous).await? {
-                None => return Ok(version.clone()),
+            match self.admit_listed(addr, version, previous).await? {
+                Ok(_) => return Ok(version.clone()),
                 // Only an upgrade replaces a locked version that is denied.
-                Some(denied) if previous == Some(version) => return Err(denied.into()),
-                Some(_) => {}
+                Err(denied) if previous == Some(version) => return Err(denied.into()),
+                Err(_) => {}
             }
         }
 
@@ -199,7 +198,7 @@ impl ModuleResolver {
     /// The newest versions in `available` that constraints and rules allow. `locked` is the version
     /// that a lock file has, to which the minimum age does not apply.
     ///
-    /// Fails like [`Self::check_release`].
+    /// Fails if a minimum age applies, and the request for a date fails.
     pub async fn select_latest(
         &self,
         addr: &ModuleAddr,
@@ -209,47 +208,18 @@ impl ModuleResolver {
         locked: Option<&ModuleVersion>,
     ) -> Result<VersionSelection<ModuleVersion>, ModuleInstallError> {
         let matching = constraints.matching(available, prereleases, prerelease_syntax(self.tool()));
-        let check = async |version| self.check_release(addr, version, locked).await;
+        let check = async |version| self.admit_listed(addr, version, locked).await;
         select_latest(matching, latest, check).await
     }
 
-    /// The rule that blocks a version, if any.
-    ///
-    /// Fails if a minimum age applies and the request for the release date fails.
-    pub async fn check_release(
+    async fn admit_listed(
         &self,
         addr: &ModuleAddr,
         version: &ModuleVersion,
         locked: Option<&ModuleVersion>,
-    ) -> Result<Option<Box<BlockedRelease>>, ModuleInstallError> {
-        let rules = &self.policy.rules;
-        if let Err(denied) = rules.check_module(addr, version) {
-            return Ok(Some(denied));
-        }
-
-        let stored_name = Release::module(addr, &version.normalized());
-        if let Some(refused) = self.policy.check_destination(&stored_name) {
-            return Ok(Some(refused));
-        }
-
-        let Some(limit) = rules.age_limit(&Release::module(addr, version)) else {
-            return Ok(None);
-        };
-        if locked == Some(version) {
-            return Ok(None);
-        }
-
-        let released = self.release_date(addr, version).await.map_err(|error| {
-            let message = format!("cannot find out when version {version} was released");
-            ModuleInstallError::Call(with_min_age_hint(error).context(message))
-        })?;
-
-        let released = match released {
-            Some(released) => Some(released),
-            None => self.registry_date(addr, version).await?,
-        };
-
-        Ok(self.policy.check_age(Release::module(addr, version), limit, released))
+    ) -> Result<Admission, ModuleInstallError> {
+        let purpose = Purpose::for_listed(locked == Some(version));
+        self.admit_version(addr, version, purpose).await.map_err(ModuleInstallError::Call)
     }
 
     /// Asks Terraform's public registry for a date that the mirror lacks. No other registry has a
@@ -257,7 +227,7 @@ impl ModuleResolver {
     ///
     /// Without an answer the version counts as undated: the run that stored it has asked already,
     /// and mirrors of the first release must go on working in an air gap.
-    async fn registry_date(
+    pub(super) async fn registry_date(
         &self,
         addr: &ModuleAddr,
         version: &ModuleVersion,

@@ -8,7 +8,7 @@ use tokio::sync::Mutex;
 
 use provender_configuration::UnresolvedCall;
 use provender_foundation::address::{
-    Getter, ModuleSource, RemoteModule, SourceAuthor, short_repository,
+    Getter, ModuleSource, RemoteModule, SourceAuthor, evident_tags, short_repository,
 };
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::hash::CommitId;
@@ -68,6 +68,10 @@ impl GitModule {
     /// Makes `resolver` fetch all of `tags` as soon as it needs one of them.
     pub fn expect_tags(&self, resolver: &ModuleResolver, tags: Vec<String>) {
         resolver.downloader.git.expected_tags.add(&self.0, tags);
+    }
+
+    pub(super) fn source(&self) -> &GitSource {
+        &self.0
     }
 
     /// The `ref` of the source, or `HEAD` if it has none.
@@ -131,8 +135,9 @@ struct RefsKey {
     url: String,
     /// Who named the repository, which decides whether the user's logins are sent.
     specified_by: SpecifiedBy,
-    /// The memory address of the mirror that is asked, and whether it has to peel the tags.
-    mirror: Option<(usize, bool)>,
+    /// The memory address of the mirror that is asked, and the ref for which it may have to peel the
+    /// tags. That is empty for all commit ids.
+    mirror: Option<(usize, Option<String>)>,
 }
 
 /// The tags whose dates were requested; `None` for one that has no date.
@@ -246,10 +251,15 @@ async fn locate<'r>(
         || resolver.falls_back(CatalogSource::Repository(source)).await?;
     let mirror = if bypasses_mirror { None } else { resolver.mirror.as_ref() };
 
+    let peeled_for = match &source.reference {
+        _ if source.may_pin_commit() => Some(String::new()),
+        Some(reference) if evident_tags(reference).is_none() => Some(reference.clone()),
+        Some(_) | None => None,
+    };
     let key = RefsKey {
         url: source.url_with_user(),
         specified_by: source.specified_by,
-        mirror: mirror.map(|mirror| (Arc::as_ptr(mirror).addr(), source.may_pin_commit())),
+        mirror: mirror.map(|mirror| (Arc::as_ptr(mirror).addr(), peeled_for)),
     };
     Ok((key, mirror))
 }

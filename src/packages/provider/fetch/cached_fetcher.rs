@@ -4,13 +4,13 @@
 use std::sync::Arc;
 
 use provender_foundation::address::PackageId;
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs;
 use provender_foundation::fs::{ConfinedPath, TempFile};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::task::run_blocking;
 
 use crate::cache::{CacheEntry, CacheError, NeededContent, PackageCache};
+use crate::gate::{Admitted, Purpose, admit_provider};
 use crate::provider::error::PackageError;
 use crate::provider::fetch::cache_access::{lock_entry, tolerate_cache_error, warn_cache_unusable};
 use crate::provider::fetch::downloader::{
@@ -19,7 +19,9 @@ use crate::provider::fetch::downloader::{
 use crate::provider::fetch::scheduler::WorkerSlot;
 use crate::provider::fetch::streaming_unpack::UnpackMode;
 use crate::provider::locked_hashes::LockedHashes;
-use crate::provider::source::{PackageLocation, PackageMeta, PackageSource, SourceTrust, Supplier};
+use crate::provider::source::{
+    PackageLocation, PackageMeta, PackageSource, SourceError, SourceTrust, Supplier,
+};
 use crate::provider::verify::{PublishedHashes, TrustSource, VerifiedPackage};
 
 /// Gets verified packages of one source, from the package cache if possible.
@@ -131,7 +133,7 @@ impl CachedProviderFetcher<'_> {
 
         let candidates = self.cached_digests(id, locked_hashes, needed).await?;
         // A denied version is not taken from the cache, so that the source reports the reason.
-        if !candidates.is_empty() && self.mirror_denial(id).await.is_some() {
+        if !candidates.is_empty() && self.admit(id, Purpose::Keep).await.is_err() {
             return Ok(None);
         }
 
@@ -161,14 +163,11 @@ impl CachedProviderFetcher<'_> {
         Ok(None)
     }
 
-    /// Why the mirror refuses a package that is already on this machine; `None` if it does not, or
-    /// cannot be reached.
-    pub async fn mirror_denial(&self, id: &PackageId) -> Option<Diagnostic> {
-        let request = self.source.denial_reason(&id.addr, &id.version);
-        let denied = self.source.policy().ask_mirror(request).await?;
-
-        let error = ErrorKind::NotFound.error(denied.to_string());
-        Some(error.hint("select another version, or ask the mirror's operator for this one"))
+    /// Asks the gate about the release of package `id`. Fails if that is refused.
+    pub async fn admit(&self, id: &PackageId, purpose: Purpose) -> Result<Admitted, PackageError> {
+        let admission = admit_provider(self.source, &id.addr, &id.version, purpose).await;
+        let admission = admission.map_err(SourceError::Other)?;
+        Ok(admission.map_err(|denied| SourceError::NotFound(denied.into()))?)
     }
 
     fn accepts_cached(&self, package: &VerifiedPackage, trust_source: &TrustSource) -> bool {

@@ -14,7 +14,7 @@ use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::version::Version;
 use provender_settings::{AgeLimit, BlockReason, BlockedRelease, ReleaseRules, RuleAction};
 
-use crate::provider::source::{PackageMeta, SourceError};
+use crate::provider::source::{PackageMeta, ReleaseDate, SourceError};
 use crate::report::WarningMode;
 
 /// How long a package that is already on this machine waits for its mirror to deny it.
@@ -22,7 +22,7 @@ const DENIAL_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The rules for releases, and a record of the decisions made with them in this run.
 ///
-/// `RunContext::policy` creates one policy for each distinct set of rules. Version selection asks
+/// `RunContext::policy` creates one policy for each distinct set of rules. The gate asks
 /// it whether a release is denied or too new. It collects the rejected releases, so that a command
 /// can report them or store their status in a mirror.
 #[derive(Debug, Default)]
@@ -37,9 +37,9 @@ pub struct ReleasePolicy {
     /// The releases in `refused` that version selection has actually skipped.
     skipped: Mutex<BTreeSet<BlockedRelease>>,
     /// The versions that were old enough, and how old they had to be.
-    accepted: Mutex<BTreeMap<(ProviderAddr, Version), AgeLimit>>,
+    accepted: Mutex<BTreeMap<Release, AgeLimit>>,
     /// The hashes in lock files, by version. Only these packages may have any age.
-    locked: Mutex<BTreeMap<(ProviderAddr, Version), BTreeSet<PackageHash>>>,
+    locked: Mutex<BTreeMap<Release, BTreeSet<PackageHash>>>,
     hides_warnings: AtomicBool,
     /// Whether a mirror has failed to say what it denies, so that no other package waits for it.
     is_mirror_unreachable: AtomicBool,
@@ -67,46 +67,37 @@ impl ReleasePolicy {
         }
     }
 
-    /// Why a release is too new; `None` if it is not, or if it has no date.
+    /// Why a release of this `date` is held back; `None` if it is old enough, or has no date. If a
+    /// version of a provider passes, each of its packages has to pass as well.
     pub(crate) fn check_age(
         &self,
-        name: Release,
+        release: &Release,
         limit: AgeLimit,
-        released: Option<Timestamp>,
+        date: ReleaseDate,
     ) -> Option<Box<BlockedRelease>> {
-        let Some(released) = released else {
-            let mut undated_hosts = self.undated_hosts.lock();
-            undated_hosts.extend(name.hostname().cloned());
+        let reason = match date {
+            ReleaseDate::Known(released) => limit.block_reason(released, Timestamp::now()),
+            ReleaseDate::Unavailable => Some(BlockReason::Undated),
+            ReleaseDate::Undated => {
+                self.undated_hosts.lock().extend(release.hostname().cloned());
+                None
+            }
+        };
+        let Some(reason) = reason else {
+            self.accepted.lock().insert(release.clone(), limit);
             return None;
         };
 
-        let reason = limit.block_reason(released, Timestamp::now())?;
-        let rejected = BlockedRelease::new(name, reason);
+        let rejected = BlockedRelease::new(release.clone(), reason);
         self.record_rejected(&rejected);
         Some(rejected)
-    }
-
-    /// Like [`Self::check_age`], for a version of a provider. If it passes, each of its packages
-    /// has to pass as well.
-    pub(crate) fn check_provider_age(
-        &self,
-        addr: &ProviderAddr,
-        version: &Version,
-        limit: AgeLimit,
-        released: Option<Timestamp>,
-    ) -> Option<Box<BlockedRelease>> {
-        let rejected = self.check_age(Release::provider(addr, version), limit, released);
-        if rejected.is_none() {
-            self.accepted.lock().insert((addr.clone(), version.clone()), limit);
-        }
-        rejected
     }
 
     /// Records the hashes that a lock file has for a version.
     pub fn record_locked(&self, addr: &ProviderAddr, version: &Version, hashes: &[PackageHash]) {
         let mut locked = self.locked.lock();
         for hash in hashes {
-            locked.entry((addr.clone(), version.clone())).or_default().insert(hash.clone());
+            locked.entry(Release::provider(addr, version)).or_default().insert(hash.clone());
         }
     }
 
@@ -130,8 +121,7 @@ impl ReleasePolicy {
         meta: &PackageMeta,
         h1_hashes: &[PackageHash],
     ) -> Option<Box<BlockedRelease>> {
-        let id = &meta.id;
-        let release = (id.addr.clone(), id.version.clone());
+        let release = Release::provider(&meta.id.addr, &meta.id.version);
 
         let unless_locked = || {
             let locked = self.locked.lock();
@@ -141,23 +131,19 @@ impl ReleasePolicy {
             } else {
                 h1_hashes.is_empty() || h1_hashes.iter().any(|hash| locked.contains(hash))
             };
-            if is_locked {
-                None
-            } else {
-                self.rules.age_limit(&Release::provider(&id.addr, &id.version))
-            }
+            if is_locked { None } else { self.rules.age_limit(&release) }
         };
 
         let limit = self.accepted.lock().get(&release).copied().or_else(unless_locked)?;
         let reason = limit.block_reason(meta.signed_at()?, Timestamp::now())?;
-        Some(BlockedRelease::new(Release::provider(&id.addr, &id.version), reason))
+        Some(BlockedRelease::new(release, reason))
     }
 
     /// Awaits the `request` for a mirror's denial of a package that is installed or cached. Such a
     /// package works without its mirror, so a failure is only a warning.
     pub(crate) async fn ask_mirror<T>(
         &self,
-        request: impl Future<Output = Result<Option<T>, impl Into<Diagnostic>>>,
+        request: impl Future<Output = Result<Option<T>, Diagnostic>>,
     ) -> Option<T> {
         if self.is_mirror_unreachable.load(Ordering::Relaxed) {
             return None;
@@ -165,7 +151,7 @@ impl ReleasePolicy {
 
         let error = match tokio::time::timeout(DENIAL_TIMEOUT, request).await {
             Ok(Ok(denial)) => return denial,
-            Ok(Err(error)) => error.into(),
+            Ok(Err(error)) => error,
             Err(_) => ErrorKind::Remote.error("the mirror does not respond"),
         };
 
@@ -212,17 +198,15 @@ impl ReleasePolicy {
         self.recorded.lock().iter().try_for_each(|list| list.check_call(&source, None))
     }
 
-    /// Holds back a release of a public registry whose date neither its mirror nor that registry
-    /// has given.
-    pub(crate) fn hold_back_undated(&self, name: Release) -> Box<BlockedRelease> {
-        let rejected = BlockedRelease::new(name, BlockReason::Undated);
-        self.record_rejected(&rejected);
-        rejected
-    }
-
     /// Why the destination mirror does not accept a release, which is then recorded as skipped;
     /// `None` if it does.
     pub(crate) fn check_destination(&self, name: &Release) -> Option<Box<BlockedRelease>> {
+        // A catalog has a module's version in its normal form.
+        let name = &match name {
+            Release::Module(addr, version) => Release::module(addr, &version.normalized()),
+            Release::Provider(..) | Release::Archive(_) | Release::Git(_) => name.clone(),
+        };
+
         let refused = self.refused.lock().get(name).cloned();
         let refused = refused.or_else(|| self.recorded_denial(name).map(|denied| *denied))?;
         self.skipped.lock().insert(refused.clone());

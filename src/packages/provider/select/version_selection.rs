@@ -1,6 +1,6 @@
 //! Selects versions among those that a source has (facts/providers 11.9).
 
-use provender_foundation::address::{PackageId, Platform, ProviderAddr, Release};
+use provender_foundation::address::{PackageId, Platform, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, MirrorAddition, Suggestion, hint};
 use provender_foundation::version::{
     LatestVersions, MajorMinor, Prereleases, Version, VersionConstraints,
@@ -8,9 +8,10 @@ use provender_foundation::version::{
 use provender_protocols::registry::AvailableVersions;
 use provender_settings::{BlockReason, BlockedRelease};
 
+use crate::gate::{Admission, Admitted, Purpose, admit_provider};
 use crate::provider::select::release_policy::ReleasePolicy;
 use crate::provider::select::requirement::RequirementKind;
-use crate::provider::source::{MirrorUse, PackageSource, RegistryDate, SourceError};
+use crate::provider::source::{MirrorUse, PackageSource, SourceError};
 use crate::provider::{add_to_mirror_hint, attribute_to_mirror};
 use crate::report::{WarningMode, attribute_to_registry, deny_hint};
 
@@ -67,16 +68,16 @@ pub struct VersionSelection<V> {
 /// Whether a release may be chosen.
 #[derive(Debug)]
 pub enum Eligibility {
-    Eligible,
+    Eligible(Admitted),
     /// The release is denied or held back.
     Blocked(Box<BlockedRelease>),
     /// Neither tool supports the release's plugin protocol.
     Unsupported,
 }
 
-impl From<Option<Box<BlockedRelease>>> for Eligibility {
-    fn from(blocked: Option<Box<BlockedRelease>>) -> Self {
-        blocked.map_or(Self::Eligible, Self::Blocked)
+impl From<Admission> for Eligibility {
+    fn from(admission: Admission) -> Self {
+        admission.map_or_else(Self::Blocked, Self::Eligible)
     }
 }
 
@@ -128,15 +129,15 @@ const MAX_REJECTED: usize = 1000;
 /// date.
 const MAX_HELD_BACK: usize = 100;
 
-/// Chooses among `candidates`, which are sorted from newest to oldest. `check_release` says whether
+/// Chooses among `candidates`, which are sorted from newest to oldest. `admit` says whether
 /// a release may be chosen. It is only called as long as more versions are needed, because it may
 /// have to request a date.
 ///
-/// Fails if `check_release` fails, with its first error.
+/// Fails if `admit` fails, with its first error.
 pub async fn select_latest<'v, V, R, E>(
     candidates: impl IntoIterator<Item = &'v V>,
     latest: LatestVersions,
-    check_release: impl AsyncFn(&'v V) -> Result<R, E>,
+    admit: impl AsyncFn(&'v V) -> Result<R, E>,
 ) -> Result<VersionSelection<V>, E>
 where
     V: Clone + 'v,
@@ -158,8 +159,8 @@ where
             continue;
         }
 
-        match check_release(version).await?.into() {
-            Eligibility::Eligible => {
+        match admit(version).await?.into() {
+            Eligibility::Eligible(_) => {
                 quota.try_take(version);
                 selection.versions.push(version.clone());
             }
@@ -253,7 +254,7 @@ impl<'a> VersionCandidates<'a> {
                 select_latest(matching, LatestVersions::ONE, check).await?
             }
             VersionChoice::Newest => {
-                let check = async |version| self.check_release(version).await;
+                let check = async |version| self.admit(version).await;
                 select_latest(matching, LatestVersions::ONE, check).await?
             }
             VersionChoice::Latest(latest) => {
@@ -264,7 +265,7 @@ impl<'a> VersionCandidates<'a> {
                 // Only an upgrade replaces a locked version that is denied.
                 self.policy.rules.check_provider(self.addr, previous)?;
 
-                let check = async |version| self.check_release(version).await;
+                let check = async |version| self.admit(version).await;
                 let nearest = nearest_versions(matching, previous);
                 select_latest(nearest, LatestVersions::ONE, check).await?
             }
@@ -337,8 +338,8 @@ impl<'a> VersionCandidates<'a> {
             return Ok(Eligibility::Unsupported);
         }
 
-        match self.check_release(version).await {
-            Ok(blocked) => Ok(blocked.into()),
+        match self.admit(version).await {
+            Ok(admission) => Ok(admission.into()),
             Err(error) if error.is_permanent() && self.locked != Some(version) => {
                 Err(error.hint(deny_hint(self.addr, version)))
             }
@@ -360,57 +361,10 @@ impl<'a> VersionCandidates<'a> {
         matches!(self.source.package_meta(&id).await, Err(SourceError::Unsupported(_)))
     }
 
-    /// The rule that blocks a version, if any. The minimum age does not apply to the locked
-    /// version.
-    ///
-    /// Fails if a minimum age applies and the request for the release date fails.
-    pub async fn check_release(
-        &self,
-        version: &Version,
-    ) -> Result<Option<Box<BlockedRelease>>, Diagnostic> {
-        if self.locked == Some(version) {
-            return Ok(self.policy.rules.check_provider(self.addr, version).err());
-        }
-        check_provider_release(self.source, self.policy, self.addr, version).await
+    async fn admit(&self, version: &Version) -> Result<Admission, Diagnostic> {
+        let purpose = Purpose::for_listed(self.locked == Some(version));
+        admit_provider(self.source, self.addr, version, purpose).await
     }
-}
-
-/// The rule of `policy` that blocks a version that no lock file has, if any.
-///
-/// Fails if a minimum age applies and the request for the release date fails.
-pub async fn check_provider_release(
-    source: &dyn PackageSource,
-    policy: &ReleasePolicy,
-    addr: &ProviderAddr,
-    version: &Version,
-) -> Result<Option<Box<BlockedRelease>>, Diagnostic> {
-    if let Err(denied) = policy.rules.check_provider(addr, version) {
-        return Ok(Some(denied));
-    }
-    if let Some(refused) = policy.check_destination(&Release::provider(addr, version)) {
-        return Ok(Some(refused));
-    }
-
-    let Some(limit) = policy.rules.age_limit(&Release::provider(addr, version)) else {
-        return Ok(None);
-    };
-
-    let released = source.release_date(addr, version).await.map_err(|error| {
-        with_min_age_hint(error)
-            .context(format!("cannot find out when `{addr}` {version} was released"))
-    })?;
-
-    let date = match released {
-        Some(released) => RegistryDate::Known(released),
-        None => source.registry_date(addr, version).await,
-    };
-    Ok(match date {
-        RegistryDate::Known(date) => policy.check_provider_age(addr, version, limit, Some(date)),
-        RegistryDate::Undated => policy.check_provider_age(addr, version, limit, None),
-        RegistryDate::Unavailable => {
-            Some(policy.hold_back_undated(Release::provider(addr, version)))
-        }
-    })
 }
 
 /// The error for a source that cannot list the versions of a provider.
@@ -518,7 +472,10 @@ mod tests {
     use futures_util::FutureExt;
     use jiff::Timestamp;
 
+    use provender_foundation::address::Release;
+
     use super::*;
+    use crate::provider::ReleaseDate;
     use crate::provider::source::OfflineSource;
 
     fn available_versions(versions: &[&str]) -> AvailableVersions {
@@ -599,8 +556,13 @@ mod tests {
                 checked.set(checked.get() + 1);
                 let addr = ProviderAddr::parse_canonical("a.example/acme/net").unwrap();
                 let name = Release::provider(&addr, version);
-                let refusal = || BlockedRelease::new(name, refusal.clone());
-                Ok::<_, Diagnostic>((checked.get() <= rejected).then(refusal))
+                if checked.get() <= rejected {
+                    return Ok(Err(BlockedRelease::new(name, refusal.clone())));
+                }
+
+                let date = async { Ok(ReleaseDate::Undated) };
+                let policy = ReleasePolicy::allow_all();
+                policy.admit(name, Purpose::Select, async { Ok(None) }, date).await
             };
 
             let selection =

@@ -35,7 +35,7 @@ pub use package_meta::{
     DownloadUrl, ExpectedChecksums, HashTrust, PackageLocation, PackageMeta, SourceTrust,
     StoredArchive, Supplier,
 };
-pub use package_source::{MirrorUse, PackageSource, RegistryDate};
+pub use package_source::{MirrorUse, PackageSource, ReleaseDate};
 pub(crate) use policy_source::PolicySource;
 pub use release_checksums::ReleaseChecksums;
 pub(crate) use routing_source::{NetworkMirrorMethods, RoutingSource};

@@ -30,13 +30,13 @@ pub enum MirrorUse {
     Always,
 }
 
-/// What a public registry says about a version for which a mirror has no date.
+/// What is known about the date of a release.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum RegistryDate {
+pub enum ReleaseDate {
     Known(Timestamp),
     /// The package has no date anywhere, as on a private host.
     Undated,
-    /// The registry cannot be reached, or no longer has the version.
+    /// A mirror has no date, and the public registry cannot be reached, or no longer has the version.
     Unavailable,
 }
 
@@ -78,8 +78,8 @@ pub trait PackageSource: Send + Sync + fmt::Debug {
     }
 
     /// Asks a public registry for the date that [`Self::release_date`] does not know.
-    async fn registry_date(&self, _addr: &ProviderAddr, _version: &Version) -> RegistryDate {
-        RegistryDate::Undated
+    async fn registry_date(&self, _addr: &ProviderAddr, _version: &Version) -> ReleaseDate {
+        ReleaseDate::Undated
     }
 
     /// Why this source does not offer a version; `None` if the version is not denied there.

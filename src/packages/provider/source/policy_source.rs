@@ -20,7 +20,7 @@ use provender_settings::BlockedRelease;
 use crate::provider::select::release_policy::ReleasePolicy;
 use crate::provider::source::error::SourceError;
 use crate::provider::source::package_meta::PackageMeta;
-use crate::provider::source::package_source::{MirrorUse, PackageSource, RegistryDate};
+use crate::provider::source::package_source::{MirrorUse, PackageSource, ReleaseDate};
 use crate::provider::verify::TrustSource;
 
 /// A source with a release policy. Version selection applies the policy to versions, since it knows
@@ -32,7 +32,7 @@ pub(crate) struct PolicySource {
     /// The registries, which are only asked for the dates that a mirror lacks.
     registries: Box<dyn PackageSource>,
     /// Keeps failures, too, so that an air gap costs one attempt for each provider.
-    listings: SingleFlightCache<ProviderAddr, Result<Arc<AvailableVersions>, RegistryDate>>,
+    listings: SingleFlightCache<ProviderAddr, Result<Arc<AvailableVersions>, ReleaseDate>>,
 }
 
 impl PolicySource {
@@ -48,15 +48,15 @@ impl PolicySource {
     async fn list_in_registry(
         &self,
         addr: &ProviderAddr,
-    ) -> Result<Arc<AvailableVersions>, RegistryDate> {
+    ) -> Result<Arc<AvailableVersions>, ReleaseDate> {
         self.registries.available_versions(addr).await.map_err(|error| {
             // In-house providers often have an address on a public host.
             if error.is_unknown_provider() {
-                return RegistryDate::Undated;
+                return ReleaseDate::Undated;
             }
 
             tracing::info!("cannot ask the registry for dates: {}", with_causes(&error));
-            RegistryDate::Unavailable
+            ReleaseDate::Unavailable
         })
     }
 }
@@ -83,25 +83,25 @@ impl PackageSource for PolicySource {
         self.source.release_date(addr, version).await
     }
 
-    async fn registry_date(&self, addr: &ProviderAddr, version: &Version) -> RegistryDate {
+    async fn registry_date(&self, addr: &ProviderAddr, version: &Version) -> ReleaseDate {
         let is_public =
             Tool::ALL.map(Tool::default_host).contains(&addr.hostname().for_comparison());
         if !is_public || self.source.mirror_use(addr).await == MirrorUse::Never {
-            return RegistryDate::Undated;
+            return ReleaseDate::Undated;
         }
 
         let listing = self.listings.get_or_init(addr.clone(), || self.list_in_registry(addr)).await;
         match &*listing {
             Ok(available) if available.get(version).is_some() => {}
-            Ok(_) => return RegistryDate::Unavailable,
+            Ok(_) => return ReleaseDate::Unavailable,
             Err(result) => return *result,
         }
 
         match self.registries.release_date(addr, version).await {
-            Ok(date) => date.map_or(RegistryDate::Undated, RegistryDate::Known),
+            Ok(date) => date.map_or(ReleaseDate::Undated, ReleaseDate::Known),
             Err(error) => {
                 tracing::info!("cannot ask the registry for a date: {}", with_causes(&error));
-                RegistryDate::Unavailable
+                ReleaseDate::Unavailable
             }
         }
     }

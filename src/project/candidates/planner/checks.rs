@@ -29,7 +29,7 @@ impl UpgradeVetter<'_> {
 
         let mut checked = CheckedReleases::default();
         for release in releases.take_while(|release| !choice.is_current(release)) {
-            let blocker = if let Some(blocked) = policy.check(release).await? {
+            let blocker = if let Err(blocked) = policy.admit(release).await? {
                 if checked.rejections.releases.is_empty() {
                     tracing::warn!("{blocked}");
                 }

@@ -1,12 +1,15 @@
 //! Completes a dependency with its releases.
 
+use std::cell::LazyCell;
 use std::rc::Rc;
 
 use provender_configuration::RootModule;
 use provender_configuration::lockfile::LockedModule;
-use provender_foundation::address::{ProviderAddr, query_pairs, split_query};
+use provender_foundation::address::{
+    ProviderAddr, evident_tags, query_pairs, release_tags, split_query,
+};
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::hash::PackageIdentity;
+use provender_foundation::hash::{CommitId, PackageIdentity};
 use provender_foundation::secret::sanitize_server_text;
 use provender_foundation::version::VersionTag;
 use provender_packages::module::{GitModule, RefsCache, TagStatuses};
@@ -118,12 +121,25 @@ fn add_git_releases(
     let locked_reference = git.locked.as_ref().map(locked_reference);
     let reference = git.module.reference();
 
-    let to_releases = |package: &DependencyAddr, tags: Vec<_>| {
-        let releases = tags.into_iter().map(|(tag, commit): (VersionTag, _)| Release {
+    let tags_by_commit = LazyCell::new(|| refs.tags_by_commit());
+    let locked_commit = git.locked.as_ref().and_then(|locked| locked.identity.commit());
+    let to_release = |(tag, commit): (VersionTag, CommitId)| {
+        // A tag that moves is judged as the release that it points to, or that is locked for it.
+        let name = tag.to_string();
+        let judged_as = evident_tags(&name).unwrap_or_else(|| {
+            let is_locked = locked_reference.as_ref() == Some(&name);
+            let judged = if is_locked { locked_commit.unwrap_or(&commit) } else { &commit };
+            release_tags(&name, tags_by_commit.get(judged).map_or(&[], Vec::as_slice), &[])
+        });
+
+        Release {
             is_denied: statuses.denied.contains_key(tag.name()),
             deprecation: statuses.deprecated.get(tag.name()).map(|text| sanitize_server_text(text)),
-            ..Release::from_tag(tag, commit)
-        });
+            ..Release::from_tag(tag, commit, judged_as)
+        }
+    };
+    let to_releases = |package: &DependencyAddr, tags: Vec<_>| {
+        let releases = tags.into_iter().map(to_release);
         apply_rules(root, package, releases.collect())
     };
 

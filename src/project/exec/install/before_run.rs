@@ -95,7 +95,7 @@ impl CallInstaller<'_> {
             return Ok(NextStep::StopForModules(errors));
         }
         if errors.is_empty() {
-            errors = denial_errors(&self.root, &self.context.policy().rules);
+            errors = Box::pin(denial_errors(&self.context, &self.root, lock)).await?;
         }
         if !errors.is_empty() {
             // `upgrade` edits a unit and not its working copy, and a saved plan takes no request.

@@ -25,15 +25,15 @@ use provender_configuration::{
     DownloadedSource, ModuleWalk, RootModule, UnitDownload, UnitEnvironment, UnitSource,
     UnresolvedCall,
 };
-use provender_foundation::address::{CallKey, ModuleSource, Release};
+use provender_foundation::address::CallKey;
 use provender_foundation::diagnostic::{
     Diagnostic, ErrorKind, Suggestion, UserDisplay, hint, warning,
 };
-use provender_packages::context::{FetchRules, RunContext};
+use provender_packages::context::RunContext;
 use provender_packages::module::{find_binding_entry, read_module_lock};
 use provender_packages::report::WarningMode;
 
-use crate::exec::denied::check_source_rules;
+use crate::exec::denied::admit_unit_source;
 use crate::exec::gate::ShimCheck;
 use crate::exec::working_dir::WorkingDir;
 use comparison::UnitSourceVerifier;
@@ -60,16 +60,7 @@ pub(super) async fn check_unit_source(
     // The rules come first, because they also apply to a source that is replaced or not pinned.
     let locked =
         lock.as_ref().zip(call.as_ref()).and_then(|(lock, call)| find_binding_entry(lock, call));
-    let version = locked.and_then(|locked| locked.version.as_ref());
-    check_source_rules(unit, &context.policy().rules, version, environment)?;
-
-    // A rule may deny a tag that the source names only by its commit.
-    if let Some(call) = &call
-        && let ModuleSource::Remote(module) = &call.source
-        && context.policy().rules.depends_on_tags(&Release::from_remote(module))
-    {
-        context.clients(FetchRules::INSTALL)?.modules.check_pin(call).await?;
-    }
+    Box::pin(admit_unit_source(context, unit, call.as_ref(), locked, downloaded, mode)).await?;
 
     // Another address is fine if the user has asked for it. Otherwise we have misread the unit, and
     // have applied the lock and the rules to a source that does not run (promise 4).
