@@ -16,11 +16,11 @@ use provender_mirror::{ExportReport, PruneReport, ReceiptReport, UpdateReport};
 use provender_packages::cache::{CacheGcReport, CacheListing, CacheLocation, CacheVerifyReport};
 use provender_packages::report::VerifyReport;
 use provender_project::{
-    CheckReport, DiffReport, ExplainReport, InstallReport, ListReport, LockReport, OutdatedReport,
-    TreeReport, UpgradeReport, VersionsReport,
+    CheckReport, DiffReport, ExplainReport, InstallReport, ListReport, LockReport, VersionsReport,
 };
 use provender_protocols::login::{AuthStatus, InstalledHelper, LoginOutcome, LogoutOutcome};
 use provender_server::SettingsReport;
+use provender_upgrade::{OutdatedReport, TreeReport, UpgradeReport};
 
 use crate::manual::Section;
 use crate::output::json::Envelope;

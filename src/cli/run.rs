@@ -7,10 +7,11 @@ use std::process;
 
 use clap::{CommandFactory as _, Parser};
 
+use provender_exec::{ServedMirror, ToolProgram, is_git, is_terragrunt};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::process::run_if_detaching;
 use provender_foundation::secret::register_address;
-use provender_project::{ServedMirror, ToolProgram, check, is_git, is_terragrunt};
+use provender_project::check;
 use provender_settings::Environment;
 
 use crate::compatibility::translate_args;

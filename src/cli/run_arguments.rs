@@ -3,11 +3,11 @@
 use std::path::{Path, PathBuf};
 
 use provender_configuration::{ToolChoiceOrigin, VariableArg, test_dir_arg};
+use provender_exec::Invocation;
 use provender_foundation::diagnostic::{ShellWords, shell};
 use provender_foundation::fs::to_slash_string;
 use provender_foundation::secret::register_path_tokens;
 use provender_packages::context::{Recursion, RunContext, RunOptions, SourceArg};
-use provender_project::Invocation;
 use provender_settings::environment::{PROVENDER_ALLOW_ENV, PROVENDER_CONFIG};
 
 use crate::output::{MirrorRole, RunArguments, RunSource, parse_http_url};

@@ -1,4 +1,4 @@
-//! This program under the name `terraform` or `tofu`: its options and its output. `project::exec`
+//! This program under the name `terraform` or `tofu`: its options and its output. The `exec` crate
 //! decides what it installs, and whether the real tool starts.
 
 use std::ffi::OsString;
@@ -8,13 +8,13 @@ use std::process::{self, ExitStatus};
 
 use clap::Parser as _;
 
-use provender_foundation::address::{PackageId, Tool};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
-use provender_packages::context::resolve_mirror;
-use provender_project::{
+use provender_exec::{
     InstallCheckpoint, Invocation, NextStep, RealTool, ShimProgress, ToolCall, ToolProgram,
     ToolRun, WorkingDir, install_for_call, prepare_terragrunt, remove_damaged_providers, run_git,
 };
+use provender_foundation::address::{PackageId, Tool};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
+use provender_packages::context::resolve_mirror;
 use provender_settings::Environment;
 
 use crate::args::{ColorChoice, ToolName};

@@ -2,8 +2,8 @@
 
 use tokio::runtime::{Builder, Runtime};
 
+use provender_exec::UserCommand;
 use provender_foundation::diagnostic::{Diagnostic, warning, with_causes};
-use provender_project::UserCommand;
 use provender_server::SourceServer;
 
 use crate::output::RunArguments;

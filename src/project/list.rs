@@ -155,7 +155,7 @@ fn list_providers(
 }
 
 /// The versions of a provider in the data directory of `root`, oldest first.
-pub(super) fn installed_versions(root: &RootModule, addr: &ProviderAddr) -> Vec<Version> {
+pub fn installed_versions(root: &RootModule, addr: &ProviderAddr) -> Vec<Version> {
     let dir = root.data_dir.join("providers");
     let source = FilesystemMirrorSource::new(dir.unchecked(), AcceptedLayouts::Any);
 

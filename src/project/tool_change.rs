@@ -50,7 +50,7 @@ impl<V> LockedVersion<V> {
         version
     }
 
-    pub(crate) fn map<W>(self, convert: impl FnOnce(V) -> W) -> LockedVersion<W> {
+    pub fn map<W>(self, convert: impl FnOnce(V) -> W) -> LockedVersion<W> {
         match self {
             Self::Own(version) => LockedVersion::Own(convert(version)),
             Self::OtherTool(version) => LockedVersion::OtherTool(convert(version)),
@@ -60,7 +60,7 @@ impl<V> LockedVersion<V> {
 
 /// What the tool of a root module means for the other tool's entries in its lock files.
 #[derive(Debug, Default)]
-pub(crate) struct ToolChange {
+pub struct ToolChange {
     state: ToolChangeState,
     /// The other tool's entries that a move removes from the dependency lock file.
     replaced: BTreeSet<ProviderAddr>,
@@ -121,7 +121,7 @@ impl ToolChange {
     }
 
     /// Whether a command that writes the lock files would move them to the root module's tool.
-    pub(crate) fn is_move(&self) -> bool {
+    pub fn is_move(&self) -> bool {
         matches!(self.state, ToolChangeState::Move | ToolChangeState::Blocked(_))
     }
 
@@ -189,7 +189,7 @@ impl ReplacedEntries {
 ///
 /// Without `required`, only the dependency lock file decides. That stops most such runs before they
 /// download anything.
-pub(crate) fn refuse_detected_tool(
+pub fn refuse_detected_tool(
     root: &RootModule,
     locks: &LoadedLocks,
     required: Option<&ConfigRequirements>,
@@ -207,7 +207,7 @@ pub(crate) fn refuse_detected_tool(
 
 /// Whether an installation could move the lock files of `root`, as far as that is known before its
 /// modules are installed. Blocks the thread.
-pub(crate) fn may_start_move(root: &RootModule) -> bool {
+pub fn may_start_move(root: &RootModule) -> bool {
     // The installation itself reports a lock file that is invalid.
     let locks = LoadedLocks {
         on_disk: read_locks_leniently(root).unwrap_or_default(),
@@ -264,7 +264,7 @@ pub(crate) fn with_previous_versions(
 }
 
 /// Prints one line for each cause that has moved the lock files of `states`, or would move them.
-pub(crate) fn report_moves<'s, 'r: 's>(states: impl IntoIterator<Item = &'s LockingState<'r>>) {
+pub fn report_moves<'s, 'r: 's>(states: impl IntoIterator<Item = &'s LockingState<'r>>) {
     let mut groups = BTreeMap::<_, Vec<_>>::new();
     for state in states {
         // A unit that only starts from the file of its source has had no tool before.

@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueHint};
 
+use provender_exec::{ExecRequest, ShimFiles, create_shims, prepare_command};
 use provender_foundation::diagnostic::Diagnostic;
-use provender_project::{ExecRequest, ShimFiles, create_shims, prepare_command};
 
 use crate::args::{KeyArgs, SourceArgs};
 use crate::run_arguments::HintArguments;

@@ -14,6 +14,7 @@ use provender_project::{
     DependencyScope, InstallOptions, install, install_addresses, preview_install,
     reject_directories, version_hint,
 };
+use provender_upgrade::suggest_replacements;
 
 use crate::args::{KeyArgs, PreviewArgs, RootModuleArgs, SourceArgs, VariableArgs};
 use crate::output::AnyReport;
@@ -134,12 +135,13 @@ impl InstallArgs {
             scope: DependencyScope::from_flags(self.providers_only, self.modules_only),
             ..InstallOptions::new(session)
         };
-        if self.preview.is_preview() {
-            return Box::pin(preview_install(session, &options, self.preview.check))
-                .await
-                .map(AnyReport::new);
-        }
-        install(session, &options).await.map(AnyReport::new)
+        let mut report = if self.preview.is_preview() {
+            Box::pin(preview_install(session, &options, self.preview.check)).await?
+        } else {
+            install(session, &options).await?
+        };
+        suggest_replacements(session, &mut report.roots).await;
+        Ok(AnyReport::new(report))
     }
 
     fn single_platform(&self) -> Result<Platform, Diagnostic> {

@@ -3,7 +3,7 @@
 use clap::Args;
 
 use provender_foundation::diagnostic::Diagnostic;
-use provender_project::{OutdatedOptions, OutdatedReport, outdated};
+use provender_upgrade::{OutdatedOptions, OutdatedReport, outdated};
 
 use crate::args::{RootModuleArgs, SourceArgs, VariableArgs};
 use crate::session::{CommandOptions, Session};

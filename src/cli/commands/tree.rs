@@ -3,7 +3,7 @@
 use clap::Args;
 
 use provender_foundation::diagnostic::Diagnostic;
-use provender_project::{TreeReport, TreeRequest, tree};
+use provender_upgrade::{TreeReport, TreeRequest, tree};
 
 use crate::args::{RootModuleArgs, SourceArgs, VariableArgs, parse_root_path};
 use crate::session::{CommandOptions, Session};

@@ -5,9 +5,8 @@ use std::path::PathBuf;
 use clap::Args;
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
-use provender_project::{
-    UpgradeGoal, UpgradeGoals, UpgradeOptions, UpgradeReport, reject_directories, upgrade,
-};
+use provender_project::reject_directories;
+use provender_upgrade::{UpgradeGoal, UpgradeGoals, UpgradeOptions, UpgradeReport, upgrade};
 
 use crate::args::{KeyArgs, PreviewArgs, RootModuleArgs, SourceArgs, VariableArgs};
 use crate::commands::lock::lock_options;

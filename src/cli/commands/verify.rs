@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 
+use provender_exec::verify_unit_source;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
 use provender_mirror::reject_mirrors_as_roots;
 use provender_packages::context::parse_platforms;
@@ -91,7 +92,7 @@ impl VerifyArgs {
             Box::pin(reject_mirrors_as_roots(session, self.fix)).await?;
         }
 
-        verify(session, &self.target()?).await
+        verify(session, &self.target()?, async |unit| verify_unit_source(session, unit).await).await
     }
 
     fn target(&self) -> Result<VerifyTarget<'_>, Diagnostic> {

@@ -10,9 +10,10 @@ use jiff::Timestamp;
 use provender_foundation::address::{RepositoryName, split_subdir};
 use provender_packages::report::pluralize;
 use provender_project::{
-    ChangeDetails, ChangeKind, ContentChange, DependencyAddr, Release, UpgradeCandidates,
-    VersionChange, VersionChanges,
+    ChangeDetails, ChangeKind, ContentChange, DependencyAddr, Release, VersionChange,
+    VersionChanges,
 };
+use provender_upgrade::UpgradeCandidates;
 
 use crate::output::abbreviation::{abbreviate, format_list};
 use crate::output::lines::Lines;

@@ -10,8 +10,8 @@ use provender_foundation::address::{
 };
 use provender_foundation::hash::{HashScheme, PackageHash, PackageIdentity};
 
-use crate::candidates::{DependencyAddr, Release};
 use crate::changes::versions::{ContentChange, VersionChange};
+use crate::changes::{DependencyAddr, Release};
 
 /// The query parameters that select a release of a source outside a registry.
 const SELECTORS: [&str; 5] = ["ref", "rev", "tag", "digest", "version"];

@@ -12,7 +12,7 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::version::Version;
 use provender_protocols::signature::Verdict;
 
-use crate::candidates::{DependencyAddr, Release, ResolvedReleases};
+use crate::changes::{DependencyAddr, Release};
 use crate::roots::ConfiguredRoot;
 
 /// A package that is added, dropped or moved to another release, or whose release has changed.
@@ -95,19 +95,8 @@ pub struct ChangeDetails {
 pub struct VersionChanges(pub BTreeMap<VersionChange, ChangeDetails>);
 
 impl VersionChanges {
-    /// Adds the difference between two resolutions of `root`, which has this `index` in the run.
-    pub(crate) fn add(
-        &mut self,
-        index: usize,
-        root: &ConfiguredRoot<'_>,
-        before: ResolvedReleases,
-        after: ResolvedReleases,
-    ) {
-        self.extend(index, root.name.as_deref(), difference(before, after));
-    }
-
     /// Adds the `changes` of the root module that has this `index` in the run, and this `name`.
-    pub(crate) fn extend(&mut self, index: usize, name: Option<&str>, changes: Vec<VersionChange>) {
+    pub fn extend(&mut self, index: usize, name: Option<&str>, changes: Vec<VersionChange>) {
         for change in changes {
             let new =
                 ChangeDetails { index, roots: BTreeSet::new(), released: None, signers: None };
@@ -124,7 +113,7 @@ impl VersionChanges {
     }
 
     /// Looks up release dates and signers. A failed lookup is only a warning.
-    pub(crate) async fn look_up_details(&mut self, roots: &[ConfiguredRoot<'_>], jobs: usize) {
+    pub async fn look_up_details(&mut self, roots: &[ConfiguredRoot<'_>], jobs: usize) {
         let lookups = stream::iter(&mut self.0).map(async |(change, details)| {
             let root = &roots[details.index];
             if let Err(error) = details.look_up(root, change).await {
@@ -133,24 +122,6 @@ impl VersionChanges {
         });
         lookups.buffer_unordered(jobs).collect::<()>().await;
     }
-}
-
-fn difference(mut before: ResolvedReleases, after: ResolvedReleases) -> Vec<VersionChange> {
-    let mut changes = Vec::new();
-    for (key, new) in after {
-        let old = before.remove(&key).flatten();
-
-        // A dependency that is left without a release keeps its lock entry.
-        if new.is_some() {
-            changes.push(VersionChange { package: key.1, old, new, content: None });
-        }
-    }
-    for ((_, package), old) in before {
-        changes.push(VersionChange { package, old, new: None, content: None });
-    }
-
-    changes.retain(|change| change.old != change.new);
-    changes
 }
 
 impl ChangeDetails {

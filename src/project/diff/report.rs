@@ -8,7 +8,7 @@ use serde::{Serialize, Serializer};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::hash::CommitId;
 
-use crate::candidates::Release;
+use crate::changes::Release;
 use crate::changes::{ChangeKind, ContentChange, VersionChanges};
 
 /// What differs between the lock files of two revisions. Root modules are named by their paths from

@@ -26,5 +26,7 @@ pub use addresses::install_addresses;
 pub use options::{InstallOptions, LockUpdate, StateProviders};
 pub(crate) use provider::add_to_cache;
 pub use roots::install_roots;
-pub use run::{InstallReport, install, preview_install};
-pub(crate) use run::{ensure_separate_data_dirs, note_skipped_providers, unlocked_modules_note};
+pub(crate) use run::ensure_separate_data_dirs;
+pub use run::{
+    InstallReport, install, note_skipped_providers, preview_install, unlocked_modules_note,
+};

@@ -17,13 +17,12 @@ use provender_packages::cache::PackageCache;
 use provender_packages::provider::{HardlinkPool, LockMode, ProviderDownloader, ProvidersDir};
 use provender_packages::report::{Reporter, Summary, WriteMode};
 
-use crate::candidates::suggest_replacements;
 use crate::install::lock_files::write_locks_if_finished;
 use crate::install::modules::BatchInstaller;
 use crate::install::options::{InstallOptions, LockUpdate};
 use crate::install::packages::{PackagesToInstall, install_providers_and_write_locks};
 use crate::install::pending::PendingInstall;
-use crate::lock::{LockOptions, NeededPackages, PlatformDetector, hash_packages, needed_packages};
+use crate::lock::{NeededPackages, PlatformDetector, hash_packages, needed_packages};
 use crate::resolve::{
     Batch, KeptProviders, ParsePurpose, ProviderSelection, RootBatcher, select_providers,
 };
@@ -91,16 +90,7 @@ pub async fn install_roots(
         }
     }
 
-    let mut results = summarise(results);
-    let lookup = LockOptions {
-        write_mode: WriteMode::DryRun,
-        is_check: false,
-        requires_all_platforms: false,
-        jobs: options.jobs,
-        temp_dir: options.temp_dir.clone(),
-    };
-    Box::pin(suggest_replacements(downloader, roots, lookup, &mut results)).await;
-    results
+    summarise(results)
 }
 
 /// Removes the temporary files that killed runs without a cache have left in data directories.

@@ -210,7 +210,7 @@ pub(crate) fn ensure_separate_data_dirs<'r>(
 }
 
 /// Names the providers that are left out, in a fixed order. The tool fails if it needs one.
-pub(crate) fn note_skipped_providers<'s>(
+pub fn note_skipped_providers<'s>(
     context: &RunContext<'_>,
     summaries: impl IntoIterator<Item = &'s Summary>,
 ) {
@@ -239,7 +239,7 @@ fn note_needed_lock(context: &RunContext<'_>, results: &[Result<Summary, Diagnos
 }
 
 /// The note for a root module with unlocked modules, unless the run has changed nothing in it.
-pub(crate) fn unlocked_modules_note(summary: &Summary) -> Option<Hint> {
+pub fn unlocked_modules_note(summary: &Summary) -> Option<Hint> {
     let installed = summary.count(Action::Installed) + summary.count_modules(Action::Installed);
     let has_changed = installed > 0 || !summary.written_lock_files.is_empty();
     let has_unlocked = summary.modules.iter().any(|module| module.is_unlocked);

@@ -24,10 +24,12 @@ pub use command::{LockReport, LockRules, LockSelection, OutdatedFile, lock, vers
 pub use hasher::PackageHasher;
 pub(crate) use hasher::attribute_cached_hashes;
 pub(crate) use modules::{apply_module_changes, change_action};
-pub(crate) use plan::{LockPlan, apply_plans};
-pub(crate) use platforms::PlatformDetector;
-pub(crate) use providers::{NeededPackages, hash_packages, hash_providers, needed_packages};
+pub use plan::{LockPlan, apply_plans};
+pub use platforms::PlatformDetector;
+pub use providers::hash_providers;
+pub(crate) use providers::{NeededPackages, hash_packages, needed_packages};
 pub use request::LockOptions;
 pub(crate) use request::LockRequest;
-pub(crate) use run::{lock_resolved, resolve_for_lock, unlocked_provider_errors};
-pub(crate) use tolerated::ToleratedFailures;
+pub use run::unlocked_provider_errors;
+pub(crate) use run::{lock_resolved, resolve_for_lock};
+pub use tolerated::ToleratedFailures;

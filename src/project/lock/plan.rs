@@ -26,8 +26,8 @@ use crate::roots::{
 /// `lock` and `upgrade` create a plan from a [`ResolvedRoot`]. `hash_providers` adds the hashes,
 /// and [`apply_plans`] then writes or compares the files. No lock file changes before that last
 /// step.
-pub(crate) struct LockPlan<'r> {
-    pub(crate) state: LockingState<'r>,
+pub struct LockPlan<'r> {
+    pub state: LockingState<'r>,
     pub(super) diff: LockDiff,
     /// The calls whose packages have failed. Unless this is empty, the module lock does not change.
     failed_calls: BTreeSet<CallKey>,
@@ -40,7 +40,7 @@ pub(crate) struct LockPlan<'r> {
 }
 
 impl<'r> LockPlan<'r> {
-    pub(crate) fn new(
+    pub fn new(
         root: &'r ConfiguredRoot<'r>,
         resolved: ResolvedRoot,
         unused: UnusedEntries,
@@ -91,7 +91,7 @@ impl<'r> LockPlan<'r> {
     }
 
     /// Leaves a root module without a module lock if it has none.
-    pub(crate) fn without_new_module_lock(self) -> Self {
+    pub fn without_new_module_lock(self) -> Self {
         let locks_modules = self.locks_modules && self.state.resolved.locks().modules.is_some();
         Self { locks_modules, ..self }
     }
@@ -157,7 +157,7 @@ impl<'r> LockPlan<'r> {
         self.changes.borrow_mut().extend(compare_providers(old, new));
     }
 
-    pub(crate) fn into_summary(self) -> Summary {
+    pub fn into_summary(self) -> Summary {
         self.state.into_summary()
     }
 
@@ -279,7 +279,7 @@ impl<'r> LockPlan<'r> {
 
 /// Writes or compares the lock files of all `plans`. A unit that shares the lock files of its local
 /// source is applied after that source, and stays unchanged if the source has failed.
-pub(crate) async fn apply_plans(plans: &[&LockPlan<'_>], write_mode: WriteMode) {
+pub async fn apply_plans(plans: &[&LockPlan<'_>], write_mode: WriteMode) {
     note_kept_providers(plans);
 
     let (sharing, others): (Vec<&LockPlan<'_>>, Vec<_>) =

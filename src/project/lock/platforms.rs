@@ -22,7 +22,7 @@ use crate::roots::{ConfiguredRoot, SourceId};
 
 /// Looks up the platforms of lock entries. One instance serves a run, and downloads each package at
 /// most once.
-pub(crate) struct PlatformDetector<'a> {
+pub struct PlatformDetector<'a> {
     downloader: &'a ProviderDownloader<'a>,
     options: &'a LockOptions,
     downloads: Arc<Semaphore>,
@@ -30,7 +30,7 @@ pub(crate) struct PlatformDetector<'a> {
 }
 
 impl<'a> PlatformDetector<'a> {
-    pub(crate) fn new(downloader: &'a ProviderDownloader<'a>, options: &'a LockOptions) -> Self {
+    pub fn new(downloader: &'a ProviderDownloader<'a>, options: &'a LockOptions) -> Self {
         Self {
             downloader,
             options,
@@ -41,7 +41,7 @@ impl<'a> PlatformDetector<'a> {
 
     /// The platforms that a new version of `addr` gets besides the requested ones: those of the
     /// project file, or else those of the `old` entry.
-    pub(crate) async fn for_new_version(
+    pub async fn for_new_version(
         &self,
         root: &ConfiguredRoot<'_>,
         addr: &ProviderAddr,

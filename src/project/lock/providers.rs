@@ -51,7 +51,7 @@ pub(crate) type NeededPackages<'a> = BTreeMap<(SourceId, PackageId), Vec<&'a Loc
 
 /// Records the hashes of all selected providers, or the failures, in `plans`. Writes nothing in the
 /// checkout.
-pub(crate) async fn hash_providers<'a>(
+pub async fn hash_providers<'a>(
     plans: &[&'a LockPlan<'a>],
     command: HashCommand,
     downloader: &ProviderDownloader<'_>,

@@ -10,7 +10,6 @@ use provender_foundation::task::run_blocking;
 use provender_packages::provider::ProviderDownloader;
 use provender_packages::report::{Reporter, update_locks_hint};
 
-use crate::candidates::suggest_replacements;
 use crate::changes::VersionChanges;
 use crate::lock::ignored::{NeededLockFiles, warn_about_ignored_lock_files};
 use crate::lock::plan::{LockPlan, apply_plans};
@@ -70,15 +69,7 @@ pub(crate) async fn lock_resolved(
     report_written_locks(&readable.iter().map(|plan| &plan.state).collect::<Vec<_>>());
 
     let changes = take_changes(&plans);
-    let mut results: Vec<_> =
-        plans.into_iter().map(|plan| plan.map(LockPlan::into_summary)).collect();
-    Box::pin(suggest_replacements(
-        downloader,
-        &request.roots,
-        request.options.clone(),
-        &mut results,
-    ))
-    .await;
+    let results: Vec<_> = plans.into_iter().map(|plan| plan.map(LockPlan::into_summary)).collect();
     let summary = RunSummary::new(request.options.write_mode.verb("lock"), &request.roots, results);
 
     // Skip the warning after a passed check, which should not start git, and when imitating the
@@ -220,7 +211,7 @@ fn plan<'r>(
 }
 
 /// The errors for the providers that only the tool can lock, or move to the other tool.
-pub(crate) fn unlocked_provider_errors(
+pub fn unlocked_provider_errors(
     root: &ConfiguredRoot<'_>,
     resolved: &ResolvedRoot,
 ) -> Vec<Diagnostic> {

@@ -9,13 +9,13 @@ use crate::resolve::{ProviderConstraints, ResolvedRoot};
 
 /// The failures that do not keep the rest of a root module from being locked. By default, none.
 #[derive(Debug, Default)]
-pub(crate) struct ToleratedFailures {
+pub struct ToleratedFailures {
     /// The keys of the calls that keep their entries if their packages fail.
-    pub(crate) calls: BTreeSet<String>,
+    pub calls: BTreeSet<String>,
     /// Whether the errors for module sources that cannot be computed are already reported.
-    pub(crate) has_reported_sources: bool,
+    pub has_reported_sources: bool,
     /// The constraints that the lock file has for parts that were not read.
-    pub(crate) constraints: ProviderConstraints,
+    pub constraints: ProviderConstraints,
 }
 
 impl ToleratedFailures {
@@ -33,7 +33,7 @@ impl ToleratedFailures {
     }
 
     /// The failures of `resolved` that are not tolerated.
-    pub(crate) fn errors<'r>(&self, resolved: &'r ResolvedRoot) -> Vec<&'r Diagnostic> {
+    pub fn errors<'r>(&self, resolved: &'r ResolvedRoot) -> Vec<&'r Diagnostic> {
         let packages = self.failed_calls(resolved).map(|(_, error)| error);
         let sources = self.source_errors(resolved).iter();
 

@@ -32,7 +32,7 @@ pub(crate) fn contradiction_error(
 }
 
 /// Where the module `key` declares a constraint, in a form that root modules can share.
-pub(crate) fn constraint_place(key: &str, location: &Location) -> String {
+pub fn constraint_place(key: &str, location: &Location) -> String {
     if DependencyGraph::is_downloaded(location) {
         format!("module `{key}`")
     } else {
@@ -42,7 +42,7 @@ pub(crate) fn constraint_place(key: &str, location: &Location) -> String {
 
 /// The reason by which the conflicts about `package` in many root modules are printed as one. Each
 /// constraint comes with its [`constraint_place`].
-pub(crate) fn conflict_reason(
+pub fn conflict_reason(
     package: &impl ToString,
     constraints: impl Iterator<Item = (String, String)>,
 ) -> Reason {
@@ -54,7 +54,7 @@ pub(crate) fn conflict_reason(
 
 /// One line for each distinct constraint, since many modules repeat the same lower bound. Each
 /// constraint comes with its line.
-pub(crate) fn constraint_lines(constraints: impl Iterator<Item = (String, String)>) -> Vec<String> {
+pub fn constraint_lines(constraints: impl Iterator<Item = (String, String)>) -> Vec<String> {
     let mut seen = BTreeSet::new();
     let distinct = constraints.filter(|(text, _)| seen.insert(text.clone()));
     let mut lines: Vec<_> = distinct.map(|(_, line)| line).collect();

@@ -30,28 +30,28 @@ mod resolved;
 mod resolver;
 mod unused;
 
-pub(crate) use conflict::{
-    conflict_reason, constraint_lines, constraint_place, contradiction_error,
-};
+pub(crate) use conflict::contradiction_error;
+pub use conflict::{conflict_reason, constraint_lines, constraint_place};
 pub use diff::UnusedEntries;
 pub(crate) use diff::{KeptProviders, LockDiff, ModuleChange, ProviderChange};
 pub(crate) use downgrade::as_downgrade;
 pub(crate) use driver::{Batch, RootBatcher};
 pub use loader::{CachedPackageLoader, LoadedPackage, PackageLoader};
-pub(crate) use module_selector::ModuleSelector;
+pub use module_selector::ModuleSelector;
 pub use modules::ModuleReadOptions;
-pub(crate) use old_entry::names_release;
-pub use options::ModuleReadMode;
-pub(crate) use options::ResolveOptions;
-pub(crate) use overrides::{RejectedVersions, UnlockedDependencies, VersionOverrides};
+pub use old_entry::names_release;
+pub use options::{ModuleReadMode, ResolveOptions};
+pub use overrides::VersionOverrides;
+pub(crate) use overrides::{RejectedVersions, UnlockedDependencies};
 pub(crate) use parsed_root::{ParsePurpose, ParsedRoot};
-pub(crate) use providers::{
-    ProviderSelection, downgrade_error, lock_again, select_providers, source_version_error,
-    unknown_constraints_hint, warn_about_unchecked_upgrade,
+pub(crate) use providers::{ProviderSelection, select_providers};
+pub use providers::{
+    downgrade_error, lock_again, source_version_error, unknown_constraints_hint,
+    warn_about_unchecked_upgrade,
 };
 pub use required_packages::{
     NamedRoot, RequiredPackages, RequiredProviderVersions, find_required_packages,
 };
-pub use resolved::{CallPackage, ResolvedCall};
-pub(crate) use resolved::{LoadedLocks, ProviderConstraints, ResolvedRoot, SelectedProviders};
-pub(crate) use resolver::{Resolver, resolve_for_display};
+pub use resolved::{CallPackage, LoadedLocks, ResolvedCall, ResolvedRoot};
+pub(crate) use resolved::{ProviderConstraints, SelectedProviders};
+pub use resolver::{Resolver, resolve_for_display};

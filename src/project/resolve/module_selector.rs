@@ -4,7 +4,7 @@ use std::fmt;
 
 /// Which module calls `lock --upgrade` selects again.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum ModuleSelector {
+pub enum ModuleSelector {
     /// The key of a call, e.g. `vpc.subnets`. Includes the modules that it calls.
     Call(String),
     /// The address of a module in a registry, with its host.
@@ -15,13 +15,13 @@ pub(crate) enum ModuleSelector {
 
 impl ModuleSelector {
     /// Parses the address of a call as the tools print it, e.g. `module.vpc.module.subnets`.
-    pub(crate) fn parse_call(text: &str) -> Option<Self> {
+    pub fn parse_call(text: &str) -> Option<Self> {
         let key = text.strip_prefix("module.")?;
         Some(Self::Call(key.replace(".module.", ".")))
     }
 
     /// Whether this selector matches the call `key` of a module from `source`.
-    pub(crate) fn matches(&self, key: &str, source: &str) -> bool {
+    pub fn matches(&self, key: &str, source: &str) -> bool {
         let (name, text, separator) = match self {
             Self::Call(name) => (name, key, '.'),
             Self::Address(name) => (name, source, '/'),

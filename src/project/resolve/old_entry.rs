@@ -86,7 +86,7 @@ fn is_same_release(locked: Option<&ModuleVersion>, selected: Option<&ModuleVersi
 }
 
 /// Whether a git ref contains three numbers that are joined by dots, whatever surrounds them.
-pub(crate) fn names_release(reference: &str) -> bool {
+pub fn names_release(reference: &str) -> bool {
     let is_digit = |c: char| c.is_ascii_digit();
     let is_number = |text: &str| !text.is_empty() && text.chars().all(is_digit);
 

@@ -9,18 +9,18 @@ use crate::roots::DependencyScope;
 
 /// How a command resolves its root modules.
 #[derive(Clone, Copy)]
-pub(crate) struct ResolveOptions<'r> {
+pub struct ResolveOptions<'r> {
     /// The verb in "cannot VERB module `KEY`".
-    pub(crate) verb: &'static str,
+    pub verb: &'static str,
     /// With only providers in scope, all modules have to be installed, and none is fetched.
-    pub(crate) scope: DependencyScope,
-    pub(crate) files: ModuleReadMode,
-    pub(crate) cache: Option<&'r PackageCache>,
-    pub(crate) reporter: &'r dyn Reporter,
+    pub scope: DependencyScope,
+    pub files: ModuleReadMode,
+    pub cache: Option<&'r PackageCache>,
+    pub reporter: &'r dyn Reporter,
     /// How many requests and packages are in progress at once.
-    pub(crate) jobs: usize,
+    pub jobs: usize,
     /// The directory for module packages that are read.
-    pub(crate) temp_dir: &'r Path,
+    pub temp_dir: &'r Path,
 }
 
 /// Where the files of modules are read.

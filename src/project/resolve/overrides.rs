@@ -10,21 +10,21 @@ use crate::resolve::module_selector::ModuleSelector;
 
 /// How a resolution departs from the lock files. By default, everything keeps its locked version.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct VersionOverrides {
+pub struct VersionOverrides {
     /// Versions that replace the locked ones.
-    pub(crate) providers: BTreeMap<ProviderAddr, Version>,
+    pub providers: BTreeMap<ProviderAddr, Version>,
     /// Versions for calls of registry modules. A version that its call rejects is ignored.
-    pub(crate) modules: BTreeMap<CallKey, ModuleVersion>,
+    pub modules: BTreeMap<CallKey, ModuleVersion>,
     /// The calls of git branches that take the newest commit. The calls below them stay locked.
-    pub(crate) followed_branches: BTreeSet<CallKey>,
-    pub(crate) unpinned_providers: UnlockedDependencies<ProviderAddr>,
-    pub(crate) unpinned_modules: UnlockedDependencies<ModuleSelector>,
-    pub(crate) rejected_versions: RejectedVersions,
+    pub followed_branches: BTreeSet<CallKey>,
+    pub unpinned_providers: UnlockedDependencies<ProviderAddr>,
+    pub unpinned_modules: UnlockedDependencies<ModuleSelector>,
+    pub rejected_versions: RejectedVersions,
 }
 
 /// What happens to a provider whose locked version the constraints no longer allow.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(crate) enum RejectedVersions {
+pub enum RejectedVersions {
     /// The resolution fails, as in the tools.
     #[default]
     Refuse,
@@ -37,7 +37,7 @@ pub(crate) enum RejectedVersions {
 
 /// The dependencies that get their newest allowed version, whatever is locked.
 #[derive(Debug, Clone, Default)]
-pub(crate) enum UnlockedDependencies<T> {
+pub enum UnlockedDependencies<T> {
     #[default]
     None,
     All,

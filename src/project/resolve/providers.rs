@@ -220,24 +220,24 @@ fn locked_version(
 }
 
 /// Warns that the provider `name` moves because the user has named it.
-pub(crate) fn warn_about_unchecked_upgrade(name: &str) {
+pub fn warn_about_unchecked_upgrade(name: &str) {
     warning!("upgrading `{name}` also where its constraints are unknown")
         .hint("check that `init` accepts the version")
         .warn();
 }
 
 /// How to upgrade the provider `name` in the root modules where its constraints are unknown.
-pub(crate) fn unknown_constraints_hint(name: String) -> Hint {
+pub fn unknown_constraints_hint(name: String) -> Hint {
     hint!("upgrade it there with `init -upgrade`, or anyway with ", Suggestion::relock(name))
 }
 
 /// The command for providers whose locked versions no longer fit.
-pub(crate) fn lock_again(needs_downgrade: bool) -> LockSuggestion {
+pub fn lock_again(needs_downgrade: bool) -> LockSuggestion {
     LockSuggestion { allows_downgrade: needs_downgrade, ..LockSuggestion::repair() }
 }
 
 /// The error for `constraints` that would lower a provider from `locked` to `selected`.
-pub(crate) fn downgrade_error(
+pub fn downgrade_error(
     addr: &ProviderAddr,
     constraints: &VersionConstraints,
     locked: &Version,
@@ -253,7 +253,7 @@ pub(crate) fn downgrade_error(
 }
 
 /// The error for a version that the source of a unit locks, and that `cause` rules out.
-pub(crate) fn source_version_error(
+pub fn source_version_error(
     addr: &ProviderAddr,
     version: &Version,
     cause: Diagnostic,

@@ -21,7 +21,7 @@ use crate::tool_change::{LockedVersion, ToolChange};
 /// result. They ask for other versions beforehand, with `VersionOverrides`. The failure of a single
 /// dependency is stored here, so callers must check [`Self::errors`].
 #[derive(Debug)]
-pub(crate) struct ResolvedRoot {
+pub struct ResolvedRoot {
     pub(super) tool: Tool,
     pub(super) scope: DependencyScope,
     pub(super) locks: LoadedLocks,
@@ -49,20 +49,20 @@ pub(crate) struct SelectedProviders {
 
 /// Both lock files of a root module.
 #[derive(Debug, Default)]
-pub(crate) struct LoadedLocks {
+pub struct LoadedLocks {
     /// The providers as they are in the file; none if there is no file.
-    pub(crate) on_disk: ProviderLocks,
+    pub on_disk: ProviderLocks,
     /// `on_disk` plus the versions that are locked for the other tool, under this tool's addresses.
     /// These have no hashes, and are never written. [`ResolvedRoot::new`] fills this.
-    pub(crate) usable: ProviderLocks,
+    pub usable: ProviderLocks,
     /// `None` if there is no module lock.
-    pub(crate) modules: Option<ModuleLock>,
+    pub modules: Option<ModuleLock>,
     /// Whether the dependency lock file belongs to the source of this unit.
-    pub(crate) shares_providers: bool,
+    pub shares_providers: bool,
     /// Whether the module lock belongs to the source of this unit.
-    pub(crate) shares_modules: bool,
+    pub shares_modules: bool,
     /// Whether this run cannot lead to a change of the files, so that it may guess their tool.
-    pub(crate) is_never_written: bool,
+    pub is_never_written: bool,
 }
 
 /// A call of a module that is not local.
@@ -72,9 +72,9 @@ pub struct ResolvedCall {
     /// The selected version of a registry module.
     pub version: Option<ModuleVersion>,
     /// The version that is installed from the same source, even if the call no longer allows it.
-    pub(crate) installed: Option<ModuleVersion>,
+    pub installed: Option<ModuleVersion>,
     /// The version that a fresh `init` selects, if the call has kept an older, installed one.
-    pub(crate) newer: Option<ModuleVersion>,
+    pub newer: Option<ModuleVersion>,
     pub package: CallPackage,
     /// The commit of the lock entry that the call has used.
     pub locked_commit: Option<CommitId>,
@@ -106,12 +106,12 @@ impl CallPackage {
 
 impl LoadedLocks {
     /// The locked version of a provider, even if the constraints no longer allow it.
-    pub(crate) fn provider_version(&self, addr: &ProviderAddr) -> Option<&Version> {
+    pub fn provider_version(&self, addr: &ProviderAddr) -> Option<&Version> {
         self.usable.providers.get(addr).map(|lock| &lock.version)
     }
 
     /// Like [`Self::provider_version`], and says which tool has locked the version.
-    pub(crate) fn locked_version(&self, addr: &ProviderAddr) -> Option<LockedVersion<&Version>> {
+    pub fn locked_version(&self, addr: &ProviderAddr) -> Option<LockedVersion<&Version>> {
         match self.on_disk.providers.get(addr) {
             Some(lock) => Some(LockedVersion::Own(&lock.version)),
             None => self.provider_version(addr).map(LockedVersion::OtherTool),
@@ -119,7 +119,7 @@ impl LoadedLocks {
     }
 
     /// The entry of a call in the module lock, even if it no longer matches the call.
-    pub(crate) fn module(&self, key: &CallKey) -> Option<&LockedModule> {
+    pub fn module(&self, key: &CallKey) -> Option<&LockedModule> {
         self.modules.as_ref()?.calls.get(key)
     }
 }
@@ -128,7 +128,7 @@ impl ResolvedRoot {
     /// A root module whose modules have been read. Blocks the thread.
     ///
     /// Fails if a tool that was only detected would replace the other tool's lock entries.
-    pub(crate) fn new(
+    pub fn new(
         root: &RootModule,
         scope: DependencyScope,
         mut locks: LoadedLocks,
@@ -178,27 +178,27 @@ impl ResolvedRoot {
         Self { selection: Some(selection), ..self }
     }
 
-    pub(crate) fn tool(&self) -> Tool {
+    pub fn tool(&self) -> Tool {
         self.tool
     }
 
     /// The kinds of dependencies that were resolved.
-    pub(crate) fn scope(&self) -> DependencyScope {
+    pub fn scope(&self) -> DependencyScope {
         self.scope
     }
 
     /// The lock files that the resolution started from.
-    pub(crate) fn locks(&self) -> &LoadedLocks {
+    pub fn locks(&self) -> &LoadedLocks {
         &self.locks
     }
 
     /// The module graph, the constraints on providers, and the unresolved parts.
-    pub(crate) fn required(&self) -> &ConfigRequirements {
+    pub fn required(&self) -> &ConfigRequirements {
         &self.required
     }
 
     /// The calls of modules that are not local.
-    pub(crate) fn calls(&self) -> &BTreeMap<CallKey, ResolvedCall> {
+    pub fn calls(&self) -> &BTreeMap<CallKey, ResolvedCall> {
         &self.calls
     }
 
@@ -206,12 +206,12 @@ impl ResolvedRoot {
         self.calls
     }
 
-    pub(crate) fn into_graph(self) -> DependencyGraph {
+    pub fn into_graph(self) -> DependencyGraph {
         self.required.graph
     }
 
     /// The providers that the command works on. Without a selection, all that are required.
-    pub(crate) fn constraints(&self) -> &ProviderConstraints {
+    pub fn constraints(&self) -> &ProviderConstraints {
         match &self.selection {
             Some(selection) => &selection.constraints,
             None => &self.required.requirements,
@@ -219,19 +219,17 @@ impl ResolvedRoot {
     }
 
     /// The version of each selected provider, or why it has none.
-    pub(crate) fn providers(
-        &self,
-    ) -> impl Iterator<Item = (&ProviderAddr, &Result<Version, Diagnostic>)> {
+    pub fn providers(&self) -> impl Iterator<Item = (&ProviderAddr, &Result<Version, Diagnostic>)> {
         self.selection.iter().flat_map(|selection| &selection.versions)
     }
 
     /// The selected version of a provider.
-    pub(crate) fn provider_version(&self, addr: &ProviderAddr) -> Option<&Version> {
+    pub fn provider_version(&self, addr: &ProviderAddr) -> Option<&Version> {
         self.selection.as_ref()?.versions.get(addr)?.as_ref().ok()
     }
 
     /// Whether the lock files move to the other tool, and which entries that concerns.
-    pub(crate) fn tool_change(&self) -> &ToolChange {
+    pub fn tool_change(&self) -> &ToolChange {
         &self.tool_change
     }
 
@@ -276,7 +274,7 @@ impl ResolvedRoot {
     }
 
     /// The errors for module downloads that have unsupported syntax and no lock entry.
-    pub(crate) fn unlocked_downloads(&self) -> Vec<Diagnostic> {
+    pub fn unlocked_downloads(&self) -> Vec<Diagnostic> {
         if self.scope == DependencyScope::Providers {
             return Vec::new();
         }
@@ -284,7 +282,7 @@ impl ResolvedRoot {
     }
 
     /// The errors for provider requirements that have unsupported syntax and no lock entry.
-    pub(crate) fn unlocked_providers(&self) -> Vec<Diagnostic> {
+    pub fn unlocked_providers(&self) -> Vec<Diagnostic> {
         if self.scope == DependencyScope::Modules {
             return Vec::new();
         }
@@ -303,7 +301,7 @@ impl ResolvedRoot {
     }
 
     /// Everything that failed: sources that cannot be computed, packages, and providers.
-    pub(crate) fn errors(&self) -> impl Iterator<Item = &Diagnostic> {
+    pub fn errors(&self) -> impl Iterator<Item = &Diagnostic> {
         let packages = self.failed_calls().map(|(_, error)| error);
         self.required.failures.iter().chain(packages).chain(self.provider_errors())
     }

@@ -24,7 +24,7 @@ use crate::roots::{ConfiguredRoot, DependencyScope, SourceId, installed_requirem
 /// A command creates one resolver for its run, and may resolve the same root module many times, as
 /// `upgrade` does. The resolver fetches and parses each module package once, and writes nothing in
 /// the checkout. Modules need to be installed only if the scope is providers alone.
-pub(crate) struct Resolver<'r> {
+pub struct Resolver<'r> {
     options: ResolveOptions<'r>,
     /// Root modules with the same sources share a loader, and so its downloads.
     loaders: BTreeMap<SourceId, CachedPackageLoader<'r>>,
@@ -33,7 +33,7 @@ pub(crate) struct Resolver<'r> {
 
 impl<'r> Resolver<'r> {
     /// A resolver for `roots`, and for other root modules with the same sources.
-    pub(crate) fn new(roots: &[ConfiguredRoot<'r>], options: ResolveOptions<'r>) -> Self {
+    pub fn new(roots: &[ConfiguredRoot<'r>], options: ResolveOptions<'r>) -> Self {
         let ResolveOptions { cache, temp_dir, jobs, .. } = options;
 
         let mut loaders = BTreeMap::new();
@@ -50,7 +50,7 @@ impl<'r> Resolver<'r> {
     ///
     /// A result is an error if the configuration or a lock file is invalid, if nothing could be
     /// read and no lock file exists, or if a detected tool would move the lock files. Failures of single dependencies are in the [`ResolvedRoot`].
-    pub(crate) async fn resolve(
+    pub async fn resolve(
         &self,
         roots: &[(&ConfiguredRoot<'_>, &VersionOverrides)],
     ) -> Vec<Result<ResolvedRoot, Diagnostic>> {
@@ -69,7 +69,7 @@ impl<'r> Resolver<'r> {
     }
 
     /// The first step of [`Self::resolve`]: reads the lock files, the modules and the local state.
-    pub(crate) async fn resolve_modules(
+    pub async fn resolve_modules(
         &self,
         roots: &[(&ConfiguredRoot<'_>, &VersionOverrides)],
     ) -> Vec<Result<ResolvedRoot, Diagnostic>> {
@@ -90,7 +90,7 @@ impl<'r> Resolver<'r> {
 
     /// The second step of [`Self::resolve`]: selects the providers that `constraints` returns for
     /// the index of a root module and its result.
-    pub(crate) async fn resolve_providers(
+    pub async fn resolve_providers(
         &self,
         roots: &[(&ConfiguredRoot<'_>, &VersionOverrides)],
         results: Vec<Result<ResolvedRoot, Diagnostic>>,
@@ -148,7 +148,7 @@ fn read_installed(root: &RootModule, locks: LoadedLocks) -> Result<ResolvedRoot,
 
 /// Resolves `roots` with their lock files, for a command that only prints. Downloaded modules go
 /// into the package cache.
-pub(crate) async fn resolve_for_display(
+pub async fn resolve_for_display(
     context: &RunContext<'_>,
     roots: &[ConfiguredRoot<'_>],
     files: ModuleReadMode,

@@ -57,7 +57,7 @@ pub struct ConfiguredRoot<'s> {
 
 impl<'s> ConfiguredRoot<'s> {
     /// Pairs the only root module of a run with its clients.
-    pub(crate) fn new(clients: &'s Clients, module: RootModule) -> Self {
+    pub fn new(clients: &'s Clients, module: RootModule) -> Self {
         Self {
             name: None,
             module,
@@ -75,7 +75,7 @@ impl<'s> ConfiguredRoot<'s> {
     }
 
     /// Says that `error` is about this root module.
-    pub(crate) fn error(&self, verb: &'static str, error: Diagnostic) -> Diagnostic {
+    pub fn error(&self, verb: &'static str, error: Diagnostic) -> Diagnostic {
         root_error(&self.module, self.name.as_deref(), verb, error)
     }
 
@@ -93,7 +93,7 @@ impl<'s> ConfiguredRoot<'s> {
     }
 
     /// A copy of the run's downloader that applies the rules of this root module's tool.
-    pub(crate) fn downloader<'f>(&'f self, run: &ProviderDownloader<'f>) -> ProviderDownloader<'f> {
+    pub fn downloader<'f>(&'f self, run: &ProviderDownloader<'f>) -> ProviderDownloader<'f> {
         ProviderDownloader {
             http: self.http,
             expired_keys: self.expired_keys,

@@ -24,7 +24,7 @@ pub(crate) async fn find_ignored_files(
 
 /// The `files` that `git add` would skip. Each comes with its root module, and need not exist. Runs
 /// git once for each repository, and finds nothing if that fails.
-pub(crate) async fn find_all_ignored_files(
+pub async fn find_all_ignored_files(
     git: &GitClient,
     files: &[(&RootModule, ConfinedPath)],
 ) -> Vec<IgnoredFile> {

@@ -16,7 +16,7 @@ const MAX_RECORD_BYTES: u64 = 1024;
 
 /// A file with the digest that a lock file had when it was last copied. Unlike dates, that shows
 /// which of the two has changed. All methods block the thread.
-pub(crate) struct CopyRecord(pub(crate) ConfinedPath);
+pub struct CopyRecord(pub ConfinedPath);
 
 impl CopyRecord {
     fn in_unit(unit: &RootModule) -> Self {
@@ -24,13 +24,13 @@ impl CopyRecord {
     }
 
     /// Whether `original` has changed since it was copied; `None` without a record.
-    pub(crate) fn has_changed(&self, original: &Path) -> Option<bool> {
+    pub fn has_changed(&self, original: &Path) -> Option<bool> {
         let recorded = fs::read_capped(self.0.checked().ok()?, MAX_RECORD_BYTES).ok()?;
         Some(digest(original).is_none_or(|digest| digest.as_bytes() != recorded))
     }
 
     /// Callers can do without the record, so a failure is only logged.
-    pub(crate) fn write(&self, original: &Path) {
+    pub fn write(&self, original: &Path) {
         if self.has_changed(original) != Some(false)
             && let Some(digest) = digest(original)
             && let Err(error) =
@@ -40,7 +40,7 @@ impl CopyRecord {
         }
     }
 
-    pub(crate) fn remove(&self) {
+    pub fn remove(&self) {
         if let Ok(path) = self.0.checked() {
             let _already_removed = std::fs::remove_file(path);
         }
@@ -53,7 +53,7 @@ fn digest(file: &Path) -> Option<String> {
 
 /// Records that the file in a generated unit is a copy of the one in `.provender-locks`. Blocks the
 /// thread.
-pub(crate) fn record_unit_copy(unit: &RootModule) {
+pub fn record_unit_copy(unit: &RootModule) {
     let file = &unit.lock_files.providers;
     if file.owner == LockOwner::Itself && file.copy.is_some() && unit.is_partly_read() {
         CopyRecord::in_unit(unit).write(&file.current);

@@ -14,12 +14,12 @@ use provender_foundation::fs::{ConfinedPath, DiskError, Durability, ReadRoot};
 use provender_packages::report::WriteMode;
 
 /// Reads the lock file of a root module. A missing file means no locks.
-pub(crate) fn read_locks(root: &RootModule) -> Result<ProviderLocks, Diagnostic> {
+pub fn read_locks(root: &RootModule) -> Result<ProviderLocks, Diagnostic> {
     read_locks_with(root, NonCanonicalConstraints::Reject)
 }
 
 /// Like [`read_locks`], for callers that do not depend on the form of `constraints`.
-pub(crate) fn read_locks_leniently(root: &RootModule) -> Result<ProviderLocks, Diagnostic> {
+pub fn read_locks_leniently(root: &RootModule) -> Result<ProviderLocks, Diagnostic> {
     read_locks_with(root, NonCanonicalConstraints::Accept)
 }
 
@@ -73,7 +73,7 @@ fn read(
 
 /// What has happened to a lock file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum WriteOutcome {
+pub enum WriteOutcome {
     Unchanged,
     Written,
     WouldChange,
@@ -81,7 +81,7 @@ pub(crate) enum WriteOutcome {
 
 /// Gives the lock file at `path` the entries of the `rendered` text, or compares them. See
 /// [`updated_lock_text`]. Blocks the thread.
-pub(crate) fn update_lock_file(
+pub fn update_lock_file(
     path: &ConfinedPath,
     rendered: &str,
     write_mode: WriteMode,

@@ -65,7 +65,7 @@ impl HashedPackage {
 
 /// The commands between which the rules distinguish.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum HashCommand {
+pub enum HashCommand {
     /// `install`, and `init` under `exec`.
     Install,
     InstallLocked,

@@ -167,7 +167,7 @@ impl CandidateLockPaths {
 
 /// Whether there may be a file at `path`. A broken symlink counts, because it could lead to an
 /// unverified lock file when the tools run (promise 3).
-pub(crate) fn has_entry(path: &Path) -> bool {
+pub fn has_entry(path: &Path) -> bool {
     !path.symlink_metadata().is_err_and(|error| error.kind() == std::io::ErrorKind::NotFound)
 }
 
@@ -244,7 +244,7 @@ fn read_local_modules(root: &RootModule) -> Option<ModuleWalk> {
 /// uses them even without `exec`. A failure is a warning, since `exec` needs no copy.
 ///
 /// A dry run returns the copies that would change, each after the directory of its unit.
-pub(crate) async fn update_copies<'r>(
+pub async fn update_copies<'r>(
     context: &RunContext<'_>,
     roots: impl IntoIterator<Item = &'r RootModule>,
     write_mode: WriteMode,
@@ -301,7 +301,7 @@ fn print_replacements(context: &RunContext<'_>, notes: &[String]) {
 
 /// Writes the lock file that applies to `destination`, if it exists. Calls `on_note` if providers
 /// get another version than in the file in the unit's directory. Blocks the thread.
-pub(crate) fn copy_lock_file(
+pub fn copy_lock_file(
     unit: &RootModule,
     file: &LockFilePath,
     destination: &Path,

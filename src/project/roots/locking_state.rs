@@ -31,23 +31,23 @@ const INHERITED_HINT: &str = "the unit uses the `.terraform.lock.hcl` of its sou
 
 /// The commands that track their root modules in a [`LockingState`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum LockingCommand {
+pub enum LockingCommand {
     Install,
     Lock,
 }
 
 /// How a command works on its root modules.
 #[derive(Clone, Copy)]
-pub(crate) struct LockingSettings<'r> {
+pub struct LockingSettings<'r> {
     /// Selects the wording and the hints of errors.
-    pub(crate) command: LockingCommand,
-    pub(crate) write_mode: WriteMode,
-    pub(crate) reporter: &'r dyn Reporter,
+    pub command: LockingCommand,
+    pub write_mode: WriteMode,
+    pub reporter: &'r dyn Reporter,
 }
 
 impl LockingSettings<'_> {
     /// The verb in "cannot VERB ...".
-    pub(crate) fn verb(self) -> &'static str {
+    pub fn verb(self) -> &'static str {
         self.write_mode.verb(match self.command {
             LockingCommand::Install => "install",
             LockingCommand::Lock => "lock",
@@ -61,10 +61,10 @@ impl LockingSettings<'_> {
 /// Register each package with `add_pending_package`, and report it exactly once with `record` or
 /// `record_failure`. `take_locks` returns the new locks once, when no package is pending and no
 /// failure forbids writing them.
-pub(crate) struct LockingState<'r> {
+pub struct LockingState<'r> {
     pub(crate) root: &'r ConfiguredRoot<'r>,
     pub(crate) options: LockingSettings<'r>,
-    pub(crate) resolved: ResolvedRoot,
+    pub resolved: ResolvedRoot,
     /// The selected providers that get no packages and no new entry.
     pub(crate) skipped: BTreeSet<ProviderAddr>,
     /// The constraints for new entries, where they differ from those of the selection.
@@ -228,7 +228,7 @@ impl<'r> LockingState<'r> {
     }
 
     /// Whether a package, a module or the root module itself has failed so far.
-    pub(crate) fn has_errors(&self) -> bool {
+    pub fn has_errors(&self) -> bool {
         self.results.borrow().summary.errors().next().is_some()
     }
 
@@ -320,7 +320,7 @@ impl<'r> LockingState<'r> {
     /// require. They would hide the source's file, and `init` would accept any package (promise 3).
     ///
     /// `None` if there are no locks to write.
-    pub(crate) fn lost_entry_error(&self) -> Option<Diagnostic> {
+    pub fn lost_entry_error(&self) -> Option<Diagnostic> {
         let results = self.results.borrow();
         let new = &results.locks.as_ref()?.providers;
         if self.has_failed() || new.is_empty() {
@@ -350,7 +350,7 @@ impl<'r> LockingState<'r> {
     }
 
     /// The packages that have failed so far, with their errors.
-    pub(crate) fn failed_packages(&self) -> Vec<(PackageId, Diagnostic)> {
+    pub fn failed_packages(&self) -> Vec<(PackageId, Diagnostic)> {
         let packages = &self.results.borrow().summary.packages;
         packages
             .iter()
@@ -487,7 +487,7 @@ fn label_with_root(modules: Summary, verb: &'static str, root: &ConfiguredRoot<'
 }
 
 /// Reports the changes to lock files that the user should check.
-pub(crate) fn report_written_locks(states: &[&LockingState<'_>]) {
+pub fn report_written_locks(states: &[&LockingState<'_>]) {
     report_moves(states.iter().copied().filter(|state| state.changes_files()));
     note_older_installed_modules(states);
     warn_about_lost_platforms(states);

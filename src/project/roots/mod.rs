@@ -1,7 +1,7 @@
 //! The parts that commands on root modules share.
 //!
-//! `search` finds root modules, `selection` chooses those of a run, `others` finds the rest, and
-//! `sources` gives each its clients. `readable` is the search of the commands on mirrors.
+//! `search` finds root modules, `selection` chooses those of a run, and `sources`
+//! gives each its clients. `readable` is the search of the commands on mirrors.
 //!
 //! `requirements` reads their required providers, and `unresolved` lists
 //! what is missing from these. `locking_state` tracks one root module during `install` or `lock`.
@@ -19,7 +19,6 @@ mod lock_file;
 mod lock_hashes;
 mod lock_location;
 mod locking_state;
-mod others;
 mod outcome;
 mod readable;
 mod requirements;
@@ -33,42 +32,40 @@ mod unpinned_source;
 mod unresolved;
 
 pub use configured_root::{ConfiguredRoot, SourceId};
-pub(crate) use ignored::{find_all_ignored_files, find_ignored_files, warn_about_ignored_roots};
-pub(crate) use lock_copy::{CopyRecord, record_unit_copy};
-pub use lock_file::read_lock_file;
-pub(crate) use lock_file::{
-    WriteOutcome, read_locks, read_locks_leniently, read_locks_with, update_lock_file,
-};
+pub use ignored::find_all_ignored_files;
+pub(crate) use ignored::{find_ignored_files, warn_about_ignored_roots};
+pub use lock_copy::{CopyRecord, record_unit_copy};
+pub(crate) use lock_file::{WriteOutcome, read_locks_with};
+pub use lock_file::{read_lock_file, read_locks, read_locks_leniently, update_lock_file};
+pub use lock_hashes::HashCommand;
 pub(crate) use lock_hashes::{
-    EntryUpdate, HashCommand, HashRules, HashedPackage, PackageMatch, replaced_error,
-    unattributed_hashes,
+    EntryUpdate, HashRules, HashedPackage, PackageMatch, replaced_error, unattributed_hashes,
 };
-pub use lock_location::locate_lock_files;
-pub(crate) use lock_location::{copy_lock_file, has_entry, update_copies};
-pub(crate) use locking_state::{
-    LockingCommand, LockingSettings, LockingState, report_written_locks,
-};
-pub(crate) use others::find_other_roots;
+pub use lock_location::{copy_lock_file, has_entry, locate_lock_files, update_copies};
+pub(crate) use locking_state::LockingState;
+pub use locking_state::{LockingCommand, LockingSettings, report_written_locks};
 pub use outcome::RunSummary;
 pub use readable::{FoundRoots, SymlinkMode, find_readable_roots};
-pub(crate) use requirements::{
-    ConfigRequirements, installed_requirements, requires_providers, root_requirements,
-    trusted_hosts,
-};
+pub use requirements::{ConfigRequirements, installed_requirements, root_requirements};
+pub(crate) use requirements::{requires_providers, trusted_hosts};
 pub use scope::DependencyScope;
 pub(crate) use search::discover_root_modules;
-pub(crate) use selection::{
-    SearchMode, SelectedRoots, check_generating_stacks, list_directories, select_root_modules,
+pub use search::new_search;
+pub use selection::{
+    SearchMode, SelectedRoots, add_root_dirs, check_generating_stacks, directory_hint,
+    exclusion_hint, reject_directories,
 };
-pub use selection::{add_root_dirs, directory_hint, exclusion_hint, reject_directories};
+pub(crate) use selection::{list_directories, select_root_modules};
 pub(crate) use sources::SourcePool;
 pub(crate) use tool_mismatch::explain_other_tool;
-pub use units::{UnlockedUnits, warn_about_unknown_parts};
+pub use units::{UnlockedUnits, uncomputed_source_hint, warn_about_unknown_parts};
 pub(crate) use units::{
-    environment_hint, main_cause, root_error, uncomputed_source_hint, unknown_source_error,
-    unlocked_unit_error, unverifiable_module_error,
+    environment_hint, main_cause, root_error, unknown_source_error, unlocked_unit_error,
+    unverifiable_module_error,
 };
-pub(crate) use unpinned_source::{UnpinnedSource, unit_source};
+pub use unpinned_source::UnpinnedSource;
+pub(crate) use unpinned_source::unit_source;
 #[cfg(test)]
 pub(crate) use unresolved::UnknownSource;
-pub(crate) use unresolved::{UnresolvedConfig, unlocked_provider_error};
+pub use unresolved::UnresolvedConfig;
+pub(crate) use unresolved::unlocked_provider_error;

@@ -28,7 +28,7 @@ pub struct RootModuleOutcome {
 
 impl RunSummary {
     /// Combines the results for `roots`, in the same order. `verb` is for error messages.
-    pub(crate) fn new(
+    pub fn new(
         verb: &'static str,
         roots: &[ConfiguredRoot<'_>],
         results: Vec<Result<Summary, Diagnostic>>,
@@ -60,7 +60,7 @@ impl RunSummary {
     }
 
     /// The error kind of the most serious failure; `None` if there was no failure.
-    pub(crate) fn error_kind(&self) -> Option<ErrorKind> {
+    pub fn error_kind(&self) -> Option<ErrorKind> {
         let errors = self.summaries().flat_map(Summary::errors);
         ErrorKind::most_severe(errors.map(Diagnostic::kind))
     }

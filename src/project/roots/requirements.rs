@@ -35,17 +35,17 @@ const COPY_HINT: &str =
 
 /// The providers that a root module requires, and how complete that list is.
 #[derive(Debug, Default)]
-pub(crate) struct ConfigRequirements {
+pub struct ConfigRequirements {
     /// Every required provider, with the constraints of all modules.
-    pub(crate) requirements: BTreeMap<ProviderAddr, VersionConstraints>,
+    pub requirements: BTreeMap<ProviderAddr, VersionConstraints>,
     /// Where the configuration requires each provider.
-    pub(crate) locations: BTreeMap<ProviderAddr, Location>,
+    pub locations: BTreeMap<ProviderAddr, Location>,
     /// The module calls, and the providers that each module requires.
-    pub(crate) graph: DependencyGraph,
+    pub graph: DependencyGraph,
     /// The directories of the root module and of the other modules that are the user's own.
     pub(crate) own_dirs: BTreeSet<PathBuf>,
     /// The providers that only the state needs.
-    pub(crate) state_only: BTreeSet<ProviderAddr>,
+    pub state_only: BTreeSet<ProviderAddr>,
     /// The providers that are only taken from the lock file, since an unresolved part may need
     /// them.
     pub(crate) lock_only: BTreeSet<ProviderAddr>,
@@ -57,19 +57,19 @@ pub(crate) struct ConfigRequirements {
     /// The hosts of registries that only third-party modules need.
     pub(crate) third_party_hosts: BTreeSet<Hostname>,
     /// The backend that is declared or may be generated; `None` for the default local state.
-    pub(crate) backend: Option<StateLocation>,
+    pub backend: Option<StateLocation>,
     /// The host that `localterraform.com` stands for.
-    pub(crate) backend_host: Option<Hostname>,
+    pub backend_host: Option<Hostname>,
     /// The parts of the configuration that were not read.
-    pub(crate) unresolved: UnresolvedConfig,
+    pub unresolved: UnresolvedConfig,
     /// Whether there is a state that was not read, and may need further providers.
-    pub(crate) has_unread_state: bool,
+    pub has_unread_state: bool,
     /// Why a local state could not be read. Only an installation fails for that, like `init`.
     pub(crate) state_error: Option<Diagnostic>,
     /// The sources and requirements that cannot be evaluated, unless the lock file is used instead.
-    pub(crate) failures: Vec<Diagnostic>,
+    pub failures: Vec<Diagnostic>,
     /// The calls of modules that are not installed, if only installed modules were read.
-    pub(crate) not_installed: Vec<UnresolvedCall>,
+    pub not_installed: Vec<UnresolvedCall>,
 }
 
 impl ConfigRequirements {
@@ -224,23 +224,23 @@ impl ConfigRequirements {
     }
 
     /// Returns `locks` with the versions that these requirements take over from the other tool.
-    pub(crate) fn usable_locks(&self, locks: &ProviderLocks, root: &RootModule) -> ProviderLocks {
+    pub fn usable_locks(&self, locks: &ProviderLocks, root: &RootModule) -> ProviderLocks {
         let owner = root.lock_files.providers.owner;
         with_previous_versions(locks, owner, root.tool, |addr| self.requirements.contains_key(addr))
     }
 
     /// Whether every module and the state were read; otherwise there may be more requirements.
-    pub(crate) fn is_complete(&self) -> bool {
+    pub fn is_complete(&self) -> bool {
         !self.unresolved.may_need_providers() && !self.has_unread_state
     }
 
     /// Whether a part that was read requires the provider.
-    pub(crate) fn is_known_to_require(&self, addr: &ProviderAddr) -> bool {
+    pub fn is_known_to_require(&self, addr: &ProviderAddr) -> bool {
         self.requirements.contains_key(addr) && !self.lock_only.contains(addr)
     }
 
     /// Whether the provider is required, or may be by a part of the configuration that was not read.
-    pub(crate) fn may_require(&self, addr: &ProviderAddr) -> bool {
+    pub fn may_require(&self, addr: &ProviderAddr) -> bool {
         self.requirements.contains_key(addr) || self.unresolved.may_need_providers()
     }
 
@@ -274,7 +274,7 @@ impl ConfigRequirements {
     }
 
     /// The entry that a unit takes from its remote source, unless its constraints reject the version.
-    pub(crate) fn inherited_lock(&self, addr: &ProviderAddr) -> Option<&Arc<ProviderLock>> {
+    pub fn inherited_lock(&self, addr: &ProviderAddr) -> Option<&Arc<ProviderLock>> {
         let lock = self.source_locks.get(addr)?;
         self.requirements.get(addr)?.allows(&lock.version, Prereleases::ExactOnly).then_some(lock)
     }
@@ -306,7 +306,7 @@ impl ConfigRequirements {
 }
 
 /// The requirements of `root`, its installed modules and its local state. Makes no requests.
-pub(crate) fn root_requirements(
+pub fn root_requirements(
     root: &RootModule,
     warnings: WarningMode,
 ) -> Result<ConfigRequirements, Diagnostic> {
@@ -316,7 +316,7 @@ pub(crate) fn root_requirements(
 }
 
 /// Like [`root_requirements`], but without the state.
-pub(crate) fn installed_requirements(
+pub fn installed_requirements(
     root: &RootModule,
     warnings: WarningMode,
 ) -> Result<ConfigRequirements, Diagnostic> {

@@ -30,7 +30,7 @@ pub(super) async fn run_search(
     run_blocking(move || find_root_modules(&search)).await
 }
 
-pub(super) fn new_search(
+pub fn new_search(
     context: &RunContext<'_>,
     search_dir: &Path,
     excluded: &[DirPattern],

@@ -23,16 +23,16 @@ use crate::roots::sources::SourcePool;
 use crate::{ConfiguredRoot, UnlockedUnits, locate_lock_files, warn_about_unknown_parts};
 
 /// At least one root module, with the clients that serve each.
-pub(crate) struct SelectedRoots {
+pub struct SelectedRoots {
     roots: Vec<DiscoveredRootModule>,
     sources: SourcePool,
     /// The result of `--recursive`, for a command that would otherwise search again.
-    pub(crate) search: Option<DiscoveredRootModules>,
+    pub search: Option<DiscoveredRootModules>,
 }
 
 impl SelectedRoots {
     /// Finds the root modules of `--root` and `--recursive`, or else the one in `--chdir`.
-    pub(crate) async fn find(
+    pub async fn find(
         context: &RunContext<'_>,
         mode: SearchMode,
         fetch_rules: FetchRules<'_>,
@@ -47,7 +47,7 @@ impl SelectedRoots {
     /// Marks directories that are only assumed to be root modules, by creating their data
     /// directories. Otherwise, if this run is interrupted after writing some lock files, the next
     /// run would classify the rest as library modules (promise 10).
-    pub(crate) fn mark_assumed_roots(&self, context: &RunContext<'_>) -> DataDirMarkers {
+    pub fn mark_assumed_roots(&self, context: &RunContext<'_>) -> DataDirMarkers {
         let assumed = self.roots.iter().filter(|root| root.is_assumed && self.roots.len() > 1);
         let dirs =
             assumed.map(|root| context.root_module(root.dir.clone(), root.tool.clone()).data_dir);
@@ -60,13 +60,13 @@ impl SelectedRoots {
     }
 
     /// The tool that all root modules use, if they agree. It decides the default host of addresses.
-    pub(crate) fn tool(&self) -> Option<ToolChoice> {
+    pub fn tool(&self) -> Option<ToolChoice> {
         let first = self.roots.first()?.tool.clone();
         self.roots.iter().all(|root| root.tool.tool == first.tool).then_some(first)
     }
 
     /// See [`SourcePool::downloader`].
-    pub(crate) fn downloader<'r>(
+    pub fn downloader<'r>(
         &'r self,
         reporter: &'r dyn Reporter,
         cache: Option<&'r PackageCache>,
@@ -75,7 +75,7 @@ impl SelectedRoots {
     }
 
     /// Each root module, paired with its sources.
-    pub(crate) async fn with_sources(
+    pub async fn with_sources(
         &self,
         context: &RunContext<'_>,
         unlocked: UnlockedUnits,
@@ -93,11 +93,11 @@ impl SelectedRoots {
 }
 
 /// The data directories from [`SelectedRoots::mark_assumed_roots`].
-pub(crate) struct DataDirMarkers(Vec<ConfinedPath>);
+pub struct DataDirMarkers(Vec<ConfinedPath>);
 
 impl DataDirMarkers {
     /// Removes the directories that are still empty. Call this after a run without failures.
-    pub(crate) fn remove(self) {
+    pub fn remove(self) {
         for error in self.0.iter().filter_map(|dir| dir.remove_empty_dir().err()) {
             tracing::debug!("{error}: {}", error.source);
         }
@@ -147,7 +147,7 @@ pub fn exclusion_hint(name: &str) -> Option<Hint> {
 
 /// How the search for root modules treats a directory that it cannot read, and a stale stack.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum SearchMode {
+pub enum SearchMode {
     /// Like `Strict`, and finds the root modules of a fresh clone. For checks of what is committed.
     Check,
     /// Unreadable directories and stale stacks are errors. For commands that claim to cover all.
@@ -159,7 +159,7 @@ pub(crate) enum SearchMode {
 }
 
 impl SearchMode {
-    pub(crate) fn strict_if(is_strict: bool) -> Self {
+    pub fn strict_if(is_strict: bool) -> Self {
         if is_strict { Self::Check } else { Self::Current }
     }
 }
@@ -234,7 +234,7 @@ fn merge_root_dirs(
 }
 
 /// Reports the changed stacks that have generated any of `dirs`, as a search would.
-pub(crate) fn check_generating_stacks(
+pub fn check_generating_stacks(
     context: &RunContext<'_>,
     dirs: &[PathBuf],
     mode: SearchMode,

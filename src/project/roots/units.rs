@@ -113,7 +113,7 @@ const KNOWN_SOURCE_HINT: &str =
     "in the source, use only values that are known without running Terragrunt";
 
 /// How to make the source of a unit with these unknown `parts` computable under `exec`.
-pub(crate) fn uncomputed_source_hint(parts: &[UnresolvedUnitPart]) -> String {
+pub fn uncomputed_source_hint(parts: &[UnresolvedUnitPart]) -> String {
     match disallowed_variables(parts) {
         Some(names) => {
             format!("set {}, or add that name to it", shell::variable("PROVENDER_ALLOW_ENV", names))

@@ -14,14 +14,14 @@ use crate::roots::configured_root::ConfiguredRoot;
 
 /// What Terragrunt would download now for a source that can move.
 #[derive(Debug)]
-pub(crate) enum UnpinnedSource {
+pub enum UnpinnedSource {
     Branch(CommitId),
     Constraint(ModuleVersion),
 }
 
 impl UnpinnedSource {
     /// Asks the registry or the repository. `None` if the source is pinned.
-    pub(crate) async fn find(
+    pub async fn find(
         root: &ConfiguredRoot<'_>,
         call: &UnresolvedCall,
         refs: &RefsCache,
@@ -51,7 +51,7 @@ impl UnpinnedSource {
 
     /// The commit or version that would run, and the one that is `locked`; `None` if they are
     /// equal.
-    pub(crate) fn difference(&self, locked: &LockedModule) -> Option<(String, String)> {
+    pub fn difference(&self, locked: &LockedModule) -> Option<(String, String)> {
         match (self, &locked.identity, &locked.version) {
             (Self::Branch(head), PackageIdentity::Commit(commit), _) if head != commit => {
                 Some((head.to_string(), commit.to_string()))

@@ -14,17 +14,17 @@ use provender_packages::report::WarningMode;
 /// The parts of a configuration that could not be read or evaluated. Each part may call modules and
 /// require providers.
 #[derive(Debug, Default)]
-pub(crate) struct UnresolvedConfig {
+pub struct UnresolvedConfig {
     /// The keys of the calls whose source is unknown, or whose package is not available.
-    pub(crate) calls: BTreeSet<String>,
+    pub calls: BTreeSet<String>,
     /// The calls whose source cannot be computed, or is not understood.
-    pub(crate) unknown_sources: Vec<UnknownSource>,
+    pub unknown_sources: Vec<UnknownSource>,
     /// The blocks, files and provider requirements that were not read.
-    pub(crate) parts: Vec<UnresolvedPart>,
+    pub parts: Vec<UnresolvedPart>,
     /// The parts of a Terragrunt unit that cannot be computed.
     pub(crate) unit_parts: Vec<UnresolvedUnitPart>,
     /// Whether no file of the root module itself was read, as for a unit without its source.
-    pub(crate) is_everything: bool,
+    pub is_everything: bool,
     /// Whether a block has an unknown type. If the block has no `source`, its only effect is that
     /// unused lock entries stay.
     pub(crate) has_unknown_blocks: bool,
@@ -32,7 +32,7 @@ pub(crate) struct UnresolvedConfig {
 
 /// A call that may lead to any module.
 #[derive(Debug)]
-pub(crate) struct UnknownSource {
+pub struct UnknownSource {
     pub(crate) key: String,
     pub(crate) error: Diagnostic,
     /// `true` if the source has unsupported syntax; `false` if it lacks a value that the user can
@@ -58,7 +58,7 @@ impl UnresolvedConfig {
         }
     }
 
-    pub(crate) fn is_empty(&self) -> bool {
+    pub fn is_empty(&self) -> bool {
         !self.has_modules() && self.unit_parts.is_empty() && self.parts.is_empty()
     }
 
@@ -86,12 +86,12 @@ impl UnresolvedConfig {
     }
 
     /// Whether something that was not read may need a provider that nothing else requires.
-    pub(crate) fn may_need_providers(&self) -> bool {
+    pub fn may_need_providers(&self) -> bool {
         !self.is_empty() || self.has_unknown_blocks
     }
 
     /// Whether whole modules are missing, and not only parts of them.
-    pub(crate) fn has_modules(&self) -> bool {
+    pub fn has_modules(&self) -> bool {
         self.is_everything || !self.calls.is_empty()
     }
 
@@ -102,7 +102,7 @@ impl UnresolvedConfig {
     }
 
     /// Why no version of `addr` can be selected: a part that may have constraints on it.
-    pub(crate) fn constraint_on(&self, addr: &ProviderAddr) -> Option<Diagnostic> {
+    pub fn constraint_on(&self, addr: &ProviderAddr) -> Option<Diagnostic> {
         let may_constrain = |part: &&UnresolvedPart| match &part.kind {
             UnresolvedPartKind::Requirement(provider) => {
                 provider.as_ref().is_none_or(|other| other == addr)
@@ -116,13 +116,13 @@ impl UnresolvedConfig {
 
     /// Whether a part that was not read, also of a unit, may exclude newer versions of `addr`. The
     /// lock file cannot tell, because `init` leaves its `constraints` line as it is.
-    pub(crate) fn may_constrain(&self, addr: &ProviderAddr) -> bool {
+    pub fn may_constrain(&self, addr: &ProviderAddr) -> bool {
         !self.unit_parts.is_empty() || self.constraint_on(addr).is_some()
     }
 
     /// The errors for module downloads that have unsupported syntax and no entry in the module
     /// lock.
-    pub(crate) fn unlocked_downloads(&self, lock: Option<&ModuleLock>) -> Vec<Diagnostic> {
+    pub fn unlocked_downloads(&self, lock: Option<&ModuleLock>) -> Vec<Diagnostic> {
         let is_locked = |key: &str| lock.is_some_and(|lock| lock.calls.contains_key(key));
         let calls = self.unsupported_calls().filter(|call| !is_locked(&call.key));
         let blocks = self.parts.iter().filter(|part| part.kind == UnresolvedPartKind::Download);
@@ -144,19 +144,19 @@ impl UnresolvedConfig {
     }
 
     /// The errors for those [`Self::unlocked_requirements`] that are not understood.
-    pub(crate) fn unlocked_providers(&self, locks: &ProviderLocks) -> Vec<Diagnostic> {
+    pub fn unlocked_providers(&self, locks: &ProviderLocks) -> Vec<Diagnostic> {
         let parts = self.unlocked_requirements(locks).into_iter();
         let parts = parts.filter(|part| part.is_unsupported());
         parts.map(|part| unlocked_provider_error(None, part.to_diagnostic())).collect()
     }
 
     /// Whether an unresolved part may have the call with this key.
-    pub(crate) fn may_contain(&self, key: &str) -> bool {
+    pub fn may_contain(&self, key: &str) -> bool {
         self.is_everything || !self.unit_parts.is_empty() || self.is_in_unresolved_call(key)
     }
 
     /// Whether `key` names an unread call, or a call nested in an unread call.
-    pub(crate) fn is_in_unresolved_call(&self, key: &str) -> bool {
+    pub fn is_in_unresolved_call(&self, key: &str) -> bool {
         let mut callers = key.match_indices('.').map(|(end, _)| &key[..end]);
         self.calls.contains(key) || callers.any(|caller| self.calls.contains(caller))
     }

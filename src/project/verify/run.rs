@@ -5,6 +5,7 @@ use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use std::thread;
 
+use provender_configuration::RootModule;
 use provender_configuration::{ToolChoice, find_backend_host, find_declared_backend_host};
 use provender_foundation::address::{Platform, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
@@ -15,7 +16,6 @@ use provender_packages::provider::AcceptedLayouts;
 use provender_packages::report::{FindingKind, FixState, Reporter, VerifyReport};
 use provender_protocols::registry::ModuleRegistryClient;
 
-use crate::exec::verify_unit_source;
 use crate::resolve::NamedRoot;
 use crate::roots::SourcePool;
 use crate::verify::excluded::note_excluded_failures;
@@ -48,17 +48,18 @@ pub enum VerifyTarget<'a> {
     Published { lock_files: &'a [PathBuf] },
 }
 
-/// Verifies the run's root modules.
+/// Verifies the run's root modules. `verify_source` checks what Terragrunt has downloaded for one.
 ///
 /// Fails if they cannot be found, or if their settings are invalid. Other failures are in the
 /// report.
 pub async fn verify(
     context: &RunContext<'_>,
     target: &VerifyTarget<'_>,
+    verify_source: impl AsyncFn(&RootModule) -> Result<(), Diagnostic>,
 ) -> Result<VerifyReport, Diagnostic> {
     let report = match target {
         VerifyTarget::Installed { platforms, fix } => {
-            Box::pin(check_and_fix(context, platforms, *fix)).await?
+            Box::pin(check_and_fix(context, platforms, *fix, verify_source)).await?
         }
         VerifyTarget::Published { lock_files } => {
             let targets = Box::pin(PublishedTargets::find(context, lock_files)).await?;
@@ -81,6 +82,7 @@ async fn check_and_fix(
     context: &RunContext<'_>,
     platforms: &BTreeSet<Platform>,
     fix: bool,
+    verify_source: impl AsyncFn(&RootModule) -> Result<(), Diagnostic>,
 ) -> Result<VerifyReport, Diagnostic> {
     if !fix && context.settings.source_mirror().is_some() {
         context.note(
@@ -100,7 +102,7 @@ async fn check_and_fix(
 
     // Check the sources of units after the repair, because only Terragrunt can download them again.
     for root in &roots {
-        if let Err(error) = verify_unit_source(context, &root.module).await {
+        if let Err(error) = verify_source(&root.module).await {
             report.summary.failures.push(root.error("verify", error));
         }
     }

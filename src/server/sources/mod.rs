@@ -22,11 +22,11 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use hyper::Request;
 use subtle::ConstantTimeEq as _;
 
+use provender_exec::{ServedMirror, TerragruntRun, UnitSources};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
 use provender_foundation::fs::{ConfinedPath, TempDir};
 use provender_mirror::MirrorDownloads;
 use provender_packages::context::{FetchRules, MirrorLocation, RunContext, SourceKind};
-use provender_project::{ServedMirror, TerragruntRun, UnitSources};
 use provender_settings::environment;
 
 use crate::error::RequestError;

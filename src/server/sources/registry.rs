@@ -14,6 +14,7 @@ use ring::hmac;
 use serde_json::json;
 use tokio::io::AsyncReadExt as _;
 
+use provender_exec::{DownloadOutcome, UnitSources};
 use provender_foundation::address::{ModuleAddr, Release, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::DiskError;
@@ -21,7 +22,6 @@ use provender_foundation::version::ModuleVersion;
 use provender_mirror::layout::module_archive;
 use provender_mirror::{CatalogId, MirrorDownloads};
 use provender_packages::module::{CatalogSource, ModuleDownloadError};
-use provender_project::{DownloadOutcome, UnitSources};
 use provender_protocols::registry::{ModuleLocation, ModuleRegistryClient};
 
 use super::{SourceState, check_secret, warn_unless_missing};

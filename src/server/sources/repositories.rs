@@ -5,9 +5,9 @@ use axum::http::request::Parts;
 use axum::response::Response;
 use bytes::Bytes;
 
+use provender_exec::{GIT_CALL_HEADER, GIT_REF_HEADER};
 use provender_foundation::address::RepositoryName;
 use provender_foundation::diagnostic::Diagnostic;
-use provender_project::{GIT_CALL_HEADER, GIT_REF_HEADER};
 use provender_protocols::git::GitSource;
 
 use super::{SourceState, warn_unless_missing};

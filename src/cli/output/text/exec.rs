@@ -1,6 +1,6 @@
 //! The output of `exec --shims`.
 
-use provender_project::ShimFiles;
+use provender_exec::ShimFiles;
 
 use crate::output::{Lines, Printer, Report};
 

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use provender_foundation::diagnostic::Location;
 use provender_foundation::version::VersionSortKey;
-use provender_project::{DependencyEdge, DependencyTree};
+use provender_upgrade::{DependencyEdge, DependencyTree};
 
 use crate::output::abbreviation::{abbreviate, format_list, is_verbose, shorten_sources};
 use crate::output::lines::Lines;

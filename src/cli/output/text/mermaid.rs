@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use provender_project::DependencyTree;
+use provender_upgrade::DependencyTree;
 
 use crate::output::lines::Lines;
 use crate::output::text::tree::{package_label, root_label};

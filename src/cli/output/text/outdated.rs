@@ -6,9 +6,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use provender_foundation::diagnostic::{Diagnostic, warning};
 use provender_packages::report::pluralize;
-use provender_project::{
-    HeldBackRelease, OutdatedReport, Release, UpgradeBlocker, UpgradeCandidates,
-};
+use provender_project::Release;
+use provender_upgrade::{HeldBackRelease, OutdatedReport, UpgradeBlocker, UpgradeCandidates};
 
 use crate::output::abbreviation::is_verbose;
 use crate::output::error_report::hint_texts;

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use provender_packages::report::git_revision;
-use provender_project::{DependencyEdge, DependencyTree};
+use provender_upgrade::{DependencyEdge, DependencyTree};
 
 use crate::output::abbreviation::{abbreviate, unversioned_source};
 use crate::output::lines::{Lines, sanitize_line};

@@ -1,7 +1,7 @@
 //! Prints the report of `tree` as a tree, an inverted tree or a flowchart.
 
 use provender_foundation::diagnostic::Diagnostic;
-use provender_project::TreeReport;
+use provender_upgrade::TreeReport;
 
 use crate::output::text::inverted_tree::inverted_tree_lines;
 use crate::output::text::mermaid::mermaid_lines;

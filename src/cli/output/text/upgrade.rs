@@ -5,9 +5,9 @@ use std::path::Path;
 
 use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::report::{WriteMode, pluralize};
-use provender_project::{
-    ConstraintChange, EditedFile, UpgradeCandidates, UpgradeGoal, UpgradeReport, VersionChange,
-    VersionChanges,
+use provender_project::{VersionChange, VersionChanges};
+use provender_upgrade::{
+    ConstraintChange, EditedFile, UpgradeCandidates, UpgradeGoal, UpgradeReport,
 };
 
 use crate::output::abbreviation::{format_long_list, is_verbose};

@@ -1,0 +1,303 @@
+//! Applies the `deny` rules to everything that the tool would run, however it was required or
+//! installed. A pull request chooses the state, and can commit a lock file and `modules.json`.
+//! It makes a request only to find the tags of a commit, if a rule names some.
+
+use std::cell::LazyCell;
+
+use url::Url;
+
+use provender_configuration::lockfile::{LockedModule, ModuleLock};
+use provender_configuration::{
+    DependencyGraph, DownloadedSource, RootModule, UnitSource, UnresolvedCall,
+};
+use provender_foundation::address::{
+    CallKey, Getter, ModuleSource, Release, RemoteModule, SourceAuthor,
+};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::hash::CommitId;
+use provender_foundation::version::ModuleVersion;
+use provender_packages::context::{FetchRules, RunContext};
+use provender_packages::gate::Purpose;
+use provender_packages::module::{ModuleRecord, ModuleResolver, ModulesDir, find_lock_entry};
+use provender_packages::report::WarningMode;
+use provender_project::{
+    ConfigRequirements, installed_requirements, installed_versions, read_locks_leniently,
+    uncomputed_source_hint,
+};
+use provender_protocols::git::{GitSource, checked_out_commit};
+use provender_settings::{Environment, PartlyKnownSource, ReleaseRules};
+
+use crate::audit::{DependencySnapshot, InstalledPackage, Violation, recorded_source};
+use crate::gate::{ShimCheck, offline_resolver};
+
+/// The variables that send the requests of Amazon's library to another server.
+const S3_ENDPOINT_VARIABLES: [&str; 2] = ["AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"];
+
+/// The errors that keep the tool from evaluating the configuration of `root`. Blocks the thread.
+///
+/// Fails if a repository has to be asked, and the settings are invalid.
+pub(super) async fn denial_errors(
+    context: &RunContext<'_>,
+    root: &RootModule,
+    lock: Option<&ModuleLock>,
+) -> Result<Vec<Diagnostic>, Diagnostic> {
+    let rules = &context.policy().rules;
+    if !rules.can_deny() {
+        return Ok(Vec::new());
+    }
+
+    let (selections, unreadable) = DependencySnapshot::read(root);
+    let records = selections.modules.values();
+    let mut sources = records.filter_map(|record| recorded_source(record, root.tool, rules));
+    let resolver = resolver_for(context, sources.any(|source| needs_tags(rules, &source)))?;
+
+    let hint = "if nothing needs it any more, run `init`";
+    let denied = find_denied(root, lock, &resolver, &selections).await.into_iter();
+    Ok(denied.map(|violation| violation.error.hint(hint)).chain(unreadable).collect())
+}
+
+fn needs_tags(rules: &ReleaseRules, source: &ModuleSource) -> bool {
+    Release::from_call(source, None).is_some_and(|release| rules.depends_on_tags(&release))
+}
+
+/// A job that only applies may lack the settings for the sources, so they are read only if needed.
+fn resolver_for(context: &RunContext<'_>, is_online: bool) -> Result<ModuleResolver, Diagnostic> {
+    if is_online {
+        return Ok(context.clients(FetchRules::INSTALL)?.modules);
+    }
+    Ok(offline_resolver(context, context.tool))
+}
+
+/// Which of the locked providers a check covers.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum LockedProviders {
+    All,
+    /// Those that are not installed, for which the tool would fail without saying why.
+    Missing,
+}
+
+/// The errors for the denied providers in the lock file of `root`. The tool starts no other
+/// provider, and none at all if that file is invalid. Blocks the thread.
+pub(super) fn provider_denials(
+    root: &RootModule,
+    rules: &ReleaseRules,
+    selection: LockedProviders,
+) -> Vec<Diagnostic> {
+    let mut errors = Vec::new();
+    for (addr, lock) in read_locks_leniently(root).unwrap_or_default().providers {
+        let is_missing = || !installed_versions(root, &addr).contains(&lock.version);
+        if let Err(denied) = rules.check_provider(&addr, &lock.version)
+            && (selection == LockedProviders::All || is_missing())
+        {
+            errors.push(denied.into());
+        }
+    }
+    errors
+}
+
+/// The denied packages among `selections` that are installed and would run. Blocks the thread.
+pub(super) async fn find_denied(
+    root: &RootModule,
+    lock: Option<&ModuleLock>,
+    resolver: &ModuleResolver,
+    selections: &DependencySnapshot,
+) -> Vec<Violation> {
+    let rules = &resolver.policy.rules;
+
+    let mut violations = Vec::new();
+    for (addr, lock) in &selections.providers {
+        if let Err(denied) = rules.check_provider(addr, &lock.version)
+            && installed_versions(root, addr).contains(&lock.version)
+        {
+            let package = InstalledPackage::provider(addr, lock);
+            violations.push(Violation { package, error: denied.into() });
+        }
+    }
+
+    let required = LazyCell::new(|| installed_requirements(root, WarningMode::Hide));
+    for (key, record) in &selections.modules {
+        let module = RecordedModule { root, lock, key, record };
+        let graph = || required.as_ref().ok().map(|required| &required.graph);
+
+        if let Err(cause) = module.admit(resolver, Purpose::Recheck, graph).await
+            && !required.as_ref().is_ok_and(|required| is_left_over(key, required))
+        {
+            let error = cause.context(format!("cannot use module `{}`", key.escape_debug()));
+            violations.push(Violation { package: InstalledPackage::Module(key.clone()), error });
+        }
+    }
+
+    violations
+}
+
+/// A record in the `modules.json` of `root`.
+pub(super) struct RecordedModule<'r> {
+    pub(super) root: &'r RootModule,
+    pub(super) lock: Option<&'r ModuleLock>,
+    pub(super) key: &'r str,
+    pub(super) record: &'r ModuleRecord,
+}
+
+impl RecordedModule<'_> {
+    /// Fails if the gate refuses the module, or may refuse it. `graph` is called only if the comment
+    /// after the source may be needed.
+    pub(super) async fn admit<'g>(
+        &self,
+        resolver: &ModuleResolver,
+        purpose: Purpose,
+        graph: impl FnOnce() -> Option<&'g DependencyGraph>,
+    ) -> Result<(), Diagnostic> {
+        let Self { root, lock, key, record } = *self;
+        let rules = &resolver.policy.rules;
+        let Some(source) = recorded_source(record, root.tool, rules) else {
+            return rules.check_uncertain(PartlyKnownSource::Unknown).map_err(|error| {
+                error.context("its source is not understood").hint("write the source as a URL")
+            });
+        };
+
+        let mut call = UnresolvedCall::from_command_line(0, source, None);
+        call.key = key.parse().unwrap_or(call.key);
+        let locked = lock.and_then(|lock| find_lock_entry(lock, &call));
+        let mut commit = locked.and_then(|locked| locked.identity.commit().cloned());
+
+        let mut is_downloaded = key.contains('.');
+        if needs_tags(rules, &call.source) {
+            if let Some(written) = graph().and_then(|graph| graph.modules.get(key)?.call.as_ref()) {
+                is_downloaded = DependencyGraph::is_downloaded(&written.location);
+                call.location = written.location.clone();
+            }
+            commit =
+                commit.or_else(|| ModulesDir::for_root(root).installed_commit(&call.key, record));
+        }
+        if is_downloaded {
+            call.origin = SourceAuthor::ThirdParty;
+        }
+
+        admit_module(resolver, &call, record.version.as_ref(), commit.as_ref(), purpose).await
+    }
+}
+
+/// Whether nothing uses the record `key`. The tools keep the records of removed calls.
+fn is_left_over(key: &str, required: &ConfigRequirements) -> bool {
+    if key.parse::<CallKey>().is_err() {
+        return required.unresolved.is_empty();
+    }
+
+    !required.graph.modules.contains_key(key) && !required.unresolved.may_contain(key)
+}
+
+/// Fails if the gate refuses the source of `unit`, or may refuse it. `call` stands for that source,
+/// `locked` is its lock entry, and `downloaded` what Terragrunt has made of it. Blocks the thread.
+pub(super) async fn admit_unit_source(
+    context: &RunContext<'_>,
+    unit: &RootModule,
+    call: Option<&UnresolvedCall>,
+    locked: Option<&LockedModule>,
+    downloaded: &DownloadedSource,
+    mode: ShimCheck,
+) -> Result<(), Diagnostic> {
+    let rules = &context.policy().rules;
+    let asks_mirror = mode == ShimCheck::Full && context.installs_from_mirror();
+    if !rules.can_deny() && !asks_mirror {
+        return Ok(());
+    }
+
+    let (source, unknown) = match unit.read_unit() {
+        Ok(Some(unit)) => (unit.source, unit.unknown),
+        Ok(None) | Err(_) => (UnitSource::Unknown, Vec::new()),
+    };
+    let (source, version) = match source {
+        UnitSource::None | UnitSource::Local { .. } => return Ok(()),
+        UnitSource::Package { source, version, .. } => (source, version.unwrap_or_default()),
+        UnitSource::Unknown => {
+            return rules.check_uncertain(PartlyKnownSource::Unknown).map_err(|error| {
+                let hint = uncomputed_source_hint(&unknown);
+                error.context("cannot compute the unit's source").hint(hint)
+            });
+        }
+    };
+
+    let constraints = if version.is_empty() { None } else { version.parse().ok() };
+    let call = match call {
+        Some(call) => call.clone(),
+        None => UnresolvedCall::from_command_line(0, source, constraints),
+    };
+    let version = version.parse().ok().or_else(|| locked?.version.clone());
+    let commit = match locked {
+        Some(locked) => locked.identity.commit().cloned(),
+        None => checked_out_commit(&downloaded.dir),
+    };
+
+    let resolver = resolver_for(context, asks_mirror || needs_tags(rules, &call.source))?;
+    let purpose = if asks_mirror { Purpose::Keep } else { Purpose::Recheck };
+    admit_module(&resolver, &call, version.as_ref(), commit.as_ref(), purpose).await?;
+
+    let ModuleSource::Remote(module) = &call.source else { return Ok(()) };
+    check_other_readings(module, rules, context.environment)
+}
+
+/// Fails if Terragrunt may download `module` from a denied place that the rules do not see in its
+/// address.
+fn check_other_readings(
+    module: &RemoteModule,
+    rules: &ReleaseRules,
+    environment: &Environment,
+) -> Result<(), Diagnostic> {
+    // An address that we refuse to pass to git may lead to any host.
+    if module.getter() == Getter::Git
+        && let Err(refusal) = GitSource::parse(module.url())
+        && rules.check_uncertain(PartlyKnownSource::Unknown).is_err()
+    {
+        let error = Diagnostic::from(refusal);
+        return Err(error.context("cannot apply the `deny` rules to the unit's source"));
+    }
+
+    let Some(address) = public_bucket_address(module, environment) else { return Ok(()) };
+    rules.check_source(&address).map_err(|error| {
+        error.context("Terragrunt ignores the host in the unit's source, and asks a public cloud")
+    })
+}
+
+/// The address of a bucket at Amazon or Google, if Terragrunt downloads `module` from there although
+/// its URL has another host.
+fn public_bucket_address(module: &RemoteModule, environment: &Environment) -> Option<String> {
+    let url = Url::parse(module.url()).ok()?;
+    let (getter, domain, host) = if module.getter() == Getter::Gcs {
+        ("gcs", ".googleapis.com", "www.googleapis.com")
+    } else if module.getter() == Getter::S3 {
+        // Only a key in the URL makes Terragrunt take its host for the endpoint.
+        let has_key = url.query_pairs().any(|(name, _)| name == "aws_access_key_id");
+        if has_key || environment.first_non_empty(&S3_ENDPOINT_VARIABLES).is_some() {
+            return None;
+        }
+        ("s3", ".amazonaws.com", "s3.amazonaws.com")
+    } else {
+        return None;
+    };
+
+    let is_public = url.host_str()?.trim_end_matches(".cn").ends_with(domain);
+    (!is_public).then(|| format!("{getter}::https://{host}{}", url.path()))
+}
+
+/// Fails if the gate refuses the module of `call`. Without the `version` of a registry module, it
+/// fails if one that the call allows may be denied.
+async fn admit_module(
+    resolver: &ModuleResolver,
+    call: &UnresolvedCall,
+    version: Option<&ModuleVersion>,
+    commit: Option<&CommitId>,
+    purpose: Purpose,
+) -> Result<(), Diagnostic> {
+    match (resolver.admit_call(call, version, commit, purpose).await?, &call.source) {
+        (Some(Err(refused)), _) => Err(refused.into()),
+        (None, ModuleSource::Registry(module)) => {
+            let versions = PartlyKnownSource::Versions(&module.addr, call.constraints.as_ref());
+            resolver.policy.rules.check_uncertain(versions).map_err(|error| {
+                error
+                    .context(format!("the version of `{}` is unknown", module.addr))
+                    .hint("name an exact version")
+            })
+        }
+        (Some(Ok(_)) | None, _) => Ok(()),
+    }
+}

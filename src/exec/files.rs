@@ -1,0 +1,186 @@
+//! Directories of shims, and the search for the real tools.
+
+use std::collections::BTreeSet;
+use std::ffi::OsString;
+use std::path::{Path, PathBuf};
+
+use serde::Deserialize;
+
+use provender_foundation::address::Tool;
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay as _};
+use provender_foundation::fs::{self, ConfinedPath, Durability};
+use provender_foundation::process::current_program;
+use provender_packages::context::RunContext;
+use provender_settings::{Environment, environment, user_data_dir};
+
+use crate::program::ToolProgram;
+
+/// Marks a directory that holds nothing but shims.
+const MARKER: &str = ".provender-shims";
+
+/// The file in [`MARKER`] with the path of the real tool, if that is not the one on `PATH`.
+const TARGET_FILE: &str = "target";
+const MAX_PATH_BYTES: u64 = 32 * 1024;
+
+/// Where `exec` creates its directories of shims.
+#[derive(Debug, Clone, Deserialize)]
+pub(super) struct ShimLocation {
+    /// The parent of the directories that later runs reuse.
+    pub(super) shared: Option<PathBuf>,
+    /// The parent to fall back to if `shared` is not writable, as in many containers.
+    pub(super) temp: PathBuf,
+}
+
+impl ShimLocation {
+    pub(super) fn new(context: &RunContext<'_>) -> Self {
+        // In the checkout, a pull request could put its own programs on `PATH` (promise 1).
+        let shared = user_data_dir(context.environment).map(|dir| dir.join("shims"));
+        let shared =
+            shared.filter(|dir| dir.is_absolute() && !context.settings.checkout.contains(dir));
+
+        Self { shared, temp: context.temp_dir() }
+    }
+
+    /// A directory with shims of these file `names`. They start `target`, or else the program of
+    /// their name on `PATH`.
+    pub(super) fn create(
+        &self,
+        names: &[String],
+        target: Option<&Path>,
+    ) -> Result<PathBuf, Diagnostic> {
+        let program = current_program()?;
+        let fill = |dir: &Path| -> Result<(), Diagnostic> {
+            write_shims(&program, dir, names)?;
+            let Some(target) = target else { return Ok(()) };
+
+            let file = ConfinedPath::new(dir).join(MARKER).join(TARGET_FILE);
+            let text = target.as_os_str().as_encoded_bytes();
+            Ok(fs::write_atomically(&file, text, Durability::Unsynced)?)
+        };
+
+        if let Some(shared) = &self.shared {
+            // One directory for each program, set of names and target.
+            let mut key = names.iter().fold(program.clone(), |key, name| key.join(name));
+            key.extend(target.map(|target| fs::sha256_path_text(target).to_string()));
+
+            let dir = shared.join(fs::sha256_path_text(&key).to_string());
+            match fill(&dir) {
+                Ok(()) => return Ok(dir),
+                Err(error) => tracing::info!("{error}"),
+            }
+        }
+
+        let dir = tempfile::TempDir::with_prefix_in("provender-", &self.temp).map_err(|error| {
+            let hint = "set `HOME` or `TMPDIR` to a writable directory";
+            ErrorKind::Local.error("cannot create the shims").caused_by(&error).hint(hint)
+        })?;
+        fill(dir.path())?;
+        Ok(dir.keep())
+    }
+}
+
+/// The program that the shim at `path` stands for, unless that is the one on `PATH`.
+///
+/// Fails if the shim has such a program, but its path cannot be read.
+pub(super) fn shim_target(path: &Path) -> Result<Option<PathBuf>, Diagnostic> {
+    let dir = path.parent().filter(|dir| !dir.as_os_str().is_empty());
+    let file = dir.map(|dir| dir.join(MARKER).join(TARGET_FILE));
+    let Some(file) = file.filter(|file| file.exists()) else { return Ok(None) };
+
+    let text = fs::read_capped(&file, MAX_PATH_BYTES)?;
+    Ok(Some(String::from_utf8_lossy(&text).into_owned().into()))
+}
+
+/// Makes `program` the shim for each of the file `names` in `dir`, and returns the files.
+///
+/// Fails if `dir` holds anything else, which could be a real tool.
+pub(super) fn write_shims(
+    program: &Path,
+    dir: &Path,
+    names: &[String],
+) -> Result<Vec<PathBuf>, Diagnostic> {
+    // Check for the marker last, since another run may be filling the directory.
+    if !fs::is_empty_or_missing(dir)? && !has_shims(dir) {
+        let message = format!("`{}` is not empty", dir.user_display());
+        return Err(ErrorKind::Local.error(message).hint("choose a new directory for the shims"));
+    }
+
+    fs::create_dir_all(&ConfinedPath::new(dir).join(MARKER))?;
+
+    let write = |name: &String| {
+        let file = dir.join(name);
+        fs::link_program(program, &file)?;
+        Ok(file)
+    };
+    names.iter().map(write).collect()
+}
+
+pub(super) fn has_shims(dir: &Path) -> bool {
+    dir.join(MARKER).exists()
+}
+
+/// Whether `file` is this program, or a link to it.
+pub(super) fn is_own_program(file: &Path) -> bool {
+    let own = std::env::current_exe().and_then(|path| fs::canonicalize(&path));
+    own.is_ok_and(|own| fs::canonicalize(file).is_ok_and(|file| file == own))
+}
+
+pub(super) fn is_program(file: &Path) -> bool {
+    file.is_file() && fs::is_executable(file).unwrap_or(false)
+}
+
+/// The directories of `PATH`, except shim directories.
+pub(super) struct ToolSearchPath(Vec<PathBuf>);
+
+impl ToolSearchPath {
+    pub(super) fn new(environment: &Environment) -> Self {
+        Self::without(environment, has_shims)
+    }
+
+    /// The directories of `PATH` with the other shims, but not that with the file `name`.
+    pub(super) fn without_shim(name: &str, environment: &Environment) -> Self {
+        Self::without(environment, |dir| has_shims(dir) && dir.join(name).exists())
+    }
+
+    fn without(environment: &Environment, is_skipped: impl Fn(&Path) -> bool) -> Self {
+        let dirs = environment.get(environment::PATH).into_iter().flat_map(std::env::split_paths);
+        Self(dirs.filter(|dir| !is_skipped(dir)).collect())
+    }
+
+    /// The real program with the file `name`. Skips links to this program that the user has made.
+    ///
+    /// Fails if there is none.
+    pub(super) fn require(&self, name: &str) -> Result<PathBuf, Diagnostic> {
+        self.find(name).ok_or_else(|| {
+            let message = format!("this `{name}` is a shim, and the real one is not on `PATH`");
+            ErrorKind::Local.error(message).hint(format!("add the directory of `{name}` to `PATH`"))
+        })
+    }
+
+    /// Like [`Self::require`], but `None` if there is no such program.
+    pub(super) fn find(&self, name: impl AsRef<Path>) -> Option<PathBuf> {
+        let mut files = self.0.iter().map(|dir| Path::new(".").join(dir).join(&name));
+        files.find(|file| is_program(file) && !is_own_program(file))
+    }
+
+    /// The real tools under all of their names, sorted.
+    pub(super) fn programs(&self) -> BTreeSet<ToolProgram> {
+        // A directory that cannot be listed may still be searched.
+        let mut programs = BTreeSet::from(Tool::ALL.map(ToolProgram::from));
+        for dir in &self.0 {
+            let names = fs::file_names(&Path::new(".").join(dir)).unwrap_or_default();
+            programs.extend(names.iter().filter_map(|name| ToolProgram::parse(Path::new(name))));
+        }
+
+        programs.retain(|program| self.find(program.file_name()).is_some());
+        programs
+    }
+
+    /// The value for `PATH`, starting with `first`.
+    pub(super) fn join(&self, first: &[PathBuf]) -> Result<OsString, Diagnostic> {
+        let dirs = first.iter().chain(&self.0);
+        std::env::join_paths(dirs).map_err(|error| {
+            ErrorKind::Local.error("cannot add the shims to `PATH`").caused_by(&error)
+        })
+    }
+}

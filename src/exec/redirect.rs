@@ -1,0 +1,186 @@
+//! Puts a shim in front of a tool that `PATH` does not lead to, because it is named by its path or
+//! has another name.
+
+use std::ffi::{OsStr, OsString};
+use std::io::Read as _;
+use std::path::{Path, PathBuf};
+
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::fs;
+use provender_foundation::process::user_command;
+use provender_settings::{Environment, environment};
+
+use crate::files::{ShimLocation, ToolSearchPath, has_shims, is_own_program, is_program};
+use crate::program::ToolProgram;
+use crate::terragrunt::{TOOL_OPTIONS, option_name};
+use crate::tool_version::{ToolVersion, version_output};
+
+/// The variables that tell other programs where the tool is.
+const TOOL_VARIABLES: [&str; 3] = [
+    environment::TG_TF_PATH,
+    environment::TERRAGRUNT_TFPATH,
+    environment::ATMOS_COMPONENTS_TERRAFORM_COMMAND,
+];
+
+/// The commands that show that the path before them is run, as in `timeout 9m /bin/tofu plan`.
+const TOOL_COMMANDS: &[&str] = &[
+    "apply",
+    "console",
+    "destroy",
+    "get",
+    "graph",
+    "import",
+    "init",
+    "plan",
+    "providers",
+    "query",
+    "refresh",
+    "show",
+    "state",
+    "test",
+    "validate",
+];
+
+/// What a name or a path in place of the tool leads to.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum NamedProgram {
+    /// A shim, or a script that may call one. Also a name that leads nowhere, which its caller
+    /// reports.
+    Covered,
+    /// A real tool at this path, as its name or that of its link target shows.
+    Tool(ToolProgram, PathBuf),
+    /// A compiled program at this path, which may be a tool under another name.
+    Binary(PathBuf),
+}
+
+impl NamedProgram {
+    /// Finds `name` as a caller in `dir` would. Runs nothing. Blocks the thread.
+    pub(super) fn find(name: &Path, dir: &Path, environment: &Environment) -> Self {
+        let tool = ToolProgram::parse(name);
+        let path = match name.parent() {
+            Some(parent) if !parent.as_os_str().is_empty() => name.to_owned(),
+            _ if tool.is_some() => return Self::Covered,
+            _ => match ToolSearchPath::new(environment).find(name) {
+                Some(path) => path,
+                None => return Self::Covered,
+            },
+        };
+
+        let file = dir.join(&path);
+        if file.parent().is_some_and(has_shims) || is_own_program(&file) {
+            return Self::Covered;
+        }
+
+        // A missing file counts by its name, because the command may download the tool first.
+        match tool.or_else(|| ToolProgram::parse(&fs::canonicalize(&file).ok()?)) {
+            Some(tool) => Self::Tool(tool, path),
+            None if is_program(&file) && !is_script(&file) => Self::Binary(path),
+            None => Self::Covered,
+        }
+    }
+}
+
+pub(super) fn is_script(file: &Path) -> bool {
+    let is_batch = |extension: &OsStr| {
+        ["bat", "cmd"].iter().any(|known| extension.eq_ignore_ascii_case(known))
+    };
+
+    let mut start = [0; 2];
+    let read = std::fs::File::open(file).and_then(|mut file| file.read_exact(&mut start));
+    file.extension().is_some_and(is_batch) || (read.is_ok() && start == *b"#!")
+}
+
+/// Replaces real tools with shims, for a command that runs in `dir`. All methods block the thread,
+/// and fail if a shim cannot be created.
+pub(super) struct ToolRedirector<'r> {
+    pub(super) shims: &'r ShimLocation,
+    pub(super) dir: &'r Path,
+    pub(super) environment: &'r Environment,
+}
+
+impl ToolRedirector<'_> {
+    /// The new values of the variables that name a real tool.
+    pub(super) fn variables(&self) -> Result<Vec<(&'static str, OsString)>, Diagnostic> {
+        let mut variables = Vec::new();
+        for name in TOOL_VARIABLES {
+            if let Some(value) = self.environment.non_empty(name)
+                && let Some(shim) = self.shim_for_setting(value)?
+            {
+                variables.push((name, shim));
+            }
+        }
+        Ok(variables)
+    }
+
+    /// The shim for `program`, if its name shows that it is a real tool.
+    pub(super) fn shim_for_command(&self, program: &OsStr) -> Result<Option<OsString>, Diagnostic> {
+        match NamedProgram::find(Path::new(program), self.dir, self.environment) {
+            NamedProgram::Tool(tool, path) => self.create_shim(&tool, &path).map(Some),
+            NamedProgram::Covered | NamedProgram::Binary(_) => Ok(None),
+        }
+    }
+
+    /// `args` with shims in place of the tools that they name.
+    pub(super) fn args(&self, args: &[OsString]) -> Result<Vec<OsString>, Diagnostic> {
+        let text = |index: usize| args.get(index).and_then(|arg| arg.to_str()).unwrap_or_default();
+
+        let mut redirected = Vec::new();
+        for (index, arg) in args.iter().enumerate() {
+            let previous = index.checked_sub(1).map(text).unwrap_or_default();
+            let new = self.redirect_arg(previous, text(index), text(index + 1))?;
+            redirected.push(new.unwrap_or_else(|| arg.clone()));
+        }
+        Ok(redirected)
+    }
+
+    fn redirect_arg(
+        &self,
+        previous: &str,
+        arg: &str,
+        next: &str,
+    ) -> Result<Option<OsString>, Diagnostic> {
+        let is_tool_option =
+            |word| option_name(word).is_some_and(|name| TOOL_OPTIONS.contains(&name));
+
+        if is_tool_option(previous) && !previous.contains('=') {
+            return self.shim_for_setting(arg);
+        }
+
+        // A variable is an argument in `env TG_TF_PATH=/bin/tofu terragrunt`.
+        if let Some((name, value)) = arg.split_once('=')
+            && (is_tool_option(name) || TOOL_VARIABLES.contains(&name))
+        {
+            let shim = self.shim_for_setting(value)?;
+            return Ok(shim.map(|shim| [OsStr::new(name), &shim].join(OsStr::new("="))));
+        }
+
+        let is_run = TOOL_COMMANDS.contains(&next) || next.starts_with("-chdir=");
+        if is_run && is_program(&self.dir.join(arg)) {
+            return self.shim_for_command(arg.as_ref());
+        }
+        Ok(None)
+    }
+
+    /// The shim for the value of a setting that names the tool. Unlike any other program, this one
+    /// can be asked whether it is a tool.
+    fn shim_for_setting(&self, value: &str) -> Result<Option<OsString>, Diagnostic> {
+        let (tool, path) = match NamedProgram::find(Path::new(value), self.dir, self.environment) {
+            NamedProgram::Covered => return Ok(None),
+            NamedProgram::Tool(tool, path) => (tool, path),
+            NamedProgram::Binary(path) => {
+                let command = user_command(self.dir.join(&path).as_os_str());
+                let version = version_output(command).as_deref().and_then(ToolVersion::parse);
+                let Some(version) = version else { return Ok(None) };
+                (version.tool.into(), path)
+            }
+        };
+
+        self.create_shim(&tool, &path).map(Some)
+    }
+
+    /// A relative `target` stays relative, since the shim runs where the tool would have run.
+    fn create_shim(&self, tool: &ToolProgram, target: &Path) -> Result<OsString, Diagnostic> {
+        let dir = self.shims.create(&[tool.file_name()], Some(target))?;
+        Ok(dir.join(tool.file_name()).into())
+    }
+}

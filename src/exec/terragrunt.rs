@@ -1,0 +1,279 @@
+//! What `exec` reads from Terragrunt's command line, and checks before Terragrunt starts.
+//!
+//! Terragrunt tells the tool nothing about its options. So `exec` reads them itself, and has a shim
+//! named `terragrunt` for the calls of a script.
+
+use std::ffi::OsString;
+use std::path::{Path, PathBuf};
+
+use serde::{Deserialize, Serialize};
+
+use provender_configuration::{
+    GENERATED_UNITS_DIR, RootModule, ToolChoice, UnitEnvironment, has_unit_file,
+};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
+use provender_foundation::fs::{self, WalkLimits};
+use provender_foundation::task::parallel_map;
+use provender_settings::{Environment, environment};
+
+use crate::redirect::NamedProgram;
+use crate::served::TerragruntRun;
+
+/// The options that name the tool. Each list has the former names, too.
+pub(super) const TOOL_OPTIONS: [&str; 2] = ["tf-path", "terragrunt-tfpath"];
+const WORKING_DIR_OPTIONS: [&str; 2] = ["working-dir", "terragrunt-working-dir"];
+const PROVIDER_CACHE_OPTIONS: [&str; 2] = ["provider-cache", "terragrunt-provider-cache"];
+
+/// The options and variables that give a unit another source than its `terragrunt.hcl` has.
+const SOURCE_OPTIONS: [&str; 6] = [
+    "source",
+    "source-map",
+    "config",
+    "terragrunt-source",
+    "terragrunt-source-map",
+    "terragrunt-config",
+];
+const SOURCE_VARIABLES: [&str; 6] = [
+    "TG_SOURCE",
+    "TG_SOURCE_MAP",
+    "TG_CONFIG",
+    "TERRAGRUNT_SOURCE",
+    "TERRAGRUNT_SOURCE_MAP",
+    "TERRAGRUNT_CONFIG",
+];
+
+/// The commands that install and plan nothing.
+const COMMANDS_WITHOUT_PACKAGES: &[&str] = &[
+    "catalog", "dag", "fd", "find", "fmt", "hcl", "hclfmt", "help", "info", "list", "ls", "render",
+    "scaffold", "version",
+];
+
+/// The options of Terragrunt that a shim has to know.
+#[derive(Debug, Default, Clone, Deserialize, Serialize)]
+#[serde(default)]
+pub(super) struct TerragruntOptions {
+    working_dir: Option<String>,
+    names_tool: bool,
+    replaces_source: bool,
+}
+
+impl TerragruntOptions {
+    /// Reads the arguments of Terragrunt, or of a program that may pass them on to it.
+    pub(super) fn parse(args: &[OsString]) -> Self {
+        let words: Vec<&str> = args.iter().filter_map(|arg| arg.to_str()).collect();
+        let value = |names: &[&str]| {
+            let is_match = |word: &&str| option_name(word).is_some_and(|own| names.contains(&own));
+            let index = words.iter().rposition(is_match)?;
+            let inline = words[index].split_once('=').map(|(_, value)| value);
+            inline.or(words.get(index + 1).copied()).filter(|value| !value.is_empty())
+        };
+
+        Self {
+            working_dir: value(&WORKING_DIR_OPTIONS).map(str::to_owned),
+            names_tool: value(&TOOL_OPTIONS).is_some(),
+            replaces_source: value(&SOURCE_OPTIONS).is_some(),
+        }
+    }
+
+    /// The directory in which Terragrunt starts, if it is called in `dir`.
+    pub(super) fn start_dir(&self, dir: &Path, environment: &Environment) -> PathBuf {
+        let variable = environment
+            .first_non_empty(&[environment::TG_WORKING_DIR, environment::TERRAGRUNT_WORKING_DIR]);
+        let working_dir = self.working_dir.as_deref().or(variable.map(|(_, dir)| dir));
+
+        fs::normalize_path(&dir.join(working_dir.unwrap_or(".")))
+    }
+
+    /// Whether an option or a variable names the tool. Either overrides `terraform_binary`.
+    pub(super) fn names_tool(&self, environment: &Environment) -> bool {
+        let variables = [environment::TG_TF_PATH, environment::TERRAGRUNT_TFPATH];
+        self.names_tool || environment.first_non_empty(&variables).is_some()
+    }
+
+    /// Whether the user has asked for other sources than those of the units.
+    pub(super) fn replaces_source(&self, environment: &Environment) -> bool {
+        self.replaces_source || environment.first_non_empty(&SOURCE_VARIABLES).is_some()
+    }
+}
+
+/// The name in an option such as `--name`, `-name` or `--name=VALUE`.
+pub(super) fn option_name(word: &str) -> Option<&str> {
+    word.strip_prefix('-')?.trim_start_matches('-').split('=').next()
+}
+
+/// The arguments of Terragrunt, without the option for its provider cache.
+pub(super) fn without_provider_cache(args: &[OsString]) -> Vec<OsString> {
+    // Terragrunt passes the arguments after `--` on to another program.
+    let (own, rest) = args.split_at(args.iter().position(|arg| arg == "--").unwrap_or(args.len()));
+
+    let is_kept = |arg: &&OsString| {
+        let name = arg.to_str().and_then(option_name);
+        !name.is_some_and(|name| PROVIDER_CACHE_OPTIONS.contains(&name))
+    };
+    own.iter().filter(is_kept).chain(rest).cloned().collect()
+}
+
+/// Fails if Terragrunt, called with `args` in `dir`, would run a real tool that the
+/// `terraform_binary` of a unit names. No shim would see that unit. Blocks the thread.
+pub(super) fn refuse_unit_programs(
+    args: &[OsString],
+    dir: &Path,
+    environment: &Environment,
+) -> Result<(), Diagnostic> {
+    let options = TerragruntOptions::parse(args);
+    if options.names_tool(environment) {
+        return Ok(());
+    }
+
+    let start = options.start_dir(dir, environment);
+    let units = match UnitSelection::parse(args, environment) {
+        UnitSelection::None | UnitSelection::Templates => return Ok(()),
+        UnitSelection::One => vec![start],
+        UnitSelection::All => units_below(start),
+    };
+
+    let bypasses_shims = parallel_map(&units, |dir| has_real_tool(dir, environment));
+    let Some(index) = bypasses_shims.iter().position(|&bypasses| bypasses) else { return Ok(()) };
+
+    // The value is not printed, because it may come from any variable (promise 5).
+    let message = format!(
+        "`terraform_binary` of the unit `{}` leads past the shims, so nothing would be checked",
+        units[index].user_display()
+    );
+    Err(ErrorKind::Usage
+        .error(message)
+        .hint("set `TG_TF_PATH` to the same value; `exec` can redirect that variable")
+        .hint("or write only `terraform` or `tofu` there, and put its directory on `PATH`"))
+}
+
+/// The call of Terragrunt with `args` in `dir`; `None` if it downloads no source.
+pub(super) fn downloading_run(
+    args: &[OsString],
+    dir: &Path,
+    environment: &Environment,
+) -> Option<TerragruntRun> {
+    // `render` and `hcl validate` download the sources of dependencies, to read their outputs.
+    let reads_outputs = args.iter().any(|arg| arg == "render" || arg == "validate");
+
+    let is_recursive = match UnitSelection::parse(args, environment) {
+        UnitSelection::None if !reads_outputs => return None,
+        UnitSelection::None | UnitSelection::Templates | UnitSelection::One => false,
+        UnitSelection::All => true,
+    };
+    let start_dir = TerragruntOptions::parse(args).start_dir(dir, environment);
+    Some(TerragruntRun { start_dir, is_recursive })
+}
+
+/// Whether a call of Terragrunt with `args` exists to run the tool, unlike `stack generate`.
+pub(super) fn runs_units(args: &[OsString], environment: &Environment) -> bool {
+    matches!(UnitSelection::parse(args, environment), UnitSelection::One | UnitSelection::All)
+}
+
+fn has_real_tool(dir: &Path, environment: &Environment) -> bool {
+    let variables = UnitEnvironment::unrestricted(environment);
+    let unit = RootModule::new(dir, environment, ToolChoice::default());
+
+    unit.with_detected_kind(&variables).predict_download(&variables).program.is_some_and(|name| {
+        NamedProgram::find(Path::new(&*name), dir, environment) != NamedProgram::Covered
+    })
+}
+
+/// The units in which a call of Terragrunt may install or plan.
+#[derive(Debug, PartialEq, Eq)]
+enum UnitSelection {
+    None,
+    /// No unit runs, but stacks download the templates of theirs.
+    Templates,
+    One,
+    /// All units in and below the start.
+    All,
+}
+
+impl UnitSelection {
+    fn parse(args: &[OsString], environment: &Environment) -> Self {
+        let mut commands = Vec::new();
+        let mut is_all = matches!(environment.get("TG_ALL"), Some("1" | "true"));
+
+        let mut words = args.iter().filter_map(|arg| arg.to_str());
+        while let Some(word) = words.next() {
+            match option_name(word) {
+                None => commands.push(word),
+                Some("h" | "help") => return Self::None,
+                Some("a" | "all" | "filter" | "filter-affected" | "graph") => is_all = true,
+                Some(name) if WORKING_DIR_OPTIONS.contains(&name) && !word.contains('=') => {
+                    words.next();
+                }
+                Some(_) => {}
+            }
+        }
+
+        match commands[..] {
+            [] | ["stack", "clean", ..] => Self::None,
+            ["stack", "generate", ..] => Self::Templates,
+            [command, ..] if COMMANDS_WITHOUT_PACKAGES.contains(&command) => Self::None,
+            _ if is_all || commands.iter().any(|word| matches!(*word, "run-all" | "stack")) => {
+                Self::All
+            }
+            _ => Self::One,
+        }
+    }
+}
+
+/// `top` and the units below it. Like Terragrunt, skips hidden directories, except those of stacks.
+pub(super) fn units_below(top: PathBuf) -> Vec<PathBuf> {
+    let mut entries = fs::walk(&top, WalkLimits::default());
+    let mut units = vec![top];
+
+    while let Some(entry) = entries.next() {
+        // Terragrunt cannot read such a directory either.
+        let Ok(entry) = entry else { continue };
+
+        let name = entry.file_name();
+        if name.as_encoded_bytes().starts_with(b".") && name != GENERATED_UNITS_DIR {
+            entries.exclude(&entry);
+        } else if !entry.file_type().is_file() && has_unit_file(entry.path()) {
+            units.push(entry.path().to_owned());
+        }
+    }
+    units
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn args(line: &str) -> Vec<OsString> {
+        line.split_whitespace().map(Into::into).collect()
+    }
+
+    #[test]
+    fn only_its_own_options_replace_a_source() {
+        for (line, expected) in [
+            ("plan --source ../app", true),
+            ("run -source=../app -- plan", true),
+            ("plan --terragrunt-source-map a=b", true),
+            ("plan --source-update", false),
+            ("plan --source=", false),
+            ("plan -var source=x", false),
+        ] {
+            assert_eq!(TerragruntOptions::parse(&args(line)).replaces_source, expected, "{line}");
+        }
+    }
+
+    #[test]
+    fn command_line_selects_the_units() {
+        for (line, expected) in [
+            ("--version", UnitSelection::None),
+            ("hcl fmt", UnitSelection::None),
+            ("stack generate", UnitSelection::Templates),
+            ("plan --help", UnitSelection::None),
+            ("--working-dir catalog plan", UnitSelection::One),
+            ("run -- state list", UnitSelection::One),
+            ("run --all -- plan", UnitSelection::All),
+            ("stack run plan", UnitSelection::All),
+        ] {
+            let selection = UnitSelection::parse(&args(line), &Environment::default());
+            assert_eq!(selection, expected, "{line}");
+        }
+    }
+}

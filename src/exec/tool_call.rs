@@ -1,0 +1,328 @@
+//! The command line of a call that a shim acts on.
+
+use std::ffi::OsString;
+use std::path::{Path, PathBuf};
+
+use provender_configuration::lockfile::MODULE_LOCK_NAME;
+use provender_configuration::{
+    InitFlag, ParsedFlags, data_dir, has_unit_file, parse_flags, saved_backend_type, split_words,
+};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
+use provender_foundation::fs::ConfinedPath;
+use provender_settings::{Environment, environment};
+
+use crate::gate::ShimCheck;
+use crate::invocation::Invocation;
+
+/// The commands that are known not to evaluate the modules of a root module. Any other one may,
+/// also one that a later version of the tools adds.
+const NON_EVALUATING_COMMANDS: &[&str] = &[
+    "env",
+    "fmt",
+    "force-unlock",
+    "login",
+    "logout",
+    "metadata",
+    "modules",
+    "output",
+    "providers",
+    "rpcapi",
+    "show",
+    "stacks",
+    "state",
+    "taint",
+    "untaint",
+    "version",
+    "workspace",
+];
+
+/// The flags of `apply` that take no value from the next word. Any other flag may, also one that a
+/// later version of the tools adds.
+const APPLY_SWITCHES: &[&str] = &[
+    "auto-approve",
+    "compact-warnings",
+    "concise",
+    "consolidate-errors",
+    "consolidate-warnings",
+    "destroy",
+    "input",
+    "json",
+    "lock",
+    "no-color",
+    "refresh",
+    "refresh-only",
+    "show-sensitive",
+    "suppress-forget-errors",
+];
+
+/// The commands of the tools that download or run packages.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum ToolCommand {
+    Init,
+    Get,
+    /// `providers lock`, which installs nothing but selects versions.
+    ProvidersLock,
+    /// `plan`, `apply` and every other command that may evaluate the configuration.
+    Run,
+    /// `show` and the other commands that evaluate nothing, but start providers for their schemas.
+    ReadSchemas,
+    /// `output` under Terragrunt, which may have hidden the errors of the `init` before it.
+    Output,
+}
+
+impl ToolCommand {
+    /// The command `name`, which runs in `dir`; `None` if it needs nothing from a shim.
+    fn parse(name: &str, args: &[String], dir: &Path, environment: &Environment) -> Option<Self> {
+        let has_cloud_backend = || {
+            let data_dir = ConfinedPath::new(dir.join(data_dir(environment)));
+            saved_backend_type(&data_dir).as_deref() == Some("cloud")
+        };
+
+        let command = match (name, args.first().map(String::as_str)) {
+            ("init", _) => return Some(Self::Init),
+            ("get", _) => return Some(Self::Get),
+            ("providers", Some("lock")) => return Some(Self::ProvidersLock),
+            ("output", _) if Invocation::is_under_terragrunt(environment) => {
+                return Some(Self::Output);
+            }
+            ("show", _) | ("state", Some("show")) | ("providers", Some("schema")) => {
+                Self::ReadSchemas
+            }
+            // For HCP Terraform, the tools also upload a new state as JSON, which needs the schemas.
+            ("taint" | "untaint", _)
+            | ("state", Some("mv" | "push" | "replace-provider" | "rm"))
+                if has_cloud_backend() =>
+            {
+                Self::ReadSchemas
+            }
+            _ if NON_EVALUATING_COMMANDS.contains(&name) => return None,
+            _ => Self::Run,
+        };
+        may_have_packages(dir, environment).then_some(command)
+    }
+}
+
+/// A call of a tool that downloads or runs packages.
+#[derive(Debug)]
+pub struct ToolCall {
+    /// The name of the command, such as `plan`.
+    pub name: String,
+    pub(super) command: ToolCommand,
+    /// The value of `-chdir`; empty if the option is absent.
+    pub dir: PathBuf,
+    pub(super) check_mode: ShimCheck,
+    /// The arguments of the command, after those from the environment.
+    words: Vec<String>,
+    parsed: ParsedFlags,
+    /// A variable whose arguments are missing from `words`, because it cannot be split.
+    unreadable_variable: Option<String>,
+}
+
+impl ToolCall {
+    /// Parses the arguments of a tool, with those from `TF_CLI_ARGS`. `None` for help, and for the
+    /// calls that need nothing from a shim.
+    pub fn parse(args: &[OsString], environment: &Environment) -> Option<Self> {
+        let args: Vec<String> = args.iter().map(|arg| arg.to_string_lossy().into_owned()).collect();
+        let is_command = |arg: &String| !arg.is_empty() && !arg.starts_with('-');
+        let Some(position) = args.iter().position(is_command) else {
+            return Self::parse_without_command(args, environment);
+        };
+
+        let (options, rest) = args.split_at(position);
+        let (name, command_args) = rest.split_first()?;
+        let dir = options.iter().find_map(|arg| arg.strip_prefix("-chdir=")).unwrap_or_default();
+        let command =
+            ToolCommand::parse(name, command_args, &Path::new(".").join(dir), environment)?;
+
+        let mut words = Vec::new();
+        let mut unreadable_variable = None;
+        let own_variable = format!("{}_{name}", environment::TF_CLI_ARGS);
+        for variable in [own_variable.as_str(), environment::TF_CLI_ARGS] {
+            match split_words(environment.get(variable).unwrap_or_default()) {
+                Some(more) => words.extend(more),
+                None => unreadable_variable = Some(variable.to_owned()),
+            }
+        }
+        words.extend_from_slice(command_args);
+
+        let parsed =
+            parse_flags(options.iter().filter(|arg| !arg.is_empty()).chain(&words).cloned());
+        let is_help =
+            |flag: &InitFlag| matches!(flag.name.as_str(), "h" | "help" | "v" | "version");
+        if parsed.flags.iter().any(is_help) {
+            return None;
+        }
+
+        let applies_plan = name == "apply"
+            && plan_argument(&words).is_some_and(|file| Path::new(dir).join(file).is_file());
+        let check_mode = if applies_plan { ShimCheck::SavedPlan } else { ShimCheck::Full };
+
+        Some(Self {
+            name: name.clone(),
+            command,
+            dir: dir.into(),
+            check_mode,
+            words,
+            parsed,
+            unreadable_variable,
+        })
+    }
+
+    /// If the command line has no command, the tools take it from `TF_CLI_ARGS`.
+    fn parse_without_command(args: Vec<String>, environment: &Environment) -> Option<Self> {
+        let added = split_words(environment.non_empty(environment::TF_CLI_ARGS)?)?;
+        let (chdir, flags): (Vec<_>, Vec<_>) =
+            args.into_iter().partition(|arg| arg.starts_with("-chdir="));
+
+        let args: Vec<OsString> =
+            [chdir, added, flags].into_iter().flatten().map(Into::into).collect();
+        Self::parse(&args, &Environment::default())
+    }
+
+    /// Fails if the arguments cannot be parsed. The errors quote no values, which may be secrets.
+    pub(super) fn validate(&self) -> Result<(), Diagnostic> {
+        if let Some(variable) = &self.unreadable_variable {
+            let error = ErrorKind::Usage.error(format!("cannot split `{variable}` into arguments"));
+            return Err(error.hint("close all quotes, and quote characters such as `;` and `(`"));
+        }
+        if self.parsed.is_malformed {
+            let error = ErrorKind::Usage.error("an argument is not an option, or lacks its value");
+            return Err(error.hint("write `-NAME=VALUE`, and choose a directory with `-chdir=DIR`"));
+        }
+
+        Ok(())
+    }
+
+    /// The command line `args` of this call with the flags `added`, which must precede a `--`.
+    pub fn with_flags(&self, args: &[OsString], added: &[OsString]) -> Vec<OsString> {
+        let ends_flags = self.parsed.has_terminator && args.last().is_some_and(|arg| arg == "--");
+        let (flags, rest) = args.split_at(args.len() - usize::from(ends_flags));
+
+        [flags, added, rest].concat()
+    }
+
+    fn flag(&self, name: &str) -> Option<&InitFlag> {
+        self.parsed.flags.iter().rfind(|flag| flag.name == name)
+    }
+
+    /// The last value of a flag, unless it is empty.
+    pub(super) fn value(&self, name: &str) -> Option<&str> {
+        self.flag(name)?.value.as_deref().filter(|value| !value.is_empty())
+    }
+
+    /// The last value of a boolean flag, as Go parses it.
+    pub fn switch(&self, name: &str) -> Option<bool> {
+        let value = self.flag(name)?.value.as_deref();
+        Some(!matches!(value, Some("0" | "f" | "F" | "false" | "False" | "FALSE")))
+    }
+
+    /// Whether the tool prints its errors as JSON. With `-json`, commands such as `show` print
+    /// only their result that way.
+    pub fn has_json_errors(&self) -> bool {
+        !matches!(self.command, ToolCommand::ReadSchemas | ToolCommand::Output)
+            && self.switch("json") == Some(true)
+    }
+
+    /// Whether the tool may run although the shim has failed, because it would only have explained
+    /// the tool's own error.
+    pub fn needs_no_check(&self) -> bool {
+        self.command == ToolCommand::Output
+    }
+
+    /// Whether the tool may compare the installed providers with the lock file.
+    pub fn hashes_providers(&self) -> bool {
+        matches!(self.command, ToolCommand::Init | ToolCommand::Run | ToolCommand::ReadSchemas)
+    }
+
+    /// Whether Terragrunt copies the lock file back into the unit after this call.
+    pub(super) fn writes_lock_file(&self) -> bool {
+        matches!(self.command, ToolCommand::Init | ToolCommand::ProvidersLock)
+    }
+
+    /// Whether the call asks for the newest versions: `init -upgrade` or `get -update`.
+    pub(super) fn upgrades(&self) -> bool {
+        let name = match self.command {
+            ToolCommand::Init => "upgrade",
+            ToolCommand::Get => "update",
+            ToolCommand::ProvidersLock
+            | ToolCommand::Run
+            | ToolCommand::ReadSchemas
+            | ToolCommand::Output => return false,
+        };
+        self.switch(name) == Some(true)
+    }
+
+    pub(super) fn is_read_only(&self) -> bool {
+        self.value("lockfile") == Some("readonly")
+    }
+
+    /// Whether the call is an `init` that reads the state, and installs the providers in it.
+    pub(super) fn installs_for_state(&self) -> bool {
+        self.command == ToolCommand::Init
+            && self.switch("backend") != Some(false)
+            && self.switch("cloud") != Some(false)
+    }
+
+    pub(super) fn gets_modules(&self) -> bool {
+        self.switch("get") != Some(false)
+    }
+
+    /// The flag that keeps an upgrade from replacing the installed modules.
+    pub(super) fn keep_modules_flag(&self) -> &'static str {
+        if self.command == ToolCommand::Get { "-update=false" } else { "-get=false" }
+    }
+
+    /// `base` with all arguments in `TF_CLI_ARGS_init`, where `install` finds `-var`, `-var-file`,
+    /// `-plugin-dir` and `-test-directory`.
+    pub fn environment(&self, base: &Environment) -> Environment {
+        let quote = |word: &String| format!("'{}'", word.replace('\'', r"'\''"));
+        let args = self.words.iter().map(quote).collect::<Vec<_>>().join(" ");
+        base.clone().with(environment::TF_CLI_ARGS, "").with(environment::TF_CLI_ARGS_INIT, &args)
+    }
+}
+
+/// Whether `dir` has anything that a shim checks before the configuration is evaluated.
+fn may_have_packages(dir: &Path, environment: &Environment) -> bool {
+    has_unit_file(dir)
+        || dir.join(MODULE_LOCK_NAME).exists()
+        || dir.join(data_dir(environment)).exists()
+}
+
+/// The first argument of `apply` that is neither a flag nor the value of one.
+fn plan_argument(words: &[String]) -> Option<&String> {
+    let mut words = words.iter();
+    while let Some(word) = words.next() {
+        if word == "--" {
+            return words.next();
+        }
+        if !word.starts_with('-') {
+            return Some(word);
+        }
+        if !word.contains('=') && !APPLY_SWITCHES.contains(&word.trim_start_matches('-')) {
+            words.next();
+        }
+    }
+
+    None
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn value_of_an_option_is_no_plan() {
+        for (line, expected) in [
+            ("saved", Some("saved")),
+            ("-auto-approve --no-color saved", Some("saved")),
+            ("-lock-timeout 5m -input=false -- saved", Some("saved")),
+            ("saved -no-color", Some("saved")),
+            ("-target module.x", None),
+            ("-auto-approve -exclude-file list", None),
+            ("-not-invented-yet file", None),
+        ] {
+            let words = split_words(line).unwrap();
+            assert_eq!(plan_argument(&words).map(String::as_str), expected, "{line}");
+        }
+    }
+}

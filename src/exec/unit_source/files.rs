@@ -1,0 +1,316 @@
+//! Finds and classifies the files in which a download differs. All functions block.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+use provender_configuration::lockfile::LOCK_FILE_NAME;
+use provender_configuration::{
+    COPY_MANIFEST_FILE, GenerateEffect, HookScope, SOURCE_VERSION_FILE, STATE_FILE, UnitDownload,
+    has_configuration, is_configuration_file,
+};
+use provender_foundation::address::PackageSubdir;
+use provender_foundation::archive::{FileChanges, FileList, HiddenFiles, ModuleHashError};
+use provender_foundation::fs;
+
+use crate::unit_source::decision::{FileChange, FileDifference, FileKind};
+use crate::unit_source::expected::Pin;
+use crate::unit_source::loaded::LoadedModules;
+use crate::unit_source::origin::{DownloadClock, FileOrigin, FileTimes};
+use crate::unit_source::repair::DEFAULT_DATA_DIR;
+
+/// The files of Terragrunt and of this program that the tool does not read.
+const MARKER_FILES: [&str; 5] = [
+    SOURCE_VERSION_FILE,
+    COPY_MANIFEST_FILE,
+    ".terragrunt-init-required",
+    ".tgmanifest",
+    ".provender-source.json",
+];
+/// Terragrunt passes the inputs that are `null` in this file.
+const NULL_INPUTS_FILE: &str = ".terragrunt-null-vars.auto.tfvars.json";
+
+/// The ends of the names of variable files that the tool loads from the module's directory.
+const VARIABLE_SUFFIXES: [&str; 2] = [".auto.tfvars", "/terraform.tfvars"];
+/// The same for tests, which may also be in a subdirectory.
+const TEST_SUFFIXES: [&str; 2] = [".tftest", ".tofutest"];
+
+/// Compares Terragrunt's download of a unit's source with the locked package, allowing for the
+/// files that Terragrunt and the tool write there.
+pub(super) struct UnitDownloadDiffer<'d> {
+    pub(super) dir: &'d Path,
+    /// The module's directory in `dir`, as the source names it.
+    pub(super) subdir: PackageSubdir,
+    /// The same directory as a canonical path.
+    pub(super) module_dir: PathBuf,
+    pub(super) data_dir: PathBuf,
+    pub(super) unit_dir: &'d Path,
+    pub(super) download: &'d UnitDownload,
+    pub(super) pin: &'d Pin<'d>,
+    pub(super) clock: DownloadClock,
+    /// The modules that the tool loads; `None` if every module in the download counts as loaded.
+    pub(super) loaded: Option<LoadedModules>,
+}
+
+impl UnitDownloadDiffer<'_> {
+    /// The files of the locked package, if the download has exactly these besides known additions.
+    pub(super) fn read_package(&self) -> Option<FileList> {
+        let is_downloaded = |name: &Path, _is_dir: bool| {
+            let path = self.dir.join(name);
+            let is_generated = self.effect(&path).is_some();
+            !(is_generated || self.is_explained(&path) || self.is_tool_file(&path))
+        };
+
+        let locked = self.pin.locked()?;
+        let files = FileList::read_matching(self.dir, &locked.identity, &is_downloaded);
+        files.ok().filter(|files| files.matches(&locked.hash.all))
+    }
+
+    /// The files of `package` that the download should have. If a registry names a subdirectory,
+    /// Terragrunt downloads only that.
+    pub(super) fn downloaded_part(&self, package: &FileList) -> FileList {
+        let directory = self.pin.locked().map_or(&self.subdir, |locked| &locked.directory);
+        let parts: Vec<_> = directory.parts().collect();
+        let depth = parts.len().saturating_sub(self.subdir.parts().count());
+
+        package.below(&parts[..depth].join("/"))
+    }
+
+    /// A fingerprint of the `expected` files, except those that Terragrunt or the tool writes. It
+    /// changes with each new download and each edit. `None` if a file is missing.
+    pub(super) fn fingerprint(&self, expected: &FileList) -> Option<String> {
+        let paths = expected.names().map(|name| self.dir.join(name));
+        let paths = paths.filter(|path| !(self.is_explained(path) || self.is_tool_file(path)));
+
+        let fingerprint = fs::fingerprint_paths(paths.chain([self.dir.join(SOURCE_VERSION_FILE)]));
+        Some(fingerprint.ok()?.to_string())
+    }
+
+    /// Hashes the `expected` files, and lists the others.
+    pub(super) fn compare(
+        &self,
+        expected: &FileList,
+    ) -> Result<Vec<FileDifference>, ModuleHashError> {
+        let changes = expected.compare(self.dir, &self.pin.identity(), HiddenFiles::Required)?;
+        Ok(self.classify(changes, expected))
+    }
+
+    /// Lists the files that are not `expected`.
+    pub(super) fn find_added(&self, expected: &FileList) -> Vec<FileDifference> {
+        let added = expected.find_added(self.dir);
+        self.classify(FileChanges { added, ..FileChanges::default() }, expected)
+    }
+
+    fn classify(&self, changes: FileChanges, expected: &FileList) -> Vec<FileDifference> {
+        let modules = self.module_dirs(expected.names());
+        let mut all_modules = self.module_dirs(changes.added.iter().cloned());
+        all_modules.extend(modules.iter().cloned());
+
+        let FileChanges { changed, removed, added } = changes;
+        let all = [
+            (FileChange::Changed, changed),
+            (FileChange::Removed, removed),
+            (FileChange::Added, added),
+        ];
+
+        let mut differences = Vec::new();
+        for (change, names) in all {
+            for name in names {
+                let path = self.dir.join(&name);
+                if self.is_explained(&path) {
+                    continue;
+                }
+
+                let kind = if change != FileChange::Changed
+                    && self.is_in_other_module(&path, &all_modules)
+                {
+                    FileKind::OtherModule
+                } else {
+                    self.kind(&path, change, &modules)
+                };
+                let origin = self.origin(&path, change);
+                differences.push(FileDifference { name, change, kind, origin });
+            }
+        }
+
+        if self.download.hooks != HookScope::None {
+            self.find_moved_files(&mut differences, expected);
+        }
+        differences
+    }
+
+    /// Corrects the origins of the files that a hook may have renamed or linked, which keeps them in the
+    /// store. Setting such a file aside would destroy its resources.
+    fn find_moved_files(&self, differences: &mut [FileDifference], expected: &FileList) {
+        let mut former_names = BTreeSet::new();
+
+        for file in differences.iter_mut().filter(|file| file.change == FileChange::Added) {
+            let path = self.dir.join(&file.name);
+            let times = path.symlink_metadata().ok().as_ref().and_then(FileTimes::new);
+            if file.origin != FileOrigin::OtherRelease
+                || !times.is_some_and(|times| self.clock.is_relinked(times))
+            {
+                continue;
+            }
+
+            let digest = fs::sha256_file(&path).ok();
+            let names: Vec<_> =
+                digest.into_iter().flat_map(|own| expected.names_with(own)).collect();
+            file.origin = if names.is_empty() { FileOrigin::Tie } else { FileOrigin::Later };
+            former_names.extend(names);
+        }
+
+        for file in differences.iter_mut() {
+            if file.change == FileChange::Removed && former_names.contains(&file.name) {
+                file.origin = FileOrigin::Later;
+            }
+        }
+    }
+
+    /// Where the file at `path` comes from, as far as its times show.
+    fn origin(&self, path: &Path, change: FileChange) -> FileOrigin {
+        if change == FileChange::Removed {
+            // Removing a file changes the time of its directory, but so does adding one.
+            let dir = path.ancestors().skip(1).find_map(|dir| dir.metadata().ok());
+            let origin = dir.as_ref().and_then(FileTimes::new).map(|dir| self.clock.origin(dir));
+            return origin.map_or(FileOrigin::Unclear, |origin| origin.min(FileOrigin::Unclear));
+        }
+
+        // A link of the package differs if its target has changed.
+        let target = (change == FileChange::Changed).then(|| path.metadata());
+        let entries = [path.symlink_metadata()].into_iter().chain(target).flatten();
+
+        let origins = entries.filter_map(|entry| Some(self.clock.origin(FileTimes::new(&entry)?)));
+        origins.max().unwrap_or(FileOrigin::Unclear)
+    }
+
+    /// Whether this run has written the file `name`, after the download.
+    pub(super) fn is_new_edit(&self, name: &str) -> bool {
+        let metadata = self.dir.join(name).symlink_metadata().ok();
+        metadata.as_ref().and_then(FileTimes::new).is_some_and(|file| self.clock.is_new_edit(file))
+    }
+
+    /// Whether the file `name` seems written after the download, but before this run.
+    pub(super) fn is_old_edit(&self, name: &str) -> bool {
+        let origin = self.origin(&self.dir.join(name), FileChange::Added);
+        origin == FileOrigin::Later && !self.is_new_edit(name)
+    }
+
+    /// The digest of the file `name`; `None` if it is missing or unreadable.
+    pub(super) fn digest(&self, name: &str) -> Option<String> {
+        Some(fs::sha256_file(&fs::real_path(&self.dir.join(name)).ok()?).ok()?.to_string())
+    }
+
+    /// The directories of the configuration files among `names`.
+    fn module_dirs(&self, names: impl Iterator<Item = String>) -> BTreeSet<PathBuf> {
+        let configuration = names.filter(|name| is_configuration_file(name));
+        configuration.filter_map(|name| Some(self.dir.join(name).parent()?.into())).collect()
+    }
+
+    /// Whether the nearest of the `modules` above `path` is one that the run does not load.
+    fn is_in_other_module(&self, path: &Path, modules: &BTreeSet<PathBuf>) -> bool {
+        let Some(loaded) = &self.loaded else { return false };
+        if self.is_tool_file(path) || loaded.files.contains(path) {
+            return false;
+        }
+
+        let mut dirs = path.ancestors().take_while(|dir| !loaded.dirs.contains(*dir));
+        dirs.any(|dir| modules.contains(dir))
+    }
+
+    fn kind(&self, path: &Path, change: FileChange, modules: &BTreeSet<PathBuf>) -> FileKind {
+        let may_be_generated = match self.effect(path) {
+            // Terragrunt does not overwrite such a file, so it cannot explain a change to the
+            // package.
+            Some(GenerateEffect::AddsIfMissing) => change == FileChange::Added,
+            Some(GenerateEffect::Replaces | GenerateEffect::Unknown) => true,
+            None => false,
+        };
+        let is_loaded = |dir: &Path| match &self.loaded {
+            Some(loaded) => loaded.dirs.contains(dir) || loaded.files.contains(path),
+            // If the loaded modules are not known, every module of the package counts, and so does
+            // each directory to which the unit adds configuration.
+            None => {
+                modules.contains(dir)
+                    || self.in_unit(dir).is_some_and(|own| has_configuration(&own))
+            }
+        };
+        let is_ascii = || path.strip_prefix(self.dir).is_ok_and(|name| name.as_os_str().is_ascii());
+
+        // The first match wins. A generated file is usually configuration too, but has to be judged
+        // as generated.
+        if self.is_tool_file(path) {
+            FileKind::Tool
+        } else if may_be_generated {
+            FileKind::Generated
+        } else if is_configuration_file(&path.to_string_lossy())
+            && path.parent().is_some_and(is_loaded)
+        {
+            FileKind::Configuration
+        } else if self.is_input(path) {
+            FileKind::Input
+        } else if change == FileChange::Removed && !is_ascii() {
+            FileKind::Misspelled
+        } else {
+            FileKind::Data
+        }
+    }
+
+    fn is_input(&self, path: &Path) -> bool {
+        let text = fs::to_slash_string(path);
+        let stem = [".json", ".hcl"].iter().find_map(|end| text.strip_suffix(end)).unwrap_or(&text);
+        let has_any = |suffixes: [&str; 2]| suffixes.iter().any(|suffix| stem.ends_with(suffix));
+
+        (has_any(VARIABLE_SUFFIXES) && path.parent() == Some(&self.module_dir))
+            || (has_any(TEST_SUFFIXES) && path.starts_with(&self.module_dir))
+    }
+
+    /// Whether the file at `path` comes from Terragrunt and not from the download: a marker file, a
+    /// generated file, or an exact copy of a file in the unit.
+    fn is_explained(&self, path: &Path) -> bool {
+        let is_marker = MARKER_FILES.iter().any(|name| path.ends_with(name));
+        if is_marker || self.effect(path) == Some(GenerateEffect::Replaces) {
+            return !path.is_symlink();
+        }
+
+        // Compare the contents and not just the name, because Terragrunt does not copy all files of
+        // the unit.
+        let digest = |file: &Path| fs::sha256_file(&fs::real_path(file).ok()?).ok();
+        let own = self
+            .in_unit(path)
+            .filter(|own| !self.is_in_data_dir(path) && own.is_file() && path.is_file());
+        own.and_then(|own| digest(&own)).is_some_and(|own| digest(path) == Some(own))
+    }
+
+    fn is_tool_file(&self, path: &Path) -> bool {
+        let Ok(name) = path.strip_prefix(&self.module_dir) else { return false };
+        let name = name.to_string_lossy();
+
+        let is_state = name.starts_with(STATE_FILE) && !is_configuration_file(&name);
+        is_state || name == LOCK_FILE_NAME || self.is_in_data_dir(path)
+    }
+
+    fn is_in_data_dir(&self, path: &Path) -> bool {
+        (path.starts_with(&self.data_dir) && !self.module_dir.starts_with(&self.data_dir))
+            || path.starts_with(self.module_dir.join(DEFAULT_DATA_DIR))
+    }
+
+    fn effect(&self, path: &Path) -> Option<GenerateEffect> {
+        if path == self.module_dir.join(NULL_INPUTS_FILE) {
+            return Some(GenerateEffect::Unknown);
+        }
+
+        let mut generated = self.download.generated.iter();
+        let is_at_path = |name: &str| fs::normalize_path(&self.module_dir.join(name)) == path;
+        generated.find(|(name, _)| is_at_path(name)).map(|(_, effect)| *effect)
+    }
+
+    /// Whether the unit has a file of its own in the place of the download's file `name`.
+    pub(super) fn is_in_unit(&self, name: &str) -> bool {
+        self.in_unit(&self.dir.join(name)).is_some_and(|own| own.is_file())
+    }
+
+    /// The path in the unit that Terragrunt copies to `path`.
+    fn in_unit(&self, path: &Path) -> Option<PathBuf> {
+        Some(self.unit_dir.join(path.strip_prefix(&self.module_dir).ok()?))
+    }
+}

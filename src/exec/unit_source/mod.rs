@@ -1,0 +1,212 @@
+//! Compares the source that Terragrunt has downloaded for a unit with the module lock, or with the
+//! commit that the unit pins. Terragrunt checks neither, so the tool could run other code
+//! (promise 4).
+//!
+//! - `expected` gets the list of the right files, and asks the source whether it has moved.
+//! - `files` finds the files that differ, and that Terragrunt has not copied or generated. `loaded`
+//!   finds those that the tool reads.
+//! - `origin` tells whether such a file has come with the download, or was written later. `record`
+//!   keeps the result.
+//! - `decision` has the rules, `comparison` applies them, and `repair` has the remedies.
+
+mod comparison;
+mod decision;
+mod expected;
+mod files;
+mod loaded;
+mod origin;
+mod record;
+mod repair;
+
+use std::time::SystemTime;
+
+use provender_configuration::lockfile::{MODULE_LOCK_NAME, ModuleLock};
+use provender_configuration::{
+    DownloadedSource, ModuleWalk, RootModule, UnitDownload, UnitEnvironment, UnitSource,
+    UnresolvedCall,
+};
+use provender_foundation::address::CallKey;
+use provender_foundation::diagnostic::{
+    Diagnostic, ErrorKind, Suggestion, UserDisplay, hint, warning,
+};
+use provender_packages::context::RunContext;
+use provender_packages::module::{find_binding_entry, read_module_lock};
+use provender_packages::report::WarningMode;
+
+use crate::denied::admit_unit_source;
+use crate::gate::ShimCheck;
+use crate::working_dir::WorkingDir;
+use comparison::UnitSourceVerifier;
+use expected::{ExpectedSource, Pin, locked_call};
+pub(super) use repair::download_hint;
+
+const UNKNOWN_SOURCE_HINT: &str = "the unit's source cannot be computed; if it reads an environment variable, set `PROVENDER_ALLOW_ENV=NAME`";
+
+/// Fails if the source of `unit` is denied, if `downloaded` is another one, or if it is pinned and
+/// cannot be compared. The tool runs in `dir`. `warnings` applies only to a source without any lock
+/// entry.
+pub(super) async fn check_unit_source(
+    context: &RunContext<'_>,
+    unit: &RootModule,
+    downloaded: &DownloadedSource,
+    dir: &WorkingDir,
+    mode: ShimCheck,
+    warnings: WarningMode,
+) -> Result<(), Diagnostic> {
+    let environment = context.environment;
+    let lock = read_module_lock(unit)?;
+    let call = source_call(unit);
+
+    // The rules come first, because they also apply to a source that is replaced or not pinned.
+    let locked =
+        lock.as_ref().zip(call.as_ref()).and_then(|(lock, call)| find_binding_entry(lock, call));
+    Box::pin(admit_unit_source(context, unit, call.as_ref(), locked, downloaded, mode)).await?;
+
+    // Another address is fine if the user has asked for it. Otherwise we have misread the unit, and
+    // have applied the lock and the rules to a source that does not run (promise 4).
+    let download = &unit.predict_download(&UnitEnvironment::unrestricted(environment));
+    if is_replaced(unit, downloaded, download) {
+        if !dir.invocation.terragrunt.replaces_source(environment) {
+            return Err(misread_error(unit));
+        }
+        if lock.is_some() {
+            context.note("note: the unit's source is replaced on request, so the download is not compared with the module lock");
+        }
+        return Ok(());
+    }
+
+    if let Some(lock) = lock.as_ref()
+        && locked.is_none()
+    {
+        warn_if_unlocked(unit, lock, call.as_ref(), warnings);
+    }
+
+    // A source that cannot be computed is compared with its lock entry. A difference may then only
+    // mean that we lack an environment variable, so each error gets that hint.
+    let hint = call.is_none().then_some(UNKNOWN_SOURCE_HINT);
+    let add_hint = |error: Diagnostic| error.with_hints(hint);
+    let Some((call, pin)) = find_pin(unit, call, lock.as_ref()).map_err(add_hint)? else {
+        return Ok(());
+    };
+
+    let expected = ExpectedSource { context, unit, call: &call, pin, mode };
+    let verifier = UnitSourceVerifier::new(expected, downloaded, download, dir.invocation.started);
+    Box::pin(verifier.run(&dir.path)).await.map_err(add_hint)
+}
+
+/// Hashes the source in the last working copy of `unit`, for `verify`. Does nothing for a plain
+/// root module, or without a working copy or a lock entry, which `verify` reports by itself.
+///
+/// Fails if the source differs from the locked package, or cannot be compared.
+pub async fn verify_unit_source(
+    context: &RunContext<'_>,
+    unit: &RootModule,
+) -> Result<(), Diagnostic> {
+    if !unit.is_unit() || has_local_source(unit) {
+        return Ok(());
+    }
+
+    let Some(downloaded) = &unit.last_download() else { return Ok(()) };
+    let Ok(lock) = read_module_lock(unit) else { return Ok(()) };
+    let download = &unit.predict_download(&context.settings.unit_environment);
+
+    let pin = find_pin(unit, source_call(unit), lock.as_ref())?;
+    let pin = match pin {
+        Some(_) if is_replaced(unit, downloaded, download) => None,
+        pin => pin,
+    };
+    let Some((call, pin)) = pin else {
+        if lock.as_ref().is_some_and(|lock| lock.calls.contains_key(&CallKey::unit_source())) {
+            tracing::warn!(
+                "skipped the source of `{}`, because Terragrunt last ran with another address than the locked one",
+                unit.dir.user_display()
+            );
+        }
+        return Ok(());
+    };
+
+    let context = &context.for_root(&unit.dir, context.tool_choice())?;
+    let expected = ExpectedSource { context, unit, call: &call, pin, mode: ShimCheck::Full };
+    let verifier = UnitSourceVerifier::new(expected, downloaded, download, Some(SystemTime::now()));
+    Box::pin(verifier.verify()).await
+}
+
+/// What fixes the files of the unit's source, with the call that stands for it. If there is no
+/// `call` because the source cannot be computed, the lock entry supplies one.
+fn find_pin<'l>(
+    unit: &RootModule,
+    call: Option<UnresolvedCall>,
+    lock: Option<&'l ModuleLock>,
+) -> Result<Option<(UnresolvedCall, Pin<'l>)>, Diagnostic> {
+    if let Some(call) = call {
+        return Ok(Pin::find(&call, lock).map(|pin| (call, pin)));
+    }
+
+    let locked = lock.and_then(|lock| Some((lock, lock.calls.get(&CallKey::unit_source())?)));
+    if has_local_source(unit) {
+        return Ok(None);
+    }
+    let Some((lock, locked)) = locked else { return Ok(None) };
+    Ok(Some((locked_call(unit, locked)?, Pin::Locked { lock, locked })))
+}
+
+/// Warns about a source that has no matching entry in `lock`.
+fn warn_if_unlocked(
+    unit: &RootModule,
+    lock: &ModuleLock,
+    call: Option<&UnresolvedCall>,
+    warnings: WarningMode,
+) {
+    let has_entry = lock.calls.contains_key(&CallKey::unit_source());
+    let Some(call) = call else {
+        if has_entry && has_local_source(unit) {
+            tracing::warn!(
+                "the unit's source is local, so it is not compared with the module lock"
+            );
+        }
+        return;
+    };
+
+    if has_entry {
+        warning!("the unit's source runs unlocked, because its lock entry does not match it")
+            .hint(hint!("run ", Suggestion::lock()).for_roots([unit.dir.display().to_string()]))
+            .warn();
+    } else if call.needs_lock_entry() && warnings == WarningMode::Show {
+        warning!("the unit's source is not in `{MODULE_LOCK_NAME}`")
+            .hint(hint!("run ", Suggestion::lock(), " to lock it"))
+            .warn();
+    }
+}
+
+/// Whether Terragrunt has downloaded another address than the source that we read in `unit`.
+fn is_replaced(unit: &RootModule, downloaded: &DownloadedSource, download: &UnitDownload) -> bool {
+    match unit.read_unit().ok().flatten().map(|unit| unit.source) {
+        Some(UnitSource::Package { source, .. }) => downloaded.is_replaced(download, &source),
+        Some(UnitSource::None | UnitSource::Local { .. }) => downloaded.is_remote(),
+        Some(UnitSource::Unknown) | None => false,
+    }
+}
+
+/// The lock files and the `deny` rules were applied to a source that Terragrunt does not run.
+fn misread_error(unit: &RootModule) -> Diagnostic {
+    let message = format!(
+        "Terragrunt has downloaded another source than `provender` reads in `{}`",
+        unit.dir.user_display()
+    );
+
+    ErrorKind::Verification
+        .error(message)
+        .hint("if a script calls Terragrunt by its path with `--source` or `--source-map`, set `TG_SOURCE` or `TG_SOURCE_MAP` instead")
+        .hint("otherwise, write the source in the unit's own file, as a complete URL")
+}
+
+/// The call that stands for the source of `unit`; `None` if that is local or unknown.
+fn source_call(unit: &RootModule) -> Option<UnresolvedCall> {
+    let calls = ModuleWalk::start(unit, &unit.inputs()).ok()?.advance();
+    calls.into_iter().find(|call| call.key.is_unit_source())
+}
+
+pub(super) fn has_local_source(unit: &RootModule) -> bool {
+    let Ok(Some(unit)) = unit.read_unit() else { return false };
+    matches!(unit.source, UnitSource::None | UnitSource::Local { .. })
+}

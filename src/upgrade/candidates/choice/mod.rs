@@ -1,0 +1,439 @@
+//! Chooses the version of each dependency, and the edits that it needs. Has no I/O.
+//!
+//! A constraint that several dependencies share moves to the newest version that all of them
+//! accept. Then each dependency is upgraded as far as its other constraints can be moved.
+
+mod shared;
+#[cfg(test)]
+pub(super) mod tests;
+
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+use jiff::Timestamp;
+use schemars::JsonSchema;
+
+use provender_foundation::address::Platform;
+use provender_foundation::diagnostic::{
+    Diagnostic, ErrorKind, Problems, ReasonDetail, Suggestion, hint,
+};
+use provender_foundation::version::Prereleases;
+use provender_project::{
+    Release, ReleaseKind, conflict_reason, constraint_lines, downgrade_error, lock_again,
+};
+
+use crate::candidates::dependency::{
+    Constraint, Dependency, DependencyId, Editability, Requirement, UpgradeGoal, UpgradeRule,
+};
+use crate::candidates::document::HeldBackFields;
+use crate::candidates::files::Edits;
+use crate::candidates::replacement::Denial;
+use crate::candidates::rewrite::{UpperBounds, rewrite_constraint, with_upper_bound};
+
+/// Why a release cannot be taken.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub enum UpgradeBlocker {
+    /// The release is below the minimum age or, if `until` is `None`, newer than `not_after`. The
+    /// user has already been warned.
+    TooNew { until: Option<Timestamp> },
+    /// A part of the configuration that was not read may have constraints on the provider.
+    UnknownConstraints,
+    /// A constraint in one of the user's files excludes the release.
+    InFile {
+        /// What the reasons for several files have in common, as a key to group them.
+        cause: String,
+        /// The text, which names the file.
+        reason: String,
+        /// How to lift the blocker.
+        remedy: Option<&'static str>,
+    },
+    /// The module's requirements conflict with the rest of the configuration, so that `init` would
+    /// fail with it. Worded like [`Self::Other`].
+    Conflict(String),
+    /// Any other reason, worded to follow "it is held back: ".
+    Other(String),
+}
+
+impl UpgradeBlocker {
+    pub(super) fn missing_platform(platform: &Platform) -> Self {
+        Self::Other(format!("it is not published for `{platform}`"))
+    }
+
+    /// The text that follows "it is held back: ".
+    pub fn reason(&self) -> &str {
+        match self {
+            Self::TooNew { .. } => "it is too new",
+            Self::UnknownConstraints => "an unresolved part may exclude it",
+            Self::InFile { reason, .. } | Self::Conflict(reason) | Self::Other(reason) => reason,
+        }
+    }
+
+    /// What the user can do to get the release.
+    pub fn remedy(&self) -> Option<&'static str> {
+        if let Self::InFile { remedy, .. } = self { *remedy } else { None }
+    }
+
+    /// The reason and the remedy as one text, for a place that has no hints.
+    pub(crate) fn describe(&self) -> String {
+        let parts: Vec<_> = std::iter::once(self.reason()).chain(self.remedy()).collect();
+        parts.join("; ")
+    }
+
+    /// A key that is equal for blockers that differ only in their file.
+    pub fn cause(&self) -> &str {
+        if let Self::InFile { cause, .. } = self { cause } else { self.reason() }
+    }
+}
+
+/// The newest release within a dependency's upgrade goal, and why the upgrade cannot take it.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, JsonSchema)]
+#[schemars(with = "HeldBackFields<'static>")]
+pub struct HeldBackRelease {
+    /// `None` if the releases are unknown.
+    pub release: Option<Release>,
+    pub blocker: UpgradeBlocker,
+}
+
+/// The releases of a dependency that have turned out not to work. The current one is exempt.
+#[derive(Debug, Clone, Default)]
+pub(super) struct RejectedReleases {
+    pub(super) releases: BTreeMap<Release, UpgradeBlocker>,
+    /// If set, this blocker also rejects every release that is not in `releases`.
+    pub(super) rest: Option<UpgradeBlocker>,
+}
+
+/// A dependency with its chosen release.
+#[derive(Debug)]
+pub(crate) struct UpgradeChoice {
+    pub(super) dependency: Rc<Dependency>,
+    rejections: RejectedReleases,
+    /// The dependency's constraints before any shared constraint was moved for other dependencies.
+    pub(super) unshared: Vec<Constraint>,
+    /// The dependency's constraints after the shared constraints were moved to a common version.
+    pub(super) constraints: Vec<Constraint>,
+    /// `None` if no release is possible, or if the source has no versions.
+    pub(super) release: Option<Release>,
+    pub(super) edits: Edits,
+}
+
+/// Fills in the release and the edits of each choice.
+pub(super) fn choose_all(choices: &mut [&mut UpgradeChoice]) {
+    shared::move_shared_constraints(choices);
+
+    for choice in choices {
+        choice.release = choice.select(&choice.constraints).cloned();
+
+        if let Some(release) = choice.release.clone()
+            && !choice.stays_at(&release)
+        {
+            let conflict = choice.next_conflict(&release).cloned();
+            for index in 0..choice.constraints.len() {
+                choice.edit(index, &release, conflict.as_ref());
+            }
+        }
+    }
+}
+
+impl UpgradeChoice {
+    /// Creates a choice without a release. `constraints` are the constraints of `dependency`, each
+    /// marked with whether this run may edit it.
+    pub(super) fn new(
+        dependency: Rc<Dependency>,
+        constraints: Vec<Constraint>,
+        mut rejections: RejectedReleases,
+    ) -> Self {
+        // A user who names the version takes the risk of unknown constraints, and gets a warning.
+        let is_named = matches!(dependency.goal, UpgradeGoal::Exactly(_));
+        if let Some(blocker) = &dependency.blocked
+            && !(is_named && dependency.has_unknown_constraints())
+        {
+            rejections.rest = Some(blocker.clone());
+        }
+
+        // Reject deprecated releases, unless the user has asked for an exact version.
+        if !is_named {
+            for release in dependency.releases.iter() {
+                if let Some(reason) = &release.deprecation {
+                    let blocker = UpgradeBlocker::Other(format!("it is deprecated: {reason}"));
+                    rejections.releases.insert(release.clone(), blocker);
+                }
+            }
+        }
+
+        let unshared = constraints.clone();
+        Self { dependency, rejections, unshared, constraints, release: None, edits: Edits::new() }
+    }
+
+    /// The chosen release, unless it is the current one.
+    pub(super) fn new_release(&self) -> Option<&Release> {
+        self.release.as_ref().filter(|release| !self.is_current(release))
+    }
+
+    /// The error for a provider that the user has not named, and whose constraints need an older
+    /// version than the locked one. As in `lock`, it keeps its entry.
+    pub(super) fn downgrade_error(&self) -> Option<Diagnostic> {
+        let dependency = &self.dependency;
+        let DependencyId::Provider(addr) = &dependency.id else { return None };
+        let locked = dependency.locked.as_ref()?.provider_version()?;
+        let selected = self.release.as_ref()?.provider_version()?;
+        if dependency.is_selected() || selected >= locked {
+            return None;
+        }
+
+        // A denied version has its own warning.
+        let Requirement::Provider(constraints) = dependency.requirement() else { return None };
+        let is_rejected = !constraints.allows(locked, Prereleases::ExactOnly);
+        is_rejected.then(|| downgrade_error(addr, &constraints, locked, selected))
+    }
+
+    /// Whether the dependency has versions, but none can be chosen.
+    pub(super) fn is_unsatisfied(&self) -> bool {
+        self.release.is_none() && self.dependency.unchecked.is_none()
+    }
+
+    /// The release that the dependency would get under `constraints`.
+    pub(super) fn select<'c>(&'c self, constraints: &'c [Constraint]) -> Option<&'c Release> {
+        // The current release may stay even if its source no longer lists it.
+        let kept = || self.dependency.keepable(constraints);
+        let newest = || self.acceptable(constraints).next();
+
+        match self.dependency.selection {
+            UpgradeRule::Selected => newest().or_else(kept),
+            UpgradeRule::IfNeeded => kept().or_else(newest),
+            UpgradeRule::Excepted => kept(),
+        }
+    }
+
+    /// The releases within its goal that `constraints` allow once they are edited, newest first.
+    pub(super) fn acceptable<'c>(
+        &'c self,
+        constraints: &'c [Constraint],
+    ) -> impl Iterator<Item = &'c Release> {
+        self.dependency.releases_in_goal().filter(|release| self.accepts(release, constraints))
+    }
+
+    fn accepts(&self, release: &Release, constraints: &[Constraint]) -> bool {
+        let dependency = &self.dependency;
+        let texts = constraints.iter().map(|constraint| dependency.rewrite(constraint, release));
+        self.rejection(release).is_none() && dependency.parse(texts).allows(release)
+    }
+
+    pub(super) fn rejection(&self, release: &Release) -> Option<&UpgradeBlocker> {
+        if self.is_current(release) {
+            return None;
+        }
+
+        self.rejections.releases.get(release).or(self.rejections.rest.as_ref())
+    }
+
+    pub(super) fn is_current(&self, release: &Release) -> bool {
+        self.dependency.current.as_ref() == Some(release)
+    }
+
+    /// Whether the dependency is already at `release`, so that no constraint needs an edit.
+    fn stays_at(&self, release: &Release) -> bool {
+        self.dependency.keepable(&self.constraints) == Some(release)
+    }
+
+    /// The oldest release after `release` that is held back for a conflict. Prereleases do not
+    /// count, since no range allows them.
+    fn next_conflict(&self, release: &Release) -> Option<&Release> {
+        self.rejections.releases.iter().find_map(|(other, blocker)| {
+            let is_conflict = matches!(blocker, UpgradeBlocker::Conflict(_));
+            (is_conflict && other > release && !other.version.is_prerelease()).then_some(other)
+        })
+    }
+
+    /// Records the edits that move one constraint to `release`. Returns its new text.
+    ///
+    /// The edit does not open the constraint to the release `conflict`, because a plain `init`
+    /// ignores the module lock, and takes the newest release that the text allows.
+    fn edit(&mut self, index: usize, release: &Release, conflict: Option<&Release>) -> String {
+        let constraint = &self.constraints[index];
+        let mut text = self.dependency.rewrite(constraint, release);
+
+        if let Some(conflict) = conflict
+            && matches!(release.kind, ReleaseKind::Module)
+            && !self.dependency.parse([&constraint.text]).allows(conflict)
+            && self.dependency.parse([&text]).allows(conflict)
+        {
+            text = with_upper_bound(&text, &conflict.version);
+        }
+
+        if let Some(spans) = constraint.spans()
+            && text != constraint.text
+        {
+            self.edits.insert(spans.version.clone(), text.clone());
+            if let (Some(span), ReleaseKind::Tag { commit, .. }) = (&spans.commit, &release.kind) {
+                self.edits.insert(span.clone(), commit.to_string());
+            }
+        }
+
+        text
+    }
+
+    /// Explains why the newest release within the goal was not chosen, if it was not.
+    pub(super) fn held_back(&self) -> Option<HeldBackRelease> {
+        if let Some(error) = &self.dependency.error {
+            let reason = if error.kind() == ErrorKind::Verification {
+                "its content cannot be verified"
+            } else {
+                "its versions cannot be listed"
+            };
+            let blocker = UpgradeBlocker::Other(reason.to_owned());
+            return Some(HeldBackRelease { release: None, blocker });
+        }
+
+        let best = self.dependency.releases_in_goal().next()?;
+        if self.release.as_ref() == Some(best) {
+            return None;
+        }
+
+        let is_allowed = || self.dependency.requirement().allows(best);
+        let blocker = match self.rejection(best) {
+            Some(UpgradeBlocker::UnknownConstraints) if !is_allowed() => UpgradeBlocker::Other(
+                "an unresolved part may exclude it, so edit its constraint by hand".to_owned(),
+            ),
+            Some(blocker) => blocker.clone(),
+            None => self.explain_exclusion(best)?,
+        };
+        Some(HeldBackRelease { release: Some(best.clone()), blocker })
+    }
+
+    /// Names a constraint that excludes `release`. A shared one is only named if it is the cause.
+    fn explain_exclusion(&self, release: &Release) -> Option<UpgradeBlocker> {
+        let dependency = &self.dependency;
+        let mut constraints = self.unshared.iter().chain(&self.constraints);
+        let constraint = constraints.find(|constraint| {
+            let text = dependency.rewrite(constraint, release);
+            !text.is_empty() && !dependency.parse([text]).allows(release)
+        })?;
+
+        let explanation = &constraint.explanation;
+        let raised = rewrite_constraint(&constraint.text, &release.version, UpperBounds::Raise);
+        Some(match &constraint.access {
+            Editability::ReadOnly(blocker) => blocker.clone(),
+            Editability::Editable(_) | Editability::EditableIfNeeded(_) => {
+                let can_raise = dependency.parse([&raised]).allows(release);
+                UpgradeBlocker::InFile {
+                    cause: constraint.text.clone(),
+                    reason: explanation.clone(),
+                    remedy: can_raise.then_some("`--major` or a named version raises upper bounds"),
+                }
+            }
+            Editability::Downloaded(_) => UpgradeBlocker::Other(explanation.clone()),
+        })
+    }
+
+    /// Returns an error if the versions cannot be listed, if none can be chosen, or if the version
+    /// that the user named cannot be chosen.
+    pub(super) fn error(&self) -> Option<Diagnostic> {
+        let dependency = &self.dependency;
+        if dependency.error.is_some() {
+            return dependency.error.clone();
+        }
+
+        if let UpgradeGoal::Exactly(version) = &dependency.goal {
+            let package = &dependency.package;
+            if dependency.releases_in_goal().next().is_none() {
+                let message = format!("`{package}` has no usable version {version}");
+                let hint = "name a version that is published, and that no `deny` block matches";
+                return Some(ErrorKind::NotFound.error(message).hint(hint));
+            }
+
+            if let Some(held_back) = self.held_back() {
+                let error = ErrorKind::NotFound
+                    .error(held_back.blocker.reason())
+                    .with_hints(held_back.blocker.remedy());
+                let error = error.context(format!("cannot select `{package}` {version}"));
+                return Some(error.hint("name another version, or edit the constraints by hand"));
+            }
+        }
+
+        self.is_unsatisfied().then(|| match &dependency.denial {
+            Some(denial) => self.denial_error(denial),
+            None => self.conflict(),
+        })
+    }
+
+    /// The error for a denied release that the upgrade cannot leave by itself. It lists only the
+    /// constraints that stand in the way.
+    fn denial_error(&self, denial: &Denial) -> Diagnostic {
+        let dependency = &self.dependency;
+        let excludes_others = |constraint: &&Constraint| {
+            let requirement = dependency.parse([&constraint.text]);
+            let mut others = dependency.releases.iter().filter(|release| !release.is_denied);
+            match &denial.replacement {
+                Some(replacement) => !requirement.allows(replacement),
+                None => !others.any(|release| requirement.allows(release)),
+            }
+        };
+
+        let lines = explain(self.written_constraints().filter(excludes_others));
+        with_problems(denial.release.clone().into(), lines)
+    }
+
+    fn written_constraints(&self) -> impl Iterator<Item = &Constraint> {
+        self.constraints.iter().filter(|constraint| !constraint.text.is_empty())
+    }
+
+    fn conflict(&self) -> Diagnostic {
+        let dependency = &self.dependency;
+        let hint = if dependency.newest.allowed.is_some() {
+            hint!(
+                "run ",
+                Suggestion::lock_newest(),
+                " to take any version that the constraints allow"
+            )
+        } else {
+            hint!("edit the constraints by hand")
+        };
+
+        let package = &dependency.package;
+        if let Some(locked) = &dependency.locked
+            && dependency.is_missing_after_move()
+            && dependency.releases_in_goal().next().is_none()
+        {
+            let message = format!(
+                "`{package}` {locked} is not available for `{}`, and neither is a newer compatible version",
+                dependency.tool
+            );
+            let has_older = dependency.releases.iter().any(|release| release < locked);
+            let lock = lock_again(has_older && dependency.id.key().is_none());
+            let nearest = hint!("to move to the nearest version, run ", lock);
+            return ErrorKind::NotFound.error(message).hint(nearest).hint(hint);
+        }
+
+        let places = self
+            .written_constraints()
+            .map(|constraint| (constraint.text.clone(), constraint.place.clone()));
+        let mut reason = conflict_reason(package, places);
+        let mut lines = explain(self.written_constraints());
+        if let Some(best) = dependency.releases_in_goal().next()
+            && let Some(blocker) = self.rejection(best)
+        {
+            let fact = ReasonDetail::new(
+                best.to_string(),
+                format!("is held back: {}", blocker.describe()),
+            );
+            lines.push(fact.to_string());
+            reason.facts.push(fact);
+        }
+
+        let message = format!("no compatible version of `{package}` satisfies all modules");
+        with_problems(ErrorKind::NotFound.error(message).hint(hint).with_reason(reason), lines)
+    }
+}
+
+fn explain<'c>(constraints: impl Iterator<Item = &'c Constraint>) -> Vec<String> {
+    constraint_lines(
+        constraints.map(|constraint| (constraint.text.clone(), constraint.explanation.clone())),
+    )
+}
+
+fn with_problems(error: Diagnostic, lines: Vec<String>) -> Diagnostic {
+    if lines.is_empty() {
+        return error;
+    }
+    error.caused_by(&lines.into_iter().map(|line| (line, None)).collect::<Problems>())
+}

@@ -1,0 +1,49 @@
+//! The candidates of each dependency: its current, allowed, compatible and newest version, and what
+//! holds it back. `outdated` prints them, and `upgrade` writes them.
+//!
+//! | file | holds |
+//! |---|---|
+//! | `planner` | [`UpgradePlanner`]: chooses releases, and tests them in trial resolutions |
+//! | `goals` | what the user asks for |
+//! | `dependency` | a provider or module call with its constraints, and its versions |
+//! | `choice` | the pure choice of versions and edits, also for shared constraints |
+//! | `rewrite` | the new text of a constraint |
+//! | `conflicts` | the pure search for the new module version that causes a conflict |
+//! | `replacement` | the release to take instead of a denied one |
+//! | `resolution` | the dependencies of a resolved root module |
+//! | `sources` | requests for versions, dates and platforms |
+//! | `files` | finds a version in a file; `other_roots` and `unselected_roots` find the file's other users |
+//! | `report` | the result as rows; `document` serializes them |
+//!
+//! Nothing here writes to the checkout.
+
+mod choice;
+mod conflicts;
+mod dependency;
+mod document;
+mod files;
+mod generated;
+mod goals;
+mod json_strings;
+mod other_roots;
+mod planner;
+mod promotion;
+mod replacement;
+mod report;
+mod resolution;
+mod rewrite;
+mod sources;
+mod unselected_roots;
+
+pub use choice::{HeldBackRelease, UpgradeBlocker};
+pub use dependency::UpgradeGoal;
+pub use files::EditedFile;
+pub use goals::UpgradeGoals;
+pub(crate) use other_roots::find_other_roots;
+pub(crate) use planner::{UpgradePlan, UpgradePlanner, UpgradeRequest};
+pub(crate) use promotion::PromotionSource;
+pub use replacement::suggest_replacements;
+pub use report::{ConstraintChange, UpgradeCandidates};
+pub(crate) use report::{release_changes, warn_about_unknown_constraints};
+pub(crate) use sources::ReleaseLists;
+pub(crate) use unselected_roots::{UnselectedRoot, UnselectedRoots};

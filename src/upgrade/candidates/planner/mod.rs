@@ -1,0 +1,214 @@
+//! Plans an upgrade of several root modules, without changing a file.
+//!
+//! Each round chooses the newest releases that have not been rejected. `checks` applies the minimum
+//! age and the platforms to them. `trial` resolves the root modules whose modules have changed.
+//! `root` rejects the modules that cause a conflict. The plan is final when a round finds nothing.
+
+mod checks;
+mod root;
+mod trial;
+
+use std::rc::Rc;
+
+use futures_util::{FutureExt, StreamExt, stream};
+
+use provender_foundation::diagnostic::{Diagnostic, warning};
+use provender_packages::provider::ProviderDownloader;
+use provender_packages::report::format_names;
+use provender_project::{
+    ConfiguredRoot, DependencyScope, LockOptions, ModuleReadMode, PlatformDetector, ResolveOptions,
+    Resolver, VersionOverrides,
+};
+
+use crate::candidates::choice::choose_all;
+use crate::candidates::conflicts::ConflictSearch;
+use crate::candidates::files::{ConfigFiles, EditedFile};
+use crate::candidates::goals::UpgradeGoals;
+use crate::candidates::planner::checks::UpgradeVetter;
+use crate::candidates::promotion::PromotionSource;
+use crate::candidates::resolution::VersionLookup;
+use crate::candidates::unselected_roots::{ProtectedFiles, UnselectedRoots};
+
+pub(crate) use root::UpgradePlan;
+
+/// The input of `outdated` and `upgrade`.
+pub(crate) struct UpgradeRequest<'r> {
+    pub(crate) roots: &'r [ConfiguredRoot<'r>],
+    pub(crate) goals: UpgradeGoals,
+    /// The root module whose locked versions replace the default goal.
+    pub(crate) source: Option<PromotionSource>,
+    pub(crate) options: LockOptions,
+    /// Finds the root modules outside of the run, whose files must not be edited. It blocks, and is
+    /// called at most once, when a file would be edited.
+    pub(crate) find_other_roots: &'r dyn Fn() -> UnselectedRoots,
+}
+
+/// Chooses the releases and the file edits for an upgrade of all root modules of a run.
+///
+/// `outdated` and `upgrade` each create one, so both reach their versions in the same way. Edits
+/// exist only in memory, and a rejected release is never tried again.
+pub(crate) struct UpgradePlanner<'r> {
+    /// The plan for each root module, in the order of the request.
+    pub(crate) roots: Vec<UpgradePlan<'r>>,
+    pub(crate) locked_platforms: PlatformDetector<'r>,
+    request: &'r UpgradeRequest<'r>,
+    resolver: Resolver<'r>,
+    files: ConfigFiles,
+    protected: ProtectedFiles<'r>,
+    lookup: VersionLookup,
+}
+
+impl<'r> UpgradePlanner<'r> {
+    /// Resolves the root modules as they are, and lists the releases of their dependencies.
+    ///
+    /// Fails if none has a dependency that the user names.
+    pub(crate) async fn new(
+        downloader: &'r ProviderDownloader<'r>,
+        request: &'r UpgradeRequest<'r>,
+        files: ModuleReadMode,
+    ) -> Result<Self, Diagnostic> {
+        let options = ResolveOptions {
+            verb: "read",
+            scope: DependencyScope::All,
+            files,
+            cache: downloader.cache,
+            reporter: downloader.reporter,
+            jobs: request.options.jobs,
+            temp_dir: &request.options.temp_dir,
+        };
+        let mut planner = Self {
+            roots: request.roots.iter().map(UpgradePlan::new).collect(),
+            locked_platforms: PlatformDetector::new(downloader, &request.options),
+            request,
+            resolver: Resolver::new(request.roots, options),
+            files: ConfigFiles::default(),
+            protected: ProtectedFiles::new(request.find_other_roots),
+            lookup: VersionLookup::default(),
+        };
+
+        planner.read_current().boxed_local().await;
+        planner.check_addresses()?;
+        Ok(planner)
+    }
+
+    async fn read_current(&mut self) {
+        let roots = self.request.roots.iter();
+        let inputs: Vec<_> =
+            roots.map(|root| (root.clone(), VersionOverrides::default())).collect();
+
+        let mut readable = Vec::new();
+        for (index, result) in self.resolve_modules(&inputs).await.into_iter().enumerate() {
+            match result {
+                Ok(resolved) => {
+                    self.roots[index].keep_locks(&resolved);
+                    let root = &self.roots[index].root.module;
+                    self.protected.add_called_modules(root, &resolved.required().graph);
+                    readable.push((index, resolved));
+                }
+                Err(error) => self.fail_root(index, vec![self.roots[index].in_root(error)]),
+            }
+        }
+
+        let roots = readable.iter().map(|(index, resolved)| (self.roots[*index].root, resolved));
+        self.files.find_ignored(&roots.collect::<Vec<_>>()).await;
+
+        self.take_resolutions(readable).await;
+        for plan in &mut self.roots {
+            plan.before = Rc::clone(&plan.latest);
+        }
+    }
+
+    fn check_addresses(&self) -> Result<(), Diagnostic> {
+        // A part that could not be read may require the address, and already has its own error.
+        if self.roots.iter().any(|plan| plan.has_failed || !plan.before.errors.is_empty()) {
+            return Ok(());
+        }
+
+        let all = self.roots.iter().flat_map(|plan| plan.before.dependencies.values());
+        self.request.goals.check_addresses(&all.map(Rc::as_ref).collect::<Vec<_>>())
+    }
+
+    /// Chooses a release for each dependency. Call this again after rejecting a chosen release.
+    pub(crate) async fn plan(&mut self) {
+        loop {
+            self.choose();
+
+            let has_changed = self.check_releases().boxed_local().await
+                || self.resolve_moved_modules().boxed_local().await
+                || self.reject_conflicts(ConflictSearch::Single)
+                || self.reject_conflicts(ConflictSearch::Combined);
+            if !has_changed {
+                return;
+            }
+        }
+    }
+
+    /// Leaves a root module and all of its files as they are. Each of `errors` names it already.
+    pub(crate) fn fail_root(&mut self, index: usize, errors: Vec<Diagnostic>) {
+        let plan = &mut self.roots[index];
+        plan.has_failed = true;
+        plan.failures.extend(errors);
+
+        let name = plan.root.name.as_deref().unwrap_or(".");
+        self.protected.add_failed_root(name, &plan.root.module);
+    }
+
+    /// The configuration files that the plan changes, sorted by path.
+    pub(crate) fn edited_files(&self) -> Vec<EditedFile> {
+        self.files.edit(&self.roots.iter().flat_map(UpgradePlan::edits).collect())
+    }
+
+    /// Names the excluded root modules that the edits may break. Blocks the thread.
+    pub(crate) fn warn_about_excluded_roots(&self, edited: &[EditedFile]) {
+        let names = self.protected.excluded_users(edited);
+        if !names.is_empty() {
+            warning!("the edits also affect excluded root modules")
+                .hint(format!("check the constraints in {}", format_names(names)))
+                .warn();
+        }
+    }
+
+    fn choose(&mut self) {
+        // All users of a constraint have to treat it alike, also those that are up to date.
+        let movable = self.roots.iter().flat_map(UpgradePlan::movable_provider_constraints);
+        let called = movable.filter(|span| self.protected.is_called(&span.file)).cloned().collect();
+
+        for plan in &mut self.roots {
+            plan.reset_choices(&self.protected, &called);
+        }
+
+        let choices = self.roots.iter_mut().flat_map(|plan| plan.choices.values_mut());
+        choose_all(&mut choices.collect::<Vec<_>>());
+    }
+
+    /// Returns whether a chosen release was rejected.
+    async fn check_releases(&mut self) -> bool {
+        let options = &self.request.options;
+        let checks = UpgradeVetter { locked_platforms: &self.locked_platforms };
+
+        let mut pending = Vec::new();
+        for (index, plan) in self.roots.iter().enumerate() {
+            for choice in plan.unchecked_choices() {
+                let id = choice.dependency.id.clone();
+                pending.push(checks.run(plan, choice).map(move |result| (index, id, result)));
+            }
+        }
+        let results: Vec<_> = stream::iter(pending).buffered(options.jobs).collect().await;
+
+        let mut has_rejected = false;
+        for (index, id, result) in results {
+            has_rejected |= self.roots[index].record_checks(&id, result);
+        }
+
+        has_rejected
+    }
+
+    /// Returns whether a chosen module was rejected.
+    fn reject_conflicts(&mut self, search: ConflictSearch) -> bool {
+        let mut has_rejected = false;
+        for plan in &mut self.roots {
+            has_rejected |= plan.reject_unresolved_modules() || plan.reject_conflicts(search);
+        }
+        has_rejected
+    }
+}

@@ -1,0 +1,336 @@
+//! The result of a plan as one row for each dependency.
+
+use std::collections::BTreeMap;
+
+use provender_foundation::address::ModuleSource;
+use provender_foundation::diagnostic::warning;
+use provender_foundation::hash::PackageIdentity;
+use provender_foundation::version::ModuleVersion;
+use provender_packages::module::GitModule;
+use provender_packages::report::{format_names, git_ref};
+use provender_project::{
+    CallPackage, DependencyAddr, Release, ReleaseKind, ResolvedCall, ResolvedRoot, VersionChange,
+    unknown_constraints_hint, warn_about_unchecked_upgrade,
+};
+use schemars::JsonSchema;
+
+use crate::candidates::choice::{HeldBackRelease, UpgradeBlocker, UpgradeChoice};
+use crate::candidates::dependency::{
+    Constraint, Dependency, DependencyId, Requirement, UpgradeGoal,
+};
+use crate::candidates::document::CandidatesRow;
+use crate::candidates::planner::UpgradePlan;
+use crate::candidates::rewrite::lower_bound;
+
+/// The versions of a provider or a module call in one root module.
+#[derive(Debug, JsonSchema)]
+#[schemars(with = "CandidatesRow<'static>")]
+pub struct UpgradeCandidates {
+    pub package: DependencyAddr,
+    pub id: DependencyId,
+    /// The name of the root module; `None` if the run has only one.
+    pub root: Option<String>,
+    /// The version constraints: canonical for a provider, as written for a module. May be empty.
+    pub(crate) constraints: String,
+    pub(crate) locked: Option<Release>,
+    /// The locked version, or else the installed one, or else the one that `lock` would select.
+    pub current: Option<Release>,
+    /// Why `current` is deprecated.
+    pub deprecation: Option<String>,
+    /// The newest version that the constraints allow. If some are unknown, the version that stays.
+    pub allowed: Option<Release>,
+    /// The release that `upgrade` selects. `None` if no release fits, or if the upgrade removes the
+    /// dependency.
+    pub compatible: Option<Release>,
+    /// The newest version that is not a prerelease.
+    pub newest: Option<Release>,
+    /// The newest prerelease, if it is newer than `newest` and `current`.
+    pub newer_prerelease: Option<Release>,
+    pub held_back: Option<HeldBackRelease>,
+    /// Why the module is not checked for newer versions.
+    pub unchecked: Option<&'static str>,
+    /// Whether the dependency can move to a newer version within its constraints.
+    pub is_behind: bool,
+    /// Whether the provider keeps its version, because some of its constraints are unknown.
+    has_unknown_constraints: bool,
+    /// Whether the known constraints allow a newer release than `current`.
+    allows_newer: bool,
+    /// How far the run may upgrade the dependency.
+    pub goal: UpgradeGoal,
+}
+
+impl UpgradeCandidates {
+    /// Whether `upgrade` selects a newer version.
+    pub fn can_upgrade(&self) -> bool {
+        self.compatible.as_ref().is_some_and(|release| release.is_newer_than(self.current.as_ref()))
+    }
+
+    /// Whether `upgrade` selects another version. It is an older one if the constraints need that.
+    pub fn changes_version(&self) -> bool {
+        self.compatible.is_some() && self.compatible != self.current
+    }
+
+    /// Whether only unknown constraints hold back a release.
+    pub fn is_held_by_unknown_constraints(&self) -> bool {
+        self.held_back
+            .as_ref()
+            .is_some_and(|held| held.blocker == UpgradeBlocker::UnknownConstraints)
+    }
+
+    /// Whether to advise `--major`. That option does not help against unknown constraints.
+    pub fn needs_major(&self) -> bool {
+        self.has_new_major() && !self.has_unknown_constraints
+    }
+
+    /// Whether the newest version is incompatible with the one that `upgrade` selects.
+    pub fn has_new_major(&self) -> bool {
+        let reached = self.compatible.as_ref().or(self.current.as_ref());
+        reached.zip(self.newest.as_ref()).is_some_and(|(reached, newest)| {
+            newest > reached && !newest.version.is_compatible_with(&reached.version)
+        })
+    }
+}
+
+/// Warns once for each provider that keeps its version because some constraints are unknown, if the
+/// known ones allow a newer release. The remedies edit no constraint, so they reach no other.
+pub(crate) fn warn_about_unknown_constraints(rows: &[UpgradeCandidates]) {
+    let mut held = BTreeMap::<_, Vec<_>>::new();
+    for row in rows {
+        let is_named = matches!(row.goal, UpgradeGoal::Exactly(_));
+        if row.has_unknown_constraints && is_named && row.changes_version() {
+            warn_about_unchecked_upgrade(&row.package.to_string());
+        } else if row.has_unknown_constraints && row.allows_newer && !is_named {
+            held.entry(row.package.to_string()).or_default().extend(&row.root);
+        }
+    }
+
+    for (name, roots) in held {
+        let names =
+            if roots.is_empty() { String::new() } else { format!(" ({})", format_names(&roots)) };
+        warning!("`{name}` keeps its version where its constraints are unknown{names}")
+            .hint(unknown_constraints_hint(name).for_roots(roots))
+            .warn();
+    }
+}
+
+/// A constraint that an upgrade edits. Both texts are only the constraint or the version in a tag,
+/// because the rest of its line may be secret (promise 5).
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct ConstraintChange {
+    pub package: DependencyAddr,
+    pub old: String,
+    pub new: String,
+}
+
+/// The release of each dependency in one resolution of a root module; `None` if it has none.
+pub(crate) type ResolvedReleases = BTreeMap<(DependencyId, DependencyAddr), Option<Release>>;
+
+/// The changes from one resolution of a root module to another.
+pub(crate) fn release_changes(
+    mut before: ResolvedReleases,
+    after: ResolvedReleases,
+) -> Vec<VersionChange> {
+    let mut changes = Vec::new();
+    for (key, new) in after {
+        let old = before.remove(&key).flatten();
+
+        // A dependency that is left without a release keeps its lock entry.
+        if new.is_some() {
+            changes.push(VersionChange { package: key.1, old, new, content: None });
+        }
+    }
+    for ((_, package), old) in before {
+        changes.push(VersionChange { package, old, new: None, content: None });
+    }
+
+    changes.retain(|change| change.old != change.new);
+    changes
+}
+
+impl UpgradePlan<'_> {
+    /// A row for each dependency that is selected, or that has to move with one.
+    pub(crate) fn candidates(&self) -> Vec<UpgradeCandidates> {
+        let mut rows = Vec::new();
+        for (id, dependency) in &self.before.dependencies {
+            let choice = self.choices.get(id);
+            let choice = choice.filter(|choice| choice.dependency.package == dependency.package);
+
+            let row = self.row(dependency, choice);
+            if dependency.is_selected() || row.changes_version() {
+                rows.push(row);
+            }
+        }
+        rows
+    }
+
+    /// The constraints that are edited although their dependency keeps its version, as after the
+    /// user has lowered a pin.
+    pub(crate) fn constraint_changes(&self) -> Vec<ConstraintChange> {
+        let mut changes = Vec::new();
+        for choice in self.choices.values().filter(|choice| choice.new_release().is_none()) {
+            for constraint in &choice.unshared {
+                let edit = constraint.spans().and_then(|spans| choice.edits.get(&spans.version));
+                changes.extend(edit.map(|new| ConstraintChange {
+                    package: choice.dependency.package.clone(),
+                    old: constraint.text.clone(),
+                    new: new.clone(),
+                }));
+            }
+        }
+        changes
+    }
+
+    /// How many module calls have a source that cannot be computed, and so have no row.
+    pub(crate) fn unknown_sources(&self) -> usize {
+        self.before.unknown_sources
+    }
+
+    fn row(&self, dependency: &Dependency, choice: Option<&UpgradeChoice>) -> UpgradeCandidates {
+        let newest = dependency.newest.clone();
+        let is_behind = newest.allowed.as_ref().is_some_and(|allowed| {
+            let is_stuck = choice.is_some_and(|choice| {
+                choice.rejection(allowed).is_some() && choice.new_release().is_none()
+            });
+            allowed.is_newer_than(dependency.current.as_ref()) && !is_stuck
+        });
+
+        let constraints = match dependency.requirement() {
+            Requirement::Provider(constraints) => constraints.to_string(),
+            Requirement::Module(constraints, _) => constraints.to_string(),
+            Requirement::Tag(version) => version.unwrap_or_default(),
+            Requirement::Invalid => String::new(),
+        };
+
+        // If the user names a version that cannot be taken, that is an error and not "held back".
+        // So is a conflict.
+        let held_back = match dependency.goal {
+            UpgradeGoal::Compatible | UpgradeGoal::Newest => {
+                let has_conflict =
+                    |choice: &&UpgradeChoice| choice.is_unsatisfied() && dependency.error.is_none();
+                choice.filter(|choice| !has_conflict(choice)).and_then(UpgradeChoice::held_back)
+            }
+            UpgradeGoal::Exactly(_) => None,
+        };
+
+        let listed = dependency
+            .releases
+            .iter()
+            .find(|release| Some(*release) == dependency.current.as_ref());
+
+        let allows_newer = newest.allowed > dependency.current;
+
+        // `allowed` is what `lock --upgrade` selects, which does not guess at unknown constraints.
+        let has_unknown_constraints = dependency.has_unknown_constraints();
+        let allowed = match dependency.keepable(&dependency.constraints) {
+            Some(kept) if has_unknown_constraints => Some(kept.clone()),
+            Some(_) | None => newest.allowed,
+        };
+
+        UpgradeCandidates {
+            package: dependency.package.clone(),
+            id: dependency.id.clone(),
+            root: self.root.name.clone(),
+            constraints,
+            locked: dependency.locked.clone(),
+            current: dependency.current.clone(),
+            deprecation: listed.and_then(|release| release.deprecation.clone()),
+            allowed,
+            compatible: choice.and_then(|choice| choice.release.clone()),
+            newest: newest.stable,
+            newer_prerelease: newest.prerelease,
+            held_back,
+            unchecked: dependency.unchecked,
+            is_behind,
+            has_unknown_constraints,
+            allows_newer,
+            goal: dependency.goal.clone(),
+        }
+    }
+
+    /// The releases before the upgrade. For the dependencies of a module that could not be read then,
+    /// such as a denied one, the lock files stand in if `after` still has them.
+    pub(crate) fn current_releases(&self, after: &ResolvedReleases) -> ResolvedReleases {
+        let mut releases = self.locked_releases.clone();
+        releases.retain(|key, _| after.contains_key(key));
+
+        releases.extend(self.before.dependencies.values().map(|dependency| {
+            ((dependency.id.clone(), dependency.package.clone()), dependency.current.clone())
+        }));
+        releases
+    }
+
+    /// The releases in a resolution of the upgraded root module.
+    pub(crate) fn releases_in(&self, resolved: &ResolvedRoot) -> ResolvedReleases {
+        let mut releases = ResolvedReleases::new();
+        for addr in resolved.required().requirements.keys() {
+            let key =
+                (DependencyId::Provider(addr.clone()), DependencyAddr::Provider(addr.clone()));
+            releases.insert(key, resolved.provider_version(addr).map(Release::from_provider));
+        }
+
+        for (key, called) in resolved.calls() {
+            let id = DependencyId::Call(key.clone());
+            let chosen = self.choices.get(&id).and_then(|choice| choice.release.as_ref());
+            let package = DependencyAddr::from_source(&called.call.source);
+            releases.insert((id, package), resolved_release(called, chosen));
+        }
+
+        releases
+    }
+
+    /// The oldest version of the tool that the upgraded root module allows, if the upgrade raises
+    /// it.
+    pub(crate) fn raised_tool_minimum(&self) -> Option<ModuleVersion> {
+        let minimum = |constraints: &[Constraint]| {
+            let bounds = constraints.iter().filter_map(|constraint| lower_bound(&constraint.text));
+            bounds.max_by(ModuleVersion::total_cmp)
+        };
+
+        let new = minimum(&self.latest.tool_constraints)?;
+        let old = minimum(&self.before.tool_constraints);
+        old.is_none_or(|old| new.total_cmp(&old).is_gt()).then_some(new)
+    }
+}
+
+/// The releases in the lock files of `resolved`.
+pub(super) fn locked_releases(resolved: &ResolvedRoot) -> ResolvedReleases {
+    let mut releases = ResolvedReleases::new();
+    for (addr, lock) in &resolved.locks().usable.providers {
+        let key = (DependencyId::Provider(addr.clone()), DependencyAddr::Provider(addr.clone()));
+        releases.insert(key, Some(Release::from_provider(&lock.version)));
+    }
+
+    for (key, entry) in resolved.locks().modules.iter().flat_map(|lock| &lock.calls) {
+        let Ok(source) = ModuleSource::parse(entry.source.as_str(), resolved.tool()) else {
+            continue;
+        };
+        let release = match &entry.version {
+            Some(version) => Some(Release::from_module(version)),
+            None => git_ref(entry.source.as_str()).map(|name| Release::from_reference(&name)),
+        };
+        releases.insert(
+            (DependencyId::Call(key.clone()), DependencyAddr::from_source(&source)),
+            release,
+        );
+    }
+
+    releases
+}
+
+/// The release that a call has resolved to. For a git source, `chosen` decides whether the release
+/// is shown as a tag or as a commit.
+fn resolved_release(called: &ResolvedCall, chosen: Option<&Release>) -> Option<Release> {
+    let CallPackage::Hashed(entry) = &called.package else { return None };
+    if let Some(version) = &entry.version {
+        return Some(Release::from_module(version));
+    }
+
+    let module = GitModule::from_call(&called.call)?;
+    Some(match (chosen, &entry.identity) {
+        (Some(Release { kind: ReleaseKind::Commit, .. }), PackageIdentity::Commit(commit)) => {
+            Release::from_commit(commit)
+        }
+        (Some(tag), _) if tag.is_tag_at(module.reference()) => tag.clone(),
+        _ => Release::from_reference(module.reference()),
+    })
+}

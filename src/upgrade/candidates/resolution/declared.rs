@@ -1,0 +1,405 @@
+//! Reads the dependencies of a resolved root module, and finds their versions in the user's files.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+use std::rc::Rc;
+
+use provender_configuration::lockfile::LockedModule;
+use provender_configuration::{
+    DeclaredProvider, DependencyGraph, GraphCall, RootModule, UnresolvedPartKind, stack_lock_dir,
+};
+use provender_foundation::address::{CallKey, ModuleSource, ProviderAddr};
+use provender_foundation::diagnostic::{Location, UserDisplay};
+use provender_foundation::fs::normalize_path;
+use provender_foundation::version::{VersionConstraints, VersionTag};
+use provender_packages::module::{GitModule, find_counterpart_entry, find_lock_entry};
+use provender_project::{
+    CallPackage, DependencyAddr, LockedVersion, Release, ResolvedCall, ResolvedRoot,
+    constraint_place,
+};
+
+use crate::candidates::choice::UpgradeBlocker;
+use crate::candidates::dependency::{Constraint, Dependency, DependencyId, Editability};
+use crate::candidates::files::{ConfigFiles, TextSpan, VersionSpans, find_in_query};
+use crate::candidates::goals::UpgradeGoals;
+use crate::candidates::resolution::ResolvedDependencies;
+
+/// A dependency whose releases are not known yet.
+pub(crate) struct DeclaredDependency {
+    pub(crate) dependency: Dependency,
+    pub(super) git: Option<DeclaredGitSource>,
+}
+
+/// A git source. Only the repository can tell whether its `ref` is a tag or a branch.
+pub(super) struct DeclaredGitSource {
+    pub(super) module: GitModule,
+    pub(super) location: Location,
+    /// The possible tags: the `ref`, or for a commit pin, the words in its comment.
+    pub(super) tags: Vec<(VersionTag, Constraint)>,
+    /// The lock entry, if it is for the same repository and directory.
+    pub(super) locked: Option<LockedModule>,
+}
+
+/// The module calls and provider constraints in the user's files before any edit. They are saved
+/// because later resolutions read the edited texts.
+#[derive(Default)]
+pub(crate) struct OriginalDeclarations {
+    pub(crate) calls: BTreeMap<DependencyId, Rc<Dependency>>,
+    /// The provider constraints, keyed by provider and by explanation. The explanation contains the
+    /// constraint's text, file and line.
+    constraints: BTreeMap<(ProviderAddr, String), Constraint>,
+}
+
+pub(crate) struct DependencyReader<'r> {
+    pub(crate) root: &'r RootModule,
+    pub(crate) resolved: &'r ResolvedRoot,
+    /// The resolution before the upgrade; empty if this is the first.
+    pub(crate) before: &'r ResolvedDependencies,
+    pub(crate) files: &'r ConfigFiles,
+    pub(crate) goals: &'r UpgradeGoals,
+}
+
+impl DependencyReader<'_> {
+    /// Returns a partly filled resolution, and the dependencies whose releases must be looked up
+    /// before they are added to it. Blocks the thread.
+    pub(crate) fn read(
+        &self,
+        own: &mut OriginalDeclarations,
+    ) -> (ResolvedDependencies, Vec<DeclaredDependency>) {
+        let required = self.resolved.required();
+        let mut resolution = ResolvedDependencies {
+            tool_constraints: tool_constraints(&required.graph),
+            unresolved: required.unresolved.calls.iter().map(|key| (key.clone(), None)).collect(),
+            unknown_sources: required.unresolved.unknown_sources.len()
+                + required
+                    .unresolved
+                    .parts
+                    .iter()
+                    .filter(|part| part.kind == UnresolvedPartKind::Download)
+                    .count()
+                + usize::from(
+                    required.unresolved.is_everything && required.unresolved.calls.is_empty(),
+                ),
+            errors: self.resolved.errors().cloned().collect(),
+            ..ResolvedDependencies::default()
+        };
+
+        let mut declarations = Vec::new();
+        for addr in required.requirements.keys() {
+            declarations
+                .push(DeclaredDependency { dependency: self.provider(addr, own), git: None });
+        }
+
+        for (key, _, written) in required.graph.calls() {
+            let Some(called) = self.resolved.calls().get(key) else { continue };
+            let id = DependencyId::Call(key.clone());
+
+            if let CallPackage::Failed { error, .. } = &called.package {
+                resolution.unresolved.insert(key.to_string(), Some(error.clone()));
+            }
+            if let Some(version) = &called.version {
+                resolution.module_versions.insert(id.clone(), version.normalized());
+            }
+
+            if let Some(known) = own.calls.get(&id) {
+                resolution.dependencies.insert(id, Rc::clone(known));
+            } else {
+                declarations.push(self.call(called, written));
+            }
+        }
+
+        for DeclaredDependency { dependency, git } in &mut declarations {
+            self.goals.apply(dependency);
+
+            // A unit follows the entries of its new source, which has no hashes for other versions.
+            let has_provider_entry = dependency.id.key().is_none() && dependency.current.is_some();
+
+            if let Some(old) = self.before.dependencies.get(&dependency.id)
+                && !has_provider_entry
+                && old.package == dependency.package
+                && git.is_none()
+            {
+                dependency.current.clone_from(&old.current);
+            }
+        }
+
+        (resolution, declarations)
+    }
+
+    fn provider(&self, addr: &ProviderAddr, own: &mut OriginalDeclarations) -> Dependency {
+        let required = self.resolved.required();
+        let id = DependencyId::Provider(addr.clone());
+        let mut dependency =
+            Dependency::new(id, DependencyAddr::Provider(addr.clone()), self.root.tool);
+
+        let locked = self.resolved.locks().locked_version(addr);
+        dependency.locked = locked.map(|locked| Release::from_provider(locked.version()));
+        dependency.is_from_other_tool = matches!(locked, Some(LockedVersion::OtherTool(_)));
+        let inherited =
+            required.inherited_lock(addr).map(|lock| Release::from_provider(&lock.version));
+        dependency.current = dependency.locked.clone().or(inherited);
+        if let Some(key) = required.unresolved.calls.first()
+            && (dependency.locked.is_none() || !lacks_only_locked_packages(self.resolved))
+        {
+            let reason = format!("module `{key}` was not read, and may exclude it");
+            dependency.blocked = Some(UpgradeBlocker::Other(reason));
+        } else if required.unresolved.may_constrain(addr) {
+            dependency.blocked = Some(UpgradeBlocker::UnknownConstraints);
+        }
+
+        for (key, declared) in required.graph.dependents(addr) {
+            dependency.constraints.push(self.provider_constraint(key, declared, own));
+        }
+
+        let text = unresolved_constraints(self.resolved, addr);
+        if !text.is_empty() {
+            let explanation = format!("the lock file has `{text}` for a part that was not read");
+            let access = Editability::ReadOnly(UpgradeBlocker::Other(explanation.clone()));
+            let place = "the lock file".to_owned();
+            dependency.constraints.push(Constraint { text, explanation, place, access });
+        }
+
+        dependency
+    }
+
+    fn provider_constraint(
+        &self,
+        key: &CallKey,
+        DeclaredProvider { addr, constraints, location }: &DeclaredProvider,
+        own: &mut OriginalDeclarations,
+    ) -> Constraint {
+        let text = constraints.to_string();
+        let find = |literal: &str| {
+            let parsed = literal.parse::<VersionConstraints>();
+            parsed.is_ok_and(|parsed| parsed == *constraints).then_some(0..literal.len())
+        };
+        let read = || self.constraint(key, &text, location, &find);
+
+        if DependencyGraph::is_downloaded(location) {
+            return read();
+        }
+        let explanation = self.resolved.required().graph.explain(key, &text, location);
+        own.constraints.entry((addr.clone(), explanation)).or_insert_with(read).clone()
+    }
+
+    fn call(&self, called: &ResolvedCall, written: &GraphCall) -> DeclaredDependency {
+        let call = &called.call;
+        let id = DependencyId::Call(call.key.clone());
+        let package = DependencyAddr::from_source(&call.source);
+
+        let locked = self.resolved.locks().module(&call.key).filter(|entry| {
+            let source = ModuleSource::parse(entry.source.as_str(), self.root.tool);
+            entry.source == call.source.id()
+                || source.is_ok_and(|source| DependencyAddr::from_source(&source) == package)
+        });
+
+        let lock = self.resolved.locks().modules.as_ref();
+        let counterpart = lock.and_then(|lock| find_counterpart_entry(lock, call));
+        let locked = locked.or(counterpart);
+
+        let mut dependency = Dependency::new(id, package, self.root.tool);
+        dependency.is_from_other_tool = counterpart.is_some();
+        dependency.is_own = !DependencyGraph::is_downloaded(&written.location);
+
+        let mut git = None;
+        if let ModuleSource::Registry(_) = &call.source {
+            let locked = locked.and_then(|entry| entry.version.as_ref());
+            let current = locked.or(called.installed.as_ref()).or(called.version.as_ref());
+            dependency.locked = locked.map(Release::from_module);
+            dependency.current = current.map(Release::from_module);
+
+            let text = call.constraints.as_ref().map(ToString::to_string).unwrap_or_default();
+            dependency.constraints.push(self.call_constraint(written, &text, ""));
+        } else if let Some(module) = GitModule::from_call(call) {
+            let tags = self.possible_tags(&module, written);
+            dependency.current = Some(Release::from_reference(module.reference()));
+            dependency.constraints.extend(tags.first().map(|(_, constraint)| constraint.clone()));
+
+            let location =
+                Location::new(normalize_path(&written.location.file), written.location.line);
+            git = Some(DeclaredGitSource { module, location, tags, locked: locked.cloned() });
+        } else {
+            dependency.unchecked = Some("the source has no versions");
+        }
+
+        DeclaredDependency { dependency, git }
+    }
+
+    fn possible_tags(
+        &self,
+        module: &GitModule,
+        written: &GraphCall,
+    ) -> Vec<(VersionTag, Constraint)> {
+        if module.pinned_commit().is_none() {
+            let Some(tag) = VersionTag::parse(module.reference()) else { return Vec::new() };
+            let constraint = self.call_constraint(written, tag.version_text(), tag.suffix());
+            return vec![(tag, constraint)];
+        }
+
+        let pin = self.call_constraint(written, module.reference(), "");
+        let (None, Ok(file)) = (pin.owner(), self.files.open(self.root, &written.location.file))
+        else {
+            return Vec::new();
+        };
+
+        let tags = file.commented_tags(&written.location).into_iter().map(|(tag, version)| {
+            let mut constraint = Constraint { text: tag.version_text().to_owned(), ..pin.clone() };
+            if let Editability::Editable(spans) = &mut constraint.access {
+                *spans = VersionSpans { version, commit: Some(spans.version.clone()) };
+            }
+            (tag, constraint)
+        });
+        tags.collect()
+    }
+
+    /// The constraint `text` in a `version` argument, or in a source's query before `suffix`.
+    fn call_constraint(&self, written: &GraphCall, text: &str, suffix: &str) -> Constraint {
+        let find = |literal: &str| {
+            if literal == text { Some(0..text.len()) } else { find_in_query(literal, text, suffix) }
+        };
+        self.constraint(&written.caller, text, &written.location, &find)
+    }
+
+    /// Builds a constraint that the module `key` declares. `find` locates the version in a string
+    /// literal.
+    fn constraint(
+        &self,
+        key: &CallKey,
+        text: &str,
+        location: &Location,
+        find: &dyn Fn(&str) -> Option<Range<usize>>,
+    ) -> Constraint {
+        // Name the file and not the call, so that all root modules which share the file report the
+        // same blocker.
+        let explanation = if DependencyGraph::is_downloaded(location) || text.is_empty() {
+            self.resolved.required().graph.explain(key, text, location)
+        } else {
+            format!("`{}` requires `{text}`", Location::new(&location.file, location.line))
+        };
+        let mut text = text.to_owned();
+
+        let access = if DependencyGraph::is_downloaded(location) {
+            downloaded_in(key)
+        } else if text.is_empty() {
+            Editability::ReadOnly(UpgradeBlocker::Other(explanation.clone()))
+        } else {
+            match self.locate(location, find) {
+                Ok((version, written)) => {
+                    text = written;
+                    Editability::Editable(VersionSpans { version, commit: None })
+                }
+                Err(blocker) => Editability::ReadOnly(blocker),
+            }
+        };
+
+        Constraint { text, explanation, place: constraint_place(key, location), access }
+    }
+
+    /// The span and the text of a version, or why it cannot be edited.
+    fn locate(
+        &self,
+        location: &Location,
+        find: &dyn Fn(&str) -> Option<Range<usize>>,
+    ) -> Result<(TextSpan, String), UpgradeBlocker> {
+        if location.file.parent() == Some(self.root.dir.as_path())
+            && let Ok(Some(unit)) = self.root.read_unit()
+            && let Some(generated) = unit.generated_file(&location.file)
+        {
+            let block = format!("`generate \"{}\"`", generated.name.escape_debug());
+            let reason =
+                format!("its version is in {block} in `{}`", generated.declared_in.user_display());
+            let remedy = Some("edit it there, then run this command again");
+            return Err(UpgradeBlocker::InFile { cause: block, reason, remedy });
+        }
+
+        let line = Location::new(normalize_path(&location.file), location.line);
+        let refuse = |cause: &str, remedy| UpgradeBlocker::InFile {
+            cause: cause.to_owned(),
+            reason: format!("cannot edit `{line}`, because {cause}"),
+            remedy,
+        };
+
+        let file =
+            self.files.open(self.root, &location.file).map_err(|reason| refuse(&reason, None))?;
+        if file.is_generated && stack_lock_dir(&self.root.dir).is_some() {
+            return Err(refuse(
+                "a stack generates it",
+                Some(
+                    "edit `terragrunt.stack.hcl` or the unit's template, run `terragrunt stack generate`, then lock again",
+                ),
+            ));
+        }
+        if file.is_generated {
+            return Err(refuse(
+                "the file is generated",
+                Some("edit its template and generate it, then run this command again"),
+            ));
+        }
+        if self.files.is_ignored(&file) {
+            return Err(refuse(
+                "git ignores the file",
+                Some("change the version where it is defined, then run this command again"),
+            ));
+        }
+
+        let span =
+            file.find(location, find).ok_or_else(|| refuse("it is not a plain string", None))?;
+        let written = file.text(&span);
+        Ok((span, written))
+    }
+}
+
+/// Marks a constraint as downloaded. In the root module, it comes from a Terragrunt unit's source.
+fn downloaded_in(key: &CallKey) -> Editability {
+    Editability::Downloaded(if key.is_empty() { CallKey::unit_source() } else { key.clone() })
+}
+
+fn tool_constraints(graph: &DependencyGraph) -> Vec<Constraint> {
+    let mut constraints = Vec::new();
+    for (key, module) in &graph.modules {
+        for required in &module.required_versions {
+            let text = required.to_string();
+            let explanation = graph.describe_requirement(key, &text);
+            let place = format!("module `{key}`");
+            constraints.push(Constraint { text, explanation, place, access: downloaded_in(key) });
+        }
+    }
+    constraints
+}
+
+/// Whether some modules are unread now, but were all read when the lock files were written. The
+/// locked provider constraints then include the constraints of these modules.
+fn lacks_only_locked_packages(resolved: &ResolvedRoot) -> bool {
+    let Some(lock) = &resolved.locks().modules else { return false };
+    let is_locked = |key: &String| {
+        let called = resolved.calls().get(key.as_str());
+        called.is_some_and(|called| find_lock_entry(lock, &called.call).is_some())
+    };
+
+    let unresolved = &resolved.required().unresolved.calls;
+    !unresolved.is_empty() && unresolved.iter().all(is_locked)
+}
+
+/// The terms for `addr` that come from the lock file, and from no module that was read.
+pub(crate) fn unresolved_constraints(resolved: &ResolvedRoot, addr: &ProviderAddr) -> String {
+    let required = resolved.required();
+    if required.unresolved.is_empty() && !required.state_only.contains(addr) {
+        return String::new();
+    }
+
+    let all = required.requirements[addr].terms().iter();
+    let mut terms: BTreeSet<String> = all.map(ToString::to_string).collect();
+    if let Some(lock) = resolved.locks().usable.providers.get(addr)
+        && lacks_only_locked_packages(resolved)
+    {
+        terms.extend(lock.constraints.terms().iter().map(ToString::to_string));
+    }
+
+    for term in
+        required.graph.dependents(addr).flat_map(|(_, provider)| provider.constraints.terms())
+    {
+        terms.remove(&term.to_string());
+    }
+
+    Vec::from_iter(terms).join(", ")
+}

@@ -1,0 +1,17 @@
+//! The commands that look for newer versions: `outdated`, `upgrade` and `tree`.
+//!
+//! `candidates` plans an upgrade. `outdated` prints that plan, `upgrade` writes it, and `tree` shows
+//! which constraint excludes a newer version. Start reading at `outdated.rs`.
+
+mod candidates;
+mod outdated;
+mod tree;
+mod upgrade;
+
+pub use candidates::{
+    ConstraintChange, EditedFile, HeldBackRelease, UpgradeBlocker, UpgradeCandidates, UpgradeGoal,
+    UpgradeGoals, suggest_replacements,
+};
+pub use outdated::{OutdatedOptions, OutdatedReport, outdated};
+pub use tree::{DependencyEdge, DependencyTree, TreeReport, TreeRequest, tree};
+pub use upgrade::{UpgradeOptions, UpgradeReport, upgrade};
