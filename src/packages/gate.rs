@@ -14,7 +14,7 @@ use crate::provider::{PackageSource, ReleaseDate, ReleasePolicy, with_min_age_hi
 
 /// A release that has passed the gate.
 #[derive(Debug)]
-pub struct Admitted(Release);
+pub struct Admitted(Box<Release>);
 
 impl Admitted {
     /// The release, with the tags by which it was judged.
@@ -93,7 +93,7 @@ impl ReleasePolicy {
         {
             return Ok(Err(held_back));
         }
-        Ok(Ok(Admitted(release)))
+        Ok(Ok(Admitted(Box::new(release))))
     }
 }
 

@@ -91,6 +91,7 @@ impl<'r> LockPlan<'r> {
     }
 
     /// Leaves a root module without a module lock if it has none.
+    #[must_use]
     pub fn without_new_module_lock(self) -> Self {
         let locks_modules = self.locks_modules && self.state.resolved.locks().modules.is_some();
         Self { locks_modules, ..self }

@@ -159,7 +159,8 @@ impl<'p> ReleaseFilter<'p> {
                 let repository = || address::Release::repository(&self.package.address());
                 let identity = tag.unwrap_or_else(repository);
                 let denial = async { Ok(None) };
-                resolver.policy.admit(identity, purpose, denial, self.tag_date(release)).await
+                let date = Box::pin(self.tag_date(release));
+                resolver.policy.admit(identity, purpose, denial, date).await
             }
         }
     }

@@ -77,7 +77,7 @@ impl ModuleResolver {
             Ok(released.map_or(ReleaseDate::Undated, ReleaseDate::Known))
         };
 
-        self.policy.admit(release.clone(), purpose, denial, date).await
+        Box::pin(self.policy.admit(release.clone(), purpose, denial, date)).await
     }
 
     /// Like [`Self::admit_call`], for a repository or an archive.
@@ -124,7 +124,7 @@ impl ModuleResolver {
             mirror.denial(source, &release).await
         };
         let date = self.moving_tag_date(git.as_ref(), &release, commit);
-        self.policy.admit(release.clone(), purpose, denial, date).await
+        Box::pin(self.policy.admit(release.clone(), purpose, denial, date)).await
     }
 
     /// The date of the release that a moving tag points to, unless that is the `known` commit. A tag
@@ -210,7 +210,7 @@ impl TagSearch<'_> {
     async fn list_refs(&self, git: &GitModule, has_comment: bool) -> Option<Arc<Refs>> {
         let error = match Box::pin(self.resolver.refs.get(self.resolver, git)).await {
             Ok(refs) => return Some(refs),
-            Err(error) => with_causes(&error).to_string(),
+            Err(error) => with_causes(&error),
         };
 
         let key = &self.call.key;

@@ -1,8 +1,10 @@
-//! Each kind of rule, for each kind of source, through each command that selects or runs a package.
+//! Each kind of rule, from a project and from a mirror, for each name of a release, through each
+//! command that selects or runs a package, with a cold and a warm cache and download.
 //!
 //! Every source has the old release 1.0.0 and the new release 1.1.0. The root module `old` is locked
 //! to the first. `new` is locked to the second, and has it installed and mirrored.
 
+use std::path::Path;
 use std::time::Duration;
 
 use jiff::Timestamp;
@@ -15,6 +17,7 @@ use provender_test_support::fixtures::remote_module::registry_with_remote_module
 use provender_test_support::fixtures::terragrunt::unit_with_source;
 use provender_test_support::fixtures::upgrade::publish_module_releases;
 use provender_test_support::module::{call, versioned_call};
+use provender_test_support::repository::git;
 use provender_test_support::serve::MirrorServer;
 use provender_test_support::server::Transport;
 use provender_test_support::terraform::find_terragrunt;
@@ -26,11 +29,19 @@ use super::tags::{LONG_AGO, release};
 enum Source {
     Provider,
     RegistryModule,
-    Tag,
-    PinnedCommit,
-    UnitTag,
-    UnitPinnedCommit,
+    Call(Name),
+    Unit(Name),
 }
+
+/// How the root module `new` names the release v1.1.0 of a repository.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Name {
+    Commit,
+    /// What follows the repository's address.
+    Query(&'static str),
+}
+
+const TAG: Name = Name::Query("?ref=v1.1.0");
 
 /// What a rule does to 1.1.0.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -55,6 +66,9 @@ const RULES: [(&str, Effect); 10] = [
     ("min_age = \"7d\"\nKIND \"ADDRESS\" { min_age = \"0d\" }", Effect::None),
 ];
 
+/// Where the tools and Terragrunt keep the packages of `new`.
+const DOWNLOADS: [&str; 2] = ["new/.terraform", "new/.terragrunt-cache"];
+
 struct Matrix {
     source: Source,
     modules: ModuleFixture,
@@ -65,6 +79,8 @@ impl Matrix {
     fn new(source: Source) -> Self {
         let mut modules =
             ModuleFixture::with_fixture(registry_with_remote_module(), Transport::Plain);
+        let cache = modules.base.cx.work_dir().join("cache");
+        modules.base.cx.env("PROVENDER_CACHE_DIR", cache);
         modules.base.cx.env("TG_TF_PATH", "terraform");
         modules.base.cx.env("TG_NON_INTERACTIVE", "true");
         write_program(&modules.base, "bin/terraform", "echo 'Terraform v1.9.0'");
@@ -77,13 +93,13 @@ impl Matrix {
             matrix.run(&format!("lock -C {dir}")).expect_code(0);
         }
 
-        matrix.run("install -C new").expect_code(0);
+        matrix.download();
         matrix.run("mirror --root old --root new --to filled").expect_code(0);
         matrix
     }
 
     fn is_unit(&self) -> bool {
-        matches!(self.source, Source::UnitTag | Source::UnitPinnedCommit)
+        matches!(self.source, Source::Unit(_))
     }
 
     fn run(&self, line: &str) -> Outcome {
@@ -91,10 +107,19 @@ impl Matrix {
     }
 
     fn check_all_rules(&self) {
+        self.check_rules(&RULES);
+    }
+
+    /// Only the rules that tell two names of a release apart.
+    fn check_denials(&self) {
+        self.check_rules(&RULES[1..5]);
+    }
+
+    fn check_rules(&self, rules: &[(&str, Effect)]) {
         let yesterday = (Timestamp::now() - Duration::from_hours(24)).to_string();
         let kind = if self.source == Source::Provider { "provider" } else { "module" };
 
-        for (index, (rule, effect)) in RULES.into_iter().enumerate() {
+        for (index, (rule, effect)) in rules.iter().copied().enumerate() {
             let rule = rule.replace("ADDRESS", &self.address).replace("KIND", kind);
             let rule = rule.replace("YESTERDAY", &yesterday);
 
@@ -124,27 +149,55 @@ impl Matrix {
     }
 
     fn check_use(&self, rule: &str, effect: Effect) {
-        let mut lines = vec![
-            "install -C new --locked",
-            "lock -C new",
-            "lock -C new --check",
-            "mirror --root new --to other",
-        ];
-        if !self.is_unit() {
-            lines.extend(["exec -C new -- terraform plan", "exec -C new -- terraform init"]);
-        }
+        let lines = ["lock -C new", "lock -C new --check", "mirror --root new --to other"];
         for line in lines {
             assert_effect(&self.run(line), effect, &format!("{rule}\n{line}"));
         }
-
-        if self.is_unit()
-            && let Some(terragrunt) = find_terragrunt()
-        {
-            let line = format!("exec -C new -- {} run -- plan", terragrunt.display());
-            assert_effect(&self.run(&line), effect, &format!("{rule}\n{line}"));
+        if !self.is_unit() {
+            assert_effect(&self.run("exec -C new -- terraform plan"), effect, rule);
         }
+        self.check_runs(rule, effect, "");
 
         self.run("install -C old --locked").expect_code(0);
+    }
+
+    /// The commands that install or run `new`, with these `options`.
+    fn runs(&self, options: &str) -> Vec<String> {
+        let command = if self.is_unit() {
+            find_terragrunt().map(|terragrunt| format!("{} run -- plan", terragrunt.display()))
+        } else {
+            Some("terraform init".to_owned())
+        };
+
+        let exec = command.map(|command| format!("exec -C new{options} -- {command}"));
+        [format!("install -C new --locked{options}")].into_iter().chain(exec).collect()
+    }
+
+    /// Checks each of [`Self::runs`] with the package in place, then in the cache, then in neither.
+    fn check_runs(&self, rule: &str, effect: Effect, options: &str) {
+        let cx = &self.modules.base.cx;
+
+        for line in self.runs(options) {
+            for missing in [&[][..], &DOWNLOADS, &[DOWNLOADS[0], DOWNLOADS[1], "cache"]] {
+                for dir in missing {
+                    remove_dir(&cx.work_dir().join(dir));
+                }
+                let context = format!("{rule}\n{line}\nwithout {missing:?}");
+                assert_effect(&self.run(&line), effect, &context);
+            }
+
+            // Download it again, without rules.
+            let rules = std::fs::read(cx.work_dir().join("provender.hcl")).unwrap();
+            cx.write("provender.hcl", "");
+            self.download();
+            cx.write("provender.hcl", rules);
+        }
+    }
+
+    fn download(&self) {
+        for line in self.runs("") {
+            self.run(&line).expect_code(0);
+        }
     }
 
     /// Checks a server that applies `rule`, and a mirror in `dir` that has recorded it.
@@ -157,19 +210,23 @@ impl Matrix {
             MirrorServer::from_command(cx.command(["serve", "filled", "--config", "rules.hcl"]));
 
         for mirror in [format!("../{dir}"), format!("http://{}/", server.address())] {
-            let install = |root: &str| {
-                let _ = std::fs::remove_dir_all(cx.work_dir().join(root).join(".terraform"));
-                self.run(&format!("install -C {root} --no-cache --mirror {mirror}"))
-            };
+            self.check_runs(rule, effect, &format!(" --mirror {mirror}"));
+
             let tree =
                 |root: &str| self.run(&format!("tree -C {root} --no-cache --mirror {mirror}"));
-
-            // Without a cache, `install` has nowhere to put the source of a unit.
-            let fetch = |root| if self.is_unit() { tree(root) } else { install(root) };
-            assert_effect(&fetch("new"), effect, &format!("{rule}\nfrom {mirror}"));
-            fetch("old").expect_code(0);
+            if self.source != Source::Provider {
+                remove_dir(&cx.work_dir().join(DOWNLOADS[0]));
+                assert_effect(&tree("new"), effect, &format!("{rule}\nfrom {mirror}"));
+                self.download();
+            }
+            self.run(&format!("install -C old --locked --mirror {mirror}")).expect_code(0);
         }
-        self.run("install -C new").expect_code(0);
+    }
+}
+
+fn remove_dir(dir: &Path) {
+    if dir.exists() {
+        std::fs::remove_dir_all(dir).unwrap();
     }
 }
 
@@ -205,17 +262,25 @@ fn publish(modules: &ModuleFixture, source: Source) -> (String, [String; 2]) {
             let texts = versions.map(|version| versioned_call("far", &address, version));
             (address, texts)
         }
-        Source::Tag | Source::PinnedCommit | Source::UnitTag | Source::UnitPinnedCommit => {
+        Source::Call(name) | Source::Unit(name) => {
             let repository = modules.repository("acme/vpc");
-            let is_pinned = matches!(source, Source::PinnedCommit | Source::UnitPinnedCommit);
-            let is_unit = matches!(source, Source::UnitTag | Source::UnitPinnedCommit);
+            let old = release(&repository, "v1.0.0", Some(LONG_AGO));
+            let new = release(&repository, "v1.1.0", None);
+            for moving in ["v1", "v1.1", "stable"] {
+                git(&repository.work, &["tag", moving, &new]);
+            }
+            repository.publish();
 
-            let texts = [("v1.0.0", Some(LONG_AGO)), ("v1.1.0", None)].map(|(tag, date)| {
-                let commit = release(&repository, tag, date);
-                let url =
-                    repository.source(&format!("?ref={}", if is_pinned { &commit } else { tag }));
+            let queries = match name {
+                Name::Commit => [format!("?ref={old}"), format!("?ref={new}")],
+                Name::Query(query) => ["?ref=v1.0.0".to_owned(), query.to_owned()],
+            };
+            let texts = [0, 1].map(|index| {
+                let url = repository.source(&queries[index]);
+                let is_unit = source == Source::Unit(name);
                 let text = if is_unit { unit_with_source(&url) } else { call("vpc", &url) };
-                text.replace("\"\n}", &format!("\" # {tag}\n}}"))
+                let comment = format!("\" # v{}\n}}", versions[index]);
+                if name == Name::Commit { text.replace("\"\n}", &comment) } else { text }
             });
             (format!("localhost:{}/acme/vpc", modules.server.port()), texts)
         }
@@ -234,20 +299,39 @@ fn rules_hold_for_a_registry_module() {
 
 #[test]
 fn rules_hold_for_a_tag() {
-    Matrix::new(Source::Tag).check_all_rules();
+    Matrix::new(Source::Call(TAG)).check_all_rules();
 }
 
 #[test]
 fn rules_hold_for_a_pinned_commit() {
-    Matrix::new(Source::PinnedCommit).check_all_rules();
+    Matrix::new(Source::Call(Name::Commit)).check_all_rules();
 }
 
 #[test]
 fn rules_hold_for_the_tag_of_a_unit() {
-    Matrix::new(Source::UnitTag).check_all_rules();
+    Matrix::new(Source::Unit(TAG)).check_all_rules();
 }
 
 #[test]
 fn rules_hold_for_the_pinned_commit_of_a_unit() {
-    Matrix::new(Source::UnitPinnedCommit).check_all_rules();
+    Matrix::new(Source::Unit(Name::Commit)).check_all_rules();
+}
+
+#[test]
+fn rules_hold_for_a_moving_tag() {
+    for query in ["?ref=v1", "?ref=v1.1", "?ref=stable"] {
+        Matrix::new(Source::Call(Name::Query(query))).check_denials();
+    }
+}
+
+#[test]
+fn rules_hold_for_the_moving_tag_of_a_unit() {
+    Matrix::new(Source::Unit(Name::Query("?ref=v1"))).check_denials();
+}
+
+#[test]
+fn rules_hold_for_other_spellings_of_a_tag() {
+    for query in ["?ref=tags/v1.1.0", "?ref=refs/tags/v1.1.0", "//.?ref=v1.1.0"] {
+        Matrix::new(Source::Call(Name::Query(query))).check_denials();
+    }
 }

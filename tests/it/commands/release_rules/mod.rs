@@ -3,4 +3,5 @@
 mod hints;
 #[cfg(unix)]
 mod matrix;
+mod moving_tags;
 mod tags;
