@@ -392,8 +392,8 @@ const INSTALL_FILES: &[(&str, &str)] = &[
     ),
     (
         ".provender.lock.hcl",
-        "The module lock, in the same directory. For each module call that is not local, it has the source, version, commit or digest of the \
-         archive, hash of the files, and the module's directory in the package if it differs from the one in the source. \
+        "The module lock, in the same directory. It lists each package that is not local once, with its address, version, commit or digest of the \
+         archive, and hash of the files. Each call of the package has one line, with its subdirectory. \
          `lock` writes it; `install`, `mirror` and `verify` check modules against it.",
     ),
     (

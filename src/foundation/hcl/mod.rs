@@ -25,7 +25,7 @@ pub use lexer::{SyntaxError, decode};
 pub use literal::{ArgumentSpans, leading_comments};
 pub use number::{Number, may_be_number};
 pub use parser::{parse_expression, parse_template};
-pub use structure::{Attribute, Block, list_item_offsets, scan};
+pub use structure::{Attribute, Block, Body, list_item_offsets, scan};
 
 /// The maximum size in bytes of one expression, and of a file that is parsed completely. Parsing
 /// may take about 50 times as much memory.

@@ -45,6 +45,7 @@ pub use lock::entries::{
     find_lock_entry, find_unlocked_reason, locked_versions_note, pins_package, read_module_lock,
 };
 pub use lock::mismatch::{ModuleMismatch, describe_identity, relock_command};
+pub use lock::pin::entry_for_source;
 pub use lock::verify::{
     UnverifiedModule, check_directory, check_downloaded, check_files, is_locked_package,
 };

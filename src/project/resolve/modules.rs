@@ -13,7 +13,7 @@ use provender_configuration::lockfile::LockedModule;
 use provender_configuration::{ModuleWalk, ParsedPackages, RootModule, UnresolvedCall};
 use provender_foundation::address::{CallKey, ModuleSource};
 use provender_foundation::archive::ModuleHashes;
-use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::diagnostic::{Diagnostic, LockSuggestion, hint};
 use provender_foundation::fs;
 use provender_foundation::version::ModuleVersion;
 use provender_packages::gate::Purpose;
@@ -115,10 +115,10 @@ impl<'r> ModuleReadOptions<'r> {
     }
 
     /// Obtains the package that all `calls` need. It has to match the lock entry of each.
-    pub(super) async fn fetch<'l>(
+    pub(super) async fn fetch(
         self,
         calls: Vec<ResolvedModuleJob>,
-        old_entry: impl Fn(&ModuleJob) -> Option<OldEntry<'l>>,
+        old_entry: impl Fn(&ModuleJob) -> Option<OldEntry>,
     ) -> Vec<(ModuleJob, ModuleResult)> {
         let mut results = Vec::new();
         for (job, loaded) in self.loader.load(calls).await {
@@ -224,9 +224,10 @@ impl<'t> ModuleTree<'t> {
         }
 
         let rules = &self.reading.loader.resolver().policy.rules;
-        let locked = locked.or_else(|| find_entry_of_source(lock?, &call, &self.walk, rules));
+        let locked =
+            locked.cloned().or_else(|| find_entry_of_source(lock?, &call, &self.walk, rules));
         if locked.is_some() {
-            let mut job = ModuleJob::new(call, locked.cloned());
+            let mut job = ModuleJob::new(call, locked);
             if self.reading.files == ModuleReadMode::Published {
                 job.commit_scope = CommitScope::Branch;
             }
@@ -446,12 +447,12 @@ impl ModuleVisitor for ModuleTrees<'_, '_> {
 async fn hash_module(
     job: &ModuleJob,
     FetchedModulePackage { downloaded, subdir }: FetchedModulePackage,
-    old: Option<OldEntry<'_>>,
+    old: Option<OldEntry>,
 ) -> Result<HashedModule, ModuleInstallError> {
     let hashes = downloaded.hash().await?;
 
-    let counterpart = old.and_then(OldEntry::binding_counterpart);
-    let old = old.filter(|old| !old.is_counterpart);
+    let counterpart = old.as_ref().and_then(OldEntry::binding_counterpart);
+    let old = old.as_ref().filter(|old| !old.is_counterpart);
 
     let mut locked = job.locked.clone();
     if let Some(old) = old.filter(|old| old.is_binding(job)) {
@@ -466,7 +467,10 @@ async fn hash_module(
         check_downloaded(&downloaded, hashes, locked)?;
     }
 
-    let directory = subdir.locate(&downloaded.root_dir).await?;
+    let directory = subdir.locate(&downloaded.root_dir).await.map_err(|error| match &locked {
+        Some(_) => missing_directory_error(&job.call, error.into()),
+        None => error.into(),
+    })?;
     let dir = fs::to_slash_string(&directory.to_path(&downloaded.root_dir));
     if let Some(counterpart) = counterpart {
         check_files(&downloaded, hashes, counterpart, &job.call.source)?;
@@ -475,7 +479,7 @@ async fn hash_module(
 
     let entry = if let Some(locked) = locked {
         check_directory(&locked, &directory)?;
-        locked
+        LockedModule { directory, ..locked }
     } else {
         let may_be_packed = job.version.is_some() && downloaded.identity.commit().is_some();
         let new = LockedModule {
@@ -496,6 +500,13 @@ async fn hash_module(
     };
 
     Ok(HashedModule { dir, package: downloaded.root_dir.clone(), entry })
+}
+
+/// The error for a directory that the locked package lacks, but a newer commit or archive may have.
+fn missing_directory_error(call: &UnresolvedCall, error: ModuleInstallError) -> ModuleInstallError {
+    let command = LockSuggestion::default().upgrade(call.key.address(), None);
+    let hint = hint!("the package is locked; if the directory is newer, run ").command(command);
+    ModuleInstallError::Call(Diagnostic::from(error).hint(hint))
 }
 
 /// Whether the `old` entry of a call accepts the package that was selected again. A mirror repacks

@@ -6,27 +6,26 @@
 
 use provender_configuration::lockfile::{LockedModule, ModuleLock};
 use provender_foundation::version::ModuleVersion;
-use provender_packages::module::{GitModule, ModuleJob, find_counterpart_entry};
+use provender_packages::module::{GitModule, ModuleJob, entry_for_source, find_counterpart_entry};
 
 use crate::resolve::options::ModuleReadMode;
 use crate::resolve::overrides::VersionOverrides;
 
-/// The lock entry with the source and the version that a call has selected again. In a move to the
+/// The lock entry with the pin and the version that a call has selected again. In a move to the
 /// other tool, it is the entry of that version in the old tool's registry.
-#[derive(Clone, Copy)]
-pub(super) struct OldEntry<'l> {
-    entry: &'l LockedModule,
+pub(super) struct OldEntry {
+    entry: LockedModule,
     /// Whether the user has named the module, and so accepts other content.
     pub(super) is_named: bool,
     /// Whether the entry is in the other tool's registry, so that the call needs a new one.
     pub(super) is_counterpart: bool,
 }
 
-impl<'l> OldEntry<'l> {
+impl OldEntry {
     /// Finds the call's own entry, or else that of another call, as after a rename. Returns `None`
     /// for a call that stays locked.
     pub(super) fn find(
-        lock: &'l ModuleLock,
+        lock: &ModuleLock,
         job: &ModuleJob,
         overrides: &VersionOverrides,
         files: ModuleReadMode,
@@ -40,34 +39,34 @@ impl<'l> OldEntry<'l> {
         let others = (!source.has_unknown_values()).then(|| lock.calls.values());
         let own = lock.calls.get(&job.call.key);
         let entries = own.into_iter().chain(others.into_iter().flatten());
-        let entries = entries.filter(|entry| entry.source == source);
+        let entries = entries.filter_map(|entry| entry_for_source(entry, &source));
 
         // The two registries may differ. That matters only if this call's entry is to be replaced.
         let counterpart =
             if files.may_move_locks() { find_counterpart_entry(lock, &job.call) } else { None };
 
-        let entry = counterpart.into_iter().chain(entries).find(|entry| {
+        let entry = counterpart.cloned().into_iter().chain(entries).find(|entry| {
             is_same_release(entry.version.as_ref(), job.version.as_ref())
                 && job.call.source.matches_dir(&entry.directory)
         })?;
 
         let is_named = overrides.names_call(&job.call);
-        Some(Self { entry, is_named, is_counterpart: entry.source != source })
+        Some(Self { is_named, is_counterpart: entry.source != source, entry })
     }
 
     /// The entry in the other tool's registry, if the new one must have its files and directory.
-    pub(super) fn binding_counterpart(self) -> Option<&'l LockedModule> {
-        (self.is_counterpart && !self.is_named).then_some(self.entry)
+    pub(super) fn binding_counterpart(&self) -> Option<&LockedModule> {
+        (self.is_counterpart && !self.is_named).then_some(&self.entry)
     }
 
     /// The entry, with the version spelled as the registry now lists it for `job`.
-    pub(super) fn entry_for(self, job: &ModuleJob) -> LockedModule {
+    pub(super) fn entry_for(&self, job: &ModuleJob) -> LockedModule {
         let version = job.version.as_ref().map(ModuleVersion::normalized);
         LockedModule { version, ..self.entry.clone() }
     }
 
     /// Whether the package of `job` has to match this entry.
-    pub(super) fn is_binding(self, job: &ModuleJob) -> bool {
+    pub(super) fn is_binding(&self, job: &ModuleJob) -> bool {
         let is_release = match GitModule::from_call(&job.call) {
             Some(module) => names_release(module.reference()),
             None => self.entry.version.is_some(),

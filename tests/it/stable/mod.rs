@@ -7,6 +7,7 @@ mod record;
 use std::path::{Path, PathBuf};
 use std::{env, fs};
 
+use provender_configuration::lockfile::ModuleLock;
 use provender_test_support::archive::archive_digest;
 use provender_test_support::{Outcome, TestContext, tree};
 use serde_json::Value;
@@ -89,7 +90,7 @@ fn released_lock_files_install_and_stay_unchanged() {
 }
 
 #[test]
-fn released_modules_give_the_same_module_lock() {
+fn released_modules_give_the_same_entries() {
     for cx in releases() {
         let [name, _] = LOCK_FILES;
         let released = cx.read(name);
@@ -97,7 +98,10 @@ fn released_modules_give_the_same_module_lock() {
 
         run_offline(&cx, "lock --modules-only");
 
-        assert_eq!(cx.read(name), released);
+        assert_eq!(
+            ModuleLock::parse(&cx.read(name)).unwrap(),
+            ModuleLock::parse(&released).unwrap()
+        );
     }
 }
 

@@ -51,6 +51,9 @@ pub(super) mod seeds {
         literal(&[
             &(block("vpc", &archive) + &block("vpc.inner", &commit)),
             &block("a", ""),
+            &format!(
+                "format = 2\npackage \"h/a/b/c\" {{\n{archive}  hash = \"{hash}\"\n  directory = \"top\"\n  module \"a\" {{}}\n  module \"b\" {{ subdirectory = \"*/b\" }}\n}}\n"
+            ),
             "<<<<<<< HEAD\nmodule \"a\" {}\n=======\n>>>>>>> x\n",
         ])
     }

@@ -12,7 +12,7 @@ pub const MODULE_LOCK_NAME: &str = ".provender.lock.hcl";
 /// The contents of `.provender.lock.hcl`: the exact package of each module call that is not local.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct ModuleLock {
-    /// The entries by call key, such as `vpc.subnets`, in the order of the file.
+    /// The entries by call key, such as `vpc.subnets`.
     pub calls: BTreeMap<CallKey, LockedModule>,
 }
 
@@ -30,8 +30,8 @@ pub struct LockedModule {
     /// repository. Such a module may arrive as an archive, and its `hash` reads CRLF as LF. An entry
     /// without this hash accepts either line end.
     pub exact_hash: Option<PackageHash>,
-    /// The module's directory in the package. The lock file records it only if it differs from the
-    /// source's `//SUBDIR`: a registry may choose the directory, and a source may have a pattern.
+    /// The module's directory in the package. It may differ from the source's `//SUBDIR`: a registry
+    /// may choose a directory above that, and a source may have a pattern.
     pub directory: PackageSubdir,
 }
 
@@ -43,6 +43,31 @@ impl LockedModule {
             None => format!("`{}`", self.source),
         }
     }
+
+    /// The start of the module's directory that its source does not name: what a registry has chosen,
+    /// or a pattern has matched. `None` if the directory contradicts the source.
+    pub fn base_directory(&self) -> Option<PackageSubdir> {
+        let named = named_directory(&self.source)?;
+        let named: Vec<_> = named.parts().collect();
+        let parts: Vec<_> = self.directory.parts().collect();
+
+        parts.strip_suffix(named.as_slice())?.join("/").parse().ok()
+    }
+
+    /// The `exact_hash` that format 2 leaves out, because it is that of a package without CRLF.
+    pub(super) fn implied_exact_hash(&self) -> Option<&PackageHash> {
+        (self.version.is_some() && self.identity.commit().is_some()).then_some(&self.hash.all)
+    }
+}
+
+/// The end of the subdirectory of `source`, after its last wildcard. `None` if the subdirectory is
+/// outside the package.
+pub(super) fn named_directory(source: &ModuleSourceId) -> Option<PackageSubdir> {
+    let subdir = PackageSubdir::from_source(source.as_str()).ok()?;
+    let parts: Vec<_> = subdir.parts().collect();
+
+    let literal = parts.rsplit(|part| part.contains(PackageSubdir::WILDCARDS)).next()?;
+    literal.join("/").parse().ok()
 }
 
 impl ModuleLock {

@@ -12,41 +12,44 @@
 //! - *An incomplete lock*, without hash or source: refused, like a lock with both commit and
 //!   archive.
 //! - *Control characters*, to forge lines of messages: refused, and escaped in messages.
+//! - *A long address with many calls*, each of which gets a copy of it in memory: refused.
 
 use std::collections::BTreeSet;
 
-use provender_foundation::address::{CallKey, ModuleSourceId, OutsidePackageError, PackageSubdir};
+use provender_foundation::address::{
+    CallKey, ModuleSourceId, PackageSubdir, join_subdir, split_subdir,
+};
 use provender_foundation::hash::{
     CommitIdError, HashScheme, ModuleHash, PackageHash, PackageIdentity, Sha256Digest,
 };
-use provender_foundation::hcl::{
-    Attribute, Block, HclDecoder, HclFileError, HclMessage, read_hcl_file,
-};
+use provender_foundation::hcl::{Block, Body, HclDecoder, HclFileError, HclMessage, read_hcl_file};
 use provender_foundation::version::{ModuleVersion, ModuleVersionError};
 
 use crate::lockfile::file::conflict_hint;
-use crate::lockfile::modules::locked::{LockedModule, ModuleLock};
+use crate::lockfile::modules::locked::{LockedModule, ModuleLock, named_directory};
+use crate::lockfile::modules::{FORMAT, UNKNOWN_HASH};
+
+/// The arguments that describe a package, in both formats.
+const PACKAGE_ARGUMENTS: [&str; 7] =
+    ["version", "commit", "archive", "hash", "hash_with_hidden", "exact_hash", "directory"];
+
+/// The maximum size in bytes of all entries, if each call repeats the text of its package.
+const MAX_EXPANDED_LEN: usize = 64 << 20;
 
 impl ModuleLock {
-    /// Parses the text of a module lock.
+    /// Parses the text of a module lock in any format.
     ///
-    /// Fails if the text has invalid syntax or values, a merge conflict, or an unknown block or
-    /// argument.
+    /// Fails if the text has invalid syntax or values, a merge conflict, a newer format, or an
+    /// unknown block or argument.
     pub fn parse(text: &str) -> Result<Self, HclFileError> {
         read_hcl_file(text, conflict_hint(), |body, problems| {
-            let mut reader =
-                LockReader { lock: Self::default(), seen_keys: BTreeSet::new(), problems };
-
-            for attribute in &body.attributes {
-                reader.reject_unknown("argument", attribute.name, attribute.offset);
-            }
-            for block in &body.blocks {
-                match block.kind {
-                    "module" => reader.read_module(block),
-                    _ => reader.reject_unknown("block", block.kind, block.offset),
-                }
-            }
-
+            let mut reader = LockReader {
+                lock: Self::default(),
+                seen_keys: BTreeSet::new(),
+                expanded_len: 0,
+                problems,
+            };
+            reader.read_file(body);
             reader.lock
         })
     }
@@ -56,148 +59,241 @@ struct LockReader<'r> {
     lock: ModuleLock,
     /// The labels of all `module` blocks so far, including invalid blocks, to detect duplicates.
     seen_keys: BTreeSet<CallKey>,
+    /// See [`MAX_EXPANDED_LEN`].
+    expanded_len: usize,
     problems: &'r mut HclDecoder,
 }
 
-/// The valid arguments of one block.
-#[derive(Default)]
-struct ModuleArguments {
-    source: Option<String>,
-    version: Option<ModuleVersion>,
-    commit: Option<PackageIdentity>,
-    archive: Option<PackageIdentity>,
-    hash: Option<PackageHash>,
-    with_hidden: Option<PackageHash>,
-    exact_hash: Option<PackageHash>,
-    directory: Option<PackageSubdir>,
-}
-
 impl LockReader<'_> {
-    fn reject_unknown(&mut self, what: &str, name: &str, offset: usize) {
-        let message = HclMessage::from(format!("unknown {what} `{}`", name.escape_debug()));
-        let hint = "if the file was written by a newer version of `provender`, use that version";
-        self.problems.add(offset, message.with_hint(hint));
+    fn read_file(&mut self, body: &Body<'_>) {
+        match body.attributes.iter().find(|argument| argument.name == "format") {
+            None => {
+                for block in self.known_blocks(body, &[], Some("module")) {
+                    self.read_format_1_call(block);
+                }
+            }
+            // In a newer format, nothing else can be judged.
+            Some(format) if self.problems.decode_value(format, check_format).is_none() => {}
+            Some(_) => {
+                for block in self.known_blocks(body, &["format"], Some("package")) {
+                    self.read_package(block);
+                }
+            }
+        }
     }
 
-    fn read_module(&mut self, block: &Block<'_>) {
-        let [label] = &block.labels[..] else {
-            let count = block.labels.len();
-            return self.problems.add(
-                block.offset,
-                format!("a `module` block must have one label, the names of the calls joined with `.`, not {count}"),
-            );
-        };
-        let Ok(key) = label.parse::<CallKey>() else {
-            let message = format!("`{}` is not the key of a module call", label.escape_debug());
-            return self.problems.add(block.labels_offset, message);
-        };
+    /// Reads a `module` block that has all arguments of its package.
+    fn read_format_1_call(&mut self, block: &Block<'_>) -> Option<()> {
+        let key = self.read_key(block)?;
 
         let problem_count = self.problems.count();
-        let arguments = self.read_arguments(block);
-        // Missing arguments are only reported if all others are valid.
-        let module = if self.problems.count() == problem_count {
-            self.build_module(block, arguments)
-        } else {
-            None
+        self.known_blocks(&block.body, &[&PACKAGE_ARGUMENTS[..], &["source"]].concat(), None);
+        let source = self.read(block, "source", read_source);
+        let exact_hash = self.read(block, "exact_hash", read_hash);
+        let directory = self.read(block, "directory", read_directory);
+        let package = self.read_content(block, source, problem_count)?;
+
+        let directory =
+            directory.or_else(|| PackageSubdir::from_source(package.source.as_str()).ok());
+        self.insert(block, key, LockedModule { exact_hash, ..package }, directory)
+    }
+
+    fn read_package(&mut self, block: &Block<'_>) -> Option<()> {
+        let address = self.read_label(block, "the address of the package", read_source)?;
+
+        let problem_count = self.problems.count();
+        let calls = self.known_blocks(&block.body, &PACKAGE_ARGUMENTS, Some("module"));
+        let exact_hash = self.read(block, "exact_hash", |text| {
+            (text != UNKNOWN_HASH).then(|| read_hash(text)).transpose()
+        });
+        let base = self.read(block, "directory", read_directory);
+        let mut package = self.read_content(block, Some(address), problem_count)?;
+
+        package.exact_hash = exact_hash.unwrap_or_else(|| package.implied_exact_hash().cloned());
+        package.directory = base.unwrap_or_else(PackageSubdir::root);
+
+        let package_len = package.label().len() + package.directory.as_str().len();
+        self.expanded_len =
+            self.expanded_len.saturating_add(package_len.saturating_mul(calls.len()));
+        if self.expanded_len > MAX_EXPANDED_LEN {
+            self.problems.add(block.offset, "the address is too long for this number of calls");
+            return None;
+        }
+
+        for call in calls {
+            self.read_call(call, &package);
+        }
+        Some(())
+    }
+
+    /// Reads a `module` block inside the block of `package`.
+    fn read_call(&mut self, block: &Block<'_>, package: &LockedModule) -> Option<()> {
+        let key = self.read_key(block)?;
+        self.known_blocks(&block.body, &["subdirectory", "directory"], None);
+
+        let source = self.read(block, "subdirectory", |text| with_subdir(&package.source, text));
+        let source = source.unwrap_or_else(|| package.source.clone());
+        let directory = self
+            .read(block, "directory", read_directory)
+            .or_else(|| Some(package.directory.join(&named_directory(&source)?)));
+
+        self.insert(block, key, LockedModule { source, ..package.clone() }, directory)
+    }
+
+    /// Reads the arguments that mean the same in both formats. Missing ones are only reported if
+    /// the block has added nothing to the `problem_count` before it.
+    fn read_content(
+        &mut self,
+        block: &Block<'_>,
+        source: Option<ModuleSourceId>,
+        problem_count: usize,
+    ) -> Option<LockedModule> {
+        let version = self.read(block, "version", read_version);
+        let commit = self.read(block, "commit", read_commit);
+        let archive = self.read(block, "archive", read_archive);
+        let visible = self.read(block, "hash", read_hash);
+        let with_hidden = self.read(block, "hash_with_hidden", read_hash);
+        if self.problems.count() != problem_count {
+            return None;
+        }
+
+        for (is_wrong, message) in [
+            (source.is_none(), "`source` is missing"),
+            (visible.is_none(), "`hash` is missing"),
+            (
+                commit.is_some() && archive.is_some(),
+                "a package cannot have both a `commit` and an `archive`",
+            ),
+        ] {
+            if is_wrong {
+                self.problems.add(block.offset, message);
+            }
+        }
+
+        Some(LockedModule {
+            source: source?,
+            version,
+            identity: commit.or(archive).unwrap_or(PackageIdentity::Directory),
+            hash: ModuleHash { all: with_hidden.or_else(|| visible.clone())?, visible: visible? },
+            exact_hash: None,
+            directory: PackageSubdir::root(),
+        })
+    }
+
+    /// Adds the entry of a call. `directory` is `None` if the source has none in its package.
+    fn insert(
+        &mut self,
+        block: &Block<'_>,
+        key: CallKey,
+        module: LockedModule,
+        directory: Option<PackageSubdir>,
+    ) -> Option<()> {
+        let Some(directory) = directory else {
+            let subdir = split_subdir(module.source.as_str()).subdir;
+            self.problems.add(block.offset, invalid_directory_message(&subdir));
+            return None;
         };
+
+        self.lock.calls.insert(key, LockedModule { directory, ..module });
+        Some(())
+    }
+
+    fn read_key(&mut self, block: &Block<'_>) -> Option<CallKey> {
+        let key = self.read_label(block, "the names of the calls joined with `.`", |label| {
+            let invalid = |_| format!("`{}` is not the key of a module call", label.escape_debug());
+            label.parse::<CallKey>().map_err(invalid)
+        })?;
 
         if !self.seen_keys.insert(key.clone()) {
             self.problems.add(block.labels_offset, format!("module `{key}` is locked twice"));
-        } else if let Some(module) = module {
-            self.lock.calls.insert(key, module);
         }
+        Some(key)
     }
 
-    fn read_arguments(&mut self, block: &Block<'_>) -> ModuleArguments {
-        let mut arguments = ModuleArguments::default();
-        for inner in &block.body.blocks {
-            self.reject_unknown("block", inner.kind, inner.offset);
-        }
-        for attribute in &block.body.attributes {
-            self.read_argument(attribute, &mut arguments);
-        }
-        arguments
-    }
-
-    fn read_argument(&mut self, argument: &Attribute<'_>, arguments: &mut ModuleArguments) {
-        match argument.name {
-            "source" => arguments.source = self.read(argument, read_source),
-            "version" => arguments.version = self.read(argument, read_version),
-            "commit" => arguments.commit = self.read(argument, read_commit),
-            "archive" => arguments.archive = self.read(argument, read_archive),
-            "hash" => arguments.hash = self.read(argument, read_hash),
-            "hash_with_hidden" => {
-                arguments.with_hidden = self.read(argument, read_hash);
-            }
-            "exact_hash" => arguments.exact_hash = self.read(argument, read_hash),
-            "directory" => arguments.directory = self.read(argument, read_directory),
-            name => self.reject_unknown("argument", name, argument.offset),
-        }
-    }
-
-    fn read<T>(
+    fn read_label<T>(
         &mut self,
-        argument: &Attribute<'_>,
+        block: &Block<'_>,
+        meaning: &str,
         read: impl FnOnce(&str) -> Result<T, String>,
     ) -> Option<T> {
+        let [label] = &block.labels[..] else {
+            let (kind, count) = (block.kind, block.labels.len());
+            let message = format!("a `{kind}` block must have one label, {meaning}, not {count}");
+            self.problems.add(block.offset, message);
+            return None;
+        };
+
+        read(label).map_err(|message| self.problems.add(block.labels_offset, message)).ok()
+    }
+
+    /// The value of the argument `name`; `None` if it is absent or invalid.
+    fn read<T>(
+        &mut self,
+        block: &Block<'_>,
+        name: &str,
+        read: impl FnOnce(&str) -> Result<T, String>,
+    ) -> Option<T> {
+        let argument = block.body.attributes.iter().find(|argument| argument.name == name)?;
         self.problems.decode_value(argument, |text| {
             if text.contains(char::is_control) {
-                let name = argument.name;
                 return Err(format!("expected a string in `{name}`, found control characters"));
             }
             read(text)
         })
     }
 
-    fn build_module(
+    /// The blocks of this `kind` in `body`. Reports all other blocks, and all but these `arguments`.
+    fn known_blocks<'b, 't>(
         &mut self,
-        block: &Block<'_>,
-        arguments: ModuleArguments,
-    ) -> Option<LockedModule> {
-        if arguments.source.is_none() {
-            self.problems.add(block.offset, "`source` is missing");
-        }
-        if arguments.hash.is_none() {
-            self.problems.add(block.offset, "`hash` is missing");
+        body: &'b Body<'t>,
+        arguments: &[&str],
+        kind: Option<&str>,
+    ) -> Vec<&'b Block<'t>> {
+        for argument in body.attributes.iter().filter(|found| !arguments.contains(&found.name)) {
+            self.reject_unknown("argument", argument.name, argument.offset);
         }
 
-        let identity = match (arguments.commit, arguments.archive) {
-            (Some(identity), None) | (None, Some(identity)) => identity,
-            (None, None) => PackageIdentity::Directory,
-            (Some(_), Some(_)) => {
-                let message = "a package cannot have both a `commit` and an `archive`";
-                self.problems.add(block.offset, message);
-                return None;
-            }
-        };
+        let (known, unknown): (Vec<_>, Vec<_>) =
+            body.blocks.iter().partition(|block| Some(block.kind) == kind);
+        for block in unknown {
+            self.reject_unknown("block", block.kind, block.offset);
+        }
+        known
+    }
 
-        let source = arguments.source?;
-        let visible = arguments.hash?;
-        let directory =
-            match arguments.directory.map_or_else(|| PackageSubdir::from_source(&source), Ok) {
-                Ok(directory) => directory,
-                Err(OutsidePackageError(text)) => {
-                    self.problems.add(block.offset, invalid_directory_message(&text));
-                    return None;
-                }
-            };
-
-        Some(LockedModule {
-            source: ModuleSourceId::from_locked(source),
-            version: arguments.version,
-            identity,
-            hash: ModuleHash {
-                all: arguments.with_hidden.unwrap_or_else(|| visible.clone()),
-                visible,
-            },
-            exact_hash: arguments.exact_hash,
-            directory,
-        })
+    fn reject_unknown(&mut self, what: &str, name: &str, offset: usize) {
+        let message = HclMessage::from(format!("unknown {what} `{}`", name.escape_debug()));
+        let hint = "if the file was written by a newer version of `provender`, use that version";
+        self.problems.add(offset, message.with_hint(hint));
     }
 }
 
-fn read_source(text: &str) -> Result<String, String> {
-    if text.is_empty() { Err("`source` is empty".to_owned()) } else { Ok(text.to_owned()) }
+fn check_format(text: &str) -> Result<(), HclMessage> {
+    match text.parse::<u32>() {
+        Ok(FORMAT) => Ok(()),
+        Ok(format) if format > FORMAT => {
+            let message =
+                format!("the file has format {format}, but this version reads up to {FORMAT}");
+            Err(HclMessage::from(message).with_hint("upgrade `provender`"))
+        }
+        Ok(_) | Err(_) => Err(format!("expected `format = {FORMAT}`").into()),
+    }
+}
+
+fn read_source(text: &str) -> Result<ModuleSourceId, String> {
+    if text.is_empty() || text.contains(char::is_control) {
+        return Err("the source is empty or has control characters".to_owned());
+    }
+    Ok(ModuleSourceId::from_locked(text))
+}
+
+/// The source of a call. Its `subdir` must not change the package, as it would with a `?ref=`.
+fn with_subdir(package: &ModuleSourceId, subdir: &str) -> Result<ModuleSourceId, String> {
+    let source = join_subdir(package.as_str(), subdir);
+    if split_subdir(&source).package == package.as_str() {
+        return Ok(ModuleSourceId::from_locked(source));
+    }
+    Err(format!("`subdirectory` has `{subdir}`, which is not a directory in this package"))
 }
 
 fn read_version(text: &str) -> Result<ModuleVersion, String> {

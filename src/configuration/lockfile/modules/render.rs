@@ -1,11 +1,16 @@
-//! Renders module locks: blocks sorted by key, with equals signs aligned as by `terraform fmt`.
+//! Renders module locks, with equals signs aligned as by `terraform fmt`.
+//!
+//! Packages are sorted by address and version, and their calls by key. So a new call moves no other
+//! line, and git can merge two branches that add different calls.
 
+use std::collections::BTreeMap;
 use std::fmt::{self, Display, Formatter};
 
-use provender_foundation::address::PackageSubdir;
+use provender_foundation::address::{PackageSubdir, join_subdir, split_subdir};
 use provender_foundation::hash::{ModuleHash, PackageIdentity};
 
-use crate::lockfile::modules::locked::{LockedModule, ModuleLock};
+use crate::lockfile::modules::locked::{LockedModule, ModuleLock, named_directory};
+use crate::lockfile::modules::{FORMAT, UNKNOWN_HASH};
 use crate::lockfile::providers::HclString;
 
 /// The first lines of the file.
@@ -14,35 +19,95 @@ const HEADER: &str = "\
 # `.terraform.lock.hcl`. Manual edits may be lost.
 ";
 
+type Arguments = Vec<(&'static str, String)>;
+
 impl ModuleLock {
-    /// The text of the file, with its header comment.
+    /// The text of the file in the newest format, with its header comment.
     pub fn render(&self) -> String {
-        let blocks = self.calls.iter().map(|(key, module)| LockBlock { key, module }.to_string());
-        HEADER.to_owned() + &blocks.collect::<String>()
+        let mut packages = BTreeMap::<_, Vec<_>>::new();
+        for (key, module) in &self.calls {
+            let (address, subdir) = split_source(module.source.as_str());
+            let package = (address, &module.version, package_arguments(module));
+            packages.entry(package).or_default().push(Call { key, subdir, module });
+        }
+
+        let blocks = packages.into_iter().map(|((address, _, arguments), calls)| {
+            PackageBlock { address, arguments, calls }.to_string()
+        });
+        format!("{HEADER}\nformat = {FORMAT}\n{}", blocks.collect::<String>())
     }
 }
 
-/// A block with the blank line before it.
-struct LockBlock<'l> {
+/// A `package` block with the blank line before it.
+struct PackageBlock<'l> {
+    address: String,
+    arguments: Arguments,
+    calls: Vec<Call<'l>>,
+}
+
+struct Call<'l> {
     key: &'l str,
+    /// The `//SUBDIR` of the source, or empty.
+    subdir: String,
     module: &'l LockedModule,
 }
 
-impl Display for LockBlock<'_> {
+impl Display for PackageBlock<'_> {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        let arguments = arguments(self.module);
-        let width = arguments.iter().map(|(name, _)| name.len()).max().unwrap_or_default();
+        // The top directory of an archive often has the version in its name, so it stands only once.
+        let bases = self.calls.iter().filter_map(|call| call.module.base_directory());
+        let base =
+            bases.min_by_key(|base| base.parts().count()).unwrap_or_else(PackageSubdir::root);
 
-        writeln!(f, "\nmodule {} {{", HclString(self.key))?;
-        for (name, value) in arguments {
-            writeln!(f, "  {name:width$} = {}", HclString(value))?;
+        let mut arguments = self.arguments.clone();
+        if !base.is_root() {
+            arguments.push(("directory", base.to_string()));
+        }
+
+        writeln!(f, "\npackage {} {{", HclString(&self.address))?;
+        writeln!(f, "{}", aligned("  ", &arguments))?;
+        for call in &self.calls {
+            let key = HclString(call.key);
+            match &call.arguments(&base)[..] {
+                [] => writeln!(f, "  module {key} {{}}"),
+                [(name, value)] => {
+                    writeln!(f, "  module {key} {{ {name} = {} }}", HclString(value))
+                }
+                several => writeln!(f, "  module {key} {{\n{}  }}", aligned("    ", several)),
+            }?;
         }
         writeln!(f, "}}")
     }
 }
 
-fn arguments(module: &LockedModule) -> Vec<(&'static str, String)> {
-    let mut arguments = vec![("source", module.source.to_string())];
+impl Call<'_> {
+    /// What the call adds to its package, whose `directory` is `base`.
+    fn arguments(&self, base: &PackageSubdir) -> Arguments {
+        let LockedModule { source, directory, .. } = self.module;
+
+        let mut arguments = Arguments::new();
+        if !self.subdir.is_empty() {
+            arguments.push(("subdirectory", self.subdir.clone()));
+        }
+        if named_directory(source).is_none_or(|named| base.join(&named) != *directory) {
+            arguments.push(("directory", directory.to_string()));
+        }
+        arguments
+    }
+}
+
+/// The address of the package, and the subdirectory. A source that was edited out of its normal form
+/// stays whole, so that it is read as it was.
+fn split_source(source: &str) -> (String, String) {
+    let split = split_subdir(source);
+    if split.package.is_empty() || join_subdir(&split.package, &split.subdir) != source {
+        return (source.to_owned(), String::new());
+    }
+    (split.package, split.subdir)
+}
+
+fn package_arguments(module: &LockedModule) -> Arguments {
+    let mut arguments = Arguments::new();
     if let Some(version) = &module.version {
         arguments.push(("version", version.to_string()));
     }
@@ -57,71 +122,18 @@ fn arguments(module: &LockedModule) -> Vec<(&'static str, String)> {
     if all != visible {
         arguments.push(("hash_with_hidden", all.to_string()));
     }
-    if let Some(exact) = &module.exact_hash {
-        arguments.push(("exact_hash", exact.to_string()));
-    }
 
-    if PackageSubdir::from_source(module.source.as_str()).as_ref() != Ok(&module.directory) {
-        arguments.push(("directory", module.directory.to_string()));
+    let exact = module.exact_hash.as_ref();
+    if exact != module.implied_exact_hash() {
+        arguments.push(("exact_hash", exact.map_or(UNKNOWN_HASH.to_owned(), ToString::to_string)));
     }
     arguments
 }
 
-#[cfg(test)]
-mod tests {
-    use provender_foundation::address::ModuleSourceId;
-
-    use super::*;
-
-    #[test]
-    fn blocks_are_sorted_and_aligned() {
-        let mut lock = ModuleLock::default();
-        for (key, version, identity) in [
-            ("vpc.inner", Some("v1.2"), PackageIdentity::Archive("0a".repeat(32).parse().unwrap())),
-            ("vpc", None, PackageIdentity::Commit("1b".repeat(20).parse().unwrap())),
-            ("B", None, PackageIdentity::Directory),
-        ] {
-            let module = LockedModule {
-                source: ModuleSourceId::from_locked("a${b"),
-                version: version.map(|version| version.parse().unwrap()),
-                identity,
-                hash: ModuleHash {
-                    visible: "h1:x".parse().unwrap(),
-                    all: if key == "B" { "h1:y" } else { "h1:x" }.parse().unwrap(),
-                },
-                exact_hash: None,
-                directory: if key == "vpc" { "a/b" } else { "" }.parse().unwrap(),
-            };
-            lock.calls.insert(key.parse().unwrap(), module);
-        }
-
-        let digest = "0a".repeat(32);
-        let commit = "1b".repeat(20);
-        let expected = format!(
-            "
-module \"B\" {{
-  source           = \"a$${{b\"
-  hash             = \"h1:x\"
-  hash_with_hidden = \"h1:y\"
-}}
-
-module \"vpc\" {{
-  source    = \"a$${{b\"
-  commit    = \"{commit}\"
-  hash      = \"h1:x\"
-  directory = \"a/b\"
-}}
-
-module \"vpc.inner\" {{
-  source  = \"a$${{b\"
-  version = \"1.2.0\"
-  archive = \"sha256:{digest}\"
-  hash    = \"h1:x\"
-}}
-"
-        );
-
-        assert_eq!(lock.render().strip_prefix(HEADER).unwrap(), expected);
-        assert_eq!(ModuleLock::default().render(), HEADER);
-    }
+/// One line for each argument.
+fn aligned(indent: &str, arguments: &[(&str, String)]) -> String {
+    let width = arguments.iter().map(|(name, _)| name.len()).max().unwrap_or_default();
+    let line =
+        |(name, value): &(&str, String)| format!("{indent}{name:width$} = {}\n", HclString(value));
+    arguments.iter().map(line).collect()
 }

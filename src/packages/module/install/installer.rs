@@ -424,7 +424,7 @@ impl TreeInstaller<'_, '_> {
             return ModuleJob::from_counterpart(call, old);
         }
 
-        let locked = self.entry_to_install(&call).cloned();
+        let locked = self.entry_to_install(&call);
         let previous = self.lock_check.previous_entry(&call).cloned().map(Box::new);
         let job = ModuleJob { previous, ..ModuleJob::new(call, locked) };
 
@@ -435,9 +435,9 @@ impl TreeInstaller<'_, '_> {
     }
 
     /// The lock entry of a call, or else the one that `lock` would give it.
-    fn entry_to_install(&self, call: &UnresolvedCall) -> Option<&LockedModule> {
+    fn entry_to_install(&self, call: &UnresolvedCall) -> Option<LockedModule> {
         let rules = &self.installer.resolver().policy.rules;
-        let own = self.lock_check.lock_entry(call);
+        let own = self.lock_check.lock_entry(call).cloned();
 
         own.or_else(|| find_entry_of_source(self.tree.finder.lock, call, &self.walk, rules))
     }

@@ -17,6 +17,7 @@ use provender_foundation::hash::PackageIdentity;
 use provender_settings::ReleaseRules;
 
 use crate::module::error::ModuleInstallError;
+use crate::module::lock::pin::entry_for_source;
 use crate::provider::LockMode;
 use crate::report::{
     Reporter, call_fact, module_fact, outdated_lock_error, replacement_fact, update_locks_hint,
@@ -113,7 +114,8 @@ pub fn find_lock_entry<'l>(
     lock: &'l ModuleLock,
     call: &UnresolvedCall,
 ) -> Option<&'l LockedModule> {
-    lock.calls.get(&call.key).filter(|locked| fits_call(locked, call))
+    let locked = lock.calls.get(&call.key)?;
+    (fits_version_and_dir(locked, call) && locked.source == call.source.id()).then_some(locked)
 }
 
 /// The lock entry of a call, if it is for the same module in the other tool's registry. Its version
@@ -135,45 +137,52 @@ pub fn find_binding_entry<'l>(
     entry.filter(|locked| fits_version_and_dir(locked, call))
 }
 
-/// Finds a lock entry for a renamed or added `call` to reuse: the entry of another call with the
-/// same source, if it matches and is not denied. `call` must be unresolved in `walk`.
-pub fn find_entry_of_source<'l>(
-    lock: &'l ModuleLock,
+/// The entry for a `call` that was renamed, added or spelled differently: that of a call with the
+/// same pin, if it matches and is not denied. `call` must be unresolved in `walk`.
+pub fn find_entry_of_source(
+    lock: &ModuleLock,
     call: &UnresolvedCall,
     walk: &ModuleWalk,
     rules: &ReleaseRules,
-) -> Option<&'l LockedModule> {
-    let has_own_entry = lock.calls.get(&call.key).is_some_and(|own| own.source == call.source.id());
-    if has_own_entry || find_counterpart_entry(lock, call).is_some() {
+) -> Option<LockedModule> {
+    let source = call.source.id();
+    let own = lock.calls.get(&call.key);
+    if own.is_some_and(|own| own.source == source || own.source.is_counterpart_of(&source)) {
         return None;
     }
 
-    let is_usable = |locked: &LockedModule| {
-        fits_call(locked, call)
-            && pins_package(locked, &call.source)
-            && rules.check_call(&call.source, locked.version.as_ref()).is_ok()
+    let reuse = |locked: &LockedModule| {
+        // Another directory of a registry module selects its own version, as it does for the tools.
+        if locked.version.is_some() && locked.source != source {
+            return None;
+        }
+        entry_for_source(locked, &source).filter(|entry| {
+            fits_version_and_dir(entry, call)
+                && pins_package(entry, &call.source)
+                && rules.check_call(&call.source, entry.version.as_ref()).is_ok()
+        })
     };
+    if let Some(entry) = own.and_then(reuse) {
+        return Some(entry);
+    }
 
     // The lock masks some values in a source. Two sources that look equal there may select
     // different packages.
-    let has_unknown_values = call.source.id().has_unknown_values();
     let has_same_values = |key: &CallKey| {
-        !has_unknown_values || !walk.may_call(key) || walk.source_of(key) == Some(&call.source)
+        !source.has_unknown_values()
+            || !walk.may_call(key)
+            || walk.source_of(key) == Some(&call.source)
     };
 
     // Prefer an entry whose call is gone, and then one with the same last name. Both suggest that
     // this call or its parent was renamed.
-    let usable =
-        lock.calls.iter().filter(|(key, locked)| is_usable(locked) && has_same_values(key));
-    let best = usable.max_by_key(|(key, locked)| {
+    let others = lock.calls.iter().filter(|(key, _)| has_same_values(key));
+    let usable = others.filter_map(|(key, locked)| Some((key, locked, reuse(locked)?)));
+    let best = usable.max_by_key(|&(key, locked, _)| {
         let has_same_name = key.rsplit('.').next() == call.key.rsplit('.').next();
-        (!walk.may_call(key), has_same_name, locked.version.clone())
+        (!walk.may_call(key), has_same_name, locked.source == source, &locked.version)
     });
-    best.map(|(_, locked)| locked)
-}
-
-fn fits_call(locked: &LockedModule, call: &UnresolvedCall) -> bool {
-    fits_version_and_dir(locked, call) && locked.source == call.source.id()
+    best.map(|(_, _, entry)| entry)
 }
 
 fn fits_version_and_dir(locked: &LockedModule, call: &UnresolvedCall) -> bool {

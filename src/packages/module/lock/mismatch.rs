@@ -48,9 +48,9 @@ pub fn relock_command(
         entries.filter(|(_, entry)| entry.identity == locked.identity && entry.hash == locked.hash);
     let mut calls: BTreeMap<_, _> = uses.collect();
 
-    // A renamed call uses the entry of its old name. Name the new key, because the old one matches
-    // no call.
-    if !calls.contains_key(key) {
+    // A call that was renamed or spelled differently uses an entry whose key or source matches no
+    // call any more. Name only that call.
+    if calls.get(key).is_none_or(|own| own.source != locked.source) {
         calls = BTreeMap::from([(key, locked)]);
     }
 

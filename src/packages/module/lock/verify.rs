@@ -202,7 +202,12 @@ pub fn check_directory(
     actual: &PackageSubdir,
 ) -> Result<(), ModuleInstallError> {
     let LockedModule { source, directory: expected, .. } = locked;
-    if actual == expected {
+
+    // The entry of another source does not know what a pattern matches, but its hash decides that.
+    let is_unmatched_pattern = locked.version.is_none()
+        && expected.is_pattern()
+        && PackageSubdir::from_source(source.as_str()).as_ref() == Ok(expected);
+    if actual == expected || is_unmatched_pattern {
         return Ok(());
     }
 

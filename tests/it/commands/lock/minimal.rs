@@ -121,7 +121,8 @@ fn added_call_of_a_branch_gets_the_locked_commit() {
     run_lock(&modules.base, &[]).expect_code(0);
 
     assert_eq!(modules.content(".", "b/main.tf"), "# one");
-    assert_eq!(modules.base.cx.read(".provender.lock.hcl").matches(&commit).count(), 2);
+    assert_eq!(modules.base.cx.read(".provender.lock.hcl").matches("commit").count(), 1);
+    assert!(modules.base.cx.read(".provender.lock.hcl").contains(&commit));
 }
 
 #[test]

@@ -161,7 +161,7 @@ fn lock_without_nested_calls_is_completed() {
     let fixture = nested();
     let path = format!("a/{MODULE_LOCK}");
     let whole = fixture.base.cx.read(&path);
-    let half = whole.split("\nmodule \"x.leaf\"").next().unwrap().to_owned();
+    let half = whole.replace("  module \"x.leaf\" {}\n", "");
     assert_ne!(half, whole);
 
     for is_installed in [false, true] {

@@ -78,7 +78,9 @@ fn locked_directory_that_differs_from_the_source_is_rejected() {
 
     let manifest = ".terraform/modules/modules.json";
     fixture.cx.write(manifest, fixture.cx.read(manifest).replace("/m/a", "/m/b"));
-    let edited = module_lock(&fixture).unwrap().replace("\n}", "\n  directory = \"b\"\n}");
+    let edited = module_lock(&fixture)
+        .unwrap()
+        .replace("{ subdirectory = \"a\" }", "{\nsubdirectory = \"a\"\ndirectory = \"b\"\n}");
     fixture.cx.write(MODULE_LOCK, edited);
 
     let outcome = fixture.cx.run(["verify"]).expect_code(exit_code::DIFFERENCE);
@@ -283,13 +285,11 @@ fn lock_records_all_calls_and_the_providers_of_all_modules() {
     assert_eq!(download_count(&fixture), 1);
     let archive = locked_value(&fixture, "archive");
     let hash = locked_value(&fixture, "hash");
-    let block = |key: &str| {
-        format!(
-            "\nmodule \"{key}\" {{\n  source  = \"{HOST}/acme/far/any\"\n  version = \"1.0.0\"\n  archive = \"{archive}\"\n  hash    = \"{hash}\"\n}}\n"
-        )
-    };
+    let block = format!(
+        "\npackage \"{HOST}/acme/far/any\" {{\n  version = \"1.0.0\"\n  archive = \"{archive}\"\n  hash    = \"{hash}\"\n\n  module \"far\" {{}}\n  module \"near.far\" {{}}\n}}\n"
+    );
     let text = module_lock(&fixture).unwrap();
-    assert!(text.ends_with(&(block("far") + &block("near.far"))), "{text}");
+    assert!(text.ends_with(&block), "{text}");
 
     assert!(fixture.lock_file().unwrap().contains("acme/net"));
     assert!(!fixture.cx.work_dir().join(".terraform").exists());
@@ -373,7 +373,7 @@ fn upgrade_of_one_module_leaves_the_others() {
 
     run_lock(&fixture, &["--upgrade", "module.other"]).expect_code(0);
     let text = module_lock(&fixture).unwrap();
-    let (far, other) = text.split_once("module \"other\"").unwrap();
+    let (far, other) = text.split_once("module \"far\"").unwrap();
     assert!(far.contains("\"1.0.0\"") && other.contains("\"1.1.0\""), "{text}");
 
     fixture.cx.write(MODULE_LOCK, old);
@@ -383,7 +383,8 @@ fn upgrade_of_one_module_leaves_the_others() {
     assert!(outcome.stderr.contains(message), "{outcome}");
 
     run_lock(&fixture, &["--upgrade", &format!("{HOST}/acme/far/any")]).expect_code(0);
-    assert_eq!(module_lock(&fixture).unwrap().matches("\"1.1.0\"").count(), 2);
+    assert_eq!(module_lock(&fixture).unwrap().matches("version = ").count(), 1);
+    assert_eq!(locked_value(&fixture, "version"), "1.1.0");
 }
 
 #[test]

@@ -2,6 +2,7 @@
 
 use std::fs;
 
+use provender_configuration::lockfile::ModuleLock;
 use provender_test_support::archive::{archive_file, zip};
 use provender_test_support::fixtures::basic::Fixture;
 use provender_test_support::fixtures::module_mirror::{
@@ -102,12 +103,12 @@ fn nested_call_is_compared_with_its_own_lock_entry() {
     let base = format!("{HOST}/acme/base/any");
     locked(&fixture, &(call("app", &app_address()) + &call("base", &base)));
 
-    let lock = fixture.cx.read(&format!("root/{MODULE_LOCK}"));
-    let (head, tail) = lock.split_once("module \"base\"").unwrap();
-    let at = head.rfind("hash").unwrap();
-    let other = "hash    = \"h1:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=\"\n}\n\n";
-    let text = format!("{}{other}module \"base\"{tail}", &head[..at]);
-    fixture.cx.write(&format!("root/{MODULE_LOCK}"), text);
+    let path = format!("root/{MODULE_LOCK}");
+    let mut lock = ModuleLock::parse(&fixture.cx.read(&path)).unwrap();
+    let hash = &mut lock.calls.get_mut("app.base").unwrap().hash;
+    hash.visible = "h1:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=".parse().unwrap();
+    hash.all = hash.visible.clone();
+    fixture.cx.write(&path, lock.render());
 
     let outcome = mirror(&fixture, &[]).expect_code(exit_code::VERIFICATION);
     assert!(outcome.stderr.contains("cannot mirror module `app.base`"), "{outcome}");

@@ -104,8 +104,13 @@ fn registry_source_is_locked_mirrored_and_cached() {
     assert_eq!(locked(&fixture), ["1.0.0", "1.0.0"]);
     assert_eq!(fixture.downloads("acme/net", "1.0.0"), 1);
     let module_lock = fixture.cx.read(UNIT_MODULE_LOCK);
-    let keys: Vec<_> = module_lock.lines().filter(|line| line.starts_with("module ")).collect();
-    assert_eq!(keys, ["module \"far\" {", "module \"terragrunt-source\" {"]);
+    let mut keys: Vec<_> = module_lock
+        .split("  module \"")
+        .skip(1)
+        .filter_map(|rest| rest.split('"').next())
+        .collect();
+    keys.sort_unstable();
+    assert_eq!(keys, ["far", "terragrunt-source"]);
 
     for arguments in [
         &["lock", "--check"][..],

@@ -124,7 +124,7 @@ fn upgrade_leaves_a_moved_tag_but_never_locks_it_again() {
 
     let new = repository.commit([("main.tf", "# second")], "v1.1.0");
     fixture.run(["upgrade", "--no-cache"]).expect_code(0);
-    assert_eq!(fixture.cx.read(".provender.lock.hcl").matches(&new).count(), 5);
+    assert_eq!(fixture.cx.read(".provender.lock.hcl").matches(&new).count(), 1);
 }
 
 #[test]

@@ -1,29 +1,35 @@
 # This file is maintained by `provender lock` and records the package of each module call. Keep it in version control with
 # `.terraform.lock.hcl`. Manual edits may be lost.
 
-module "app" {
-  source  = "registry.terraform.io/acme/app/any"
+format = 2
+
+package "git::https://git.example.test/vpc?ref=v1" {
+  commit = "f957df700ef672d4b0d3e987ed9ac84456a5de10"
+  hash   = "h1:PA9HBWeXEK6xjBzUxYB5rKJUhksSzQnGAd0baB3fc2c="
+
+  module "vpc" {}
+}
+
+package "https://localhost:40013/downloads/network.zip" {
+  archive = "sha256:6496df6e73bbf9ec054aff1185c54d4a746461c1f92f7d3d0c4e0d1fd17bb98a"
+  hash    = "h1:xgs/21ailyMVxpopVa+jSnmLcw9O+lHfHkjU6yyANU0="
+
+  module "network" {}
+}
+
+package "registry.terraform.io/acme/app/any" {
   version = "1.0.0"
   archive = "sha256:459b2cadd9824eb16f73ba8c06e310d4bf78a666ede5953c706931e049a12df0"
   hash    = "h1:jL1S2E7DcVd/fT3X+FftHhshEseiS7XkMLxSC0WPX4M="
+
+  module "app" {}
 }
 
-module "nested" {
-  source    = "registry.terraform.io/acme/nested/any"
+package "registry.terraform.io/acme/nested/any" {
   version   = "1.0.0"
   archive   = "sha256:137f5dd108c25076bde9c7908ce1b2ba18ad410647f83d6dc88441e720a5f53b"
   hash      = "h1:TZlmziyUtxrVFNQ8AaNK0bFmxflwccWaUq9RHVkhTN4="
   directory = "sub"
-}
 
-module "network" {
-  source  = "https://localhost:40013/downloads/network.zip"
-  archive = "sha256:6496df6e73bbf9ec054aff1185c54d4a746461c1f92f7d3d0c4e0d1fd17bb98a"
-  hash    = "h1:xgs/21ailyMVxpopVa+jSnmLcw9O+lHfHkjU6yyANU0="
-}
-
-module "vpc" {
-  source = "git::https://git.example.test/vpc?ref=v1"
-  commit = "f957df700ef672d4b0d3e987ed9ac84456a5de10"
-  hash   = "h1:PA9HBWeXEK6xjBzUxYB5rKJUhksSzQnGAd0baB3fc2c="
+  module "nested" {}
 }

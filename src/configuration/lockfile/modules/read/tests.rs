@@ -10,6 +10,10 @@ fn block(key: &str, more: &str) -> String {
     format!("module \"{key}\" {{\n  source = \"a/b/c\"\n  hash = \"{HASH}\"\n{more}}}\n")
 }
 
+fn package(more: &str) -> String {
+    format!("format = 2\npackage \"a/b/c\" {{\n  hash = \"{HASH}\"\n{more}}}\n")
+}
+
 fn parse_error(text: &str) -> HclFileError {
     ModuleLock::parse(text).unwrap_err()
 }
@@ -74,7 +78,9 @@ fn merge_conflicts_are_reported_with_a_hint() {
 #[test]
 fn unknown_blocks_and_arguments_are_rejected() {
     for text in [
-        "format = 2\n",
+        "format = 2\nmodule \"a\" {}\n",
+        &package("signed_by = \"x\"\n"),
+        &package("module \"a\" { hash = \"x\" }\n"),
         "package \"a\" {}\n",
         &block("a", "signed_by = \"x\"\n"),
         &block("a", "origin {}\n"),
@@ -194,4 +200,38 @@ fn number_of_reported_problems_is_limited() {
     // Quadratic work would take minutes.
     let text = "x {}\n".repeat(20_000);
     assert_eq!(parse_error(&text).problems.len(), 100);
+}
+
+#[test]
+fn invalid_files_in_format_2_are_refused() {
+    let call = |body: &str| package(&format!("module \"a\" {{ {body} }}\n"));
+    let two_packages = call("") + &call("").replace("format = 2", "");
+    let long = package(&"module \"a\" {}\n".repeat(1000)).replace("a/b/c", &"a".repeat(100_000));
+
+    for (text, expected) in [
+        (two_packages, "module `a` is locked twice"),
+        (call("").replace("\"a\"", "\"../a\""), "`../a` is not the key of a module call"),
+        (call("").replace("a/b/c", "a\\u001b[2J"), "the source is empty or has control characters"),
+        (call("").replace("hash", "hash_with_hidden"), "`hash` is missing"),
+        (call("").replace("= 2", "= 1"), "expected `format = 2`"),
+        (
+            call("subdirectory = \"x?ref=v2\""),
+            "`subdirectory` has `x?ref=v2`, which is not a directory in this package",
+        ),
+        (
+            call("subdirectory = \"../x\""),
+            "`directory` has `../x`, which is not a directory in a package",
+        ),
+        (
+            call("directory = \".git\""),
+            "`directory` has `.git`, which is not a directory in a package",
+        ),
+        (
+            package("directory = \"..\"\n"),
+            "`directory` has `..`, which is not a directory in a package",
+        ),
+        (long, "the address is too long for this number of calls"),
+    ] {
+        assert_eq!(first_message(&text), expected);
+    }
 }

@@ -2,6 +2,7 @@
 
 use std::os::unix::fs::symlink;
 
+use provender_configuration::lockfile::ModuleLock;
 use provender_test_support::archive::{archive_file, zip};
 use provender_test_support::fixtures::basic::{Fixture, run_line};
 use provender_test_support::fixtures::module_mirror::{commit_changes, locate, tagged_repository};
@@ -9,7 +10,6 @@ use provender_test_support::fixtures::names::MODULE_LOCK;
 use provender_test_support::fixtures::remote_module::{
     REMOTE_MODULE_ARCHIVE, registry_with_remote_module, remote_module_call,
 };
-use provender_test_support::fixtures::verify::without_lines;
 use provender_test_support::tree::remove_path;
 use provender_test_support::{Outcome, Reply, exit_code};
 
@@ -65,7 +65,10 @@ fn entry_without_an_exact_hash_stays_valid_until_the_module_is_named() {
     run(&fixture, "mirror --to ../mirror").expect_code(0);
 
     let complete = fixture.cx.read(MODULE_LOCK);
-    let short = without_lines(&complete, |line| line.contains("exact_hash")).replace("    =", " =");
+    let mut lock = ModuleLock::parse(&complete).unwrap();
+    lock.calls.get_mut("far").unwrap().exact_hash = None;
+    let short = lock.render();
+    assert_ne!(short, complete);
     fixture.cx.write(MODULE_LOCK, &short);
 
     for line in ["install --locked --mirror ../mirror", "lock --check", "lock", "lock --upgrade"] {
