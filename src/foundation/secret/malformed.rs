@@ -4,9 +4,11 @@
 //! quote it as a host, a directory or a name. So it is found once, in the whole address, and then
 //! masked by its value.
 
+use std::net::Ipv4Addr;
+
 use crate::secret::path_token::{irregular_len, is_random};
 use crate::secret::redact::{
-    AUTHORITY_ENDS, getter_length, is_definitely_host, is_name_char, scheme_length,
+    AUTHORITY_ENDS, getter_length, is_definitely_host, is_host, is_name_char, scheme_length,
 };
 
 /// The length from which a part of a login that is not a word is masked on its own.
@@ -51,11 +53,16 @@ fn misplaced_login(address: &str) -> Vec<&str> {
     // The `@` in a git ref such as `ana@example.com/fix` does not end a login.
     let address = address.split("ref=").next().unwrap_or_default();
     let Some((login, rest)) = address.rsplit_once('@') else {
-        // The `@` itself may be mistyped.
-        let after_colon = address.split_once(':').map_or("", |(_, rest)| rest);
-        let password = parts(after_colon.trim_start_matches([':', '/'])).take(3);
-        return password.filter(|part| is_random(part) && address.contains('/')).collect();
+        // The `@` itself may be mistyped. A colon that starts no port then shows the password.
+        let url = &address[getter_length(address)..];
+        let (authority, _) =
+            url[scheme_length(url)..].split_once(AUTHORITY_ENDS).unwrap_or_default();
+        let password = parts(authority).skip(1).take(3);
+        return password.filter(|part| !is_host(authority) && is_random(part)).collect();
     };
+    if is_versions(rest) {
+        return Vec::new();
+    }
 
     let (host, path) = rest.split_at(rest.find(|c| !is_name_char(c)).unwrap_or(rest.len()));
     let is_like_url = login.contains([':', '/']) || !path.is_empty();
@@ -74,6 +81,17 @@ fn misplaced_login(address: &str) -> Vec<&str> {
         secrets.extend([with_host, last_segment]);
     }
     secrets
+}
+
+/// Whether the text after an `@` is the second half of `ADDRESS@VERSIONS`, and not a host.
+fn is_versions(text: &str) -> bool {
+    let is_version =
+        text.strip_prefix('v').unwrap_or(text).starts_with(|c: char| c.is_ascii_digit());
+    let is_one_word = text.chars().all(|c| c.is_ascii_alphabetic());
+    (is_version || is_one_word)
+        && !text.contains(['/', ':'])
+        && text != "localhost"
+        && text.parse::<Ipv4Addr>().is_err()
 }
 
 /// The random values that follow a mistyped `?`, `&` or `=`, as in `a.zip:token=VALUE`.
@@ -130,6 +148,14 @@ mod tests {
     fn ordinary_addresses_and_paths_have_no_secrets() {
         for address in [
             "acme/route53resolver@1.0.0",
+            "acme/route53resolver/aws@v1.0.0",
+            "acme/route53resolver/aws@1.0.0-beta.final",
+            "acme/route53resolver/aws@latest",
+            "Azure/avm-res-machinelearningservices-workspace/azurerm@v1",
+            "tfr:///acme/route53resolver/aws?version=1.0.0",
+            "git::https://gitlab/route53resolver/vpc.git@v1.0.0",
+            "git::corp:acme/route53resolver.git",
+            "s3://mirror-123456789012/route53resolver",
             "github.com/acme/route53resolver@release/1.0",
             "git@github.com:acme/route53resolver.git?ref=ana@example.com/fix",
             "git::https://gitlab/acme/vpc.git?ref=ana@example.com/fix",

@@ -303,7 +303,7 @@ fn userinfo_end(rest: &str) -> Option<usize> {
 }
 
 /// Whether the text could be a host with an optional port.
-fn is_host(text: &str) -> bool {
+pub(super) fn is_host(text: &str) -> bool {
     let port = match text.strip_prefix('[') {
         Some(address) => address.split_once(']').map(|(_, port)| port),
         None => Some(text.find(':').map_or("", |at| &text[at..])),

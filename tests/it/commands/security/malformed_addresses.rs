@@ -178,3 +178,17 @@ fn password_that_is_a_word_is_masked_and_the_host_stays() {
         assert!(outcome.stderr.contains("***@h.test/"), "{outcome}");
     }
 }
+
+#[test]
+fn name_in_a_valid_address_is_not_masked() {
+    let proxy = TestServer::builder().transport(Transport::Plain).start();
+    for (usage, address) in [
+        (Usage::NamedPackage, "acme/route53resolver/aws@v1.0.0"),
+        (Usage::UnitSource, "tfr:///acme/route53resolver/aws?version=1.0.0"),
+    ] {
+        let outcome = usage.run(&mut context(&proxy), address);
+
+        assert!(outcome.stderr.contains("acme/route53resolver/aws"), "{outcome}");
+        assert!(!outcome.stderr.contains("acme/***"), "{outcome}");
+    }
+}
