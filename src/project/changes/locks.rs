@@ -5,8 +5,7 @@ use std::sync::Arc;
 
 use provender_configuration::lockfile::{LockedModule, ModuleLock, ProviderLock, ProviderLocks};
 use provender_foundation::address::{
-    CallKey, ModuleSource, ProviderAddr, RepositoryName, Tool, query_pairs, split_query,
-    split_subdir,
+    CallKey, ModuleSource, ProviderAddr, Tool, query_pairs, split_query, split_subdir,
 };
 use provender_foundation::hash::{HashScheme, PackageHash, PackageIdentity};
 
@@ -58,19 +57,29 @@ fn compare_hashes(old: &ProviderLock, new: &ProviderLock) -> Option<ContentChang
 /// The packages that are added or removed, or have another version or other content. A call that is
 /// only renamed, or that uses a release which was already locked, is no change.
 pub(crate) fn compare_modules(old: &ModuleLock, new: &ModuleLock) -> Vec<VersionChange> {
-    let [old, new] = [old, new].map(|lock| lock.calls.iter().map(Entry::new).collect::<Vec<_>>());
-    let is_gone = |entry: &&Entry<'_>| {
-        !new.iter().any(|other| other.is_same_call(entry) || other.is_same_release(entry))
+    let [old, new] = [old, new].map(|lock| -> BTreeMap<_, _> {
+        lock.calls.iter().map(|(key, locked)| (key, Entry::new(locked))).collect()
+    });
+    let new_releases: BTreeSet<_> = new.values().map(|entry| &entry.id).collect();
+    let is_gone = |(key, entry): &(&&CallKey, &Entry<'_>)| {
+        !new_releases.contains(&entry.id)
+            && new.get(*key).is_none_or(|other| other.id.package != entry.id.package)
     };
-    let gone: Vec<_> = old.iter().filter(is_gone).collect();
+    let gone: Vec<_> = old.iter().filter(is_gone).map(|(_, entry)| entry).collect();
+
+    // Of several entries with one key, a map keeps the last.
+    let old_releases: BTreeMap<_, _> = old.values().rev().map(|entry| (&entry.id, entry)).collect();
+    let gone_packages: BTreeMap<_, _> =
+        gone.iter().rev().map(|entry| (&entry.id.package, *entry)).collect();
 
     let mut changes = Vec::new();
-    let mut replaced = Vec::new();
-    for entry in &new {
-        let previous = old.iter().find(|other| other.is_same_call(entry));
+    let mut replaced = BTreeSet::new();
+    for (key, entry) in &new {
+        let previous = old.get(key).filter(|other| other.id.package == entry.id.package);
 
         // Also compare with other calls, so that a rename cannot hide a new hash.
-        let twin = previous.into_iter().chain(&old).find(|other| other.is_same_release(entry));
+        let twin = previous.filter(|other| other.id == entry.id);
+        let twin = twin.or_else(|| old_releases.get(&entry.id).copied());
         if let Some(twin) = twin
             && let Some(content) = compare_content(twin.locked, entry.locked)
         {
@@ -78,30 +87,27 @@ pub(crate) fn compare_modules(old: &ModuleLock, new: &ModuleLock) -> Vec<Version
         }
 
         if let Some(previous) = previous {
-            changes.extend(
-                (!previous.is_same_release(entry)).then(|| entry.change_from(Some(previous))),
-            );
+            changes.extend((previous.id != entry.id).then(|| entry.change_from(Some(previous))));
         } else if twin.is_none() {
-            let renamed = gone.iter().copied().find(|other| other.is_same_package(entry));
+            let renamed = gone_packages.get(&entry.id.package).copied();
             changes.push(entry.change_from(renamed));
-            replaced.extend(renamed);
+            replaced.extend(renamed.map(|renamed| &renamed.id));
         }
     }
 
-    for entry in gone {
-        if !replaced.iter().any(|other| other.is_same_release(entry)) {
-            changes.push(VersionChange { new: None, ..entry.change_from(Some(entry)) });
-        }
+    for entry in gone.iter().filter(|entry| !replaced.contains(&entry.id)) {
+        changes.push(VersionChange { new: None, ..entry.change_from(Some(entry)) });
     }
     changes
 }
 
-/// The distinct entries of deleted lock files. A new lock file may be one of those under another
+/// The entries of deleted lock files. A new lock file may be one of those under another
 /// path, and a move must not hide a new hash.
 #[derive(Default)]
 pub(crate) struct DeletedLocks {
     providers: BTreeMap<ProviderAddr, Vec<Arc<ProviderLock>>>,
-    modules: Vec<(CallKey, LockedModule)>,
+    /// By release, and then by commit or archive.
+    modules: BTreeMap<ReleaseId, BTreeMap<PackageIdentity, Vec<LockedModule>>>,
 }
 
 impl DeletedLocks {
@@ -115,10 +121,9 @@ impl DeletedLocks {
     }
 
     pub(crate) fn add_modules(&mut self, lock: ModuleLock) {
-        for (key, locked) in lock.calls {
-            if !self.modules.iter().any(|(_, known)| *known == locked) {
-                self.modules.push((key, locked));
-            }
+        for locked in lock.calls.into_values() {
+            let twins = self.modules.entry(Entry::new(&locked).id).or_default();
+            twins.entry(locked.identity.clone()).or_default().push(locked);
         }
     }
 
@@ -142,14 +147,17 @@ impl DeletedLocks {
 
     /// The modules of a `new` file whose content contradicts each deleted entry of their release.
     pub(crate) fn replaced_modules(&self, new: &ModuleLock) -> Vec<VersionChange> {
-        let deleted: Vec<_> =
-            self.modules.iter().map(|(key, old)| Entry::new((key, old))).collect();
+        let replaced = new.calls.values().map(Entry::new).filter_map(|entry| {
+            // Only an entry with the same commit or archive can be equal.
+            let twins = self.modules.get(&entry.id)?;
+            let twins = twins.get(&entry.locked.identity).or_else(|| twins.values().next())?;
 
-        let replaced = new.calls.iter().map(Entry::new).filter_map(|entry| {
-            let twins: Vec<_> = deleted.iter().filter(|old| old.is_same_release(&entry)).collect();
-            let changes = twins.iter().map(|old| compare_content(old.locked, entry.locked));
+            let changes = twins.iter().map(|old| compare_content(old, entry.locked));
             let content = Some(common_change(changes)?);
-            Some(VersionChange { content, ..entry.change_from(twins.first().copied()) })
+            Some(VersionChange {
+                content,
+                ..entry.change_from(twins.first().map(Entry::new).as_ref())
+            })
         });
         replaced.collect()
     }
@@ -164,20 +172,31 @@ fn common_change(changes: impl Iterator<Item = Option<ContentChange>>) -> Option
     changes.into_iter().next()
 }
 
-/// An entry of a module lock, with its source split into package and version.
-struct Entry<'l> {
-    key: &'l CallKey,
-    locked: &'l LockedModule,
-    /// The source without its subdirectory and query.
-    package: DependencyAddr,
-    /// The repository of a git source, which has many spellings.
-    repository: Option<RepositoryName>,
+/// What two entries for one release have in common, however their sources are spelled.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct ReleaseId {
+    package: PackageKey,
     /// The version, or the `ref` of the source. `None` if the source takes whatever is current.
     version: Option<Release>,
 }
 
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum PackageKey {
+    /// Any commit of a repository, which has many spellings.
+    Repository(provender_foundation::address::Release),
+    Other(DependencyAddr),
+}
+
+/// An entry of a module lock, with its source split into package and version.
+struct Entry<'l> {
+    locked: &'l LockedModule,
+    /// The source without its subdirectory and query.
+    package: DependencyAddr,
+    id: ReleaseId,
+}
+
 impl<'l> Entry<'l> {
-    fn new((key, locked): (&'l CallKey, &'l LockedModule)) -> Self {
+    fn new(locked: &'l LockedModule) -> Self {
         let source = split_subdir(locked.source.as_str()).package;
         let (address, query) = split_query(&source);
 
@@ -194,26 +213,17 @@ impl<'l> Entry<'l> {
             Some(Release::from_reference(&name))
         });
 
-        let repository = address.starts_with("git::").then(|| RepositoryName::parse(address));
-        Self { key, locked, package, repository: repository.flatten(), version }
-    }
-
-    fn is_same_package(&self, other: &Self) -> bool {
-        let repositories = self.repository.as_ref().zip(other.repository.as_ref());
-        self.package == other.package || repositories.is_some_and(|(a, b)| a.is_same(b))
-    }
-
-    fn is_same_call(&self, other: &Self) -> bool {
-        self.key == other.key && self.is_same_package(other)
-    }
-
-    fn is_same_release(&self, other: &Self) -> bool {
-        self.version == other.version && self.is_same_package(other)
+        let key = if address.starts_with("git::") {
+            PackageKey::Repository(provender_foundation::address::Release::repository(address))
+        } else {
+            PackageKey::Other(package.clone())
+        };
+        Self { locked, package, id: ReleaseId { package: key, version } }
     }
 
     /// The version, or else what stands in for it: the commit, or a fixed word for an archive.
     fn release(&self) -> Release {
-        match (&self.version, self.locked.identity.commit()) {
+        match (&self.id.version, self.locked.identity.commit()) {
             (Some(version), _) => version.clone(),
             (None, Some(commit)) => Release::from_commit(commit),
             (None, None) => Release::from_reference("unversioned"),
