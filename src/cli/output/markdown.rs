@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 use jiff::Timestamp;
 
 use provender_foundation::address::{RepositoryName, split_subdir};
+use provender_foundation::secret::redact;
 use provender_packages::report::pluralize;
 use provender_project::{
     ChangeDetails, ChangeKind, ContentChange, DependencyAddr, Release, VersionChange,
@@ -18,6 +19,11 @@ use provender_upgrade::UpgradeCandidates;
 use crate::output::abbreviation::{abbreviate, format_list};
 use crate::output::lines::Lines;
 use crate::output::text::{change_mark, describe_content, platforms_sentence};
+
+/// The maximum lengths of a name in characters, and of a list in bytes. Together they keep a row below
+/// the length at which [`Lines`] would cut it, which could leave a code span open.
+const MAX_NAME_CHARS: usize = 500;
+const MAX_LIST_LEN: usize = 8000;
 
 /// Whether a table has the age and the signer of each release, which only a registry knows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -85,7 +91,7 @@ pub(super) fn with_paragraphs(
         if lines != Lines::default() {
             lines.push("");
         }
-        lines.push(paragraph);
+        lines.push(shorten_list(paragraph));
     }
     lines
 }
@@ -93,7 +99,23 @@ pub(super) fn with_paragraphs(
 /// Untrusted text as a code span that cannot end early or leave its cell. An address loses the
 /// default registry's host.
 pub(super) fn code(text: &str) -> String {
-    format!("`{}`", abbreviate(&text.replace(['`', '|'], "?")))
+    // The start of a secret would not be recognised after the cut.
+    let text = abbreviate(&redact(&text.replace(['`', '|'], "?")));
+    match text.char_indices().nth(MAX_NAME_CHARS) {
+        Some((end, _)) => format!("`{}…`", &text[..end]),
+        None => format!("`{text}`"),
+    }
+}
+
+/// Replaces the code spans that start after [`MAX_LIST_LEN`] by their number.
+fn shorten_list(text: String) -> String {
+    let mut late = text.match_indices('`').step_by(2).filter(|(start, _)| *start > MAX_LIST_LEN);
+    match late.next() {
+        Some((end, _)) => {
+            format!("{} and {} more", text[..end].trim_end_matches([',', ' ']), late.count() + 1)
+        }
+        None => text,
+    }
 }
 
 /// Empty if there are no rows.
@@ -139,7 +161,7 @@ fn release_cells(details: &ChangeDetails) -> [String; 2] {
 
 fn roots_cell(roots: &BTreeSet<String>) -> String {
     let roots: Vec<_> = roots.iter().map(|root| code(root)).collect();
-    if roots.is_empty() { code(".") } else { format_list(&roots) }
+    if roots.is_empty() { code(".") } else { shorten_list(format_list(&roots)) }
 }
 
 fn release_code(release: &Release) -> String {
@@ -182,6 +204,7 @@ fn compare_url(change: &VersionChange) -> Option<String> {
 /// Whether `text` can neither end a link nor lead it to another page.
 fn is_plain_path(text: &str) -> bool {
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_.+".contains(c);
-    !text.contains("..")
+    text.len() <= MAX_NAME_CHARS
+        && !text.contains("..")
         && text.split('/').all(|name| !matches!(name, "" | ".") && name.chars().all(is_plain))
 }
