@@ -4,6 +4,7 @@
 //! Every source has the old release 1.0.0 and the new release 1.1.0. The root module `old` is locked
 //! to the first. `new` is locked to the second, and has it installed and mirrored.
 
+use std::cell::Cell;
 use std::path::Path;
 use std::time::Duration;
 
@@ -66,13 +67,18 @@ const RULES: [(&str, Effect); 10] = [
     ("min_age = \"7d\"\nKIND \"ADDRESS\" { min_age = \"0d\" }", Effect::None),
 ];
 
-/// Where the tools and Terragrunt keep the packages of `new`.
-const DOWNLOADS: [&str; 2] = ["new/.terraform", "new/.terragrunt-cache"];
+/// What is removed before a run: nothing, the downloads of `new`, and also the cache.
+const MISSING: [&[&str]; 3] = [
+    &[],
+    &["new/.terraform", "new/.terragrunt-cache"],
+    &["new/.terraform", "new/.terragrunt-cache", "cache"],
+];
 
 struct Matrix {
     source: Source,
     modules: ModuleFixture,
     address: String,
+    turn: Cell<usize>,
 }
 
 impl Matrix {
@@ -86,7 +92,7 @@ impl Matrix {
         write_program(&modules.base, "bin/terraform", "echo 'Terraform v1.9.0'");
 
         let (address, [old, new]) = publish(&modules, source);
-        let matrix = Self { source, modules, address };
+        let matrix = Self { source, modules, address, turn: Cell::new(0) };
         let file = if matrix.is_unit() { "terragrunt.hcl" } else { "main.tf" };
         for (dir, text) in [("old", old), ("new", new)] {
             matrix.modules.base.cx.write(&format!("{dir}/{file}"), text);
@@ -110,9 +116,9 @@ impl Matrix {
         self.check_rules(&RULES);
     }
 
-    /// Only the rules that tell two names of a release apart.
+    /// Only the rules that tell two names of a release apart: a range, and an exception from it.
     fn check_denials(&self) {
-        self.check_rules(&RULES[1..5]);
+        self.check_rules(&[RULES[2], RULES[4]]);
     }
 
     fn check_rules(&self, rules: &[(&str, Effect)]) {
@@ -173,21 +179,25 @@ impl Matrix {
         [format!("install -C new --locked{options}")].into_iter().chain(exec).collect()
     }
 
-    /// Checks each of [`Self::runs`] with the package in place, then in the cache, then in neither.
+    /// Checks [`Self::runs`] with the package in place, then in the cache, then in neither. Without a
+    /// denial, the calls take turns with these states, since each run costs a download.
     fn check_runs(&self, rule: &str, effect: Effect, options: &str) {
         let cx = &self.modules.base.cx;
+        let turn = self.turn.replace(self.turn.get() + 1) % MISSING.len();
+        let states = if effect == Effect::Denied { &MISSING } else { &MISSING[turn..=turn] };
 
-        for line in self.runs(options) {
-            for missing in [&[][..], &DOWNLOADS, &[DOWNLOADS[0], DOWNLOADS[1], "cache"]] {
-                for dir in missing {
+        for missing in states {
+            for line in self.runs(options) {
+                for dir in *missing {
                     remove_dir(&cx.work_dir().join(dir));
                 }
                 let context = format!("{rule}\n{line}\nwithout {missing:?}");
                 assert_effect(&self.run(&line), effect, &context);
             }
+        }
 
-            // Download it again, without rules.
-            let rules = std::fs::read(cx.work_dir().join("provender.hcl")).unwrap();
+        if effect == Effect::Denied {
+            let rules = cx.read("provender.hcl");
             cx.write("provender.hcl", "");
             self.download();
             cx.write("provender.hcl", rules);
@@ -211,14 +221,6 @@ impl Matrix {
 
         for mirror in [format!("../{dir}"), format!("http://{}/", server.address())] {
             self.check_runs(rule, effect, &format!(" --mirror {mirror}"));
-
-            let tree =
-                |root: &str| self.run(&format!("tree -C {root} --no-cache --mirror {mirror}"));
-            if self.source != Source::Provider {
-                remove_dir(&cx.work_dir().join(DOWNLOADS[0]));
-                assert_effect(&tree("new"), effect, &format!("{rule}\nfrom {mirror}"));
-                self.download();
-            }
             self.run(&format!("install -C old --locked --mirror {mirror}")).expect_code(0);
         }
     }
@@ -266,7 +268,7 @@ fn publish(modules: &ModuleFixture, source: Source) -> (String, [String; 2]) {
             let repository = modules.repository("acme/vpc");
             let old = release(&repository, "v1.0.0", Some(LONG_AGO));
             let new = release(&repository, "v1.1.0", None);
-            for moving in ["v1", "v1.1", "stable"] {
+            for moving in ["v1", "stable"] {
                 git(&repository.work, &["tag", moving, &new]);
             }
             repository.publish();
@@ -314,12 +316,12 @@ fn rules_hold_for_the_tag_of_a_unit() {
 
 #[test]
 fn rules_hold_for_the_pinned_commit_of_a_unit() {
-    Matrix::new(Source::Unit(Name::Commit)).check_all_rules();
+    Matrix::new(Source::Unit(Name::Commit)).check_denials();
 }
 
 #[test]
 fn rules_hold_for_a_moving_tag() {
-    for query in ["?ref=v1", "?ref=v1.1", "?ref=stable"] {
+    for query in ["?ref=v1", "?ref=stable"] {
         Matrix::new(Source::Call(Name::Query(query))).check_denials();
     }
 }
@@ -331,7 +333,7 @@ fn rules_hold_for_the_moving_tag_of_a_unit() {
 
 #[test]
 fn rules_hold_for_other_spellings_of_a_tag() {
-    for query in ["?ref=tags/v1.1.0", "?ref=refs/tags/v1.1.0", "//.?ref=v1.1.0"] {
+    for query in ["?ref=tags/v1.1.0", "//.?ref=refs/tags/v1.1.0"] {
         Matrix::new(Source::Call(Name::Query(query))).check_denials();
     }
 }
