@@ -10,11 +10,10 @@ use provender_foundation::address::{Tool, clean_path};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, hint, shell};
 use provender_foundation::fs::ReadRoot;
 use provender_foundation::hash::CommitId;
-use provender_foundation::hcl::{HclFileError, MAX_HCL_BYTES};
+use provender_foundation::hcl::HclFileError;
 use provender_foundation::task::{parallel_map, share_large_stack};
 use provender_foundation::{fs, text};
 use provender_packages::context::RunContext;
-use provender_packages::report::format_bytes;
 use provender_protocols::git::History;
 use provender_settings::find_repository_root;
 
@@ -23,7 +22,7 @@ use crate::changes::{
 };
 use crate::diff::report::DiffReport;
 use crate::diff::snapshot::{FileBytes, Repository, Snapshot, name_in};
-use crate::diff::unlocked::find_unlocked_roots;
+use crate::diff::unlocked::UnlockedSearch;
 
 /// Compares the lock files in and below `--chdir`. The `old` revision defaults to `HEAD`, and the
 /// `new` one to the working tree. As for `git diff`, `old` may also be a range.
@@ -54,13 +53,16 @@ pub async fn diff(
         },
     )?;
 
-    let mut files = changed_lock_files(&repository, [&old, &new], &scope).await?;
-    let unlocked =
-        find_unlocked_roots(&repository, &new, &scope, &context.settings.excluded).await?;
+    let is_checked_out =
+        new_commit.is_none() || new_commit == repository.history.resolve("HEAD").await?;
+    let top = repository.root.dir();
+    let search = UnlockedSearch { context, top, scope: &scope, old: &old, new: &new };
+    let unlocked = Box::pin(search.run(is_checked_out)).await;
 
     // A root module that has lost its module lock may still call those modules.
     let unseen: BTreeSet<_> =
-        unlocked.remote.iter().chain(&unlocked.unknown).map(String::as_str).collect();
+        unlocked.lock_dirs.iter().filter_map(|dir| name_in(&scope, dir)).collect();
+    let mut files = changed_lock_files(&repository, [&old, &new], &scope).await?;
     files.retain(|file| file.name != MODULE_LOCK_NAME || !unseen.contains(file.root));
 
     let commits = [old_commit.as_ref(), new_commit.as_ref()];
@@ -70,8 +72,8 @@ pub async fn diff(
         old_commit,
         new_commit,
         changes,
-        without_module_lock: unlocked.remote,
-        unknown_sources: unlocked.unknown,
+        without_module_lock: Vec::from_iter(unlocked.remote),
+        unknown_sources: Vec::from_iter(unlocked.unknown),
         failures,
     })
 }
@@ -307,10 +309,6 @@ impl ChangedFile<'_> {
     ) -> Result<[T; 2], Diagnostic> {
         let parse_bytes = |bytes: &FileBytes| -> Result<T, Diagnostic> {
             let bytes = bytes.clone()?;
-            if bytes.len() as u64 > MAX_HCL_BYTES {
-                let limit = format_bytes(MAX_HCL_BYTES);
-                return Err(ErrorKind::Local.error(format!("it is larger than {limit}")));
-            }
 
             // The file may be a symlink to one with secrets, so it is not quoted (promise 5).
             let text = text::decode(&bytes).replace("\r\n", "\n");

@@ -1,17 +1,17 @@
-//! The lock files and configuration files of a commit, or of the working tree.
+//! The lock files of a commit, or of the working tree.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use provender_configuration::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
-use provender_configuration::{FileOutline, STACK_LOCKS_DIR};
+use provender_configuration::{STACK_LOCKS_DIR, is_configuration_file};
 use provender_foundation::address::clean_path;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs;
 use provender_foundation::fs::ReadRoot;
 use provender_foundation::hash::CommitId;
-use provender_foundation::hcl::MAX_CONFIG_BYTES;
+use provender_foundation::hcl::MAX_HCL_BYTES;
 use provender_foundation::task::parallel_map;
 use provender_protocols::git::{BlobId, History};
 
@@ -26,19 +26,21 @@ const DOWNLOAD_DIRS: [&str; 2] = [".terraform/", ".terragrunt-cache/"];
 pub(super) enum Content {
     Blob(BlobId),
     /// In the working tree, at this path from the top of the repository.
-    File(String),
+    File(PathBuf),
 }
 
 /// The content of a file, or why it cannot be read.
 pub(super) type FileBytes = Result<Arc<[u8]>, Diagnostic>;
 
-/// The files of one revision that `diff` may read. A symlink stands for its target, and is left out
+/// The lock files of one revision. A symlink stands for its target, and is left out
 /// if that is not in the repository.
 #[derive(Debug, Default)]
 pub(super) struct Snapshot {
-    /// The files of each directory by name. A directory is named by its path from the top of the
-    /// repository, which itself is `.`.
+    /// The lock files of each directory that has any file, by name. A directory is named by its path
+    /// from the top of the repository, which itself is `.`.
     pub(super) dirs: BTreeMap<String, BTreeMap<String, Content>>,
+    /// The directories with a configuration file, or with one that Terragrunt may read.
+    pub(super) configured: BTreeSet<String>,
 }
 
 /// Reads snapshots and their files.
@@ -52,9 +54,15 @@ impl Snapshot {
         self.dirs.get(dir)?.get(name)
     }
 
-    fn insert(&mut self, path: &str, content: Content) {
+    /// Adds the directory of the file `path`, and the file itself if it has a `content`.
+    fn insert(&mut self, path: &str, content: Option<Content>) {
         let (dir, name) = split_path(path);
-        self.dirs.entry(dir.to_owned()).or_default().insert(name.to_owned(), content);
+        if is_configuration_file(name) || (name.contains(".hcl") && !is_relevant(name)) {
+            self.configured.insert(dir.to_owned());
+        }
+
+        let files = self.dirs.entry(dir.to_owned()).or_default();
+        files.extend(content.map(|content| (name.to_owned(), content)));
     }
 }
 
@@ -68,26 +76,26 @@ impl Repository {
         if files.iter().any(|file| file.is_symlink && is_relevant(&file.path)) {
             let symlinks = files.iter().filter(|file| file.is_symlink);
             let ids = symlinks.clone().map(|file| &file.blob).collect();
-            let targets = self.history.read_blobs(&ids).await?;
+            let targets = self.history.read_blobs(&ids, MAX_HCL_BYTES).await?;
 
             for file in symlinks {
-                let target = targets.get(&file.blob).map(|target| String::from_utf8_lossy(target));
+                let target = targets.get(&file.blob).and_then(|target| target.as_deref().ok());
+                let target = target.map(String::from_utf8_lossy);
                 links.extend(target.map(|target| (file.path.as_str(), target.into_owned())));
             }
             blobs.extend(files.iter().map(|file| (file.path.as_str(), &file.blob)));
         }
 
         let mut snapshot = Snapshot::default();
-        for file in files.iter().filter(|file| is_relevant(&file.path)) {
-            let blob = if file.is_symlink {
+        for file in &files {
+            let blob = if !is_relevant(&file.path) {
+                None
+            } else if file.is_symlink {
                 follow_links(&file.path, &links).and_then(|path| blobs.get(path.as_str()).copied())
             } else {
                 Some(&file.blob)
             };
-
-            if let Some(blob) = blob {
-                snapshot.insert(&file.path, Content::Blob(blob.clone()));
-            }
+            snapshot.insert(&file.path, blob.cloned().map(Content::Blob));
         }
         Ok(snapshot)
     }
@@ -104,21 +112,28 @@ impl Repository {
         let mut snapshot = Snapshot::default();
         let mut paths = Vec::new();
         for file in tracked {
-            let path = fs::to_slash_string(&file.path);
-            if is_relevant(&path) && file.is_skipped && !root.join(&path).exists() {
+            if file.is_skipped && !root.join(&file.path).exists() {
                 // A sparse checkout has left the file out, which does not remove it.
-                snapshot.insert(&path, Content::Blob(file.blob));
+                let name = fs::to_slash_string(&file.path);
+                snapshot.insert(&name, is_relevant(&name).then_some(Content::Blob(file.blob)));
             } else {
-                paths.push(path);
+                paths.push(file.path);
             }
         }
 
-        let untracked = untracked.iter().map(|path| fs::to_slash_string(path));
-        paths.extend(untracked.filter(|path| !is_hidden(scope, split_path(path).0)));
+        let is_visible =
+            |path: &PathBuf| !is_hidden(scope, split_path(&fs::to_slash_string(path)).0);
+        paths.extend(untracked.into_iter().filter(is_visible));
 
-        for path in paths.iter().filter(|path| is_relevant(path)) {
-            if self.has_file(path) {
-                snapshot.insert(path, Content::File(path.clone()));
+        let mut dir_exists = BTreeMap::new();
+        for path in &paths {
+            // Git still lists the files of a directory that was deleted.
+            let dir = path.parent().unwrap_or(path);
+            if *dir_exists.entry(dir).or_insert_with(|| root.join(dir).try_exists().unwrap_or(true))
+            {
+                let name = fs::to_slash_string(path);
+                let is_lock = is_relevant(&name) && self.has_file(path);
+                snapshot.insert(&name, is_lock.then(|| Content::File(path.clone())));
             }
         }
         Ok(snapshot)
@@ -133,21 +148,20 @@ impl Repository {
             }
         }
 
-        let blobs = self.history.read_blobs(&ids).await?.into_iter();
-        let blobs: BTreeMap<_, Arc<[u8]>> = blobs.map(|(id, bytes)| (id, bytes.into())).collect();
+        let blobs = self.history.read_blobs(&ids, MAX_HCL_BYTES).await?;
 
         let root = &self.root;
         Ok(parallel_map(contents, |content| match content {
-            Content::Blob(id) => blobs.get(id).cloned().ok_or_else(missing_blob_error),
+            Content::Blob(id) => blobs[id].clone(),
             Content::File(path) => {
-                let bytes = root.read_capped(&root.dir().join(path), MAX_CONFIG_BYTES);
+                let bytes = root.read_capped(&root.dir().join(path), MAX_HCL_BYTES);
                 bytes.map(Arc::from).map_err(|error| ErrorKind::Local.error(error.to_string()))
             }
         }))
     }
 
     /// Whether the working tree has a file at `path`. If that cannot be told, reading it says why.
-    fn has_file(&self, path: &str) -> bool {
+    fn has_file(&self, path: &Path) -> bool {
         let path = self.root.dir().join(path);
         match path.symlink_metadata() {
             Ok(found) if found.is_symlink() => {
@@ -169,7 +183,7 @@ pub(super) fn name_in<'d>(scope: &str, dir: &'d str) -> Option<&'d str> {
 }
 
 /// Whether `dir` is in a hidden directory below `scope`, other than that for the locks of a stack.
-pub(super) fn is_hidden(scope: &str, dir: &str) -> bool {
+fn is_hidden(scope: &str, dir: &str) -> bool {
     let mut names = name_in(scope, dir).unwrap_or(dir).split('/');
     names.any(|name| name.starts_with('.') && name != "." && name != STACK_LOCKS_DIR)
 }
@@ -180,7 +194,7 @@ fn split_path(path: &str) -> (&str, &str) {
 
 fn is_relevant(path: &str) -> bool {
     let (_, name) = split_path(path);
-    name == LOCK_FILE_NAME || name == MODULE_LOCK_NAME || FileOutline::accepts(name)
+    name == LOCK_FILE_NAME || name == MODULE_LOCK_NAME
 }
 
 /// Replaces the symlinks in `path` by their targets. `None` for a cycle or an absolute target.
@@ -197,10 +211,4 @@ fn follow_links(path: &str, links: &BTreeMap<&str, String>) -> Option<String> {
         path = clean_path(&format!("{}/{target}{rest}", split_path(link).0));
     }
     None
-}
-
-fn missing_blob_error() -> Diagnostic {
-    ErrorKind::Local.error("the repository lacks its content").hint(
-        "in a partial clone, run `git diff` with the same revisions first, which downloads it",
-    )
 }

@@ -1,208 +1,138 @@
-//! Finds the root modules that have remote modules but no module lock.
+//! Finds the root modules that may have remote modules, but have no module lock.
 //!
-//! The search for root modules needs a checkout, and evaluates expressions. This goes by what the
-//! files of a snapshot spell out, and says where that is not enough.
+//! Only the checkout can be searched and read. For another revision, the lock files show the root
+//! modules, and what they call is unknown.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::path::Path;
 
-use provender_configuration::FileOutline;
 use provender_configuration::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
-use provender_foundation::address::{DirPattern, ModuleSource, clean_path};
-use provender_foundation::diagnostic::Diagnostic;
+use provender_configuration::{
+    ModuleWalk, RootModule, RootModuleSearch, RootModuleSearchError, UnresolvedCall,
+};
+use provender_foundation::address::clean_path;
+use provender_foundation::fs;
 use provender_foundation::task::parallel_map;
+use provender_packages::context::RunContext;
 
-use crate::diff::snapshot::{Repository, Snapshot, is_hidden, name_in};
+use crate::diff::snapshot::{Snapshot, name_in};
+use crate::roots::{locate_lock_files, new_search, run_search};
 
 /// The names of root modules without a module lock.
 #[derive(Default)]
 pub(super) struct UnlockedRoots {
     /// Those that call a remote module, directly or through local ones.
-    pub(super) remote: Vec<String>,
-    /// The others that have a computed source or an unreadable file.
-    pub(super) unknown: Vec<String>,
+    pub(super) remote: BTreeSet<String>,
+    /// The others whose calls are not all known.
+    pub(super) unknown: BTreeSet<String>,
+    /// The directories in which their module locks would be, from the top of the repository.
+    pub(super) lock_dirs: BTreeSet<String>,
 }
 
-/// Whether a module calls remote ones. The larger value wins.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
-enum RemoteCalls {
-    #[default]
-    None,
-    Unknown,
-    Some,
+/// Looks for the root modules of the `new` revision.
+pub(super) struct UnlockedSearch<'s> {
+    pub(super) context: &'s RunContext<'s>,
+    /// The top of the repository, and the path of `--chdir` in it.
+    pub(super) top: &'s Path,
+    pub(super) scope: &'s str,
+    pub(super) old: &'s Snapshot,
+    pub(super) new: &'s Snapshot,
 }
 
-/// The outlines of all files in a directory.
-#[derive(Default)]
-struct ModuleOutline {
-    remote_calls: RemoteCalls,
-    /// The directories of the local modules that it calls.
-    called: BTreeSet<String>,
-    /// Whether it has a lock file or a backend, or is a unit.
-    is_marked: bool,
-    has_provider_block: bool,
-}
+impl UnlockedSearch<'_> {
+    /// `is_checked_out` says whether the new revision is the working tree or `HEAD`.
+    pub(super) async fn run(&self, is_checked_out: bool) -> UnlockedRoots {
+        let searched = if is_checked_out { self.search_checkout().await } else { None };
+        let is_searched = searched.is_some();
+        let mut unlocked = searched.unwrap_or_default();
 
-pub(super) async fn find_unlocked_roots(
-    repository: &Repository,
-    snapshot: &Snapshot,
-    scope: &str,
-    excluded: &[DirPattern],
-) -> Result<UnlockedRoots, Diagnostic> {
-    let has_file = |dir: &str, name| snapshot.file(dir, name).is_some();
-    let is_excluded = |name: &str| {
-        let mut dirs = Path::new(name).ancestors().filter(|dir| dir.file_name().is_some());
-        dirs.any(|dir| excluded.iter().any(|pattern| pattern.matches(dir)))
-    };
+        let lacks_lock = |dir: &&String| self.new.file(dir, MODULE_LOCK_NAME).is_none();
+        for dir in self.new.configured.iter().filter(lacks_lock) {
+            let is_root = self.new.file(dir, LOCK_FILE_NAME).is_some()
+                || self.old.file(dir, MODULE_LOCK_NAME).is_some();
 
-    let mut candidates = BTreeMap::new();
-    let mut has_module_locks = false;
-    for dir in snapshot.dirs.keys().map(String::as_str) {
-        let Some(name) = name_in(scope, dir) else { continue };
-        if has_file(dir, MODULE_LOCK_NAME) {
-            has_module_locks = true;
-        } else if !is_excluded(name) && (has_file(dir, LOCK_FILE_NAME) || !is_hidden(scope, dir)) {
-            // As in the search for root modules, a hidden directory counts only with a lock file.
-            candidates.insert(dir, name);
-        }
-    }
-
-    let modules = read_modules(repository, snapshot, candidates.keys().copied().collect()).await?;
-    let called: BTreeSet<_> =
-        modules.values().flat_map(|module| &module.called).map(String::as_str).collect();
-    let has_marks = has_module_locks || modules.values().any(|module| module.is_marked);
-
-    let mut unlocked = UnlockedRoots::default();
-    for (dir, name) in candidates {
-        let module = &modules[dir];
-
-        // The rule of the search for root modules: an unmarked directory must not be called. If
-        // other directories are marked, it also needs a `provider` block, or else it is a library.
-        let is_root = module.is_marked
-            || (!called.contains(dir) && (module.has_provider_block || !has_marks));
-        if !is_root {
-            continue;
-        }
-
-        match remote_calls(&modules, dir) {
-            RemoteCalls::Some => unlocked.remote.push(name.to_owned()),
-            RemoteCalls::Unknown => unlocked.unknown.push(name.to_owned()),
-            RemoteCalls::None => {}
-        }
-    }
-
-    Ok(unlocked)
-}
-
-/// Reads `dirs` and the local modules that they call, one level of calls at a time.
-async fn read_modules<'s>(
-    repository: &Repository,
-    snapshot: &'s Snapshot,
-    mut dirs: BTreeSet<&'s str>,
-) -> Result<BTreeMap<&'s str, ModuleOutline>, Diagnostic> {
-    let mut modules = BTreeMap::new();
-    while !dirs.is_empty() {
-        let mut outlines = read_outlines(repository, snapshot, &dirs).await?;
-        for dir in dirs {
-            let files = outlines.remove(dir).unwrap_or_default();
-            modules.insert(dir, ModuleOutline::new(snapshot, dir, &files));
-        }
-
-        let called = modules.values().flat_map(|module| &module.called);
-        let existing = called.filter_map(|dir| Some(snapshot.dirs.get_key_value(dir)?.0.as_str()));
-        dirs = existing.filter(|dir| !modules.contains_key(dir)).collect();
-    }
-    Ok(modules)
-}
-
-/// The outlines of the configuration files in each of `dirs`.
-async fn read_outlines<'s>(
-    repository: &Repository,
-    snapshot: &'s Snapshot,
-    dirs: &BTreeSet<&'s str>,
-) -> Result<BTreeMap<&'s str, Vec<FileOutline>>, Diagnostic> {
-    let mut names = Vec::new();
-    let mut contents = Vec::new();
-    for dir in dirs {
-        for (name, content) in &snapshot.dirs[*dir] {
-            if FileOutline::accepts(name) {
-                names.push((*dir, name.as_str()));
-                contents.push(content);
+            // A sparse checkout lacks some directories.
+            if is_root
+                && !(is_searched && self.top.join(dir).is_dir())
+                && let Some(name) = name_in(self.scope, dir).filter(|name| !self.is_excluded(name))
+            {
+                unlocked.unknown.insert(name.to_owned());
+                unlocked.lock_dirs.insert(dir.clone());
             }
         }
+        unlocked
     }
 
-    let read = repository.read(&contents).await?;
-    let files: Vec<_> =
-        names.iter().zip(&read).map(|((_, name), bytes)| (*name, bytes.as_deref().ok())).collect();
+    /// `None` if the search fails.
+    async fn search_checkout(&self) -> Option<UnlockedRoots> {
+        let context = self.context;
+        let dir = fs::normalize_path(&self.top.join(self.scope));
+        let search = new_search(context, &dir, &context.settings.excluded);
 
-    // Root modules are often copies of each other, so parse each text once.
-    let distinct = Vec::from_iter(files.iter().copied().collect::<BTreeSet<_>>());
-    let parsed = parallel_map(&distinct, |(name, bytes)| match bytes {
-        Some(bytes) => FileOutline::parse(name, bytes),
-        None => FileOutline { sources: vec![None], ..FileOutline::default() },
-    });
-    let parsed: BTreeMap<_, _> = distinct.into_iter().zip(parsed).collect();
-
-    let mut outlines = BTreeMap::<_, Vec<_>>::new();
-    for ((dir, _), file) in names.iter().zip(&files) {
-        outlines.entry(*dir).or_default().push(parsed[file].clone());
-    }
-    Ok(outlines)
-}
-
-impl ModuleOutline {
-    fn new(snapshot: &Snapshot, dir: &str, files: &[FileOutline]) -> Self {
-        let is_marked = snapshot.file(dir, LOCK_FILE_NAME).is_some();
-        let mut module = Self { is_marked, ..Self::default() };
-
-        for file in files {
-            module.is_marked |= file.has_backend || file.is_unit;
-            module.has_provider_block |= file.has_provider_block;
-
-            for source in &file.sources {
-                let Some(source) = source else {
-                    module.remote_calls = module.remote_calls.max(RemoteCalls::Unknown);
-                    continue;
-                };
-
-                // The slash makes a bare `.` or `..` count as a local source.
-                if !ModuleSource::is_local(&format!("{source}/")) {
-                    module.remote_calls = RemoteCalls::Some;
-                    continue;
-                }
-
-                // A unit may share the module lock of its local source.
-                let called = clean_path(&format!("{dir}/{}", source.replace('\\', "/")));
-                if !file.is_unit || snapshot.file(&called, MODULE_LOCK_NAME).is_none() {
-                    module.called.insert(called);
-                }
+        let found = match run_search(RootModuleSearch { is_like_fresh_clone: true, ..search }).await
+        {
+            Ok(found) => found,
+            Err(
+                RootModuleSearchError::NotFound { rest, .. }
+                | RootModuleSearchError::NotGenerated { rest, .. },
+            ) => *rest,
+            Err(RootModuleSearchError::Other(error)) => {
+                tracing::warn!("cannot search for root modules without a module lock: {error}");
+                return None;
             }
-        }
-
-        // A unit with neither a source nor a configuration gets its source from an included file.
-        if matches!(files, [unit] if unit.has_include && unit.sources.is_empty()) {
-            module.remote_calls = RemoteCalls::Unknown;
-        }
-        module
-    }
-}
-
-/// Whether the module in `dir` calls a remote one, directly or through local modules.
-fn remote_calls(modules: &BTreeMap<&str, ModuleOutline>, dir: &str) -> RemoteCalls {
-    let mut result = RemoteCalls::None;
-    let mut seen = BTreeSet::from([dir]);
-    let mut pending = vec![dir];
-
-    while let Some(dir) = pending.pop() {
-        // A directory that the snapshot lacks may be in a submodule, or behind a symlink.
-        let Some(module) = modules.get(dir) else {
-            result = result.max(RemoteCalls::Unknown);
-            continue;
         };
 
-        result = result.max(module.remote_calls);
-        pending.extend(module.called.iter().map(String::as_str).filter(|dir| seen.insert(dir)));
+        // Most root modules have their own module lock, and need not be read.
+        let others = found.roots.into_iter().filter(|root| !self.has_module_lock(&root.dir));
+        let mut roots: Vec<_> =
+            others.map(|root| (root.name, context.root_module(root.dir, root.tool))).collect();
+        locate_lock_files(context, roots.iter_mut().map(|(_, root)| root)).await;
+
+        roots.retain(|(_, root)| {
+            let file = &root.lock_files.modules;
+            self.new.dirs.contains_key(&self.path_of(file.own.root()))
+                && !file.current.parent().is_some_and(|dir| self.has_module_lock(dir))
+        });
+
+        let mut unlocked = UnlockedRoots::default();
+        for ((name, root), has_calls) in
+            roots.iter().zip(parallel_map(&roots, |(_, root)| has_remote_calls(root)))
+        {
+            match has_calls {
+                Some(false) => continue,
+                Some(true) => unlocked.remote.insert(name.clone()),
+                None => unlocked.unknown.insert(name.clone()),
+            };
+            let file = root.lock_files.modules.own.unchecked();
+            unlocked.lock_dirs.extend(file.parent().map(|dir| self.path_of(dir)));
+        }
+
+        let stacks = found.ungenerated.into_iter().filter(|stack| !stack.has_lock_files);
+        unlocked.unknown.extend(stacks.map(|stack| stack.name));
+        Some(unlocked)
     }
-    result
+
+    fn has_module_lock(&self, dir: &Path) -> bool {
+        self.new.file(&self.path_of(dir), MODULE_LOCK_NAME).is_some()
+    }
+
+    /// The name that a snapshot has for the directory `dir` of the checkout.
+    fn path_of(&self, dir: &Path) -> String {
+        clean_path(&fs::to_slash_string(dir.strip_prefix(self.top).unwrap_or(dir)))
+    }
+
+    fn is_excluded(&self, name: &str) -> bool {
+        let mut dirs = Path::new(name).ancestors().filter(|dir| dir.file_name().is_some());
+        dirs.any(|dir| self.context.settings.excluded.iter().any(|pattern| pattern.matches(dir)))
+    }
+}
+
+/// Whether `root` calls a module that needs a lock entry; `None` if that cannot be told. Blocks the
+/// thread.
+fn has_remote_calls(root: &RootModule) -> Option<bool> {
+    let mut walk = ModuleWalk::start(root, &root.inputs()).ok()?;
+    if walk.advance().iter().any(UnresolvedCall::needs_lock_entry) {
+        return Some(true);
+    }
+    (walk.failures.is_empty() && !walk.has_unknown_parts()).then_some(false)
 }

@@ -49,8 +49,8 @@ pub use readable::{FoundRoots, SymlinkMode, find_readable_roots};
 pub use requirements::{ConfigRequirements, installed_requirements, root_requirements};
 pub(crate) use requirements::{requires_providers, trusted_hosts};
 pub use scope::DependencyScope;
-pub(crate) use search::discover_root_modules;
 pub use search::new_search;
+pub(crate) use search::{discover_root_modules, run_search};
 pub use selection::{
     SearchMode, SelectedRoots, add_root_dirs, check_generating_stacks, directory_hint,
     exclusion_hint, reject_directories,

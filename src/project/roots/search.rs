@@ -24,7 +24,7 @@ pub(crate) async fn discover_root_modules(
     run_search(new_search(context, search_dir, excluded)).await
 }
 
-pub(super) async fn run_search(
+pub(crate) async fn run_search(
     search: RootModuleSearch,
 ) -> Result<DiscoveredRootModules, RootModuleSearchError> {
     run_blocking(move || find_root_modules(&search)).await

@@ -5,8 +5,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
+use std::sync::Arc;
 
-use provender_foundation::diagnostic::ErrorKind;
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs;
 use provender_foundation::fs::{ConfinedPath, DiskError, Durability};
 use provender_foundation::hash::CommitId;
@@ -24,6 +25,9 @@ const SHARED_REFS: [&str; 5] = ["refs", "logs", "reftable", "packed-refs", "shal
 /// Those that each worktree has for itself.
 const WORKTREE_REFS: [&str; 6] =
     ["HEAD", "FETCH_HEAD", "ORIG_HEAD", "MERGE_HEAD", "logs", "reftable"];
+
+const PARTIAL_CLONE_HINT: &str =
+    "in a partial clone, run `git diff` with the same revisions first, which downloads it";
 
 /// The commits of a checkout, open for reading.
 #[derive(Debug)]
@@ -124,27 +128,55 @@ impl History {
         Ok(records.split_terminator('\0').filter_map(parse_committed_file).collect())
     }
 
-    /// Reads `blobs` with one process. The result lacks those that a partial clone has not
-    /// downloaded.
+    /// Reads `blobs`. The result has an error for each that is longer than `max_len` bytes, or that a
+    /// partial clone has not downloaded.
     ///
     /// Fails if git cannot read the repository.
     pub async fn read_blobs(
         &self,
         blobs: &BTreeSet<&BlobId>,
-    ) -> Result<BTreeMap<BlobId, Vec<u8>>, GitError> {
-        if blobs.is_empty() {
-            return Ok(BTreeMap::new());
+        max_len: u64,
+    ) -> Result<BTreeMap<BlobId, Result<Arc<[u8]>, Diagnostic>>, GitError> {
+        let missing =
+            ErrorKind::Local.error("the repository lacks its content").hint(PARTIAL_CLONE_HINT);
+        let mut results: BTreeMap<_, _> =
+            blobs.iter().map(|blob| ((*blob).clone(), Err(missing.clone()))).collect();
+
+        // A small pack can hold a huge file, so ask for the sizes first (promise 8).
+        let headers = self.cat_file("--batch-check", blobs.iter().copied()).await?;
+        let mut readable = Vec::new();
+        for (blob, len) in String::from_utf8_lossy(&headers).lines().filter_map(parse_blob_header) {
+            if len as u64 <= max_len {
+                readable.push(blob);
+            } else {
+                let message = format!("it is larger than {} MiB", max_len >> 20);
+                results.insert(blob, Err(ErrorKind::Local.error(message)));
+            }
         }
 
-        let input = GitInput::from_text(blobs.iter().map(|blob| blob.0.clone() + "\n").collect());
-        let output = self.stream(&["cat-file", "--batch", "--buffer"], input).await?;
-        Ok(parse_blobs(&output))
+        let contents = parse_blobs(&self.cat_file("--batch", readable.iter()).await?);
+        results.extend(contents.into_iter().map(|(blob, content)| (blob, Ok(content))));
+        Ok(results)
+    }
+
+    async fn cat_file(
+        &self,
+        mode: &str,
+        blobs: impl Iterator<Item = &BlobId>,
+    ) -> Result<Vec<u8>, GitError> {
+        let input: String = blobs.map(|blob| blob.0.clone() + "\n").collect();
+        if input.is_empty() {
+            return Ok(Vec::new());
+        }
+        self.stream(&["cat-file", mode, "--buffer"], GitInput::from_text(input)).await
     }
 
     async fn git(&self, arguments: &[&str], input: GitInput) -> Result<Vec<u8>, GitError> {
         let mut command = self.work_tree.command(&self.work_tree.root, arguments);
         command.env("GIT_DIR", self.git_dir.unchecked());
-        self.work_tree.workspace.capture_output(&mut command, CommandKind::Local, input).await
+        let output =
+            self.work_tree.workspace.capture_output(&mut command, CommandKind::Local, input);
+        output.await.map_err(blame_missing_objects)
     }
 
     /// Like [`Self::git`], for output that grows with the repository.
@@ -161,9 +193,19 @@ impl History {
         };
 
         let mut command = self.work_tree.command(&self.work_tree.root, arguments);
-        self.work_tree.workspace.run(&mut command, CommandKind::Local, input, &mut collect).await?;
+        let run =
+            self.work_tree.workspace.run(&mut command, CommandKind::Local, input, &mut collect);
+        run.await.map_err(blame_missing_objects)?;
         Ok(output)
     }
+}
+
+/// Replaces the hints of a failed command, which are about a download. Nothing is downloaded here.
+fn blame_missing_objects(error: GitError) -> GitError {
+    if matches!(error, GitError::Failed { .. }) {
+        return ErrorKind::Local.error(error.to_string()).hint(PARTIAL_CLONE_HINT).into();
+    }
+    error
 }
 
 /// Makes those of `names` that exist in the git directory `from` appear in `to`.
@@ -204,19 +246,23 @@ fn parse_committed_file(record: &str) -> Option<CommittedFile> {
     })
 }
 
-/// Parses records of a line `OBJECT blob SIZE`, the content and a line feed. A missing object has
-/// only the line `OBJECT missing` (git-cat-file(1)).
-fn parse_blobs(mut output: &[u8]) -> BTreeMap<BlobId, Vec<u8>> {
-    let mut blobs = BTreeMap::new();
+/// Parses `OBJECT blob SIZE`. `None` for `OBJECT missing` (git-cat-file(1)).
+fn parse_blob_header(line: &str) -> Option<(BlobId, usize)> {
+    let (blob, size) = line.split_once(" blob ")?;
+    Some((BlobId(blob.to_owned()), size.parse().ok()?))
+}
+
+/// Parses records of a header line, the content and a line feed.
+fn parse_blobs(mut output: &[u8]) -> Vec<(BlobId, Arc<[u8]>)> {
+    let mut blobs = Vec::new();
     while let Some(end) = output.iter().position(|byte| *byte == b'\n') {
         let header = String::from_utf8_lossy(&output[..end]);
         output = &output[end + 1..];
 
-        if let [blob, _, size] = header.split(' ').collect::<Vec<_>>()[..]
-            && let Ok(size) = size.parse()
+        if let Some((blob, size)) = parse_blob_header(&header)
             && let Some((content, rest)) = output.split_at_checked(size)
         {
-            blobs.insert(BlobId(blob.to_owned()), content.to_vec());
+            blobs.push((blob, content.into()));
             output = rest.get(1..).unwrap_or_default();
         }
     }

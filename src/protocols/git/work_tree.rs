@@ -95,8 +95,7 @@ impl WorkTree {
         let arguments = [&["ls-files", "-z", "-t", "--stage", "--"], pathspecs].concat();
         let output = self.git(dir, &arguments, GitInput::Nothing).await?;
 
-        let records = String::from_utf8_lossy(&output);
-        Ok(records.split_terminator('\0').filter_map(parse_tracked_file).collect())
+        Ok(output.split(|byte| *byte == 0).filter_map(parse_tracked_file).collect())
     }
 
     /// The files below the absolute path `dir` that git neither tracks nor ignores, relative to it.
@@ -114,7 +113,11 @@ impl WorkTree {
         arguments.extend(excluded.iter().flat_map(|pattern| ["--exclude", pattern]));
         let output = self.git(dir, &arguments, GitInput::Nothing).await?;
 
-        Ok(String::from_utf8_lossy(&output).split_terminator('\0').map(PathBuf::from).collect())
+        Ok(output
+            .split(|byte| *byte == 0)
+            .filter(|path| !path.is_empty())
+            .map(parse_path)
+            .collect())
     }
 
     /// The checked-out commit; `None` before the first one.
@@ -235,13 +238,23 @@ pub(super) fn copy_if_present(from: &Path, to: &ConfinedPath) -> Result<(), Disk
 }
 
 /// Parses `TAG MODE OBJECT STAGE<tab>PATH` (git-ls-files(1)).
-fn parse_tracked_file(record: &str) -> Option<TrackedFile> {
-    let (fields, path) = record.split_once('\t')?;
-    let mut fields = fields.split(' ');
+fn parse_tracked_file(record: &[u8]) -> Option<TrackedFile> {
+    let mut parts = record.splitn(2, |byte| *byte == b'\t');
+    let mut fields = str::from_utf8(parts.next()?).ok()?.split(' ');
+    let path = parts.next()?;
     let is_skipped = fields.next()? == "S";
     let is_symlink = fields.next()? == "120000";
     let blob = BlobId(fields.next()?.to_owned());
 
     // Git lists `./` if the directory itself is a submodule that is not checked out.
-    (path != "./").then(|| TrackedFile { path: path.into(), blob, is_symlink, is_skipped })
+    (path != b"./").then(|| TrackedFile { path: parse_path(path), blob, is_symlink, is_skipped })
+}
+
+/// Git prints the bytes of a path on Unix, and UTF-8 elsewhere.
+fn parse_path(bytes: &[u8]) -> PathBuf {
+    #[cfg(unix)]
+    let path = <std::ffi::OsStr as std::os::unix::ffi::OsStrExt>::from_bytes(bytes);
+    #[cfg(not(unix))]
+    let path = String::from_utf8_lossy(bytes).into_owned();
+    path.into()
 }

@@ -359,6 +359,116 @@ fn deleted_module_lock_removes_no_module() {
 }
 
 #[test]
+fn module_lock_that_another_revision_has_lost_removes_only_the_modules_of_a_deleted_root() {
+    let cx = checkout();
+    let source = format!("{NETWORK}?ref=v1.0.0");
+    for dir in ["kept", "deleted"] {
+        cx.write(&format!("{dir}/main.tf"), call("vpc", &source));
+        write_modules(&cx, dir, &[module("vpc", &source, 'a')]);
+    }
+    commit(&cx);
+    fs::remove_file(cx.work_dir().join("kept/.provender.lock.hcl")).unwrap();
+    fs::remove_dir_all(cx.work_dir().join("deleted")).unwrap();
+    let in_working_tree = diff_text(&cx, &[]);
+    commit(&cx);
+    cx.write("README.md", "");
+    commit(&cx);
+
+    assert_snapshot!(in_working_tree, @"
+    - github.com/acme/network v1.0.0 (removed) in deleted
+    no module lock, so not compared: the remote modules of kept
+    ");
+    assert_eq!(
+        diff_text(&cx, &["HEAD~2", "HEAD~"]),
+        in_working_tree.replace("the remote", "any remote")
+    );
+}
+
+#[test]
+fn templates_and_called_modules_are_no_root_modules() {
+    let cx = checkout();
+    let source = format!("{NETWORK}?ref=v1.0.0");
+    let unit = format!("terraform {{\n  source = \"{source}\"\n}}\n");
+    let stack = "unit \"app\" {\n  source = \"../catalog/app\"\n  path = \"app\"\n}\n";
+    cx.write("catalog/app/terragrunt.hcl", unit);
+    cx.write("live/terragrunt.stack.hcl", stack);
+    write_modules(&cx, "live/.provender-locks/app", &[module("terragrunt-source", &source, 'a')]);
+
+    cx.write("prod/main.tf", call("net", "../modules/net"));
+    cx.write("modules/net/main.tf", call("vpc", &source) + "provider \"aws\" {}\n");
+    write_modules(&cx, "prod", &[module("net.vpc", &source, 'a')]);
+    commit(&cx);
+
+    for arguments in [&[][..], &["HEAD", "HEAD"]] {
+        assert_eq!(diff_text(&cx, arguments), "no locked package has changed\n");
+    }
+}
+
+#[test]
+fn lock_file_above_the_limit_is_refused() {
+    let cx = checkout();
+    write_aws(&cx, "small", "5.0.0");
+    commit(&cx);
+    write_aws(&cx, "small", "5.1.0");
+    cx.write("large/.terraform.lock.hcl", "#".repeat((2 << 20) + 1));
+    commit(&cx);
+
+    let outcome = run_diff(&cx, &["HEAD~", "HEAD"]).expect_code(exit_code::LOCAL);
+
+    assert_eq!(outcome.stdout, "~ hashicorp/aws 5.0.0 -> 5.1.0 in small\n");
+    assert!(outcome.stderr.contains("it is larger than 2 MiB"), "{outcome}");
+}
+
+#[test]
+fn missing_tree_gets_the_hint_for_a_partial_clone() {
+    let cx = checkout();
+    write_aws(&cx, "prod", "5.0.0");
+    commit(&cx);
+    let tree = git(&cx.work_dir(), &["rev-parse", "HEAD:prod"]);
+    let object = format!(".git/objects/{}/{}", &tree[..2], &tree[2..]);
+    fs::rename(cx.work_dir().join(object), cx.path("object")).unwrap();
+
+    run_diff(&cx, &["HEAD", "HEAD"]).expect_failure(exit_code::LOCAL, "hint: in a partial clone");
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn path_that_is_not_utf_8_is_compared() {
+    use std::ffi::OsStr;
+    use std::os::unix::ffi::OsStrExt;
+
+    let cx = checkout();
+    let dir = cx.work_dir().join(OsStr::from_bytes(b"caf\xe9"));
+    let lock =
+        |version| fs::write(dir.join(".terraform.lock.hcl"), provider("aws", version, &[h1('a')]));
+    fs::create_dir(&dir).unwrap();
+    lock("5.0.0").unwrap();
+    commit(&cx);
+    lock("5.1.0").unwrap();
+
+    let text = diff_text(&cx, &[]);
+
+    assert!(text.starts_with("~ hashicorp/aws 5.0.0 -> 5.1.0 in caf\u{fffd}\n"), "{text}");
+}
+
+#[test]
+fn long_row_keeps_its_versions_and_closes_its_code_spans() {
+    let cx = checkout();
+    cx.write("README.md", "");
+    commit(&cx);
+    let source = format!("git::https://h.test/[a](b)/{}.git?ref=v1.0.0", "x".repeat(20_000));
+    for number in 0..100 {
+        write_modules(&cx, &format!("{number:0200}"), &[module("a", &source, 'a')]);
+    }
+
+    let table = diff_text(&cx, &["--format", "markdown", "-v"]);
+
+    let outside_code: String = table.lines().last().unwrap().split('`').step_by(2).collect();
+    assert_eq!(outside_code.replace(", ", ""), "|  |  |  **added** |  and 60 more |");
+    assert!(table.contains("…` |  | `v1.0.0`"), "{table}");
+}
+
+#[test]
 fn hint_for_a_merge_conflict_names_the_root_module() {
     let cx = checkout();
     cx.write("prod/.terraform.lock.hcl", "<<<<<<< HEAD\n=======\n>>>>>>> other\n");
@@ -419,8 +529,14 @@ fn root_modules_without_a_module_lock_are_those_of_the_new_revision() {
     no module lock, so not compared: any remote modules of units/computed
     ");
 
-    fs::remove_dir_all(cx.work_dir().join("direct")).unwrap();
+    cx.write("untracked/terragrunt.hcl", unit("tfr:///acme/vpc/aws?version=1.0.0"));
     assert_eq!(diff_text(&cx, &["HEAD", "HEAD"]), in_working_tree);
+
+    commit(&cx);
+    assert_snapshot!(diff_text(&cx, &["HEAD~", "HEAD~"]), @"
+    no locked package has changed
+    no module lock, so not compared: any remote modules of direct, local, nested
+    ");
     let below = diff_text(&cx, &["-C", "nested", "-q"]);
     assert_eq!(below, "no module lock, so not compared: the remote modules of this root module\n");
 }
