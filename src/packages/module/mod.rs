@@ -32,6 +32,7 @@ pub use install::by_address::{InstallModuleRequest, copy_module, install_module}
 pub use install::changes::{ChangeFinder, ModuleChanges};
 pub use install::check::ModuleDrift;
 pub use install::decision::ChangedFiles;
+pub use install::findings::ModuleVerification;
 pub use install::installer::{
     InstalledModules, ModuleInstaller, ModulesTarget, install_modules, start_walk,
 };

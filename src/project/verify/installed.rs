@@ -1,5 +1,5 @@
 //! `verify` for root modules: compares the lock file with the packages that are unpacked in
-//! `.terraform/providers`. For modules, see `modules`.
+//! `.terraform/providers`. `ModuleInstaller::verify` compares the modules.
 //!
 //! It passes after a successful `install` that could complete the lock file. It trusts the lock
 //! file, and ignores what the tools never run: other versions and platforms, providers that are
@@ -14,7 +14,9 @@ use std::path::{Path, PathBuf};
 use futures_util::{StreamExt, stream};
 
 use provender_configuration::RootModule;
-use provender_configuration::lockfile::{LOCK_FILE_NAME, ProviderLock, ProviderLocks};
+use provender_configuration::lockfile::{
+    LOCK_FILE_NAME, LockFileError, ModuleLock, ProviderLock, ProviderLocks,
+};
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
 use provender_foundation::archive::{DirectoryHashError, hash_directory};
 use provender_foundation::diagnostic::{
@@ -25,6 +27,9 @@ use provender_foundation::fs::{ConfinedPath, FileFingerprint};
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::task::{parallel_map, run_blocking};
 use provender_foundation::version::{Prereleases, VersionConstraints};
+use provender_packages::module::{
+    ChangedFiles, ModuleInstaller, ModuleVerification, read_module_lock,
+};
 use provender_packages::provider::{
     PackageError, PreparedWork, ProviderDownloader, ProvidersDir, WorkerSlot, run_largest_first,
 };
@@ -40,9 +45,8 @@ use crate::roots::{
     root_requirements,
 };
 use crate::verify::lock_file::{
-    LockFileLocation, ParsedLockFile, comparable_hashes, format_hashes,
+    LockFileLocation, ParsedLockFile, comparable_hashes, format_hashes, parse_finding,
 };
-use crate::verify::modules::InstalledModules;
 use crate::verify::registry_hashes::hash_package;
 
 /// How many root modules are read at once. Their configurations stay in memory until they are checked.
@@ -71,16 +75,14 @@ pub(crate) async fn verify_installed(
     let mut failures = Vec::new();
     let mut checks = Vec::new();
     let mut modules = Vec::new();
-    let ProviderDownloader { cache, reporter, .. } = *downloader;
 
     let configurations = request.roots.chunks(BATCH_SIZE).flat_map(read_configurations);
-    for (root_index, (installed, required)) in configurations.enumerate() {
+    for (root_index, (lock, required)) in configurations.enumerate() {
         let root = &request.roots[root_index];
-        reporter.on_root_start(root_index, request.roots.len());
+        downloader.reporter.on_root_start(root_index, request.roots.len());
 
         let name = root.name.as_deref();
-        let verified =
-            installed.verify(root, cache, reporter, &request.temp_dir, request.jobs).await;
+        let verified = verify_modules(downloader, request, root, lock).await.label(name);
         let lacks_modules = verified.findings.iter().any(|finding| {
             matches!(
                 finding.kind,
@@ -148,14 +150,44 @@ pub(crate) async fn verify_installed(
     verification
 }
 
+type ModuleLockResult = Result<Option<ModuleLock>, LockFileError>;
+
+async fn verify_modules(
+    downloader: &ProviderDownloader<'_>,
+    request: &VerifyInstalledRequest<'_>,
+    root: &ConfiguredRoot<'_>,
+    lock: ModuleLockResult,
+) -> ModuleVerification {
+    let mut verified = ModuleVerification::default();
+    match lock {
+        Ok(lock) => {
+            let installer = ModuleInstaller::new(
+                root.module_resolver,
+                request.jobs,
+                downloader.cache,
+                downloader.reporter,
+                &request.temp_dir,
+                ChangedFiles::MoveAside,
+            );
+            return Box::pin(installer.verify(&root.module, lock.as_ref())).await;
+        }
+        Err(LockFileError::Invalid { path, source, .. }) => {
+            let problems = source.problems.iter();
+            verified.findings.extend(problems.map(|problem| parse_finding(problem, &path)));
+        }
+        Err(LockFileError::Other(error)) => verified.failures.push(error),
+    }
+    verified
+}
+
 /// Parses the modules of `roots` on all cores, since that takes longer than hashing them. Blocks the
 /// thread.
 fn read_configurations(
     roots: &[ConfiguredRoot<'_>],
-) -> Vec<(InstalledModules, Result<ConfigRequirements, Diagnostic>)> {
+) -> Vec<(ModuleLockResult, Result<ConfigRequirements, Diagnostic>)> {
     let modules: Vec<_> = roots.iter().map(|root| &root.module).collect();
     parallel_map(&modules, |root| {
-        (InstalledModules::read(root), root_requirements(root, WarningMode::Hide))
+        (read_module_lock(root), root_requirements(root, WarningMode::Hide))
     })
 }
 

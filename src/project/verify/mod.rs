@@ -1,7 +1,7 @@
 //! `verify` for root modules.
 //!
 //! `run` has the steps, `targets` and `unit_locks` find the lock files, and `repair` is `--fix`.
-//! `installed` and `modules` compare lock files with the installed providers and modules.
+//! `installed` compares lock files with the installed providers and modules.
 //! `registry`, `registry_hashes` and `registry_modules` compare them with the published packages.
 //! `excluded` explains their failures in directories that the project file excludes.
 //! `lock_file`, `lock_file_set` and `results` also serve the checks against a mirror, which are in
@@ -12,7 +12,6 @@ mod hints;
 mod installed;
 mod lock_file;
 mod lock_file_set;
-mod modules;
 mod registry;
 mod registry_hashes;
 mod registry_modules;

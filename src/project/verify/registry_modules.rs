@@ -11,7 +11,7 @@ use futures_util::{StreamExt, stream};
 
 use provender_configuration::{UnresolvedPart, UnresolvedPartKind};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, LockSuggestion, Suggestion, hint};
-use provender_packages::module::RefsCache;
+use provender_packages::module::{ModuleVerification, RefsCache};
 use provender_packages::report::{
     Action, Finding, FindingKind, ModuleOutcome, SilentReporter, update_locks_hint,
 };
@@ -23,7 +23,6 @@ use crate::resolve::{
 use crate::roots::{
     ConfiguredRoot, DependencyScope, UnpinnedSource, unit_source, unverifiable_module_error,
 };
-use crate::verify::modules::ModuleVerification;
 use crate::verify::unused::RequiredProviders;
 
 /// The results for the module locks that have been compared so far.

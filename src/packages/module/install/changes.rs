@@ -11,7 +11,6 @@ use std::path::{Path, PathBuf};
 use provender_configuration::lockfile::{LockedModule, ModuleLock};
 use provender_configuration::{UnresolvedCall, is_configuration_file};
 use provender_foundation::archive::{FileChanges, FileList, HiddenFiles};
-use provender_foundation::diagnostic::ErrorKind;
 use provender_foundation::fs;
 use provender_foundation::fs::ResolvedPath;
 use provender_foundation::hash::{PackageHash, Sha256Digest};
@@ -168,22 +167,17 @@ pub struct ChangeFinder<'c> {
 impl ChangeFinder<'_> {
     /// Compares the directory `dir` with the package `locked`.
     ///
-    /// Fails if the files cannot be read, or if there is no saved file list and `call` is unknown
-    /// or its package cannot be fetched.
-    pub async fn find(
+    /// Fails if the files cannot be read, or if there is no saved file list and the package cannot
+    /// be fetched.
+    pub(super) async fn find(
         &self,
         dir: &Path,
         locked: &LockedModule,
-        call: Option<&UnresolvedCall>,
+        call: &UnresolvedCall,
     ) -> Result<ModuleChanges, ModuleInstallError> {
-        let expected = match (saved_file_list(self.modules_dir, &locked.hash.all), call) {
-            (Some(saved), _) => saved,
-            (None, Some(call)) => read_file_list(self.fetch(call, locked).await?, locked).await?,
-            (None, None) => {
-                return Err(ErrorKind::Local
-                    .error("the module that calls it cannot be read")
-                    .into());
-            }
+        let expected = match saved_file_list(self.modules_dir, &locked.hash.all) {
+            Some(saved) => saved,
+            None => read_file_list(self.fetch(call, locked).await?, locked).await?,
         };
 
         self.compare(dir, locked, expected).await

@@ -363,7 +363,7 @@ impl LockedCall<'_> {
             Ok(_) | Err(_) => return Ok(other),
         };
 
-        let from_locked = self.finder.find(&self.package, self.locked, Some(self.call)).await?;
+        let from_locked = self.finder.find(&self.package, self.locked, self.call).await?;
         Ok(if from_locked.is_subset(&from_other) && !from_other.is_subset(&from_locked) {
             None
         } else if from_other.has_other_configuration() {
@@ -436,7 +436,7 @@ impl LockedCall<'_> {
         }
 
         self.save_file_list(&self.finder.fetch(self.call, self.locked).await?).await;
-        self.finder.find(&self.package, self.locked, Some(self.call)).await
+        self.finder.find(&self.package, self.locked, self.call).await
     }
 
     /// Whether the changes came with the checkout. A plan may add files to a package in git, but

@@ -55,10 +55,10 @@ pub struct ModuleInstaller<'i> {
     scratch: ScratchDir,
     tracked_files: TrackedFiles<'i>,
     changed_files: ChangedFiles,
-    jobs: usize,
+    pub(super) jobs: usize,
     /// Limits the calls that are installed at once, since each package may have many.
     permits: Semaphore,
-    reporter: &'i dyn Reporter,
+    pub(super) reporter: &'i dyn Reporter,
 }
 
 /// A root module for [`install_modules`].
@@ -162,6 +162,14 @@ impl<'i> ModuleInstaller<'i> {
         cache.keep_module(self.resolver().tool(), &call.source, version, identity);
     }
 
+    pub(super) fn change_finder<'t>(
+        &'t self,
+        modules_dir: &'t ModulesDir,
+        lock: &'t ModuleLock,
+    ) -> ChangeFinder<'t> {
+        ChangeFinder { fetcher: &self.module_fetcher, scratch: &self.scratch, modules_dir, lock }
+    }
+
     /// Reads the manifest and the install records of `root`.
     pub(super) fn read_tree<'t>(
         &'t self,
@@ -170,8 +178,6 @@ impl<'i> ModuleInstaller<'i> {
         lock: &'t ModuleLock,
         write_mode: WriteMode,
     ) -> Result<InstalledTree<'t>, Diagnostic> {
-        let Self { module_fetcher: fetcher, scratch, tracked_files, .. } = self;
-
         let manifest = if root.is_cache_only() {
             ModulesManifest::default()
         } else {
@@ -179,8 +185,8 @@ impl<'i> ModuleInstaller<'i> {
         };
 
         Ok(InstalledTree {
-            finder: ChangeFinder { fetcher, scratch, modules_dir, lock },
-            tracked_files,
+            finder: self.change_finder(modules_dir, lock),
+            tracked_files: &self.tracked_files,
             manifest,
             records: match self.changed_files {
                 ChangedFiles::Keep | ChangedFiles::Restore => InstallRecords::read(modules_dir),

@@ -3,7 +3,7 @@
 //! - `installer` fills `.terraform/modules` (`modules_dir`, `manifest_format`).
 //! - `installed` and `unlocked` observe an installed module, with `records`, `changes`, `clones`
 //!   and `tracked_files`. `decision` says whether it stays.
-//! - `check` reports the modules that would not stay, for the shim.
+//! - `check` reports the modules that would not stay, and `findings` words that for `verify`.
 //! - `by_address` installs one module into a directory.
 
 pub(super) mod by_address;
@@ -11,6 +11,7 @@ pub(super) mod changes;
 pub(super) mod check;
 mod clones;
 pub(super) mod decision;
+pub(super) mod findings;
 mod installed;
 pub(super) mod installer;
 pub(super) mod manifest_format;

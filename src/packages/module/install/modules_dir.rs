@@ -156,7 +156,7 @@ impl ModulesDir {
     }
 
     /// The name in the manifest for the directory `subdir` in the package of a call.
-    pub fn manifest_dir(&self, key: &CallKey, subdir: &PackageSubdir) -> String {
+    pub(crate) fn manifest_dir(&self, key: &CallKey, subdir: &PackageSubdir) -> String {
         clean_path(&format!("{}/{key}/{subdir}", self.manifest_prefix))
     }
 
@@ -215,7 +215,7 @@ impl ModulesDir {
     ///
     /// In directories where `install` puts packages, only the call's own package is accepted, and
     /// only a directory on this disk may be linked there.
-    pub fn is_trusted_dir(&self, key: &CallKey, dir: &str, source: &str) -> bool {
+    pub(crate) fn is_trusted_dir(&self, key: &CallKey, dir: &str, source: &str) -> bool {
         let path = self.root.join(dir);
         if !path.is_dir() {
             return false;
@@ -241,11 +241,6 @@ impl ModulesDir {
 
         is_in_allowed_dir
             || local_directory(source, self.tool).is_some_and(|source_dir| is_below(&source_dir))
-    }
-
-    /// Whether a directory in the manifest exists, wherever it is.
-    pub fn exists(&self, dir: &str) -> bool {
-        self.root.join(dir).is_dir()
     }
 
     /// The record of a call in the manifest, if it matches the call and its directory exists.

@@ -138,7 +138,12 @@ impl InstallRecords {
 impl ModulesDir {
     /// Whether `package` was installed for another entry than `locked`, and has not changed since.
     /// Blocks the thread.
-    pub fn is_of_other_entry(&self, key: &CallKey, locked: &LockedModule, package: &Path) -> bool {
+    pub(super) fn is_of_other_entry(
+        &self,
+        key: &CallKey,
+        locked: &LockedModule,
+        package: &Path,
+    ) -> bool {
         InstallRecords::read(self).get(key, None).is_some_and(|record| {
             matches!(record.compare(locked), RecordedPackage::OtherEntry(_))
                 && record.fingerprint.is_some()

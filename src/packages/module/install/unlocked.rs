@@ -32,12 +32,26 @@ impl InstalledTree<'_> {
         call: &UnresolvedCall,
         manifest: &ModulesManifest,
     ) -> Result<InstallState, ModuleInstallError> {
+        match (self.find_listed(call, manifest), pinned_commit(call)) {
+            (InstallState::UpToDate(kept), Some(commit)) => {
+                Box::pin(self.check_pinned(call, &commit, *kept)).await
+            }
+            (state, _) => Ok(state),
+        }
+    }
+
+    /// The state of a call according to `manifest` alone.
+    pub(super) fn find_listed(
+        &self,
+        call: &UnresolvedCall,
+        manifest: &ModulesManifest,
+    ) -> InstallState {
         let modules_dir = self.finder.modules_dir;
         let Some(entry) = modules_dir.installed_record(manifest, call) else {
-            return Ok(InstallState::Missing);
+            return InstallState::Missing;
         };
         if !modules_dir.is_plausible_dir(&call.key, &entry.dir, &call.source) {
-            return Ok(InstallState::Outdated);
+            return InstallState::Outdated;
         }
 
         let package = modules_dir.own_package(&call.key, &entry.dir);
@@ -45,11 +59,7 @@ impl InstalledTree<'_> {
         if kept.package.is_some() && self.records.get(&call.key, Some(entry)).is_none() {
             kept.record = Some(InstallRecord::new(entry));
         }
-
-        match pinned_commit(call) {
-            Some(commit) => Box::pin(self.check_pinned(call, &commit, kept)).await,
-            None => Ok(kept.into_state()),
-        }
+        kept.into_state()
     }
 
     /// The state of a call that names `commit`, and for which the tools would use `kept`.

@@ -118,6 +118,14 @@ pub fn find_lock_entry<'l>(
     (fits_version_and_dir(locked, call) && locked.source == call.source.id()).then_some(locked)
 }
 
+/// Like [`find_lock_entry`], if the entry also identifies the package.
+pub(crate) fn find_pinning_entry<'l>(
+    lock: &'l ModuleLock,
+    call: &UnresolvedCall,
+) -> Option<&'l LockedModule> {
+    find_lock_entry(lock, call).filter(|locked| pins_package(locked, &call.source))
+}
+
 /// The lock entry of a call, if it is for the same module in the other tool's registry. Its version
 /// is the previous version of the call.
 pub fn find_counterpart_entry<'l>(
@@ -237,8 +245,7 @@ impl<'l> ModuleLockCheck<'l> {
     /// The lock entry that the call's package has to match. It also applies to `init -upgrade`,
     /// which does not write the module lock and would otherwise install unlocked code (promise 4).
     pub(crate) fn lock_entry(&self, call: &UnresolvedCall) -> Option<&LockedModule> {
-        let lock = self.lock?;
-        find_lock_entry(lock, call).filter(|locked| pins_package(locked, &call.source))
+        find_pinning_entry(self.lock?, call)
     }
 
     /// The entry that the call has now, whether it may change or not.

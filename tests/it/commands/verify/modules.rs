@@ -12,6 +12,7 @@ use provender_test_support::fixtures::remote_module::{
 };
 use provender_test_support::fixtures::verify::{AfterFix, Damage, run_verify};
 use provender_test_support::module::call;
+use provender_test_support::repository::{git, git_init};
 use provender_test_support::{Outcome, Reply, exit_code, tree};
 
 /// A root module with `far` and, in a module of another registry package, `outer.far`, locked and installed.
@@ -341,4 +342,19 @@ fn registry_check_names_root_modules_without_a_module_lock() {
     --- stderr
     note: skipped the remote modules of `direct`, `indirect`: there is no module lock
     ");
+}
+
+#[test]
+fn added_file_is_a_problem_only_if_it_came_with_the_checkout() {
+    let fixture = installed();
+    let work_dir = fixture.cx.work_dir();
+    git_init(&work_dir);
+    fixture.cx.write(".terraform/modules/far/data.json", "{}");
+    assert_eq!(findings(&run_verify(&fixture, &["--json"]).expect_code(0)), [""; 0]);
+
+    git(&work_dir, &["add", "--force", ".terraform/modules/far/data.json"]);
+
+    let outcome = run_verify(&fixture, &["--json"]).expect_code(exit_code::VERIFICATION);
+    assert_eq!(findings(&outcome), ["mismatch far"]);
+    assert_eq!(findings(&run_verify(&fixture, &["--json", "--fix"])), ["(mismatch far)"]);
 }
