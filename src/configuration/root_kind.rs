@@ -40,9 +40,8 @@ impl RootModule {
         matches!(self.kind, RootModuleKind::Unit(_))
     }
 
-    /// Whether `install` only fills the package cache for this root module, and not its data
-    /// directory. That applies to Terragrunt units and to stacks.
-    pub fn is_cache_only(&self) -> bool {
+    /// Whether the tool runs elsewhere, with files that Terragrunt or a stack provides.
+    pub fn is_unit_or_stack(&self) -> bool {
         self.kind != RootModuleKind::Plain
     }
 

@@ -152,7 +152,7 @@ impl ModuleWalk {
     pub fn has_root_files(&self, root: &RootModule) -> bool {
         let Some(module) = self.modules.get("") else { return false };
 
-        let accepts_only_tests = root.tool == Tool::Terraform && !root.is_cache_only();
+        let accepts_only_tests = root.tool == Tool::Terraform && !root.is_unit_or_stack();
         !module.scan.declarations.files.is_empty() || (self.has_root_tests() && accepts_only_tests)
     }
 

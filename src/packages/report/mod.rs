@@ -37,4 +37,4 @@ pub use revision::{compared_revisions, git_ref, git_revision};
 pub(crate) use spans::module_span;
 pub use spans::{labelled_span, package_span, provider_span, release_span};
 pub use verification::{CheckedDetails, CheckedPackage, FixState, VerifiedAgainst, VerifyReport};
-pub use write_mode::WriteMode;
+pub use write_mode::{Destination, WriteMode};

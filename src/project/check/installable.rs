@@ -149,7 +149,7 @@ fn is_reported(summary: &Summary, id: &PackageId) -> bool {
 /// Fails for a data directory that `install` refuses. A pull request can commit one, or a link in
 /// its place.
 fn check_data_dir(root: &RootModule, resolved: &ResolvedRoot) -> Result<(), Diagnostic> {
-    if root.is_cache_only() {
+    if root.is_unit_or_stack() {
         return Ok(());
     }
 

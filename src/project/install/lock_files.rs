@@ -11,7 +11,7 @@ use provender_foundation::hash::HashScheme;
 use provender_foundation::task::run_blocking;
 use provender_foundation::version::Prereleases;
 use provender_packages::provider::LockMode;
-use provender_packages::report::{Summary, WriteMode};
+use provender_packages::report::{Destination, Summary, WriteMode};
 
 use crate::install::options::LockUpdate;
 use crate::install::pending::{PendingInstall, difference, postpones_move};
@@ -29,7 +29,7 @@ pub(super) async fn write_locks_if_finished(install: &PendingInstall<'_>) {
 
     let is_read_only = install.options.lock_mode == LockMode::Locked
         || state.resolved.scope() == DependencyScope::Modules
-        || install.module().is_cache_only();
+        || install.destination == Destination::Cache;
 
     let mut diff = install.lock_diff();
     diff.keep_overridden_calls(&state.resolved, |text| tracing::info!("{text}"));
@@ -58,7 +58,7 @@ pub(super) async fn write_locks_if_finished(install: &PendingInstall<'_>) {
         if is_incomplete(state, &new) {
             state.mark_needs_lock();
         }
-    } else if !install.module().is_cache_only() {
+    } else if install.destination == Destination::Preview {
         preview_provider_locks(install, changed);
     }
 

@@ -11,7 +11,7 @@ use provender_packages::module::{
     InstalledModules, ModuleInstaller, ModulesTarget, find_unlocked_reason, install_modules,
 };
 use provender_packages::provider::LockMode;
-use provender_packages::report::{Reporter, SilentReporter};
+use provender_packages::report::{Destination, Reporter, SilentReporter};
 
 use crate::install::options::{InstallOptions, LockUpdate};
 use crate::resolve::{
@@ -22,6 +22,7 @@ use crate::roots::{ConfiguredRoot, DependencyScope, SourceId};
 
 /// A root module after its modules have been installed.
 pub(super) struct RootWithModules {
+    pub(super) destination: Destination,
     /// The lock files as they are on disk.
     pub(super) locks: LoadedLocks,
     pub(super) lock_update: LockUpdate,
@@ -133,6 +134,7 @@ impl<'a> BatchInstaller<'a> {
                 installer: &self.installers[&awaiting.root.source_id],
                 walk: awaiting.walk.take()?,
                 root: &awaiting.root.module,
+                destination: awaiting.result.destination,
                 root_name: awaiting.root.name.as_deref(),
                 lock: awaiting.new_lock.as_ref().or(awaiting.result.locks.modules.as_ref()),
                 // A new lock has the upgraded versions already.
@@ -190,15 +192,21 @@ impl<'a> BatchInstaller<'a> {
         files: Result<ParsedRoot, Diagnostic>,
     ) -> Result<RootAwaitingModules<'r>, Diagnostic> {
         let ParsedRoot { mut walk, locks } = files?;
+        let destination = self.options.destination(root);
         if let Some(walk) = &mut walk
-            && root.module.is_cache_only()
+            && destination == Destination::Cache
         {
             walk.share_packages(&self.packages);
         }
 
         let lock_update = LockUpdate::for_root(self.options, root).await;
-        let result =
-            RootWithModules { locks, lock_update, relocked: BTreeMap::new(), installed: None };
+        let result = RootWithModules {
+            destination,
+            locks,
+            lock_update,
+            relocked: BTreeMap::new(),
+            installed: None,
+        };
         Ok(RootAwaitingModules { root, walk, new_lock: None, result })
     }
 }

@@ -9,7 +9,7 @@ use provender_packages::cache::LinkMode;
 use provender_packages::context::RunContext;
 use provender_packages::module::{ChangedFiles, is_tracked_file};
 use provender_packages::provider::LockMode;
-use provender_packages::report::WriteMode;
+use provender_packages::report::{Destination, WriteMode};
 
 use crate::lock::LockOptions;
 use crate::resolve::{RejectedVersions, UnusedEntries, VersionOverrides};
@@ -67,6 +67,10 @@ impl InstallOptions {
         }
     }
 
+    pub(super) fn destination(&self, root: &ConfiguredRoot<'_>) -> Destination {
+        Destination::new(&root.module, self.write_mode)
+    }
+
     /// The options with which the code of `lock` hashes the packages of other platforms.
     pub(super) fn lock_options(&self) -> LockOptions {
         LockOptions {
@@ -107,7 +111,7 @@ impl LockUpdate {
     pub(super) async fn for_root(options: &InstallOptions, root: &ConfiguredRoot<'_>) -> Self {
         let follows_init = options.lock_update == Self::LikeInit
             || options.lock_mode == LockMode::Locked
-            || root.module.is_cache_only()
+            || options.destination(root) == Destination::Cache
             || has_untracked_override(root).await;
 
         if follows_init { Self::LikeInit } else { Self::LikeLock }

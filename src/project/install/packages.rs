@@ -20,7 +20,7 @@ use provender_packages::gate::Admitted;
 use provender_packages::provider::{
     PackageError, PackageMeta, PreparedWork, ProviderDownloader, WorkerSlot, run_largest_first,
 };
-use provender_packages::report::{WriteMode, package_error, package_span};
+use provender_packages::report::{Destination, WriteMode, package_error, package_span};
 
 use crate::install::lock_files::write_locks_if_finished;
 use crate::install::pending::PendingInstall;
@@ -100,8 +100,8 @@ impl InstallRun<'_> {
         // file lock means polling.
         let cache_entry = Mutex::new(());
         let checks = installs.into_iter().map(async |install| {
-            let is_cache_only = install.module().is_cache_only();
-            let _guard = if is_cache_only { Some(cache_entry.lock().await) } else { None };
+            let fills_cache = install.destination == Destination::Cache;
+            let _guard = if fills_cache { Some(cache_entry.lock().await) } else { None };
             (install, self.keep_or_link(install, &id).await)
         });
 

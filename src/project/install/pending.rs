@@ -16,7 +16,7 @@ use provender_packages::cache::{CacheError, LinkMode, PackageCache};
 use provender_packages::module::InstalledModules;
 use provender_packages::provider::{HardLinks, HardlinkPool, LockMode, ProvidersDir};
 use provender_packages::report::{
-    Action, PackageOutcome, Reporter, Summary, WarningMode, WriteMode, outdated_lock_error,
+    Action, Destination, PackageOutcome, Reporter, Summary, WarningMode, outdated_lock_error,
     update_locks_hint,
 };
 
@@ -34,6 +34,7 @@ use crate::roots::{
 /// A root module whose packages are being installed.
 pub(super) struct PendingInstall<'a> {
     pub(super) state: LockingState<'a>,
+    pub(super) destination: Destination,
     /// The providers to install.
     pub(super) constraints: ProviderConstraints,
     /// The providers in `constraints` that the installation can do without.
@@ -55,7 +56,7 @@ impl<'a> PendingInstall<'a> {
         hardlink_pool: HardlinkPool,
         reporter: &'a dyn Reporter,
     ) -> Result<Self, Diagnostic> {
-        let RootWithModules { locks, lock_update, relocked, installed } = modules;
+        let RootWithModules { destination, locks, lock_update, relocked, installed } = modules;
         let module = &root.module;
         let mut results = Summary::default();
         let required = match installed {
@@ -114,7 +115,7 @@ impl<'a> PendingInstall<'a> {
         if options.lock_mode == LockMode::Locked {
             results.failures.extend(resolved.unlocked_downloads());
             results.failures.extend(resolved.unlocked_providers());
-        } else if !module.is_cache_only()
+        } else if destination != Destination::Cache
             && !postpones_move(&resolved)
             && results.error_kind().is_none()
         {
@@ -134,6 +135,7 @@ impl<'a> PendingInstall<'a> {
 
         Ok(Self {
             state,
+            destination,
             constraints,
             optional,
             overrides,
@@ -187,10 +189,8 @@ impl<'a> PendingInstall<'a> {
         LockDiff::new(&self.state.resolved, self.options.unused_entries)
     }
 
-    /// Whether this run changes the data directory. A preview does not, and the packages of units
-    /// and stacks only go to the cache.
     pub(super) fn writes_data_dir(&self) -> bool {
-        self.options.write_mode == WriteMode::Write && !self.module().is_cache_only()
+        self.destination == Destination::DataDir
     }
 
     /// With `--link-mode copy`, replaces all links of package `id`.

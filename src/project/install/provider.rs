@@ -18,7 +18,7 @@ use provender_packages::provider::{
     CachedProviderFetcher, LockMode, LockedHashes, PackageError, PackageMeta, ProviderDownloader,
     Supplier, WorkerSlot,
 };
-use provender_packages::report::{Action, PackageOutcome};
+use provender_packages::report::{Action, Destination, PackageOutcome};
 
 use crate::install::installer::ProviderInstaller;
 use crate::install::pending::{PendingInstall, difference};
@@ -78,9 +78,7 @@ impl<'p> ProviderInRoot<'p> {
         let root = install.root();
         let locked = self.locked_hashes();
 
-        // For a unit or a stack, the cache is the destination, so a cached package needs no further
-        // step.
-        if root.module.is_cache_only() {
+        if install.destination == Destination::Cache {
             let is_cached = self.find_in_cache().await?.is_some();
             return Ok(if is_cached { ProviderPlan::Keep } else { ProviderPlan::Download });
         }
@@ -185,7 +183,7 @@ impl<'p> ProviderInRoot<'p> {
         let PendingInstall { state, providers_dir, .. } = self.install;
         let id = self.id.clone();
 
-        if self.install.module().is_cache_only() {
+        if self.install.destination == Destination::Cache {
             let cached =
                 add_to_cache(self.caching_hasher(), &id, meta, self.locked_hashes(), slot).await?;
             let outcome =

@@ -15,7 +15,7 @@ use provender_foundation::fs::ConfinedPath;
 use provender_foundation::task::run_blocking;
 use provender_packages::cache::PackageCache;
 use provender_packages::provider::{HardlinkPool, LockMode, ProviderDownloader, ProvidersDir};
-use provender_packages::report::{Reporter, Summary, WriteMode};
+use provender_packages::report::{Destination, Reporter, Summary, WriteMode};
 
 use crate::install::lock_files::write_locks_if_finished;
 use crate::install::modules::BatchInstaller;
@@ -41,8 +41,7 @@ pub async fn install_roots(
     downloader: &ProviderDownloader<'_>,
 ) -> Vec<Result<Summary, Diagnostic>> {
     let ProviderDownloader { cache, reporter, .. } = *downloader;
-    let writes = options.write_mode == WriteMode::Write;
-    if writes {
+    if options.write_mode == WriteMode::Write {
         let dirs: Vec<_> = roots.iter().map(|root| root.module.data_dir.clone()).collect();
         run_blocking(move || remove_stale_temps(&dirs)).await;
     }
@@ -85,7 +84,7 @@ pub async fn install_roots(
     }
     for (root, result) in roots.iter().zip(&results) {
         let is_complete = result.as_ref().is_ok_and(|install| install.is_complete.get());
-        if writes && !root.module.is_cache_only() && !is_complete {
+        if options.destination(root) == Destination::DataDir && !is_complete {
             break_unlocked_links(&root.module, cache).await;
         }
     }

@@ -88,7 +88,7 @@ async fn find_and_install_roots(
         }
     }
     if writes {
-        note_cache_only_roots(context, &roots);
+        note_units_and_stacks(context, &roots);
     }
 
     note_skipped_providers(context, results.iter().flatten());
@@ -186,7 +186,7 @@ pub(crate) fn ensure_separate_data_dirs<'r>(
     };
 
     let mut owners = BTreeMap::new();
-    for root in roots.into_iter().filter(|root| !root.is_cache_only()) {
+    for root in roots.into_iter().filter(|root| !root.is_unit_or_stack()) {
         // A symlink in the checkout fails later, and only for its own root module.
         let Ok(data_dir) = root.data_dir.checked().map(resolve) else {
             continue;
@@ -265,7 +265,7 @@ fn note_skipped_current_dir(context: &RunContext<'_>, roots: &[ConfiguredRoot<'_
     }
 }
 
-fn note_cache_only_roots(context: &RunContext<'_>, roots: &[ConfiguredRoot<'_>]) {
+fn note_units_and_stacks(context: &RunContext<'_>, roots: &[ConfiguredRoot<'_>]) {
     if roots.iter().any(|root| root.module.is_unit()) {
         context.note(
             "note: for Terragrunt units this only fills the cache; use `provender exec -- terragrunt ...`",

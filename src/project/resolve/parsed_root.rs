@@ -53,7 +53,7 @@ impl ParsedRoot {
             shares_modules: root.lock_files.modules.source_dir().is_some(),
             // `install` writes no lock file for a unit, and a mirror ignores those of third parties.
             is_never_written: match purpose {
-                ParsePurpose::Install => root.is_cache_only(),
+                ParsePurpose::Install => root.is_unit_or_stack(),
                 ParsePurpose::Resolve => false,
                 ParsePurpose::Mirror => !root.is_first_party,
             },

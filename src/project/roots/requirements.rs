@@ -86,7 +86,7 @@ impl ConfigRequirements {
         let unresolved = UnresolvedConfig::new(root, &walk, &graph);
 
         // The backends of units and stacks are not in their configuration files.
-        let backend = if root.is_cache_only() {
+        let backend = if root.is_unit_or_stack() {
             Some(StateLocation::Remote)
         } else {
             // The root module has the empty key.
@@ -132,7 +132,7 @@ impl ConfigRequirements {
         }
         required.unresolved.warn_if_unsupported(warnings);
 
-        if root.is_cache_only() && !required.unresolved.is_empty() {
+        if root.is_unit_or_stack() && !required.unresolved.is_empty() {
             required.reject_unreadable_unit(root)?;
             require_locked_providers(&mut required, root, warnings)?;
         } else if required.unresolved.relies_on_lock_file() {
@@ -288,7 +288,7 @@ impl ConfigRequirements {
     /// commands do.
     pub(crate) fn missing_module_error(&self, root: &RootModule) -> Option<Diagnostic> {
         let UnresolvedCall { key, location, .. } = self.not_installed.first()?;
-        let problem = if root.is_cache_only() {
+        let problem = if root.is_unit_or_stack() {
             let message = "it may require providers, and there is no lock file that lists them";
             let hint = hint!("run ", Suggestion::lock(), " first");
             ErrorKind::Local
@@ -321,7 +321,7 @@ pub fn installed_requirements(
     warnings: WarningMode,
 ) -> Result<ConfigRequirements, Diagnostic> {
     let (walk, mut not_installed) = walk_installed(root)?;
-    if root.is_cache_only() && root.lock_files.providers.exists() {
+    if root.is_unit_or_stack() && root.lock_files.providers.exists() {
         // Modules are never installed there, so their providers are taken from the lock file.
         not_installed.clear();
     }
@@ -397,7 +397,7 @@ fn require_locked_providers(
         }
 
         // A block that is not understood must not keep old constraints in force forever.
-        let may_have_more = root.is_cache_only()
+        let may_have_more = root.is_unit_or_stack()
             || required.lock_only.contains(&addr)
             || required.unresolved.constraint_on(&addr).is_some();
 

@@ -88,7 +88,7 @@ fn install_hint(
     }
 
     // `install` takes one platform, and only fills the cache for a stack.
-    let needs_fix = platforms.len() > 1 || others.iter().any(|root| root.module.is_cache_only());
+    let needs_fix = platforms.len() > 1 || others.iter().any(|root| root.module.is_unit_or_stack());
     let command = if needs_fix { Suggestion::RepairInstalled } else { Suggestion::InstallMissing };
 
     let hint = Hint::from(text).command(command);

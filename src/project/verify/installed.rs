@@ -282,8 +282,7 @@ fn plan_checks(
         required.providers.is_empty() && (!required.is_incomplete || has_module_lock());
 
     // `install` neither writes the lock file of a unit or a stack nor installs its packages.
-    let is_cache_only = root.module.is_cache_only();
-    if !location.path.exists() && (needs_nothing || is_cache_only) {
+    if !location.path.exists() && (needs_nothing || root.module.is_unit_or_stack()) {
         location.reject_unreadable_unit()?;
         return Ok(VerifyPlan::default());
     }

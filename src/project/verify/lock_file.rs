@@ -47,7 +47,7 @@ impl LockFileLocation {
     /// Fails if the lock file belongs to a unit or a stack that cannot be read, as other commands
     /// do. Blocks the thread.
     pub(super) fn reject_unreadable_unit(&self) -> Result<(), Diagnostic> {
-        if let Some(root) = self.root.as_ref().filter(|root| root.is_cache_only()) {
+        if let Some(root) = self.root.as_ref().filter(|root| root.is_unit_or_stack()) {
             installed_requirements(root, WarningMode::Hide)?;
         }
         Ok(())

@@ -27,7 +27,7 @@ use crate::module::install::manifest_format::MODULES_MANIFEST_NAME;
 use crate::module::install::modules_dir::ModulesDir;
 use crate::module::install::unlocked::pinned_commit;
 use crate::module::lock::entries::{find_lock_entry, find_pinning_entry};
-use crate::report::WriteMode;
+use crate::report::Destination;
 
 /// Why `install` would not keep the module of a call.
 pub(super) enum Problem {
@@ -66,7 +66,7 @@ impl<'c> TreeCheck<'c> {
     ) -> Result<Self, Diagnostic> {
         Ok(Self {
             root,
-            tree: installer.read_tree(root, modules_dir, lock, WriteMode::DryRun)?,
+            tree: installer.read_tree(root, modules_dir, lock, Destination::Preview)?,
             jobs: installer.jobs,
             calls: BTreeMap::new(),
             problems: BTreeMap::new(),

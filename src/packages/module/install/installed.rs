@@ -34,7 +34,7 @@ use crate::module::install::records::{
 };
 use crate::module::install::tracked_files::{GitTracking, TrackedFiles};
 use crate::module::lock::verify::check_installed_files;
-use crate::report::WriteMode;
+use crate::report::Destination;
 
 /// How the installed module of a call compares with the call and its lock entry.
 pub(super) enum InstallState {
@@ -90,8 +90,8 @@ pub(super) struct InstalledTree<'t> {
     pub(super) manifest: ModulesManifest,
     pub(super) records: InstallRecords,
     pub(super) changed_files: ChangedFiles,
-    /// Whether file lists are saved.
-    pub(super) write_mode: WriteMode,
+    /// File lists are saved only if this is the data directory.
+    pub(super) destination: Destination,
     /// The calls whose changed files an earlier walk has read as configuration. Their modules must
     /// be replaced.
     pub(super) changed_inputs: BTreeSet<CallKey>,
@@ -483,7 +483,7 @@ impl LockedCall<'_> {
     }
 
     async fn save_file_list(&self, package: &Path) {
-        if self.tree.write_mode == WriteMode::Write {
+        if self.tree.destination == Destination::DataDir {
             save_file_list(self.finder.modules_dir, package, self.locked).await;
         }
     }

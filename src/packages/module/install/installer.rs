@@ -45,7 +45,7 @@ use crate::module::lock::verify::{check_directory, check_package_of_job};
 use crate::module::resolve::resolver::ModuleResolver;
 use crate::module::visitor::{ModuleVisitor, VisitDriver, fetch_each, visit_modules};
 use crate::provider::LockMode;
-use crate::report::{Action, ModuleOutcome, Reporter, WriteMode, module_span};
+use crate::report::{Action, Destination, ModuleOutcome, Reporter, WriteMode, module_span};
 
 /// Installs the modules of all root modules in a run.
 pub struct ModuleInstaller<'i> {
@@ -65,6 +65,7 @@ pub struct ModuleInstaller<'i> {
 pub struct ModulesTarget<'t, 'i> {
     pub installer: &'t ModuleInstaller<'i>,
     pub root: &'t RootModule,
+    pub destination: Destination,
     /// The name of the root module in hints; `None` if the run has no others.
     pub root_name: Option<&'t str>,
     /// The module walk, which must have been started from `root`.
@@ -90,6 +91,8 @@ pub struct InstalledModules {
 struct TreeInstaller<'s, 'i> {
     installer: &'s ModuleInstaller<'i>,
     root: &'s RootModule,
+    destination: Destination,
+    write_mode: WriteMode,
     root_name: Option<&'s str>,
     lock: Option<&'s ModuleLock>,
     modules_dir: &'s ModulesDir,
@@ -176,12 +179,11 @@ impl<'i> ModuleInstaller<'i> {
         root: &RootModule,
         modules_dir: &'t ModulesDir,
         lock: &'t ModuleLock,
-        write_mode: WriteMode,
+        destination: Destination,
     ) -> Result<InstalledTree<'t>, Diagnostic> {
-        let manifest = if root.is_cache_only() {
-            ModulesManifest::default()
-        } else {
-            modules_dir.read_manifest(root.tool)?
+        let manifest = match destination {
+            Destination::DataDir | Destination::Preview => modules_dir.read_manifest(root.tool)?,
+            Destination::Cache => ModulesManifest::default(),
         };
 
         Ok(InstalledTree {
@@ -193,7 +195,7 @@ impl<'i> ModuleInstaller<'i> {
                 ChangedFiles::MoveAside => InstallRecords::default(),
             },
             changed_files: self.changed_files,
-            write_mode,
+            destination,
             changed_inputs: BTreeSet::new(),
             clones: OnceCell::new(),
         })
@@ -215,7 +217,7 @@ pub async fn install_modules(
     let dirs: Vec<_> = targets.iter().map(|target| ModulesDir::for_root(target.root)).collect();
     let pairs = targets.iter_mut().zip(&dirs);
     let written: Vec<_> =
-        pairs.filter_map(|(target, dir)| target.may_write(write_mode).then_some(dir)).collect();
+        pairs.filter_map(|(target, dir)| target.may_write().then_some(dir)).collect();
     let _locks = ModulesDir::lock_all(&written, reporter).await;
 
     let pairs = targets.into_iter().zip(&dirs);
@@ -239,14 +241,9 @@ pub async fn install_modules(
     results
 }
 
-/// Whether a run puts the modules of `root` into its data directory, rather than only reading them.
-fn writes_data_dir(root: &RootModule, write_mode: WriteMode) -> bool {
-    write_mode == WriteMode::Write && !root.is_cache_only()
-}
-
 impl<'t, 'i> ModulesTarget<'t, 'i> {
-    fn may_write(&mut self, write_mode: WriteMode) -> bool {
-        writes_data_dir(self.root, write_mode) && !self.walk.advance().is_empty()
+    fn may_write(&mut self) -> bool {
+        self.destination == Destination::DataDir && !self.walk.advance().is_empty()
     }
 
     /// Reads the manifest and the install records in `modules_dir`, and prepares the first pass.
@@ -256,23 +253,25 @@ impl<'t, 'i> ModulesTarget<'t, 'i> {
         write_mode: WriteMode,
     ) -> Result<TreeInstaller<'t, 'i>, Diagnostic> {
         let lock = self.lock.unwrap_or(&EMPTY_LOCK);
-        let mut tree = self.installer.read_tree(self.root, modules_dir, lock, write_mode)?;
+        let mut tree = self.installer.read_tree(self.root, modules_dir, lock, self.destination)?;
         if self.lock_mode == LockMode::Upgrade {
             tree.changed_files = ChangedFiles::Restore;
         }
-        if self.may_write(write_mode) {
+        if self.may_write() {
             modules_dir.ensure_manifest()?;
         }
 
-        Ok(self.into_pass(tree))
+        Ok(self.into_pass(tree, write_mode))
     }
 
-    fn into_pass(self, tree: InstalledTree<'t>) -> TreeInstaller<'t, 'i> {
-        let Self { installer, root, root_name, walk, lock, lock_mode } = self;
+    fn into_pass(self, tree: InstalledTree<'t>, write_mode: WriteMode) -> TreeInstaller<'t, 'i> {
+        let Self { installer, root, destination, root_name, walk, lock, lock_mode } = self;
 
         TreeInstaller {
             installer,
             root,
+            destination,
+            write_mode,
             root_name,
             lock,
             modules_dir: tree.finder.modules_dir,
@@ -351,7 +350,7 @@ impl ModuleVisitor for TreeInstaller<'_, '_> {
             // Acquiring a permit cannot fail, because the semaphore is never closed.
             let _permit = self.installer.permits.acquire().await;
 
-            if writes_data_dir(self.root, self.tree.write_mode) {
+            if self.destination == Destination::DataDir {
                 self.install_package(resolved, &contents).await
             } else {
                 Box::pin(self.read_package(resolved)).await
@@ -380,7 +379,7 @@ impl ModuleVisitor for TreeInstaller<'_, '_> {
             Err(error) => {
                 self.walk.skip_call(&call.key);
                 let lock = Some(self.tree.finder.lock);
-                let verb = self.tree.write_mode.verb("install");
+                let verb = self.write_mode.verb("install");
                 let error = self.installer.resolver().call_error(verb, &call, lock, error);
                 self.outcomes.push(outcome.failed(error));
             }
@@ -397,7 +396,8 @@ impl TreeInstaller<'_, '_> {
 
     /// Runs a further pass for each changed module that a walk reads, and returns the result.
     async fn replace_changed_inputs(mut self) -> Result<InstalledModules, Diagnostic> {
-        let Self { installer, root, lock, modules_dir, lock_mode, .. } = self;
+        let Self { installer, root, destination, write_mode, lock, modules_dir, lock_mode, .. } =
+            self;
 
         let mut installed_keys = BTreeSet::new();
         while let Some(key) = self.changed_input.take() {
@@ -411,12 +411,13 @@ impl TreeInstaller<'_, '_> {
             let target = ModulesTarget {
                 installer,
                 root,
+                destination,
                 root_name: self.root_name,
                 walk: start_walk(root)?,
                 lock,
                 lock_mode,
             };
-            self = target.into_pass(tree);
+            self = target.into_pass(tree, write_mode);
             visit_modules(vec![self.visit()], installer.jobs).await;
             self.write_manifest().await?;
         }
@@ -480,8 +481,7 @@ impl TreeInstaller<'_, '_> {
 
     /// The state of a call, after making its directory ready to be kept or replaced.
     async fn prepare(&self, call: &UnresolvedCall) -> Result<InstallState, ModuleInstallError> {
-        // The tool never uses modules in the data directory of a unit or a stack.
-        if self.root.is_cache_only() {
+        if self.destination == Destination::Cache {
             return Ok(InstallState::Missing);
         }
 
@@ -493,7 +493,7 @@ impl TreeInstaller<'_, '_> {
             Some(Err(_)) => InstallState::Outdated,
             Some(Ok(admitted)) => self.check_installed(call, &admitted).await?,
         };
-        if self.tree.write_mode == WriteMode::DryRun {
+        if self.destination == Destination::Preview {
             return Ok(state);
         }
 
@@ -626,8 +626,8 @@ impl TreeInstaller<'_, '_> {
         locked.map_or(Ok(()), |locked| check_directory(locked, &directory))?;
 
         // For a unit or a stack, `install` only fills the cache, which a dry run has now done, too.
-        let action = match self.tree.write_mode {
-            WriteMode::DryRun if !self.root.is_cache_only() => Action::WouldInstall,
+        let action = match self.write_mode {
+            _ if self.destination == Destination::Preview => Action::WouldInstall,
             WriteMode::Write if module_fetcher.has_downloaded(&downloaded.identity) => {
                 Action::Installed
             }
@@ -642,7 +642,7 @@ impl TreeInstaller<'_, '_> {
     /// Completes the module manifest. Writes it and the install records, if modules are placed.
     async fn write_manifest(&mut self) -> Result<(), Diagnostic> {
         record_tree(&mut self.manifest, &self.walk);
-        if !writes_data_dir(self.root, self.tree.write_mode) {
+        if self.destination != Destination::DataDir {
             return Ok(());
         }
 
@@ -674,9 +674,9 @@ impl TreeInstaller<'_, '_> {
         }
 
         let mut would_write_manifest = false;
-        if !writes_data_dir(self.root, self.tree.write_mode) {
+        if self.destination != Destination::DataDir {
             self.report_read_packages();
-            would_write_manifest = !self.root.is_cache_only()
+            would_write_manifest = self.destination == Destination::Preview
                 && self.modules_dir.is_outdated(&self.tree.manifest, &self.manifest);
         }
 

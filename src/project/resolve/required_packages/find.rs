@@ -168,7 +168,7 @@ fn derive_required_packages(
     let is_direct =
         |called: &ResolvedCall| reading.is_direct(&called.call.source, called.version.as_ref());
     let has_direct_source = resolved.calls.get(&CallKey::unit_source()).is_some_and(is_direct);
-    if required.unresolved.is_everything && !root.is_cache_only() && !has_direct_source {
+    if required.unresolved.is_everything && !root.is_unit_or_stack() && !has_direct_source {
         tracing::warn!("using the lock files in `{dir}`: it contains no configuration files");
     }
 
