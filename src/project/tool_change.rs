@@ -6,7 +6,7 @@
 //! 1. Only a tool that the user or the project file names starts a move. A detected tool is a guess,
 //!    so it fails where it would replace the other tool's entries.
 //! 2. The version that is locked for the other tool is the previous version of its counterpart: a
-//!    [`LockedVersion::OtherTool`]. `VersionChoice::Nearest` and `ModuleJob::from_counterpart` select
+//!    [`LockedVersion::OtherTool`]. `VersionChoice::Nearest` and `ModuleJob::keeping` select
 //!    from there.
 //! 3. A move is whole. After any error, or with a part that cannot be read, nothing is written,
 //!    because neither tool could use lock files that are half converted.

@@ -1,16 +1,20 @@
 //! A module call that needs its package, before and after its version is selected.
 
-use provender_configuration::UnresolvedCall;
-use provender_configuration::lockfile::LockedModule;
+use provender_configuration::lockfile::{LockedModule, ModuleLock};
+use provender_configuration::{ModuleWalk, UnresolvedCall};
 use provender_foundation::address::ModuleAddr;
 use provender_foundation::hash::PackageIdentity;
 use provender_foundation::version::ModuleVersion;
 use provender_protocols::git::{CommitScope, LockedCommit};
 use provender_protocols::registry::SpecifiedModule;
+use provender_settings::ReleaseRules;
 
 use crate::gate::Admitted;
 use crate::module::download::Subdir;
-use crate::module::lock::entries::pins_package;
+use crate::module::install::manifest_format::ModulesManifest;
+use crate::module::lock::entries::{
+    find_counterpart_entry, find_entry_of_source, find_lock_entry, pins_package,
+};
 
 /// A module call whose package has to be fetched.
 pub struct ModuleJob {
@@ -49,28 +53,41 @@ impl ModuleJob {
         }
     }
 
-    /// Creates a job for `call` that starts from `old`, its entry in the other tool's registry. It
-    /// keeps that version if the source has it, whatever its age, or else its major version.
-    pub fn from_counterpart(call: UnresolvedCall, old: &LockedModule) -> Self {
-        let constraints = call.constraints.as_ref();
-        let is_allowed =
-            |version: &ModuleVersion| constraints.is_none_or(|allowed| allowed.allows(version));
-
-        Self {
-            previous: Some(Box::new(old.clone())),
-            preferred: old.version.clone().filter(is_allowed),
-            preferred_major: old.version.clone(),
-            ..Self::new(call, None)
+    /// Creates the job that keeps what a root module has for `call`, which is unresolved in `walk`.
+    /// Every command selects by this order:
+    ///
+    /// 1. The call's own lock entry, or else the entry of another call with its pin.
+    /// 2. The version that is locked for the other tool, whatever its age, or else its major version.
+    /// 3. The version that the other tool has `installed`, or else its major version.
+    pub fn keeping(
+        call: UnresolvedCall,
+        lock: Option<&ModuleLock>,
+        installed: Option<&ModulesManifest>,
+        walk: &ModuleWalk,
+        rules: &ReleaseRules,
+    ) -> Self {
+        let locked = lock.and_then(|lock| {
+            let own = find_lock_entry(lock, &call).cloned();
+            own.or_else(|| find_entry_of_source(lock, &call, walk, rules))
+        });
+        if locked.is_some() {
+            return Self::new(call, locked);
         }
-    }
 
-    /// The same job, which keeps the `installed` version if it can, or else its major version.
-    #[must_use]
-    pub fn preferring(self, installed: &ModuleVersion) -> Self {
+        let previous = lock.and_then(|lock| find_counterpart_entry(lock, &call));
+        let version = match previous {
+            Some(old) => old.version.clone(),
+            None => installed.and_then(|manifest| manifest.counterpart_version(&call)).cloned(),
+        };
+        let is_allowed = |version: &ModuleVersion| {
+            call.constraints.as_ref().is_none_or(|allowed| allowed.allows(version))
+        };
+
         Self {
-            preferred: Some(installed.clone()),
-            preferred_major: Some(installed.clone()),
-            ..self
+            previous: previous.cloned().map(Box::new),
+            preferred: version.clone().filter(is_allowed),
+            preferred_major: version,
+            ..Self::new(call, None)
         }
     }
 
@@ -132,6 +149,60 @@ impl ModulePackage {
         match self {
             Self::Release(addr, version) => format!("{addr} {version}"),
             Self::Remote(module) => module.module.package().to_owned(),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use provender_foundation::address::{ModuleSource, Tool};
+
+    use super::*;
+
+    const OWN: &str = "registry.terraform.io/acme/vpc/aws";
+    const OTHER: &str = "registry.opentofu.org/acme/vpc/aws";
+
+    fn lock(entries: &[(&str, &str, &str)]) -> ModuleLock {
+        let block = |(key, source, version): &(&str, &str, &str)| {
+            let (commit, hash) = ("a".repeat(40), "a".repeat(42));
+            format!(
+                "module \"{key}\" {{\nsource = \"{source}\"\nversion = \"{version}\"\ncommit = \"{commit}\"\nhash = \"h1:{hash}A=\"\n}}\n"
+            )
+        };
+        ModuleLock::parse(&entries.iter().map(block).collect::<String>()).unwrap()
+    }
+
+    #[test]
+    fn call_keeps_the_first_version_that_its_root_module_has() {
+        let tool = Tool::Terraform;
+        let call = UnresolvedCall {
+            key: "vpc".parse().unwrap(),
+            ..UnresolvedCall::from_command_line(
+                0,
+                ModuleSource::parse(OWN, tool).unwrap(),
+                Some(">= 1.1".parse().unwrap()),
+            )
+        };
+        let record = format!(r#"{{"Key":"vpc","Source":"{OTHER}","Version":"1.4.0","Dir":"x"}}"#);
+        let manifest = format!(r#"{{"Modules":[{record}]}}"#);
+        let manifest = ModulesManifest::parse(manifest.as_bytes(), tool).unwrap();
+
+        // The locked version, the preferred one, and the one whose major version is preferred.
+        for (entries, installed, expected) in [
+            (&[("vpc", OWN, "1.1.0"), ("old", OWN, "1.2.0")][..], Some(&manifest), "1.1.0 - -"),
+            (&[("old", OWN, "1.2.0")], Some(&manifest), "1.2.0 - -"),
+            (&[("vpc", OTHER, "1.3.0"), ("old", OWN, "1.2.0")], Some(&manifest), "- 1.3.0 1.3.0"),
+            (&[("vpc", OTHER, "1.0.0")], None, "- - 1.0.0"),
+            (&[("old", OWN, "1.0.0")], Some(&manifest), "- 1.4.0 1.4.0"),
+            (&[("vpc", OWN, "1.0.0"), ("old", OWN, "1.2.0")], None, "- - -"),
+        ] {
+            let (walk, rules) = (ModuleWalk::without_root(tool), ReleaseRules::default());
+            let job =
+                ModuleJob::keeping(call.clone(), Some(&lock(entries)), installed, &walk, &rules);
+
+            let versions = [job.version, job.preferred, job.preferred_major];
+            let versions = versions.map(|found| found.map_or("-".to_owned(), |v| v.to_string()));
+            assert_eq!(versions.join(" "), expected, "{entries:?}");
         }
     }
 }

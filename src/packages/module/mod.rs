@@ -42,8 +42,8 @@ pub use install::tracked_files::is_tracked_file;
 pub use job::{ModuleJob, ModulePackage, ResolvedModuleJob};
 pub use lock::current::check_current_package;
 pub use lock::entries::{
-    UnlockedReason, find_binding_entry, find_counterpart_entry, find_entry_of_source,
-    find_lock_entry, find_unlocked_reason, locked_versions_note, pins_package, read_module_lock,
+    UnlockedReason, find_binding_entry, find_counterpart_entry, find_lock_entry,
+    find_unlocked_reason, locked_versions_note, pins_package, read_module_lock,
 };
 pub use lock::mismatch::{ModuleMismatch, describe_identity, relock_command};
 pub use lock::pin::entry_for_source;

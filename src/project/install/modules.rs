@@ -20,12 +20,17 @@ use crate::resolve::{
 };
 use crate::roots::{ConfiguredRoot, DependencyScope, SourceId};
 
-/// A root module after its modules have been installed.
-pub(super) struct RootWithModules {
+/// A root module on its way through this step.
+pub(super) struct RootWithModules<'a> {
+    pub(super) root: &'a ConfiguredRoot<'a>,
     pub(super) destination: Destination,
     /// The lock files as they are on disk.
     pub(super) locks: LoadedLocks,
     pub(super) lock_update: LockUpdate,
+    /// The walk until the installer takes it; `None` if only providers are in scope.
+    walk: Option<ModuleWalk>,
+    /// The module lock to install, if it replaces the one on disk.
+    new_lock: Option<ModuleLock>,
     /// The calls that get new entries in the module lock.
     pub(super) relocked: BTreeMap<CallKey, ResolvedCall>,
     /// The installed modules; `None` if only providers are in scope.
@@ -43,23 +48,14 @@ pub(super) struct BatchInstaller<'a> {
     packages: ParsedPackages,
 }
 
-/// A root module whose modules are installed next.
-struct RootAwaitingModules<'a> {
-    root: &'a ConfiguredRoot<'a>,
-    walk: Option<ModuleWalk>,
-    /// The module lock to install, if it replaces the one on disk.
-    new_lock: Option<ModuleLock>,
-    result: RootWithModules,
-}
-
-impl RootAwaitingModules<'_> {
+impl RootWithModules<'_> {
     /// Whether the root module has a module lock in which this run selects packages again.
     fn needs_resolution(&mut self, lock_mode: LockMode) -> bool {
-        let (Some(walk), Some(lock)) = (&mut self.walk, &self.result.locks.modules) else {
+        let (Some(walk), Some(lock)) = (&mut self.walk, &self.locks.modules) else {
             return false;
         };
 
-        self.result.lock_update == LockUpdate::LikeLock
+        self.lock_update == LockUpdate::LikeLock
             && (lock_mode == LockMode::Upgrade
                 || walk.advance().iter().any(|call| find_unlocked_reason(lock, call).is_some()))
     }
@@ -75,7 +71,7 @@ impl RootAwaitingModules<'_> {
 
         let diff = LockDiff::new(&resolved, UnusedEntries::Ignore);
         self.new_lock = Some(diff.apply_to_modules(resolved.locks().modules.as_ref()));
-        self.result.relocked = resolved.into_calls();
+        self.relocked = resolved.into_calls();
         Ok(())
     }
 }
@@ -118,8 +114,8 @@ impl<'a> BatchInstaller<'a> {
     /// Returns one result for each root module, in their order.
     pub(super) async fn install(
         &self,
-        batch: Batch<'_, ConfiguredRoot<'_>>,
-    ) -> Vec<Result<RootWithModules, Diagnostic>> {
+        batch: Batch<'a, ConfiguredRoot<'a>>,
+    ) -> Vec<Result<RootWithModules<'a>, Diagnostic>> {
         let mut roots = Vec::new();
         for (root, files) in batch {
             roots.push(self.prepare(root, files).await);
@@ -134,9 +130,9 @@ impl<'a> BatchInstaller<'a> {
                 installer: &self.installers[&awaiting.root.source_id],
                 walk: awaiting.walk.take()?,
                 root: &awaiting.root.module,
-                destination: awaiting.result.destination,
+                destination: awaiting.destination,
                 root_name: awaiting.root.name.as_deref(),
-                lock: awaiting.new_lock.as_ref().or(awaiting.result.locks.modules.as_ref()),
+                lock: awaiting.new_lock.as_ref().or(awaiting.locks.modules.as_ref()),
                 // A new lock has the upgraded versions already.
                 lock_mode: if awaiting.new_lock.is_some() { LockMode::Keep } else { lock_mode },
             })
@@ -145,20 +141,16 @@ impl<'a> BatchInstaller<'a> {
 
         // Either every readable root module has a result, or only providers are in scope.
         let mut installed = installed.into_iter();
-        let results = roots.into_iter().map(|awaiting| {
-            let mut result = awaiting?.result;
-            result.installed = installed.next().transpose()?;
-            Ok(result)
-        });
-        results.collect()
+        let with_modules = |awaiting: Result<RootWithModules<'a>, Diagnostic>| {
+            let awaiting = awaiting?;
+            Ok(RootWithModules { installed: installed.next().transpose()?, ..awaiting })
+        };
+        roots.into_iter().map(with_modules).collect()
     }
 
     /// Resolves the calls whose lock entries change, as `lock` does. Downloads their packages into
     /// the cache, and writes nothing in the checkout.
-    async fn resolve_changed_calls(
-        &self,
-        roots: &mut [Result<RootAwaitingModules<'_>, Diagnostic>],
-    ) {
+    async fn resolve_changed_calls(&self, roots: &mut [Result<RootWithModules<'_>, Diagnostic>]) {
         let lock_mode = self.options.lock_mode;
         let overrides = LockUpdate::LikeLock.overrides(lock_mode);
 
@@ -186,11 +178,11 @@ impl<'a> BatchInstaller<'a> {
         }
     }
 
-    async fn prepare<'r>(
+    async fn prepare(
         &self,
-        root: &'r ConfiguredRoot<'_>,
+        root: &'a ConfiguredRoot<'a>,
         files: Result<ParsedRoot, Diagnostic>,
-    ) -> Result<RootAwaitingModules<'r>, Diagnostic> {
+    ) -> Result<RootWithModules<'a>, Diagnostic> {
         let ParsedRoot { mut walk, locks } = files?;
         let destination = self.options.destination(root);
         if let Some(walk) = &mut walk
@@ -199,14 +191,15 @@ impl<'a> BatchInstaller<'a> {
             walk.share_packages(&self.packages);
         }
 
-        let lock_update = LockUpdate::for_root(self.options, root).await;
-        let result = RootWithModules {
+        Ok(RootWithModules {
+            root,
             destination,
             locks,
-            lock_update,
+            lock_update: LockUpdate::for_root(self.options, root).await,
+            walk,
+            new_lock: None,
             relocked: BTreeMap::new(),
             installed: None,
-        };
-        Ok(RootAwaitingModules { root, walk, new_lock: None, result })
+        })
     }
 }

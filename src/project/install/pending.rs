@@ -48,15 +48,15 @@ pub(super) struct PendingInstall<'a> {
 }
 
 impl<'a> PendingInstall<'a> {
-    /// Reads the requirements of `root`. `modules` are those that were installed for it.
+    /// Reads the requirements of a root module, and of the `modules` that were installed for it.
     pub(super) async fn new(
-        root: &'a ConfiguredRoot<'a>,
+        modules: RootWithModules<'a>,
         options: &'a InstallOptions,
-        modules: RootWithModules,
         hardlink_pool: HardlinkPool,
         reporter: &'a dyn Reporter,
     ) -> Result<Self, Diagnostic> {
-        let RootWithModules { destination, locks, lock_update, relocked, installed } = modules;
+        let RootWithModules { root, destination, locks, lock_update, relocked, installed, .. } =
+            modules;
         let module = &root.module;
         let mut results = Summary::default();
         let required = match installed {

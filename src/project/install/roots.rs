@@ -112,16 +112,15 @@ async fn install_modules_and_read_requirements<'a>(
     let mut hardlink_pools: BTreeMap<&Path, HardlinkPool> = BTreeMap::new();
 
     let install_batch = async |batch: Batch<'a, ConfiguredRoot<'a>>| {
-        let roots: Vec<_> = batch.iter().map(|(root, _)| *root).collect();
-        let results = installer.install(batch).await;
-
         let mut installs = Vec::new();
-        for (root, result) in roots.into_iter().zip(results) {
-            let pool = hardlink_pools.entry(root.module.repository.dir()).or_default().clone();
-            installs.push(match result {
-                Ok(modules) => PendingInstall::new(root, options, modules, pool, reporter).await,
-                Err(error) => Err(error),
-            });
+        for result in installer.install(batch).await {
+            let install = async {
+                let modules = result?;
+                let checkout = modules.root.module.repository.dir();
+                let pool = hardlink_pools.entry(checkout).or_default().clone();
+                PendingInstall::new(modules, options, pool, reporter).await
+            };
+            installs.push(install.await);
         }
         installs
     };

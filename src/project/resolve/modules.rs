@@ -20,8 +20,8 @@ use provender_packages::gate::Purpose;
 use provender_packages::module::{
     FetchedModulePackage, ModuleInstallError, ModuleJob, ModuleRecord, ModuleVisitor, ModulesDir,
     ModulesManifest, ResolvedModuleJob, UnverifiedModule, VisitDriver, check_directory,
-    check_downloaded, check_files, find_counterpart_entry, find_entry_of_source, find_lock_entry,
-    pins_package, prerelease_syntax, visit_modules,
+    check_downloaded, check_files, find_counterpart_entry, find_lock_entry, pins_package,
+    prerelease_syntax, visit_modules,
 };
 use provender_packages::report::WarningMode;
 use provender_protocols::git::CommitScope;
@@ -207,13 +207,10 @@ impl<'t> ModuleTree<'t> {
             return Some(ModuleJob { version: Some(pinned.clone()), ..ModuleJob::new(call, None) });
         }
 
-        let counterpart = lock.and_then(|lock| find_counterpart_entry(lock, &call));
         if self.overrides.unpins_call(&call) {
-            let previous = locked.or(counterpart).cloned().map(Box::new);
+            let previous = locked.or_else(|| find_counterpart_entry(lock?, &call));
+            let previous = previous.cloned().map(Box::new);
             return Some(ModuleJob { previous, ..ModuleJob::new(call, None) });
-        }
-        if let Some(old) = counterpart {
-            return Some(ModuleJob::from_counterpart(call, old));
         }
 
         if self.reading.files == ModuleReadMode::ChangedPackages
@@ -224,34 +221,28 @@ impl<'t> ModuleTree<'t> {
         }
 
         let rules = &self.reading.loader.resolver().policy.rules;
-        let locked =
-            locked.cloned().or_else(|| find_entry_of_source(lock?, &call, &self.walk, rules));
-        if locked.is_some() {
-            let mut job = ModuleJob::new(call, locked);
-            if self.reading.files == ModuleReadMode::Published {
-                job.commit_scope = CommitScope::Branch;
-            }
+        let mut job = ModuleJob::keeping(call, lock, Some(&self.manifest), &self.walk, rules);
+        if self.reading.files == ModuleReadMode::Published {
+            job.commit_scope = CommitScope::Branch;
+        }
+        if job.locked.is_some() || job.previous.is_some() || job.preferred.is_some() {
             return Some(job);
         }
 
-        if let Some(installed) = self.manifest.counterpart_version(&call) {
-            return Some(ModuleJob::new(call, None).preferring(installed));
-        }
-
-        let Some(record) = self.usable_record(&call).cloned() else {
+        let call = &job.call;
+        let Some(record) = self.usable_record(call).cloned() else {
             let old = self.locks.module(&call.key).filter(|old| old.source == call.source.id());
             let preferred_major = old.and_then(|old| old.version.clone());
-            return Some(ModuleJob { preferred_major, ..ModuleJob::new(call, None) });
+            return Some(ModuleJob { preferred_major, ..job });
         };
         if self.reading.files != ModuleReadMode::PackagesOrInstalled {
-            return Some(ModuleJob { preferred: record.version, ..ModuleJob::new(call, None) });
+            return Some(ModuleJob { preferred: record.version, ..job });
         }
 
-        self.reading.loader.resolver().register_call_host(&call);
+        self.reading.loader.resolver().register_call_host(call);
         let package = self.modules_dir.own_package(&call.key, &record.dir);
         self.walk.resolve_call(&call.key, package, record.dir, record.version.clone());
-        let job = ModuleJob { version: record.version, ..ModuleJob::new(call, None) };
-        self.add_call(job, CallPackage::Installed);
+        self.add_call(ModuleJob { version: record.version, ..job }, CallPackage::Installed);
         None
     }
 

@@ -2,7 +2,9 @@
 //!
 //! Follows the calls, and installs the modules that are missing or that `installed` rejects. The
 //! module manifest is written at the end, without the calls that failed, as the tools do. If there
-//! is a module lock, locked calls get exactly the locked packages; see `ModuleLockCheck`.
+//! is a module lock, locked calls get exactly the locked packages. That also holds for
+//! `init -upgrade`, which does not write the module lock (promise 4). Any other call gets what
+//! [`ModuleJob::keeping`] selects, as in every resolution.
 //!
 //! A dry run takes the same steps, but reads new packages outside the checkout. So does a run for a
 //! Terragrunt unit or a stack, whose modules only go to the cache.
@@ -40,7 +42,9 @@ use crate::module::install::records::{InstallRecord, InstallRecords, read_finger
 use crate::module::install::tracked_files::TrackedFiles;
 use crate::module::install::unlocked::pinned_commit;
 use crate::module::job::{ModuleJob, ResolvedModuleJob};
-use crate::module::lock::entries::{ModuleLockCheck, find_counterpart_entry, find_entry_of_source};
+use crate::module::lock::entries::{
+    UnlockedReason, find_pinning_entry, find_unlocked_reason, locked_versions_note,
+};
 use crate::module::lock::verify::{check_directory, check_package_of_job};
 use crate::module::resolve::resolver::ModuleResolver;
 use crate::module::visitor::{ModuleVisitor, VisitDriver, fetch_each, visit_modules};
@@ -94,14 +98,14 @@ struct TreeInstaller<'s, 'i> {
     destination: Destination,
     write_mode: WriteMode,
     root_name: Option<&'s str>,
-    lock: Option<&'s ModuleLock>,
+    /// Empty if the root module has none.
+    lock: &'s ModuleLock,
     modules_dir: &'s ModulesDir,
     tree: InstalledTree<'s>,
     walk: ModuleWalk,
     /// The new manifest.
     manifest: ModulesManifest,
     lock_mode: LockMode,
-    lock_check: ModuleLockCheck<'s>,
     /// The calls whose modules are being replaced by other ones.
     outdated: BTreeSet<CallKey>,
     /// The locked modules that stay although they differ from their packages.
@@ -261,31 +265,24 @@ impl<'t, 'i> ModulesTarget<'t, 'i> {
             modules_dir.ensure_manifest()?;
         }
 
-        Ok(self.into_pass(tree, write_mode))
-    }
-
-    fn into_pass(self, tree: InstalledTree<'t>, write_mode: WriteMode) -> TreeInstaller<'t, 'i> {
-        let Self { installer, root, destination, root_name, walk, lock, lock_mode } = self;
-
-        TreeInstaller {
-            installer,
-            root,
-            destination,
+        Ok(TreeInstaller {
+            installer: self.installer,
+            root: self.root,
+            destination: self.destination,
             write_mode,
-            root_name,
+            root_name: self.root_name,
             lock,
-            modules_dir: tree.finder.modules_dir,
+            modules_dir,
             manifest: tree.manifest.clone(),
             tree,
-            walk,
-            lock_mode,
-            lock_check: ModuleLockCheck::new(lock, lock_mode),
+            walk: self.walk,
+            lock_mode: self.lock_mode,
             outdated: BTreeSet::new(),
             changed: Vec::new(),
             changed_input: None,
             warnings: Vec::new(),
             outcomes: Vec::new(),
-        }
+        })
     }
 }
 
@@ -301,12 +298,16 @@ impl ModuleVisitor for TreeInstaller<'_, '_> {
             return None;
         }
 
-        let (accepted, rejected) = self.lock_check.partition_calls(open);
-        for (call, error) in rejected {
-            self.record(ModuleJob::new(call, None), Err(error)).await;
-        }
+        let mut accepted = Vec::new();
+        for call in open {
+            if self.lock_mode == LockMode::Locked
+                && let Some(reason) = self.unlocked_reason(&call)
+            {
+                let error = ModuleInstallError::Call(reason.error(&call, self.lock));
+                self.record(ModuleJob::new(call, None), Err(error)).await;
+                continue;
+            }
 
-        for call in &accepted {
             let record = self.manifest.records.get(&call.key);
             let matches_call = record.is_some_and(|record| {
                 record.satisfies(&call.written_source(), call.constraints.as_ref())
@@ -314,6 +315,7 @@ impl ModuleVisitor for TreeInstaller<'_, '_> {
             if !matches_call || self.lock_mode == LockMode::Upgrade {
                 self.manifest.remove_subtree(&call.key);
             }
+            accepted.push(call);
         }
 
         let checks = accepted
@@ -321,11 +323,12 @@ impl ModuleVisitor for TreeInstaller<'_, '_> {
             .map(async |call| (self.prepare(&call).instrument(module_span(&call)).await, call));
         let checked: Vec<_> = stream::iter(checks).buffered(self.installer.jobs).collect().await;
 
+        let rules = &self.installer.resolver().policy.rules;
         let mut level = Vec::new();
         for (installed, call) in checked {
             match installed {
                 Err(error) => {
-                    let locked = self.lock_check.lock_entry(&call).cloned();
+                    let locked = find_pinning_entry(self.lock, &call).cloned();
                     self.record(ModuleJob::new(call, locked), Err(error)).await;
                 }
                 Ok(InstallState::UpToDate(kept)) => self.keep(call, *kept),
@@ -333,7 +336,15 @@ impl ModuleVisitor for TreeInstaller<'_, '_> {
                     if !matches!(state, InstallState::Missing) {
                         self.outdated.insert(call.key.clone());
                     }
-                    level.push(self.job_for(call));
+                    let manifest =
+                        (self.lock_mode != LockMode::Upgrade).then_some(&self.tree.manifest);
+                    level.push(ModuleJob::keeping(
+                        call,
+                        Some(self.lock),
+                        manifest,
+                        &self.walk,
+                        rules,
+                    ));
                 }
             }
         }
@@ -361,7 +372,9 @@ impl ModuleVisitor for TreeInstaller<'_, '_> {
     }
 
     async fn record(&mut self, job: ModuleJob, result: Result<NewModule, ModuleInstallError>) {
-        let outcome = ModuleOutcome::for_job(&job, Action::Installed);
+        let is_unlocked = self.unlocked_reason(&job.call).is_some();
+        let outcome =
+            ModuleOutcome { is_unlocked, ..ModuleOutcome::for_job(&job, Action::Installed) };
         let ModuleJob { call, version, .. } = job;
         match result {
             Ok(NewModule { package, dir, commit, record, action }) => {
@@ -378,9 +391,9 @@ impl ModuleVisitor for TreeInstaller<'_, '_> {
             }
             Err(error) => {
                 self.walk.skip_call(&call.key);
-                let lock = Some(self.tree.finder.lock);
                 let verb = self.write_mode.verb("install");
-                let error = self.installer.resolver().call_error(verb, &call, lock, error);
+                let error =
+                    self.installer.resolver().call_error(verb, &call, Some(self.lock), error);
                 self.outcomes.push(outcome.failed(error));
             }
         }
@@ -396,57 +409,30 @@ impl TreeInstaller<'_, '_> {
 
     /// Runs a further pass for each changed module that a walk reads, and returns the result.
     async fn replace_changed_inputs(mut self) -> Result<InstalledModules, Diagnostic> {
-        let Self { installer, root, destination, write_mode, lock, modules_dir, lock_mode, .. } =
-            self;
-
         let mut installed_keys = BTreeSet::new();
         while let Some(key) = self.changed_input.take() {
-            let new = self.outcomes.into_iter().filter(|new| new.action == Action::Installed);
+            let new = self.outcomes.drain(..).filter(|new| new.action == Action::Installed);
             installed_keys.extend(new.map(|outcome| outcome.key));
 
-            let mut tree = self.tree;
-            tree.changed_inputs.insert(key);
-            tree.manifest = modules_dir.read_manifest(root.tool)?;
+            self.tree.changed_inputs.insert(key);
+            self.tree.manifest = self.modules_dir.read_manifest(self.root.tool)?;
+            self.manifest = self.tree.manifest.clone();
+            self.walk = start_walk(self.root)?;
+            self.outdated.clear();
+            self.changed.clear();
+            self.warnings.clear();
 
-            let target = ModulesTarget {
-                installer,
-                root,
-                destination,
-                root_name: self.root_name,
-                walk: start_walk(root)?,
-                lock,
-                lock_mode,
-            };
-            self = target.into_pass(tree, write_mode);
-            visit_modules(vec![self.visit()], installer.jobs).await;
+            let jobs = self.installer.jobs;
+            visit_modules(vec![self.visit()], jobs).await;
             self.write_manifest().await?;
         }
 
         Ok(self.finish(&installed_keys))
     }
 
-    /// The job that fetches the package of a call which is not installed.
-    fn job_for(&self, call: UnresolvedCall) -> ModuleJob {
-        if let Some(old) = find_counterpart_entry(self.tree.finder.lock, &call) {
-            return ModuleJob::from_counterpart(call, old);
-        }
-
-        let locked = self.entry_to_install(&call);
-        let previous = self.lock_check.previous_entry(&call).cloned().map(Box::new);
-        let job = ModuleJob { previous, ..ModuleJob::new(call, locked) };
-
-        match self.tree.manifest.counterpart_version(&job.call) {
-            Some(installed) if self.lock_mode != LockMode::Upgrade => job.preferring(installed),
-            Some(_) | None => job,
-        }
-    }
-
-    /// The lock entry of a call, or else the one that `lock` would give it.
-    fn entry_to_install(&self, call: &UnresolvedCall) -> Option<LockedModule> {
-        let rules = &self.installer.resolver().policy.rules;
-        let own = self.lock_check.lock_entry(call).cloned();
-
-        own.or_else(|| find_entry_of_source(self.tree.finder.lock, call, &self.walk, rules))
+    /// Why `call` is not locked; `None` if it is, or cannot be.
+    fn unlocked_reason(&self, call: &UnresolvedCall) -> Option<UnlockedReason> {
+        find_unlocked_reason(self.lock, call).filter(|_| call.needs_lock_entry())
     }
 
     /// Compares the installed module with the call and its lock entry. To find changed files, this
@@ -458,8 +444,8 @@ impl TreeInstaller<'_, '_> {
     ) -> Result<InstallState, ModuleInstallError> {
         // The lock entry also holds with `--upgrade` and below a replaced module, for which the
         // new manifest has no records.
-        match self.lock_check.lock_entry(call) {
-            Some(locked) => self.tree.check_locked(call, self.tree.finder.lock, locked).await,
+        match find_pinning_entry(self.lock, call) {
+            Some(locked) => self.tree.check_locked(call, self.lock, locked).await,
             None => self.tree.check_unlocked(call, &self.manifest).await,
         }
     }
@@ -468,7 +454,7 @@ impl TreeInstaller<'_, '_> {
     /// is neither.
     async fn admit_current(&self, call: &UnresolvedCall) -> Result<Option<Admission>, Diagnostic> {
         let resolver = self.installer.resolver();
-        if let Some(LockedModule { version, identity, .. }) = self.lock_check.lock_entry(call) {
+        if let Some(LockedModule { version, identity, .. }) = find_pinning_entry(self.lock, call) {
             return resolver
                 .admit_call(call, version.as_ref(), identity.commit(), Purpose::Keep)
                 .await;
@@ -507,7 +493,7 @@ impl TreeInstaller<'_, '_> {
         // A saved plan contains values read from the old module's files, and no later check can
         // detect that.
         if matches!(state, InstallState::Outdated)
-            && self.lock_check.lock_entry(call).is_some()
+            && find_pinning_entry(self.lock, call).is_some()
             && is_admitted
         {
             self.installer
@@ -548,7 +534,7 @@ impl TreeInstaller<'_, '_> {
         let key = call.key.clone();
         let backup = run_blocking(move || modules_dir.move_aside(&key)).await?;
 
-        let is_locked = self.lock_check.lock_entry(call).is_some();
+        let is_locked = find_pinning_entry(self.lock, call).is_some();
         let expected = if is_locked { "locked package" } else { "pinned commit" };
         warning!(
             "module `{}` differs from the {expected} ({difference}), and was moved to `{}`",
@@ -561,10 +547,12 @@ impl TreeInstaller<'_, '_> {
     }
 
     fn keep(&mut self, call: UnresolvedCall, kept: KeptModule) {
-        self.installer.mark_used(&call, &kept, self.lock_check.lock_entry(&call));
+        self.installer.mark_used(&call, &kept, find_pinning_entry(self.lock, &call));
 
         let KeptModule { entry, package, record, changes, warning } = kept;
-        self.outcomes.push(ModuleOutcome::for_call(&call, entry.version.as_ref(), Action::Kept));
+        let outcome = ModuleOutcome::for_call(&call, entry.version.as_ref(), Action::Kept);
+        let is_unlocked = self.unlocked_reason(&call).is_some();
+        self.outcomes.push(ModuleOutcome { is_unlocked, ..outcome });
         self.walk.resolve_call(&call.key, package, entry.dir, entry.version);
         self.warnings.extend(warning);
 
@@ -667,7 +655,6 @@ impl TreeInstaller<'_, '_> {
     fn finish(mut self, installed_keys: &BTreeSet<String>) -> InstalledModules {
         self.outcomes.sort_by(|a, b| a.key.cmp(&b.key));
         for outcome in &mut self.outcomes {
-            outcome.is_unlocked = self.lock_check.is_unlocked(&outcome.key);
             if outcome.action == Action::Kept && installed_keys.contains(&outcome.key) {
                 outcome.action = Action::Installed;
             }
@@ -683,7 +670,10 @@ impl TreeInstaller<'_, '_> {
         for warning in &self.warnings {
             warning.clone().map_hints(|hint| hint.for_roots(self.root_name)).warn();
         }
-        self.lock_check.report(self.installer.reporter);
+        let has_locked_calls = !self.lock.calls.is_empty() && !self.outcomes.is_empty();
+        if has_locked_calls && self.lock_mode == LockMode::Upgrade {
+            self.installer.reporter.suggest(&locked_versions_note());
+        }
 
         // Warn about an unknown record only if the configuration has no unresolved part, which has
         // its own warning.

@@ -108,7 +108,7 @@ struct RawRecord {
 
 impl ModulesManifest {
     /// The version that the other tool has installed for `call`, if the call still allows it.
-    pub fn counterpart_version(&self, call: &UnresolvedCall) -> Option<&ModuleVersion> {
+    pub(crate) fn counterpart_version(&self, call: &UnresolvedCall) -> Option<&ModuleVersion> {
         let record = self.records.get(&call.key).filter(|record| record.is_counterpart_of(call))?;
         let version = record.version.as_ref()?;
         call.constraints.as_ref().is_none_or(|allowed| allowed.allows(version)).then_some(version)

@@ -1,7 +1,5 @@
 //! Reads the module lock, and matches the calls of a root module with its entries.
 
-use std::collections::BTreeSet;
-
 use provender_configuration::lockfile::{
     LockFileError, LockFileText, LockedModule, MODULE_LOCK_NAME, ModuleLock,
 };
@@ -16,11 +14,9 @@ use provender_foundation::diagnostic::{
 use provender_foundation::hash::PackageIdentity;
 use provender_settings::ReleaseRules;
 
-use crate::module::error::ModuleInstallError;
 use crate::module::lock::pin::entry_for_source;
-use crate::provider::LockMode;
 use crate::report::{
-    Reporter, call_fact, module_fact, outdated_lock_error, replacement_fact, update_locks_hint,
+    call_fact, module_fact, outdated_lock_error, replacement_fact, update_locks_hint,
 };
 
 /// Why a module lock does not cover a call.
@@ -36,7 +32,7 @@ pub enum UnlockedReason {
 
 impl UnlockedReason {
     /// The error under `--locked`.
-    fn error(&self, call: &UnresolvedCall, lock: Option<&ModuleLock>) -> Diagnostic {
+    pub(crate) fn error(&self, call: &UnresolvedCall, lock: &ModuleLock) -> Diagnostic {
         let problem = match self {
             Self::Absent => "has no entry for it, and `--locked` requires one".to_owned(),
             Self::Other(locked) => {
@@ -61,9 +57,9 @@ impl UnlockedReason {
             .hint(update_locks_hint(LockSuggestion::repair()))
     }
 
-    fn fact(&self, call: &UnresolvedCall, lock: Option<&ModuleLock>) -> ReasonDetail {
+    fn fact(&self, call: &UnresolvedCall, lock: &ModuleLock) -> ReasonDetail {
         let called = |predicate| module_fact(call.source.id().as_str(), None, predicate);
-        let mut entries = lock.iter().flat_map(|lock| lock.calls.values());
+        let mut entries = lock.calls.values();
         let has_other_call = entries.any(|entry| entry.source.has_same_package(&call.source.id()));
 
         let locked = match self {
@@ -147,7 +143,7 @@ pub fn find_binding_entry<'l>(
 
 /// The entry for a `call` that was renamed, added or spelled differently: that of a call with the
 /// same pin, if it matches and is not denied. `call` must be unresolved in `walk`.
-pub fn find_entry_of_source(
+pub(crate) fn find_entry_of_source(
     lock: &ModuleLock,
     call: &UnresolvedCall,
     walk: &ModuleWalk,
@@ -225,77 +221,6 @@ pub fn find_unlocked_reason(lock: &ModuleLock, call: &UnresolvedCall) -> Option<
         (Some(_), _) => Some(UnlockedReason::Incomplete),
         (None, Some(other)) => Some(UnlockedReason::Other(Box::new(other.clone()))),
         (None, None) => Some(UnlockedReason::Absent),
-    }
-}
-
-/// A module lock, and how strictly it applies.
-pub(crate) struct ModuleLockCheck<'l> {
-    lock: Option<&'l ModuleLock>,
-    mode: LockMode,
-    has_calls: bool,
-    /// The calls seen so far that are not locked.
-    unlocked: BTreeSet<CallKey>,
-}
-
-impl<'l> ModuleLockCheck<'l> {
-    pub(crate) fn new(lock: Option<&'l ModuleLock>, mode: LockMode) -> Self {
-        Self { lock, mode, has_calls: false, unlocked: BTreeSet::new() }
-    }
-
-    /// The lock entry that the call's package has to match. It also applies to `init -upgrade`,
-    /// which does not write the module lock and would otherwise install unlocked code (promise 4).
-    pub(crate) fn lock_entry(&self, call: &UnresolvedCall) -> Option<&LockedModule> {
-        find_pinning_entry(self.lock?, call)
-    }
-
-    /// The entry that the call has now, whether it may change or not.
-    pub(crate) fn previous_entry(&self, call: &UnresolvedCall) -> Option<&LockedModule> {
-        find_lock_entry(self.lock?, call)
-    }
-
-    /// Splits the calls into allowed and rejected ones. Under `--locked`, calls that are not locked
-    /// are rejected.
-    pub(crate) fn partition_calls(
-        &mut self,
-        open: Vec<UnresolvedCall>,
-    ) -> (Vec<UnresolvedCall>, Vec<(UnresolvedCall, ModuleInstallError)>) {
-        let mut allowed = Vec::new();
-        let mut rejected = Vec::new();
-        for call in open {
-            self.has_calls = true;
-            let unlocked_reason = match self.lock {
-                Some(lock) => find_unlocked_reason(lock, &call),
-                // Nothing is locked, whether the module lock was deleted or never written.
-                None => Some(UnlockedReason::Absent),
-            };
-
-            let unlocked_reason = if call.needs_lock_entry() { unlocked_reason } else { None };
-            if unlocked_reason.is_some() {
-                self.unlocked.insert(call.key.clone());
-            }
-
-            match unlocked_reason {
-                Some(unlocked_reason) if self.mode == LockMode::Locked => {
-                    let error = ModuleInstallError::Call(unlocked_reason.error(&call, self.lock));
-                    rejected.push((call, error));
-                }
-                Some(_) | None => allowed.push(call),
-            }
-        }
-
-        (allowed, rejected)
-    }
-
-    /// Whether the call `key` needs a lock entry, and has none that fits.
-    pub(crate) fn is_unlocked(&self, key: &str) -> bool {
-        self.unlocked.contains(key)
-    }
-
-    /// Prints a note if `--upgrade` has left locked modules as they are.
-    pub(crate) fn report(&self, reporter: &dyn Reporter) {
-        if self.lock.is_some() && self.has_calls && self.mode == LockMode::Upgrade {
-            reporter.suggest(&locked_versions_note());
-        }
     }
 }
 
