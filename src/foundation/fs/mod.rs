@@ -43,7 +43,7 @@ pub use atomic::move_into_place::{
     Durability, is_incomplete, move_entries, move_into_place, sync_file,
 };
 pub use atomic::partial::{parse_partial_name, partial_name};
-pub use atomic::stale::{remove_stale_temps, remove_stale_temps_below};
+pub use atomic::stale::{remove_stale_temps, remove_stale_temps_below, try_remove_stale_temps};
 pub use atomic::temp::TempFile;
 pub use atomic::temp_name::{is_temp_file, is_temp_name};
 pub use atomic::write::{write_all_atomically, write_atomically, write_atomically_private};

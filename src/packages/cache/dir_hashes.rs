@@ -40,11 +40,7 @@ impl DirHashCache {
     pub(crate) fn new(dir: ConfinedPath) -> Self {
         // Removes the temporary files of killed runs. The directory may be missing or read-only.
         static CLEANUP: Once = Once::new();
-        CLEANUP.call_once(|| {
-            if let Err(error) = provender_foundation::fs::remove_stale_temps(&dir) {
-                tracing::debug!("{error}: {}", error.source);
-            }
-        });
+        CLEANUP.call_once(|| provender_foundation::fs::try_remove_stale_temps(&dir));
 
         Self { dir, hashes: Arc::default() }
     }

@@ -28,7 +28,7 @@ pub use fetch::downloader::{
     PackageSizes, ProviderDownloader, SignaturePolicy, VerifiedDownload, claim_download_file,
     open_download_file,
 };
-pub use fetch::scheduler::{PreparedWork, WorkerSlot, run_largest_first};
+pub use fetch::scheduler::{PreparedWork, WorkerSlot, run_largest_first, run_unsized};
 pub use fetch::signer_files::{add_signers, today};
 pub use fetch::streaming_unpack::UnpackMode;
 pub use install::plugin_cache::{PluginCache, PluginCacheLock, StagedEntry, UnlockedEntryPolicy};

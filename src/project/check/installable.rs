@@ -11,9 +11,7 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::hash::PackageHash;
 use provender_packages::cache::NeededContent;
 use provender_packages::module::ModulesDir;
-use provender_packages::provider::{
-    LockedHashes, PreparedWork, ProviderDownloader, WorkerSlot, run_largest_first,
-};
+use provender_packages::provider::{LockedHashes, ProviderDownloader, WorkerSlot, run_unsized};
 use provender_packages::report::{Action, Summary, package_error, package_span};
 
 use crate::install::add_to_cache;
@@ -87,17 +85,10 @@ impl<'r> PendingPackages<'r> {
             }
         }
 
-        let prepare = async |work| PreparedWork::Work { work, size: 0 };
         let fetch = async |((_, id), users): ((SourceId, PackageId), RootsByHashes), slot| {
             fetch_package(roots, &id, users, downloader, options, &slot).await
         };
-        let fetching = run_largest_first(
-            packages,
-            options.jobs,
-            |((_, id), _)| package_span(id),
-            prepare,
-            fetch,
-        );
+        let fetching = run_unsized(packages, options.jobs, |((_, id), _)| package_span(id), fetch);
         failures.extend(fetching.await.into_iter().flatten());
 
         // Packages finish in any order.

@@ -8,8 +8,6 @@ use provender_packages::context::{FetchRules, RunContext, SourceChoice, parse_pl
 use provender_packages::module::{InstallModuleRequest, install_module};
 use provender_packages::report::Summary;
 
-use crate::install::directory::{InstallDirRequest, install_into_directory};
-
 /// Installs the providers, or the one module, of `addresses` into `dir`. Without `platforms`,
 /// providers are installed for the current one.
 ///
@@ -23,7 +21,7 @@ pub async fn install_addresses(
 ) -> Result<Summary, Diagnostic> {
     let dir = context.resolve_path(dir);
     let Some(text) = addresses.iter().find(|text| is_module_address(text)) else {
-        return install_providers(context, addresses, platforms, dir).await;
+        return Box::pin(install_providers(context, addresses, platforms, &dir)).await;
     };
 
     if addresses.len() > 1 {
@@ -38,29 +36,6 @@ pub async fn install_addresses(
     }
 
     install_registry_module(context, text, dir).await
-}
-
-async fn install_providers(
-    context: &RunContext<'_>,
-    addresses: &[String],
-    platforms: &[String],
-    dir: PathBuf,
-) -> Result<Summary, Diagnostic> {
-    let requests = addresses.iter().map(|text| context.parse_provider(text));
-    let request = InstallDirRequest {
-        dir,
-        requests: requests.collect::<Result<_, _>>()?,
-        platforms: parse_platforms(platforms)?,
-        jobs: context.settings.jobs,
-    };
-
-    let sources = SourceChoice::MirrorOrMethodsExcept(&request.dir);
-    let clients = context.clients(FetchRules { sources, ..FetchRules::INSTALL })?;
-    let reporter = context.reporter();
-    let cache = context.writable_cache();
-    let downloader = clients.downloader(&*reporter, cache.as_ref());
-
-    Ok(Box::pin(install_into_directory(&*clients.source, &downloader, &request)).await)
 }
 
 /// Installs the module `text`, e.g. `acme/vpc/aws//modules/x@~>5.0`.

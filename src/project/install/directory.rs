@@ -1,18 +1,15 @@
 //! `install` with addresses: unpacks providers into a filesystem mirror.
 
-use std::collections::BTreeSet;
-use std::path::PathBuf;
-
-use provender_foundation::address::{PackageId, Platform, ProviderRequest};
+use provender_foundation::address::{PackageId, ProviderRequest};
 use provender_foundation::fs::ConfinedPath;
 use provender_foundation::task::run_blocking;
 use provender_foundation::version::Prereleases;
 use provender_packages::cache::NeededContent;
 use provender_packages::gate::Purpose;
 use provender_packages::provider::{
-    CachedProviderFetcher, LockedHashes, PackageError, PackageMeta, PackageSource, PlatformChoice,
-    PreparedWork, ProviderDownloader, ProviderRequirement, ProvidersDir, RequirementKind,
-    VersionChoice, WorkerSlot, resolve, run_largest_first,
+    CachedProviderFetcher, LockedHashes, PackageError, PackageMeta, PlatformChoice, PreparedWork,
+    ProviderRequirement, ProvidersDir, RequirementKind, VersionChoice, WorkerSlot, resolve,
+    run_largest_first,
 };
 use provender_packages::report::{Action, PackageOutcome, Summary, package_span};
 use provender_protocols::http::SpecifiedBy;
@@ -20,24 +17,27 @@ use provender_protocols::http::SpecifiedBy;
 use crate::install::installer::ProviderInstaller;
 use crate::roots::HashedPackage;
 
-/// The providers and platforms to install into `dir`.
-#[derive(Debug, Clone)]
-pub(crate) struct InstallDirRequest {
-    pub(crate) dir: PathBuf,
-    pub(crate) requests: Vec<ProviderRequest>,
-    pub(crate) platforms: BTreeSet<Platform>,
-    /// How many packages are processed at once.
-    pub(crate) jobs: usize,
-}
-
 /// Installs the newest matching version of each provider for each platform. An installed package is
 /// kept if the package cache knows its files. Anything else at its path is replaced, because the
 /// directory is untrusted.
-pub(crate) async fn install_into_directory(
-    source: &dyn PackageSource,
-    downloader: &ProviderDownloader<'_>,
-    request: &InstallDirRequest,
-) -> Summary {
+async fn install_providers(
+    context: &RunContext<'_>,
+    addresses: &[String],
+    platforms: &[String],
+    dir: &Path,
+) -> Result<Summary, Diagnostic> {
+    let requests = addresses.iter().map(|text| context.parse_provider(text));
+    let requests: Vec<_> = requests.collect::<Result<_, _>>()?;
+    let platforms = PlatformChoice::Listed(parse_platforms(platforms)?);
+
+    let sources = SourceChoice::MirrorOrMethodsExcept(dir);
+    let clients = context.clients(FetchRules { sources, ..FetchRules::INSTALL })?;
+    let reporter = context.reporter();
+    let cache = context.writable_cache();
+    let downloader = &clients.downloader(&*reporter, cache.as_ref());
+    let source = &*clients.source;
+    let jobs = context.settings.jobs;
+
     let requirement = |request: &ProviderRequest| ProviderRequirement {
         addr: request.addr.clone(),
         constraints: request.constraints.clone(),
@@ -48,12 +48,11 @@ pub(crate) async fn install_into_directory(
         host_by: SpecifiedBy::User,
         kind: RequirementKind::Required,
     };
-    let requirements: Vec<ProviderRequirement> = request.requests.iter().map(requirement).collect();
-    let platforms = PlatformChoice::Listed(request.platforms.clone());
+    let requirements: Vec<ProviderRequirement> = requests.iter().map(requirement).collect();
     let prereleases = Prereleases::ExactOnly;
-    let resolution = resolve(source, &requirements, &platforms, prereleases, request.jobs).await;
+    let resolution = resolve(source, &requirements, &platforms, prereleases, jobs).await;
 
-    let providers_dir = ProvidersDir::for_mirror(ConfinedPath::new(&request.dir));
+    let providers_dir = ProvidersDir::for_mirror(ConfinedPath::new(dir));
     let installer = ProviderInstaller {
         cached_fetcher: CachedProviderFetcher { source, downloader },
         providers_dir: &providers_dir,
@@ -87,13 +86,12 @@ pub(crate) async fn install_into_directory(
         }
     };
 
-    let packages =
-        run_largest_first(resolution.packages, request.jobs, package_span, prepare, work).await;
+    let packages = run_largest_first(resolution.packages, jobs, package_span, prepare, work).await;
 
     let mut summary = Summary { packages, failures: resolution.failures, ..Summary::default() };
     summary.failures.extend(resolution.refused.into_iter().map(Into::into));
     summary.sort();
-    summary
+    Ok(summary)
 }
 
 async fn prepare(

@@ -11,7 +11,6 @@ use provender_configuration::RootModule;
 use provender_foundation::address::{PackageId, Platform};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs;
-use provender_foundation::fs::ConfinedPath;
 use provender_foundation::task::run_blocking;
 use provender_packages::cache::PackageCache;
 use provender_packages::provider::{HardlinkPool, LockMode, ProviderDownloader, ProvidersDir};
@@ -42,8 +41,9 @@ pub async fn install_roots(
 ) -> Vec<Result<Summary, Diagnostic>> {
     let ProviderDownloader { cache, reporter, .. } = *downloader;
     if options.write_mode == WriteMode::Write {
+        // A killed run without a cache has left its downloads in a data directory.
         let dirs: Vec<_> = roots.iter().map(|root| root.module.data_dir.clone()).collect();
-        run_blocking(move || remove_stale_temps(&dirs)).await;
+        run_blocking(move || dirs.iter().for_each(fs::try_remove_stale_temps)).await;
     }
 
     // Modules come first, because they require providers, too.
@@ -90,15 +90,6 @@ pub async fn install_roots(
     }
 
     summarise(results)
-}
-
-/// Removes the temporary files that killed runs without a cache have left in data directories.
-fn remove_stale_temps(data_dirs: &[ConfinedPath]) {
-    for dir in data_dirs.iter().filter(|dir| dir.unchecked().is_dir()) {
-        if let Err(error) = fs::remove_stale_temps(dir) {
-            tracing::info!("{error}: {}", error.source);
-        }
-    }
 }
 
 /// Installs the modules of `roots` in batches, and reads which providers each root module requires.

@@ -25,7 +25,7 @@ use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::version::Version;
 use provender_packages::provider::{
     MirrorUse, PackageError, PackageMeta, PreparedWork, ProviderDownloader, Supplier, WorkerSlot,
-    run_largest_first,
+    run_largest_first, run_unsized,
 };
 use provender_packages::report::{
     Action, PackageOutcome, WriteMode, package_error, package_span, release_span,
@@ -94,13 +94,11 @@ pub(crate) async fn hash_packages(
     let mut releases = run.releases.take();
     releases.retain(|_, release| !release.unmatched.is_empty() || !release.unattributed.is_empty());
 
-    let prepare = async |(_, work)| PreparedWork::Work { work, size: 0 };
-    let compare = |release, slot| run.compare(release, slot);
-    run_largest_first(
+    let compare = |(_, release), slot| run.compare(release, slot);
+    run_unsized(
         releases,
         options.jobs,
         |((_, addr, version), _)| release_span(addr, version),
-        prepare,
         compare,
     )
     .await;

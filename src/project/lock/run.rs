@@ -1,7 +1,5 @@
 //! `lock`: resolves all root modules, hashes their providers, and writes the lock files last.
 
-use std::path::PathBuf;
-
 use provender_foundation::address::{Platform, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, LockSuggestion, Suggestion, hint};
 use provender_foundation::fs;
@@ -119,7 +117,8 @@ pub(crate) async fn resolve_for_lock(
     request: &LockRequest<'_>,
     files: ModuleReadMode,
 ) -> Vec<Result<ResolvedRoot, Diagnostic>> {
-    remove_stale_temps(request.options.temp_dir.clone()).await;
+    let temp_dir = ConfinedPath::new(&request.options.temp_dir);
+    run_blocking(move || fs::try_remove_stale_temps(&temp_dir)).await;
 
     let options = ResolveOptions {
         verb: request.options.write_mode.verb("lock"),
@@ -305,13 +304,5 @@ fn reject_unknown_names(
             }
         };
         *first = Err(ErrorKind::NotFound.error(message).hint(hint));
-    }
-}
-
-/// Removes leftovers of killed runs.
-async fn remove_stale_temps(dir: PathBuf) {
-    if let Err(error) = run_blocking(move || fs::remove_stale_temps(&ConfinedPath::new(dir))).await
-    {
-        tracing::info!("{error}: {}", error.source);
     }
 }

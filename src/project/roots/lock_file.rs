@@ -114,9 +114,7 @@ fn write(path: &ConfinedPath, text: &str, mode: WriteMode) -> Result<WriteOutcom
         fs::create_dir_all(&dir)?;
 
         // A run that was killed while it wrote this file has left its temporary file here.
-        if let Err(error) = fs::remove_stale_temps(&dir) {
-            tracing::info!("{error}: {}", error.source);
-        }
+        fs::try_remove_stale_temps(&dir);
     }
 
     fs::write_atomically(path, text.as_bytes(), Durability::Synced)?;

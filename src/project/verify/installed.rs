@@ -31,7 +31,7 @@ use provender_packages::module::{
     ChangedFiles, ModuleInstaller, ModuleVerification, read_module_lock,
 };
 use provender_packages::provider::{
-    PackageError, PreparedWork, ProviderDownloader, ProvidersDir, WorkerSlot, run_largest_first,
+    PackageError, ProviderDownloader, ProvidersDir, WorkerSlot, run_unsized,
 };
 use provender_packages::report::{
     CheckedDetails, CheckedPackage, Finding, FindingKind, FindingSubject, VerifyReport,
@@ -131,18 +131,11 @@ pub(crate) async fn verify_installed(
     }
 
     // A directory without a locked `h1:` hash may still match a locked archive.
-    let prepare = async |work| PreparedWork::Work { work, size: 0 };
     let compare = async |(check, h1): (DirToVerify, PackageHash), slot| {
         compare_by_archive(downloader, request, &check, &h1, &slot).await
     };
-    let compared = run_largest_first(
-        unmatched,
-        request.jobs,
-        |(check, _)| package_span(&check.id),
-        prepare,
-        compare,
-    )
-    .await;
+    let compared =
+        run_unsized(unmatched, request.jobs, |(check, _)| package_span(&check.id), compare).await;
     findings.extend(compared.into_iter().flatten());
 
     let mut verification = VerifyReport::for_roots(checked, findings, failures);

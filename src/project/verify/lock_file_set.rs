@@ -11,16 +11,6 @@ use provender_packages::report::Finding;
 
 use crate::verify::lock_file::{LockFileLocation, ParsedLockFile};
 
-/// The lock files to compare with a registry.
-#[derive(Debug, Clone)]
-pub(crate) struct VerifyLocksRequest {
-    pub(crate) locks: Vec<LockFileLocation>,
-    /// The platforms for which each locked provider has to be available, by lock file.
-    pub(crate) platforms: BTreeMap<PathBuf, BTreeSet<Platform>>,
-    /// How many packages are processed at once.
-    pub(crate) jobs: usize,
-}
-
 /// The lock files that could be read, with the findings about their text, and the errors for the
 /// others.
 pub struct LockFileSet {
@@ -34,10 +24,10 @@ pub type PackageLocks<'l> = Vec<(&'l ParsedLockFile, &'l ProviderLock)>;
 
 impl LockFileSet {
     /// Reads and lints all lock files. Blocks the thread.
-    pub(crate) fn read(request: &VerifyLocksRequest) -> Self {
+    pub(crate) fn read(locations: &[LockFileLocation]) -> Self {
         let mut locks = Vec::new();
         let mut failures = Vec::new();
-        for location in &request.locks {
+        for location in locations {
             match ParsedLockFile::read(location) {
                 Ok(lock) => locks.push(lock),
                 Err(error) if location.root.is_some() => {

@@ -4,18 +4,17 @@
 //! This is the check for pull requests, so it trusts nothing in the checkout (promise 3). It reads
 //! no installed package, and a package cache there only supplies bytes that match a signed digest.
 
-use std::collections::BTreeMap;
-use std::path::Path;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
 
 use futures_util::{StreamExt, stream};
 use tracing::Instrument;
 
-use provender_foundation::address::{PackageId, ProviderAddr};
+use provender_foundation::address::{PackageId, Platform, ProviderAddr};
 use provender_foundation::diagnostic::{Classify, ErrorKind, with_causes};
 use provender_foundation::version::Version;
 use provender_packages::provider::{
-    CachedProviderFetcher, PackageError, PackageMeta, PackageSource, PreparedWork,
-    ProviderDownloader, SourceError, run_largest_first,
+    PackageError, PackageMeta, PackageSource, ProviderDownloader, SourceError, run_unsized,
 };
 use provender_packages::report::{
     CheckedDetails, Finding, FindingKind, FindingSubject, PackageOutcome, VerifyReport,
@@ -27,8 +26,8 @@ use provender_protocols::registry::{DiscoveryClient, ServiceId};
 use crate::hash_owners::check_metadata;
 use crate::lock::PackageHasher;
 use crate::roots::trusted_hosts;
-use crate::verify::lock_file::ParsedLockFile;
-use crate::verify::lock_file_set::{LockFileSet, PackageLocks, VerifyLocksRequest};
+use crate::verify::lock_file::{LockFileLocation, ParsedLockFile};
+use crate::verify::lock_file_set::{LockFileSet, PackageLocks};
 use crate::verify::registry_hashes::LockedRelease;
 use crate::verify::registry_modules::VerifiedModules;
 use crate::verify::results::{VerifyResults, finding_kind};
@@ -42,7 +41,11 @@ pub(crate) struct RegistryVerifier<'s> {
     /// `None` under `--offline` and `--mirror`.
     pub(crate) discovery: Option<&'s DiscoveryClient>,
     pub(crate) downloader: ProviderDownloader<'s>,
-    pub(crate) request: VerifyLocksRequest,
+    pub(crate) locks: &'s [LockFileLocation],
+    /// The platforms for which each locked provider has to be available, by lock file.
+    pub(crate) platforms: BTreeMap<PathBuf, BTreeSet<Platform>>,
+    /// How many packages are processed at once.
+    pub(crate) jobs: usize,
 }
 
 /// Compares the hashes in lock files with those of the published packages. The modules are verified
@@ -53,13 +56,8 @@ pub(crate) async fn verify_published(
     temp_dir: &Path,
 ) -> VerifyReport {
     let mut results = VerifyResults::default();
-    for RegistryVerifier { source, discovery, downloader, request } in providers {
-        let hasher = PackageHasher::new(*source, downloader, temp_dir);
-
-        let verified = verify_providers(hasher, *discovery, request, &required).await;
-        results.checked.extend(verified.checked);
-        results.findings.extend(verified.findings);
-        results.failures.extend(verified.failures);
+    for verifier in providers {
+        verify_providers(verifier, &required, temp_dir, &mut results).await;
     }
 
     let mut outcomes = Vec::new();
@@ -75,31 +73,24 @@ pub(crate) async fn verify_published(
 }
 
 async fn verify_providers(
-    hasher: PackageHasher<'_>,
-    discovery: Option<&DiscoveryClient>,
-    request: &VerifyLocksRequest,
+    verifier: &RegistryVerifier<'_>,
     required: &RequiredProviders,
-) -> VerifyResults {
-    let mut lock_files = LockFileSet::read(request);
-    let mut results = VerifyResults {
-        findings: std::mem::take(&mut lock_files.findings),
-        failures: std::mem::take(&mut lock_files.failures),
-        ..VerifyResults::default()
-    };
+    temp_dir: &Path,
+    results: &mut VerifyResults,
+) {
+    let mut lock_files = LockFileSet::read(verifier.locks);
+    results.findings.append(&mut lock_files.findings);
+    results.failures.append(&mut lock_files.failures);
 
-    let releases =
-        fetch_locked_releases(hasher.cached_fetcher, discovery, &lock_files, request, &mut results)
-            .await;
-
-    let prepare = async |work| PreparedWork::Work { work, size: 0 };
+    let releases = fetch_locked_releases(verifier, &lock_files, results).await;
+    let hasher = PackageHasher::new(verifier.source, &verifier.downloader, temp_dir);
     let verify = async |(_, release): (_, LockedRelease<'_>), slot| {
         release.verify(hasher, required, &slot).await
     };
-    let verified = run_largest_first(
+    let verified = run_unsized(
         releases,
-        request.jobs,
+        verifier.jobs,
         |((addr, version), _)| release_span(addr, version),
-        prepare,
         verify,
     );
 
@@ -112,34 +103,31 @@ async fn verify_providers(
 
     // The usual hints for these findings are about a mirror.
     for finding in &mut results.findings {
-        if discovery.is_some() && finding.kind == FindingKind::UncheckedHash {
+        if verifier.discovery.is_some() && finding.kind == FindingKind::UncheckedHash {
             finding.hint = Some(INCOMPLETE_RELEASE_HINT.into());
         }
     }
-
-    results
 }
 
 /// The locked versions with valid metadata. Adds the problems of the others to `results`.
 async fn fetch_locked_releases<'l>(
-    CachedProviderFetcher { source, downloader }: CachedProviderFetcher<'_>,
-    discovery: Option<&DiscoveryClient>,
+    verifier: &RegistryVerifier<'_>,
     lock_files: &'l LockFileSet,
-    request: &VerifyLocksRequest,
     results: &mut VerifyResults,
 ) -> BTreeMap<(ProviderAddr, Version), LockedRelease<'l>> {
+    let RegistryVerifier { source, discovery, ref downloader, jobs, .. } = *verifier;
     for lock in &lock_files.locks {
         register_hosts(lock, downloader.http.access_rules());
     }
 
-    let packages = lock_files.locked_packages(&request.platforms);
+    let packages = lock_files.locked_packages(&verifier.platforms);
     downloader.reporter.on_plan(packages.len());
 
     let responses = stream::iter(packages)
         .map(|(id, locks)| async move {
             (fetch_metadata(source, discovery, &id).instrument(package_span(&id)).await, id, locks)
         })
-        .buffered(request.jobs)
+        .buffered(jobs)
         .collect::<Vec<_>>()
         .await;
 
@@ -288,7 +276,6 @@ mod tests {
     use provender_settings::Environment;
 
     use super::*;
-    use crate::verify::lock_file::LockFileLocation;
 
     #[test]
     fn registry_named_only_in_the_lock_file_is_untrusted() {

@@ -22,7 +22,6 @@ use crate::verify::excluded::note_excluded_failures;
 use crate::verify::hints::{add_repair_hints, merge_missing_lock_files};
 use crate::verify::installed::{VerifyInstalledRequest, verify_installed};
 use crate::verify::lock_file::LockFileLocation;
-use crate::verify::lock_file_set::VerifyLocksRequest;
 use crate::verify::registry::{RegistryVerifier, verify_published};
 use crate::verify::registry_modules::VerifiedModules;
 use crate::verify::repair::Reinstaller;
@@ -198,7 +197,9 @@ pub(crate) async fn check_published(
             source: &*clients.source,
             discovery: registry.map(ModuleRegistryClient::discovery),
             downloader: clients.downloader(&*reporter, cache.as_ref()),
-            request: locks_request(context, locks, context.settings.jobs)?,
+            locks,
+            platforms: platforms_by_file(context, locks)?,
+            jobs: context.settings.jobs,
         });
     }
 
@@ -248,14 +249,13 @@ pub(crate) fn source_pool(
     SourcePool::new(context, dirs, fetch_rules)
 }
 
-/// Builds a request that checks each lock file for the platforms of its own project files.
+/// The platforms of each lock file, according to its own project files.
 ///
 /// Fails if one of these project files is unreadable or invalid.
-fn locks_request(
+fn platforms_by_file(
     context: &RunContext<'_>,
     locks: &[LockFileLocation],
-    jobs: usize,
-) -> Result<VerifyLocksRequest, Diagnostic> {
+) -> Result<BTreeMap<PathBuf, BTreeSet<Platform>>, Diagnostic> {
     let mut platforms = BTreeMap::new();
     for lock in locks {
         let dir = lock.path.parent().unwrap_or(&lock.path);
@@ -263,7 +263,7 @@ fn locks_request(
         platforms.insert(lock.path.clone(), context.platforms());
     }
 
-    Ok(VerifyLocksRequest { locks: locks.to_vec(), platforms, jobs })
+    Ok(platforms)
 }
 
 /// How many files to read and hash at once: `--jobs`, or else the number of processors, because

@@ -158,11 +158,7 @@ impl GitClient {
         let temp_dir = std::path::absolute(&self.temp_dir);
         let temp_dir =
             ConfinedPath::new(&temp_dir.map_err(DiskError::wrap("use", &self.temp_dir))?);
-        CLEANED.call_once(|| {
-            if let Err(error) = provender_foundation::fs::remove_stale_temps(&temp_dir) {
-                tracing::info!("{error}: {}", error.source);
-            }
-        });
+        CLEANED.call_once(|| provender_foundation::fs::try_remove_stale_temps(&temp_dir));
 
         let dir = TempDir::create_private_in(&temp_dir)?;
         provender_foundation::fs::create_dir_all(&dir.path().join(CLONE_DIR))?;

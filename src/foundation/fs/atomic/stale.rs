@@ -26,10 +26,7 @@ impl TempDir {
     /// Fails if `dir` or the new directory cannot be created. A failed cleanup is only logged.
     pub fn create_scratch_in(dir: &Path) -> Result<Self, DiskError> {
         let dir = ConfinedPath::new(dir);
-        if let Err(error) = remove_stale_temps(&dir) {
-            tracing::info!("{error}");
-        }
-
+        try_remove_stale_temps(&dir);
         Self::create_private_in(&dir)
     }
 }
@@ -62,6 +59,16 @@ pub fn remove_stale_temps(dir: &ConfinedPath) -> Result<usize, DiskError> {
     }
 
     Ok(removed)
+}
+
+/// Like [`remove_stale_temps`], for a caller that can do without it. A failure is only logged, and a
+/// missing `dir` is none.
+pub fn try_remove_stale_temps(dir: &ConfinedPath) {
+    if dir.unchecked().is_dir()
+        && let Err(error) = remove_stale_temps(dir)
+    {
+        tracing::info!("{error}: {}", error.source);
+    }
 }
 
 /// Like [`remove_stale_temps`], but also searches the directories below `dir`, up to `levels`

@@ -16,7 +16,9 @@ use provender_foundation::diagnostic::ErrorKind;
 use provender_foundation::fs::{ConfinedPath, TempDir, TempFile, move_entries};
 use provender_foundation::hash::{PackageIdentity, Sha256Digest};
 use provender_foundation::task::run_blocking;
-use provender_protocols::git::{FinishedCheckout, GitClient, GitSource, LockedCommit};
+use provender_protocols::git::{
+    FinishedCheckout, GitClient, GitSource, LockedCommit, source_errors,
+};
 use provender_protocols::http::{Client, RetryPolicy, SpecifiedBy};
 use provender_protocols::oci::OciClient;
 use provender_protocols::registry::{DirectArchive, SpecifiedModule};
@@ -110,7 +112,7 @@ impl ModuleDownloader {
             module = next.without_subdir();
         }
 
-        Err(ModuleDownloadError::too_many_redirects(MAX_REDIRECTS))
+        Err(source_errors::too_many_redirects(MAX_REDIRECTS).into())
     }
 
     /// The server's redirect for an http source that is not an archive; `None` for all other

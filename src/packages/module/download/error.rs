@@ -96,11 +96,6 @@ impl ModuleDownloadError {
         source_errors::bad_url().into()
     }
 
-    /// The error for a chain of more than `limit` redirects.
-    pub(crate) fn too_many_redirects(limit: usize) -> Self {
-        source_errors::too_many_redirects(limit).into()
-    }
-
     /// The error for a downloaded module that names a source on the local disk, through which it
     /// could read private files (promise 5).
     pub fn local_path_in_download() -> Self {

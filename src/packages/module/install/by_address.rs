@@ -126,7 +126,11 @@ async fn install(
 async fn create_staging_dir(dir: &Path) -> Result<TempDir, DiskError> {
     let dir = dir.to_owned();
     run_blocking(move || {
-        fs::create_staging_dir(&dir).inspect(|staged| remove_stale_temps(staged.path().unchecked()))
+        let staged = fs::create_staging_dir(&dir)?;
+        if let Some(parent) = staged.path().unchecked().parent() {
+            fs::try_remove_stale_temps(&ConfinedPath::new(parent));
+        }
+        Ok(staged)
     })
     .await
 }
@@ -135,15 +139,6 @@ async fn create_staging_dir(dir: &Path) -> Result<TempDir, DiskError> {
 fn is_not_empty_error(error: &DiskError) -> bool {
     use std::io::ErrorKind::{AlreadyExists, DirectoryNotEmpty};
     matches!(error.source.kind(), AlreadyExists | DirectoryNotEmpty)
-}
-
-/// Removes leftovers of killed runs beside `staged`.
-fn remove_stale_temps(staged: &Path) {
-    if let Some(Err(error)) =
-        staged.parent().map(|dir| fs::remove_stale_temps(&ConfinedPath::new(dir)))
-    {
-        tracing::info!("{error}: {}", error.source);
-    }
 }
 
 /// Copies the module out of its package into `dir`. Links become regular files, as in a mirror.

@@ -72,7 +72,7 @@ impl ModulesDir {
         }
 
         for dir in dirs {
-            dir.remove_stale_temps();
+            fs::try_remove_stale_temps(&dir.dir);
         }
         locks
     }
@@ -85,14 +85,6 @@ impl ModulesDir {
         name.truncate(LOCK_NAME_CHARS);
 
         Some((self.locks_dir.as_ref()?, name + ".lock"))
-    }
-
-    fn remove_stale_temps(&self) {
-        if self.dir.unchecked().is_dir()
-            && let Err(error) = fs::remove_stale_temps(&self.dir)
-        {
-            tracing::info!("{error}: {}", error.source);
-        }
     }
 
     /// The directory in which the package of a call is installed.

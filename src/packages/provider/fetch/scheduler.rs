@@ -109,6 +109,17 @@ where
     }
 }
 
+/// Like [`run_largest_first`], for items that need no preparation and have no known size.
+pub async fn run_unsized<I, O, F: Future<Output = O>>(
+    items: impl IntoIterator<Item = I>,
+    jobs: usize,
+    span: impl Fn(&I) -> Span,
+    work: impl Fn(I, WorkerSlot) -> F,
+) -> Vec<O> {
+    let prepare = |work| std::future::ready(PreparedWork::Work { work, size: 0 });
+    run_largest_first(items, jobs, span, prepare, work).await
+}
+
 /// Removes the largest of the `(size, work)` pairs that wait for a slot. Ties go to the oldest.
 fn pop_largest<W>(ready: &mut Vec<(u64, W)>) -> Option<W> {
     let sizes = ready.iter().enumerate().rev();

@@ -85,10 +85,8 @@ pub(crate) async fn store(
 /// Removes the entry for `host` from the file at `path`. Without an entry, the file is not changed.
 pub(crate) async fn forget(path: &Path, host: &Hostname) -> Result<EditOutcome, Diagnostic> {
     // A killed run may have left a temporary copy of the file that still contains the token.
-    if let Some(Err(error)) =
-        link_target(path)?.parent().map(|dir| fs::remove_stale_temps(&ConfinedPath::new(dir)))
-    {
-        tracing::debug!("{error}");
+    if let Some(dir) = link_target(path)?.parent() {
+        fs::try_remove_stale_temps(&ConfinedPath::new(dir));
     }
 
     if !read(path)?.contains(host) {
