@@ -40,15 +40,14 @@ pub use install::manifest_format::{ModuleRecord, ModulesManifest, ModulesManifes
 pub use install::modules_dir::ModulesDir;
 pub use install::tracked_files::is_tracked_file;
 pub use job::{ModuleJob, ModulePackage, ResolvedModuleJob};
-pub use lock::current::check_current_package;
 pub use lock::entries::{
-    UnlockedReason, find_binding_entry, find_counterpart_entry, find_lock_entry,
+    UnlockedReason, entry_for_source, find_binding_entry, find_counterpart_entry, find_lock_entry,
     find_unlocked_reason, locked_versions_note, pins_package, read_module_lock,
 };
 pub use lock::mismatch::{ModuleMismatch, describe_identity, relock_command};
-pub use lock::pin::entry_for_source;
 pub use lock::verify::{
-    UnverifiedModule, check_directory, check_downloaded, check_files, is_locked_package,
+    UnverifiedModule, check_current_package, check_directory, check_downloaded, check_files,
+    is_locked_package,
 };
 pub use mirror::{CatalogSource, MirroredRelease, ModuleMirror, TagStatuses, UncatalogedModules};
 pub use resolve::admission::tags_of_commit;

@@ -1,4 +1,4 @@
-//! `install`: into root modules (`run`), or into a directory (`addresses`, `directory`).
+//! `install`: into root modules (`run`), or into a directory (`addresses`).
 //!
 //! Start with [`install_roots`] in `roots`, which has all steps in order. These files do the work:
 //!
@@ -10,7 +10,6 @@
 //! - `lock_files` writes both lock files.
 
 mod addresses;
-mod directory;
 mod installer;
 mod lock_files;
 mod modules;

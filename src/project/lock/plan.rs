@@ -4,6 +4,7 @@ use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
+use provender_configuration::UnresolvedCall;
 use provender_configuration::lockfile::{LOCK_FILE_NAME, LockFilePath, ProviderLocks};
 use provender_foundation::address::{CallKey, Platform, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, ReasonDetail, Suggestion, hint};
@@ -12,9 +13,7 @@ use provender_foundation::hash::HashScheme;
 use provender_packages::report::{Action, ModuleOutcome, Summary, WriteMode, outdated_lock_error};
 
 use crate::changes::{VersionChange, compare_modules, compare_providers};
-use crate::lock::modules::apply_module_changes;
-use crate::lock::tolerated::ToleratedFailures;
-use crate::lock::write::write_lock_file;
+use crate::lock::write::{apply_module_changes, write_lock_file};
 use crate::resolve::{KeptProviders, LockDiff, ProviderConstraints, ResolvedRoot, UnusedEntries};
 use crate::roots::{
     ConfiguredRoot, DependencyScope, LockingSettings, LockingState, WriteOutcome,
@@ -374,4 +373,38 @@ fn missing_hash_facts(state: &LockingState<'_>, new: &ProviderLocks) -> Vec<Reas
     }
 
     changes
+}
+
+/// The failures that do not keep the rest of a root module from being locked. By default, none.
+#[derive(Debug, Default)]
+pub struct ToleratedFailures {
+    /// The keys of the calls that keep their entries if their packages fail.
+    pub calls: BTreeSet<String>,
+    /// Whether the errors for module sources that cannot be computed are already reported.
+    pub has_reported_sources: bool,
+    /// The constraints that the lock file has for parts that were not read.
+    pub constraints: ProviderConstraints,
+}
+
+impl ToleratedFailures {
+    /// The calls whose packages have failed, except the tolerated calls.
+    pub(super) fn failed_calls<'r>(
+        &self,
+        resolved: &'r ResolvedRoot,
+    ) -> impl Iterator<Item = (&'r UnresolvedCall, &'r Diagnostic)> {
+        resolved.failed_calls().filter(|(call, _)| !self.calls.contains(call.key.as_str()))
+    }
+
+    /// The errors of the sources that cannot be computed, unless they are reported already.
+    pub(super) fn source_errors<'r>(&self, resolved: &'r ResolvedRoot) -> &'r [Diagnostic] {
+        if self.has_reported_sources { &[] } else { &resolved.required().failures }
+    }
+
+    /// The failures of `resolved` that are not tolerated.
+    pub fn errors<'r>(&self, resolved: &'r ResolvedRoot) -> Vec<&'r Diagnostic> {
+        let packages = self.failed_calls(resolved).map(|(_, error)| error);
+        let sources = self.source_errors(resolved).iter();
+
+        sources.chain(packages).chain(resolved.provider_errors()).collect()
+    }
 }

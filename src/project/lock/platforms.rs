@@ -16,8 +16,8 @@ use provender_packages::provider::{PackageError, PackageMeta, ProviderDownloader
 use provender_packages::report::package_span;
 
 use crate::hash_owners::HashOwners;
+use crate::lock::command::LockOptions;
 use crate::lock::hasher::PackageHasher;
-use crate::lock::request::LockOptions;
 use crate::roots::{ConfiguredRoot, SourceId};
 
 /// Looks up the platforms of lock entries. One instance serves a run, and downloads each package at

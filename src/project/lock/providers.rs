@@ -32,10 +32,10 @@ use provender_packages::report::{
 };
 
 use crate::hash_owners::{HashOwners, ReleaseVerdict, has_checksums};
+use crate::lock::command::LockOptions;
 use crate::lock::hasher::{HashLookup, PackageHasher};
 use crate::lock::plan::LockPlan;
 use crate::lock::platforms::PlatformDetector;
-use crate::lock::request::LockOptions;
 use crate::roots::{
     EntryUpdate, HashCommand, HashedPackage, LockingCommand, LockingState, PackageMatch, SourceId,
     replaced_error, unattributed_hashes,

@@ -9,13 +9,13 @@ use provender_packages::provider::ProviderDownloader;
 use provender_packages::report::{Reporter, update_locks_hint};
 
 use crate::changes::VersionChanges;
-use crate::lock::ignored::{NeededLockFiles, warn_about_ignored_lock_files};
-use crate::lock::plan::{LockPlan, apply_plans};
+use crate::lock::command::LockRequest;
+use crate::lock::plan::{LockPlan, ToleratedFailures, apply_plans};
 use crate::lock::platforms::PlatformDetector;
 use crate::lock::providers::hash_providers;
-use crate::lock::request::LockRequest;
-use crate::lock::tolerated::ToleratedFailures;
-use crate::lock::unpinned::warn_about_moving_sources;
+use crate::lock::warnings::{
+    NeededLockFiles, warn_about_ignored_lock_files, warn_about_moving_sources,
+};
 use crate::resolve::{
     ModuleReadMode, ModuleSelector, ProviderConstraints, ResolveOptions, ResolvedRoot, Resolver,
     UnusedEntries,

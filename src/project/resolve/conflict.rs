@@ -1,13 +1,18 @@
-//! Explains which modules have the constraints that no version satisfies.
+//! Explains why no version can be selected: which modules have constraints that exclude each other,
+//! or that only an older version than the locked one is left.
 
 use std::collections::BTreeSet;
+use std::fmt::Display;
 
 use provender_configuration::DependencyGraph;
 use provender_foundation::address::{ProviderAddr, Tool};
 use provender_foundation::diagnostic::{
-    Diagnostic, ErrorKind, Location, Problems, Reason, ReasonDetail, ReasonKind, Suggestion, hint,
+    Diagnostic, ErrorKind, Location, LockSuggestion, Problems, Reason, ReasonDetail, ReasonKind,
+    Suggestion, hint,
 };
 use provender_foundation::version::VersionConstraints;
+
+use crate::resolve::providers::lock_again;
 
 /// The maximum number of constraints that an error lists.
 const MAX_LISTED: usize = 10;
@@ -114,4 +119,47 @@ pub(super) fn explain_conflict(
     let invert =
         hint!("run ", Suggestion::ShowDependents(addr), " to see all modules that require it");
     error.hint(invert)
+}
+
+/// A source that lacks a locked version, and has only older ones.
+#[derive(Clone, Copy)]
+pub(super) enum LackingSource {
+    Registry,
+    Mirror,
+    /// The registry or mirror of the tool to which the lock files move.
+    NewTool(Tool),
+}
+
+/// The error for the package `name`, whose `locked` version is still allowed but not available.
+pub(super) fn unavailable_error(
+    name: &impl Display,
+    locked: &impl Display,
+    selected: &impl Display,
+    source: LackingSource,
+) -> Diagnostic {
+    let error = |location: &str| {
+        ErrorKind::NotFound.error(format!(
+            "`{name}` {locked} is not available{location}, and {selected} would be a downgrade"
+        ))
+    };
+    let downgrade =
+        |lock: LockSuggestion| hint!("if your state works with the older version, run ", lock);
+
+    match source {
+        LackingSource::Registry => {
+            error("").hint(downgrade(lock_again(true).upgrade(name.to_string(), None)))
+        }
+        // A mirror that is behind is no reason to go back.
+        LackingSource::Mirror => error(" from the mirror")
+            .hint("add that version to the mirror, or pass `--no-mirror` to ask its registry"),
+        LackingSource::NewTool(tool) => error(&format!(" for `{tool}`"))
+            .hint("if a mirror lacks that version, fill the mirror with `--tool both`")
+            .hint(downgrade(lock_again(true))),
+    }
+}
+
+/// Marks the error for an outdated lock entry as one that only a downgrade resolves.
+pub(crate) fn as_downgrade(error: Diagnostic) -> Diagnostic {
+    let reason = error.reason().map(|reason| ReasonKind::Downgrade.with(reason.facts.clone()));
+    error.with_reason(reason)
 }

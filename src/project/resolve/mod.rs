@@ -3,7 +3,6 @@
 //! | file | holds |
 //! |---|---|
 //! | `resolver` | [`Resolver`]: turns a root module into a [`ResolvedRoot`] |
-//! | `options` | [`ResolveOptions`]: what differs between commands |
 //! | `driver` | [`RootBatcher`]: reads root modules ahead, and groups them into batches |
 //! | `modules` | the first step: follows the module calls; `loader` has their packages |
 //! | `providers` | the second step: selects provider versions; `conflict` explains failures |
@@ -15,35 +14,27 @@
 
 mod conflict;
 mod diff;
-mod downgrade;
 mod driver;
 mod loader;
-mod module_selector;
 mod modules;
 mod old_entry;
-mod options;
 mod overrides;
-mod parsed_root;
 mod providers;
 mod required_packages;
 mod resolved;
 mod resolver;
 mod unused;
 
-pub(crate) use conflict::contradiction_error;
+pub(crate) use conflict::{as_downgrade, contradiction_error};
 pub use conflict::{conflict_reason, constraint_lines, constraint_place};
 pub use diff::UnusedEntries;
-pub(crate) use diff::{KeptProviders, LockDiff, ModuleChange, ProviderChange};
-pub(crate) use downgrade::as_downgrade;
-pub(crate) use driver::{Batch, RootBatcher};
+pub(crate) use diff::{LockDiff, ModuleChange, ProviderChange};
+pub(crate) use driver::{Batch, ParsePurpose, ParsedRoot, RootBatcher};
 pub use loader::{CachedPackageLoader, LoadedPackage, PackageLoader};
-pub use module_selector::ModuleSelector;
 pub use modules::ModuleReadOptions;
 pub use old_entry::names_release;
-pub use options::{ModuleReadMode, ResolveOptions};
-pub use overrides::VersionOverrides;
+pub use overrides::{ModuleSelector, VersionOverrides};
 pub(crate) use overrides::{RejectedVersions, UnlockedDependencies};
-pub(crate) use parsed_root::{ParsePurpose, ParsedRoot};
 pub(crate) use providers::{ProviderSelection, select_providers};
 pub use providers::{
     downgrade_error, lock_again, source_version_error, unknown_constraints_hint,
@@ -54,4 +45,5 @@ pub use required_packages::{
 };
 pub use resolved::{CallPackage, LoadedLocks, ResolvedCall, ResolvedRoot};
 pub(crate) use resolved::{ProviderConstraints, SelectedProviders};
-pub use resolver::{Resolver, resolve_for_display};
+pub use resolver::{ModuleReadMode, ResolveOptions, Resolver, resolve_for_display};
+pub(crate) use unused::KeptProviders;

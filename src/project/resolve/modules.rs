@@ -26,13 +26,13 @@ use provender_packages::module::{
 use provender_packages::report::WarningMode;
 use provender_protocols::git::CommitScope;
 
-use crate::resolve::downgrade::{LackingSource, unavailable_error};
+use crate::resolve::conflict::{LackingSource, unavailable_error};
+use crate::resolve::driver::ParsedRoot;
 use crate::resolve::loader::PackageLoader;
 use crate::resolve::old_entry::OldEntry;
-use crate::resolve::options::ModuleReadMode;
 use crate::resolve::overrides::{RejectedVersions, VersionOverrides};
-use crate::resolve::parsed_root::ParsedRoot;
 use crate::resolve::resolved::{CallPackage, LoadedLocks, ResolvedCall, ResolvedRoot};
+use crate::resolve::resolver::ModuleReadMode;
 use crate::roots::{ConfigRequirements, DependencyScope};
 
 /// How module calls are followed.

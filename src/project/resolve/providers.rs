@@ -22,9 +22,11 @@ use provender_packages::report::{outdated_lock_error, provider_span, update_lock
 use provender_protocols::registry::AvailableVersions;
 use provender_settings::ReleaseRules;
 
-use crate::resolve::conflict::{contradiction_error, explain_conflict, explain_missing};
+use crate::resolve::conflict::{
+    LackingSource, as_downgrade, contradiction_error, explain_conflict, explain_missing,
+    unavailable_error,
+};
 use crate::resolve::diff::ProviderChange;
-use crate::resolve::downgrade::{LackingSource, as_downgrade, unavailable_error};
 use crate::resolve::overrides::{RejectedVersions, VersionOverrides};
 use crate::resolve::resolved::{ProviderConstraints, ResolvedRoot, SelectedProviders};
 use crate::roots::{ConfiguredRoot, SourceId, UnresolvedConfig};

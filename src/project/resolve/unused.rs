@@ -1,13 +1,17 @@
-//! What may still need a locked provider that the configuration no longer requires.
+//! What may still need a locked provider that the configuration no longer requires, and the note
+//! about those that stay.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use provender_configuration::lockfile::ProviderLocks;
 use provender_configuration::{RootModule, has_unread_tests, read_workspace_providers};
 use provender_foundation::address::ProviderAddr;
+use provender_foundation::diagnostic::{Hint, LockSuggestion, hint};
+use provender_packages::report::{Reporter, format_names};
 
-use crate::roots::ConfigRequirements;
+use crate::resolve::diff::LockDiff;
+use crate::roots::{ConfigRequirements, ConfiguredRoot};
 
 /// Why the lock entry of a provider stays although nothing that was read requires it.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -78,5 +82,59 @@ impl OtherProviderUsers {
             Self::Unknown(reason) => Some(reason.clone()),
             Self::Workspaces(providers) => providers.get(addr).cloned().map(KeepReason::Workspace),
         }
+    }
+}
+
+/// The unused providers that stay locked in the root modules of a run.
+#[derive(Default)]
+pub(crate) struct KeptProviders(BTreeMap<KeepReason, UnusedProviders>);
+
+#[derive(Default)]
+struct UnusedProviders {
+    providers: BTreeSet<String>,
+    roots: BTreeSet<String>,
+}
+
+impl KeptProviders {
+    pub(crate) fn add(&mut self, root: &ConfiguredRoot<'_>, diff: &LockDiff) {
+        for (addr, reason) in &diff.kept {
+            let group = self.0.entry(reason.clone()).or_default();
+            group.providers.insert(addr.to_string());
+            group.roots.extend(root.name.clone());
+        }
+    }
+
+    /// Prints one note for each reason.
+    pub(crate) fn note(&self, reporter: &dyn Reporter) {
+        for (reason, group) in &self.0 {
+            reporter.suggest(&group.note(reason));
+        }
+    }
+}
+
+impl UnusedProviders {
+    fn note(&self, reason: &KeepReason) -> Hint {
+        let providers = format_names(&self.providers);
+        let [is, stays, it] =
+            if self.providers.len() == 1 { ["is", "stays", "it"] } else { ["are", "stay", "them"] };
+
+        let roots = format_names(&self.roots);
+        let place = if roots.is_empty() { roots } else { format!(" in {roots}") };
+        let kept = format!("{stays} locked{place}, as {reason} {it}");
+
+        // Such a provider is probably in use, so `--prune` would be bad advice.
+        if *reason == KeepReason::UnresolvedConfig {
+            return hint!("note: {providers} {kept}");
+        }
+        if *reason == KeepReason::OtherTool {
+            let remedy = "to keep only one tool's entries, add `--tool terraform` or `--tool tofu`";
+            return hint!("note: {providers} {kept}").and(remedy);
+        }
+
+        hint!(
+            "note: {providers} {is} unused but {kept}; once nothing needs {it}, run ",
+            LockSuggestion { prunes: true, ..LockSuggestion::default() },
+            ", or `init -lockfile=readonly` will fail"
+        )
     }
 }

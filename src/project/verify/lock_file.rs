@@ -1,6 +1,7 @@
-//! A lock file that is being verified: its locks, and the problems in its text.
+//! The lock files that are being verified: their locks, the problems in their text, and the results
+//! of comparing them with a registry or a mirror.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use provender_configuration::lockfile::{
@@ -13,7 +14,10 @@ use provender_foundation::fs::ReadRoot;
 use provender_foundation::hash::PackageHash;
 use provender_foundation::hcl::HclProblem;
 use provender_packages::module::start_walk;
-use provender_packages::report::{Finding, FindingKind, FindingSubject, WarningMode};
+use provender_packages::provider::PackageError;
+use provender_packages::report::{
+    CheckedDetails, Finding, FindingKind, FindingSubject, WarningMode,
+};
 
 use crate::roots::{installed_requirements, read_lock_file};
 
@@ -192,4 +196,79 @@ pub fn comparable_hashes(
     let mut hashes = lock.sorted_hashes();
     hashes.retain(|hash| is_comparable(hash));
     hashes
+}
+
+/// The lock files that could be read, with the findings about their text, and the errors for the
+/// others.
+pub struct LockFileSet {
+    pub locks: Vec<ParsedLockFile>,
+    pub findings: Vec<Finding>,
+    pub failures: Vec<Diagnostic>,
+}
+
+/// The locks of a package, each with its lock file.
+pub type PackageLocks<'l> = Vec<(&'l ParsedLockFile, &'l ProviderLock)>;
+
+impl LockFileSet {
+    /// Reads and lints all lock files. Blocks the thread.
+    pub(crate) fn read(locations: &[LockFileLocation]) -> Self {
+        let mut locks = Vec::new();
+        let mut failures = Vec::new();
+        for location in locations {
+            match ParsedLockFile::read(location) {
+                Ok(lock) => locks.push(lock),
+                Err(error) if location.root.is_some() => {
+                    failures.push(error.in_root("verify", location.name.as_deref()));
+                }
+                Err(error) => failures.push(error),
+            }
+        }
+
+        Self { failures, ..Self::new(locks) }
+    }
+
+    /// Lints lock files that have been read.
+    pub fn new(locks: Vec<ParsedLockFile>) -> Self {
+        let findings =
+            locks.iter().flat_map(|lock| lock.findings.iter().cloned().chain(lock.lint()));
+        Self { findings: findings.collect(), locks, failures: Vec::new() }
+    }
+
+    /// Every locked package, with its locks.
+    pub(crate) fn locked_packages(
+        &self,
+        platforms: &BTreeMap<PathBuf, BTreeSet<Platform>>,
+    ) -> BTreeMap<PackageId, PackageLocks<'_>> {
+        let mut packages: BTreeMap<PackageId, PackageLocks<'_>> = BTreeMap::new();
+        for lock in &self.locks {
+            for (id, locked) in lock.packages(&platforms[&lock.location.path]) {
+                packages.entry(id).or_default().push((lock, locked));
+            }
+        }
+        packages
+    }
+}
+
+/// The checked packages, findings and errors so far; the input of a `VerifyReport`.
+#[derive(Default)]
+pub struct VerifyResults {
+    pub checked: BTreeMap<PackageId, CheckedDetails>,
+    pub findings: Vec<Finding>,
+    pub failures: Vec<Diagnostic>,
+}
+
+/// The kind of finding for a package that failed verification.
+pub fn finding_kind(failure: &PackageError) -> FindingKind {
+    match failure {
+        PackageError::Archive(_) | PackageError::Unpacked(_) | PackageError::DirectoryHash(_) => {
+            FindingKind::Damaged
+        }
+        PackageError::Unsigned => FindingKind::Unsigned,
+        PackageError::ExpiredKey(_) => FindingKind::ExpiredKey,
+        PackageError::Source(_)
+        | PackageError::Download(_)
+        | PackageError::LockMismatch(_)
+        | PackageError::Disk(_)
+        | PackageError::Other(_) => FindingKind::Mismatch,
+    }
 }

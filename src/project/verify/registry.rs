@@ -26,12 +26,11 @@ use provender_protocols::registry::{DiscoveryClient, ServiceId};
 use crate::hash_owners::check_metadata;
 use crate::lock::PackageHasher;
 use crate::roots::trusted_hosts;
-use crate::verify::lock_file::{LockFileLocation, ParsedLockFile};
-use crate::verify::lock_file_set::{LockFileSet, PackageLocks};
-use crate::verify::registry_hashes::LockedRelease;
+use crate::verify::lock_file::{
+    LockFileLocation, LockFileSet, PackageLocks, ParsedLockFile, VerifyResults, finding_kind,
+};
+use crate::verify::registry_hashes::{LockedRelease, RequiredProviders};
 use crate::verify::registry_modules::VerifiedModules;
-use crate::verify::results::{VerifyResults, finding_kind};
-use crate::verify::unused::RequiredProviders;
 
 const INCOMPLETE_RELEASE_HINT: &str = "the registry does not serve all of this release; try again later, or ask its operator for the missing platforms";
 

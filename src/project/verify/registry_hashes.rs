@@ -1,21 +1,23 @@
 //! Finds the published package that each locked hash of a provider version belongs to. Any other
 //! hash could make the tool accept an attacker's package (promise 3).
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
 
+use provender_configuration::RootModule;
 use provender_configuration::lockfile::ProviderLock;
-use provender_foundation::address::{PackageId, Platform};
+use provender_foundation::address::{PackageId, Platform, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, Suggestion, hint};
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_packages::provider::{PackageError, PackageMeta, ProviderDownloader, WorkerSlot};
-use provender_packages::report::{Action, Finding, FindingKind, FindingSubject, PackageOutcome};
+use provender_packages::report::{
+    Action, Finding, FindingKind, FindingSubject, PackageOutcome, WarningMode,
+};
 
 use crate::hash_owners::{HashOwner, HashOwners, ReleaseVerdict};
 use crate::lock::PackageHasher;
-use crate::roots::HashedPackage;
-use crate::verify::lock_file::{ParsedLockFile, format_hashes};
-use crate::verify::lock_file_set::PackageLocks;
-use crate::verify::unused::RequiredProviders;
+use crate::roots::{ConfigRequirements, HashedPackage, installed_requirements};
+use crate::verify::lock_file::{PackageLocks, ParsedLockFile, format_hashes};
 
 /// A provider version and its locks.
 #[derive(Default)]
@@ -187,4 +189,36 @@ pub(crate) async fn hash_package(
     let outcome = PackageOutcome::new(meta.id.clone(), Action::Verified, verdict, package.size);
     hasher.cached_fetcher.downloader.reporter.on_finish(&outcome);
     Ok(package)
+}
+
+/// The providers of the root modules whose remote modules were read, by their directories.
+///
+/// `lock` keeps the entry of any other provider for a state, but adds no platform to it. So a check
+/// must not demand one.
+#[derive(Default)]
+pub(crate) struct RequiredProviders(BTreeMap<PathBuf, BTreeSet<ProviderAddr>>);
+
+impl RequiredProviders {
+    /// Records what `root` requires, unless a part of it was not read.
+    pub(super) fn add(&mut self, root: &RootModule, required: &ConfigRequirements) {
+        self.0.extend(known_providers(required).map(|providers| (root.dir.clone(), providers)));
+    }
+
+    /// Whether `root` is known not to require `addr`. Reads a root module that was not recorded, and
+    /// so may block the thread.
+    pub(super) fn is_unused(&self, root: &RootModule, addr: &ProviderAddr) -> bool {
+        if let Some(providers) = self.0.get(&root.dir) {
+            return !providers.contains(addr);
+        }
+
+        let required = installed_requirements(root, WarningMode::Hide);
+        let providers = required.as_ref().ok().and_then(known_providers);
+        providers.is_some_and(|providers| !providers.contains(addr))
+    }
+}
+
+/// The providers that the modules require; `None` if a part that was not read may require more.
+fn known_providers(required: &ConfigRequirements) -> Option<BTreeSet<ProviderAddr>> {
+    let providers = required.graph.providers().map(|(_, provider)| provider.addr.clone());
+    required.unresolved.is_empty().then(|| providers.collect())
 }

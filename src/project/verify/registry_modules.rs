@@ -23,7 +23,7 @@ use crate::resolve::{
 use crate::roots::{
     ConfiguredRoot, DependencyScope, UnpinnedSource, unit_source, unverifiable_module_error,
 };
-use crate::verify::unused::RequiredProviders;
+use crate::verify::registry_hashes::RequiredProviders;
 
 /// The results for the module locks that have been compared so far.
 #[derive(Default)]

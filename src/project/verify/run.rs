@@ -18,14 +18,14 @@ use provender_protocols::registry::ModuleRegistryClient;
 
 use crate::resolve::NamedRoot;
 use crate::roots::SourcePool;
-use crate::verify::excluded::note_excluded_failures;
-use crate::verify::hints::{add_repair_hints, merge_missing_lock_files};
 use crate::verify::installed::{VerifyInstalledRequest, verify_installed};
 use crate::verify::lock_file::LockFileLocation;
 use crate::verify::registry::{RegistryVerifier, verify_published};
 use crate::verify::registry_modules::VerifiedModules;
-use crate::verify::repair::Reinstaller;
-use crate::verify::targets::{PublishedTargets, named_roots, note_unlocked_roots};
+use crate::verify::repair::{Reinstaller, add_repair_hints, merge_missing_lock_files};
+use crate::verify::targets::{
+    PublishedTargets, named_roots, note_excluded_failures, note_unlocked_roots,
+};
 
 /// The rules for comparing lock files with published packages. A pull request can change the
 /// configured mirror and other settings in the checkout, but not the command line (promise 3).

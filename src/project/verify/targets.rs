@@ -9,19 +9,18 @@ use provender_configuration::lockfile::MODULE_LOCK_NAME;
 use provender_configuration::{
     DiscoveredRootModules, RootModule, STACK_LOCKS_DIR, ToolChoice, UnresolvedCall,
 };
-use provender_foundation::diagnostic::{Diagnostic, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, ErrorScope, UserDisplay, shell};
 use provender_foundation::fs::{real_path, to_slash_string};
 use provender_foundation::hcl::MAX_HCL_BYTES;
 use provender_packages::context::RunContext;
 use provender_packages::module::start_walk;
-use provender_packages::report::format_names;
+use provender_packages::report::{VerifyReport, format_names};
 
 use crate::resolve::NamedRoot;
 use crate::roots::{
     SearchMode, discover_root_modules, has_entry, locate_lock_files, requires_providers,
     select_root_modules,
 };
-use crate::verify::excluded::explain_search_error;
 use crate::verify::lock_file::LockFileLocation;
 use crate::verify::unit_locks::{UnitLocks, may_use_any_lock_file, missing_unit_error};
 
@@ -299,4 +298,49 @@ fn existing_files(root: &RootModule) -> Vec<PathBuf> {
 fn in_real_dir(file: &Path) -> PathBuf {
     let resolved = || Some(real_path(file.parent()?).ok()?.join(file.file_name()?));
     resolved().unwrap_or_else(|| file.to_owned())
+}
+
+/// Why a failure may be in a directory that the project file excludes (promise 3).
+const EXCLUSION_REASON: &str = "the comparison of hashes also reads what `provender.hcl` excludes, because a pull request can change that file";
+
+/// Adds a hint to an `error` of the search for hidden lock files, if that has ignored any patterns.
+fn explain_search_error(context: &RunContext<'_>, error: Diagnostic) -> Diagnostic {
+    let settings = &context.settings;
+    if settings.project_files.is_in_checkout() && settings.excluded != settings.exclude_option {
+        return error
+            .hint(format!("{EXCLUSION_REASON}; to skip a directory, pass `--exclude GLOB`"));
+    }
+    error
+}
+
+/// Prints a note that names the excluded directories in which `report` has problems. `hidden_roots`
+/// are the names of the directories that only this check reads.
+pub(super) fn note_excluded_failures(
+    context: &RunContext<'_>,
+    report: &VerifyReport,
+    hidden_roots: &[String],
+) {
+    let is_excluded = |dir: &&Path| context.settings.excluded.iter().any(|glob| glob.matches(dir));
+
+    let mut dirs = BTreeSet::new();
+    for name in hidden_roots.iter().filter(|name| may_have_failed(report, name)) {
+        let excluded = Path::new(name).ancestors().find(is_excluded);
+        dirs.extend(excluded.map(to_slash_string));
+    }
+
+    if !dirs.is_empty() {
+        let option = shell::option("--exclude", Vec::from_iter(dirs).join(","));
+        context.note(&format!(
+            "note: {EXCLUSION_REASON}; to skip what you never apply, pass {option}"
+        ));
+    }
+}
+
+/// Whether the root module `name` has a problem in `report`. An error that names no root module, such
+/// as an unreachable registry, may be its problem, too.
+fn may_have_failed(report: &VerifyReport, name: &str) -> bool {
+    let is_elsewhere = |error: &Diagnostic| matches!(error.scope(), Some(ErrorScope::Root { dir, .. }) if dir != name);
+
+    report.remaining().any(|finding| finding.lock_name.as_deref() == Some(name))
+        || !report.summary.errors().all(is_elsewhere)
 }

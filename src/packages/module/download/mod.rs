@@ -8,7 +8,6 @@ mod bucket;
 mod downloader;
 mod error;
 mod file;
-mod glob;
 mod http;
 mod oci;
 mod subdir;

@@ -2,16 +2,17 @@
 //! further uses are copies (facts/modules 3.3).
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use parking_lot::Mutex as SyncMutex;
-use provender_foundation::fs::{ConfinedPath, FileContents, TempDir};
 use tokio::sync::Mutex;
 
 use provender_configuration::lockfile::LockedModule;
 use provender_foundation::address::{ModuleAddr, PackageSubdir};
 use provender_foundation::archive::check_installable;
 use provender_foundation::fs;
+use provender_foundation::fs::{ConfinedPath, CopyOptions, Durability, FileContents, TempDir};
 use provender_foundation::hash::PackageIdentity;
 use provender_foundation::task::run_blocking;
 use provender_foundation::version::ModuleVersion;
@@ -20,11 +21,9 @@ use provender_protocols::git::LockedCommit;
 use crate::cache::{ModuleReleaseIndex, PackageCache};
 use crate::module::download::{ModuleDownload, Subdir};
 use crate::module::error::ModuleInstallError;
-use crate::module::fetch::cache::ModuleCacheClient;
-use crate::module::fetch::in_place::InPlacePackages;
+use crate::module::fetch::cache::{InPlacePackages, ModuleCacheClient};
 use crate::module::fetch::package_source::ModulePackageSource;
 use crate::module::fetch::scratch_dir::ScratchDir;
-use crate::module::install::persist::{copy_package, persist_package};
 use crate::module::job::{ModuleJob, ModulePackage, ResolvedModuleJob};
 use crate::module::lock::mismatch::ModuleMismatch;
 use crate::module::lock::verify::{UnverifiedModule, check_directory, check_package_of_job};
@@ -493,4 +492,56 @@ fn record_copy(copies: &mut Vec<PackageCopy>, new: PackageCopy) {
     if !copies.iter().any(is_duplicate) {
         copies.push(new);
     }
+}
+
+/// Moves the package to `target`.
+async fn persist_package(
+    fetched: ModuleDownload,
+    staged: TempDir,
+    target: &ConfinedPath,
+) -> Result<(), ModuleInstallError> {
+    let target = target.to_owned();
+    let content = staged.path().join("package");
+
+    run_blocking(move || {
+        // Dropped at the end, which removes the staged files.
+        let _staged = staged;
+        match fetched {
+            ModuleDownload::Files(_) | ModuleDownload::Checkout(_) => {
+                fs::move_into_place(&content, &target, Durability::Unsynced)
+            }
+            ModuleDownload::Symlink(dir) => fs::link_dir(&dir, &target),
+        }
+    })
+    .await?;
+    Ok(())
+}
+
+/// Copies an installed package. Plans write to modules, so the files are never hard links. Only a
+/// copy in another modules directory has the hidden files, because it is the first use there. If
+/// the package is a symlink to a local directory, only the symlink is copied.
+async fn copy_package(
+    from: PathBuf,
+    target: ConfinedPath,
+    contents: FileContents,
+) -> Result<(), ModuleInstallError> {
+    let copied = run_blocking(move || {
+        if let Ok(linked) = from.read_link() {
+            return fs::link_dir(&linked, &target);
+        }
+
+        let staged = TempDir::create_beside(&target)?;
+        let content = staged.path().join("package");
+        fs::create_dir_all(&content)?;
+
+        let is_second_use = from.parent() == target.unchecked().parent();
+        let options = if is_second_use { CopyOptions::VISIBLE } else { CopyOptions::WHOLE };
+        let copy_method = fs::copy_tree_again(&from, &content, options, &contents)?;
+        tracing::debug!("installed `{}` by {copy_method}", target.display());
+
+        // Not synced here: the module manifest is written to the same directory later, which syncs
+        // both.
+        fs::move_into_place(&content, &target, Durability::Unsynced)
+    });
+    Ok(copied.await?)
 }

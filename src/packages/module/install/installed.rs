@@ -24,13 +24,13 @@ use crate::module::error::ModuleInstallError;
 use crate::module::install::changes::{
     ChangeFinder, ModuleChanges, save_file_list, saved_file_list,
 };
-use crate::module::install::clones::{ConflictingClone, read_other_clones};
 use crate::module::install::decision::{
     ChangedFiles, InstallDecision, InstallOrigin, ModuleDifference, ObservedModule, decide,
 };
 use crate::module::install::manifest_format::{ModuleRecord, ModulesManifest};
 use crate::module::install::records::{
-    InstallRecord, InstallRecords, RecordedPackage, read_fingerprint,
+    ConflictingClone, InstallRecord, InstallRecords, RecordedPackage, read_fingerprint,
+    read_other_clones,
 };
 use crate::module::install::tracked_files::{GitTracking, TrackedFiles};
 use crate::module::lock::verify::check_installed_files;

@@ -1,11 +1,9 @@
 //! Applies the module lock, so that a moved tag or a replaced archive is never installed
 //! (promise 4).
 //!
-//! `entries` finds the entry of a call, and `pin` the other sources that it holds for. `verify`
-//! compares a package with it, and `mismatch` describes the difference.
+//! `entries` finds the entry of a call, `verify` compares a package with it, and `mismatch`
+//! describes the difference.
 
-pub(super) mod current;
 pub(super) mod entries;
 pub(super) mod mismatch;
-pub(super) mod pin;
 pub(super) mod verify;

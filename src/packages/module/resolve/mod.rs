@@ -6,7 +6,6 @@
 
 pub(super) mod admission;
 mod errors;
-mod hosts;
 pub(super) mod location;
 pub(super) mod releases;
 pub(super) mod resolver;

@@ -4,7 +4,6 @@
 //! covers what is selected; `lock` also completes the hashes and the text of a provider's entry.
 
 mod changes;
-mod kept;
 #[cfg(test)]
 mod tests;
 
@@ -18,7 +17,6 @@ use crate::resolve::resolved::{CallPackage, ResolvedRoot, is_in_call};
 use crate::resolve::unused::KeepReason;
 
 pub(crate) use changes::{ModuleChange, ProviderChange};
-pub(crate) use kept::KeptProviders;
 
 /// What happens to the lock entry of a provider that the configuration does not require.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -52,7 +50,7 @@ pub(crate) struct LockDiff {
     pub(crate) providers: Vec<(ProviderAddr, ProviderChange)>,
     pub(crate) modules: Vec<(CallKey, ModuleChange)>,
     /// The unused providers that stay locked. They are not a difference.
-    kept: Vec<(ProviderAddr, KeepReason)>,
+    pub(super) kept: Vec<(ProviderAddr, KeepReason)>,
     /// The entries of a shared module lock that only the unit's local source calls, for example in
     /// its tests.
     source_calls: Vec<CallKey>,

@@ -12,16 +12,15 @@ use provender_packages::module::{
 };
 use provender_packages::report::SilentReporter;
 
-use crate::resolve::driver::{Batch, RootBatcher};
+use crate::resolve::driver::{Batch, ParsePurpose, RootBatcher};
 use crate::resolve::modules::{
     HashedModule, ModuleReadOptions, ModuleResult, ModuleTree, resolve_trees,
 };
-use crate::resolve::options::ModuleReadMode;
 use crate::resolve::overrides::VersionOverrides;
-use crate::resolve::parsed_root::ParsePurpose;
 use crate::resolve::required_packages::RequiredPackages;
 use crate::resolve::required_packages::rules::{RequirementRules, UnreachedModule};
 use crate::resolve::resolved::{CallPackage, LoadedLocks, ResolvedCall, ResolvedRoot};
+use crate::resolve::resolver::ModuleReadMode;
 use crate::roots::{
     DependencyScope, UnresolvedConfig, root_error, unknown_source_error, unlocked_unit_error,
 };

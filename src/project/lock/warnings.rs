@@ -1,17 +1,23 @@
-//! Warns about lock files that git ignores. `git add` skips them, so every check of a fresh clone
-//! would fail and ask for `lock` again.
+//! Warns about locks that will not hold.
+//!
+//! `git add` skips a lock file that git ignores, so every check of a fresh clone would fail and ask
+//! for `lock` again. Terragrunt downloads the source of a unit anew if that can move.
 
 use std::collections::BTreeSet;
 use std::path::Path;
 
+use futures_util::{StreamExt, stream};
+
 use provender_configuration::{STACK_LOCKS_DIR, stack_lock_dir};
 use provender_foundation::diagnostic::{Diagnostic, UserDisplay, warning};
 use provender_foundation::fs::ConfinedPath;
+use provender_packages::module::RefsCache;
 use provender_packages::report::pluralize;
 use provender_protocols::git::IgnoredFile;
 
+use crate::lock::plan::LockPlan;
 use crate::resolve::ResolvedRoot;
-use crate::roots::{ConfiguredRoot, find_ignored_files};
+use crate::roots::{ConfiguredRoot, UnpinnedSource, find_ignored_files, unit_source};
 
 /// The lock files that a root module needs for itself, whether they exist or not.
 pub(super) struct NeededLockFiles<'r> {
@@ -83,4 +89,41 @@ fn describe(ignored: &[IgnoredFile]) -> Option<Diagnostic> {
 fn join_distinct(texts: impl Iterator<Item = String>) -> String {
     let distinct: BTreeSet<_> = texts.collect();
     Vec::from_iter(distinct).join(" and ")
+}
+
+/// Warns once about the sources that get their first lock entry, and can move.
+pub(super) async fn warn_about_moving_sources(plans: &[&LockPlan<'_>], jobs: usize) {
+    let new_sources = plans.iter().filter_map(|plan| {
+        let (call, entry) = unit_source(&plan.state.resolved)?;
+        let old = plan.state.resolved.locks().module(&call.key);
+        old.is_none_or(|old| old.source != entry.source).then_some((plan.state.root, call))
+    });
+
+    let refs = RefsCache::default();
+    let finding = stream::iter(new_sources)
+        .map(async |(root, call)| (call, UnpinnedSource::find(root, call, &refs).await));
+    let found: Vec<_> = finding.buffered(jobs).collect().await;
+
+    let mut branches = Vec::new();
+    let mut constraints = Vec::new();
+    for (call, source) in found {
+        match source {
+            Ok(Some(UnpinnedSource::Branch(_))) => branches.push(&call.location),
+            Ok(Some(UnpinnedSource::Constraint(_))) => constraints.push(&call.location),
+            Ok(None) => {}
+            Err(error) => tracing::info!("cannot find out whether the source can move: {error}"),
+        }
+    }
+
+    for (locations, what, pin) in [
+        (branches, "the tip of a branch", "a tag or commit with `?ref=`"),
+        (constraints, "the newest version of a module", "an exact version with `?version=`"),
+    ] {
+        if let Some(first) = locations.first() {
+            let units = pluralize(locations.len(), "unit");
+            warning!("Terragrunt downloads {what} for {units}, whatever is locked ({first})")
+                .hint(format!("name {pin}"))
+                .warn();
+        }
+    }
 }
