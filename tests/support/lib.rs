@@ -60,6 +60,7 @@ pub mod module_origins;
 pub mod nginx;
 pub mod oauth;
 pub mod oci;
+pub mod oci_lag;
 pub mod oci_profile;
 pub mod oidc;
 pub mod probe;

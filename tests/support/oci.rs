@@ -10,6 +10,7 @@ use bytes::Bytes;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
+use super::oci_lag::{LagState, OciLag, TagChange};
 use super::oci_profile::{HostedService, OciProfile};
 use super::reply::{Reply, hex};
 use super::request::Request;
@@ -56,6 +57,7 @@ struct OciState {
     lost_push: Option<(String, String)>,
     /// The repository whose blobs get a server error.
     broken: Option<String>,
+    lag: LagState,
 }
 
 #[derive(Clone, Default)]
@@ -136,6 +138,18 @@ impl TestOciRegistry {
     /// Responds with 500 for the blobs of a repository, as after a full disk.
     pub fn break_blobs(&self, repository: &str) {
         lock_oci_state(&self.state).broken = Some(repository.to_owned());
+    }
+
+    /// Falls behind from now on.
+    pub fn set_lag(&self, lag: OciLag) {
+        lock_oci_state(&self.state).lag.kind = Some(lag);
+    }
+
+    /// Shows all changes, and stops falling behind.
+    pub fn catch_up(&self) {
+        let mut state = lock_oci_state(&self.state);
+        state.lag.end();
+        state.show_due_tags();
     }
 
     /// Refuses to delete manifests from now on.
@@ -419,7 +433,29 @@ impl OciState {
         }
     }
 
+    fn show_due_tags(&mut self) {
+        while let Some(TagChange { repository, tag, digest }) = self.lag.next_due() {
+            let tags = &mut self.repositories.entry(repository).or_default().tags;
+            match digest {
+                Some(digest) => _ = tags.insert(tag, digest),
+                None => _ = tags.remove(&tag),
+            }
+        }
+    }
+
     fn manifest(&mut self, name: &str, reference: &str, request: &Request) -> Reply {
+        let reply = self.respond_for_manifest(name, reference, request);
+        self.lag.count_request();
+        self.show_due_tags();
+        reply
+    }
+
+    fn respond_for_manifest(&mut self, name: &str, reference: &str, request: &Request) -> Reply {
+        let change = |tag: &str, digest| TagChange {
+            repository: name.to_owned(),
+            tag: tag.to_owned(),
+            digest,
+        };
         let Some(repository) = self.repositories.get_mut(name) else {
             return oci_error(404, "NAME_UNKNOWN");
         };
@@ -445,32 +481,46 @@ impl OciState {
                 repository.manifests.insert(digest.clone(), (media_type, request.body.clone()));
                 let lost = self.lost_push.take_if(|(lost, tag)| lost == name && tag == reference);
                 if !reference.starts_with("sha256:") && lost.is_none() {
-                    repository.tags.insert(reference.to_owned(), digest);
+                    self.lag.add(change(reference, Some(digest)));
                 }
                 Reply::status(201)
             }
             "DELETE" if self.forbids_delete => oci_error(405, "UNSUPPORTED"),
+            "DELETE" if self.lag.ignores_deletion(reference) => Reply::status(202),
             "DELETE" => {
-                repository.manifests.remove(reference);
-                repository.tags.retain(|tag, digest| tag != reference && digest != reference);
+                // A tag that is deleted late needs its manifest until then.
+                if self.lag.kind != Some(OciLag::LateTags) {
+                    repository.manifests.remove(reference);
+                }
+                for (tag, digest) in &repository.tags {
+                    if tag == reference || digest == reference {
+                        self.lag.add(change(tag, None));
+                    }
+                }
+                self.lag.lists.remove(name);
                 Reply::status(202)
             }
             _ => match repository.manifest(reference) {
-                Some((media_type, bytes)) => {
-                    Reply::body(bytes.clone()).header("Content-Type", media_type)
-                }
+                Some((media_type, bytes)) => Reply::body(bytes.clone())
+                    .header("Content-Type", media_type)
+                    .header("Docker-Content-Digest", &oci_digest(bytes)),
                 None => oci_error(404, "MANIFEST_UNKNOWN"),
             },
         }
     }
 
     fn list(&mut self, name: &str, _: &str, request: &Request) -> Reply {
-        let Some(repository) = self.repositories.get(name) else {
-            return oci_error(404, "NAME_UNKNOWN");
+        let current = self.repositories.get(name).map(|own| own.tags.keys().cloned().collect());
+        let all = if self.lag.kind == Some(OciLag::CachedList) {
+            let cached = self.lag.lists.entry(name.to_owned());
+            Some(cached.or_insert(current.unwrap_or_default()).clone())
+        } else {
+            current
         };
+        let Some(all) = all else { return oci_error(404, "NAME_UNKNOWN") };
 
         let last = query_value(request, "last").unwrap_or_default();
-        let mut rest = repository.tags.keys().filter(|tag| **tag > last);
+        let mut rest = all.iter().filter(|tag| **tag > last);
         let tags: Vec<&String> = rest.by_ref().take(PAGE_SIZE).collect();
 
         let reply = Reply::json(&json!({ "name": name, "tags": tags }));

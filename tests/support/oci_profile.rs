@@ -31,6 +31,9 @@ pub enum OciProfile {
     /// Grants nothing more than two levels below `GROUP/PROJECT` (the naming convention of GitLab's
     /// container registry).
     GitLab,
+    /// Refuses the artifact types that its table lacks (`docs/supported-media-types.md` of GitLab's
+    /// container registry), as on gitlab.com.
+    GitLabWithFixedTypes,
     /// Deletes a manifest only after its tags (its error `GOOGLE_MANIFEST_DANGLING_TAG`), and refuses
     /// a manifest without layers.
     ArtifactRegistry,
@@ -113,6 +116,14 @@ impl HostedService {
         }
 
         let manifest: Value = serde_json::from_slice(&request.body).unwrap_or_default();
+        if self.profile == OciProfile::GitLabWithFixedTypes
+            && let Some(kind) = manifest["artifactType"].as_str()
+        {
+            let detail = format!("unknown media type: {kind}");
+            let error = json!({ "code": "MANIFEST_INVALID", "message": "manifest invalid", "detail": detail });
+            return Some(Reply::json(&json!({ "errors": [error] })).with_status(400));
+        }
+
         let needs_layers = matches!(self.profile, ArtifactRegistry | EcrPublic);
         (needs_layers && manifest["layers"] == json!([]))
             .then(|| oci_error(400, "MANIFEST_INVALID"))

@@ -16,6 +16,12 @@ use crate::oci::manifest::ArtifactType;
 /// The action of a push that replaces the manifest of a tag.
 pub(super) const MOVE_TAG: &str = "to move an existing tag";
 
+/// The actions of a push whose format the registry refuses.
+const STORE_INDEX: &str = "an index of OpenTofu's packages";
+const STORE_ARTIFACT: &str = "a manifest with an `artifactType`";
+
+const ARTIFACT_TYPES_HINT: &str = "a mirror needs a registry that accepts any artifact type, which gitlab.com does not; in a self-managed GitLab, set `REGISTRY_FF_DYNAMIC_MEDIA_TYPES=true` for the registry";
+
 const MUTABLE_TAGS_HINT: &str = "a mirror needs mutable tags; turn off tag immutability for its repositories, and let your login overwrite tags";
 
 /// Why a request to an OCI registry failed.
@@ -54,6 +60,9 @@ struct ErrorDetail {
     code: String,
     #[serde(default)]
     message: String,
+    /// Any JSON. GitLab names the cause here, as text.
+    #[serde(default)]
+    detail: serde_json::Value,
 }
 
 impl OciError {
@@ -64,10 +73,13 @@ impl OciError {
 
         let status = response.status;
         let code = sanitize(&first.code);
-        let reason = match (code.as_str(), first.message.as_str()) {
-            ("", _) => format!("status {status}"),
-            (code, "") => code.to_owned(),
-            (code, message) => format!("{message} ({code})"),
+        let reason = match (code.as_str(), first.message.as_str(), first.detail.as_str()) {
+            ("", _, _) => format!("status {status}"),
+            (code, "", _) => code.to_owned(),
+            (code, message, Some(detail)) if !detail.is_empty() => {
+                format!("{message}: {detail} ({code})")
+            }
+            (code, message, _) => format!("{message} ({code})"),
         };
 
         Self::Rejected {
@@ -87,11 +99,8 @@ impl OciError {
             return error;
         }
 
-        let action = if artifact_type == ArtifactType::Provider {
-            "an index of OpenTofu's packages"
-        } else {
-            "a manifest with an `artifactType`"
-        };
+        let action =
+            if artifact_type == ArtifactType::Provider { STORE_INDEX } else { STORE_ARTIFACT };
         Self::from_response(action, response)
     }
 
@@ -148,6 +157,9 @@ impl Classify for OciError {
                 ErrorKind::Authentication.hints(hints)
             }
             Self::Rejected { action: MOVE_TAG, .. } => ErrorKind::Remote.hint(MUTABLE_TAGS_HINT),
+            Self::Rejected { action: STORE_INDEX | STORE_ARTIFACT, status: 400 | 415, .. } => {
+                ErrorKind::Remote.hint(ARTIFACT_TYPES_HINT)
+            }
             Self::Rejected { status: 401 | 403, details, .. } => {
                 ErrorKind::Authentication.hints(refusal_hints(details))
             }

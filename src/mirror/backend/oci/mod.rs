@@ -4,6 +4,7 @@
 //! | repository | tag | content |
 //! |---|---|---|
 //! | `PREFIX/provender` | `catalog_DIGEST` | a catalog |
+//! | | `recent` | the tags of the newest catalogs, which the registry may not list yet |
 //! | one for each catalog | `file_NAME` | a package |
 //! | | `VERSION`, `latest` | a listed version, as OpenTofu reads it |
 //! | | `published` | the digests of those versions' manifests |
@@ -11,6 +12,7 @@
 
 mod location;
 mod plan;
+mod pushes;
 mod repository;
 mod tags;
 
@@ -31,12 +33,18 @@ use provender_protocols::oci::{OciClient, OciError, OciManifest, OciMirrorLocati
 
 use crate::backend::emulated_swap::EmulatedSwap;
 use crate::backend::local::{RemoteStagingDir, stream_file};
+use crate::backend::oci::pushes::OwnPushes;
 use crate::backend::oci::repository::{Repository, try_map};
-use crate::backend::oci::tags::{CATALOG_PREFIX, catalog_tag, package_manifest, package_tag};
+use crate::backend::oci::tags::{catalog_tag, is_catalog_tag, package_manifest, package_tag};
 use crate::backend::{ByteStream, LocalCopy, MirrorRead, MirrorWrite, Revision};
 use crate::catalog::{Catalog, CatalogId};
 use crate::layout::{MirrorPath, PackageFile};
 use crate::plan::{IndexScope, MirrorPlan};
+
+/// The tag of the list of the newest catalogs' tags.
+const RECENT_TAG: &str = "recent";
+/// More catalogs than a writer creates while a registry caches its list of tags.
+const MAX_RECENT: usize = 400;
 
 #[derive(Debug)]
 pub(crate) struct OciBackend {
@@ -45,6 +53,9 @@ pub(crate) struct OciBackend {
     scratch: RemoteStagingDir,
     repositories: SingleFlightCache<CatalogId, OciRepository>,
     with_config: Mutex<BTreeSet<OciRepository>>,
+    pushes: OwnPushes,
+    /// Serializes the changes of [`RECENT_TAG`].
+    recent_guard: Mutex<()>,
     /// The path of each catalog by its tag. A tag is the digest of a name, so its path never
     /// changes.
     paths_by_tag: Mutex<BTreeMap<String, MirrorPath>>,
@@ -66,17 +77,37 @@ impl OciBackend {
             scratch,
             repositories: SingleFlightCache::default(),
             with_config: Mutex::default(),
+            pushes: OwnPushes::default(),
+            recent_guard: Mutex::default(),
             paths_by_tag: Mutex::default(),
             emulated: EmulatedSwap::default(),
         })
     }
 
     fn repository(&self, name: OciRepository) -> Repository<'_> {
-        Repository { client: &self.client, name, with_config: &self.with_config }
+        Repository {
+            client: &self.client,
+            name,
+            with_config: &self.with_config,
+            pushes: &self.pushes,
+        }
     }
 
     fn catalogs(&self) -> Repository<'_> {
         self.repository(self.location.catalogs().clone())
+    }
+
+    /// Records the tag of a new catalog. Otherwise, a rule or a copy that follows at once could miss it.
+    async fn add_recent(&self, tag: &str) -> Result<(), Diagnostic> {
+        let _guard = self.recent_guard.lock().await;
+        let catalogs = self.catalogs();
+
+        let mut recent: Vec<String> = catalogs.read_json(RECENT_TAG).await?;
+        recent.insert(0, tag.to_owned());
+        recent.truncate(MAX_RECENT);
+
+        let bytes = serde_json::to_vec(&recent).expect("texts make JSON");
+        catalogs.push(&catalogs.upload(RECENT_TAG, "recent.json", bytes).await?).await.map(drop)
     }
 
     async fn catalog_path(&self, tag: String) -> Result<Option<MirrorPath>, Diagnostic> {
@@ -173,7 +204,8 @@ impl MirrorWrite for OciBackend {
 
     async fn catalog_paths(&self) -> Result<BTreeSet<MirrorPath>, Diagnostic> {
         let mut tags = self.catalogs().tags().await?;
-        tags.retain(|tag| tag.starts_with(CATALOG_PREFIX));
+        tags.extend(self.catalogs().read_json::<Vec<String>>(RECENT_TAG).await?);
+        tags.retain(|tag| is_catalog_tag(tag));
 
         let path = |tag: String| self.catalog_path(tag);
         Ok(try_map(tags, path).await?.into_iter().flatten().collect())
@@ -189,6 +221,9 @@ impl MirrorWrite for OciBackend {
         let tag = catalog_tag(id);
         let path = id.path();
         let manifest = self.catalogs().upload(&tag, path.as_str(), bytes).await?;
+        if expected.is_none() {
+            Box::pin(self.add_recent(&tag)).await?;
+        }
 
         let push = async { Ok(Revision(self.catalogs().push(&manifest).await?.to_string())) };
         Box::pin(self.emulated.swap(expected, || self.revision(id), push)).await

@@ -4,6 +4,9 @@
 
 use std::collections::BTreeSet;
 
+use futures_util::FutureExt;
+
+use provender_foundation::address::version_to_tag;
 use provender_foundation::diagnostic::Diagnostic;
 
 use crate::backend::oci::repository::{Repository, try_map};
@@ -19,12 +22,36 @@ pub(super) async fn plan(
     catalog: &Catalog,
     check: &IndexScope,
 ) -> Result<MirrorPlan, Diagnostic> {
-    let mut planner = TagPlanner { repository, catalog, check, tags: repository.tags().await? };
+    let mut pushed: PushedTags = repository.read_json(PUSHED_TAG).await?;
+    // These names go into URLs, and others may be able to write to the registry.
+    pushed.retain(|tag, _| version_to_tag(tag).is_ok_and(|valid| valid == *tag));
+
+    let tags = current_tags(repository, catalog, &pushed).await?;
+    let mut planner = TagPlanner { repository, catalog, check, tags };
     let mut plan = MirrorPlan::default();
 
     planner.compare_packages(&mut plan).await?;
-    planner.compare_versions(&mut plan).await?;
+    planner.compare_versions(pushed, &mut plan).await?;
     Ok(plan)
+}
+
+/// The tags of a repository. Its list may lack what this run or an earlier one has just pushed, so each
+/// of our tags that is not in the list is requested by its name.
+async fn current_tags(
+    repository: &Repository<'_>,
+    catalog: &Catalog,
+    pushed: &PushedTags,
+) -> Result<BTreeSet<String>, Diagnostic> {
+    let id = &catalog.id;
+    let mut own: BTreeSet<_> = pushed.keys().cloned().chain([PUSHED_TAG.to_owned()]).collect();
+    for entry in catalog.entries() {
+        own.extend(entry.files(id).iter().map(|file| package_tag(id, &file.path)));
+        own.extend(version_tag(entry));
+    }
+
+    let mut tags = repository.tags().await?;
+    tags.extend(repository.with_content(&own - &tags).await?);
+    Ok(tags)
 }
 
 pub(super) async fn write_index(
@@ -36,7 +63,10 @@ pub(super) async fn write_index(
     let writes: Vec<_> =
         plan.writes.iter().filter_map(|change| tags.get(tag_name(&change.path))).collect();
     try_map(writes, |tag| repository.push(&tag.manifest)).await?;
-    try_map(&plan.deletes, |path| repository.delete(tag_name(path))).await?;
+
+    // One tag that stays must not keep the other denied versions available.
+    let deletions = try_map(&plan.deletes, |path| repository.delete(tag_name(path)).map(Ok));
+    deletions.await?.into_iter().collect::<Result<(), _>>()?;
 
     if plan.writes.iter().any(|change| tag_name(&change.path) == PUSHED_TAG) {
         let bytes = serde_json::to_vec(&pushed_tags(&tags)).expect("texts make JSON");
@@ -96,13 +126,16 @@ impl TagPlanner<'_> {
         }
 
         let strays = self.tags.iter().filter(|tag| tag.starts_with(PACKAGE_PREFIX));
-        plan.strays = self.with_content(strays.cloned().collect(), &id.package_dir()).await?;
+        plan.strays = self.paths(strays.cloned().collect(), &id.package_dir()).await?;
         Ok(())
     }
 
-    async fn compare_versions(&self, plan: &mut MirrorPlan) -> Result<(), Diagnostic> {
+    async fn compare_versions(
+        &self,
+        pushed: PushedTags,
+        plan: &mut MirrorPlan,
+    ) -> Result<(), Diagnostic> {
         let expected = version_tags(self.catalog, plan);
-        let pushed = self.read_pushed().await?;
         let dir = self.catalog.id.index_dir();
 
         let compare = |tag: String| {
@@ -134,30 +167,16 @@ impl TagPlanner<'_> {
         // Delete only our own tags, and keep the tags that other programs have pushed.
         let own = self.catalog.entries().filter_map(version_tag).chain(pushed.into_keys());
         let hidden = own.filter(|tag| self.tags.contains(tag) && !expected.contains_key(tag));
-        plan.deletes = self.with_content(hidden.collect(), &dir).await?;
+        plan.deletes = self.paths(hidden.collect(), &dir).await?;
         Ok(())
     }
 
-    /// Reads the `published` tag. If it is missing or invalid, the result is empty, so that all
-    /// tags are written again.
-    async fn read_pushed(&self) -> Result<PushedTags, Diagnostic> {
-        if !self.tags.contains(PUSHED_TAG) {
-            return Ok(PushedTags::new());
-        }
-
-        let (bytes, _) = self.repository.read(PUSHED_TAG).await?.unzip();
-        Ok(serde_json::from_slice(&bytes.unwrap_or_default()).unwrap_or_default())
-    }
-
-    /// Maps `tags` to paths in `dir`. Skips the tags that [`Repository::delete`] has emptied.
-    async fn with_content(
+    /// Maps those of `tags` that exist to paths in `dir`.
+    async fn paths(
         &self,
         tags: BTreeSet<String>,
         dir: &MirrorPath,
     ) -> Result<Vec<MirrorPath>, Diagnostic> {
-        let path = |tag: String| async move {
-            Ok(self.repository.manifest(&tag).await?.map(|_| dir.join(&tag)))
-        };
-        Ok(try_map(tags, path).await?.into_iter().flatten().collect())
+        Ok(self.repository.with_content(tags).await?.iter().map(|tag| dir.join(tag)).collect())
     }
 }

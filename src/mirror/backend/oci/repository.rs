@@ -1,12 +1,14 @@
 //! The requests to one repository of a mirror.
 
 use std::collections::BTreeSet;
+use std::time::{Duration, Instant};
 
 use futures_util::future::BoxFuture;
 use futures_util::{FutureExt, StreamExt, TryStreamExt, stream};
+use serde::de::DeserializeOwned;
 
 use provender_foundation::address::OciRepository;
-use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::TempFile;
 use provender_foundation::hash::Sha256Digest;
 use provender_protocols::oci::{
@@ -14,6 +16,8 @@ use provender_protocols::oci::{
 };
 
 use crate::backend::MAX_CONCURRENT_REQUESTS;
+use crate::backend::oci::pushes::{OwnPushes, TagId};
+use crate::backend::oci::tags::PACKAGE_PREFIX;
 use crate::catalog::MAX_CATALOG_LEN;
 use crate::layout::PackageFile;
 
@@ -22,26 +26,76 @@ const GITLAB_MAX_DEPTH: usize = 4;
 
 const FLAT_TEMPLATE_HINT: &str = "if the registry limits how deeply names are nested, as GitLab does, end the mirror's URL with `/${hostname}.${namespace}.${type}`, and put it in single quotes";
 
+/// How long a registry may still show a tag after it has accepted its deletion.
+const DELETION_TIMEOUT: Duration = Duration::from_secs(15);
+/// How long a writer waits until the next one can see its work.
+const PUSH_TIMEOUT: Duration = Duration::from_secs(5);
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
+
 pub(super) struct Repository<'a> {
     pub(super) client: &'a OciClient,
     pub(super) name: OciRepository,
     /// The repositories that are known to have [`EMPTY_CONFIG`].
     pub(super) with_config: &'a tokio::sync::Mutex<BTreeSet<OciRepository>>,
+    pub(super) pushes: &'a OwnPushes,
 }
 
 impl Repository<'_> {
+    /// The list of tags, which may be minutes old, as in Quay.
     pub(super) async fn tags(&self) -> Result<BTreeSet<String>, Diagnostic> {
         let tags = self.client.list_tags(&self.name).await.map_err(|error| self.error(error))?;
         Ok(tags.into_iter().flatten().collect())
     }
 
+    /// Those of `tags` that exist, and that [`Self::delete`] has not emptied.
+    pub(super) async fn with_content(
+        &self,
+        tags: BTreeSet<String>,
+    ) -> Result<Vec<String>, Diagnostic> {
+        let find = |tag: String| async move { Ok(self.manifest(&tag).await?.map(|_| tag)) };
+        Ok(try_map(tags, find).await?.into_iter().flatten().collect())
+    }
+
     /// The manifest of a tag; `None` if there is none, or if [`Self::delete`] has emptied it.
     pub(super) async fn manifest(&self, tag: &str) -> Result<Option<PulledManifest>, Diagnostic> {
-        let pulled = self.client.pull_manifest(&self.name, tag).await;
-        let pulled = pulled.map_err(|error| self.error(error))?;
-        Ok(pulled.filter(|pulled| {
-            pulled.manifest.as_ref().is_none_or(|manifest| !manifest.content.is_empty())
-        }))
+        let mut pulled = self.shown_manifest(tag).await?;
+
+        // A request by digest is always current, so it tells a late tag from a deleted one.
+        let shown = pulled.as_ref().map(|pulled| pulled.digest);
+        if let Some(own) = self.pushes.pending(&self.tag_id(tag), shown) {
+            let own = self.client.pull_manifest_by_digest(&self.name, own).await;
+            pulled = own.map_err(|error| self.error(error))?.or(pulled);
+        }
+
+        Ok(pulled.filter(has_content))
+    }
+
+    /// The manifest that other clients get for a tag.
+    async fn shown_manifest(&self, tag: &str) -> Result<Option<PulledManifest>, Diagnostic> {
+        self.client.pull_manifest(&self.name, tag).await.map_err(|error| self.error(error))
+    }
+
+    /// Waits until other clients get `expected` for a tag; `None` is a missing or emptied tag.
+    /// Returns `false` after `timeout`.
+    async fn wait_for(
+        &self,
+        tag: &str,
+        expected: Option<Sha256Digest>,
+        timeout: Duration,
+    ) -> Result<bool, Diagnostic> {
+        let deadline = Instant::now() + timeout;
+        loop {
+            let shown = self.shown_manifest(tag).await?.filter(has_content);
+            let is_expected = shown.map(|shown| shown.digest) == expected;
+            if is_expected || Instant::now() >= deadline {
+                return Ok(is_expected);
+            }
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
+    }
+
+    fn tag_id(&self, tag: &str) -> TagId {
+        (self.name.clone(), tag.to_owned())
     }
 
     /// The first layer of a tag, and the digest of its manifest.
@@ -76,14 +130,28 @@ impl Repository<'_> {
         Ok(Some((bytes.map_err(|error| self.error(error))?, digest)))
     }
 
-    /// Stores a document with the file name `name`. Returns the digest of its manifest.
+    /// A document about our tags. If it is missing or invalid, it counts as empty, and is written again.
+    pub(super) async fn read_json<T: DeserializeOwned + Default>(
+        &self,
+        tag: &str,
+    ) -> Result<T, Diagnostic> {
+        let (bytes, _) = self.read(tag).await?.unzip();
+        Ok(serde_json::from_slice(&bytes.unwrap_or_default()).unwrap_or_default())
+    }
+
+    /// Stores a document with the file name `name`. Gives the registry some time to show it, because
+    /// the next run does not know our pushes.
     pub(super) async fn write(
         &self,
         tag: &str,
         name: &str,
         bytes: Vec<u8>,
-    ) -> Result<Sha256Digest, Diagnostic> {
-        self.push(&self.upload(tag, name, bytes).await?).await
+    ) -> Result<(), Diagnostic> {
+        let digest = self.push(&self.upload(tag, name, bytes).await?).await?;
+        if self.wait_for(tag, Some(digest), PUSH_TIMEOUT).await? {
+            self.pushes.forget(&self.tag_id(tag));
+        }
+        Ok(())
     }
 
     /// The first half of [`Self::write`]. Returns the manifest that gives the document its tag.
@@ -115,7 +183,11 @@ impl Repository<'_> {
         self.push_config().await.map_err(|error| self.error(error))?;
 
         let pushed = self.client.push_manifest(&self.name, manifest.tag.as_deref(), manifest).await;
-        Ok(pushed.map_err(|error| self.error(error))?.digest)
+        let digest = pushed.map_err(|error| self.error(error))?.digest;
+        if let Some(tag) = &manifest.tag {
+            self.pushes.record(self.tag_id(tag), digest);
+        }
+        Ok(digest)
     }
 
     async fn push_config(&self) -> Result<(), OciError> {
@@ -149,27 +221,48 @@ impl Repository<'_> {
         ))
     }
 
-    /// Deletes a tag, if it exists. If the registry forbids that, the tag gets an empty manifest.
+    /// Deletes a tag, if it exists. If the registry does not do that, the tag gets an empty manifest.
+    ///
+    /// Fails if other clients may still get the tag's content. Also fails if a version's tag stays
+    /// although the registry has accepted its deletion, since `tofu` still selects it.
     pub(super) async fn delete(&self, tag: &str) -> Result<(), Diagnostic> {
         let Some(pulled) = self.manifest(tag).await? else { return Ok(()) };
+        self.pushes.forget(&self.tag_id(tag));
 
         let digest = format!("sha256:{}", pulled.digest);
         let refusal = match self.client.delete_manifest(&self.name, &digest).await {
-            Err(refusal @ OciError::Rejected { .. }) => refusal,
-            result => return Ok(result?),
+            Ok(()) if self.manifest(tag).await?.is_none() => return Ok(()),
+            Ok(()) => None,
+            Err(refusal @ OciError::Rejected { .. }) => Some(Diagnostic::from(refusal)),
+            Err(error) => return Err(error.into()),
         };
 
-        // Google's Artifact Registry deletes a manifest only after its tags.
-        if self.try_delete(tag).await? && self.manifest(tag).await?.is_none() {
+        // Google's Artifact Registry deletes a manifest only after its tags. Nexus accepts the
+        // deletion of a digest, and keeps its tags.
+        let is_accepted = self.try_delete(tag).await? || refusal.is_none();
+        if is_accepted && self.wait_for(tag, None, DELETION_TIMEOUT).await? {
             return self.try_delete(&digest).await.map(drop);
         }
 
-        let Some(manifest) = pulled.manifest else { return Err(refusal.into()) };
+        let emptied = self.empty(tag, pulled).await.inspect_err(|error| tracing::info!("{error}"));
+        if emptied.unwrap_or(false) && (!is_accepted || tag.starts_with(PACKAGE_PREFIX)) {
+            return Ok(());
+        }
+
+        let kept = ErrorKind::Remote
+            .error("the registry has accepted the deletion, but keeps the tag")
+            .hint("delete the tag with the registry's own tools, and run the command again");
+        let error = refusal.filter(|_| !is_accepted).unwrap_or(kept);
+        Err(error.context(format!("cannot remove `{}:{tag}`", self.name)))
+    }
+
+    /// Replaces the manifest of a tag by one without content. Returns whether the registry shows that.
+    async fn empty(&self, tag: &str, old: PulledManifest) -> Result<bool, Diagnostic> {
+        let Some(manifest) = old.manifest else { return Ok(false) };
+
         let empty = OciManifest { content: Vec::new(), tag: Some(tag.to_owned()), ..manifest };
-        self.push(&empty).await.map(drop).map_err(|error| {
-            tracing::info!("{error}");
-            Diagnostic::from(refusal).context(format!("cannot remove `{}:{tag}`", self.name))
-        })
+        self.push(&empty).await?;
+        self.wait_for(tag, None, DELETION_TIMEOUT).await
     }
 
     /// Whether the registry has accepted the deletion of a tag or digest.
@@ -180,6 +273,10 @@ impl Repository<'_> {
             Err(error) => Err(error.into()),
         }
     }
+}
+
+fn has_content(pulled: &PulledManifest) -> bool {
+    pulled.manifest.as_ref().is_none_or(|manifest| !manifest.content.is_empty())
 }
 
 /// Runs `request` for all items, several at once. The results have the order of the items.

@@ -13,7 +13,7 @@ use crate::plan::MirrorPlan;
 /// The prefix of the tags of package files, which keeps clients from mistaking these tags for
 /// versions.
 pub(super) const PACKAGE_PREFIX: &str = "file_";
-pub(super) const CATALOG_PREFIX: &str = "catalog_";
+const CATALOG_PREFIX: &str = "catalog_";
 /// The tag of the [`PushedTags`].
 pub(super) const PUSHED_TAG: &str = "published";
 /// The default tag of a module source.
@@ -32,6 +32,12 @@ pub(super) struct ManifestTag {
 
 pub(super) fn catalog_tag(id: &CatalogId) -> String {
     format!("{CATALOG_PREFIX}{}", Sha256Digest::compute(id.to_string().as_bytes()))
+}
+
+/// Whether `tag` has the form of a [`catalog_tag`], which is also safe in a URL.
+pub(super) fn is_catalog_tag(tag: &str) -> bool {
+    tag.strip_prefix(CATALOG_PREFIX)
+        .is_some_and(|rest| rest.bytes().all(|byte| byte.is_ascii_hexdigit()))
 }
 
 /// The tag that keeps the registry from collecting the package at `path` as garbage. It does not

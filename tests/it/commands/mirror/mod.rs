@@ -39,6 +39,8 @@ mod newer_catalogs;
 #[cfg(unix)]
 mod oci;
 #[cfg(unix)]
+mod oci_lag;
+#[cfg(unix)]
 mod oci_services;
 mod old_releases;
 mod omitted;

@@ -79,7 +79,7 @@ fn mirror_lives_in_quay() {
 }
 
 #[test]
-fn mirror_lives_in_gitlab() {
+fn mirror_lives_in_gitlab_with_dynamic_media_types() {
     check_life(OciProfile::GitLab, FLAT);
 }
 
@@ -101,6 +101,13 @@ fn names_that_are_too_deep_for_gitlab_lead_to_the_flat_template() {
     let (fixture, oci) = start(OciProfile::GitLab);
     publish(&fixture, &oci.url("acme/mirror"), "1.0.0")
         .expect_failure(exit_code::AUTHENTICATION, "${hostname}.${namespace}.${type}");
+}
+
+#[test]
+fn refused_artifact_type_names_the_setting_of_gitlab() {
+    let (fixture, oci) = start(OciProfile::GitLabWithFixedTypes);
+
+    insta::assert_snapshot!(publish(&fixture, &oci.url(FLAT), "1.0.0"), @"");
 }
 
 #[test]
