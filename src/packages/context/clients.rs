@@ -143,6 +143,7 @@ impl RunContext<'_> {
             working_dir: self.dir.clone(),
             home: home_dir(self.environment),
             temp_dir: self.temp_dir(),
+            secrets_dir: self.shared.temp.secrets_dir(),
             stall_timeout: self.settings.retry.stall_timeout,
             ..GitClient::default()
         }

@@ -1,8 +1,8 @@
 //! Chooses the directory for large temporary files, such as clones and unpacked modules.
 //!
 //! The system's directory is often small or in memory, so a command that works on a directory
-//! mirror uses the mirror's parent. It never uses the mirror itself: a clone can hold credentials
-//! (promise 5).
+//! mirror uses the mirror's parent. It never uses the mirror itself, and files with credentials stay
+//! in the system's directory (promise 5).
 
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
@@ -48,6 +48,11 @@ impl TempLocation {
 
         let beside_mirror = self.beside_mirror.get_or_init(|| self.suitable_parent(mirror));
         beside_mirror.as_deref().unwrap_or(&self.system)
+    }
+
+    /// The directory for temporary files with secrets; `None` if [`Self::dir`] is not beside a mirror.
+    pub(super) fn secrets_dir(&self) -> Option<PathBuf> {
+        (self.dir() != self.system).then(|| self.system.clone())
     }
 
     fn suitable_parent(&self, mirror: &Path) -> Option<PathBuf> {

@@ -72,6 +72,9 @@ pub struct GitClient {
     pub expected_tags: ExpectedTags,
     /// The directory for temporary repositories.
     pub temp_dir: PathBuf,
+    /// The directory for temporary files with secrets, if `temp_dir` is beside a mirror. A killed run
+    /// leaves its files behind, and that disk may be carried away (promise 5).
+    pub secrets_dir: Option<PathBuf>,
     /// How long a server may send nothing.
     pub stall_timeout: Duration,
     /// How often to retry a fetch after a transient failure.
@@ -97,6 +100,7 @@ impl Default for GitClient {
             listed_refs: ListedRefs::default(),
             expected_tags: ExpectedTags::default(),
             temp_dir: std::env::temp_dir(),
+            secrets_dir: None,
             stall_timeout: Duration::from_secs(30),
             retry: RetryPolicy::none(),
             // GitHub strongly recommends staying below this size.
@@ -113,7 +117,15 @@ impl GitClient {
         &self,
         remote: Option<&GitRemote>,
     ) -> Result<GitWorkspace, GitError> {
-        let mut workspace = self.create_empty_workspace().await?;
+        // A clone has its address in its own settings.
+        let address = remote.map_or("", |remote| remote.address.expose());
+        let has_secret = address.contains('?') || !secrets_in_address(address).is_empty();
+
+        let client = self.clone();
+        let mut workspace = run_blocking(move || {
+            client.create_workspace_in(has_secret.then(|| client.create_secrets_dir()).flatten())
+        })
+        .await?;
         let filters = self.user_config().await?.keys_with_prefix("filter.");
         workspace.disabled_filters = filters.map(disable_filter).collect();
 
@@ -150,17 +162,25 @@ impl GitClient {
     /// Creates a workspace without loading the user's settings.
     pub(crate) async fn create_empty_workspace(&self) -> Result<GitWorkspace, GitError> {
         let client = self.clone();
-        run_blocking(move || client.create_workspace_blocking()).await
+        run_blocking(move || client.create_workspace_in(None)).await
     }
 
-    fn create_workspace_blocking(&self) -> Result<GitWorkspace, GitError> {
+    /// A private directory in [`Self::secrets_dir`]. `None` if there is none, or it cannot be written,
+    /// as in a container whose only volume has the mirror.
+    fn create_secrets_dir(&self) -> Option<TempDir> {
+        let created = TempDir::create_scratch_in(self.secrets_dir.as_ref()?);
+        created.inspect_err(|error| tracing::info!("{error}")).ok()
+    }
+
+    /// Makes the private directory `dir`, or else a new one, a workspace.
+    fn create_workspace_in(&self, dir: Option<TempDir>) -> Result<GitWorkspace, GitError> {
         static CLEANED: Once = Once::new();
         let temp_dir = std::path::absolute(&self.temp_dir);
         let temp_dir =
             ConfinedPath::new(&temp_dir.map_err(DiskError::wrap("use", &self.temp_dir))?);
         CLEANED.call_once(|| provender_foundation::fs::try_remove_stale_temps(&temp_dir));
 
-        let dir = TempDir::create_private_in(&temp_dir)?;
+        let dir = dir.map_or_else(|| TempDir::create_private_in(&temp_dir), Ok)?;
         provender_foundation::fs::create_dir_all(&dir.path().join(CLONE_DIR))?;
 
         // `git clone` prefers a local directory such as `https:/HOST/PATH` to the server, and that
@@ -186,8 +206,8 @@ impl GitClient {
         })
     }
 
-    /// Writes the configuration file and the ssh key for `remote` to the private directory `dir`.
-    /// The file starts with `config`.
+    /// Writes the configuration file and the ssh key for `remote` to [`Self::secrets_dir`], or else to
+    /// the workspace `dir`. The file starts with `config`.
     fn write_server_access(
         &self,
         remote: &GitRemote,
@@ -209,6 +229,8 @@ impl GitClient {
             address = Secret::new(url);
         }
 
+        let secrets_dir = self.create_secrets_dir();
+        let dir = secrets_dir.as_ref().map_or(dir, TempDir::path);
         let file = dir.join("settings");
         write_private(&file, &config)?;
 
@@ -219,6 +241,7 @@ impl GitClient {
             credentials: Some(remote.credentials),
             config_file: Some(file.unchecked().to_owned()),
             environment: self.remote_environment(remote, dir)?,
+            secrets_dir,
         })
     }
 

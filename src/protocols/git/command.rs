@@ -142,6 +142,9 @@ pub(super) struct ServerAccess {
     pub(super) secrets: Vec<Secret>,
     /// Whether git may send a secret in a header that its trace does not mask.
     pub(super) has_custom_headers: bool,
+    /// The directory with the configuration file, the ssh key and the traces, unless the workspace has
+    /// them.
+    pub(super) secrets_dir: Option<TempDir>,
 }
 
 /// The standard input of a git command.
@@ -243,7 +246,7 @@ impl GitWorkspace {
 
     /// The traces of the command that is talking to a server.
     pub(super) fn trace(&self) -> Trace {
-        Trace::new(self.dir.path())
+        Trace::new(self.access.secrets_dir.as_ref().unwrap_or(&self.dir).path())
     }
 
     /// The `Location` with which the server responds to git's first request.

@@ -10,13 +10,13 @@ use provender_foundation::hash::CommitId;
 use provender_foundation::task::SingleFlightCache;
 
 use crate::git::client::GitClient;
-use crate::git::command::{CommandKind, GitInput};
 use crate::git::error::GitError;
 use crate::git::listing::RemoteKey;
 use crate::git::local_repository::ALTERNATES_FILE;
 use crate::git::remote::GitRemote;
 use crate::git::repository::GitRepository;
 use crate::git::source::GitSource;
+use crate::git::user_config::quote;
 
 /// The tags that a run may check out, by the URL of their repository. Clones share them.
 #[derive(Debug, Clone, Default)]
@@ -91,7 +91,10 @@ impl GitClient {
     ) -> Result<GitRepository, GitError> {
         let mut repository = self.create_repository(Some(commit)).await?;
         let workspace = &mut repository.workspace;
-        self.prepare(workspace, remote).await?;
+
+        // As in a clone, git-lfs finds its server by this remote.
+        let origin = format!("[remote \"origin\"]\n\turl = {}\n", quote(remote.address.expose()));
+        self.prepare(workspace, &remote.clone().with_config(&origin)).await?;
 
         let objects = shared.workspace.git_dir().join("objects");
         fs::write_atomically(
@@ -100,9 +103,6 @@ impl GitClient {
             Durability::Unsynced,
         )?;
 
-        // As in a clone, git-lfs finds its server by this remote.
-        let arguments = ["config", "--", "remote.origin.url", workspace.address()];
-        workspace.git(CommandKind::Local, &arguments, GitInput::Nothing).await?;
         Ok(repository)
     }
 }

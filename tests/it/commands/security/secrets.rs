@@ -2,7 +2,7 @@
 //! from outside its repository, or variables that are not allowed, into a request or a message.
 
 use std::fs;
-use std::os::unix::fs::symlink;
+use std::os::unix::fs::{PermissionsExt as _, symlink};
 use std::path::Path;
 
 use base64::Engine as _;
@@ -535,31 +535,44 @@ fn a_login_of_a_source_is_not_stored() {
 }
 
 #[test]
-fn nothing_secret_is_in_the_mirror_while_a_repository_is_cloned() {
-    let fixture = ModuleFixture::new();
-    let repository = fixture.repository("net");
-    repository.commit([("main.tf", "# one\n")], "v1");
-    let list = "/net.git/info/refs";
-    fixture.server.fault(list, Fault::StallBeforeHead);
-    let source = repository.url.replace("http://", "http://ci:hunter2@");
-    fixture.root("a", [("x", &source)]);
+fn killed_run_leaves_no_secret_in_or_beside_the_mirror() {
+    for is_in_source in [true, false] {
+        let fixture = ModuleFixture::new();
+        let cx = &fixture.base.cx;
+        let repository = fixture.repository("net");
+        repository.commit([("main.tf", "# one\n")], "v1");
+        let list = "/net.git/info/refs";
+        fixture.server.fault(list, Fault::StallBeforeHead);
 
-    let arguments = ["mirror", "--root", "a", "--to", "mirror"];
-    let mut running = fixture.base.cx.spawn(arguments);
-    fixture.server.wait_for(list, 1);
-    let mirror = fixture.base.cx.work_dir().join("mirror");
-    let in_mirror = tree::names(&mirror);
-    running.kill();
+        let with_login = repository.url.replace("http://", "http://ci:hunter2@");
+        if is_in_source {
+            fixture.root("a", [("x", &with_login)]);
+        } else {
+            let [base, plain] =
+                [&with_login, &repository.url].map(|url| url.trim_start_matches("git::"));
+            let rule = format!("[url \"{base}\"]\n\tinsteadOf = {plain}\n");
+            fs::write(cx.home().join(".gitconfig"), rule).unwrap();
+            fixture.root("a", [("x", &repository.url)]);
+        }
 
-    assert!(in_mirror.iter().all(|name| name.contains(".lock")), "{in_mirror:?}");
-    let mode = |path: &Path| {
-        use std::os::unix::fs::PermissionsExt;
-        path.metadata().unwrap().permissions().mode() & 0o777
-    };
-    let left = fs::read_dir(fixture.base.cx.work_dir()).unwrap();
-    for entry in left.map(|entry| entry.unwrap().path()) {
-        let has_clone = entry.join("settings").exists();
-        assert!(!has_clone || mode(&entry) == 0o700, "{}", entry.display());
+        let disk = cx.work_dir().join("disk");
+        fs::create_dir(&disk).unwrap();
+        let mut running = cx.spawn(["mirror", "--root", "a", "--to", "disk/mirror"]);
+        fixture.server.wait_for(list, 1);
+        running.kill();
+
+        let with_password = |dir: &Path| {
+            let contains_password = |name: &String| {
+                fs::read(dir.join(name))
+                    .is_ok_and(|bytes| String::from_utf8_lossy(&bytes).contains("hunter2"))
+            };
+            tree::names(dir).into_iter().find(contains_password)
+        };
+        assert_eq!(with_password(&disk), None);
+
+        let left = with_password(&cx.path("tmp")).unwrap();
+        let private = cx.path("tmp").join(left.split('/').next().unwrap());
+        assert_eq!(private.metadata().unwrap().permissions().mode() & 0o777, 0o700);
     }
 }
 
