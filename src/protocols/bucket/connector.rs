@@ -117,6 +117,12 @@ impl HttpService for Service {
     }
 }
 
+/// Whether a request tries a metadata endpoint that may not exist. That of Azure's App Service is
+/// link-local, too, but the environment has announced it together with the secret for this header.
+fn is_metadata_probe(url: &Url, headers: &HeaderMap) -> bool {
+    is_metadata_url(url) && !headers.contains_key("x-identity-header")
+}
+
 /// Whether Azure's endpoint for identities asks for a retry with this status. It does so while it is
 /// updated, and while a new identity is assigned.
 fn is_identity_pending(status: StatusCode) -> bool {
@@ -154,7 +160,8 @@ impl Service {
         // The response begins only after the whole body is sent, so the timeout grows with its
         // size.
         let size = body.content_length() as u64;
-        let timeout = if is_metadata_url(&url) {
+        let is_probe = is_metadata_probe(&url, &head.headers);
+        let timeout = if is_probe {
             METADATA_TIMEOUT
         } else {
             client.timeouts().response_head + Duration::from_secs(size / MIN_UPLOAD_BYTES_PER_SEC)
@@ -178,7 +185,7 @@ impl Service {
             match receive_with_timeout(pending, &url, TransportErrorKind::Stalled, timeout).await {
                 // Outside a cloud, nothing responds at this address. That means that there are no
                 // credentials, and is not a network failure to retry.
-                Err(error) if is_metadata_url(&url) => {
+                Err(error) if is_probe => {
                     tracing::info!(
                         "no credentials from `{}`: {}",
                         RedactedUrl::new(&url),
@@ -370,6 +377,19 @@ mod tests {
 
     use super::*;
     use crate::http::ClientOptions;
+
+    #[test]
+    fn only_an_unannounced_metadata_endpoint_is_a_probe() {
+        for (url, header, expected) in [
+            ("http://169.254.169.254/metadata/identity", "metadata", true),
+            ("http://169.254.129.2:8081/msi/token", "x-identity-header", false),
+            ("https://acme.blob.example/a", "metadata", false),
+        ] {
+            let mut headers = HeaderMap::new();
+            headers.insert(header, "value".parse().unwrap());
+            assert_eq!(is_metadata_probe(&url.parse().unwrap(), &headers), expected, "{url}");
+        }
+    }
 
     #[tokio::test]
     async fn third_party_urls_never_reach_a_metadata_endpoint() {
