@@ -115,10 +115,7 @@ impl CatalogCache {
         id: &CatalogId,
     ) -> Result<Option<Arc<tokio::sync::Mutex<CatalogSlot>>>, Diagnostic> {
         let checked = Instant::now();
-        let snapshot = self.mirror.read(id).await;
-        self.notices.record_catalog_read(id, snapshot.is_ok());
-
-        let snapshot = snapshot?;
+        let snapshot = self.mirror.read(id).await.inspect_err(|_| self.notices.suspect(id, []))?;
         if snapshot.revision.is_none() {
             return Ok(None);
         }
@@ -140,16 +137,16 @@ impl CatalogCache {
 
     async fn refresh(&self, slot: &mut CatalogSlot) {
         let began = Instant::now();
-        let refreshed = self.mirror.refresh(&mut slot.snapshot).await;
-        self.notices.record_catalog_read(&slot.snapshot.catalog.id, refreshed.is_ok());
-
-        match refreshed {
+        match self.mirror.refresh(&mut slot.snapshot).await {
             Ok(true) => {
                 self.policy.refresh_recorded(&self.mirror).await;
                 slot.cached = self.accept(&slot.snapshot);
             }
             Ok(false) => {}
-            Err(error) => tracing::warn!("serving the last good catalog: {}", with_causes(&error)),
+            Err(error) => {
+                tracing::warn!("serving the last good catalog: {}", with_causes(&error));
+                self.notices.suspect(&slot.snapshot.catalog.id, []);
+            }
         }
         slot.checked = began;
     }

@@ -13,6 +13,7 @@ use crate::capacity::StorageCapacity;
 use crate::catalogs::CatalogCache;
 use crate::error::RequestError;
 use crate::monitoring::access_log::LogFormat;
+use crate::monitoring::damage::DamageCheck;
 use crate::monitoring::metrics::Metrics;
 use crate::monitoring::notices::OperatorNotices;
 use crate::monitoring::readiness::Readiness;
@@ -43,6 +44,7 @@ pub(super) struct ServerState {
     pub(super) submodules: SubmoduleIndex,
     pub(super) activity: ActivityRecorder,
     pub(super) notices: OperatorNotices,
+    pub(super) damage: DamageCheck,
     pub(super) policy: ReloadablePolicy,
     pub(super) access_log: Option<LogFormat>,
     pub(super) public_url: Option<BaseUrl>,
@@ -81,6 +83,7 @@ impl ServerState {
             port,
             publishing: options.publishing,
             notices,
+            damage: DamageCheck::new(),
             capacity,
             catalogs,
             repositories: Repositories::new(options.git),

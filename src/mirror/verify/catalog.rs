@@ -45,16 +45,18 @@ pub(super) struct CheckedCatalog {
 }
 
 /// Verifies one catalog and its files. Each package takes one of the `permits` while it is read.
+/// With `only`, no other packages are read, and no repository is opened.
 pub(super) async fn verify_catalog(
     request: &VerifyMirrorRequest,
     id: &CatalogId,
     permits: &Semaphore,
+    only: Option<&BTreeSet<MirrorPath>>,
 ) -> Result<CheckedCatalog, Diagnostic> {
     let mut attempt = 1;
     loop {
         let (mut snapshot, plan) = request.mirror.observe(id).await?;
         let check = CatalogVerifier::new(request, &snapshot.catalog);
-        let checked = check.run(plan, permits).instrument(labelled_span(id)).await;
+        let checked = check.run(plan, permits, only).instrument(labelled_span(id)).await;
 
         let is_intact = checked.repair.is_none() && checked.results.failures.is_empty();
         let is_final = is_intact || attempt == MAX_ATTEMPTS;
@@ -91,13 +93,21 @@ impl<'a> CatalogVerifier<'a> {
         }
     }
 
-    async fn run(mut self, plan: MirrorPlan, permits: &Semaphore) -> CheckedCatalog {
+    async fn run(
+        mut self,
+        plan: MirrorPlan,
+        permits: &Semaphore,
+        only: Option<&BTreeSet<MirrorPath>>,
+    ) -> CheckedCatalog {
         let request = self.request;
         let catalog = self.catalog;
 
-        warn_about_external(catalog);
+        let mut files = files_to_read(catalog, &plan);
+        match only {
+            Some(paths) => files.retain(|file| paths.contains(&file.path)),
+            None => warn_about_external(catalog),
+        }
         self.check_signatures().await;
-        let files = files_to_read(catalog, &plan);
         self.report_plan(plan);
 
         let hashes = stream::iter(files).map(|file| async move {
@@ -118,8 +128,10 @@ impl<'a> CatalogVerifier<'a> {
             }
         }
 
-        let _permit = permits.acquire().await;
-        Box::pin(self.check_refs()).await;
+        if only.is_none() {
+            let _permit = permits.acquire().await;
+            Box::pin(self.check_refs()).await;
+        }
         self.finish()
     }
 

@@ -4,6 +4,7 @@
 //! - `run` verifies a mirror by itself, offline. For each `catalog`, that is the plan, the `hashes`
 //!   of the packages and the signatures. `uncataloged` covers the rest of a directory, and
 //!   `leftovers` finds what interrupted writers have left.
+//! - `damage` verifies one catalog for a server.
 //! - `fix` applies the repairs that `run` has collected.
 //! - `roots` checks the requirements of targets, and `selection` finds the provider packages among
 //!   them. `unusable` finds the packages that may be absent.
@@ -12,6 +13,7 @@
 
 mod catalog;
 pub(super) mod command;
+mod damage;
 mod fix;
 mod hashes;
 mod leftovers;
@@ -25,4 +27,5 @@ mod unusable;
 
 pub(crate) use hashes::ArchiveHashes;
 
+pub use damage::{CatalogDamage, find_damage};
 pub use run::{VerifyMirrorRequest, verify_mirror};

@@ -38,7 +38,7 @@ pub async fn verify_mirror(
     let permits = Semaphore::new(request.jobs);
     let mut modules = Vec::new();
     let catalogs =
-        stream::iter(&inventory.catalogs).map(|id| verify_catalog(request, id, &permits));
+        stream::iter(&inventory.catalogs).map(|id| verify_catalog(request, id, &permits, None));
     let mut catalogs = catalogs.buffered(request.jobs);
     while let Some(checked) = catalogs.next().await {
         match checked {

@@ -30,7 +30,7 @@ use crate::error::RequestError;
 use crate::monitoring::access_log::{record_token, record_user};
 use crate::routing::routes::Route;
 use crate::settings::is_public_registry;
-use crate::sign_in::session::{SESSION_COOKIE, cookies};
+use crate::sign_in::session::sessions;
 use crate::sign_in::{JwtError, SignIn, TokenPurpose, User};
 
 const EXPIRED_LOGIN: &str =
@@ -114,7 +114,7 @@ impl AccessControl {
         // Such a session opens only the pages, because the settings files contain the token.
         if matches!(route, Some(Route::Page(_))) {
             let now = Timestamp::now();
-            for cookie in cookies(request, SESSION_COOKIE) {
+            for cookie in sessions(request) {
                 if let Some(token) = self.tokens.iter().find(|token| token.has_session(cookie, now))
                 {
                     return Ok(Identity::Token(token));

@@ -27,6 +27,7 @@ use provender_mirror::Mirror;
 
 use crate::capacity::maintain;
 use crate::connection::write_timeout::WriteTimeout;
+use crate::monitoring::damage::{keep_checking, keep_reading};
 use crate::options::ServerOptions;
 use crate::reload::Reloadable;
 use crate::routing::pipeline::serve_request;
@@ -87,6 +88,8 @@ impl Server {
     pub(crate) async fn run(self, stop: impl Future<Output = ()>) {
         let mut tasks = JoinSet::new();
         tasks.spawn(self.state.activity.clone().keep_writing());
+        tasks.spawn(keep_checking(Arc::clone(&self.state)));
+        tasks.spawn(keep_reading(Arc::clone(&self.state)));
         self.state.policy.watch(&mut tasks);
         self.state.access.watch(&mut tasks);
         if let Some(tls) = &self.state.tls {

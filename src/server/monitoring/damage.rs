@@ -1,72 +1,295 @@
-//! Finds out why the mirror cannot deliver a stored package, and notices when it has been repaired.
+//! Runs the check of `mirror verify` in the background, so that the pages show damage before a client
+//! meets it.
+//!
+//! Only that check decides what is damaged. The slow reading of packages, and a request that fails,
+//! merely name a suspect for it. A page checks its suspects again, so it shows no repaired damage.
 
-use futures_util::{StreamExt as _, future, stream};
+use std::collections::{BTreeSet, HashSet};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
 
-use provender_mirror::{CatalogId, Entry, EntryId, PackageFile};
+use jiff::Timestamp;
+use parking_lot::Mutex;
+use tokio::sync::watch;
+use tokio::time::{sleep, timeout};
+
+use provender_foundation::diagnostic::{Diagnostic, with_causes};
+use provender_foundation::hash::Sha256Digest;
+use provender_mirror::verify::{CatalogDamage, find_damage};
+use provender_mirror::{Catalog, CatalogId, EntryOrigin, PackageFile};
+use provender_packages::report::{Finding, FindingKind};
 
 use crate::monitoring::notices::Notice;
 use crate::state::ServerState;
 
-const MAX_CONCURRENT_CHECKS: usize = 16;
-
-/// The advice for any damage. Only the log may name the storage.
-pub(super) const REPAIR_REMEDY: &str =
+/// The advice for a damaged catalog, which `--fix` cannot repair. Only the log may name the storage.
+pub(crate) const CATALOG_REMEDY: &str = "restore the file that `provender mirror verify MIRROR` names from a backup; \
+    if nothing was published under this address, moving it away and mirroring its packages again also works";
+const REPAIR_REMEDY: &str =
     "run `provender mirror verify MIRROR --fix`; the server's log names the file";
 
-impl ServerState {
-    /// Checks the files of an entry, and adds or removes the notice about them.
-    pub(crate) async fn check_files(&self, id: &CatalogId, entry: &EntryId) {
-        let mut notice = None;
-        if let Ok(cached) = self.catalogs.get(id).await
-            && let Some(stored) =
-                cached.catalog.get(entry).filter(|entry| entry.status().is_listed())
-        {
-            let files = stored.files(id);
-            let problems = future::join_all(files.iter().map(|file| self.find_damage(file))).await;
+/// How long a page waits for a check, before it shows what is known.
+const PAGE_TIMEOUT: Duration = Duration::from_secs(3);
+/// The pause between two checks of a directory is a hundred times their duration, within these limits.
+/// Requests to a bucket cost money, so it always gets the longest.
+const MIN_PAUSE: Duration = Duration::from_secs(10);
+const MAX_PAUSE: Duration = Duration::from_hours(1);
+/// The pause between two readings of all packages of a directory.
+const READ_PAUSE: Duration = Duration::from_hours(24);
+const READ_BYTES_PER_SEC: u32 = 32 << 20;
 
-            notice = problems.into_iter().flatten().next().map(|problem| {
-                let problem = format!("{problem}, so clients cannot install it");
-                Notice::new(&cached.catalog, entry, problem, REPAIR_REMEDY.to_owned())
+/// The progress of the background check. Its findings are in the operator's notices.
+#[derive(Debug)]
+pub(crate) struct DamageCheck {
+    started: Instant,
+    times: watch::Sender<CheckTimes>,
+    /// Held during a check, so that an older result never replaces a newer one.
+    guard: Arc<tokio::sync::Mutex<()>>,
+    /// The packages of a remote mirror that were served, and so are read once.
+    served: Mutex<HashSet<Sha256Digest>>,
+    /// Held while one of them is read.
+    reader: tokio::sync::Mutex<()>,
+}
+
+/// When the last complete checks have begun; `None` before the first has ended.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct CheckTimes {
+    /// The check of catalogs, names and sizes.
+    pub(crate) files: Option<Timestamp>,
+    /// The reading of all packages, which only a directory gets.
+    pub(crate) contents: Option<Timestamp>,
+}
+
+impl DamageCheck {
+    pub(crate) fn new() -> Self {
+        Self {
+            started: Instant::now(),
+            times: watch::Sender::default(),
+            guard: Arc::default(),
+            served: Mutex::default(),
+            reader: tokio::sync::Mutex::default(),
+        }
+    }
+}
+
+/// Checks the catalogs and the sizes of all packages, again and again.
+pub(crate) async fn keep_checking(state: Arc<ServerState>) {
+    loop {
+        let began = Instant::now();
+        let is_complete = state.log_failure(state.check_all().await);
+
+        let pause =
+            if state.is_local() || !is_complete { began.elapsed() * 100 } else { MAX_PAUSE };
+        sleep(pause.clamp(MIN_PAUSE, MAX_PAUSE)).await;
+    }
+}
+
+/// Reads all packages of a directory, again and again.
+pub(crate) async fn keep_reading(state: Arc<ServerState>) {
+    while state.is_local() {
+        let is_complete = state.log_failure(state.read_all().await);
+        sleep(if is_complete { READ_PAUSE } else { MIN_PAUSE }).await;
+    }
+}
+
+impl ServerState {
+    pub(crate) fn is_local(&self) -> bool {
+        self.mirror.backend().local_dir().is_some()
+    }
+
+    /// The times of the last checks. Right after the start, waits a moment for the first ones.
+    pub(crate) async fn check_times(&self) -> CheckTimes {
+        let is_done = |times: &CheckTimes| {
+            times.files.is_some() && times.contents.is_some() == self.is_local()
+        };
+        let remaining = PAGE_TIMEOUT.saturating_sub(self.damage.started.elapsed());
+
+        let mut times = self.damage.times.subscribe();
+        drop(timeout(remaining, times.wait_for(is_done)).await);
+        *self.damage.times.borrow()
+    }
+
+    /// Checks the suspects again, or `only` one of them. A slow check ends in the background.
+    pub(crate) async fn check_suspects(self: &Arc<Self>, only: Option<&CatalogId>) {
+        let mut ids = self.notices.suspects();
+        ids.retain(|id| only.is_none_or(|only| only == id));
+        if ids.is_empty() {
+            return;
+        }
+
+        let state = Arc::clone(self);
+        let check = async {
+            let guard = Arc::clone(&self.damage.guard).lock_owned().await;
+            let task = tokio::spawn(async move {
+                for id in ids {
+                    state.check_catalog(&id, &guard).await;
+                }
+            });
+            task.await
+        };
+        drop(timeout(PAGE_TIMEOUT, check).await);
+    }
+
+    /// Reads a package of a remote mirror in the background, the first time that it is served.
+    pub(crate) fn read_served(self: &Arc<Self>, file: &PackageFile) {
+        if !self.is_local() && self.damage.served.lock().insert(file.sha256) {
+            let (state, file) = (Arc::clone(self), file.clone());
+            tokio::spawn(async move {
+                let _reader = state.damage.reader.lock().await;
+                state.read_slowly(&file).await;
             });
         }
-
-        self.notices.set_damage(id, Some(entry), notice);
     }
 
-    /// Repeats the checks behind the current notices, since another process may have made repairs.
-    pub(crate) async fn recheck_damage(&self) {
-        let check = |(id, entry): (CatalogId, Option<EntryId>)| async move {
-            match entry {
-                Some(entry) => self.check_files(&id, &entry).await,
-                // Reading a catalog updates its notice.
-                None => drop(self.catalogs.get(&id).await),
-            }
-        };
-        stream::iter(self.notices.damaged())
-            .for_each_concurrent(MAX_CONCURRENT_CHECKS, check)
-            .await;
+    /// Whether a package exists with its size. If not, its catalog becomes a suspect.
+    pub(crate) async fn has_right_size(&self, file: &PackageFile) -> bool {
+        let is_right =
+            self.mirror.backend().size(file).await.is_ok_and(|size| size == Some(file.size));
+        if !is_right {
+            self.notices.suspect(&file.catalog, []);
+        }
+        is_right
     }
 
-    async fn find_damage(&self, file: &PackageFile) -> Option<&'static str> {
-        let backend = self.mirror.backend();
-        let (problem, is_missing) = match backend.size(file).await {
-            Ok(None) => ("a package is missing from the storage", true),
-            Ok(Some(size)) if size != file.size => ("a stored package has the wrong size", false),
-            Ok(Some(size)) if backend.open(file, 0..size.min(1)).await.is_ok() => return None,
-            Ok(Some(_)) | Err(_) => ("the server cannot read a stored package", false),
-        };
+    /// Whether the mirror's recorded rules can be read.
+    pub(crate) async fn has_readable_rules(&self) -> bool {
+        self.log_failure(self.mirror.recorded_rules().await.map(drop))
+    }
 
-        // The next request pulls a missing package again, and a failed pull has its own notice.
-        if is_missing && self.pull_through.is_some() && !self.is_own_release(file).await {
-            return None;
+    async fn check_all(&self) -> Result<(), Diagnostic> {
+        let now = Timestamp::now();
+        self.has_readable_rules().await;
+
+        for id in self.mirror.backend().catalog_ids().await? {
+            let began = Instant::now();
+            self.check_catalog(&id, &Arc::clone(&self.damage.guard).lock_owned().await).await;
+            sleep(began.elapsed().min(PAGE_TIMEOUT) * 2).await;
         }
 
-        self.notices.log(format!("{problem}: `{}`", file.path));
-        Some(problem)
+        self.damage.times.send_modify(|times| times.files = Some(now));
+        Ok(())
     }
 
-    async fn is_own_release(&self, file: &PackageFile) -> bool {
-        let cached = self.catalogs.get(&file.catalog).await;
-        cached.is_ok_and(|cached| cached.catalog.get(&file.entry).is_some_and(Entry::is_published))
+    async fn read_all(&self) -> Result<(), Diagnostic> {
+        let now = Timestamp::now();
+        for id in self.mirror.backend().catalog_ids().await? {
+            // The other check reports a catalog that cannot be read.
+            let Ok(snapshot) = self.mirror.read(&id).await else { continue };
+
+            let listed = snapshot.catalog.entries().filter(|entry| entry.status().is_listed());
+            for file in listed.flat_map(|entry| entry.files(&id)).collect::<Vec<_>>() {
+                self.read_slowly(&file).await;
+            }
+        }
+
+        self.damage.times.send_modify(|times| times.contents = Some(now));
+        Ok(())
     }
+
+    async fn read_slowly(&self, file: &PackageFile) {
+        if !self.has_right_size(file).await {
+            return;
+        }
+
+        sleep(Duration::from_secs(file.size) / READ_BYTES_PER_SEC).await;
+        if self.mirror.fetch_verified(file).await.is_err() {
+            let guard = Arc::clone(&self.damage.guard).lock_owned().await;
+            self.notices.suspect(&file.catalog, [file.path.clone()]);
+            self.check_catalog(&file.catalog, &guard).await;
+        }
+    }
+
+    /// Replaces the notices about damage to a catalog, and reads its suspected packages for that.
+    async fn check_catalog(&self, id: &CatalogId, _guard: &tokio::sync::OwnedMutexGuard<()>) {
+        let to_read = self.notices.suspected_packages(id);
+        let rules = self.policy.current();
+
+        let check = async {
+            let damage = Box::pin(find_damage(&self.mirror, &rules.trust, id, &to_read)).await?;
+            if damage.findings.is_empty() && damage.failures.is_empty() {
+                return Ok(Vec::new());
+            }
+
+            // A catalog that does not exist has no index files to miss.
+            let snapshot = self.mirror.read(id).await?;
+            Ok(snapshot
+                .revision
+                .map(|_| self.describe(&snapshot.catalog, damage))
+                .unwrap_or_default())
+        };
+        let notices = check.await.unwrap_or_else(|error: Diagnostic| {
+            let problem = "the server cannot read the catalog of this package";
+            vec![(notice(id, catalog_name(id), problem, CATALOG_REMEDY), with_causes(&error))]
+        });
+
+        self.notices.set_damage(id, &to_read, notices);
+    }
+
+    /// The notices for `damage`, each with the details that only the log may have.
+    fn describe(&self, catalog: &Catalog, damage: CatalogDamage) -> Vec<(Notice, String)> {
+        // The next request pulls such a package again, and a failed pull has its own notice.
+        let pulled = catalog.entries().filter(|entry| entry.origin() == EntryOrigin::Pulled);
+        let pulled: BTreeSet<_> = pulled.map(|entry| entry.id().version()).collect();
+        let is_harmless = |finding: &Finding| {
+            finding.kind == FindingKind::Missing
+                && self.pull_through.is_some()
+                && pulled.contains(&finding.subject.version_text())
+        };
+
+        let mut notices = Vec::new();
+        let mut findings = damage.findings;
+        findings.sort_by_key(|finding| finding.kind == FindingKind::WrongIndex);
+        for finding in findings.iter().filter(|finding| !is_harmless(finding)) {
+            let Some(problem) = problem(finding.kind) else { continue };
+
+            let version =
+                finding.subject.version_text().filter(|_| finding.kind != FindingKind::WrongIndex);
+            let subject = version
+                .map_or_else(|| catalog.name(), |version| format!("{} {version}", catalog.name()));
+            let path = format!("`{}`", finding.path.clone().unwrap_or_default().display());
+            notices.push((notice(&catalog.id, subject, problem, REPAIR_REMEDY), path));
+        }
+
+        for error in damage.failures {
+            let problem = "the server cannot check a stored file";
+            let notice = notice(&catalog.id, catalog.name(), problem, REPAIR_REMEDY);
+            notices.push((notice, with_causes(&error)));
+        }
+
+        notices
+    }
+
+    fn log_failure(&self, result: Result<(), Diagnostic>) -> bool {
+        let log =
+            |error| self.notices.log(format!("cannot check the mirror: {}", with_causes(&error)));
+        result.map_err(log).is_ok()
+    }
+}
+
+fn notice(id: &CatalogId, subject: String, problem: &str, remedy: &str) -> Notice {
+    let (problem, remedy) = (problem.to_owned(), remedy.to_owned());
+    Notice { catalog: id.clone(), subject, problem, remedy, since: Timestamp::now() }
+}
+
+/// The name of a catalog that cannot be read.
+fn catalog_name(id: &CatalogId) -> String {
+    match id {
+        CatalogId::Provider(addr) => addr.to_string(),
+        CatalogId::Module(addr) => addr.to_string(),
+        CatalogId::Repository(_) | CatalogId::Archive(_) => id.to_string(),
+    }
+}
+
+/// What a finding means for clients. `None` for a file that no catalog lists, which is never served,
+/// and may be an upload in progress.
+fn problem(kind: FindingKind) -> Option<&'static str> {
+    #[expect(clippy::wildcard_enum_match_arm, reason = "every kind has a description")]
+    Some(match kind {
+        FindingKind::UnexpectedFile => return None,
+        FindingKind::Missing => {
+            "a package is missing from the storage, so clients cannot install it"
+        }
+        FindingKind::Mismatch => "a stored package is damaged: it has the wrong size or checksum",
+        kind => kind.description(),
+    })
 }

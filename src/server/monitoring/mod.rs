@@ -4,7 +4,7 @@
 //! problems with packages, each with its remedy. `damage` finds those of stored files.
 
 pub(super) mod access_log;
-mod damage;
+pub(super) mod damage;
 pub(super) mod metrics;
 pub(super) mod middleware;
 pub(super) mod notices;

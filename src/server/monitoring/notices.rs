@@ -2,7 +2,7 @@
 //! remedy.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::num::NonZeroUsize;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -13,9 +13,7 @@ use parking_lot::Mutex;
 
 use provender_foundation::diagnostic::{ShellWords, shell};
 use provender_foundation::secret::sanitize_server_text;
-use provender_mirror::{Catalog, CatalogId, Entry, EntryId, Status};
-
-use crate::monitoring::damage::REPAIR_REMEDY;
+use provender_mirror::{Catalog, CatalogId, Entry, EntryId, MirrorPath, Status};
 
 /// How many failed pulls are remembered. Clients choose the packages, so the number needs a limit.
 const MAX_FAILURES: usize = 100;
@@ -46,8 +44,8 @@ pub(crate) struct OperatorNotices(Arc<NoticeState>);
 
 #[derive(Debug)]
 struct NoticeState {
-    /// The entries whose files cannot be delivered. Without an entry, the catalog cannot be read.
-    damage: Mutex<HashMap<(CatalogId, Option<EntryId>), Notice>>,
+    /// The catalogs that are damaged, or that the next check should look at.
+    damage: Mutex<HashMap<CatalogId, Damage>>,
     /// The pulls that have failed. At the limit, the one that expires first is dropped, so that
     /// many brief failures do not displace a lasting one.
     failures: Mutex<HashMap<(CatalogId, EntryId), FailureNotice>>,
@@ -67,6 +65,13 @@ impl Default for NoticeState {
     }
 }
 
+#[derive(Debug, Default)]
+struct Damage {
+    notices: Vec<Notice>,
+    /// The packages whose bytes may be wrong.
+    suspected: BTreeSet<MirrorPath>,
+}
+
 #[derive(Debug)]
 struct FailureNotice {
     notice: Notice,
@@ -80,6 +85,11 @@ impl Notice {
         let subject = subject(catalog, entry);
 
         Self { catalog: catalog.id.clone(), subject, problem, remedy, since: Timestamp::now() }
+    }
+
+    /// The notice among `others` that is about the same problem.
+    fn find_in<'n>(&self, others: &'n [Self]) -> Option<&'n Self> {
+        others.iter().find(|other| other.subject == self.subject && other.problem == self.problem)
     }
 
     pub(crate) fn log_line(&self) -> String {
@@ -113,54 +123,58 @@ impl OperatorNotices {
         failures.retain(|_, failure| Instant::now() < failure.expires);
 
         let mut notices: Vec<_> = failures.values().map(|failure| failure.notice.clone()).collect();
-        notices.extend(self.0.damage.lock().values().cloned());
+        notices.extend(self.0.damage.lock().values().flat_map(|damage| damage.notices.clone()));
         notices.sort_by_key(|notice| Reverse(notice.since));
         notices
     }
 
-    /// The catalogs and entries that have a notice about damage.
-    pub(super) fn damaged(&self) -> Vec<(CatalogId, Option<EntryId>)> {
+    /// Makes the next check of a catalog read `packages`, and the next page wait for that check.
+    pub(crate) fn suspect(&self, id: &CatalogId, packages: impl IntoIterator<Item = MirrorPath>) {
+        let mut all = self.0.damage.lock();
+        if all.len() < MAX_NOTICES || all.contains_key(id) {
+            all.entry(id.clone()).or_default().suspected.extend(packages);
+        }
+    }
+
+    /// The catalogs that are suspected or damaged.
+    pub(super) fn suspects(&self) -> Vec<CatalogId> {
         self.0.damage.lock().keys().cloned().collect()
     }
 
-    /// Adds the notice about damage to an entry or a catalog, or removes it for `None`.
+    pub(super) fn suspected_packages(&self, id: &CatalogId) -> BTreeSet<MirrorPath> {
+        self.0.damage.lock().get(id).map(|damage| damage.suspected.clone()).unwrap_or_default()
+    }
+
+    /// Records the result of a check that has `read` some packages. Logs each new notice, with the
+    /// details beside it.
     pub(super) fn set_damage(
         &self,
         id: &CatalogId,
-        entry: Option<&EntryId>,
-        notice: Option<Notice>,
+        read: &BTreeSet<MirrorPath>,
+        found: Vec<(Notice, String)>,
     ) {
-        let mut damage = self.0.damage.lock();
-        let key = (id.clone(), entry.cloned());
-        let earlier = damage.remove(&key);
-
-        if let Some(notice) = notice
-            && damage.len() < MAX_FAILURES
-        {
-            let since = earlier.map_or(notice.since, |earlier| earlier.since);
-            damage.insert(key, Notice { since, ..notice });
-        }
-    }
-
-    /// Records whether the last attempt to read a catalog has succeeded.
-    pub(crate) fn record_catalog_read(&self, id: &CatalogId, is_readable: bool) {
-        // Every request reads a catalog, so the usual case must be quick.
-        if is_readable && self.0.damage.lock().is_empty() {
-            return;
+        let mut all = self.0.damage.lock();
+        let Damage { notices: earlier, mut suspected } = all.remove(id).unwrap_or_default();
+        if found.is_empty() {
+            suspected.retain(|path| !read.contains(path));
         }
 
-        let notice = (!is_readable).then(|| Notice {
-            catalog: id.clone(),
-            subject: match id {
-                CatalogId::Provider(addr) => addr.to_string(),
-                CatalogId::Module(addr) => addr.to_string(),
-                CatalogId::Repository(_) | CatalogId::Archive(_) => id.to_string(),
-            },
-            problem: "the server cannot read the catalog of this package".to_owned(),
-            remedy: REPAIR_REMEDY.to_owned(),
-            since: Timestamp::now(),
-        });
-        self.set_damage(id, None, notice);
+        let others: usize = all.values().map(|damage| damage.notices.len()).sum();
+        let mut notices = Vec::new();
+        for (mut notice, details) in found {
+            if others + notices.len() >= MAX_FAILURES || notice.find_in(&notices).is_some() {
+                continue;
+            }
+            match notice.find_in(&earlier) {
+                Some(old) => notice.since = old.since,
+                None => self.log(format!("{}: {}: {details}", notice.subject, notice.problem)),
+            }
+            notices.push(notice);
+        }
+
+        if !notices.is_empty() || !suspected.is_empty() {
+            all.insert(id.clone(), Damage { notices, suspected });
+        }
     }
 
     /// Records a notice about a failed pull. The notice ends after `period`, or when `entry` gains
@@ -203,9 +217,7 @@ impl OperatorNotices {
         let mut changes = self.0.changes.lock();
         let earlier = changes.remove(&catalog.id).unwrap_or_default();
         for notice in &mut notices {
-            let is_same =
-                |old: &&Notice| old.subject == notice.subject && old.problem == notice.problem;
-            match earlier.iter().find(is_same) {
+            match notice.find_in(&earlier) {
                 Some(old) => notice.since = old.since,
                 None => self.log(notice.log_line()),
             }

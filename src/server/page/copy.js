@@ -1,3 +1,8 @@
+// A browser never sends the anchor of a link, but keeps it through the redirect after a sign-in.
+for (const form of document.querySelectorAll("form.sign-in")) {
+  form.addEventListener("submit", () => (form.action = form.action.split("#")[0] + location.hash));
+}
+
 // Shows the buttons that copy a block of code. Everything else works without JavaScript.
 for (const button of document.querySelectorAll("button.copy")) {
   const code = button.closest("figure").querySelector("code");

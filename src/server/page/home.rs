@@ -7,12 +7,15 @@ use axum::response::Response;
 use futures_util::{StreamExt as _, stream};
 use maud::{Markup, html};
 
-use provender_mirror::{Catalog, CatalogId, Status};
+use provender_mirror::catalog::Repository;
+use provender_mirror::git::stored_repository;
+use provender_mirror::{Catalog, CatalogId, Entry, Status};
 use provender_packages::report::pluralize;
 
 use crate::error::RequestError;
 use crate::page::directory::{CatalogKind, MAX_CONCURRENT_READS, NamedCatalog, SearchResults};
 use crate::page::query::{parameter, query_link};
+use crate::page::search::SearchQuery;
 use crate::page::widgets::{self, Pagination, Title};
 use crate::page::{layout, setup, status};
 use crate::settings::{BaseUrl, ClientSetup};
@@ -38,7 +41,8 @@ pub(super) async fn render(
         |named: &&NamedCatalog| kind.is_none_or(|kind| CatalogKind::new(&named.id) == kind);
     let found: Vec<_> = all.iter().filter(is_shown).collect();
     let page = Pagination::new(&found, &parameter(request, "page"));
-    let rows: Vec<_> = page.rows.iter().map(|named| row(state, named)).collect();
+    let search = SearchQuery::parse(&query);
+    let rows: Vec<_> = page.rows.iter().map(|named| row(state, named, search.version())).collect();
     let rows: Vec<_> = stream::iter(rows).buffered(MAX_CONCURRENT_READS).collect().await;
 
     // The rows come first, since reading their catalogs may find damage.
@@ -127,25 +131,48 @@ fn nothing_found(state: &ServerState, query: &str) -> Markup {
     }
 }
 
-async fn row(state: &ServerState, named: &NamedCatalog) -> Markup {
+/// One result. If the search names a `version`, the row shows that instead of the latest.
+async fn row(state: &ServerState, named: &NamedCatalog, version: Option<&str>) -> Markup {
     let NamedCatalog { id, name, submodules } = named;
     let title = Title::new(id, name);
     let cached = state.catalogs.get(id).await;
+    let found = cached
+        .as_ref()
+        .ok()
+        .zip(version)
+        .and_then(|(cached, version)| find_version(&cached.catalog, version));
+    let query = found.as_ref().map(|(version, _)| query_link(&[("version", version)]));
 
     html! {
         li {
             (title.icon())
             div.name {
-                a href={ "-/" (id) } { (title.text()) }
+                a href={ "-/" (id) (query.unwrap_or_default()) } { (title.text()) }
                 p { (CatalogKind::new(id).name()) " · " bdi { (title.host) } }
                 @if !submodules.is_empty() { (submodule_links(id, submodules)) }
             }
-            @match cached {
-                Ok(cached) => (summary(state, &cached.catalog)),
-                Err(_) => div.badges { span.badge.bad { "unreadable" } },
+            @match (&cached, &found, version) {
+                (Err(_), _, _) => div.badges { span.badge.bad { "unreadable" } },
+                (Ok(_), Some((version, entry)), _) => {
+                    @if entry.id().version().is_some() { div.badges { (widgets::status_badge(entry.status())) } }
+                    div.latest { strong { bdi { (version) } } }
+                },
+                (Ok(_), None, Some(version)) => div.latest { p { "no version " bdi { (version) } } },
+                (Ok(cached), None, None) => (summary(state, &cached.catalog)),
             }
         }
     }
+}
+
+/// The version or tag that equals `text` but for a leading `v`, with its entry.
+fn find_version<'c>(catalog: &'c Catalog, text: &str) -> Option<(String, &'c Entry)> {
+    let is_match = |name: &String| name.trim_start_matches('v') == text.trim_start_matches('v');
+    let tags = stored_repository(catalog).map(Repository::tags).unwrap_or_default();
+
+    catalog.entries().find_map(|entry| {
+        let tags = tags.iter().map(|&(tag, _)| tag.to_owned());
+        Some((entry.id().version().into_iter().chain(tags).find(is_match)?, entry))
+    })
 }
 
 fn submodule_links(id: &CatalogId, submodules: &[String]) -> Markup {

@@ -67,7 +67,8 @@ fn frame(root: &str, title: &str, controls: &Markup, content: &Markup) -> Respon
     let headers = [
         (CONTENT_SECURITY_POLICY, POLICY),
         (REFERRER_POLICY, "no-referrer"),
-        (CACHE_CONTROL, "private, no-cache"),
+        // With `no-cache`, the Back button would still show the page after a sign-out.
+        (CACHE_CONTROL, "no-store"),
     ];
     (headers, Html(document.into_string())).into_response()
 }

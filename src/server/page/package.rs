@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use axum::http::request::Parts;
 use axum::response::Response;
+use futures_util::future::join_all;
 use jiff::Timestamp;
 use maud::{Markup, html};
 
@@ -56,7 +57,12 @@ pub(super) async fn get(
         return Ok(page.unknown_submodule());
     };
 
-    Box::pin(state.check_files(&catalog.id, &page.entry.id())).await;
+    let files = page.entry.files(&catalog.id);
+    if page.entry.status().is_listed() {
+        join_all(files.iter().map(|file| state.has_right_size(file))).await;
+    }
+    state.check_suspects(Some(&catalog.id)).await;
+
     let usage = page.usage(Box::pin(address_host(state, &catalog, page.entry)).await);
     let notices = status::for_package(state, &catalog);
     Ok(layout::page(request, &catalog.name(), &page.render(&notices, &usage, &documentation)))

@@ -14,6 +14,8 @@ struct Term {
     text: String,
     /// The `//SUBDIR` of a source. It selects a submodule, but need not exist.
     subdir: String,
+    /// The version or tag in `ADDRESS@VERSION`.
+    version: Option<String>,
 }
 
 /// Where a word was found, the best place first.
@@ -43,6 +45,11 @@ impl SearchQuery {
         let quoted = query.split('"').skip(1).step_by(2).find(|text| text.contains('/'));
         let words = quoted.unwrap_or(query).split_whitespace();
         Self(words.map(|word| Term::new(word.trim_matches('"'))).collect())
+    }
+
+    /// The version that the query names. It selects no package, but the place that a result links to.
+    pub(super) fn version(&self) -> Option<&str> {
+        self.0.iter().find_map(|term| term.version.as_deref())
     }
 
     /// Matches the package with this `name`, and its `submodules`. `None` if a word is in neither.
@@ -82,6 +89,10 @@ impl SearchQuery {
 
 impl Term {
     fn new(word: &str) -> Self {
+        // The `@` after a user's name has a host behind it, and then a path.
+        let versioned = word.rsplit_once('@').filter(|(_, rest)| !rest.contains([':', '/']));
+        let (word, version) = versioned.unwrap_or((word, ""));
+
         let word = word.strip_prefix("tfr://").map_or(word, |rest| rest.trim_start_matches('/'));
         let text = normalize(&plain_address(word));
 
@@ -92,6 +103,7 @@ impl Term {
         Self {
             text: without_host.map_or(text.as_str(), |(_, path)| path).to_owned(),
             subdir: normalize(&split_subdir(word).subdir),
+            version: (!version.is_empty()).then(|| version.to_owned()),
         }
     }
 

@@ -12,6 +12,7 @@ use provender_packages::report::format_bytes;
 use provender_settings::format_utc_minute;
 
 use crate::capacity::{InsufficientSpace, StorageUsage};
+use crate::monitoring::damage::CheckTimes;
 use crate::monitoring::notices::Notice;
 use crate::page::directory::NamedCatalog;
 use crate::page::widgets::prose;
@@ -25,9 +26,17 @@ const MAX_OPEN_PROBLEMS: usize = 3;
 /// Renders the status section of the home page. `stored` lists the catalogs that can be linked to.
 pub(super) async fn overview(state: &Arc<ServerState>, stored: &[NamedCatalog]) -> Markup {
     let usage = state.recent_usage().await;
-    Box::pin(state.recheck_damage()).await;
+    let times = state.check_times().await;
+    state.check_suspects(None).await;
 
     let mut problems = server_problems(state, usage.as_ref());
+    if !state.has_readable_rules().await {
+        problems.push(problem(
+            &html! { "The mirror's recorded rules" },
+            "the server cannot read them, so it may pull a version that they deny",
+            "restore the file that the server's log names from a backup, or delete it and run `provender mirror --config FILE`",
+        ));
+    }
     for notice in state.notices.all() {
         let has_page = stored.iter().any(|named| named.id == notice.catalog);
         let link = has_page.then(|| format!("-/{}", notice.catalog));
@@ -38,6 +47,7 @@ pub(super) async fn overview(state: &Arc<ServerState>, stored: &[NamedCatalog]) 
         div.wrap.status {
             ul.tiles {
                 (size_tile(usage.as_ref()))
+                (check_tile(times, state.is_local()))
                 @if let Some(pull) = &state.pull_through {
                     @for host in pull.upstreams.hosts() {
                         (upstream_tile(host, pull.health.state(host)))
@@ -79,6 +89,18 @@ fn size_tile(usage: Option<&StorageUsage>) -> Markup {
             } @else {
                 strong { "not measured yet" }
             }
+        }
+    }
+}
+
+fn check_tile(times: CheckTimes, is_local: bool) -> Markup {
+    let when = |time: Option<_>| time.map_or_else(|| "not yet".to_owned(), format_utc_minute);
+
+    html! {
+        li.card.checked {
+            p { "Checked for damage" }
+            strong { (when(times.files)) }
+            p { "Checksums: " @if is_local { (when(times.contents)) } @else { "when first served" } }
         }
     }
 }

@@ -70,8 +70,9 @@ pub(crate) async fn send_package(
     } else {
         let in_use = state.capacity.protect(&file.catalog, &file.entry);
         let opened = open(state, file, range).await;
-        if opened.is_err() {
-            Box::pin(state.check_files(&file.catalog, &file.entry)).await;
+        match opened {
+            Ok(_) => state.read_served(file),
+            Err(_) => state.notices.suspect(&file.catalog, [file.path.clone()]),
         }
 
         let bytes = in_use.attach(opened?);

@@ -133,7 +133,8 @@ async fn upload_pack(
     let body = tokio::spawn(async move {
         let body = start_git(&state, &catalog, protocol, request).await;
         if body.is_err() {
-            Box::pin(state.check_files(&catalog.id, &EntryId::Source)).await;
+            let bundles = catalog.entries().flat_map(|entry| entry.files(&catalog.id));
+            state.notices.suspect(&catalog.id, bundles.map(|bundle| bundle.path));
         }
         body
     });

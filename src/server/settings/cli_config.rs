@@ -1,8 +1,10 @@
 //! The CLI configuration for clients.
 
 use provender_foundation::address::Hostname;
+use provender_mirror::CatalogId;
 use provender_settings::CliConfig;
 
+use crate::monitoring::damage::CATALOG_REMEDY;
 use crate::routing::routes::Service;
 use crate::settings::{BaseUrl, ClientSettings, HostKind};
 
@@ -26,6 +28,7 @@ impl ClientSettings {
             });
         }
 
+        paragraphs.extend(self.damaged.iter().map(damaged_comment));
         paragraphs.extend(self.unsigned_comment(url));
         paragraphs.join("\n")
     }
@@ -51,6 +54,15 @@ impl ClientSettings {
 
         Some(lines.concat())
     }
+}
+
+fn damaged_comment(id: &CatalogId) -> String {
+    format!(
+        "# The catalog `{id}` is damaged, so its packages cannot be installed.\n\
+         # The mirror's operator has to {}.\n\
+         # Get this file again afterwards.\n",
+        CATALOG_REMEDY.replace("; ", ";\n# ")
+    )
 }
 
 fn network_mirror_comment(url: &BaseUrl) -> String {

@@ -43,6 +43,8 @@ pub(crate) struct ClientSettings {
     registries: BTreeMap<Hostname, HostKind>,
     /// The providers with unsigned versions, which the tools may refuse to take from a registry.
     unsigned: BTreeSet<ProviderAddr>,
+    /// The catalogs that cannot be read.
+    damaged: BTreeSet<CatalogId>,
     git: GitRules,
     /// The locations of modules that are in a subdirectory of their package, by `download` file.
     locations: BTreeMap<MirrorPath, String>,
@@ -75,18 +77,16 @@ impl ClientSettings {
         }
 
         // Clients must not bypass the mirror for a host whose only catalog is damaged.
-        for id in damaged {
+        for id in &damaged {
             let host = match id {
-                CatalogId::Provider(addr) => addr.hostname().clone(),
-                CatalogId::Module(addr) => addr.hostname().clone(),
+                CatalogId::Provider(addr) => addr.hostname(),
+                CatalogId::Module(addr) => addr.hostname(),
                 CatalogId::Repository(_) | CatalogId::Archive(_) => continue,
             };
-            let kind =
-                if is_public_registry(&host) { HostKind::Registry } else { HostKind::Unknown };
-            settings.registries.entry(host).or_insert(kind);
+            settings.registries.entry(host.clone()).or_insert(HostKind::Registry);
         }
 
-        Ok(settings)
+        Ok(Self { damaged, ..settings })
     }
 
     /// Redirects the registry `host`, whatever else it offers.

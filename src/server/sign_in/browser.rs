@@ -20,7 +20,7 @@ use crate::routing::request::{accepts_html, base_url, header_text, query_paramet
 use crate::routing::routes::{Route, SignInRoute};
 use crate::settings::BaseUrl;
 use crate::sign_in::issuer::Grant;
-use crate::sign_in::session::{SESSION_COOKIE, cookies, page_url, set_cookie};
+use crate::sign_in::session::{cookies, page_url, session_cookie, sessions, set_cookie};
 use crate::sign_in::{
     LOGIN_TIMEOUT, LoginClient, PendingLogin, SignIn, SignInError, TokenPurpose, User,
 };
@@ -32,7 +32,8 @@ impl SignIn {
             return None;
         }
 
-        cookies(request, SESSION_COOKIE)
+        sessions(request)
+            .into_iter()
             .find_map(|token| User::from_token(&self.keys, TokenPurpose::Session, token).ok())
     }
 }
@@ -104,7 +105,7 @@ pub(super) async fn finish(
         Ok(user) => {
             let token = user.token(TokenPurpose::Session);
             let cookie =
-                set_cookie(base, SESSION_COOKIE, token.expose(), sign_in.issuer.options.ttl);
+                set_cookie(base, &session_cookie(base), token.expose(), sign_in.issuer.options.ttl);
             ([(SET_COOKIE, cookie)], Redirect::to(next)).into_response()
         }
         Err(error) => page::signed_out(request, StatusCode::FORBIDDEN, &error.0, next),

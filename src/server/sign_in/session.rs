@@ -19,10 +19,8 @@ use crate::access::AccessControl;
 use crate::error::RequestError;
 use crate::monitoring::access_log::record_token;
 use crate::page;
-use crate::routing::request::{form_field, header_text};
+use crate::routing::request::{base_url, form_field, header_text};
 use crate::settings::BaseUrl;
-
-pub(crate) const SESSION_COOKIE: &str = "provender-session";
 
 /// How long a sign-in with a token lasts.
 const TOKEN_SESSION_TTL: Duration = Duration::from_hours(24);
@@ -53,7 +51,7 @@ pub(super) async fn begin_with_token(
     record_token(request, token);
 
     let session = token.session(Timestamp::now() + TOKEN_SESSION_TTL);
-    let cookie = set_cookie(base, SESSION_COOKIE, &session, TOKEN_SESSION_TTL);
+    let cookie = set_cookie(base, &session_cookie(base), &session, TOKEN_SESSION_TTL);
     Ok(([(SET_COOKIE, cookie)], Redirect::to(&page_url(base, &next))).into_response())
 }
 
@@ -62,13 +60,25 @@ pub(super) fn end(base: &BaseUrl, request: &Parts) -> Result<Response, RequestEr
     reject_other_sites(request)?;
 
     let page = page::signed_out(request, StatusCode::OK, "you have signed out", &base.to_string());
-    let removal = set_cookie(base, SESSION_COOKIE, "", Duration::ZERO);
+    let removal = set_cookie(base, &session_cookie(base), "", Duration::ZERO);
     Ok(([(SET_COOKIE, removal)], page).into_response())
 }
 
 /// Whether the request has a session's cookie, valid or not.
 pub(crate) fn has_session(request: &Parts) -> bool {
-    cookies(request, SESSION_COOKIE).next().is_some()
+    !sessions(request).is_empty()
+}
+
+/// The values of the request's session cookies.
+pub(crate) fn sessions(request: &Parts) -> Vec<&str> {
+    let name = base_url(request).map(|base| session_cookie(&base));
+    name.map(|name| cookies(request, &name).collect()).unwrap_or_default()
+}
+
+/// The name of the session's cookie. It has the port, because all servers on a host share their cookies.
+pub(super) fn session_cookie(base: &BaseUrl) -> String {
+    let port = base.as_url().port().map(|port| format!("-{port}"));
+    format!("provender-session{}", port.unwrap_or_default())
 }
 
 /// Keeps the form of another site from signing a visitor in or out.
@@ -104,7 +114,7 @@ pub(super) fn set_cookie(base: &BaseUrl, name: &str, value: &str, lifetime: Dura
 
 /// The values of the cookies called `name` (RFC 6265, 4.2.1). Other sites of the domain may have
 /// set cookies that are not text.
-pub(crate) fn cookies<'r>(request: &'r Parts, name: &str) -> impl Iterator<Item = &'r str> {
+pub(super) fn cookies<'r>(request: &'r Parts, name: &str) -> impl Iterator<Item = &'r str> {
     let headers = request.headers.get_all(COOKIE).into_iter();
     let pairs = headers.flat_map(|header| header.as_bytes().split(|byte| *byte == b';'));
 

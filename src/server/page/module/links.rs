@@ -21,8 +21,8 @@ impl ReadmeLinks<'_> {
     /// The URL for a link to the web, to a fragment, or to a directory with a page. A web URL is
     /// normalized, because a browser would take `https:path` for a relative one.
     pub(super) fn resolve(&self, destination: &str) -> Option<String> {
-        if destination.starts_with('#') {
-            return Some(destination.to_owned());
+        if let Some(id) = destination.strip_prefix('#') {
+            return Some(format!("#{}", readme_id(id)));
         }
 
         match Url::parse(destination) {
@@ -51,9 +51,18 @@ impl ReadmeLinks<'_> {
 
         let link = query_link(&[("version", self.version), ("submodule", directory)]);
         Some(match url.fragment() {
-            Some(fragment) => format!("{link}#{fragment}"),
+            Some(fragment) => format!("{link}#{}", readme_id(fragment)),
             None => link,
         })
+    }
+}
+
+/// The id that an `id` of a README has on the page, where `list` is that of the versions. GitHub adds
+/// `user-content-` to each id, and some links repeat that.
+pub(super) fn readme_id(id: &str) -> &str {
+    match id.strip_prefix("user-content-").unwrap_or(id) {
+        "list" => "list-1",
+        id => id,
     }
 }
 

@@ -1,6 +1,6 @@
 //! Converts an untrusted README or description to HTML that runs nothing and loads nothing.
 //!
-//! Of raw HTML, only text, links, their targets and `<pre>` remain. Links lead only to the web, to
+//! Of raw HTML, only text, links, their targets, tables and `<pre>` remain. Links lead only to the web, to
 //! fragments and to the module's own pages; others become their text. An image becomes a link to it.
 
 use std::collections::{BTreeSet, HashMap};
@@ -8,7 +8,7 @@ use std::collections::{BTreeSet, HashMap};
 use maud::{Markup, PreEscaped, html};
 use pulldown_cmark::{CodeBlockKind, CowStr, Event, LinkType, Options, Parser, Tag, TagEnd};
 
-use crate::page::module::links::ReadmeLinks;
+use crate::page::module::links::{ReadmeLinks, readme_id};
 use crate::page::module::raw_html::{self, HtmlPart};
 
 /// The most table cells in one README. The parser fills short rows with empty cells, so a few
@@ -39,27 +39,55 @@ pub(super) fn to_html(
     Some(render(events))
 }
 
-/// Renders the description of an input or an output. Angle brackets stay text there, since they
-/// mark a placeholder, as in `arn:aws:iam::<account>:root`, more often than HTML.
+/// Renders the description of an input or an output. Only code spans and links count as Markdown, and
+/// all other text stays as it is written, such as `bucket/*/logs/*` or `arn:aws:iam::<account>:root`.
 pub(super) fn description_to_html(markdown: &str, links: &ReadmeLinks<'_>) -> Option<Markup> {
-    // The indentation of a heredoc would turn its text into a code block.
+    // The indentation of a heredoc would hide its code spans and links.
     let indentation = |line: &str| line.len() - line.trim_ascii_start().len();
     let lines = markdown.lines();
     let common = lines.clone().filter(|line| !line.trim().is_empty()).map(indentation).min()?;
     let lines: Vec<_> = lines.map(|line| &line[indentation(line).min(common)..]).collect();
     let markdown = lines.join("\n");
+    let markdown = markdown.trim();
 
-    #[expect(
-        clippy::wildcard_enum_match_arm,
-        reason = "the sanitizer decides about all other events"
-    )]
-    let events = Parser::new(&markdown).map(|event| match event {
-        Event::Html(text) | Event::InlineHtml(text) => Event::Text(text),
-        Event::Start(Tag::HtmlBlock | Tag::Heading { .. }) => Event::Start(Tag::Paragraph),
-        Event::End(TagEnd::HtmlBlock | TagEnd::Heading(_)) => Event::End(TagEnd::Paragraph),
-        event => event,
-    });
-    Some(render(Sanitizer::new(links, BTreeSet::new()).run(events)?.events))
+    let text =
+        |from: usize, to: usize| Event::Text(markdown.get(from..to).unwrap_or_default().into());
+    let mut events = vec![Event::Start(Tag::Paragraph)];
+    // The ends of the text that was rendered, and of the last event, such as a link's label.
+    let (mut rendered, mut parsed) = (0, 0);
+    let mut is_in_link = false;
+
+    for (event, range) in Parser::new(markdown).into_offset_iter() {
+        let (event, markup) = if let Event::Start(Tag::Link { dest_url, .. }) = &event
+            && !is_in_link
+            && let Some(url) = links.resolve(dest_url)
+        {
+            is_in_link = true;
+            (link_start(url, "".into()), range.start..range.start + 1)
+        } else if event == Event::End(TagEnd::Link) && std::mem::take(&mut is_in_link) {
+            (event, parsed..range.end)
+        } else if matches!(event, Event::Code(_)) {
+            (event, range)
+        } else {
+            parsed = range.end;
+            continue;
+        };
+
+        events.extend([text(rendered, markup.start), event]);
+        (rendered, parsed) = (markup.end, markup.end);
+    }
+
+    events.extend([text(rendered, markdown.len()), Event::End(TagEnd::Paragraph)]);
+    Some(render(events))
+}
+
+fn link_start(url: String, title: CowStr<'_>) -> Event<'_> {
+    Event::Start(Tag::Link {
+        link_type: LinkType::Inline,
+        dest_url: url.into(),
+        title,
+        id: "".into(),
+    })
 }
 
 fn render(events: Vec<Event<'_>>) -> Markup {
@@ -96,6 +124,8 @@ struct Sanitizer<'a> {
     /// The ids that the page and the link targets have taken.
     ids: BTreeSet<String>,
     cell: Cell,
+    /// How many tables of raw HTML are open. Markdown may come between their tags.
+    open_tables: usize,
 }
 
 /// Where the output is, as far as a `<pre>` is concerned.
@@ -123,6 +153,7 @@ impl<'a> Sanitizer<'a> {
             html: String::new(),
             ids,
             cell: Cell::Outside,
+            open_tables: 0,
         }
     }
 
@@ -134,6 +165,8 @@ impl<'a> Sanitizer<'a> {
                 return None;
             }
         }
+
+        self.events.push(Event::InlineHtml("</table>".repeat(self.open_tables).into()));
         Some(self)
     }
 
@@ -164,6 +197,15 @@ impl<'a> Sanitizer<'a> {
             // Alignments become `style` attributes, which the content security policy forbids.
             Event::Start(Tag::Table(_)) => self.events.push(Event::Start(Tag::Table(Vec::new()))),
 
+            // A footnote's name becomes an id, which must not be one of the page's.
+            Event::Start(Tag::FootnoteDefinition(name)) => {
+                self.events
+                    .push(Event::Start(Tag::FootnoteDefinition(format!("note.{name}").into())));
+            }
+            Event::FootnoteReference(name) => {
+                self.events.push(Event::FootnoteReference(format!("note.{name}").into()));
+            }
+
             Event::Start(Tag::TableCell) => {
                 self.cell = Cell::Inside;
                 self.events.push(event);
@@ -185,7 +227,6 @@ impl<'a> Sanitizer<'a> {
             | Event::Code(_)
             | Event::InlineMath(_)
             | Event::DisplayMath(_)
-            | Event::FootnoteReference(_)
             | Event::SoftBreak
             | Event::HardBreak
             | Event::Rule
@@ -193,13 +234,18 @@ impl<'a> Sanitizer<'a> {
         }
     }
 
-    /// Converts the buffered block of raw HTML into a code block for each `<pre>`, and one paragraph
-    /// for each other line that has text.
+    /// Converts the buffered block of raw HTML into its tables, a code block for each `<pre>`, and one
+    /// paragraph for each other line that has text.
     fn push_html_block(&mut self) {
         let mut parts = raw_html::parse(&self.html).into_iter();
         let mut line = Vec::new();
 
         while let Some(part) = parts.next() {
+            if matches!(part, HtmlPart::TableStart(..) | HtmlPart::TableEnd(_)) {
+                self.push_html(std::mem::take(&mut line));
+                self.push_table_tag(part);
+                continue;
+            }
             if !matches!(part, HtmlPart::LineBreak | HtmlPart::PreStart) {
                 line.push(part);
                 continue;
@@ -216,6 +262,27 @@ impl<'a> Sanitizer<'a> {
             }
         }
         self.push_html_line(line);
+    }
+
+    /// Adds a tag of a table. Outside of a table, a browser ignores all but `<table>`.
+    fn push_table_tag(&mut self, part: HtmlPart) {
+        let tag = if let HtmlPart::TableStart(name, spans) = part {
+            self.open_tables += usize::from(name == "table");
+
+            let spans = ["colspan", "rowspan"].into_iter().zip(spans);
+            let spans = spans.filter_map(|(span, count)| Some(format!(" {span}=\"{}\"", count?)));
+            format!("<{name}{}>", spans.collect::<String>())
+        } else if let HtmlPart::TableEnd(name) = part
+            && self.open_tables > 0
+        {
+            self.open_tables -= usize::from(name == "table");
+            format!("</{name}>")
+        } else {
+            return;
+        };
+
+        self.end_link(OpenLink::Html);
+        self.events.push(Event::InlineHtml(tag.into()));
     }
 
     fn push_html_line(&mut self, mut line: Vec<HtmlPart>) {
@@ -235,14 +302,22 @@ impl<'a> Sanitizer<'a> {
                 HtmlPart::Text(text) => self.events.push(Event::Text(text.into())),
                 HtmlPart::LinkStart(url) => self.start_link(OpenLink::Html, &url, "".into()),
                 HtmlPart::LinkEnd => self.end_link(OpenLink::Html),
-                HtmlPart::Anchor(id) => self.push_anchor(id),
+                HtmlPart::Anchor(id) => self.push_anchor(readme_id(&id).to_owned()),
                 HtmlPart::PreStart if self.cell == Cell::Inside => {
                     self.cell = Cell::InPre;
                     self.events.push(Event::InlineHtml("<pre>".into()));
                 }
                 HtmlPart::PreEnd if self.cell == Cell::InPre => self.end_pre(),
-                // Generated tables put `<br>` between words, which must not run together.
-                HtmlPart::LineBreak | HtmlPart::PreStart | HtmlPart::PreEnd => {
+                HtmlPart::TableEnd(_) if self.open_tables > 0 && self.cell == Cell::Outside => {
+                    self.push_table_tag(part);
+                }
+                // Generated tables put `<br>` between words, which must not run together. A cell that
+                // began inside a link would hide that link's end.
+                HtmlPart::LineBreak
+                | HtmlPart::PreStart
+                | HtmlPart::PreEnd
+                | HtmlPart::TableStart(..)
+                | HtmlPart::TableEnd(_) => {
                     self.events.push(Event::SoftBreak);
                 }
             }
@@ -268,13 +343,7 @@ impl<'a> Sanitizer<'a> {
             && let Some(url) = self.links.resolve(destination)
         {
             self.open_link = Some(link);
-            let tag = Tag::Link {
-                link_type: LinkType::Inline,
-                dest_url: url.into(),
-                title,
-                id: "".into(),
-            };
-            self.events.push(Event::Start(tag));
+            self.events.push(link_start(url, title));
         }
     }
 
@@ -333,7 +402,17 @@ mod tests {
 
         for (markdown, expected) in [
             ("<details><summary>a</summary>b &lt;i&gt;</details>", "<p>a</p>\n<p>b &lt;i&gt;</p>"),
-            ("<table><tr><td>a</td><td>b</td></tr></table>", "<p>a b </p>"),
+            (
+                "<table style=a><tr><th colspan=2 rowspan=x onclick=b>c<td>d</td></tr></table>",
+                "<table><tr><th colspan=\"2\">c<td>d</td></tr></table>",
+            ),
+            ("<table><td>\n\n*a*", "<table><td>\n<p><em>a</em></p>\n</table>"),
+            ("</td></table>\n\na", "<p>a</p>"),
+            ("<h2 id=a>b</h2>", "<p><span id=\"a\"></span>b</p>"),
+            (
+                "[a](#list) <b id=list>",
+                "<p><a href=\"#list-1\">a</a> <span id=\"list-1\"></span></p>",
+            ),
             ("<div><!-- a --><style>b</style><img src=c alt=d></div>", "<p>d</p>"),
             ("<p><a href=modules/a onclick=b>c</a></p>", &format!("<p>{link}c</a></p>")),
             ("a <a href=modules/a>b\n\nc", &format!("<p>a {link}b</a></p>\n<p>c</p>")),
@@ -373,6 +452,41 @@ mod tests {
         ] {
             assert_eq!(html(markdown), format!("<p><a href=\"{url}\">a</a></p>"), "{markdown}");
         }
+    }
+
+    #[test]
+    fn description_loses_no_character() {
+        let links = ReadmeLinks { version: "1.0.0", directory: "", submodules: &BTreeSet::new() };
+        let html = |text| description_to_html(text, &links).unwrap().into_string();
+
+        for text in [
+            "bucket/*/prefix/* and logs/**/a/**",
+            "__init__ or _a_",
+            r"^\d+\.[a-z](b)$ on \\server",
+            "# of zones\n\n0. off\n5. on\n\n---",
+            "[a](javascript:b) ![c](https://d.test/)",
+        ] {
+            assert_eq!(html(text), format!("<p>{text}</p>\n"));
+        }
+
+        for (text, expected) in [
+            ("> 0 &amp; <arn:aws:iam>", "&gt; 0 &amp;amp; &lt;arn:aws:iam&gt;"),
+            ("    *`a`*\n", "*<code>a</code>*"),
+            ("[`a` *b*](https://c.test/).", "<a href=\"https://c.test/\"><code>a</code> *b*</a>."),
+            ("<https://c.test/>", "<a href=\"https://c.test/\">https://c.test/</a>"),
+        ] {
+            assert_eq!(html(text), format!("<p>{expected}</p>\n"));
+        }
+    }
+
+    #[test]
+    fn footnote_takes_no_id_of_the_page() {
+        let page = html("a[^list]\n\n[^list]: b");
+
+        assert!(
+            page.contains("href=\"#note.list\"") && page.contains("id=\"note.list\""),
+            "{page}"
+        );
     }
 
     #[test]

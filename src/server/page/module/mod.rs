@@ -49,7 +49,10 @@ pub(super) async fn render(
     let is_offered = matches!(catalog.id, CatalogId::Module(_)) && entry.status().is_listed();
     let (package, file) = match stored_package(catalog, &id) {
         Some(stored) if is_offered => stored,
-        Some(_) | None => return submodule.is_empty().then(|| html! {}),
+        // The page says why a version is not offered, whichever submodule a link names.
+        Some(_) | None => {
+            return (submodule.is_empty() || !entry.status().is_listed()).then(|| html! {});
+        }
     };
     let subdir = package.subdir.as_deref().unwrap_or_default();
 

@@ -1,4 +1,4 @@
-//! Reduces the raw HTML in a README to text, links, link targets and line breaks.
+//! Reduces the raw HTML in a README to text, links, link targets, tables and line breaks.
 
 use html5gum::{DefaultEmitter, Token, Tokenizer};
 
@@ -6,7 +6,7 @@ use html5gum::{DefaultEmitter, Token, Tokenizer};
 const HIDDEN: [&str; 4] = ["script", "style", "template", "title"];
 
 /// The elements that begin and end a line.
-const BLOCKS: [&str; 18] = [
+const BLOCKS: [&str; 16] = [
     "blockquote",
     "br",
     "dd",
@@ -23,9 +23,10 @@ const BLOCKS: [&str; 18] = [
     "li",
     "p",
     "summary",
-    "table",
-    "tr",
 ];
+
+/// The parts of a table that are kept. A browser adds the groups of rows by itself.
+const TABLE_PARTS: [&str; 5] = ["caption", "table", "td", "th", "tr"];
 
 /// A piece of raw HTML that is kept in the rendered README.
 #[derive(Debug, PartialEq, Eq)]
@@ -35,8 +36,11 @@ pub(super) enum HtmlPart {
     /// The start of a link, with its `href`, which is not checked yet.
     LinkStart(String),
     LinkEnd,
-    /// The `name` or `id` of an `<a>`, to which other links lead.
+    /// The `id` of an element, or the `name` of an `<a>`, to which other links lead.
     Anchor(String),
+    /// The start of one of the [`TABLE_PARTS`], with the columns and rows that it spans.
+    TableStart(String, [Option<u8>; 2]),
+    TableEnd(String),
     PreStart,
     PreEnd,
     LineBreak,
@@ -57,19 +61,27 @@ pub(super) fn parse(html: &str) -> Vec<HtmlPart> {
                     |name: &str| tag.attributes.get(name.as_bytes()).map(|value| text(value));
                 match text(&tag.name).as_str() {
                     "a" => {
-                        parts.extend(attribute("name").or(attribute("id")).map(HtmlPart::Anchor));
+                        parts.extend(attribute("name").map(HtmlPart::Anchor));
                         parts.extend(attribute("href").map(HtmlPart::LinkStart));
                     }
                     "pre" => parts.push(HtmlPart::PreStart),
                     "img" => parts.extend(attribute("alt").map(HtmlPart::Text)),
+                    name if TABLE_PARTS.contains(&name) => {
+                        let spans =
+                            ["colspan", "rowspan"].map(|span| attribute(span)?.parse().ok());
+                        parts.push(HtmlPart::TableStart(name.to_owned(), spans));
+                    }
                     name if BLOCKS.contains(&name) => parts.push(HtmlPart::LineBreak),
                     name => is_hidden |= HIDDEN.contains(&name),
                 }
+                parts.extend(attribute("id").map(HtmlPart::Anchor));
             }
             Token::EndTag(tag) => match text(&tag.name).as_str() {
                 "a" => parts.push(HtmlPart::LinkEnd),
                 "pre" => parts.push(HtmlPart::PreEnd),
-                "td" | "th" => parts.push(HtmlPart::Text(" ".to_owned())),
+                name if TABLE_PARTS.contains(&name) => {
+                    parts.push(HtmlPart::TableEnd(name.to_owned()));
+                }
                 name if BLOCKS.contains(&name) => parts.push(HtmlPart::LineBreak),
                 name => is_hidden &= !HIDDEN.contains(&name),
             },

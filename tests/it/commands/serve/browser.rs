@@ -84,6 +84,19 @@ impl Browser {
         self.navigate(&format!("document.querySelector({}).click()", json!(selector)));
     }
 
+    /// Presses the Back button, and waits for that page, which may come from a cache without loading.
+    pub(super) fn go_back(&mut self) {
+        self.evaluate("setTimeout(() => history.back())");
+        loop {
+            let event = self.receive();
+            if event["method"] == "Page.frameNavigated" {
+                let is_restored = event["params"]["type"] == "BackForwardCacheRestore";
+                while !is_restored && self.receive()["method"] != "Page.loadEventFired" {}
+                return;
+            }
+        }
+    }
+
     /// Types into the element that has the focus.
     pub(super) fn type_text(&mut self, text: &str) {
         self.call("Input.insertText", &json!({ "text": text }));

@@ -16,6 +16,7 @@ use provender_test_support::serve::{MirrorServer, RawResponse, TOKEN};
 use provender_test_support::{TestContext, programs, tree};
 
 use super::browser::Browser;
+use super::damage::wait_for_home;
 use super::page::write_catalog;
 
 const MODULE_PAGE: &str = "-/modules/registry.example.test/acme/vpc/aws";
@@ -27,9 +28,11 @@ fn module_files(version: &str) -> Vec<ArchiveEntry> {
     let readme = format!(
         "See [the notes](#notes).\n\n| Name | Type |\n|---|---|\n\
          | <a name=\"input_zones\"></a> [zones](#input\\_zones) | <pre>{long_type}</pre> |\n\
-         | unclosed | <pre>a |\n\n<a name=\"notes\"></a>\n\n<a name='\"><img src=x>'></a>\n\nNotes\n"
+         | unclosed | <pre>a |\n\n<a name=\"notes\"></a>\n\n<a name='\"><img src=x>'></a>\n\nNotes\n\n\
+         [to the sizes](#sizes)\n\n<div id=\"sizes\"></div>\n<table style=\"color: red\">\n\
+         <tr><th colspan=\"2\">Sizes</th></tr>\n<tr><td onclick=\"x\">small</td><td>\n\n`t3`\n\n<form><input>\n"
     );
-    let zones = "variable \"zones\" {\n  description = <<EOT\n    A **list** for <account>, \
+    let zones = "variable \"zones\" {\n  description = <<EOT\n    A `list` of bucket/*/prefix/* for <account>, \
                  see [this](https://docs.example.test/) and [that](javascript:x)\n\n    - one\nEOT\n}\n";
     let others: Vec<_> = (0..40).map(|index| format!("variable \"v{index}\" {{}}\n")).collect();
 
@@ -79,9 +82,7 @@ fn visitor_signs_in_with_a_token_and_out_again() {
     browser.save_screenshot("sign-in");
 
     for (token, expected) in [("wrong", "This token is not valid"), (TOKEN, "required_providers")] {
-        browser.evaluate("document.querySelector('#token').focus()");
-        browser.type_text(token);
-        browser.follow("main button");
+        sign_in(&mut browser, token);
         assert_has(&browser.text("main"), &[expected], &[]);
     }
     assert_eq!(browser.evaluate("location.href"), page);
@@ -93,6 +94,118 @@ fn visitor_signs_in_with_a_token_and_out_again() {
     assert_has(&browser.text("body"), &["You have signed out"], &["Sign out"]);
     browser.open(&page);
     assert_eq!(browser.text("h1"), "Sign in");
+}
+
+/// Enters the token on the page to sign in.
+fn sign_in(browser: &mut Browser, token: &str) {
+    browser.evaluate("document.querySelector('#token').focus()");
+    browser.type_text(token);
+    browser.follow("main button");
+}
+
+#[test]
+fn back_button_shows_no_private_page_after_a_sign_out() {
+    let fixture = Fixture::standard();
+    let Some(mut browser) = Browser::start(&fixture.cx) else { return };
+    mirror_to(&fixture, "mirror", NET);
+    let server = MirrorServer::start_with_token(&fixture.cx, &["mirror"]);
+    browser.open(&server.url);
+    sign_in(&mut browser, TOKEN);
+    browser.follow(".results a");
+
+    browser.follow(SIGN_OUT);
+    browser.go_back();
+
+    assert_eq!(browser.text("h1"), "Sign in");
+}
+
+#[test]
+fn sign_in_keeps_the_anchor_of_a_link() {
+    let mut fixture = Fixture::standard();
+    let Some(mut browser) = Browser::start(&fixture.cx) else { return };
+    mirror_module_files(&mut fixture, "mirror", &["1.0.0"], &module_files);
+    let server = MirrorServer::start_with_token(&fixture.cx, &["mirror"]);
+
+    browser.open(&format!("{}{MODULE_PAGE}#input_v39", server.url));
+    sign_in(&mut browser, "wrong");
+    sign_in(&mut browser, TOKEN);
+
+    assert_eq!(browser.text(":target .key"), "v39");
+}
+
+#[test]
+fn two_servers_on_one_host_have_their_own_sessions() {
+    let fixture = Fixture::standard();
+    let Some(mut browser) = Browser::start(&fixture.cx) else { return };
+    mirror_to(&fixture, "mirror", NET);
+    let other_token = "other-token-0123456789";
+    fixture.cx.write("others", other_token);
+    let first = MirrorServer::start_with_token(&fixture.cx, &["mirror"]);
+    let second = MirrorServer::from_command(fixture.cx.command([
+        "serve",
+        "mirror",
+        "--token-file",
+        "others",
+    ]));
+
+    for (server, token) in [(&first, TOKEN), (&second, other_token)] {
+        browser.open(&server.url);
+        sign_in(&mut browser, token);
+    }
+    browser.open(&first.url);
+    browser.follow(SIGN_OUT);
+
+    browser.open(&second.url);
+    assert_has(&browser.text(".results"), &["acme/net"], &[]);
+}
+
+#[test]
+fn search_and_links_lead_to_a_denied_version_and_its_reason() {
+    let mut fixture = Fixture::standard();
+    let Some(mut browser) = Browser::start(&fixture.cx) else { return };
+    mirror_module_files(&mut fixture, "mirror", &["2.0.0", "3.0.0"], &module_files);
+    let release = format!("{HOST}/acme/vpc/aws@2.0.0");
+    fixture.cx.write("provender.hcl", format!("deny \"{release}\" {{ reason = \"leaks\" }}"));
+    let server = MirrorServer::start(&fixture.cx, "mirror");
+
+    browser.open(&format!("{}?q={release}", server.url));
+    assert_eq!(browser.text(".results :is(.badge, .latest)"), "denied\n2.0.0");
+    browser.follow(".results a");
+    assert_has(&browser.text(".notice"), &["2.0.0 is denied: leaks"], &[]);
+
+    browser.open(&format!("{}{MODULE_PAGE}?version=2.0.0&submodule=modules/karpenter", server.url));
+    assert_has(&browser.text(".notice"), &["2.0.0 is denied: leaks"], &[]);
+}
+
+#[test]
+fn settings_redirect_a_host_whose_only_catalog_is_damaged() {
+    let fixture = Fixture::standard();
+    let Some(mut browser) = Browser::start(&fixture.cx) else { return };
+    mirror_to(&fixture, "mirror", NET);
+    fixture.cx.write(&format!("mirror/catalogs/providers/{NET}.json"), "{");
+    let server = MirrorServer::start(&fixture.cx, "mirror");
+
+    browser.open(&format!("{}-/setup?show=files", server.url));
+
+    let expected = [&format!("host \"{HOST}\" {{"), "acme/net` is damaged", "from a backup"];
+    assert_has(&browser.text("#files"), &expected, &["did not respond"]);
+}
+
+#[test]
+fn first_page_lists_a_package_that_nobody_has_missed() {
+    let fixture = Fixture::standard();
+    let Some(mut browser) = Browser::start(&fixture.cx) else { return };
+    mirror_to(&fixture, "mirror", &format!("{NET}@1.0.0"));
+    fs::remove_file(fixture.cx.work_dir().join("mirror").join(served_archive_path("1.0.0")))
+        .unwrap();
+    let server = MirrorServer::start(&fixture.cx, "mirror");
+    wait_for_home(&server, &[], &["not yet"]);
+
+    browser.open(&server.url);
+
+    browser.save_screenshot("checked");
+    assert_has(&browser.text(".notice"), &["acme/net 1.0.0", "is missing"], &[]);
+    assert_has(&browser.text(".checked"), &["Checked for damage", "UTC"], &[]);
 }
 
 #[test]
@@ -111,7 +224,7 @@ fn session_of_a_token_opens_only_pages() {
     let status =
         |path: &str, cookie: &str| server.send(&format!("GET /{path}"), &[cookie]).status();
     assert_eq!(status("-/setup", &session), 200);
-    assert_eq!(status("-/setup", &session.replace("session=1", "session=2")), 401);
+    assert_eq!(status("-/setup", &session.replace("=1", "=2")), 401);
     for path in ["settings/provender.tfrc", &format!("{NET}/versions"), "metrics"] {
         assert_eq!(status(path, &session), 401, "{path}");
     }
@@ -238,25 +351,46 @@ fn generated_readme_and_descriptions_are_readable() {
         &["object({\n    name = optional(string)\n"],
         &["Notes"],
     );
-    assert!(browser.measure(".readme tbody", "height") < 300.0);
+    assert!(browser.measure(".readme thead + tbody", "height") < 300.0);
     assert_eq!(browser.evaluate("document.querySelectorAll('.readme #notes, main img').length"), 1);
     assert_eq!(browser.evaluate("document.getElementById('input_zones').tagName"), "LI");
 
-    assert_eq!(browser.text("#input_zones :is(strong, p a, li)"), "list\nthis\none");
-    assert_has(&browser.text("#input_zones"), &["for <account>, see this and that"], &["**"]);
+    assert_eq!(browser.text("#input_zones .description :is(code, a)"), "list\nthis");
+    assert_eq!(
+        browser.text("#input_zones .description"),
+        "A list of bucket/*/prefix/* for <account>, see this and [that](javascript:x)\n\n- one"
+    );
 }
 
 #[test]
-fn phone_shows_one_line_of_tabs_and_keeps_its_place() {
+fn readme_keeps_a_table_of_html_and_links_to_ids() {
+    let (fixture, server) = serve_module(&["1.0.0"]);
+    let Some(mut browser) = Browser::start(&fixture.cx) else { return };
+    browser.open(&format!("{}{MODULE_PAGE}", server.url));
+
+    let table = ".readme table:last-of-type";
+    assert_eq!(browser.text(&format!("{table} :is(th[colspan='2'], td)")), "Sizes\nsmall\nt3");
+    let unsafe_parts =
+        "document.querySelectorAll('.readme :is([style], [onclick], form, input, section)')";
+    assert_eq!(browser.evaluate(&format!("{unsafe_parts}.length")), 0);
+
+    browser.evaluate("document.querySelector('.readme a[href$=sizes]').click()");
+    assert_eq!(browser.evaluate("document.querySelector('.readme :target').id"), "sizes");
+    browser.save_screenshot("table");
+}
+
+#[test]
+fn phone_shows_every_tab_and_keeps_its_place() {
     let (fixture, server) = serve_module(&["2.0.0"]);
     let Some(mut browser) = Browser::start(&fixture.cx) else { return };
     browser.resize(320, 500);
 
     browser.open(&format!("{}{MODULE_PAGE}#input_v39", server.url));
     browser.save_screenshot("phone");
-    assert!(
-        browser.measure(".contents", "height") < 2.0 * browser.measure(".contents a", "height")
-    );
+    assert_has(&browser.text(".contents a"), &["README", "Submodules", "Versions"], &[]);
+    let tabs = "[...document.querySelectorAll('.contents a')]";
+    let fits = "tab => tab.getBoundingClientRect().right <= innerWidth";
+    assert_eq!(browser.evaluate(&format!("{tabs}.every({fits})")), true);
     assert_eq!(browser.evaluate("document.documentElement.scrollWidth <= innerWidth"), true);
 
     browser.evaluate("document.querySelector('#input_v39 a').focus()");
@@ -302,6 +436,13 @@ fn search_finds_submodules_sources_and_repository_names() {
         let encoded: String = byte_serialize(query.as_bytes()).collect();
         browser.open(&format!("{}?q={encoded}", server.url));
         assert_eq!(browser.text(".results a"), expected, "{query}");
+    }
+
+    for (query, expected) in
+        [("acme/vpc/aws@9.0.0", "no version 9.0.0"), ("zeta/example/any@v1.0.0", "1.0.0")]
+    {
+        browser.open(&format!("{}?q={query}", server.url));
+        assert_eq!(browser.text(".results .latest"), expected, "{query}");
     }
 
     browser.open(&format!("{}?q=karpenter", server.url));

@@ -3,6 +3,7 @@
 mod access;
 mod browser;
 mod browsing;
+mod damage;
 mod listing;
 mod module_page;
 mod modules;

@@ -132,7 +132,11 @@ fn documentation_needs_a_token_and_an_allowed_version() {
 
     assert_has(&page("").text(), &["input_zones"], &[]);
     assert_has(&page("version=1.0.0").text(), &["is denied: leaks"], &["input_zones", "README"]);
-    assert_eq!(page("version=1.0.0&submodule=modules/dns").status(), 404);
+    assert_has(
+        &page("version=1.0.0&submodule=modules/dns").text(),
+        &["is denied: leaks"],
+        &["ttl"],
+    );
     assert_eq!(get_html(&server, PAGE).status(), 401);
 }
 

@@ -1,0 +1,127 @@
+//! The background check, which finds damage that no client has met.
+
+use std::fs;
+use std::path::PathBuf;
+use std::time::Instant;
+
+use provender_test_support::fixtures::basic::{CONFIG, Fixture, run_line};
+use provender_test_support::fixtures::names::{HOST, NET};
+use provender_test_support::fixtures::served_mirror::{assert_has, mirror_to, served_archive_path};
+use provender_test_support::process::{WAIT_TIMEOUT, pause_polling};
+use provender_test_support::serve::MirrorServer;
+use provender_test_support::{TestBucket, tree};
+
+const ATTENTION: &str = "Needs attention";
+
+/// A mirror with one package, and the path of that package.
+fn with_package() -> (Fixture, PathBuf) {
+    let fixture = Fixture::standard();
+    mirror_to(&fixture, "mirror", &format!("{NET}@1.0.0"));
+    let package = fixture.cx.work_dir().join("mirror").join(served_archive_path("1.0.0"));
+    (fixture, package)
+}
+
+/// The home page, once it has all `present` texts and none of `absent`.
+#[track_caller]
+pub(super) fn wait_for_home(server: &MirrorServer, present: &[&str], absent: &[&str]) -> String {
+    let began = Instant::now();
+    loop {
+        let page = server.home_page();
+        let is_done = present.iter().all(|text| page.contains(text))
+            && !absent.iter().any(|text| page.contains(text));
+        if is_done || began.elapsed() > WAIT_TIMEOUT {
+            assert_has(&page, present, absent);
+            return page;
+        }
+        pause_polling();
+    }
+}
+
+fn flip_a_byte(mut bytes: Vec<u8>) -> Vec<u8> {
+    bytes[40] ^= 1;
+    bytes
+}
+
+#[test]
+fn missing_package_is_logged_and_listed_after_each_start() {
+    let (fixture, package) = with_package();
+    fs::remove_file(package).unwrap();
+
+    for _ in 0..2 {
+        let mut server = MirrorServer::start(&fixture.cx, "mirror");
+        server.wait_for_stderr("terraform-provider-net_1.0.0_linux_amd64.zip");
+        wait_for_home(&server, &[ATTENTION, "acme/net 1.0.0", "is missing"], &[".zip", "not yet"]);
+    }
+}
+
+#[test]
+fn package_of_the_right_size_is_listed_until_it_is_repaired() {
+    let (fixture, package) = with_package();
+    fs::write(&package, flip_a_byte(fs::read(&package).unwrap())).unwrap();
+
+    let server = MirrorServer::start(&fixture.cx, "mirror");
+    wait_for_home(&server, &[ATTENTION, "acme/net 1.0.0", "checksum"], &[]);
+
+    run_line(&fixture, "mirror verify mirror --fix").expect_code(0);
+    wait_for_home(&server, &[], &[ATTENTION]);
+}
+
+#[test]
+fn damaged_rules_and_index_files_are_listed() {
+    let (fixture, _) = with_package();
+    fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/*@9.0.0\" {{}}"));
+    run_line(&fixture, &format!("mirror --to mirror {CONFIG}")).expect_code(0);
+    let names = tree::names(&fixture.cx.work_dir().join("mirror"));
+    let rules = names.iter().find(|name| name.ends_with("0000.json")).unwrap();
+    fixture.cx.write(&format!("mirror/{rules}"), "{");
+    fixture.cx.write(&format!("mirror/{NET}/index.json"), "{}");
+
+    let server = MirrorServer::start(&fixture.cx, "mirror");
+
+    wait_for_home(&server, &["recorded rules", "does not match the catalog"], &["0000.json"]);
+}
+
+#[test]
+fn check_writes_nothing_and_ignores_an_upload_in_progress() {
+    let (fixture, _) = with_package();
+    fixture.cx.write(&format!("mirror/{}", served_archive_path("1.1.0")), "not listed yet");
+    let mirror = fixture.cx.work_dir().join("mirror");
+    let before = tree::tree_with_digests(&mirror);
+
+    let server = MirrorServer::start(&fixture.cx, "mirror");
+    let page = wait_for_home(&server, &["Checked for damage"], &["not yet"]);
+
+    assert_has(&page, &[], &[ATTENTION]);
+    assert_eq!(tree::tree_with_digests(&mirror), before);
+}
+
+#[test]
+fn pulled_package_that_is_gone_is_damage_only_without_pull_through() {
+    let fixture = Fixture::standard();
+    let pulling =
+        || MirrorServer::from_command(fixture.cx.command(["serve", "mirror", "--upstream", HOST]));
+    let path = served_archive_path("1.0.0");
+    assert_eq!(pulling().get(&path).status(), 200);
+    fs::remove_file(fixture.cx.work_dir().join("mirror").join(path)).unwrap();
+
+    assert_has(&wait_for_home(&pulling(), &[], &["not yet"]), &[], &["is missing from"]);
+    wait_for_home(&MirrorServer::start(&fixture.cx, "mirror"), &["is missing from"], &[]);
+}
+
+#[test]
+fn package_in_a_bucket_is_read_only_after_it_was_served() {
+    let mut fixture = Fixture::standard();
+    let bucket = TestBucket::start(&mut fixture.cx);
+    mirror_to(&fixture, &bucket.url("tf"), &format!("{NET}@1.0.0"));
+    let path = served_archive_path("1.0.0");
+    let key = format!("tf/{path}");
+    bucket.put(&key, flip_a_byte(bucket.get(&key).unwrap().body.to_vec()));
+    bucket.server.clear_requests();
+
+    let server = MirrorServer::start(&fixture.cx, &bucket.url("tf"));
+    assert_has(&wait_for_home(&server, &[], &["not yet"]), &["when first served"], &[ATTENTION]);
+    assert!(bucket.server.request_lines().iter().all(|line| !line.contains(".zip")));
+
+    assert_eq!(server.get(&path).status(), 200);
+    wait_for_home(&server, &[ATTENTION, "acme/net 1.0.0", "checksum"], &[]);
+}
