@@ -139,6 +139,16 @@ jobs:
       - run: cargo test --locked --lib
       - run: cargo run --locked --example demo
 
+  no-default-features:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --no-self-update
+      - run: cargo test --locked --no-default-features --test it -- without_features:: aws_container::
+
   advisories:
     runs-on: ubuntu-24.04
     timeout-minutes: 90

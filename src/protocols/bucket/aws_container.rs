@@ -9,10 +9,6 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::path::PathBuf;
 use std::time::SystemTime;
 
-use aws_credential_types::Credentials;
-use aws_credential_types::provider::error::CredentialsError;
-use aws_credential_types::provider::{ProvideCredentials, future};
-use aws_smithy_runtime_api::box_error::BoxError;
 use jiff::Timestamp;
 use provender_foundation::json;
 use serde::Deserialize;
@@ -22,6 +18,7 @@ use provender_foundation::fs;
 use provender_foundation::secret::Secret;
 use provender_settings::{Environment, environment};
 
+use crate::bucket::aws_credentials::{AwsKey, BoxError};
 use crate::bucket::connector::check_metadata_access;
 use crate::bucket::location::is_endpoint_url;
 use crate::http::{Client, DocumentRequest, RetryPolicy, resolve_host};
@@ -126,7 +123,7 @@ pub(super) struct ContainerCredentials {
 
 impl ContainerCredentials {
     /// No error quotes the response, which may have the token or a key (promise 5).
-    async fn fetch(&self) -> Result<Credentials, BoxError> {
+    pub(super) async fn fetch(&self) -> Result<AwsKey, BoxError> {
         let url =
             self.settings.url.clone().ok_or("no variable names the container's endpoint")??;
         check_metadata_access(&self.http, &url)?;
@@ -152,19 +149,11 @@ impl ContainerCredentials {
             return Err("the response of the endpoint has no valid key".into());
         };
 
-        let CredentialsDocument { access_key_id, secret_access_key, token, expiration } = document;
-        let expiration = expiration.map(SystemTime::try_from).transpose()?;
-        Ok(Credentials::new(access_key_id, secret_access_key, token, expiration, "container"))
-    }
-}
-
-impl ProvideCredentials for ContainerCredentials {
-    fn provide_credentials<'a>(&'a self) -> future::ProvideCredentials<'a>
-    where
-        Self: 'a,
-    {
-        future::ProvideCredentials::new(async {
-            self.fetch().await.map_err(CredentialsError::provider_error)
+        Ok(AwsKey {
+            id: document.access_key_id,
+            secret: Secret::new(document.secret_access_key),
+            token: document.token.map(Secret::new),
+            expiry: document.expiration.map(SystemTime::try_from).transpose()?,
         })
     }
 }

@@ -4,20 +4,14 @@
 //! The AWS SDK parses the files. Variables of the environment take precedence over a profile,
 //! unless a module source names it.
 
-use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 
-use aws_config::profile::ProfileSet;
-use aws_runtime::env_config::EnvConfigValue;
-use aws_runtime::env_config::file::{EnvConfigFileKind, EnvConfigFiles};
-use aws_types::os_shim_internal::{Env, Fs};
-
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs;
 use provender_foundation::text;
 use provender_settings::{Environment, environment, home_dir};
 
-use crate::bucket::aws_container::ContainerSettings;
+use crate::bucket::aws_sdk::{ProfileLogin, read_profile};
 use crate::bucket::location::fits_in_host;
 
 /// The region of AWS hostnames that name none, such as `s3.amazonaws.com`.
@@ -31,19 +25,9 @@ const MAX_FILE_BYTES: u64 = 16 << 20;
 
 /// Each file with the variable that names it, and its default path below the home directory. The
 /// later file takes precedence.
-const FILES: [(EnvConfigFileKind, &str, &str); 2] = [
-    (EnvConfigFileKind::Config, environment::AWS_CONFIG_FILE, ".aws/config"),
-    (EnvConfigFileKind::Credentials, environment::AWS_SHARED_CREDENTIALS_FILE, ".aws/credentials"),
-];
-
-/// A profile with one of these settings says where its credentials come from.
-const CREDENTIAL_SETTINGS: [&str; 6] = [
-    "aws_access_key_id",
-    "credential_process",
-    "login_session",
-    "role_arn",
-    "sso_session",
-    "sso_start_url",
+const FILES: [(&str, &str); 2] = [
+    (environment::AWS_CONFIG_FILE, ".aws/config"),
+    (environment::AWS_SHARED_CREDENTIALS_FILE, ".aws/credentials"),
 ];
 
 /// The S3 settings from a profile of the AWS CLI, which supplement the environment variables. The
@@ -54,19 +38,8 @@ pub struct AwsProfile {
     /// The URL of the S3 server, if it is not Amazon's.
     pub endpoint: Option<String>,
     /// The path of a PEM file with CA certificates, from `AWS_CA_BUNDLE` or else from the profile.
-    ca_bundle: Option<String>,
+    pub(super) ca_bundle: Option<String>,
     pub(super) login: Option<ProfileLogin>,
-}
-
-/// The inputs that the AWS SDK needs to get the credentials of a profile.
-#[derive(Debug, Clone)]
-pub(super) struct ProfileLogin {
-    pub(super) name: String,
-    /// The contents of the AWS `config` and `credentials` files. `Debug` does not print them.
-    pub(super) files: EnvConfigFiles,
-    /// The region of the token service.
-    pub(super) region: Option<String>,
-    pub(super) container: ContainerSettings,
 }
 
 impl AwsProfile {
@@ -130,32 +103,14 @@ impl AwsProfile {
     ///
     /// Fails if a file is malformed.
     pub async fn named(environment: &Environment, name: &str) -> Result<Option<Self>, Diagnostic> {
-        let (profiles, files) = read_profiles(environment, name).await?;
-        if profiles.get_profile(name).is_none() {
-            return Ok(None);
-        }
-
-        let region = profiles.get("region").filter(|region| is_valid_aws_region(region));
-
-        // An S3 endpoint in the profile's `services` section takes precedence over its general
-        // `endpoint_url`.
-        let setting = EnvConfigValue::new().profile("endpoint_url").service_id("S3");
-        let no_variables = Env::from_slice(&[]);
-        let endpoint =
-            setting.load(&no_variables, Some(&profiles)).map(|(url, _)| url.into_owned());
-
-        let has_login = CREDENTIAL_SETTINGS.iter().any(|key| profiles.get(key).is_some());
-        let login = has_login.then(|| ProfileLogin {
-            name: name.to_owned(),
-            files,
-            region: region_variable(environment).or(region).map(str::to_owned),
-            container: ContainerSettings::new(environment),
+        let files = FILES.map(|(variable, default_path)| {
+            let default = || home_dir(environment).map(|home| home.join(default_path));
+            let path = environment.non_empty(variable).map(PathBuf::from).or_else(default);
+            let path = path.unwrap_or_default();
+            let text = read(&path);
+            (path, text)
         });
-
-        let ca_bundle = environment.non_empty(environment::AWS_CA_BUNDLE);
-        let ca_bundle = ca_bundle.or_else(|| profiles.get("ca_bundle")).map(str::to_owned);
-
-        Ok(Some(Self { region: region.map(str::to_owned), endpoint, ca_bundle, login }))
+        read_profile(environment, name, files).await
     }
 
     /// Whether the profile has a key, or says how to get one.
@@ -185,48 +140,9 @@ pub(crate) fn is_valid_aws_region(text: &str) -> bool {
     is_plain && fits_in_host(text) && !text.to_ascii_lowercase().starts_with("s3")
 }
 
-fn region_variable(environment: &Environment) -> Option<&str> {
+pub(super) fn region_variable(environment: &Environment) -> Option<&str> {
     let names = [environment::AWS_REGION, environment::AWS_DEFAULT_REGION];
     names.iter().find_map(|name| environment.non_empty(name))
-}
-
-/// Returns all profiles with `name` selected, and the contents of their files.
-async fn read_profiles(
-    environment: &Environment,
-    name: &str,
-) -> Result<(ProfileSet, EnvConfigFiles), Diagnostic> {
-    // The files are listed twice. Parsing uses paths, so that the SDK can name a malformed file.
-    // Logging in uses the contents, because there the SDK accepts no in-memory file system.
-    let mut by_path = EnvConfigFiles::builder();
-    let mut by_contents = EnvConfigFiles::builder();
-    let mut texts = HashMap::new();
-    for (kind, variable, default_path) in FILES {
-        let path = match environment.non_empty(variable) {
-            Some(path) => PathBuf::from(path),
-            None => home_dir(environment).map(|home| home.join(default_path)).unwrap_or_default(),
-        };
-        let text = unindent(&read(&path));
-
-        by_path = by_path.with_file(kind, &path);
-        by_contents = by_contents.with_contents(kind, &text);
-        texts.insert(path.into_os_string(), text.into_bytes());
-    }
-
-    let profiles = aws_config::profile::load(
-        &Fs::from_raw_map(texts),
-        &Env::from_slice(&[]),
-        &by_path.build(),
-        Some(name.to_owned().into()),
-    )
-    .await;
-    let profiles = profiles.map_err(|cause| {
-        let cause = with_causes(&cause).replace("\n ", "");
-        ErrorKind::Authentication
-            .error(format!("cannot read the AWS profiles: {cause}"))
-            .hint("correct the file, or set `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`")
-    })?;
-
-    Ok((profiles, by_contents.build()))
 }
 
 /// A missing or unreadable file counts as empty.
@@ -236,27 +152,8 @@ fn read(file: &Path) -> String {
     text::decode(&bytes).into_owned()
 }
 
-/// Removes the indentation of each section, and keeps that of nested settings. The tools and the
-/// AWS CLI accept indented sections and comments, but the SDK takes them for continued values.
-fn unindent(text: &str) -> String {
-    let mut lines = Vec::new();
-    let mut section_indent = None;
-    for line in text.lines() {
-        let content = line.trim_start();
-        if content.starts_with('[') {
-            section_indent = None;
-        }
-
-        let indent = line.len() - content.len();
-        let is_setting = !content.is_empty() && !content.starts_with(['[', '#', ';']);
-        let is_nested = is_setting && indent > *section_indent.get_or_insert(indent);
-        lines.push(if is_nested { line } else { content });
-    }
-
-    lines.join("\n")
-}
-
 #[cfg(test)]
+#[cfg(feature = "aws-profiles")]
 mod tests {
     use super::*;
 

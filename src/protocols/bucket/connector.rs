@@ -71,6 +71,7 @@ pub(super) struct ErrorResponse {
 }
 
 /// Sends a request of the AWS SDK. Only the user's settings choose its server, so it may use http.
+#[cfg(feature = "aws-profiles")]
 pub(super) async fn send_login_request(
     client: Client,
     request: HttpRequest,

@@ -17,7 +17,7 @@ use url::{Host, Url};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_settings::{Environment, environment};
 
-use crate::bucket::aws_credentials::{AwsLogin, NoCredentials, SdkCredentials};
+use crate::bucket::aws_credentials::{AwsLogin, LoginCredentials, NoCredentials};
 use crate::bucket::aws_profile::AwsProfile;
 use crate::bucket::connector::BucketConnector;
 use crate::bucket::google_credentials::GoogleCredentials;
@@ -268,7 +268,7 @@ impl BucketLocation {
                     builder = builder.with_config(key, value);
                 }
                 if let Some(login) = settings.aws_login.clone() {
-                    let credentials = SdkCredentials { login, http };
+                    let credentials = LoginCredentials { login, http };
                     builder = builder.with_credentials(Arc::new(credentials));
                 } else if settings.has_only_disabled_role() {
                     builder = builder.with_credentials(Arc::new(NoCredentials));

@@ -7,7 +7,7 @@
 //! - `location`: the URL of a bucket (`BucketLocation`), and opening it.
 //! - `object_address`, `object_reader`: parse and download `s3::` and `gcs::` module sources.
 //! - `transfer`: uploads and downloads.
-//! - `aws_profile`, `aws_credentials`: the profiles of the AWS CLI, through the AWS SDK.
+//! - `aws_credentials`: the logins of an `aws_container`, and of an `aws_profile` through the `aws_sdk`.
 //! - `google_login`, `google_credentials`: Google's logins without a key.
 //!
 //! Specifications:
@@ -19,6 +19,8 @@
 mod aws_container;
 mod aws_credentials;
 mod aws_profile;
+#[cfg_attr(not(feature = "aws-profiles"), path = "aws_sdk_absent.rs")]
+mod aws_sdk;
 mod connector;
 mod error;
 mod google_credentials;

@@ -5,7 +5,7 @@
 //! can read each other's tokens: service `terraform`, the host as account, and the JSON object of
 //! the helper protocol as secret (facts/login 4.8).
 
-use keyring::Entry;
+use std::error::Error;
 
 use provender_foundation::address::Hostname;
 use provender_foundation::diagnostic::{
@@ -15,15 +15,18 @@ use provender_foundation::secret::Secret;
 
 use crate::credentials::file::CredentialsResponse;
 
-/// The service name for tokens.
-const SERVICE_NAME: &str = "terraform";
+const REMEDY: &str = if cfg!(feature = "keyring") {
+    "unlock the keyring of your desktop session, or on Linux start a Secret Service such as `gnome-keyring-daemon`"
+} else {
+    "build `provender` again without `--no-default-features`, or with `--features keyring`"
+};
 
 /// Why the keyring cannot be used. Callers may tolerate `Unavailable`.
 #[derive(Debug, thiserror::Error)]
 pub enum KeyringError {
     /// There is no keyring, or it cannot be reached or unlocked.
     #[error("no keyring is available")]
-    Unavailable(#[source] keyring::Error),
+    Unavailable(#[source] Box<dyn Error + Send + Sync>),
     #[error(transparent)]
     Other(#[from] Diagnostic),
 }
@@ -32,7 +35,7 @@ impl Classify for KeyringError {
     fn classify(&self) -> Classification {
         match self {
             Self::Unavailable(_) => ErrorKind::Local.hints([
-                "unlock the keyring of your desktop session, or on Linux start a Secret Service such as `gnome-keyring-daemon`",
+                REMEDY,
                 "or remove the `credentials_helper` block to store tokens in `credentials.tfrc.json`",
             ]),
             Self::Other(error) => error.classify(),
@@ -40,16 +43,20 @@ impl Classify for KeyringError {
     }
 }
 
+/// Fails if this build has no keyring.
+pub(crate) fn check_support() -> Result<(), KeyringError> {
+    if cfg!(feature = "keyring") {
+        return Ok(());
+    }
+    Err(KeyringError::Unavailable("this build lacks the cargo feature `keyring`".into()))
+}
+
 /// The token for `host`; `None` without an entry.
 ///
 /// Fails with [`KeyringError::Unavailable`] if the keyring cannot be read. Also fails if the entry
 /// has no token.
 pub fn read_token(host: &Hostname) -> Result<Option<Secret>, KeyringError> {
-    let text = match entry(host)?.get_password() {
-        Ok(text) => text,
-        Err(keyring::Error::NoEntry) => return Ok(None),
-        Err(error) => return Err(KeyringError::Unavailable(error)),
-    };
+    let Some(text) = system::read(host)? else { return Ok(None) };
 
     let token = CredentialsResponse::parse_token(text.as_bytes()).unwrap_or_default();
     token.map(Some).ok_or_else(|| {
@@ -64,29 +71,71 @@ pub fn read_token(host: &Hostname) -> Result<Option<Secret>, KeyringError> {
 ///
 /// Fails if no keyring is available, or it refuses the token. A refusal also deletes the old token.
 pub fn store_token(host: &Hostname, token: &Secret) -> Result<(), KeyringError> {
-    let object = CredentialsResponse::new(Some(token)).render();
-    let entry = entry(host)?;
-
-    entry.set_password(&object).map_err(|error| {
-        // Remove the old token, because it would be used as if it were the new one.
-        let _ = entry.delete_credential();
-        // The secret may be too long for the keyring.
-        ErrorKind::Local.error("the keyring cannot store the secret").caused_by(&error).into()
-    })
+    system::write(host, &CredentialsResponse::new(Some(token)).render())
 }
 
-/// Removes the token for `host`. Returns whether there was one.
+/// Removes the token for `host`, if there is one.
 ///
 /// Fails with [`KeyringError::Unavailable`] if the keyring cannot be reached or refuses the
 /// deletion.
-pub fn delete_token(host: &Hostname) -> Result<bool, KeyringError> {
-    match entry(host)?.delete_credential() {
-        Ok(()) => Ok(true),
-        Err(keyring::Error::NoEntry) => Ok(false),
-        Err(error) => Err(KeyringError::Unavailable(error)),
+pub fn delete_token(host: &Hostname) -> Result<(), KeyringError> {
+    system::delete(host)
+}
+
+#[cfg(feature = "keyring")]
+mod system {
+    use keyring::Entry;
+
+    use super::{ErrorKind, Hostname, KeyringError};
+
+    /// The service name for tokens.
+    const SERVICE_NAME: &str = "terraform";
+
+    pub(super) fn read(host: &Hostname) -> Result<Option<String>, KeyringError> {
+        if_exists(entry(host)?.get_password())
+    }
+
+    pub(super) fn write(host: &Hostname, secret: &str) -> Result<(), KeyringError> {
+        let entry = entry(host)?;
+
+        entry.set_password(secret).map_err(|error| {
+            // Remove the old token, because it would be used as if it were the new one.
+            let _ = entry.delete_credential();
+            // The secret may be too long for the keyring.
+            ErrorKind::Local.error("the keyring cannot store the secret").caused_by(&error).into()
+        })
+    }
+
+    pub(super) fn delete(host: &Hostname) -> Result<(), KeyringError> {
+        if_exists(entry(host)?.delete_credential()).map(drop)
+    }
+
+    fn entry(host: &Hostname) -> Result<Entry, KeyringError> {
+        let entry = Entry::new(SERVICE_NAME, host.for_comparison());
+        entry.map_err(|error| KeyringError::Unavailable(error.into()))
+    }
+
+    fn if_exists<T>(result: Result<T, keyring::Error>) -> Result<Option<T>, KeyringError> {
+        match result {
+            Err(keyring::Error::NoEntry) => Ok(None),
+            result => result.map(Some).map_err(|error| KeyringError::Unavailable(error.into())),
+        }
     }
 }
 
-fn entry(host: &Hostname) -> Result<Entry, KeyringError> {
-    Entry::new(SERVICE_NAME, host.for_comparison()).map_err(KeyringError::Unavailable)
+#[cfg(not(feature = "keyring"))]
+mod system {
+    use super::{Hostname, KeyringError, check_support};
+
+    pub(super) fn read(_: &Hostname) -> Result<Option<String>, KeyringError> {
+        check_support().map(|()| None)
+    }
+
+    pub(super) fn write(_: &Hostname, _: &str) -> Result<(), KeyringError> {
+        check_support()
+    }
+
+    pub(super) fn delete(_: &Hostname) -> Result<(), KeyringError> {
+        check_support()
+    }
 }

@@ -9,7 +9,7 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::process::current_program;
 use provender_settings::{helper_install_dir, home_dir};
 
-use crate::credentials::{HELPER_NAME, install_helper};
+use crate::credentials::{HELPER_NAME, install_helper, keyring};
 use crate::login::auth_session::AuthSession;
 
 /// Where the helper is, and whether the tools use it.
@@ -24,9 +24,11 @@ pub struct InstalledHelper {
 
 /// Links this program where the tool looks for helpers.
 ///
-/// Fails if there is no home directory, another program has the helper's name, the link cannot be
-/// created, or its directory would hide the settings of `tofu`.
+/// Fails if this build has no keyring, there is no home directory, another program has the helper's
+/// name, the link cannot be created, or its directory would hide the settings of `tofu`.
 pub fn install_as_helper(auth: &AuthSession) -> Result<InstalledHelper, Diagnostic> {
+    keyring::check_support()?;
+
     let home = home_dir(&auth.environment);
     let dir = helper_install_dir(auth.tool, &auth.environment, home.as_deref());
     let path = install_helper(&current_program()?, dir)?;

@@ -34,3 +34,5 @@ mod sources;
 mod terragrunt;
 mod upgrade;
 mod verify;
+#[cfg(not(any(feature = "aws-profiles", feature = "keyring")))]
+mod without_features;

@@ -77,6 +77,7 @@ fn terraform_logout_removes_our_token() {
 
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "would use the user's keyring")]
+#[cfg_attr(not(feature = "keyring"), ignore = "needs the feature `keyring`")]
 fn terraform_reads_the_keyring_through_our_helper() {
     let Some((fixture, registry, _oauth)) = setup() else {
         return;
@@ -120,6 +121,7 @@ fn terraform_reads_the_keyring_through_our_helper() {
 /// The tools use `provender` as their credentials helper on a machine without a keyring.
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "would use the user's keyring")]
+#[cfg_attr(not(feature = "keyring"), ignore = "needs the feature `keyring`")]
 fn tools_reach_public_registries_without_a_keyring() {
     let net = portable_provider("acme/net").version("1.0.0");
     let registry = TestRegistry::new([net]);
@@ -150,6 +152,7 @@ fn tools_reach_public_registries_without_a_keyring() {
 
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "would use the user's keyring")]
+#[cfg_attr(not(feature = "keyring"), ignore = "needs the feature `keyring`")]
 fn tofu_still_sees_its_tokens_after_the_helper_is_installed() {
     let Some(tofu) = terraform::tofu() else {
         return;

@@ -194,6 +194,7 @@ fn failing_helper_is_reported_and_requests_go_on_without_a_token() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "keyring"), ignore = "needs the feature `keyring`")]
 fn install_helper_puts_this_program_where_the_tools_look() {
     let fixture = LoginFixture::new();
     let outcome = fixture.run(["auth", "install-helper"]).expect_code(0);
@@ -248,6 +249,7 @@ fn call_helper(fixture: &LoginFixture, arguments: &[&str], input: &str) -> Outco
 
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "would use the user's keyring")]
+#[cfg_attr(not(feature = "keyring"), ignore = "needs the feature `keyring`")]
 fn without_a_keyring_the_helper_fails_for_the_hosts_that_need_it() {
     let fixture = without_keyring();
     let input = format!("{{\"token\":\"{REGISTRY_TOKEN}\"}}");
@@ -278,6 +280,7 @@ fn without_a_keyring_the_helper_fails_for_the_hosts_that_need_it() {
 
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "would use the user's keyring")]
+#[cfg_attr(not(feature = "keyring"), ignore = "needs the feature `keyring`")]
 fn helper_rejects_invalid_calls() {
     let fixture = without_keyring();
     for (arguments, input, reason) in [
@@ -295,6 +298,7 @@ fn helper_rejects_invalid_calls() {
 
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "would use the user's keyring")]
+#[cfg_attr(not(feature = "keyring"), ignore = "needs the feature `keyring`")]
 fn missing_keyring_is_reported_before_a_login_and_by_a_logout() {
     let fixture = without_keyring();
     fixture.registry.clear_requests();
@@ -308,6 +312,7 @@ fn missing_keyring_is_reported_before_a_login_and_by_a_logout() {
 
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "would use the user's keyring")]
+#[cfg_attr(not(feature = "keyring"), ignore = "needs the feature `keyring`")]
 fn status_lists_the_hosts_whose_tokens_are_in_the_keyring() {
     let fixture = without_keyring();
     record_keyring_host(&fixture, "example.com");
@@ -324,6 +329,7 @@ fn status_lists_the_hosts_whose_tokens_are_in_the_keyring() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "keyring"), ignore = "needs the feature `keyring`")]
 fn install_helper_hides_no_tokens_of_tofu() {
     let mut fixture = LoginFixture::new();
     let home = fixture.cx.home();

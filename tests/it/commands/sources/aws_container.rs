@@ -109,6 +109,7 @@ fn failure_is_reported_and_no_other_identity_signs() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "aws-profiles"), ignore = "needs the feature `aws-profiles`")]
 fn key_and_profile_take_precedence() {
     let mut with_key = ContainerFixture::new();
     with_key.fixture.cx.env("AWS_ACCESS_KEY_ID", "own");
@@ -209,6 +210,7 @@ fn no_hint_suggests_allowing_a_metadata_address() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "aws-profiles"), ignore = "needs the feature `aws-profiles`")]
 fn token_is_masked_whether_a_file_or_a_profile_brings_it() {
     let profile = "[default]\nrole_arn = arn:aws:iam::1:role/a\ncredential_source = EcsContainer\n";
     let with_line_break = format!("{TOKEN}\n");

@@ -189,6 +189,7 @@ fn google_gets_the_token_for_addresses_of_the_user() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "aws-profiles"), ignore = "needs the feature `aws-profiles`")]
 fn credentials_named_in_a_source_count_only_in_the_users_own_modules() {
     let (mut fixture, bucket) = with_filled_bucket();
     let profile = "[work]\naws_access_key_id=profile\naws_secret_access_key=x\n";

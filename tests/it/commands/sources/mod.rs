@@ -2,6 +2,7 @@
 
 mod agreement;
 mod aws_container;
+#[cfg(feature = "aws-profiles")]
 mod aws_profiles;
 mod buckets;
 mod cli_config_syntax;
