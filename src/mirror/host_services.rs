@@ -4,7 +4,7 @@
 use provender_foundation::address::Hostname;
 use provender_foundation::diagnostic::Diagnostic;
 
-use crate::{Catalog, CatalogId, Mirror};
+use crate::{Catalog, Mirror};
 
 impl Mirror {
     /// Sets [`Catalog::host_has_other_services`] for the providers and modules of `hosts`.
@@ -16,11 +16,7 @@ impl Mirror {
         }
 
         let mut ids = self.backend().catalog_ids().await?;
-        ids.retain(|id| match id {
-            CatalogId::Provider(addr) => hosts.contains(addr.hostname()),
-            CatalogId::Module(addr) => hosts.contains(addr.hostname()),
-            CatalogId::Repository(_) | CatalogId::Archive(_) => false,
-        });
+        ids.retain(|id| id.registry().is_some_and(|host| hosts.contains(host)));
 
         for id in ids {
             let Some(mut snapshot) = self.read_intact(&id).await? else { continue };

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-use provender_foundation::address::{ModuleAddr, ProviderAddr, Tool};
+use provender_foundation::address::{Hostname, ModuleAddr, ProviderAddr, Tool};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::version::{ModuleVersion, Version};
 
@@ -44,13 +44,17 @@ impl CatalogId {
     /// Whether `provender publish` can release under this address: it is a provider or module on a
     /// host other than the two public registries.
     pub fn may_have_own_releases(&self) -> bool {
-        let host = match self {
-            Self::Provider(addr) => addr.hostname(),
-            Self::Module(addr) => addr.hostname(),
-            Self::Repository(_) | Self::Archive(_) => return false,
-        };
+        self.registry()
+            .is_some_and(|host| !Tool::ALL.map(Tool::default_host).contains(&host.for_comparison()))
+    }
 
-        !Tool::ALL.map(Tool::default_host).contains(&host.for_comparison())
+    /// The registry of a provider or module.
+    pub fn registry(&self) -> Option<&Hostname> {
+        match self {
+            Self::Provider(addr) => Some(addr.hostname()),
+            Self::Module(addr) => Some(addr.hostname()),
+            Self::Repository(_) | Self::Archive(_) => None,
+        }
     }
 
     /// The name that all spellings of a module's address share. Registries ignore case, and so do

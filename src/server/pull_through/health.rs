@@ -119,11 +119,7 @@ impl UpstreamHealth {
 
             // Forget the failures from the outage, which would block the eviction of these packages
             // for minutes.
-            self.packages.lock().retain(|(id, _), _| match id {
-                CatalogId::Provider(addr) => addr.hostname() != host,
-                CatalogId::Module(addr) => addr.hostname() != host,
-                CatalogId::Repository(_) | CatalogId::Archive(_) => true,
-            });
+            self.packages.lock().retain(|(id, _), _| id.registry() != Some(host));
         }
     }
 

@@ -77,12 +77,7 @@ impl ClientSettings {
         }
 
         // Clients must not bypass the mirror for a host whose only catalog is damaged.
-        for id in &damaged {
-            let host = match id {
-                CatalogId::Provider(addr) => addr.hostname(),
-                CatalogId::Module(addr) => addr.hostname(),
-                CatalogId::Repository(_) | CatalogId::Archive(_) => continue,
-            };
+        for host in damaged.iter().filter_map(CatalogId::registry) {
             settings.registries.entry(host.clone()).or_insert(HostKind::Registry);
         }
 

@@ -70,12 +70,7 @@ pub(super) async fn check_own_hosts(mirror: &Mirror, url: &BaseUrl) -> Result<()
 
     let mut others = BTreeSet::new();
     for id in mirror.backend().catalog_ids().await? {
-        let host = match &id {
-            CatalogId::Provider(addr) => addr.hostname(),
-            CatalogId::Module(addr) => addr.hostname(),
-            CatalogId::Repository(_) | CatalogId::Archive(_) => continue,
-        };
-
+        let Some(host) = id.registry() else { continue };
         let is_new = id.may_have_own_releases() && *host != own && !others.contains(host);
         if is_new
             && let Some(snapshot) = mirror.read_intact(&id).await?
