@@ -501,15 +501,12 @@ const MIRROR_FILES: &[(&str, &str)] = &[
     ("archives/DIGEST/SHA256.bin", "A module from any other source."),
     (".../catalog.json", "The catalog without its requests, for `--mirror https://...`."),
     (".../unlisted/", "The packages of denied and pruned versions. Do not serve them."),
-    (
-        "catalogs/archives/000...0.json",
-        "The rules that the mirror has recorded or received. A release of `provender` that knows no rules refuses to write to such a mirror.",
-    ),
+    ("catalogs/archives/000...0.json", "The rules that the mirror has recorded or received."),
     ("catalogs/quarantine/", "Doubtful packages that were moved aside. Nothing reads them."),
     ("catalogs/.upload-*", "Marks a package that a writer has stored, until a catalog lists it."),
     ("catalogs/.lock", "Locked while `provender` changes a catalog."),
     (
         "catalogs/.lock-writers",
-        "Locked until the files agree with a changed catalog, so that `mirror verify` can wait for that. In a mirror with rules, it is a directory that holds the lock.",
+        "Locked until the files agree with a changed catalog, so that `mirror verify` can wait for that. It may also be a directory that holds the lock.",
     ),
 ];

@@ -44,7 +44,7 @@ pub use netrc::{NetrcEntry, netrc_passwords, read_netrc};
 pub use project_file::{
     AgeLimit, BlockReason, BlockedRelease, DirectSources, IN_THIS_MIRROR, KnownProviders,
     LoadedProjectFile, PROJECT_FILE_NAME, PartlyKnownSource, ProjectFile, ProjectFiles,
-    ProjectSettings, ReleaseRules, Rule, RuleAction, RunStart, format_utc_minute,
+    ProjectSettings, ReleaseRules, Rule, RuleAction, RuleScope, RunStart, format_utc_minute,
 };
 pub use requester::Requester;
 pub use retry::{RetrySettings, find_invalid_duration_variable};

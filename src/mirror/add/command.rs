@@ -23,10 +23,9 @@ use provender_packages::report::{Action, ModuleOutcome, Summary};
 use provender_project::{NamedRoot, ResolvedCall};
 use provender_settings::{BlockedRelease, PROJECT_FILE_NAME};
 
-use crate::add::unrecorded::{record_rules_hint, warn_about_unrecorded_rules};
 use crate::add::update::MirrorUpdate;
 use crate::modules::{ModuleMirrorRun, ModuleOptions, OfferedVersions};
-use crate::policy::PolicyApplier;
+use crate::policy::{PolicyApplier, record_rules_hint, warn_about_unrecorded_rules};
 use crate::providers::{MirrorProviderWriter, mirrored_platforms};
 use crate::requirements::{
     MirrorRequirements, NameSource, NamedPackages, RequirementOptions, StoredNames, TargetGroup,

@@ -6,5 +6,4 @@
 pub(super) mod command;
 pub(super) mod destination;
 mod omissions;
-pub(super) mod unrecorded;
 pub(super) mod update;

@@ -18,7 +18,7 @@ use provender_foundation::task::run_cpu_bound;
 use provender_foundation::version::Version;
 use provender_packages::context::RunContext;
 use provender_packages::report::SilentReporter;
-use provender_settings::{ReleaseRules, RuleAction};
+use provender_settings::ReleaseRules;
 
 use crate::adopt::pack::link_error;
 use crate::adopt::scan::is_unpublished;
@@ -29,7 +29,7 @@ use crate::backend::LocalCopy;
 use crate::catalog::ProviderPackage;
 use crate::index::listed_releases;
 use crate::omitted::{OmissionReason, OmittedPackages, PackageName};
-use crate::policy::find_rule;
+use crate::policy::Subject;
 use crate::transfer::CopyFilter;
 use crate::{Catalog, CatalogId, EntryId, Mirror, MirrorPath, PackageFile};
 
@@ -247,8 +247,8 @@ impl SourceMirror {
             return Some(OmissionReason::Filtered);
         }
 
-        let rule = find_rule(catalog, &EntryId::Provider(id.version.clone()), &self.rules);
-        rule.filter(|rule| rule.action == RuleAction::Deny).map(|_| OmissionReason::Denied)
+        let id = EntryId::Provider(id.version.clone());
+        Subject::entry(catalog, &id).denial(&self.rules).map(|_| OmissionReason::Denied)
     }
 
     async fn describe(

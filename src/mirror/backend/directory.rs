@@ -35,8 +35,8 @@ const LOCK_FILE: &str = ".lock";
 /// Writers hold a shared lock on this file while the mirror's files differ from their catalog.
 const WRITERS_LOCK_FILE: &str = ".lock-writers";
 
-/// In a mirror with recorded rules, [`WRITERS_LOCK_FILE`] is a directory, and this file in it is the
-/// lock.
+/// Where an earlier release has recorded rules, [`WRITERS_LOCK_FILE`] is a directory, and this file in
+/// it is the lock.
 const INNER_WRITERS_LOCK_FILE: &str = ".lock-needs-newer-provender";
 
 /// The deepest temporary files of a catalog are in `VERSION/download/OS`.
@@ -244,20 +244,6 @@ impl FileStore for DirectoryStore {
         // Continue without the lock on failure: NFS refuses an exclusive lock on a file that is
         // only open for reading.
         run_blocking(lock).await.inspect_err(|error| tracing::info!("{error}")).ok()
-    }
-
-    async fn exclude_older_writers(&self) -> Result<(), Diagnostic> {
-        let dir = self.root.join(CATALOGS_DIR).join(WRITERS_LOCK_FILE);
-        let replace = move || {
-            if dir.unchecked().is_dir() {
-                return Ok(());
-            }
-
-            fs::remove_dir_all(&dir)?;
-            fs::create_dir_all(&dir)?;
-            fs::write_atomically(&dir.join(INNER_WRITERS_LOCK_FILE), b"", Durability::Synced)
-        };
-        Ok(run_blocking(replace).await?)
     }
 
     async fn try_lock(&self, path: &MirrorPath) -> Result<LockAttempt, Diagnostic> {

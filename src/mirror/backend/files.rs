@@ -88,10 +88,6 @@ pub(crate) trait FileStore: fmt::Debug + Send + Sync {
         None
     }
 
-    async fn exclude_older_writers(&self) -> Result<(), Diagnostic> {
-        Ok(())
-    }
-
     async fn allows_concurrent_writers(&self) -> Result<bool, Diagnostic> {
         Ok(true)
     }
@@ -289,10 +285,6 @@ impl<S: FileStore> MirrorWrite for FileBackend<S> {
 
     async fn exclude_writers(&self) -> Option<FileLock> {
         self.store.exclude_writers().await
-    }
-
-    async fn exclude_older_writers(&self) -> Result<(), Diagnostic> {
-        self.store.exclude_older_writers().await
     }
 
     async fn allows_concurrent_writers(&self) -> Result<bool, Diagnostic> {

@@ -214,14 +214,6 @@ pub trait MirrorWrite: MirrorRead {
         self.write_document(&catalog.id, catalog.render_checked()?, expected).await
     }
 
-    /// Moves [`Self::lock_for_writing`] to where a release that knows no recorded rules cannot take
-    /// it. Does nothing if the storage has no locks.
-    ///
-    /// Fails if the storage cannot be written.
-    async fn exclude_older_writers(&self) -> Result<(), Diagnostic> {
-        Ok(())
-    }
-
     /// Takes a shared lock that tells `mirror verify` that a write is in progress, so files may
     /// differ from their catalog. Any number of writers can hold it. `None` if the storage has no
     /// locks.

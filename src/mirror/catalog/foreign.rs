@@ -124,6 +124,18 @@ impl Catalog {
             same.map_or(package.subdir.is_some(), |same| same.named_by_subdir);
     }
 
+    /// The listed archives that are called `module.zip`, although their module is in a subdirectory.
+    pub(crate) fn misnamed_files(&self) -> Vec<PackageFile> {
+        let is_misnamed = |entry: &&Entry| {
+            entry.status.is_listed()
+                && entry
+                    .contents
+                    .module_package()
+                    .is_some_and(|package| package.subdir.is_some() && !package.named_by_subdir)
+        };
+        self.entries().filter(is_misnamed).flat_map(|entry| entry.files(&self.id)).collect()
+    }
+
     /// Names the archive of a version after its subdirectory, if it has one. Storing the catalog moves
     /// the file.
     pub(crate) fn name_by_subdir(&mut self, id: &EntryId) {

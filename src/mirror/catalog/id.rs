@@ -7,8 +7,6 @@ use provender_foundation::address::{Hostname, ModuleAddr, ProviderAddr, Tool};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::version::{ModuleVersion, Version};
 
-use crate::recorded::is_rules_id;
-
 /// Identifies a catalog by its provider or module source. The text form is a relative path that is
 /// safe to use: `providers/HOST/NAMESPACE/TYPE`, `modules/HOST/NAMESPACE/NAME/SYSTEM`, `git/DIGEST`
 /// or `archives/DIGEST`.
@@ -41,6 +39,9 @@ pub enum EntryId {
 }
 
 impl CatalogId {
+    /// Names the file with the recorded rules, which is no catalog. No source has this digest.
+    pub const RULES: Self = Self::Archive(Sha256Digest([0; 32]));
+
     /// Whether `provender publish` can release under this address: it is a provider or module on a
     /// host other than the two public registries.
     pub fn may_have_own_releases(&self) -> bool {
@@ -103,7 +104,7 @@ impl FromStr for CatalogId {
             _ => None,
         });
 
-        id.filter(|id| id.to_string() == text && !is_rules_id(id))
+        id.filter(|id| id.to_string() == text && *id != Self::RULES)
             .ok_or_else(|| CatalogIdError(text.chars().take(200).collect()))
     }
 }

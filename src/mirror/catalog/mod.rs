@@ -72,6 +72,7 @@ pub use status::Status;
 pub(crate) use unknown::UPGRADE_HINT;
 pub use upstream::UpstreamChanges;
 
+use provender_foundation::address::Release;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::json::JsonError;
 
@@ -97,9 +98,6 @@ pub struct Catalog {
     pub id: CatalogId,
     /// Whether the registry's host is known to offer further services, such as `tfe.v2`.
     pub host_has_other_services: bool,
-    /// Whether the mirror has recorded rules. A release that knows no rules does not know this field
-    /// either, and so refuses to change the catalog.
-    pub(crate) has_rules: bool,
     keys: PinnedKeys,
     entries: BTreeMap<EntryId, Arc<Entry>>,
     /// The module versions that may have a twin, in the order of their arrival; see `twins`.
@@ -136,7 +134,9 @@ struct CatalogDocument<K, E, V> {
     id: CatalogId,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     host_has_other_services: bool,
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    /// Earlier releases have set this in a mirror with recorded rules. It means nothing.
+    #[serde(default, skip_serializing)]
+    #[expect(dead_code, reason = "an unknown field would make the catalog read-only")]
     has_rules: bool,
     keys: K,
     entries: E,
@@ -152,7 +152,6 @@ impl Catalog {
         Self {
             id,
             host_has_other_services: false,
-            has_rules: false,
             keys: PinnedKeys::default(),
             entries: BTreeMap::new(),
             twin_order: Vec::new(),
@@ -172,7 +171,7 @@ impl Catalog {
             format,
             id,
             host_has_other_services,
-            has_rules,
+            has_rules: _,
             keys,
             entries,
             evicted,
@@ -182,8 +181,7 @@ impl Catalog {
             return Err(JsonError::FormatVersion { found: format.to_string() });
         }
 
-        let mut catalog =
-            Self { host_has_other_services, has_rules, keys, unknown, ..Self::new(id) };
+        let mut catalog = Self { host_has_other_services, keys, unknown, ..Self::new(id) };
         for entry in entries {
             let checked = entry.contents.check_readable(&catalog.id);
             checked.map_err(|reason| JsonError::invalid("entries", &reason))?;
@@ -260,8 +258,7 @@ impl Catalog {
             } = entry;
             PublicEntry { status, deprecation: deprecation.as_deref(), tags, contents }
         });
-        let public = Self { has_rules: false, ..self.clone() };
-        public.render_entries(entries.collect::<Vec<_>>(), Vec::new(), Vec::new())
+        self.render_entries(entries.collect::<Vec<_>>(), Vec::new(), Vec::new())
     }
 
     fn render_entries(
@@ -275,7 +272,7 @@ impl Catalog {
             format: FORMAT,
             id: self.id.clone(),
             host_has_other_services: self.host_has_other_services,
-            has_rules: self.has_rules,
+            has_rules: false,
             keys,
             entries,
             evicted,
@@ -396,6 +393,18 @@ impl Catalog {
         }
 
         added
+    }
+
+    /// The release that the entry `id` stands for. A repository has the name without its scheme.
+    pub(crate) fn release_name(&self, id: &EntryId) -> Release {
+        match (&self.id, id) {
+            (CatalogId::Provider(addr), EntryId::Provider(version)) => {
+                Release::provider(addr, version)
+            }
+            (CatalogId::Module(addr), EntryId::Module(version)) => Release::module(addr, version),
+            (CatalogId::Repository(_), _) => Release::repository(&self.name()),
+            (_, _) => Release::archive(&self.name()),
+        }
     }
 
     /// The address or source, for messages.

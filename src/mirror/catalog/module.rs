@@ -108,6 +108,10 @@ impl ModulePackage {
 }
 
 impl Repository {
+    pub(crate) fn has_tag(&self, name: &str) -> bool {
+        self.refs.contains_key(&format!("{TAG_PREFIX}{name}"))
+    }
+
     /// The publisher's tags with their objects: the highest version first, other names last.
     pub fn tags(&self) -> Vec<(&str, String)> {
         let refs = self.refs.iter().filter(|(name, _)| !name.starts_with(KEPT_TAG_PREFIX));

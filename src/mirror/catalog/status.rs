@@ -53,6 +53,11 @@ impl Status {
         matches!(self, Self::Denied { .. })
     }
 
+    /// Whether the entry was held back until a time that has passed.
+    pub fn is_old_enough(&self, now: Timestamp) -> bool {
+        matches!(self, Self::HeldBack { until: Some(until) } if *until <= now)
+    }
+
     pub(crate) fn is_pruned(&self) -> bool {
         matches!(self, Self::Pruned { .. })
     }

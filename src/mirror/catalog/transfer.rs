@@ -10,7 +10,6 @@ use provender_foundation::diagnostic::Diagnostic;
 
 use crate::catalog::unverified::keep_stored_fields;
 use crate::catalog::{ChecksumsLayout, ProviderRelease, VerifiedKey};
-use crate::policy::is_old_enough;
 use crate::{
     Catalog, CatalogId, Entry, EntryContents, EntryId, EntryOrigin, Overwrite, PackageFile, Status,
 };
@@ -62,7 +61,7 @@ fn outgoing_entry(catalog: &CatalogId, entry: &Entry, now: Timestamp) -> Option<
         return Some(entry.clone());
     }
 
-    (!entry.status.is_pruned() && !is_old_enough(entry, now)).then(|| without_packages(entry))
+    (!entry.status.is_pruned() && !entry.status.is_old_enough(now)).then(|| without_packages(entry))
 }
 
 /// The packages that a transfer of `entry` includes.

@@ -1,118 +1,124 @@
-//! The denials and deprecations of single tags.
+//! Finds the denials and deprecations of single tags, under any name of their release.
 //!
 //! A mirror stores a repository as a whole, so it keeps a denied tag with all the others. Its catalog
-//! names the tag, and readers and the server refuse it.
+//! has the status of each tag by that tag's own name. Which release a commit or a moving tag such as
+//! `v1` stands for takes a copy of the repository, because a catalog lacks the commits of annotated
+//! tags.
 
-use provender_foundation::address::Release;
-use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::address::{GitRelease, evident_tags};
+use provender_foundation::diagnostic::{Diagnostic, with_causes};
 use provender_packages::module::{TagStatuses, tags_of_commit};
-use provender_protocols::git::{BRANCH_PREFIX, GitSource, TAG_PREFIX};
-use provender_settings::{
-    BlockReason, BlockedRelease, IN_THIS_MIRROR, ReleaseRules, Rule, RuleAction,
-};
+use provender_packages::report::PolicyOutcome;
+use provender_protocols::git::{GitClient, GitSource};
+use provender_settings::ReleaseRules;
 
-use crate::catalog::KEPT_TAG_PREFIX;
 use crate::git::copy::{RepositoryCopy, stored_repository};
-use crate::{Catalog, EntryId};
-
-const HEAD: &str = "HEAD";
+use crate::policy::{HEAD, MirrorRules, denied_tag, short_name, tag_denial};
+use crate::{Catalog, EntryId, ReadOnlyMirror};
 
 /// What the catalog says about the tags of its repository.
 pub(crate) fn stored_tag_statuses(catalog: &Catalog) -> TagStatuses {
     catalog.get(&EntryId::Source).map(|entry| entry.tags().clone()).unwrap_or_default()
 }
 
-/// The stored statuses of the tags, with the denials and deprecations that `rules` add.
-pub fn tag_statuses(catalog: &Catalog, rules: &ReleaseRules) -> TagStatuses {
-    let mut statuses = stored_tag_statuses(catalog);
-    let Some(repository) = stored_repository(catalog) else { return statuses };
-    let source = &repository.source;
+/// Drops the outcomes for the moving tags of `catalog` that only stand for another release. They all
+/// stay if the repository cannot be opened.
+pub(crate) async fn retain_releases(
+    outcomes: &mut Vec<PolicyOutcome>,
+    catalog: &Catalog,
+    git: Option<&GitClient>,
+    mirror: &ReadOnlyMirror,
+) {
+    let named = stored_tag_statuses(catalog).moving;
+    let may_be_alias = |name: &String| has_moving_tag(catalog, name) && !named.contains_key(name);
+    let is_needed = outcomes.iter().any(|outcome| may_be_alias(&outcome.version));
+    let Some(git) = git.filter(|_| is_needed) else { return };
 
-    // The status of the entry covers a repository that is denied as a whole.
-    let is_denial = |rule: &&Rule| rule.action == RuleAction::Deny;
-    if !rules.blocks().any(|rule| rule.names(&Release::repository(source)))
-        || rules.mirror_rule(&Release::repository(source)).as_ref().is_some_and(is_denial)
-    {
-        return statuses;
+    let refs = async {
+        let copy = RepositoryCopy::open(git, mirror, catalog).await?;
+        Ok::<_, Diagnostic>(copy.repository.peeled_tags().await?)
+    };
+    match refs.await {
+        Ok(refs) => outcomes.retain(|PolicyOutcome { version, .. }| {
+            !may_be_alias(version)
+                || tags_of_commit(&refs, version, None, &[]).iter().all(|tag| tag == version)
+        }),
+        Err(error) => tracing::info!("{}", with_causes(&error)),
     }
-
-    let refs = repository.refs.keys().filter(|name| !name.starts_with(KEPT_TAG_PREFIX));
-    for name in refs.map(|name| short_name(name)).chain([HEAD]) {
-        if let Some(rule) = rules.mirror_rule(&Release::tag(source, name)).filter(is_denial) {
-            statuses.denied.insert(name.to_owned(), rule.reason.clone());
-        }
-        if let Some(reason) = rules.deprecation(&Release::tag(source, name)) {
-            statuses.deprecated.insert(name.to_owned(), reason.to_owned());
-        }
-    }
-
-    statuses
-}
-
-/// Like [`tag_statuses`], for rules that the mirror records. Their `allow` blocks lift what is stored.
-pub(crate) fn recorded_tag_statuses(catalog: &Catalog, rules: &ReleaseRules) -> TagStatuses {
-    let source = catalog.name();
-    let exception = |name: &str| allow_block(&source, name, rules);
-
-    let mut statuses = tag_statuses(catalog, rules);
-    statuses.denied.retain(|name, _| exception(name).is_none());
-    statuses.deprecated.retain(|name, _| {
-        rules.deprecation(&Release::tag(&source, name)).is_some()
-            || !exception(name).is_some_and(Rule::allows_tag_of_any_age)
-    });
-    statuses
-}
-
-/// The full names of the refs that a server hides from git clients.
-pub fn hidden_refs(catalog: &Catalog) -> impl Iterator<Item = String> {
-    let denied = stored_tag_statuses(catalog).denied;
-    let refs = stored_repository(catalog).into_iter().flat_map(|stored| stored.refs.keys());
-
-    let names = refs.map(String::as_str).chain([HEAD]);
-    names.filter(move |name| denied.contains_key(short_name(name))).map(str::to_owned)
 }
 
 impl RepositoryCopy {
-    /// Fails if `catalog` denies the tag of `source`, or the tag of the commit that it pins, unless
-    /// `rules` allow that tag.
+    /// The statuses in `catalog`, in which each moving tag has that of its release.
+    pub(crate) async fn tag_statuses(&self, catalog: &Catalog) -> Result<TagStatuses, Diagnostic> {
+        let stored = stored_tag_statuses(catalog);
+        let mut statuses = stored.clone();
+        if !has_moving_tag_statuses(catalog) {
+            return Ok(statuses);
+        }
+
+        let refs = self.repository.peeled_tags().await?;
+        for name in refs.tag_names().into_iter().filter(|name| has_moving_tag(catalog, name)) {
+            let releases = tags_of_commit(&refs, &name, None, &[]);
+            let denial = denied_tag(&stored, &name, &releases).map(|(_, reason)| reason);
+            let deprecation = releases.iter().find_map(|tag| stored.deprecated.get(tag));
+
+            statuses.denied.remove(&name);
+            statuses.denied.extend(denial.map(|reason| (name.clone(), reason.clone())));
+            statuses.deprecated.remove(&name);
+            statuses.deprecated.extend(deprecation.map(|reason| (name, reason.clone())));
+        }
+        Ok(statuses)
+    }
+
+    /// Hides the refs that `catalog` denies from the clients of `git upload-pack`.
+    ///
+    /// Fails if git cannot read or configure the copy.
+    pub async fn hide_denied_refs(&self, catalog: &Catalog) -> Result<(), Diagnostic> {
+        let denied = self.tag_statuses(catalog).await?.denied;
+        let refs = stored_repository(catalog).into_iter().flat_map(|stored| stored.refs.keys());
+
+        let names = refs.map(String::as_str).chain([HEAD]);
+        let hidden = names.filter(|name| denied.contains_key(short_name(name)));
+        Ok(self.workspace().hide_refs(hidden.map(str::to_owned))?)
+    }
+
+    /// Fails if `catalog` denies the release that `source` names, unless `rules` allow it.
     pub(crate) async fn check_tag(
         &self,
         catalog: &Catalog,
         source: &GitSource,
         rules: &ReleaseRules,
     ) -> Result<(), Diagnostic> {
-        let denied = stored_tag_statuses(catalog).denied;
-        if denied.is_empty() {
+        let statuses =
+            MirrorRules { named: Some(rules), ..MirrorRules::default() }.tag_statuses(catalog);
+        if statuses.denied.is_empty() {
             return Ok(());
         }
 
         let reference = source.reference.as_deref().unwrap_or(HEAD);
-        let names = if source.may_pin_commit() {
-            tags_of_commit(&self.repository.peeled_tags().await?, reference, None, &[])
-        } else {
-            vec![short_name(reference.split(['~', '^']).next().unwrap_or_default()).to_owned()]
+        let name = reference.split(['~', '^']).next().unwrap_or_default();
+        let is_branch = stored_repository(catalog)
+            .is_some_and(|stored| !source.may_pin_commit() && !stored.has_tag(short_name(name)));
+        let tags = match evident_tags(name) {
+            Some(tags) => tags,
+            None if is_branch => Vec::new(),
+            None => tags_of_commit(&self.repository.peeled_tags().await?, name, None, &[]),
         };
 
-        let repository = catalog.name();
-        for name in names.iter().filter(|name| allow_block(&repository, name, rules).is_none()) {
-            if let Some(reason) = denied.get(name) {
-                let file = IN_THIS_MIRROR.to_owned();
-                let reason = BlockReason::Denied { reason: reason.clone(), file };
-                return Err(BlockedRelease::new(Release::tag(&source.url, name), reason).into());
-            }
-        }
-        Ok(())
+        let release = GitRelease::at(&source.url, name, tags);
+        tag_denial(&statuses, &release).map_or(Ok(()), |denial| Err(denial.into()))
     }
 }
 
-fn allow_block<'r>(repository: &str, tag: &str, rules: &'r ReleaseRules) -> Option<&'r Rule> {
-    rules
-        .mirror_rule(&Release::tag(repository, tag))
-        .filter(|rule| rule.action == RuleAction::Allow)
+/// Whether the repository of `catalog` has a moving tag, and statuses that it may share.
+pub(crate) fn has_moving_tag_statuses(catalog: &Catalog) -> bool {
+    let mut refs = stored_repository(catalog).into_iter().flat_map(|stored| stored.refs.keys());
+    !stored_tag_statuses(catalog).is_empty()
+        && refs.any(|name| has_moving_tag(catalog, short_name(name)))
 }
 
-/// The name of a tag or a branch, without the prefixes that git accepts before it.
-fn short_name(name: &str) -> &str {
-    let prefixes = [TAG_PREFIX, BRANCH_PREFIX, "tags/", "heads/", "origin/"];
-    prefixes.iter().find_map(|prefix| name.strip_prefix(prefix)).unwrap_or(name)
+/// Whether the repository has the tag `name`, and that may stand for another, as `v1` and `stable` do.
+fn has_moving_tag(catalog: &Catalog, name: &str) -> bool {
+    stored_repository(catalog).is_some_and(|stored| stored.has_tag(name))
+        && evident_tags(name).is_none()
 }

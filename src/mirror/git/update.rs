@@ -12,7 +12,7 @@ use provender_foundation::hash::CommitId;
 use provender_packages::report::{Action, WriteMode};
 use provender_protocols::git::{
     BRANCH_PREFIX, CheckoutJob, CommitLookup, GitClient, GitError, GitSource, Head, Refs,
-    TAG_PREFIX, no_such_ref_error,
+    no_such_ref_error,
 };
 use provender_settings::ReleaseRules;
 
@@ -23,7 +23,7 @@ use crate::git::copy::{
 use crate::git::hiding::HidingRef;
 use crate::git::name::source_id;
 use crate::git::repair::rewrite_bundles;
-use crate::policy::{apply_rules, check_denied_source};
+use crate::policy::check_denied;
 use crate::{
     Catalog, CatalogId, CatalogSnapshot, Entry, EntryContents, EntryId, Mirror, Overwrite,
     StagedFile, today,
@@ -56,7 +56,7 @@ impl RepositoryWriter<'_> {
 
         self.rules.check_source(&source.url)?;
         let mut snapshot = self.mirror.read_for_update(&id).await?;
-        check_denied_source(&snapshot.catalog, self.rules)?;
+        check_denied(&snapshot.catalog, &EntryId::Source, self.rules)?;
 
         let mut action = Action::Kept;
         if slot.is_none() && self.lacks_bundles(&snapshot).await? {
@@ -112,7 +112,13 @@ impl RepositoryWriter<'_> {
         if new != old || snapshot.catalog.is_unlisted(&EntryId::Source) {
             action = Action::Mirrored;
         }
+        let has_new_refs = new.refs != old.refs;
         self.store_refs(&mut snapshot, source, &old, new, slot).await?;
+
+        // Only now is it known which release a new commit or a new moving tag is.
+        if let Some(copy) = slot.as_ref().filter(|_| has_new_refs && !job.is_submodule()) {
+            copy.check_tag(&snapshot.catalog, source, self.rules).await?;
+        }
         Ok(Some((commit, action)))
     }
 
@@ -136,13 +142,7 @@ impl RepositoryWriter<'_> {
         new.urls.extend(source.public_address());
         if new != *old {
             let contents = EntryContents::Repository(new);
-            let merge = |catalog: &mut Catalog| {
-                catalog.merge(contents.clone(), self.overwrite)?;
-
-                // A range may cover the new tags.
-                apply_rules(catalog, self.rules);
-                Ok(())
-            };
+            let merge = |catalog: &mut Catalog| catalog.merge(contents.clone(), self.overwrite);
             self.mirror.update(snapshot, merge).await?;
         }
 
@@ -169,8 +169,7 @@ impl RepositoryWriter<'_> {
         locked: Option<&CommitId>,
     ) -> bool {
         let is_branch = shallow_branch(source).is_some_and(|name| stored.refs.contains_key(&name));
-        let is_tag =
-            |name: &String| !is_branch && stored.refs.contains_key(&format!("{TAG_PREFIX}{name}"));
+        let is_tag = |name: &String| !is_branch && stored.has_tag(name);
         let is_fixed = match locked {
             Some(locked) => locked == commit,
             None => source.commit().is_some() || source.reference.as_ref().is_some_and(is_tag),
@@ -309,7 +308,7 @@ fn warn_about_moved_tag(old: &Repository, tag: &str, overwrite: Overwrite) {
     let name = &old.source;
     if overwrite == Overwrite::Replace {
         tracing::warn!("replacing the tag `{tag}`, which was moved in `{name}`");
-    } else if old.refs.contains_key(&format!("{TAG_PREFIX}{tag}")) {
+    } else if old.has_tag(tag) {
         tracing::warn!("the tag `{tag}` was moved in `{name}`; the mirror keeps the old one");
     } else {
         warning!("the tag `{tag}` was moved in `{name}` since the mirror had it, and is left out")
@@ -395,7 +394,7 @@ pub async fn refresh_repository(
 
     // The server reports the moved tags that the mirror still has.
     for tag in &update.moved_tags {
-        if !old.refs.contains_key(&format!("{TAG_PREFIX}{tag}")) {
+        if !old.has_tag(tag) {
             warn_about_moved_tag(&old, tag, writer.overwrite);
         }
     }

@@ -32,10 +32,10 @@ use provender_settings::ReleaseRules;
 use crate::backend::PullTarget;
 use crate::catalog::ModulePackage;
 use crate::git::{
-    RepositoryCopies, RepositoryCopy, repository_address, source_id, stored_repository,
-    stored_tag_statuses,
+    RepositoryCopies, RepositoryCopy, has_moving_tag_statuses, repository_address, source_id,
+    stored_repository, stored_tag_statuses,
 };
-use crate::policy::check_denied_source;
+use crate::policy::check_denied;
 use crate::{
     Catalog, CatalogId, Entry, EntryContents, EntryId, PackageFile, ReadOnlyMirror, Status,
 };
@@ -116,7 +116,6 @@ impl MirrorModuleReader {
     /// `source` names a commit or a tag that may move.
     pub(crate) async fn refs(&self, source: &GitSource) -> Result<Refs, Diagnostic> {
         let (id, name) = source_id(source)?;
-        let mut slot = self.copies.lock(&id).await;
         let catalog = self.read_repository(&id, source).await?;
         self.require_listed(&catalog, &name)?;
 
@@ -127,6 +126,7 @@ impl MirrorModuleReader {
 
         let is_moving_tag = |name| evident_tags(name).is_none() && refs.branch_head(name).is_none();
         if source.may_pin_commit() || source.reference.as_deref().is_some_and(is_moving_tag) {
+            let mut slot = self.copies.lock(&id).await;
             let copy =
                 RepositoryCopy::open_in(&mut slot, &self.downloader.git, &self.mirror, &catalog);
             refs.extend(copy.await?.repository().peeled_tags().await?);
@@ -137,7 +137,14 @@ impl MirrorModuleReader {
     /// The tags of a repository that the mirror denies or deprecates.
     pub(crate) async fn tag_statuses(&self, source: &GitSource) -> Result<TagStatuses, Diagnostic> {
         let (id, _) = source_id(source)?;
-        Ok(stored_tag_statuses(&self.mirror.read(&id).await?.catalog))
+        let catalog = self.mirror.read(&id).await?.catalog;
+        if !has_moving_tag_statuses(&catalog) {
+            return Ok(stored_tag_statuses(&catalog));
+        }
+
+        let mut slot = self.copies.lock(&id).await;
+        let copy = RepositoryCopy::open_in(&mut slot, &self.downloader.git, &self.mirror, &catalog);
+        copy.await?.tag_statuses(&catalog).await
     }
 
     /// The dates of the tags that the mirror has of a repository.
@@ -251,7 +258,7 @@ impl MirrorModuleReader {
     }
 
     fn require_listed(&self, catalog: &Catalog, name: &str) -> Result<(), Diagnostic> {
-        check_denied_source(catalog, &ReleaseRules::none())?;
+        check_denied(catalog, &EntryId::Source, &ReleaseRules::none())?;
 
         match catalog.get(&EntryId::Source).map(Entry::status) {
             Some(Status::Listed) => Ok(()),

@@ -27,8 +27,8 @@ use crate::modules::packages::{CallLabels, ModulePackages};
 use crate::modules::reader::stored_package;
 use crate::modules::writer::MirrorModuleWriter;
 use crate::modules::{ModuleMirrorRequirement, ModuleOptions};
-use crate::policy::{is_too_new, refused_releases};
-use crate::{CatalogId, Entry, EntryId, Mirror, OmittedPackages};
+use crate::policy::{Subject, refused_releases};
+use crate::{Catalog, CatalogId, Entry, EntryId, Mirror, OmittedPackages};
 
 /// The results of a run, apart from the [`RequiredPackages`] of its root modules.
 #[derive(Default)]
@@ -241,13 +241,14 @@ impl CallLabels for MirroringPackageLoader<'_, '_> {
 }
 
 impl OfferedVersions<'_> {
-    fn includes(self, catalog: &CatalogId, entry: &Entry) -> bool {
+    fn includes(self, catalog: &Catalog, entry: &Entry) -> bool {
         let is_listed = entry.status().is_listed();
         match self {
             Self::Listed => is_listed,
             Self::ListedOrPruned => is_listed || entry.status().is_pruned(),
             Self::OldEnough(rules) => {
-                is_listed && !is_too_new(catalog, entry, rules, Timestamp::now())
+                is_listed
+                    && !Subject::entry(catalog, &entry.id()).is_too_new(rules, Timestamp::now())
             }
         }
     }
@@ -274,7 +275,7 @@ impl VersionListingMirror for StoredVersions<'_> {
             snapshot => snapshot?.catalog,
         };
 
-        let is_usable = |entry: &&Entry| self.offered.includes(&catalog.id, entry);
+        let is_usable = |entry: &&Entry| self.offered.includes(&catalog, entry);
         let usable = catalog.entries_in_list_order().into_iter().filter(is_usable);
         let versions = usable.filter_map(|entry| match entry.id() {
             EntryId::Module(version) => stored_package(&catalog, &entry.id()).map(|_| version),

@@ -30,7 +30,7 @@ use crate::git::{RepositoryCopies, RepositoryWriter, source_id};
 use crate::modules::ModuleOptions;
 use crate::modules::download::{ModuleStager, StagedModule};
 use crate::modules::reader::{archive_id, stored_package, unpack_package};
-use crate::policy::{check_addition, check_denied_source};
+use crate::policy::check_addition;
 use crate::{
     Catalog, CatalogId, CatalogSnapshot, Entry, EntryContents, EntryId, Mirror, Overwrite, today,
 };
@@ -123,7 +123,6 @@ impl<'w> MirrorModuleWriter<'w> {
             .get_or_try_init(catalog.clone(), async || self.mirror.read_for_update(&catalog).await);
         let catalog = Arc::clone(&snapshot.await?.catalog);
         check_addition(&catalog, &entry, &self.origins.policy)?;
-        check_denied_source(&catalog, &self.origins.policy.rules)?;
 
         let stored = self.store_file(package, &catalog, &entry, expected).await?;
         Ok(stored

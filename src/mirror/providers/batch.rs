@@ -15,7 +15,6 @@ use crate::catalog::{
     Checksums, ChecksumsLayout, PinnedKeys, ProviderPackage, ProviderRelease, VerifiedKey,
 };
 use crate::index::entry_files;
-use crate::policy::apply_rules;
 use crate::providers::MirrorProviderWriter;
 use crate::trust::check_consistency;
 use crate::{
@@ -179,7 +178,7 @@ impl CatalogBatch {
 
     /// Writes the pending packages and the requests to the catalog, and then its index files.
     async fn write_catalog(&mut self, writer: &MirrorProviderWriter<'_>) -> Result<(), Diagnostic> {
-        let MirrorProviderWriter { mirror, source, trust, options, .. } = writer;
+        let MirrorProviderWriter { mirror, trust, options, .. } = writer;
         let Self { snapshot, requests, damaged, pending, pinned, signers, .. } = self;
 
         let versions = pending.iter().map(|new| EntryId::Provider(new.id.version.clone()));
@@ -205,11 +204,6 @@ impl CatalogBatch {
             check_consistency(catalog, repaired)?;
 
             record_requests(catalog, requests);
-            // Requested versions were checked against the rules, but archives that were only found
-            // in the mirror were not.
-            if !unrequested.is_empty() {
-                apply_rules(catalog, &source.policy().rules);
-            }
             for id in adopted {
                 catalog.adopt(id);
             }

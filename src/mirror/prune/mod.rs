@@ -26,7 +26,6 @@ use crate::adopt::PreviewScope;
 use crate::catalog::Removal;
 use crate::index::entry_files;
 use crate::list::{ListedEntry, Listing};
-use crate::policy::is_old_enough;
 use crate::prune::needed::PackagesToKeep;
 use crate::prune::requesters::{has_remote, is_module};
 use crate::prune::retention::{PruneAction, Retention};
@@ -299,7 +298,7 @@ async fn plan(
 
             catalog.check_understood()?;
             plan.entries.insert((catalog.id.clone(), entry.id()));
-            if !is_old_enough(entry, retention.now) {
+            if !entry.status().is_old_enough(retention.now) {
                 plan.report.listing.add(&catalog, entry, action);
             }
         }

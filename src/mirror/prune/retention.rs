@@ -11,7 +11,7 @@ use provender_packages::provider::{
     ProviderRequirement, ReleasePolicy, VersionChoice, nearest_versions,
 };
 
-use crate::policy::{is_old_enough, is_too_new};
+use crate::policy::Subject;
 use crate::prune::needed::PackagesToKeep;
 use crate::prune::requesters::is_module;
 use crate::{Catalog, CatalogId, Entry, EntryId, EntryOrigin, Status};
@@ -147,7 +147,9 @@ impl Retention {
                 }
             }
             // Such an entry has no packages. It only records a wait, which is now over.
-            Status::HeldBack { .. } if is_old_enough(entry, self.now) => PruneAction::Delete,
+            Status::HeldBack { .. } if entry.status().is_old_enough(self.now) => {
+                PruneAction::Delete
+            }
             Status::Listed
             | Status::Pruned { .. }
             | Status::HeldBack { .. }
@@ -180,8 +182,8 @@ impl Retention {
             // or may not apply it.
             let matching: Vec<_> = matching.collect();
             let old_enough = matching.iter().copied().filter(|&version| {
-                let entry = catalog.get(&EntryId::Provider(version.clone()));
-                entry.is_some_and(|entry| !is_too_new(&catalog.id, entry, &policy.rules, self.now))
+                let id = EntryId::Provider(version.clone());
+                !Subject::entry(catalog, &id).is_too_new(&policy.rules, self.now)
             });
 
             let choice = &requirement.choice;

@@ -85,7 +85,7 @@ async fn publish_release(
     let target = PublishTarget::open(context, location.as_ref(), request.mode).await?;
     let action = target.publish(context, &release, request.new_keys).await?;
     if let PublishTarget::Mirror(mirror, _) = &target {
-        mirror.migrate().await;
+        mirror.migrate_updated().await;
     }
 
     let size = release.sizes().iter().sum();

@@ -19,7 +19,7 @@ use crate::catalog::Removal;
 use crate::git::repository_id;
 use crate::layout::{UNLISTED_DIR, unpacked_provider};
 use crate::list::ListedEntry;
-use crate::policy::apply_rules;
+use crate::policy::Subject;
 use crate::publish::id::ADDRESS_HINT;
 use crate::{
     Catalog, CatalogId, CatalogSnapshot, Confirmation, Entry, EntryId, Mirror, MirrorContext,
@@ -194,14 +194,12 @@ async fn delete_entry(
 /// be deleted, because it is neither an own release nor denied.
 fn begin_deletion(catalog: &mut Catalog, id: &EntryId, rules: &ReleaseRules) -> Option<Entry> {
     // The denial may be only in the project file, since a server does not store its rules.
-    let mut decided = catalog.only(id);
-    apply_rules(&mut decided, rules);
-    let denial =
-        |catalog: &Catalog| catalog.get(id).filter(|entry| entry.status().is_denied()).cloned();
-    if let (None, Some(entry)) = (denial(catalog), denial(&decided)) {
-        catalog.apply_status(id, entry.status().clone());
+    if catalog.get(id).is_some_and(|entry| !entry.status().is_denied())
+        && let Some(rule) = Subject::entry(catalog, id).denial(rules)
+    {
+        catalog.deny(id, rule.reason.clone());
     }
-    let denied = denial(catalog);
+    let denied = catalog.get(id).filter(|entry| entry.status().is_denied()).cloned();
 
     let Some(published) = catalog.immutable_entry(id) else { return denied };
     let deleted = match denied {

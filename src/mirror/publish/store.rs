@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 
+use crate::policy::{Subject, denied_in_mirror};
 use crate::publish::CheckedRelease;
 use crate::publish::delete::delete_files;
 use crate::publish::error::invalid;
@@ -120,8 +121,9 @@ async fn stage_all<'r>(
     for release in releases {
         let id = release.entry.id();
         if !stored.is_published(&id)
-            && let Some(reason) = rules.own_denial(stored, &id)
+            && let Some(rule) = rules.own_denial(&Subject::entry(stored, &id))
         {
+            let reason = denied_in_mirror(rule.reason.as_ref());
             let hint = "publish another version, or ask the mirror's operator to allow this one";
             batch.push(Err(invalid(format!("it is {reason}")).hint(hint)));
             continue;

@@ -1,13 +1,16 @@
 //! [`RuleList`]: the blocks that the operator of one mirror has recorded, as they are stored.
 
-use std::collections::BTreeSet;
-
 use serde::{Deserialize, Serialize};
 
 use provender_foundation::address::split_versions;
 use provender_foundation::hash::Sha256Digest;
+use provender_foundation::json::JsonError;
 use provender_foundation::secret::without_credentials;
-use provender_settings::{Rule, RuleAction};
+use provender_settings::{Rule, RuleAction, RuleScope};
+
+/// How many of its earlier states a list knows. A copy that has missed more changes keeps its old
+/// list beside the new one, and so denies too much rather than too little.
+pub(super) const MAX_REPLACED: usize = 1000;
 
 /// The blocks of one mirror, in the order of a project file: the last match decides.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -15,10 +18,11 @@ use provender_settings::{Rule, RuleAction};
 pub(super) struct RuleList {
     /// A random name, which changes with `blocks`.
     id: Sha256Digest,
-    /// The names of the list's earlier states. They tell a copy which of its lists a transfer
-    /// updates, and that a late export is outdated.
-    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-    replaces: BTreeSet<Sha256Digest>,
+    /// The names of the list's latest earlier states, the newest first. They tell a copy which of its
+    /// lists a transfer updates, and that a late export is outdated. A counter could not tell the
+    /// lists of a mirror and of its restored backup apart.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    replaces: Vec<Sha256Digest>,
     blocks: Vec<Block>,
     /// The `allow` blocks that the operators of copies have recorded since.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -27,13 +31,20 @@ pub(super) struct RuleList {
 
 /// An `allow`, `deny` or `deprecate` block.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
+#[serde(try_from = "StoredBlock", into = "StoredBlock")]
 pub(super) struct Block {
+    rule: Rule,
+    scope: RuleScope,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct StoredBlock {
     #[serde(with = "StoredAction")]
-    pub(super) action: RuleAction,
-    pub(super) label: String,
+    action: RuleAction,
+    label: String,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(super) reason: Option<String>,
+    reason: Option<String>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -45,37 +56,33 @@ enum StoredAction {
 }
 
 impl RuleList {
-    /// The list after the blocks of a file were added to `earlier`; `None` if it would have no
-    /// effect. The result equals `earlier` if the file changes nothing.
-    pub(super) fn with_file(earlier: Option<&Self>, file: &[Block]) -> Option<Self> {
+    /// The list after the blocks of a `file` were added to `earlier`. It stays as it is if the file
+    /// would change no decision.
+    pub(super) fn with_file(earlier: Option<Self>, mut file: Vec<Block>) -> Option<Self> {
         // An `allow` block ends the deprecations of earlier files, but not those of its own.
-        let mut file = file.to_vec();
-        file.sort_by_key(|block| block.action == RuleAction::Deprecate);
+        file.sort_by_key(|block| block.rule.action == RuleAction::Deprecate);
+        let file = append(Vec::new(), file);
 
-        let mut blocks = earlier.map(|list| list.blocks.clone()).unwrap_or_default();
-        for block in file {
-            blocks.retain(|old| !block.supersedes(old));
-            blocks.push(block);
+        let old = earlier.as_ref().map_or(&[][..], |list| &list.blocks);
+        if is_in_effect(&file, old) {
+            return earlier;
         }
 
-        // An exception that precedes all other blocks has nothing to override.
-        let leading = blocks.iter().take_while(|block| block.action == RuleAction::Allow).count();
-        blocks.drain(..leading);
-
-        match earlier {
-            None if blocks.is_empty() => None,
-            Some(earlier) if earlier.blocks == blocks => Some(earlier.clone()),
-            None | Some(_) => {
-                let names = earlier.iter().flat_map(|list| list.replaces.iter().chain([&list.id]));
-                let replaces = names.copied().collect();
-                Some(Self { id: random_id(), replaces, blocks, exceptions: Vec::new() })
+        let mut blocks = Vec::new();
+        for block in append(old.to_vec(), file) {
+            if !block.is_allow() || block.conflicts_with_any(&blocks) {
+                blocks.push(block);
             }
         }
+
+        let names = earlier.iter().flat_map(|list| [&list.id].into_iter().chain(&list.replaces));
+        let replaces = names.copied().take(MAX_REPLACED).collect();
+        Some(Self { id: random_id(), replaces, blocks, exceptions: Vec::new() })
     }
 
     /// The blocks, followed by the exceptions.
-    pub(super) fn blocks(&self) -> impl Iterator<Item = &Block> {
-        self.blocks.iter().chain(&self.exceptions)
+    pub(super) fn rules(&self) -> impl Iterator<Item = &Rule> {
+        self.blocks.iter().chain(&self.exceptions).map(|block| &block.rule)
     }
 
     /// Whether `other` is this list, or one of its earlier states.
@@ -83,10 +90,13 @@ impl RuleList {
         self.id == other.id || self.replaces.contains(&other.id)
     }
 
-    /// Adds the `allow` blocks among `blocks` as exceptions.
+    /// Adds the `allow` blocks among `blocks` as exceptions, if they have something to override.
     pub(super) fn add_exceptions(&mut self, blocks: &[Block]) {
         for block in blocks {
-            if block.action == RuleAction::Allow && !self.exceptions.contains(block) {
+            if block.is_allow()
+                && block.conflicts_with_any(&self.blocks)
+                && !self.exceptions.contains(block)
+            {
                 self.exceptions.push(block.clone());
             }
         }
@@ -100,10 +110,32 @@ impl RuleList {
     }
 }
 
+/// `blocks` followed by `new`, without those that a later one supersedes.
+fn append(mut blocks: Vec<Block>, new: Vec<Block>) -> Vec<Block> {
+    for block in new {
+        blocks.retain(|old| !block.supersedes(old));
+        blocks.push(block);
+    }
+    blocks
+}
+
+/// Whether `list` already decides like `file` wherever that decides: it has each of the file's blocks,
+/// and only the file's own later blocks override one. An `allow` block may be absent.
+fn is_in_effect(file: &[Block], list: &[Block]) -> bool {
+    file.iter().enumerate().all(|(index, block)| {
+        let later = match list.iter().rposition(|other| other == block) {
+            Some(position) => &list[position..],
+            None if block.is_allow() => list,
+            None => return false,
+        };
+        later.iter().all(|other| !block.conflicts_with(other) || file[index..].contains(other))
+    })
+}
+
 impl Block {
     /// The block of a project file. The login in a URL names no package, and must not reach the
     /// mirror (promise 5).
-    pub(super) fn from_rule(rule: &Rule) -> Self {
+    pub(super) fn from_rule(rule: &Rule) -> Result<Self, JsonError> {
         let (address, _) = split_versions(rule.label());
 
         let mut label = rule.label().to_owned();
@@ -111,15 +143,50 @@ impl Block {
             label.replace_range(..address.len(), &without_credentials(address));
         }
 
-        Self { action: rule.action, label, reason: rule.reason.clone() }
+        StoredBlock { action: rule.action, label, reason: rule.reason.clone() }.try_into()
     }
 
-    /// Whether this block leaves nothing for an `earlier` one to decide.
+    fn is_allow(&self) -> bool {
+        self.rule.action == RuleAction::Allow
+    }
+
+    /// Whether this block leaves nothing for an `earlier` one to decide. Two teams may deny one
+    /// version for different reasons, so a block with another reason stays.
     fn supersedes(&self, earlier: &Self) -> bool {
-        // An earlier `allow` block may also end a deprecation, which `deny` does not.
-        self.label == earlier.label
-            && (self.action == earlier.action
-                || (self.action, earlier.action) == (RuleAction::Allow, RuleAction::Deny))
+        let is_lifted = self.is_allow() && earlier.rule.action == RuleAction::Deny;
+        self.rule.label() == earlier.rule.label() && (is_lifted || self == earlier)
+    }
+
+    /// Whether the order of the two blocks may decide about a release.
+    fn conflicts_with(&self, other: &Self) -> bool {
+        let overrides = |allow: &Rule, rule: &Rule| match rule.action {
+            RuleAction::Allow => false,
+            RuleAction::Deny => allow.action == RuleAction::Allow,
+            RuleAction::Deprecate => allow.allows_any_age() || allow.allows_tag_of_any_age(),
+        };
+
+        (overrides(&self.rule, &other.rule) || overrides(&other.rule, &self.rule))
+            && self.scope.may_overlap(&other.scope)
+    }
+
+    fn conflicts_with_any(&self, others: &[Self]) -> bool {
+        others.iter().any(|other| self.conflicts_with(other))
+    }
+}
+
+impl TryFrom<StoredBlock> for Block {
+    type Error = JsonError;
+
+    fn try_from(StoredBlock { action, label, reason }: StoredBlock) -> Result<Self, JsonError> {
+        let rule = Rule::parse(action, &label, reason)
+            .ok_or_else(|| JsonError::invalid("label", &"a block is not understood"))?;
+        Ok(Self { scope: RuleScope::new(&rule), rule })
+    }
+}
+
+impl From<Block> for StoredBlock {
+    fn from(Block { rule, .. }: Block) -> Self {
+        Self { action: rule.action, label: rule.label().to_owned(), reason: rule.reason }
     }
 }
 

@@ -1,31 +1,28 @@
 //! The rules that a mirror has recorded, so that they also cover the versions that arrive later.
 //!
 //! A mirror has the list of its own operator, and the lists that transfers have brought. Each list
-//! has to accept a version. Recorded rules only deny and deprecate: a stored denial ends when the
-//! user names a file that allows the version (`policy`).
+//! has to accept a version. `policy` derives the statuses in the catalogs from them.
 //!
 //! - `list` is the stored form of one list, and how it changes.
-//! - `store` reads and writes the file, and keeps older releases of this program out.
+//! - `store` reads and writes the file.
 
 mod list;
 mod store;
 
+use std::slice;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-pub(crate) use store::{RulesCache, is_rules_id};
+pub(crate) use store::RulesCache;
 
-use provender_foundation::address::Release;
 use provender_foundation::json::JsonError;
-use provender_settings::{BlockReason, IN_THIS_MIRROR, ReleaseRules, Rule, RuleAction};
+use provender_settings::{IN_THIS_MIRROR, ReleaseRules, Rule, RuleAction};
 
-use crate::git::{stored_tag_statuses, tag_statuses};
-use crate::policy::{find_deprecation, find_rule};
+use crate::policy::Subject;
 use crate::recorded::list::{Block, RuleList};
-use crate::{Catalog, Entry, EntryId};
 
-/// Catalogs have format 1, so a release that knows no rules takes this file for a newer catalog.
+/// Catalogs have format 1, so nothing takes this file for one.
 const FORMAT: u32 = 2;
 
 /// The size limit in bytes. Every block is compared with every version that a writer changes.
@@ -75,17 +72,15 @@ impl RecordedRules {
         }
 
         let document: RulesDocument = serde_json::from_slice(bytes).map_err(JsonError::Syntax)?;
-        Self::from_lists(document.own, document.received)
+        Ok(Self::from_lists(document.own, document.received))
     }
 
-    fn from_lists(own: Option<RuleList>, received: Vec<RuleList>) -> Result<Self, JsonError> {
-        Ok(Self {
-            own: own.map(ParsedList::new).transpose()?,
-            received: received.into_iter().map(ParsedList::new).collect::<Result<_, _>>()?,
-        })
+    fn from_lists(own: Option<RuleList>, received: Vec<RuleList>) -> Self {
+        Self { own: own.map(Into::into), received: received.into_iter().map(Into::into).collect() }
     }
 
-    pub(crate) fn render(&self) -> Vec<u8> {
+    /// The stored form.
+    pub fn render(&self) -> Vec<u8> {
         let (own, received) = self.stored_lists();
         let document = RulesDocument { format: FORMAT, own, received };
         serde_json::to_vec(&document).expect("texts and numbers make JSON")
@@ -119,19 +114,13 @@ impl RecordedRules {
             }
         }
 
-        let blocks: Vec<_> = named.recordable_blocks().map(Block::from_rule).collect();
+        let blocks = named.recordable_blocks().map(Block::from_rule);
+        let blocks: Vec<_> = blocks.collect::<Result<_, _>>()?;
         for list in &mut received {
             list.add_exceptions(&blocks);
         }
 
-        Self::from_lists(RuleList::with_file(own.as_ref(), &blocks), received)
-    }
-
-    /// The lists that apply to an entry. Another mirror's operator does not know the releases that
-    /// are published to this one.
-    fn lists(&self, catalog: &Catalog, id: &EntryId) -> impl Iterator<Item = &ParsedList> {
-        let is_own = catalog.get(id).is_some_and(|entry| entry.is_own_release(&catalog.id));
-        self.own.iter().chain(self.received.iter().filter(move |_| !is_own))
+        Ok(Self::from_lists(RuleList::with_file(own, blocks), received))
     }
 
     /// The blocks of each list.
@@ -139,75 +128,32 @@ impl RecordedRules {
         self.own.iter().chain(&self.received).map(|list| &list.rules)
     }
 
-    /// The `deny` block that decides about a version, which need not be in `catalog`.
-    pub fn denial(&self, catalog: &Catalog, id: &EntryId) -> Option<&Rule> {
-        self.lists(catalog, id).find_map(|list| list.denial(catalog, id))
+    /// The `deny` block of the mirror's own operator that decides.
+    pub(crate) fn own_denial(&self, subject: &Subject) -> Option<&Rule> {
+        subject.denial(&self.own.as_ref()?.rules)
     }
 
-    /// Why a version may not be published to this mirror.
-    pub(crate) fn own_denial(&self, catalog: &Catalog, id: &EntryId) -> Option<BlockReason> {
-        let reason = self.own.as_ref()?.denial(catalog, id)?.reason.clone();
-        Some(BlockReason::Denied { reason, file: IN_THIS_MIRROR.to_owned() })
+    pub(crate) fn received_denial(&self, subject: &Subject) -> Option<&Rule> {
+        self.received_for(subject).find_map(|list| subject.denial(&list.rules))
     }
 
-    /// Why a version, which need not be in `catalog`, is deprecated.
-    pub fn deprecation(&self, catalog: &Catalog, id: &EntryId) -> Option<&str> {
-        self.lists(catalog, id).find_map(|list| list.deprecation(catalog, id))
+    pub(crate) fn own_deprecation(&self, subject: &Subject) -> Option<&str> {
+        self.own.as_ref()?.deprecation(subject)
     }
 
-    /// Denies and deprecates the entries of `catalog` that a rule covers. Returns these entries.
-    pub(crate) fn enforce(&self, catalog: &mut Catalog) -> Vec<EntryId> {
-        let mut changed = Vec::new();
-        if self.is_empty() {
-            return changed;
-        }
+    pub(crate) fn received_deprecation(&self, subject: &Subject) -> Option<&str> {
+        self.received_for(subject).find_map(|list| list.deprecation(subject))
+    }
 
-        // The flag stops releases that know no rules from changing the catalog (see `store`).
-        if !catalog.is_empty() {
-            catalog.has_rules = true;
-        }
-
-        for id in catalog.entries().map(Entry::id).collect::<Vec<_>>() {
-            let Some(entry) = catalog.get(&id) else { continue };
-
-            // Recorded rules only add: an entry keeps the denial or deprecation that it has, with
-            // its reason.
-            let denial = if entry.status().is_denied() { None } else { self.denial(catalog, &id) };
-            let deprecation = if entry.deprecation_reason().is_none() {
-                self.deprecation(catalog, &id)
-            } else {
-                None
-            };
-
-            if let Some(rule) = denial {
-                catalog.deny(&id, rule.reason.clone());
-            }
-            if let Some(reason) = deprecation {
-                catalog.deprecate(&id, Some(reason.to_owned()));
-            }
-
-            // A deprecation is not reported for an entry that clients do not see.
-            if denial.is_some() || (deprecation.is_some() && !catalog.is_unlisted(&id)) {
-                changed.push(id);
-            }
-        }
-
-        // A repository is one entry, so the loop above does not cover its single tags.
-        for list in self.own.iter().chain(&self.received) {
-            list.enforce_for_tags(catalog);
-        }
-
-        changed
+    /// Another mirror's operator does not know the releases that are published to this one.
+    fn received_for(&self, subject: &Subject) -> slice::Iter<'_, ParsedList> {
+        if subject.is_own_release { [].iter() } else { self.received.iter() }
     }
 }
 
-impl ParsedList {
-    fn new(stored: RuleList) -> Result<Self, JsonError> {
-        let parse = |Block { action, label, reason }: &Block| {
-            Rule::parse(*action, label, reason.clone())
-                .ok_or_else(|| JsonError::invalid("label", &"a block is not understood"))
-        };
-        let rules: Vec<_> = stored.blocks().map(parse).collect::<Result<_, _>>()?;
+impl From<RuleList> for ParsedList {
+    fn from(stored: RuleList) -> Self {
+        let rules: Vec<_> = stored.rules().cloned().collect();
 
         let from_first = rules.iter().skip_while(|rule| rule.action != RuleAction::Deprecate);
         let mut deprecations: Vec<_> = from_first
@@ -217,45 +163,25 @@ impl ParsedList {
         deprecations.reverse();
 
         let rules = Arc::new(ReleaseRules::from_blocks(IN_THIS_MIRROR, rules));
-        Ok(Self { stored, rules, deprecations: deprecations.into() })
+        Self { stored, rules, deprecations: deprecations.into() }
     }
+}
 
-    fn denial(&self, catalog: &Catalog, id: &EntryId) -> Option<&Rule> {
-        find_rule(catalog, id, &self.rules).filter(|rule| rule.action == RuleAction::Deny)
-    }
-
-    /// Denies and deprecates the tags of a repository.
-    fn enforce_for_tags(&self, catalog: &mut Catalog) {
-        let stored = stored_tag_statuses(catalog);
-        let mut tags = tag_statuses(catalog, &self.rules);
-
-        tags.deprecated.retain(|tag, _| {
-            let source = catalog.name();
-            let mut blocks = self.deprecations.iter().take_while(|block| {
-                !block
-                    .mirror_rule(&Release::tag(&source, tag))
-                    .is_some_and(Rule::allows_tag_of_any_age)
-            });
-            blocks.any(|block| block.deprecation(&Release::tag(&source, tag)).is_some())
-        });
-        tags.add(&stored);
-        catalog.set_tag_statuses(tags);
-    }
-
-    fn deprecation(&self, catalog: &Catalog, id: &EntryId) -> Option<&str> {
-        let is_lifted_by =
-            |block: &ReleaseRules| find_rule(catalog, id, block).is_some_and(Rule::allows_any_age);
-
-        let mut blocks = self.deprecations.iter().take_while(|block| !is_lifted_by(block));
-        blocks.find_map(|block| find_deprecation(&catalog.id, id, block))
+impl ParsedList {
+    fn deprecation(&self, subject: &Subject) -> Option<&str> {
+        let mut blocks = self.deprecations.iter().take_while(|block| !subject.is_exempt(block));
+        blocks.find_map(|block| subject.deprecation(block))
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use provender_foundation::address::Release;
     use provender_settings::ProjectFile;
 
     use super::*;
+    use crate::policy::MirrorRules;
+    use crate::{Catalog, EntryId, Status};
 
     const ADDR: &str = "example.test/acme/net";
 
@@ -283,10 +209,12 @@ mod tests {
         let catalog = Catalog::new(format!("providers/{ADDR}").parse().unwrap());
         let state = |version: &str| {
             let id = EntryId::Provider(version.parse().unwrap());
-            match (rules.denial(&catalog, &id), rules.deprecation(&catalog, &id)) {
-                (Some(_), _) => 'x',
-                (None, Some(_)) => 'd',
-                (None, None) => '-',
+            let subject = &Subject::entry(&catalog, &id);
+            let rules = MirrorRules::new(rules);
+            match (rules.status(subject, &Status::Listed), rules.deprecation(subject, None)) {
+                (Status::Denied { .. }, _) => 'x',
+                (_, Some(_)) => 'd',
+                (_, None) => '-',
             }
         };
         ["1.0.0", "2.0.0", "3.0.0"].map(state).iter().collect()
@@ -314,6 +242,51 @@ mod tests {
         }
 
         assert!(recorded(&[ALLOW_TWO]).is_empty());
+    }
+
+    #[test]
+    fn teams_whose_files_agree_do_not_change_the_list_in_turn() {
+        let with_exception = "deny \"acme/dns\" {}\nallow \"acme/dns@2.0.0\" {}";
+
+        for (first, second) in [
+            (DENY_NEW, "deny \"acme/dns@1.0.0\" {}"),
+            (DENY_NEW, "deny \"NET@>= 2.0\" { reason = \"in other words\" }"),
+            (DENY_NEW, "deny \"NET\" {}"),
+            (DENY_NEW, "allow \"NET@< 2.0\" {}"),
+            (DEPRECATE, "deny \"**\" {}\nallow \"example.test/**\" {}"),
+            (&[DENY_NEW, ALLOW_TWO].concat(), with_exception),
+            (&[DEPRECATE, ALLOW_TWO].concat(), with_exception),
+        ] {
+            let rules = recorded(&[first, second]);
+            for file in [first, second] {
+                assert_eq!(record(rules.clone(), &[file]), rules, "{file}");
+            }
+        }
+    }
+
+    #[test]
+    fn allow_block_with_nothing_to_override_is_not_recorded() {
+        let own = recorded(&[DENY_NEW]);
+        let copy = receive(&RecordedRules::default(), &own);
+
+        for rules in [own, copy] {
+            assert_eq!(record(rules.clone(), &["allow \"acme/dns\" {}"]), rules);
+        }
+    }
+
+    #[test]
+    fn teams_whose_files_contradict_do_not_grow_the_list_for_ever() {
+        let turns = [DENY_NEW, ALLOW_TWO].repeat(list::MAX_REPLACED / 2 + 1);
+        let mut rules = RecordedRules::default();
+        let mut size_after = |files: &[&str]| {
+            for text in files {
+                let file = ProjectFile::parse(&text.replace("NET", ADDR), "rules.hcl").unwrap();
+                rules = rules.updated(&RecordedRules::default(), &file.rules).unwrap();
+            }
+            rules.render().len()
+        };
+
+        assert_eq!(size_after(&turns), size_after(&turns[..2]));
     }
 
     #[test]

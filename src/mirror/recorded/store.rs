@@ -1,19 +1,12 @@
 //! The file with a mirror's recorded rules.
 //!
-//! A release of this program that knows no rules would add versions that they deny. So it has to
-//! refuse every write, and it does for three things:
-//!
-//! - The file has the name of a catalog, and a newer format. That stops each command that reads all
-//!   catalogs. It also gives the file the compare-and-swap of every kind of storage.
-//! - Every catalog has the field `has_rules`. That stops a change of this catalog.
-//! - In a directory, the writers' lock moves. That also stops a new catalog.
+//! It has the name of a catalog, which gives it the compare-and-swap of every kind of storage.
 
 use std::sync::Arc;
 
 use parking_lot::Mutex;
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
-use provender_foundation::hash::Sha256Digest;
 use provender_foundation::json::JsonError;
 use provender_settings::ReleaseRules;
 
@@ -21,10 +14,7 @@ use crate::backend::Revision;
 use crate::catalog::UPGRADE_HINT;
 use crate::recorded::{MAX_RULES_LEN, RecordedRules};
 use crate::store::mirror::{MAX_ATTEMPTS, backoff};
-use crate::{CatalogId, Mirror};
-
-/// No source has this digest.
-const RULES_ID: CatalogId = CatalogId::Archive(Sha256Digest([0; 32]));
+use crate::{CatalogId, Mirror, ReadOnlyMirror};
 
 /// The rules that a mirror's handle has last read; `None` before the first read.
 #[derive(Debug, Default)]
@@ -36,12 +26,7 @@ struct RulesSnapshot {
     revision: Option<Revision>,
 }
 
-/// Whether `id` names the file with the rules, which is no catalog.
-pub(crate) fn is_rules_id(id: &CatalogId) -> bool {
-    *id == RULES_ID
-}
-
-impl Mirror {
+impl ReadOnlyMirror {
     /// The rules that the mirror has now. While they do not change, the result is the same `Arc`.
     ///
     /// Fails if the storage cannot be read, or the rules are damaged or need a newer version of this
@@ -59,6 +44,44 @@ impl Mirror {
         }
     }
 
+    async fn read_rules(&self) -> Result<RulesSnapshot, Diagnostic> {
+        let known = self.rules.0.lock().clone();
+        if let Some(known) = known
+            && self.backend().revision(&CatalogId::RULES).await? == known.revision
+        {
+            return Ok(known);
+        }
+
+        let mut snapshot = RulesSnapshot::default();
+        if let Some((bytes, revision)) = self.backend().read_catalog(&CatalogId::RULES).await? {
+            let rules = RecordedRules::parse(&bytes).map_err(|error| self.unreadable(&error))?;
+            snapshot = RulesSnapshot { rules: Arc::new(rules), revision: Some(revision) };
+        }
+
+        *self.rules.0.lock() = Some(snapshot.clone());
+        Ok(snapshot)
+    }
+
+    fn unreadable(&self, cause: &JsonError) -> Diagnostic {
+        let path = self.rules_path();
+        if let JsonError::FormatVersion { .. } = cause {
+            let error = format!("the rules in `{path}` need a newer version of `provender`");
+            return ErrorKind::Local.error(error).hint(UPGRADE_HINT);
+        }
+
+        ErrorKind::Local
+            .error(format!("cannot read the mirror's rules in `{path}`"))
+            .caused_by(cause)
+            .hint("restore the file from a backup, or delete it and record your rules again")
+            .hint(format!("if a newer version has written it, {UPGRADE_HINT}"))
+    }
+
+    fn rules_path(&self) -> String {
+        self.backend().display_path(&CatalogId::RULES.path())
+    }
+}
+
+impl Mirror {
     /// The rules after [`Self::record_rules`]. Writes nothing.
     pub(crate) async fn planned_rules(
         &self,
@@ -71,7 +94,7 @@ impl Mirror {
     /// Adds the rules of the `source` of a transfer, and the blocks of the `named` file. Changes no
     /// catalog.
     ///
-    /// Fails like [`Self::recorded_rules`], and if the storage cannot be written.
+    /// Fails like [`ReadOnlyMirror::recorded_rules`], and if the storage cannot be written.
     pub(crate) async fn record_rules(
         &self,
         source: &RecordedRules,
@@ -80,16 +103,13 @@ impl Mirror {
         for attempt in 0..MAX_ATTEMPTS {
             let stored = self.read_rules().await?;
             let rules = self.updated(&stored.rules, source, named)?;
-            if !rules.is_empty() {
-                self.backend().exclude_older_writers().await?;
-            }
             if rules == *stored.rules {
                 return Ok(());
             }
 
             let expected = stored.revision.as_ref();
             let revision =
-                self.backend().write_document(&RULES_ID, rules.render(), expected).await?;
+                self.backend().write_document(&CatalogId::RULES, rules.render(), expected).await?;
             if revision.is_some() {
                 *self.rules.0.lock() = Some(RulesSnapshot { rules: Arc::new(rules), revision });
                 return Ok(());
@@ -119,41 +139,5 @@ impl Mirror {
             )));
         }
         Ok(rules)
-    }
-
-    async fn read_rules(&self) -> Result<RulesSnapshot, Diagnostic> {
-        let known = self.rules.0.lock().clone();
-        if let Some(known) = known
-            && self.backend().revision(&RULES_ID).await? == known.revision
-        {
-            return Ok(known);
-        }
-
-        let mut snapshot = RulesSnapshot::default();
-        if let Some((bytes, revision)) = self.backend().read_catalog(&RULES_ID).await? {
-            let rules = RecordedRules::parse(&bytes).map_err(|error| self.unreadable(&error))?;
-            snapshot = RulesSnapshot { rules: Arc::new(rules), revision: Some(revision) };
-        }
-
-        *self.rules.0.lock() = Some(snapshot.clone());
-        Ok(snapshot)
-    }
-
-    fn unreadable(&self, cause: &JsonError) -> Diagnostic {
-        let path = self.rules_path();
-        if let JsonError::FormatVersion { .. } = cause {
-            let error = format!("the rules in `{path}` need a newer version of `provender`");
-            return ErrorKind::Local.error(error).hint(UPGRADE_HINT);
-        }
-
-        ErrorKind::Local
-            .error(format!("cannot read the mirror's rules in `{path}`"))
-            .caused_by(cause)
-            .hint("restore the file from a backup, or delete it and record your rules again")
-            .hint(format!("if a newer version has written it, {UPGRADE_HINT}"))
-    }
-
-    fn rules_path(&self) -> String {
-        self.backend().display_path(&RULES_ID.path())
     }
 }

@@ -7,7 +7,7 @@ use async_trait::async_trait;
 use jiff::Timestamp;
 use tokio::sync::OnceCell;
 
-use provender_foundation::address::{GitRelease, ModuleAddr, PackageSubdir, Release};
+use provender_foundation::address::{ModuleAddr, PackageSubdir, Release};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::ConfinedPath;
 use provender_foundation::hash::PackageIdentity;
@@ -19,13 +19,14 @@ use provender_packages::module::{
 use provender_packages::provider::attribute_to_mirror;
 use provender_protocols::git::{GitSource, LockedCommit, Refs, TagDates, source_errors};
 use provender_protocols::registry::{AvailableModuleVersions, SpecifiedModule};
-use provender_settings::{BlockReason, BlockedRelease, IN_THIS_MIRROR};
+use provender_settings::BlockedRelease;
 
 use crate::backend::PullTarget;
-use crate::catalog::{Catalog, CatalogId, Entry, EntryContents, EntryId, ModulePackage, Status};
-use crate::git::source_id;
+use crate::catalog::{Catalog, CatalogId, Entry, EntryContents, EntryId, ModulePackage};
+use crate::git::{source_id, stored_tag_statuses};
 use crate::layout::PackageFile;
 use crate::modules::{MirrorModuleReader, archive_id, stored_package, unpack_package};
+use crate::policy::{has_status, stored_denial};
 use crate::source::reader::MirrorReader;
 
 /// Reads registry modules, repositories and archives from the catalogs of a mirror.
@@ -106,35 +107,6 @@ fn catalog_id(source: CatalogSource<'_>) -> Result<CatalogId, Diagnostic> {
         CatalogSource::Registry(addr) => CatalogId::Module(addr.clone()),
         CatalogSource::Repository(source) => source_id(source)?.0,
         CatalogSource::Archive(source) => archive_id(source).ok_or_else(source_errors::bad_url)?,
-    })
-}
-
-/// The denial that `catalog` has for `release`: that of its entry, or else of one of its tags.
-fn stored_denial(catalog: &Catalog, release: &Release) -> Option<Box<BlockedRelease>> {
-    let denied = |name, reason: &Option<String>| {
-        let file = IN_THIS_MIRROR.to_owned();
-        BlockedRelease::new(name, BlockReason::Denied { reason: reason.clone(), file })
-    };
-
-    let entry = catalog.get(&match release {
-        Release::Module(_, version) => EntryId::Module(version.normalized()),
-        Release::Provider(..) | Release::Archive(_) | Release::Git(_) => EntryId::Source,
-    })?;
-    let Release::Git(git) = release else {
-        let Status::Denied { reason } = entry.status() else { return None };
-        return Some(denied(release.clone(), reason));
-    };
-    if let Status::Denied { reason } = entry.status() {
-        return Some(denied(Release::Git(GitRelease { tags: None, ..git.clone() }), reason));
-    }
-
-    // If the rules allow only some tags, `HEAD` is denied, and with it every commit without a tag.
-    let untagged = git.tags.as_ref().is_some_and(Vec::is_empty).then_some("HEAD");
-    let tags = git.tags.iter().flatten().map(String::as_str);
-    tags.chain(git.reference.as_deref()).chain(untagged).find_map(|name| {
-        let reason = entry.tags().denied.get(name)?;
-        let tags = Some(vec![name.to_owned()]);
-        Some(denied(Release::Git(GitRelease { tags, ..git.clone() }), reason))
     })
 }
 
@@ -224,12 +196,22 @@ impl ModuleMirror for MirrorModules {
         release: &Release,
     ) -> Result<Option<Box<BlockedRelease>>, Diagnostic> {
         let catalog = self.reader.catalog(&catalog_id(source)?).await?;
-        Ok(stored_denial(&catalog, release))
+        let stored = stored_denial(&catalog, release);
+        if stored.is_some() || has_status(&catalog, release) {
+            return Ok(stored);
+        }
+
+        Ok(self.reader.rules().await?.all().find_map(|list| list.mirror_denial(release)))
     }
 
     async fn denies_tags(&self, source: CatalogSource<'_>) -> Result<bool, Diagnostic> {
         let catalog = self.reader.catalog(&catalog_id(source)?).await?;
-        Ok(catalog.get(&EntryId::Source).is_some_and(|entry| !entry.tags().denied.is_empty()))
+        if let (None, CatalogSource::Repository(source)) = (catalog.get(&EntryId::Source), source) {
+            let any = Release::repository(&source.url);
+            return Ok(self.reader.rules().await?.all().any(|list| list.depends_on_tags(&any)));
+        }
+
+        Ok(!stored_tag_statuses(&catalog).denied.is_empty())
     }
 
     async fn release_date(

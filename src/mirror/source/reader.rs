@@ -6,6 +6,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use futures_util::future::{BoxFuture, FutureExt, Shared};
 use jiff::Timestamp;
+use tokio::sync::OnceCell;
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::{TempFile, copy_hashed_to};
@@ -14,6 +15,7 @@ use provender_foundation::json::JsonError;
 use provender_foundation::task::SingleFlightCache;
 use provender_packages::provider::{StoredArchive, restore_hint};
 
+use crate::RecordedRules;
 use crate::backend::PullTarget;
 use crate::catalog::{Catalog, CatalogId, Entry, EntryId, Status};
 use crate::layout::PackageFile;
@@ -26,6 +28,7 @@ pub(crate) struct MirrorReader {
     pub(super) location: String,
     mirror: Shared<BoxFuture<'static, Result<ReadOnlyMirror, Diagnostic>>>,
     catalogs: SingleFlightCache<CatalogId, Arc<Catalog>>,
+    rules: OnceCell<Arc<RecordedRules>>,
     /// The dates from a pull-through server, for the versions that its catalogs lack.
     dates: SingleFlightCache<(CatalogId, EntryId), Option<Timestamp>>,
 }
@@ -47,12 +50,18 @@ impl MirrorReader {
             location,
             mirror: open.boxed().shared(),
             catalogs: SingleFlightCache::default(),
+            rules: OnceCell::new(),
             dates: SingleFlightCache::default(),
         }
     }
 
     pub(super) async fn mirror(&self) -> Result<ReadOnlyMirror, Diagnostic> {
         self.mirror.clone().await
+    }
+
+    /// The recorded rules. A static web server has none, because it does not serve their file.
+    pub(super) async fn rules(&self) -> Result<&Arc<RecordedRules>, Diagnostic> {
+        self.rules.get_or_try_init(async || self.mirror().await?.recorded_rules().await).await
     }
 
     /// The error for a version that the mirror does not offer.

@@ -1,10 +1,11 @@
 //! Renames the archives that an earlier release has stored as `module.zip`, although their module is in a
 //! subdirectory; see `ModulePackage::file_name`.
 //!
-//! The rename is an ordinary update of the catalog, so the next run finishes an interrupted one. The
-//! catalog gains a field, which keeps an earlier release from changing it.
+//! A command renames those of the catalogs that it has updated. Only `mirror verify` searches the whole
+//! mirror, and so also finds a rename that was interrupted.
 
 use std::collections::BTreeMap;
+use std::mem;
 
 use provender_foundation::diagnostic::{Diagnostic, warning, with_causes};
 
@@ -14,11 +15,32 @@ use crate::{Catalog, CatalogId, Mirror, MirrorPath, PackageFile};
 
 const SETTINGS_HINT: &str = "if nginx serves this mirror, generate its configuration again with `provender mirror settings URL --nginx`";
 
+/// The paths of the archives to rename, by catalog.
+pub(super) type Unmigrated = BTreeMap<CatalogId, Vec<MirrorPath>>;
+
 impl Mirror {
-    /// Renames all such archives that clients are offered. Only warns if it cannot, since the command has
-    /// done its own work by then.
-    pub(crate) async fn migrate(&self) {
-        for (id, paths) in self.find_unmigrated().await {
+    /// Remembers the archives of `catalog` for [`Self::migrate_updated`].
+    pub(super) fn note_unmigrated(&self, catalog: &Catalog) {
+        let paths: Vec<_> = catalog.misnamed_files().into_iter().map(|file| file.path).collect();
+        if !paths.is_empty() && matches!(catalog.id, CatalogId::Module(_)) {
+            self.unmigrated.lock().insert(catalog.id.clone(), paths);
+        }
+    }
+
+    /// Renames the archives of the catalogs that this writer has updated.
+    pub(crate) async fn migrate_updated(&self) {
+        let found = mem::take(&mut *self.unmigrated.lock());
+        self.migrate(found).await;
+    }
+
+    /// Renames all archives that clients are offered.
+    pub(crate) async fn migrate_all(&self) {
+        self.migrate(self.find_unmigrated().await).await;
+    }
+
+    /// Only warns if it fails, so that a damaged archive does not stop the command's own work.
+    async fn migrate(&self, found: Unmigrated) {
+        for (id, paths) in found {
             let name = Catalog::new(id.clone()).name();
             match Box::pin(self.migrate_catalog(&id, &paths)).await {
                 Ok(false) => {}
@@ -37,7 +59,7 @@ impl Mirror {
         }
     }
 
-    /// Warns about the modules that [`Self::migrate`] would change.
+    /// Warns about the modules that [`Self::migrate_all`] would change.
     pub(crate) async fn warn_about_unmigrated(&self) {
         for id in self.find_unmigrated().await.into_keys() {
             warning!(
@@ -51,14 +73,13 @@ impl Mirror {
 
     /// Each `module.zip` whose `download` file names more than that. This takes one listing, and reads no
     /// catalog. An OCI registry lists no files, and no web server serves it.
-    async fn find_unmigrated(&self) -> BTreeMap<CatalogId, Vec<MirrorPath>> {
-        // A publisher may lack the right to list all modules.
+    async fn find_unmigrated(&self) -> Unmigrated {
         let listed = self.backend().list_files(&MirrorPath::modules_dir()).await;
         let files = listed
             .inspect_err(|error| tracing::info!("{}", with_causes(error)))
             .unwrap_or_default();
 
-        let mut found = BTreeMap::<_, Vec<_>>::new();
+        let mut found = Unmigrated::new();
         for path in files.keys().filter(|path| path.as_str().ends_with(MODULE_ARCHIVE)) {
             let download = files.get(&path.with_file_name("download"));
             if download.is_some_and(|size| *size > PLAIN_DOWNLOAD_LEN)

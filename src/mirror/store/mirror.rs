@@ -11,6 +11,7 @@ use futures_util::stream::{self, BoxStream, StreamExt, TryStreamExt};
 use jiff::Timestamp;
 use jiff::civil::Date;
 use jiff::tz::Offset;
+use parking_lot::Mutex;
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::{DiskError, FileLock, TempFile, copy_hashed_to};
@@ -20,8 +21,10 @@ use crate::backend::{MAX_CONCURRENT_REQUESTS, MirrorWrite};
 use crate::catalog::{Catalog, CatalogId, Entry, EntryId, Removal};
 use crate::layout::PackageFile;
 use crate::plan::{IndexScope, MirrorPlan};
-use crate::recorded::{RecordedRules, RulesCache};
+use crate::policy::MirrorRules;
+use crate::recorded::RecordedRules;
 use crate::store::dates::EarlierVersions;
+use crate::store::migrate::Unmigrated;
 use crate::store::pulled::{Quota, mark_pulled};
 use crate::store::read_only::{CatalogSnapshot, ReadOnlyMirror};
 use crate::store::uploads::OwnUploads;
@@ -45,7 +48,8 @@ pub struct Mirror {
     /// The size limit of a pull-through server; `None` for other writers. See [`Self::for_pull`].
     quota: Option<Arc<dyn Quota>>,
     pub(super) uploads: Arc<OwnUploads>,
-    pub(crate) rules: Arc<RulesCache>,
+
+    pub(super) unmigrated: Arc<Mutex<Unmigrated>>,
     /// `None` unless this writer dates new versions; see [`Self::dating_new_versions`].
     pub(super) earlier_versions: Option<Arc<EarlierVersions>>,
 }
@@ -86,7 +90,8 @@ impl Mirror {
             read_only,
             quota: None,
             uploads: Arc::default(),
-            rules: Arc::default(),
+
+            unmigrated: Arc::default(),
             earlier_versions: None,
         }
     }
@@ -174,6 +179,7 @@ impl Mirror {
         if snapshot.catalog.check_understood().is_ok() {
             self.write_index(snapshot, swapped.changed).await?;
             Box::pin(self.finish_uploads(&snapshot.catalog, swapped.replaced)).await?;
+            self.note_unmigrated(&snapshot.catalog);
         }
         Ok(swapped.result)
     }
@@ -218,7 +224,7 @@ impl Mirror {
             let mut catalog = Catalog::clone(&snapshot.catalog);
             let result = change(&mut catalog, &snapshot.catalog)?;
             if snapshot.catalog.check_understood().is_ok() {
-                rules.enforce(&mut catalog);
+                MirrorRules::new(rules).apply(&mut catalog);
             }
             if catalog != *snapshot.catalog {
                 snapshot.catalog.check_understood()?;

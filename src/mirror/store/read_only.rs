@@ -13,6 +13,7 @@ use provender_foundation::task::{run_blocking, run_cpu_bound};
 use crate::backend::{HttpBackend, LocalCopy, MirrorRead, MirrorWrite, PullClient, Revision};
 use crate::catalog::{Catalog, CatalogId, UPGRADE_HINT};
 use crate::layout::PackageFile;
+use crate::recorded::RulesCache;
 
 /// A catalog as it was read. One that does not exist is empty, and has no revision.
 #[derive(Debug, Clone)]
@@ -30,16 +31,27 @@ pub struct ReadOnlyMirror {
     server: Option<Arc<HttpBackend>>,
     /// The same backend, unless it is a web server, which cannot be listed.
     storage: Option<Arc<dyn MirrorWrite>>,
+    pub(crate) rules: Arc<RulesCache>,
 }
 
 impl ReadOnlyMirror {
     pub(crate) fn new(storage: Arc<dyn MirrorWrite>) -> Self {
-        Self { storage: Some(Arc::clone(&storage)), backend: storage, server: None }
+        Self {
+            storage: Some(Arc::clone(&storage)),
+            backend: storage,
+            server: None,
+            rules: Arc::default(),
+        }
     }
 
     pub(crate) fn from_server(server: HttpBackend) -> Self {
         let server = Arc::new(server);
-        Self { server: Some(Arc::clone(&server)), backend: server, storage: None }
+        Self {
+            server: Some(Arc::clone(&server)),
+            backend: server,
+            storage: None,
+            rules: Arc::default(),
+        }
     }
 
     pub(crate) fn backend(&self) -> &dyn MirrorRead {

@@ -132,12 +132,12 @@ impl Mirror {
         Ok(())
     }
 
-    /// The last step of a command that writes: migrates the mirror, and deletes what the command has stored
+    /// The last step of a command that writes: migrates its catalogs, and deletes what the command has stored
     /// for entries that have failed, and the leftovers of other writers.
     ///
     /// Fails if one of its own files cannot be deleted.
     pub(crate) async fn finish_writing(&self) -> Result<(), Diagnostic> {
-        self.migrate().await;
+        self.migrate_updated().await;
 
         let own = self.uploads.0.lock().await.take();
         if let Some(writer) = own {

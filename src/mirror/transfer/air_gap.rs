@@ -19,10 +19,9 @@ use provender_packages::context::{MirrorAccess, RunContext};
 use provender_packages::provider::SignaturePolicy;
 use provender_packages::report::pluralize;
 
-use crate::add::unrecorded::warn_about_unrecorded_rules;
 use crate::adopt::SourceMirror;
 use crate::git::local_git;
-use crate::policy::PolicyApplier;
+use crate::policy::{PolicyApplier, warn_about_unrecorded_rules};
 use crate::transfer::export::{Export, write_export};
 use crate::transfer::export_file::ExportFile;
 use crate::transfer::filter::CopyFilter;

@@ -3,10 +3,9 @@
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, shell};
 use provender_packages::context::{MirrorLocation, RunContext};
 
-use crate::add::unrecorded::warn_about_unrecorded_rules;
 use crate::adopt::SourceMirror;
 use crate::git::local_git;
-use crate::policy::PolicyApplier;
+use crate::policy::{PolicyApplier, warn_about_unrecorded_rules};
 use crate::transfer::filter::CopyFilter;
 use crate::transfer::import::Importer;
 use crate::transfer::spellings::Spellings;

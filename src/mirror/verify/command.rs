@@ -166,7 +166,7 @@ impl<'a> Verifier<'a> {
         signatures: SignaturePolicy,
     ) -> Result<VerifyReport, Diagnostic> {
         if self.fix {
-            mirror.migrate().await;
+            mirror.migrate_all().await;
         } else {
             mirror.warn_about_unmigrated().await;
         }

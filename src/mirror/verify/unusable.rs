@@ -17,12 +17,12 @@ use provender_packages::context::RunContext;
 use provender_packages::report::{Finding, FindingKind, VerifyReport};
 use provender_protocols::git::GitSource;
 use provender_protocols::registry::SpecifiedModule;
-use provender_settings::{ReleaseRules, RuleAction};
+use provender_settings::ReleaseRules;
 
 use crate::catalog::ReservationState;
 use crate::git::source_id;
 use crate::modules::archive_id;
-use crate::policy::{find_rule, is_old_enough};
+use crate::policy::{MirrorRules, Subject};
 use crate::source::MirrorReader;
 use crate::{
     Catalog, CatalogId, Entry, EntryId, OmissionReason, OmittedPackages, PackageName, Status,
@@ -165,26 +165,16 @@ impl<'a> CandidateEntries<'a> {
 
 /// Whether the project or the mirror denies an entry. The mirror may not have recorded a rule yet.
 fn is_denied(catalog: &Catalog, id: &EntryId, rules: &ReleaseRules) -> bool {
-    let by_project = match (&catalog.id, id) {
-        (CatalogId::Provider(addr), EntryId::Provider(version)) => {
-            rules.check_provider(addr, version).is_err()
-        }
-        (CatalogId::Module(addr), EntryId::Module(version)) => {
-            rules.check_module(addr, version).is_err()
-        }
-        (_, _) => catalog.get(id).is_some() && rules.check_source(&catalog.name()).is_err(),
-    };
-    let by_mirror = match find_rule(catalog, id, rules) {
-        Some(rule) => rule.action == RuleAction::Deny,
-        None => catalog.get(id).is_some_and(|stored| stored.status().is_denied()),
-    };
+    let subject = Subject::entry(catalog, id);
+    let stored = catalog.get(id).map_or(&Status::Listed, Entry::status);
 
-    by_project || by_mirror
+    subject.is_refused(rules) || MirrorRules::from_file(rules).status(&subject, stored).is_denied()
 }
 
 fn is_held_back_or_deleted(catalog: &Catalog, id: &EntryId) -> bool {
     let is_held_back = |entry: &Entry| {
-        matches!(entry.status(), Status::HeldBack { .. }) && !is_old_enough(entry, Timestamp::now())
+        matches!(entry.status(), Status::HeldBack { .. })
+            && !entry.status().is_old_enough(Timestamp::now())
     };
 
     catalog.is_deleted(id) || catalog.get(id).is_some_and(is_held_back)

@@ -54,11 +54,15 @@ pub struct TagStatuses {
     /// Each with its reason.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub deprecated: BTreeMap<String, String>,
+    /// For each moving tag that a block names, as `allow "…@v1"` does: what takes the place of `denied`
+    /// for the releases that it may point to. Any other moving tag shares the status of its release.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub moving: BTreeMap<String, BTreeMap<String, Option<String>>>,
 }
 
 impl TagStatuses {
     pub fn is_empty(&self) -> bool {
-        self.denied.is_empty() && self.deprecated.is_empty()
+        self.denied.is_empty() && self.deprecated.is_empty() && self.moving.is_empty()
     }
 
     /// Adds what only `other` says.

@@ -9,8 +9,9 @@ use futures_util::future::join_all;
 use jiff::Timestamp;
 use maud::{Markup, html};
 
-use provender_foundation::address::{Platform, Release};
+use provender_foundation::address::Platform;
 use provender_mirror::catalog::{Archive, ModuleRelease, PinnedKey, Provenance};
+use provender_mirror::policy::Subject;
 use provender_mirror::{Catalog, CatalogId, Entry, EntryContents, EntryId, Status};
 use provender_packages::report::format_bytes;
 use provender_settings::{Rule, RuleAction, format_utc_minute};
@@ -373,8 +374,9 @@ impl<'a> PackagePage<'a> {
         let applies = |rule: &&Rule| match &self.catalog.id {
             CatalogId::Provider(addr) => rule.releases.names_provider(addr),
             CatalogId::Module(addr) => rule.releases.names_module(addr),
-            CatalogId::Repository(_) => rule.names(&Release::repository(&self.catalog.name())),
-            CatalogId::Archive(_) => rule.names(&Release::archive(&self.catalog.name())),
+            CatalogId::Repository(_) | CatalogId::Archive(_) => {
+                Subject::entry(&self.catalog, &EntryId::Source).is_named_by(rule)
+            }
         };
         let current = self.policy.current();
         let rules: Vec<_> = current.releases.blocks().filter(applies).collect();

@@ -12,7 +12,7 @@ use jiff::Timestamp;
 use tokio::time::{Instant, timeout_at};
 
 use provender_foundation::diagnostic::{Diagnostic, with_causes};
-use provender_mirror::policy::age_limit;
+use provender_mirror::policy::Subject;
 use provender_mirror::{Catalog, CatalogId, EntryId, Status};
 
 use crate::error::RequestError;
@@ -46,8 +46,9 @@ impl ReloadablePolicy {
         F: Future<Output = Result<Option<Timestamp>, Diagnostic>>,
     {
         let rules = self.current();
-        let limited =
-            versions.into_iter().filter(|id| age_limit(&catalog.id, id, &rules.releases).is_some());
+        let limited = versions
+            .into_iter()
+            .filter(|id| Subject::entry(catalog, id).age_limit(&rules.releases).is_some());
         let searches: Vec<_> =
             into_series(limited).map(|series| self.search(catalog, series, &date)).collect();
 
@@ -141,7 +142,7 @@ impl ReloadablePolicy {
     }
 
     fn needs_date(&self, catalog: &Catalog, id: &EntryId) -> bool {
-        age_limit(&catalog.id, id, &self.current().releases).is_some()
+        Subject::entry(catalog, id).age_limit(&self.current().releases).is_some()
             && !matches!(self.status(catalog, id, None), Status::Denied { .. })
     }
 

@@ -25,7 +25,6 @@ pub(crate) use files::PolicyFiles;
 pub(super) use rules::{Rules, provider_release};
 
 use provender_foundation::diagnostic::{Diagnostic, with_causes};
-use provender_mirror::git::tag_statuses;
 use provender_mirror::{Catalog, CatalogId, Entry, EntryId, Mirror, Status};
 
 use crate::reload::{Reloadable, StaleValue};
@@ -162,7 +161,7 @@ impl ReloadablePolicy {
             }
         }
 
-        let tags = tag_statuses(stored, &rules.releases);
+        let tags = rules.blocks().tag_statuses(stored);
         if !tags.is_empty() {
             Arc::make_mut(&mut catalog).set_tag_statuses(tags);
         }

@@ -6,10 +6,10 @@ use jiff::Timestamp;
 
 use provender_foundation::diagnostic::Diagnostic;
 use provender_mirror::catalog::ProviderRelease;
-use provender_mirror::policy::{age_limit, find_deprecation, find_rule, is_old_enough};
+use provender_mirror::policy::{MirrorRules, Subject};
 use provender_mirror::trust::TrustPolicy;
 use provender_mirror::{Catalog, CatalogId, Entry, EntryContents, EntryId, RecordedRules, Status};
-use provender_settings::{ReleaseRules, RuleAction};
+use provender_settings::ReleaseRules;
 
 /// A snapshot of the project file's rules, of the mirror's, and of the key lists.
 #[derive(Debug, Clone)]
@@ -29,23 +29,17 @@ impl Rules {
         released: Option<Timestamp>,
         now: Timestamp,
     ) -> Option<Status> {
-        let rule = find_rule(catalog, id, &self.releases);
-        let is_overruled =
-            rule.is_some_and(|rule| rule.action == RuleAction::Deny || rule.allows_any_age());
-        let is_lifted = |entry: &Entry| {
-            matches!(entry.status(), Status::HeldBack { .. })
-                && (is_overruled || is_old_enough(entry, now))
+        let subject = &Subject::entry(catalog, id);
+        let has_waited = |status: &Status| {
+            matches!(status, Status::HeldBack { .. })
+                && (subject.is_exempt(&self.releases) || status.is_old_enough(now))
         };
-        let stored = catalog.get(id).filter(|entry| !is_lifted(entry));
+        let stored = catalog.get(id).filter(|entry| !has_waited(entry.status()));
         let status = stored.map(|entry| entry.status().clone());
 
-        let denial = rule.filter(|rule| rule.action == RuleAction::Deny);
-        match (&status, denial.or_else(|| self.recorded.denial(catalog, id))) {
-            (Some(Status::Denied { .. }), _) | (Some(Status::HeldBack { .. }), None) => {
-                return status;
-            }
-            (_, Some(rule)) => return Some(Status::Denied { reason: rule.reason.clone() }),
-            (Some(Status::Listed | Status::Pruned { .. }) | None, None) => {}
+        let derived = self.blocks().status(subject, status.as_ref().unwrap_or(&Status::Listed));
+        if matches!(derived, Status::Denied { .. } | Status::HeldBack { .. }) {
+            return Some(derived);
         }
 
         let held_back = || {
@@ -53,8 +47,7 @@ impl Rules {
                 return None;
             }
 
-            let reason =
-                age_limit(&catalog.id, id, &self.releases)?.block_reason(released?, now)?;
+            let reason = subject.age_limit(&self.releases)?.block_reason(released?, now)?;
             Some(Status::HeldBack { until: reason.until() })
         };
         stored.and_then(|entry| self.untrusted(catalog, entry)).or_else(held_back).or(status)
@@ -62,11 +55,13 @@ impl Rules {
 
     /// Why a version, which need not be in `catalog`, is deprecated.
     pub(crate) fn deprecation(&self, catalog: &Catalog, id: &EntryId) -> Option<String> {
-        let stored = || catalog.get(id)?.deprecation();
-        find_deprecation(&catalog.id, id, &self.releases)
-            .or_else(stored)
-            .or_else(|| self.recorded.deprecation(catalog, id))
-            .map(str::to_owned)
+        let stored = catalog.get(id).and_then(Entry::deprecation);
+        self.blocks().deprecation(&Subject::entry(catalog, id), stored)
+    }
+
+    /// The blocks of the mirror and of the project file. The latter lift nothing.
+    pub(super) fn blocks(&self) -> MirrorRules<'_> {
+        MirrorRules { unrecorded: Some(&self.releases), ..MirrorRules::new(&self.recorded) }
     }
 
     /// Fails if the repository at `url`, which need not be stored, is denied.

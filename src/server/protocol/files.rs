@@ -21,6 +21,12 @@ pub(crate) async fn get_catalog(
     state: &ServerState,
     id: &CatalogId,
 ) -> Result<Response, RequestError> {
+    // Clients need the rules for the releases that no catalog has.
+    if *id == CatalogId::RULES {
+        let rules = state.mirror.recorded_rules().await?;
+        return Ok(Reply::List(rules.render().into()).into_response());
+    }
+
     let stored = find_catalog(state, id).await?;
     state.activity.record_list(&stored);
 

@@ -14,7 +14,7 @@ use futures_util::{Stream, StreamExt as _, stream};
 use tokio::sync::Semaphore;
 
 use provender_foundation::diagnostic::Diagnostic;
-use provender_mirror::git::{RepositoryCopies, RepositoryCopy, hidden_refs, repository_id};
+use provender_mirror::git::{RepositoryCopies, RepositoryCopy, repository_id};
 use provender_mirror::{Catalog, CatalogId, EntryId};
 use provender_protocols::git::{GitClient, GitSource, WireProtocol};
 
@@ -197,7 +197,7 @@ async fn start_git(
     let copy = RepositoryCopy::open_in(&mut slot, git, &state.mirror, catalog).await?;
 
     let permit = Arc::clone(processes).acquire_owned().await;
-    let output = run_upload_pack(copy, catalog, protocol, request)?.inspect(move |_| {
+    let output = run_upload_pack(copy, catalog, protocol, request).await?.inspect(move |_| {
         let _held_until_the_end = &permit;
     });
 
@@ -206,13 +206,13 @@ async fn start_git(
 }
 
 /// Starts `git upload-pack` on the `copy` of a repository, without the refs that `catalog` denies.
-pub(crate) fn run_upload_pack(
+pub(crate) async fn run_upload_pack(
     copy: &RepositoryCopy,
     catalog: &Catalog,
     protocol: WireProtocol,
     request: Option<Bytes>,
 ) -> Result<impl Stream<Item = io::Result<Bytes>> + Send + use<>, Diagnostic> {
-    copy.workspace().hide_refs(hidden_refs(catalog))?;
+    copy.hide_denied_refs(catalog).await?;
 
     let has_service_line = request.is_none() && protocol == WireProtocol::V0;
     let service_line = has_service_line.then_some(Ok(Bytes::from_static(SERVICE_LINE)));

@@ -267,10 +267,17 @@ impl Route {
 
     /// The route for the path `rest` in the directory of a catalog.
     fn in_catalog(catalog: &[&str], rest: &[&str], query: &str) -> Option<Self> {
-        let id: CatalogId = catalog.join("/").parse().ok()?;
+        let name = catalog.join("/");
         if rest == ["catalog.json"] {
-            return Some(Self::Catalog(id));
+            let is_rules = name == CatalogId::RULES.to_string();
+            return Some(Self::Catalog(if is_rules {
+                CatalogId::RULES
+            } else {
+                name.parse().ok()?
+            }));
         }
+
+        let id: CatalogId = name.parse().ok()?;
 
         Some(match id {
             CatalogId::Provider(addr) => {

@@ -70,5 +70,5 @@ async fn upload_pack(
     let (catalog, slot) = state.downloads()?.repository(source).await?;
     let copy = slot.as_ref().expect("the repository has been copied");
 
-    Ok(Body::from_stream(git::run_upload_pack(copy, &catalog, git::protocol(request), body)?))
+    Ok(Body::from_stream(git::run_upload_pack(copy, &catalog, git::protocol(request), body).await?))
 }

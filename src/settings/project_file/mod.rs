@@ -32,6 +32,7 @@ pub use find::{ProjectFiles, RunStart};
 pub use loaded::LoadedProjectFile;
 pub use nested::ProjectSettings;
 pub use partly_known_source::PartlyKnownSource;
+pub use recorded::RuleScope;
 pub use release_pattern::KnownProviders;
 pub use release_rules::ReleaseRules;
 pub use rule::{Rule, RuleAction};

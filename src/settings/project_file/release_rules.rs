@@ -120,11 +120,6 @@ impl ReleaseRules {
         self.blocks().any(|rule| rule.action == RuleAction::Deny)
     }
 
-    /// Whether any file has a `deprecate` block.
-    pub fn can_deprecate(&self) -> bool {
-        self.blocks().any(|rule| rule.action == RuleAction::Deprecate)
-    }
-
     /// The same rules without minimum ages and cutoff dates.
     #[must_use]
     pub fn without_age_limits(&self) -> Self {
@@ -288,6 +283,12 @@ impl ReleaseRules {
         let decides = |rule: &Rule| rule.decides(release);
         let mut files = self.files().filter(|rules| !rules.is_selection_only);
         files.find_map(|rules| rules.find_denial(decides)).or_else(|| self.find_rule(decides))
+    }
+
+    /// The denial of `release`, if its [`Self::mirror_rule`] is a `deny` block.
+    pub fn mirror_denial(&self, release: &Release) -> Option<Box<BlockedRelease>> {
+        let rule = self.mirror_rule(release).filter(|rule| rule.action == RuleAction::Deny)?;
+        Some(BlockedRelease::new(release.clone(), self.denied_by(rule)))
     }
 
     /// The reason that the `deny` block `rule` of this file gives.

@@ -29,7 +29,7 @@ use crate::adopt::SourceMirror;
 use crate::catalog::REPLACE_HINT;
 use crate::catalog::VerifiedKey;
 use crate::catalog::transfer::{add_entry, add_records};
-use crate::policy::apply_rules;
+use crate::policy::MirrorRules;
 use crate::providers::find_package;
 use crate::recorded::RecordedRules;
 use crate::transfer::diff::TransferDiff;
@@ -157,6 +157,10 @@ impl Importer<'_> {
         update
     }
 
+    fn mirror_rules(&self) -> MirrorRules<'_> {
+        MirrorRules::recording(self.recorded, self.rules)
+    }
+
     async fn run(
         &self,
         pass: ImportPass<'_>,
@@ -252,7 +256,7 @@ impl Importer<'_> {
                 self.check_signers(catalog, signers.values().flatten())?;
             }
 
-            apply_rules(catalog, self.rules);
+            self.mirror_rules().apply(catalog);
             for entry in incoming.entries_in_list_order() {
                 let signers = signers.get(&entry.id()).map_or(&[][..], Vec::as_slice);
                 add_entry(catalog, incoming, entry, signers, self.overwrite, now)?;
@@ -261,7 +265,7 @@ impl Importer<'_> {
                 catalog.add_reservation(reservation);
             }
             add_records(catalog, incoming, now);
-            apply_rules(catalog, self.rules);
+            self.mirror_rules().apply(catalog);
             Ok(())
         };
         self.mirror.update(&mut current, change).await?;

@@ -7,11 +7,10 @@ use jiff::Timestamp;
 
 use provender_foundation::diagnostic::{Diagnostic, shell, warning};
 use provender_packages::report::{PolicyDecision, PolicyOutcome, Summary, WriteMode};
-use provender_settings::RuleAction;
 
 use crate::catalog::transfer::{add_entry, outgoing, transferred_files};
 use crate::catalog::{ReservationState, VersionReservation};
-use crate::policy::{apply_rules, find_rule};
+use crate::policy::Subject;
 use crate::transfer::import::{CatalogImport, ImportPass, Importer};
 use crate::transfer::stored::StoredPackages;
 use crate::transfer::unpacked::keep_archives;
@@ -55,7 +54,7 @@ impl Importer<'_> {
 
         // Apply the rules twice: `allow` blocks must act before the entries are added, and `deny`
         // blocks afterwards.
-        apply_rules(&mut merged, self.rules);
+        self.mirror_rules().apply(&mut merged);
         let mut incoming = outgoing(incoming, now, |entry| {
             // A deleted version never changes the catalog, so nothing would verify its packages.
             if merged.is_deleted(&entry.id()) {
@@ -80,8 +79,7 @@ impl Importer<'_> {
             failed.insert(entry.id());
             false
         });
-        apply_rules(&mut merged, self.rules);
-        self.recorded.enforce(&mut merged);
+        self.mirror_rules().apply(&mut merged);
 
         // A version that the rules deny is recorded without its packages, unless it came from
         // `provender publish`.
@@ -132,8 +130,7 @@ impl Importer<'_> {
         entry: &Entry,
     ) -> Result<(), Diagnostic> {
         let is_denied = merged.get(&entry.id()).is_some_and(|stored| stored.status().is_denied())
-            || find_rule(merged, &entry.id(), self.rules)
-                .is_some_and(|rule| rule.action == RuleAction::Deny);
+            || Subject::entry(merged, &entry.id()).denial(self.rules).is_some();
         if self.overwrite == Overwrite::Replace || is_denied {
             return Ok(());
         }

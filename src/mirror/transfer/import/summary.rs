@@ -3,11 +3,10 @@
 use std::collections::BTreeSet;
 
 use provender_packages::report::{Action, ModuleOutcome, PackageOutcome, Summary};
-use provender_settings::RuleAction;
 
 use crate::catalog::VerifiedKey;
 use crate::catalog::transfer::transferred_files;
-use crate::policy::{find_rule, outcome};
+use crate::policy::{Subject, outcome};
 use crate::transfer::diff::TransferDiff;
 use crate::transfer::import::{CatalogImport, ImportPass, Importer};
 use crate::trust::NewKeyPolicy;
@@ -80,8 +79,7 @@ impl Importer<'_> {
     /// Warns about the versions that the source denies and the project file allows.
     fn warn_about_allow_blocks(&self, incoming: &Catalog) {
         for entry in incoming.entries().filter(|entry| entry.status().is_denied()) {
-            let rule = find_rule(incoming, &entry.id(), self.rules);
-            if rule.is_some_and(|rule| rule.action == RuleAction::Allow) {
+            if Subject::entry(incoming, &entry.id()).is_allowed(self.rules) {
                 let name = incoming.entry_name(entry);
                 tracing::warn!("the source denies {name}, but the project file allows it");
             }
@@ -119,7 +117,7 @@ impl CatalogImport {
             if !merged.status().is_listed() {
                 let is_new = earlier != Some(merged.status());
                 self.summary.policy.extend(is_new.then(|| {
-                    outcome(&self.merged, &entry.id(), merged.status(), merged.deprecation_reason())
+                    outcome(&self.merged, &entry.id(), merged.status(), merged.deprecation())
                 }));
 
                 // A denied version comes without its packages, unless it is a published one.

@@ -12,7 +12,7 @@ use provender_foundation::address::{Hostname, ModuleSource, ProviderAddr, Releas
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, warning, with_causes};
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::version::Version;
-use provender_settings::{AgeLimit, BlockReason, BlockedRelease, ReleaseRules, RuleAction};
+use provender_settings::{AgeLimit, BlockReason, BlockedRelease, ReleaseRules};
 
 use crate::provider::source::{PackageMeta, ReleaseDate, SourceError};
 use crate::report::WarningMode;
@@ -185,11 +185,7 @@ impl ReleasePolicy {
 
     /// The denial of a version by a rule that the destination mirror has recorded.
     pub fn recorded_denial(&self, name: &Release) -> Option<Box<BlockedRelease>> {
-        self.recorded.lock().iter().find_map(|list| {
-            let rule = list.mirror_rule(name);
-            let denial = rule.filter(|rule| rule.action == RuleAction::Deny)?;
-            Some(BlockedRelease::new(name.clone(), list.denied_by(denial)))
-        })
+        self.recorded.lock().iter().find_map(|list| list.mirror_denial(name))
     }
 
     /// Fails if a rule that the destination mirror has recorded denies a repository or an archive.

@@ -123,6 +123,18 @@ fn mirror_of_modules_is_not_emptied_by_a_project_file() {
 }
 
 #[test]
+fn only_registry_module_can_be_denied_beside_a_repository() {
+    let fixture = mirrored();
+    let repository = tagged_repository(&fixture, "vpc", &[("main.tf", "")]);
+    fixture.cx.write("main.tf", call("vpc", &repository));
+    fixture.mirror(["--root", "."]).expect_code(0);
+
+    fixture.cx.write("provender.hcl", format!("deny \"{}\" {{}}\n", app_address()));
+    fixture.mirror(["--root", ".", CONFIG]).expect_code(0);
+    assert!(visible_versions(&fixture, "mirror").is_empty());
+}
+
+#[test]
 fn prune_keeps_the_newest_version_that_is_not_denied() {
     let fixture = mirrored();
     expire_requests(&fixture);

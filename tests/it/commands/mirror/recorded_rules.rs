@@ -213,21 +213,40 @@ fn damaged_rules_stop_every_writer() {
     assert_visible(&fixture, &["1.0.0"]);
 }
 
-/// A release that knows no rules refuses a catalog with an unknown field, and cannot lock a
-/// directory.
+/// Earlier builds have flagged each catalog, and moved the writers' lock into a directory.
 #[test]
-fn only_a_mirror_with_rules_keeps_older_releases_out() {
+fn mirror_with_the_marks_of_an_earlier_build_can_be_changed() {
     let fixture = fixture();
-    let marks = || {
-        let catalog = fixture.cx.read(&format!("mirror/catalogs/providers/{NET}.json"));
-        let lock = fixture.cx.work_dir().join("mirror/catalogs/.lock-writers");
-        [catalog.contains("\"has_rules\""), lock.is_dir()]
+    let catalog = format!("mirror/catalogs/providers/{NET}.json");
+    fixture.cx.write(&catalog, fixture.cx.read(&catalog).replacen('{', "{\"has_rules\":true,", 1));
+    fs::remove_file(fixture.cx.work_dir().join("mirror/catalogs/.lock-writers")).unwrap();
+    fixture.cx.write("mirror/catalogs/.lock-writers/.lock-needs-newer-provender", "");
+    assert_verifies(&fixture);
+
+    record(&fixture, "mirror", DENY_RANGE);
+
+    assert_visible(&fixture, &["1.0.0"]);
+    assert_verifies(&fixture);
+}
+
+#[test]
+fn teams_that_record_in_turn_change_no_file() {
+    let fixture = fixture();
+    let files = [DENY_RANGE, "deny \"NET@1.1.0\" { reason = \"slow\" }\nallow \"acme/dns\" {}"];
+    let stored = || {
+        let rules = format!("archives/{}", "0".repeat(64));
+        [rules, format!("providers/{NET}")]
+            .map(|name| fixture.cx.read(&format!("mirror/catalogs/{name}.json")))
     };
 
-    record(&fixture, "mirror", "allow \"NET\" {}");
-    assert_eq!(marks(), [false, false]);
+    for blocks in files {
+        record(&fixture, "mirror", blocks);
+    }
+    let before = stored();
 
-    record(&fixture, "mirror", &format!("deny \"{HOST}/other/*\" {{}}"));
-    assert_eq!(marks(), [true, true]);
-    assert!(!fixture.cx.read(&format!("mirror/{NET}/catalog.json")).contains("has_rules"));
+    for blocks in files {
+        record(&fixture, "mirror", blocks);
+        fixture.run(["mirror", "--config=rules.hcl", "--to=mirror", "--check"]).expect_code(0);
+        assert_eq!(stored(), before);
+    }
 }

@@ -77,12 +77,9 @@ fn published_module_is_named_after_its_subdirectory() {
 }
 
 #[test]
-fn commands_that_write_rename_the_archives_of_a_released_mirror() {
-    for line in [
-        "mirror verify --fix",
-        "mirror import export.tar --digest DIGEST --mirror mirror",
-        "publish tf.example.test/acme/own/any@2.0.0 own --mirror mirror",
-    ] {
+fn repair_and_update_of_its_catalog_rename_the_archives_of_a_released_mirror() {
+    for line in ["mirror verify --fix", "mirror import export.tar --digest DIGEST --mirror mirror"]
+    {
         let cx = released_samples();
         let export: Value = serde_json::from_str(&cx.read("json/mirror-export.json")).unwrap();
         assert!(run_offline(&cx, "mirror verify").stderr.contains("`--fix` renames its archives"));
@@ -96,6 +93,16 @@ fn commands_that_write_rename_the_archives_of_a_released_mirror() {
         assert!(!run_offline(&cx, "mirror verify").stderr.contains("renames"));
         run_offline(&cx, "install --locked --platform linux_amd64");
     }
+}
+
+#[test]
+fn write_to_another_catalog_renames_nothing() {
+    let cx = released_samples();
+
+    run_offline(&cx, "publish tf.example.test/acme/own/any@2.0.0 own --mirror mirror");
+
+    assert_eq!(archive_name(&cx, &format!("mirror/{NESTED}")), "module.zip");
+    run_offline(&cx, "install --locked --platform linux_amd64");
 }
 
 #[test]
@@ -116,7 +123,7 @@ fn receipts_exports_and_the_server_keep_the_standard_name() {
 }
 
 #[test]
-fn next_run_finishes_an_interrupted_rename() {
+fn next_repair_finishes_an_interrupted_rename() {
     let catalog = "mirror/catalogs/modules/registry.terraform.io/acme/nested/any.json".to_owned();
     let files =
         [format!("mirror/{NESTED}/module.zip"), format!("mirror/{NESTED}/download"), catalog];
@@ -130,7 +137,7 @@ fn next_run_finishes_an_interrupted_rename() {
             cx.write(path, bytes);
         }
 
-        run_offline(&cx, "publish tf.example.test/acme/own/any@2.0.0 own --mirror mirror");
+        run_offline(&cx, "mirror verify --fix");
 
         assert_ne!(archive_name(&cx, &format!("mirror/{NESTED}")), "module.zip");
         run_offline(&cx, "mirror verify");

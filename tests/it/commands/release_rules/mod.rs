@@ -3,5 +3,6 @@
 mod hints;
 #[cfg(unix)]
 mod matrix;
+mod mirrored_tags;
 mod moving_tags;
 mod tags;
