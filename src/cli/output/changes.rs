@@ -1,7 +1,7 @@
 //! The packages that a run has changed, as sorted lines that start with `+`, `-` or `~`.
 //!
-//! A provider version has one line for all its platforms and root modules. In a run over several
-//! root modules, a module package also has only one line.
+//! A package has one line for all its platforms, calls and root modules. `+` is for a new package,
+//! and `~` for another version or for further hashes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -41,39 +41,40 @@ pub(super) struct PackageChanges(BTreeMap<PackageChange, ChangeLocations>);
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct PackageChange {
     is_module: bool,
-    /// The module call, if the run has one root module.
-    call: String,
     address: String,
     sort_key: VersionSortKey,
     version: String,
     previous: Option<String>,
+    /// Whether the version was locked already, and only gains hashes.
+    has_new_hashes: bool,
     action: Action,
     /// How the package was verified, unless that is a valid signature.
     verdict: Option<String>,
 }
 
-/// The platforms, root modules and number of module calls that a change affects.
+/// The platforms, root modules and module calls that a change affects.
 #[derive(Default)]
 struct ChangeLocations {
     /// The platforms in each root module, by its name. A module has no platforms.
     roots: BTreeMap<Option<String>, BTreeSet<Platform>>,
-    calls: usize,
+    /// The key of each call, which is empty if the run has several root modules.
+    calls: Vec<String>,
 }
 
 impl PackageChanges {
     pub(super) fn add_provider(&mut self, outcome: &PackageOutcome) {
-        let PackageOutcome { id, action, previous, verdict, root, .. } = outcome;
+        let PackageOutcome { id, action, previous, was_locked, verdict, root, .. } = outcome;
         let is_notable =
             |verdict: &&Verdict| !matches!(verdict, Verdict::Signed { expired: false, .. });
 
         let version = id.version.to_string();
         let change = PackageChange {
             is_module: false,
-            call: String::new(),
             address: id.addr.to_string(),
             sort_key: VersionSortKey::new(&version),
             version,
             previous: previous.as_ref().map(ToString::to_string),
+            has_new_hashes: *was_locked && matches!(action, Action::Locked | Action::WouldLock),
             action: *action,
             verdict: verdict.as_ref().filter(is_notable).map(describe_verdict),
         };
@@ -95,42 +96,61 @@ impl PackageChanges {
         });
     }
 
-    /// Records the outcome for a module call. With `is_recursive`, the calls of one package share a
-    /// line.
     pub(super) fn add_module(&mut self, outcome: &ModuleOutcome, is_recursive: bool) {
         let package = ModulePackageKey::new(outcome);
         let version = outcome.version_label().unwrap_or_default();
+        let call = if is_recursive { String::new() } else { outcome.key.clone() };
+
+        // `install` locks a module after installing it. Count the call only for locking, which also
+        // has the old version.
+        let is_locked = matches!(outcome.action, Action::Locked | Action::WouldLock);
+        if is_locked {
+            // Only the line for locking has the commit or digest of a source that has moved.
+            let name = version.rsplit_once('@').map_or(&*version, |(name, _)| name);
+            let installed = self.0.iter_mut().filter(|(other, _)| {
+                other.action == Action::Installed
+                    && other.address == package.address
+                    && (!is_recursive || (other.version == name && other.previous.is_none()))
+            });
+            for (_, ChangeLocations { calls, .. }) in installed {
+                if let Some(index) = calls.iter().position(|other| *other == call) {
+                    calls.swap_remove(index);
+                }
+            }
+            self.0.retain(|other, locations| !other.is_module || !locations.calls.is_empty());
+        }
+
+        // These actions look alike, so their calls share a line.
+        let is_installed = is_locked || outcome.action == Action::WouldInstall;
         let change = PackageChange {
             is_module: true,
-            call: if is_recursive { String::new() } else { outcome.key.clone() },
             address: package.address,
             sort_key: VersionSortKey::new(&version),
             version,
             previous: outcome.previous.clone(),
-            action: outcome.action,
+            has_new_hashes: false,
+            action: if is_installed { Action::Installed } else { outcome.action },
             verdict: None,
         };
 
-        // `install` locks a module after installing it. Keep only the line for locking, which also
-        // has the old version.
-        if matches!(change.action, Action::Locked | Action::WouldLock) {
-            // Only the line for locking has the commit or digest of a source that has moved.
-            let name = change.version.rsplit_once('@').map_or("", |(name, _)| name);
-            self.0.retain(|other, _| {
-                !matches!(other.action, Action::Installed | Action::WouldInstall)
-                    || other.call != change.call
-                    || other.address != change.address
-                    || (is_recursive && other.version != change.version && other.version != name)
-            });
-        }
-
         let locations = self.0.entry(change).or_default();
-        locations.calls += 1;
+        locations.calls.push(call);
         locations.roots.entry(outcome.root.clone()).or_default();
     }
 
+    /// The lines that name their module call come last, in the order of these names.
     pub(super) fn into_lines(self) -> Vec<String> {
-        self.0.iter().filter_map(|(change, locations)| change.line(locations)).collect()
+        let mut changes = Vec::from_iter(&self.0);
+        changes.sort_by_key(|(_, locations)| locations.only_call());
+        changes.into_iter().filter_map(|(change, locations)| change.line(locations)).collect()
+    }
+}
+
+impl ChangeLocations {
+    /// The key of the call, if the package has only one, and the run has one root module.
+    fn only_call(&self) -> Option<&str> {
+        let [key] = self.calls.as_slice() else { return None };
+        (!key.is_empty()).then_some(key)
     }
 }
 
@@ -148,7 +168,7 @@ impl PackageChange {
             | Action::WouldFetch
             | Action::Locked
             | Action::WouldLock => {
-                if self.previous.is_some() {
+                if self.previous.is_some() || self.has_new_hashes {
                     "~"
                 } else {
                     "+"
@@ -156,12 +176,12 @@ impl PackageChange {
             }
         };
 
-        let Self { call, address, version, .. } = self;
+        let Self { address, version, .. } = self;
         let mut words = vec![sign.to_owned()];
-        words.push(match (self.is_module, call.is_empty()) {
+        words.push(match (self.is_module, locations.only_call()) {
             (false, _) => format!("`{address}`"),
-            (true, true) => format!("module `{address}`"),
-            (true, false) => format!("module `{call}` from `{address}`"),
+            (true, None) => format!("module `{address}`"),
+            (true, Some(call)) => format!("module `{call}` from `{address}`"),
         });
         if let (Some(previous), "~") = (&self.previous, sign) {
             words.push(format!("{previous} ->"));
@@ -176,7 +196,7 @@ impl PackageChange {
     /// The notes in parentheses at the end of the line. The usual case needs none: a signed package
     /// for this machine's platform, in one root module.
     fn details(&self, locations: &ChangeLocations) -> Vec<String> {
-        let mut details = Vec::new();
+        let mut details = Vec::from_iter(self.has_new_hashes.then(|| "new hashes".to_owned()));
         let platforms: BTreeSet<_> = locations.roots.values().flatten().collect();
         if platforms.iter().any(|platform| **platform != Platform::current()) {
             let platforms: Vec<_> = platforms.iter().map(ToString::to_string).collect();
@@ -184,9 +204,7 @@ impl PackageChange {
         }
 
         details.extend(self.verdict.clone());
-        details.extend(
-            (self.action == Action::WouldInstall && !self.is_module).then(|| "cached".to_owned()),
-        );
+        details.extend((self.action == Action::WouldInstall).then(|| "cached".to_owned()));
         let roots: Vec<_> = locations.roots.keys().flatten().collect();
         match roots[..] {
             // A root module has a name only if the run has several.
@@ -196,7 +214,8 @@ impl PackageChange {
             }
             _ => {}
         }
-        details.extend((locations.calls > 1).then(|| pluralize(locations.calls, "call")));
+        let calls = locations.calls.len();
+        details.extend((calls > 1).then(|| pluralize(calls, "call")));
         details
     }
 }

@@ -1,13 +1,14 @@
-//! Tables of padded columns, without borders or colours. Each row is one line.
+//! Tables of padded columns, without borders or colours. Each row is one line, unless `-v` makes
+//! it too wide for the terminal.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use provender_foundation::address::short_source;
 
 use crate::output::abbreviation::{abbreviate, is_verbose};
 use crate::output::lines::{Lines, sanitize_line};
 use crate::output::terminal::stdout_width;
-use crate::output::wrap::length;
+use crate::output::wrap::{length, wrap};
 
 /// The number of spaces between columns.
 const GAP: usize = 2;
@@ -70,7 +71,30 @@ impl Table {
     /// One line for the header and one for each row, without trailing spaces. In a terminal, the
     /// table is fully aligned if it fits. Otherwise, a row loses padding only where that saves a line.
     pub(crate) fn render(&self) -> Lines {
-        self.render_within(stdout_width().unwrap_or(usize::MAX))
+        match stdout_width() {
+            Some(max_width) if is_verbose() => self.render_stacked(max_width),
+            max_width => self.render_within(max_width.unwrap_or(usize::MAX)),
+        }
+    }
+
+    /// Aligns the columns that fit into `max_width`. Each further cell follows its row on lines of
+    /// its own, after its title.
+    fn render_stacked(&self, max_width: usize) -> Lines {
+        let mut widths = self.full_widths();
+        while widths.len() > 1 && total_width(&widths) > max_width {
+            widths.pop();
+        }
+
+        let mut lines = Lines::from(pad_cells(&self.rows[0], &widths, usize::MAX));
+        for row in &self.rows[1..] {
+            lines.push(pad_cells(row, &widths, usize::MAX));
+
+            let further = self.rows[0].iter().zip(row).skip(widths.len());
+            for (title, cell) in further.filter(|(_, cell)| !cell.is_empty()) {
+                lines.extend(wrap(&format!("  {title}: {cell}"), Some(max_width)));
+            }
+        }
+        lines
     }
 
     /// Like [`Self::render`], for a terminal of `max_width` columns.
@@ -125,21 +149,22 @@ impl Table {
             }
         }
 
-        // The first cell names its row. If two names would look alike, they get their own lines.
-        let mut names = BTreeMap::<_, Vec<_>>::new();
+        // The first cell names its row. A name gets its own line if it would look like another one,
+        // or lose a host that tells it from the others.
+        let mut names = BTreeMap::<_, BTreeSet<_>>::new();
+        let mut cut_hosts = BTreeSet::new();
         for name in self.rows.iter().filter_map(|row| row.first()) {
-            let alike = names.entry(cut_start(name, widths[0])).or_default();
-            if !alike.contains(&name) {
-                alike.push(name);
-            }
+            names.entry(cut_start(name, widths[0])).or_default().insert(name);
+            cut_hosts.extend(cut_host(name, widths[0]));
         }
 
         let mut rows = Vec::new();
         for row in &self.rows {
             let mut cells: Vec<_> =
                 row.iter().zip(&widths).map(|(cell, width)| cut_start(cell, *width)).collect();
-            if let Some(name) = cells.first_mut().filter(|name| names[name.as_str()].len() > 1) {
-                name.clear();
+            let loses_host = cut_hosts.len() > 1 && cut_host(&row[0], widths[0]).is_some();
+            if loses_host || names[&cells[0]].len() > 1 {
+                cells[0].clear();
                 rows.push(vec![row[0].clone()]);
             }
             rows.push(cells);
@@ -197,6 +222,12 @@ fn fitted_width() -> Option<usize> {
 
 fn total_width(widths: &[usize]) -> usize {
     widths.iter().sum::<usize>() + GAP * widths.len().saturating_sub(1)
+}
+
+/// The host at the start of `name`, if `name` has to be cut to fit into `width` columns.
+fn cut_host(name: &str, width: usize) -> Option<&str> {
+    let (host, _) = name.split_once('/')?;
+    (length(name) > width && host.contains(['.', ':'])).then_some(host)
 }
 
 /// The end of `cell` that fits into `width` columns, after `…`. An address or a module's key is most
@@ -342,28 +373,72 @@ mod tests {
         }
     }
 
-    #[test]
-    fn fitted_table_cuts_the_start_of_names_that_stay_distinct() {
+    /// The lines of a table of `names` in a terminal of 22 columns.
+    fn fitted(names: &[&str]) -> Vec<String> {
         let mut table = Table::new(&["address", "version"]);
-        for name in
-            ["a/b", "example.com/acme/net//vpc", "one.example/team/db", "two.example/team/db"]
-        {
+        for &name in names {
             table.add_row(vec![name.to_owned(), "1.0.0".to_owned()]);
         }
+        table.fit(&["address"], 22).render_within(22).into_iter().collect()
+    }
 
-        let lines: Vec<_> = table.fit(&["address"], 22).render_within(22).into_iter().collect();
-
+    #[test]
+    fn fitted_table_cuts_the_start_of_names_that_stay_distinct() {
         assert_eq!(
-            lines,
+            fitted(&[
+                "a/b",
+                "h.test/acme/net//vpc",
+                "h.test/one/platform/db",
+                "h.test/two/platform/db"
+            ]),
             [
                 "address     version",
                 "a/b         1.0.0",
                 "…/net//vpc  1.0.0",
-                "one.example/team/db",
+                "h.test/one/platform/db",
                 "            1.0.0",
-                "two.example/team/db",
+                "h.test/two/platform/db",
                 "            1.0.0",
             ]
         );
+    }
+
+    #[test]
+    fn fitted_table_keeps_hosts_that_differ() {
+        assert_eq!(
+            fitted(&["a/b", "first.example.io/a/net", "other.example.io/b/dns"]),
+            [
+                "address  version",
+                "a/b      1.0.0",
+                "first.example.io/a/net",
+                "         1.0.0",
+                "other.example.io/b/dns",
+                "         1.0.0",
+            ]
+        );
+    }
+
+    #[test]
+    fn stacked_table_moves_wide_columns_below_their_row() {
+        let mut table = Table::new(&["address", "locked", "in", "module"]);
+        for row in
+            [["a/net", "1.0.0", "dev/web, prod/db, prod/web", ""], ["a/db/x", "2.0.0", "qa", "db"]]
+        {
+            table.add_row(row.map(str::to_owned).into());
+        }
+
+        assert_eq!(
+            Vec::from_iter(table.render_stacked(24)),
+            [
+                "address  locked",
+                "a/net    1.0.0",
+                "  in: dev/web, prod/db,",
+                "    prod/web",
+                "a/db/x   2.0.0",
+                "  in: qa",
+                "  module: db",
+            ]
+        );
+        assert_eq!(table.render_stacked(80), table.render_within(80));
     }
 }

@@ -217,22 +217,20 @@ impl MirrorModuleReader {
         copy: &mut RepositoryCopy,
         source: &GitSource,
     ) -> Result<CommitId, Diagnostic> {
+        let (id, name) = source_id(source)?;
         let locked = match copy.look_up(source).await? {
             CommitLookup::Found(commit) => return Ok(commit),
             CommitLookup::MissingLocked { locked, .. } => locked.id,
             CommitLookup::NoSuchRef => {
-                let mirror = self.mirror.backend().location();
-                let error = Diagnostic::from(no_such_ref_error(source));
-                let fact = ReasonDetail::new(error.to_string(), "");
-
-                return Err(error
-                    .hint_first(add_to_mirror_hint(MirrorAddition::new(None, &mirror)))
-                    .with_reason(ReasonKind::NotMirrored(mirror).with([fact])));
+                let reference = source.reference.as_deref().unwrap_or("HEAD");
+                let hints = Diagnostic::from(no_such_ref_error(source)).hints();
+                return Err(self
+                    .not_mirrored(&format!("{name}?ref={reference}"))
+                    .with_hints(hints));
             }
         };
 
         // The lock may be newer than the branch in the mirror. A server can pull the commit.
-        let (id, name) = source_id(source)?;
         let pinned = GitSource { reference: Some(locked.to_string()), ..source.clone() };
         let catalog = self.read_repository(&id, &pinned).await?;
         copy.update(&self.mirror, &catalog).await?;

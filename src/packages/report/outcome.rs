@@ -45,6 +45,8 @@ pub struct PackageOutcome {
     pub action: Action,
     /// The version that was locked before, if it is another one.
     pub previous: Option<Version>,
+    /// Whether the lock file had this version before, so that locking it only adds hashes.
+    pub was_locked: bool,
     /// How the package was authenticated, if known.
     pub verdict: Option<Verdict>,
     /// Size of the archive in bytes, if known.
@@ -64,6 +66,7 @@ impl PackageOutcome {
             id,
             action,
             previous: None,
+            was_locked: false,
             verdict,
             size,
             error: None,

@@ -8,7 +8,9 @@ use std::sync::Arc;
 use provender_configuration::lockfile::ProviderLock;
 use provender_configuration::{RootModule, UnresolvedCall};
 use provender_foundation::address::{PackageId, ProviderAddr};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint, ReasonDetail, ReasonKind};
+use provender_foundation::diagnostic::{
+    Diagnostic, ErrorKind, Hint, ReasonDetail, ReasonKind, warning,
+};
 use provender_foundation::fs::break_hard_links;
 use provender_foundation::task::run_blocking;
 use provender_foundation::version::Prereleases;
@@ -16,8 +18,8 @@ use provender_packages::cache::{CacheError, LinkMode, PackageCache};
 use provender_packages::module::InstalledModules;
 use provender_packages::provider::{HardLinks, HardlinkPool, LockMode, ProvidersDir};
 use provender_packages::report::{
-    Action, Destination, PackageOutcome, Reporter, Summary, WarningMode, outdated_lock_error,
-    update_locks_hint,
+    Action, Destination, PackageOutcome, Reporter, Summary, WarningMode, format_names,
+    outdated_lock_error, update_locks_hint,
 };
 
 use crate::install::modules::RootWithModules;
@@ -60,7 +62,7 @@ impl<'a> PendingInstall<'a> {
         let module = &root.module;
         let mut results = Summary::default();
         let required = match installed {
-            None => read_installed_requirements(module)?,
+            None => read_installed_requirements(root)?,
             Some(InstalledModules { walk, outcomes, would_write_manifest }) => {
                 results.modules = outcomes;
                 results
@@ -372,15 +374,23 @@ fn exclude_dev_overrides(
     }
 }
 
-/// The requirements of `root` and its installed modules, with a warning for each other module.
-fn read_installed_requirements(root: &RootModule) -> Result<ConfigRequirements, Diagnostic> {
-    let mut required = installed_requirements(root, WarningMode::Show)?;
-    required.add_state(root, WarningMode::Show)?;
+/// The requirements of `root` and its installed modules, with one warning for the other modules.
+fn read_installed_requirements(
+    root: &ConfiguredRoot<'_>,
+) -> Result<ConfigRequirements, Diagnostic> {
+    let mut required = installed_requirements(&root.module, WarningMode::Show)?;
+    required.add_state(&root.module, WarningMode::Show)?;
 
     for UnresolvedCall { key, source, location, .. } in &required.not_installed {
+        tracing::info!("module `{key}` from `{}` is not installed ({location})", source.redacted());
+    }
+
+    // Several root modules get the same text, so that it is printed once.
+    if !required.not_installed.is_empty() {
+        let keys = format_names(required.not_installed.iter().map(|call| call.key.as_str()));
+        let names = if root.name.is_some() { "`-v` names them" } else { &keys };
         tracing::warn!(
-            "module `{key}` from `{}` is not installed, so providers that only it requires are left out ({location})",
-            source.redacted()
+            "modules are not installed ({names}), so providers that only they require are left out"
         );
     }
 

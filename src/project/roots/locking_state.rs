@@ -251,7 +251,9 @@ impl<'r> LockingState<'r> {
         let previous =
             self.resolved.locks().usable.providers.get(&outcome.id.addr).map(|lock| &lock.version);
         let previous = previous.filter(|version| **version != outcome.id.version).cloned();
-        let outcome = PackageOutcome { previous, root: self.root.name.clone(), ..outcome };
+        let was_locked = self.existing_lock(&outcome.id).is_some_and(|old| !old.hashes.is_empty());
+        let outcome =
+            PackageOutcome { previous, was_locked, root: self.root.name.clone(), ..outcome };
 
         let mut results = self.results.borrow_mut();
         if let Some(lock) = lock

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use provender_foundation::diagnostic::Location;
 use provender_foundation::version::VersionSortKey;
+use provender_packages::report::pluralize;
 use provender_upgrade::{DependencyEdge, DependencyTree};
 
 use crate::output::abbreviation::{abbreviate, format_list, is_verbose, shorten_sources};
@@ -34,11 +35,17 @@ struct RootModuleGroup {
     roots: Vec<String>,
     /// The files and lines of each step, keyed by the index of the path and of the step in it.
     locations: BTreeMap<(usize, usize), BTreeSet<String>>,
+    /// How many requirements have no path, because they allow the newest version.
+    omitted: usize,
 }
 
 /// Draws a tree for each version of the package that `--invert` names, with up to `depth` levels of
-/// the modules that require it.
+/// the modules that require it. If a requirement excludes the newest version, those that allow it
+/// are only counted, except with `-v`.
 pub(crate) fn inverted_tree_lines(trees: &[DependencyTree], depth: usize) -> Lines {
+    let mut edges = trees.iter().flat_map(|tree| &tree.dependencies);
+    let shows_all = is_verbose() || edges.all(|edge| excluded_version(edge).is_none());
+
     let mut groups: BTreeMap<TreeShape, RootModuleGroup> = BTreeMap::new();
     for tree in trees {
         let mut by_package: BTreeMap<String, Vec<&DependencyEdge>> = BTreeMap::new();
@@ -47,12 +54,22 @@ pub(crate) fn inverted_tree_lines(trees: &[DependencyTree], depth: usize) -> Lin
         }
 
         for targets in by_package.values() {
-            let paths = paths_to_root(tree, targets, depth);
-            groups.entry(TreeShape::new(tree, targets, &paths)).or_default().add(tree, &paths);
+            let (paths, omitted): (Vec<_>, Vec<_>) = paths_to_root(tree, targets, depth)
+                .into_iter()
+                .partition(|path| shows_all || excluded_version(path[0]).is_some());
+
+            let group = groups.entry(TreeShape::new(tree, targets, &paths)).or_default();
+            group.add(tree, &paths);
+            group.omitted += omitted.len();
         }
     }
 
     draw(groups.iter().map(|(shape, group)| group.to_node(shape)))
+}
+
+/// The newest version, if the constraints of `edge` rule it out.
+fn excluded_version(edge: &DependencyEdge) -> Option<&String> {
+    edge.newer.as_ref().filter(|newer| newer.is_excluded).map(|newer| &newer.version)
 }
 
 /// Each of `targets`, followed by the calls that lead to it.
@@ -99,11 +116,10 @@ impl RequirementStep {
     fn new(tree: &DependencyTree, dependency: &DependencyEdge) -> Self {
         let requirement =
             tree.graph.describe_requirement(&dependency.required_by, &dependency.constraints);
-        let excluded = dependency.newer.as_ref().filter(|newer| newer.is_excluded);
 
         Self {
             requirement: abbreviate(&shorten_sources(&requirement)),
-            excluded: excluded.map(|newer| newer.version.clone()),
+            excluded: excluded_version(dependency).cloned(),
         }
     }
 
@@ -145,6 +161,11 @@ impl RootModuleGroup {
             children.extend(below);
         }
 
+        if self.omitted > 0 {
+            let others = pluralize(self.omitted, "other requirement");
+            children.push(Node::new(format!("{others} (`-v` shows all)"), Vec::new()));
+        }
+
         let label = match self.roots.as_slice() {
             [] => shape.heading.clone(),
             roots => format!("{}: {}", format_list(roots), shape.heading),
@@ -154,14 +175,11 @@ impl RootModuleGroup {
 }
 
 fn newer_note(targets: &[&DependencyEdge]) -> String {
-    let all: Vec<_> = targets.iter().filter_map(|target| target.newer.as_ref()).collect();
-    let Some(first) = all.first() else {
-        return String::new();
-    };
-
-    if all.iter().any(|newer| newer.is_excluded) {
-        format!(" (newest: {})", first.version)
-    } else {
-        format!(" (newest: {}, which the constraints allow)", first.version)
+    match targets.iter().find_map(|target| target.newer.as_ref()) {
+        None => String::new(),
+        Some(newer) if targets.iter().any(|target| excluded_version(target).is_some()) => {
+            format!(" (newest: {})", newer.version)
+        }
+        Some(newer) => format!(" (newest: {}, which the constraints allow)", newer.version),
     }
 }

@@ -108,7 +108,7 @@ fn providers_and_modules_can_be_installed_separately() {
     wrote .terraform.lock.hcl
     installed 1 provider in [TIME]
     --- stderr
-    warning: module `far` from `registry.example.test/acme/far/any` is not installed, so providers that only it requires are left out (main.tf:1)
+    warning: modules are not installed (`far`), so providers that only they require are left out
     + registry.example.test/acme/dns 1.0.0
     ");
     assert!(!fixture.cx.work_dir().join(MANIFEST).exists());

@@ -46,7 +46,7 @@ fn entries_stay_while_a_module_is_not_read() {
     --- stdout
     kept 2 providers in [TIME]
     --- stderr
-    warning: module `far` from `acme/far/any` is not installed, so providers that only it requires are left out (main.tf:8)
+    warning: modules are not installed (`far`), so providers that only they require are left out
     ");
     assert_eq!(locked(&fixture), ["acme/dns", "acme/net"]);
 }

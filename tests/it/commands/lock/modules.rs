@@ -278,8 +278,7 @@ fn lock_records_all_calls_and_the_providers_of_all_modules() {
     --- stderr
     + registry.example.test/acme/dns 1.0.0
     + registry.example.test/acme/net 1.0.0
-    + module far from registry.example.test/acme/far/any 1.0.0
-    + module near.far from registry.example.test/acme/far/any 1.0.0
+    + module registry.example.test/acme/far/any 1.0.0 (2 calls)
     ");
 
     assert_eq!(download_count(&fixture), 1);
