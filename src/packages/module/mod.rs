@@ -50,7 +50,7 @@ pub use lock::verify::{
     is_locked_package,
 };
 pub use mirror::{CatalogSource, MirroredRelease, ModuleMirror, TagStatuses, UncatalogedModules};
-pub use resolve::admission::tags_of_commit;
+pub use resolve::admission::{tags_after_ref, tags_of_commit};
 pub use resolve::location::FetchedRelease;
 pub use resolve::releases::{OfflineVersions, VersionListingMirror};
 pub use resolve::resolver::ModuleResolver;

@@ -30,7 +30,14 @@ pub(crate) fn compare_providers(old: &ProviderLocks, new: &ProviderLocks) -> Vec
             _ => None,
         };
 
-        let [old, new] = locks.map(|lock| lock.map(|lock| Release::from_provider(&lock.version)));
+        // After a move to the other tool, the version in its registry is the old one.
+        let mut twins = Tool::ALL.into_iter().filter_map(|tool| addr.with_default_registry(tool));
+        let moved = twins.find(|twin| !new.providers.contains_key(twin));
+        let moved = moved.and_then(|twin| old.providers.get(&twin));
+        let moved = moved.filter(|old| locks[1].is_some_and(|new| new.version != old.version));
+
+        let [old, new] = [locks[0].or(moved), locks[1]]
+            .map(|lock| lock.map(|lock| Release::from_provider(&lock.version)));
         let package = DependencyAddr::Provider(addr.clone());
         changes.push(VersionChange { package, old, new, content });
     }
@@ -90,7 +97,11 @@ pub(crate) fn compare_modules(old: &ModuleLock, new: &ModuleLock) -> Vec<Version
             changes.extend((previous.id != entry.id).then(|| entry.change_from(Some(previous))));
         } else if twin.is_none() {
             let renamed = gone_packages.get(&entry.id.package).copied();
-            changes.push(entry.change_from(renamed));
+            let moved = old.get(key).filter(|other| {
+                other.locked.source.is_counterpart_of(&entry.locked.source)
+                    && other.id.version != entry.id.version
+            });
+            changes.push(entry.change_from(renamed.or(moved)));
             replaced.extend(renamed.map(|renamed| &renamed.id));
         }
     }

@@ -60,7 +60,7 @@ impl fmt::Display for DependencyAddr {
 }
 
 /// A version, a tag or a commit. Releases are ordered by version, and then by name. `Display`
-/// shortens a commit id.
+/// shortens a commit id, and adds its tag if that is known.
 #[derive(Debug, Clone)]
 pub struct Release {
     /// The normal form of a version, a whole tag, or a full commit id.
@@ -179,7 +179,7 @@ impl Release {
     }
 
     /// Whether [`Self::version`] comes from the name, which a branch or a commit does not have.
-    pub(crate) fn has_version(&self) -> bool {
+    pub fn has_version(&self) -> bool {
         match self.kind {
             ReleaseKind::Commit => false,
             ReleaseKind::Reference => VersionTag::parse(&self.name).is_some(),
@@ -237,8 +237,11 @@ impl Ord for Release {
 
 impl fmt::Display for Release {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let commit = self.name.parse::<CommitId>();
-        f.write_str(commit.as_ref().map_or(&self.name, CommitId::short))
+        match (self.name.parse::<CommitId>(), self.tag()) {
+            (Ok(commit), Some(tag)) => write!(f, "{tag}@{}", commit.short()),
+            (Ok(commit), None) => f.write_str(commit.short()),
+            (Err(_), _) => f.write_str(&self.name),
+        }
     }
 }
 

@@ -20,6 +20,7 @@ use provender_settings::find_repository_root;
 use crate::changes::{
     DeletedLocks, VersionChange, VersionChanges, compare_modules, compare_providers,
 };
+use crate::diff::pins::add_pinned_versions;
 use crate::diff::report::DiffReport;
 use crate::diff::snapshot::{FileBytes, Repository, Snapshot, name_in};
 use crate::diff::unlocked::UnlockedSearch;
@@ -67,6 +68,7 @@ pub async fn diff(
 
     let commits = [old_commit.as_ref(), new_commit.as_ref()];
     let (changes, failures) = compare_files(context, &files, commits);
+    let changes = add_pinned_versions(&repository, [&old, &new], changes).await?;
 
     Ok(DiffReport {
         old_commit,

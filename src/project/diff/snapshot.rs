@@ -41,6 +41,8 @@ pub(super) struct Snapshot {
     pub(super) dirs: BTreeMap<String, BTreeMap<String, Content>>,
     /// The directories with a configuration file, or with one that Terragrunt may read.
     pub(super) configured: BTreeSet<String>,
+    /// Those files, by their paths.
+    pub(super) configuration: BTreeMap<String, Content>,
 }
 
 /// Reads snapshots and their files.
@@ -54,15 +56,18 @@ impl Snapshot {
         self.dirs.get(dir)?.get(name)
     }
 
-    /// Adds the directory of the file `path`, and the file itself if it has a `content`.
+    /// Adds the directory of the file `path`, and the file itself if `diff` may read its `content`.
     fn insert(&mut self, path: &str, content: Option<Content>) {
         let (dir, name) = split_path(path);
         if is_configuration_file(name) || (name.contains(".hcl") && !is_relevant(name)) {
             self.configured.insert(dir.to_owned());
+            self.configuration.extend(content.clone().map(|content| (path.to_owned(), content)));
         }
 
         let files = self.dirs.entry(dir.to_owned()).or_default();
-        files.extend(content.map(|content| (name.to_owned(), content)));
+        files.extend(
+            content.filter(|_| is_relevant(name)).map(|content| (name.to_owned(), content)),
+        );
     }
 }
 
@@ -88,9 +93,7 @@ impl Repository {
 
         let mut snapshot = Snapshot::default();
         for file in &files {
-            let blob = if !is_relevant(&file.path) {
-                None
-            } else if file.is_symlink {
+            let blob = if file.is_symlink && is_relevant(&file.path) {
                 follow_links(&file.path, &links).and_then(|path| blobs.get(path.as_str()).copied())
             } else {
                 Some(&file.blob)
@@ -114,8 +117,7 @@ impl Repository {
         for file in tracked {
             if file.is_skipped && !root.join(&file.path).exists() {
                 // A sparse checkout has left the file out, which does not remove it.
-                let name = fs::to_slash_string(&file.path);
-                snapshot.insert(&name, is_relevant(&name).then_some(Content::Blob(file.blob)));
+                snapshot.insert(&fs::to_slash_string(&file.path), Some(Content::Blob(file.blob)));
             } else {
                 paths.push(file.path);
             }
@@ -132,8 +134,8 @@ impl Repository {
             if *dir_exists.entry(dir).or_insert_with(|| root.join(dir).try_exists().unwrap_or(true))
             {
                 let name = fs::to_slash_string(path);
-                let is_lock = is_relevant(&name) && self.has_file(path);
-                snapshot.insert(&name, is_lock.then(|| Content::File(path.clone())));
+                let may_exist = !is_relevant(&name) || self.has_file(path);
+                snapshot.insert(&name, may_exist.then(|| Content::File(path.clone())));
             }
         }
         Ok(snapshot)

@@ -260,11 +260,14 @@ fn version_tags(names: Vec<String>) -> impl Iterator<Item = VersionTag> {
 fn commented_tags(location: &Location, reference: &str) -> Vec<VersionTag> {
     // A call from the command line has no file.
     let Ok(bytes) = read_capped(&location.file, MAX_CONFIG_BYTES) else { return Vec::new() };
-    let text = String::from_utf8_lossy(&bytes);
+    tags_after_ref(&String::from_utf8_lossy(&bytes), location.line, reference)
+}
 
-    let mut lines = (1..).zip(text.lines()).skip(location.line.saturating_sub(1));
+/// The tags in the comment after the first source with `reference` in `text`, from `line` on.
+pub fn tags_after_ref(text: &str, line: usize, reference: &str) -> Vec<VersionTag> {
+    let mut lines = (1..).zip(text.lines()).skip(line.saturating_sub(1));
     let line = lines.find(|(_, line)| line.contains(reference));
-    let comment = line.and_then(|(number, _)| ArgumentSpans::scan(&text).comment(&text, number));
+    let comment = line.and_then(|(number, _)| ArgumentSpans::scan(text).comment(text, number));
     let comment = comment.unwrap_or_default();
 
     // A bare `1.5` is more likely the version of something else.

@@ -587,3 +587,46 @@ fn settings_of_the_checkout_run_no_command() {
     assert_eq!(diff_text(&cx, &[]), "~ hashicorp/aws 5.0.0 -> 5.1.0\n");
     assert!(!marker.exists());
 }
+
+#[test]
+fn commit_pin_has_the_version_in_its_comment() {
+    let cx = checkout();
+    let write = |pins: [(char, &str); 2]| {
+        let sources =
+            pins.map(|(digit, _)| format!("{NETWORK}?ref={}", digit.to_string().repeat(40)));
+        let argument =
+            |index: usize| format!("  source = {:?} {}\n", sources[index], pins[index].1);
+
+        cx.write("main.tf", format!("module \"a\" {{\n{}}}\n", argument(0)));
+        cx.write("common/unit.hcl", format!("terraform {{\n{}}}\n", argument(1)));
+        write_modules(
+            &cx,
+            ".",
+            &[module("a", &sources[0], pins[0].0), module("b", &sources[1], pins[1].0)],
+        );
+    };
+    write([('a', "# v1.9.0"), ('c', "# v3.0.0")]);
+    commit(&cx);
+    write([('b', "# v2.0.0"), ('d', "")]);
+
+    assert_snapshot!(diff_text(&cx, &[]) + &diff_text(&cx, &["--format", "markdown"]), @"");
+}
+
+#[test]
+fn major_step_is_marked_across_a_move_to_the_other_tool() {
+    let cx = checkout();
+    let entries = |aws| [provider("aws", aws, &[h1('a')]), provider("null", "3.0.0", &[h1('a')])];
+    let vpc = |host: &str, version: &str| {
+        module("vpc", &format!("{host}/acme/vpc/aws"), 'a')
+            .replace('}', &format!("version = \"{version}\"\n}}"))
+    };
+    write_providers(&cx, ".", &entries("5.0.0"));
+    write_modules(&cx, ".", &[vpc("registry.terraform.io", "1.0.0")]);
+    commit(&cx);
+
+    let moved = entries("6.0.0").concat().replace("terraform.io", "opentofu.org");
+    cx.write(".terraform.lock.hcl", lock_header("tofu") + &moved);
+    write_modules(&cx, ".", &[vpc("registry.opentofu.org", "2.0.0")]);
+
+    assert_snapshot!(diff_text(&cx, &[]), @"");
+}
