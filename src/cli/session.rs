@@ -1,5 +1,6 @@
 //! `Session`: the context in which a command runs, built from the parsed arguments.
 
+use std::collections::BTreeSet;
 use std::ops::Deref;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -14,6 +15,7 @@ use provender_mirror::MirrorContext;
 use provender_packages::context::{Console, Recursion, RunOptions, SourceArg};
 use provender_packages::report::Reporter;
 use provender_settings::{Environment, RunStart};
+use provender_upgrade::{ConfigTrust, find_replacements};
 
 use crate::args::{GlobalArgs, KeyArgs, RootModuleArgs, ToolName, VariableArgs};
 use crate::output::{Abbreviations, Format, Printer, ProgressReporter, RunArguments, hint_text};
@@ -61,6 +63,15 @@ impl<'e> Session<'e> {
         run_arguments(&command.own, &options, &context).install();
         note_disabled_recursion(&options, &context);
         Ok(Self { context, printer })
+    }
+
+    /// Gives the denials among `errors` the hint that replaces their releases. Does nothing if there
+    /// is no denial.
+    pub(crate) async fn find_replacements(&self, errors: &[Diagnostic], trust: ConfigTrust) {
+        let denied: BTreeSet<_> = errors.iter().filter_map(Diagnostic::denied_package).collect();
+        if !denied.is_empty() {
+            RunArguments::set_replacements(Box::pin(find_replacements(self, &denied, trust)).await);
+        }
     }
 }
 

@@ -16,6 +16,7 @@ use provender_foundation::address::{PackageId, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_packages::context::resolve_mirror;
 use provender_settings::Environment;
+use provender_upgrade::ConfigTrust;
 
 use crate::args::{ColorChoice, ToolName};
 use crate::definition::{Cli, Command};
@@ -232,6 +233,13 @@ impl<'s> Shim<'s> {
             let next =
                 Box::pin(install_for_call(session, program, self.call, &self.dir, progress)).await;
             self.printer.print_changes();
+
+            // Applying a saved plan takes no request.
+            if let Ok(NextStep::Stop(errors) | NextStep::StopForModules(errors)) = &next
+                && !self.call.applies_saved_plan()
+            {
+                session.find_replacements(errors, ConfigTrust::Trusted).await;
+            }
             next
         })
     }

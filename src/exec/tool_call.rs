@@ -229,6 +229,10 @@ impl ToolCall {
         self.command == ToolCommand::Output
     }
 
+    pub fn applies_saved_plan(&self) -> bool {
+        self.check_mode == ShimCheck::SavedPlan
+    }
+
     /// Whether the tool may compare the installed providers with the lock file.
     pub fn hashes_providers(&self) -> bool {
         matches!(self.command, ToolCommand::Init | ToolCommand::Run | ToolCommand::ReadSchemas)

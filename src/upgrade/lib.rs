@@ -9,8 +9,8 @@ mod tree;
 mod upgrade;
 
 pub use candidates::{
-    ConstraintChange, EditedFile, HeldBackRelease, UpgradeBlocker, UpgradeCandidates, UpgradeGoal,
-    UpgradeGoals, suggest_replacements,
+    ConfigTrust, ConstraintChange, EditedFile, HeldBackRelease, Leeway, Replacements,
+    UpgradeBlocker, UpgradeCandidates, UpgradeGoal, UpgradeGoals, find_replacements,
 };
 pub use outdated::{OutdatedOptions, OutdatedReport, outdated};
 pub use tree::{DependencyEdge, DependencyTree, TreeReport, TreeRequest, tree};

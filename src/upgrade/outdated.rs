@@ -7,9 +7,9 @@ use serde::Serialize;
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
 use provender_packages::context::{FetchRules, RunContext};
-use provender_packages::report::{WriteMode, format_names};
+use provender_packages::report::format_names;
 use provender_project::{
-    LockOptions, ModuleReadMode, SearchMode, SelectedRoots, UnlockedUnits, reject_directories,
+    ModuleReadMode, SearchMode, SelectedRoots, UnlockedUnits, reject_directories,
 };
 
 use crate::candidates::find_other_roots;
@@ -60,17 +60,9 @@ pub async fn outdated(
             .await?;
     let roots = found.with_sources(context, UnlockedUnits::Skipped).await;
     let named = options.addresses.iter().map(|address| (address.clone(), UpgradeGoal::Compatible));
-    let request = UpgradeRequest {
-        roots: &roots,
-        goals: UpgradeGoals {
-            named: named.collect(),
-            excepted: Vec::new(),
-            default: UpgradeGoal::Compatible,
-        },
-        source: None,
-        options: LockOptions::new(context, WriteMode::DryRun),
-        find_other_roots: &|| find_other_roots(context, &roots),
-    };
+    let goals = UpgradeGoals::new(named.collect());
+    let others = || find_other_roots(context, &roots);
+    let request = UpgradeRequest::preview(context, &roots, goals, &others);
 
     let reporter = context.reporter();
     let cache = context.writable_cache();
@@ -79,6 +71,7 @@ pub async fn outdated(
     let files = ModuleReadMode::PackagesOrInstalled;
     let mut planner = Box::pin(UpgradePlanner::new(&downloader, &request, files)).await?;
     Box::pin(planner.plan()).await;
+    planner.preview_majors();
 
     let report = OutdatedReport::new(&planner.roots, options);
     if options.is_check {

@@ -14,7 +14,6 @@ use provender_project::{
     DependencyScope, InstallOptions, install, install_addresses, preview_install,
     reject_directories, version_hint,
 };
-use provender_upgrade::suggest_replacements;
 
 use crate::args::{KeyArgs, PreviewArgs, RootModuleArgs, SourceArgs, VariableArgs};
 use crate::output::AnyReport;
@@ -135,13 +134,12 @@ impl InstallArgs {
             scope: DependencyScope::from_flags(self.providers_only, self.modules_only),
             ..InstallOptions::new(session)
         };
-        let mut report = if self.preview.is_preview() {
-            Box::pin(preview_install(session, &options, self.preview.check)).await?
+        let report = if self.preview.is_preview() {
+            Box::pin(preview_install(session, &options, self.preview.check)).await
         } else {
-            install(session, &options).await?
+            install(session, &options).await
         };
-        suggest_replacements(session, &mut report.roots).await;
-        Ok(AnyReport::new(report))
+        report.map(AnyReport::new)
     }
 
     fn single_platform(&self) -> Result<Platform, Diagnostic> {

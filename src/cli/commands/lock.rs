@@ -7,7 +7,6 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_packages::context::SourceArg;
 use provender_packages::report::WriteMode;
 use provender_project::{DependencyScope, LockOptions, LockReport, LockRules, LockSelection, lock};
-use provender_upgrade::suggest_replacements;
 
 use crate::args::{KeyArgs, PreviewArgs, RootModuleArgs, SourceArgs, VariableArgs};
 use crate::output::{Format, MirrorRole, parse_http_url};
@@ -133,9 +132,7 @@ impl LockArgs {
             needs_details: session.printer.format() == Format::Markdown,
         };
 
-        let mut report = lock(session, &selection, lock_options(session, self.preview)).await?;
-        suggest_replacements(session, &mut report.roots).await;
-        Ok(report)
+        lock(session, &selection, lock_options(session, self.preview)).await
     }
 
     /// `-net-mirror` arrives as `--mirror URL` with `--providers-only`. A directory can stay in all

@@ -6,7 +6,9 @@ use clap::Args;
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_project::reject_directories;
-use provender_upgrade::{UpgradeGoal, UpgradeGoals, UpgradeOptions, UpgradeReport, upgrade};
+use provender_upgrade::{
+    Leeway, UpgradeGoal, UpgradeGoals, UpgradeOptions, UpgradeReport, upgrade,
+};
 
 use crate::args::{KeyArgs, PreviewArgs, RootModuleArgs, SourceArgs, VariableArgs};
 use crate::commands::lock::lock_options;
@@ -37,6 +39,12 @@ pub(crate) struct UpgradeArgs {
     /// Also take new major versions, or minor ones below 1.0, and raise upper bounds
     #[arg(long)]
     pub(crate) major: bool,
+
+    /// Also lower the packages that stand in the way of a named version, as little as possible
+    ///
+    /// An older provider may not read the state that a newer one has written.
+    #[arg(long, conflicts_with = "from")]
+    pub(crate) allow_downgrade: bool,
 
     /// Whether to preview the changes instead of writing them
     #[command(flatten)]
@@ -69,7 +77,8 @@ impl UpgradeArgs {
             own: HintArguments::new("upgrade", &self.addresses, &self.platform)
                 .values("--except", &self.except)
                 .values("--from", self.from.as_slice())
-                .flag("--major", self.major),
+                .flag("--major", self.major)
+                .flag("--allow-downgrade", self.allow_downgrade),
             expiry: self.expiry,
             platforms: &self.platform,
             source: self.source.source(),
@@ -112,6 +121,12 @@ impl UpgradeArgs {
             named.push((address.to_owned(), UpgradeGoal::Exactly(version)));
         }
 
-        Ok(UpgradeGoals { named, excepted: self.except.clone(), default })
+        let leeway = if self.allow_downgrade { Leeway::Downgrade } else { Leeway::None };
+        Ok(UpgradeGoals {
+            excepted: self.except.clone(),
+            default,
+            leeway,
+            ..UpgradeGoals::new(named)
+        })
     }
 }

@@ -90,7 +90,7 @@ pub(crate) fn format_long_list(texts: &[String]) -> String {
     join_at_most(texts, MAX_LONG_LIST_ITEMS)
 }
 
-fn join_at_most(texts: &[String], limit: usize) -> String {
+pub(super) fn join_at_most(texts: &[String], limit: usize) -> String {
     let shown = if is_verbose() { texts.len() } else { texts.len().min(limit) };
     let (first, rest) = texts.split_at(shown);
 

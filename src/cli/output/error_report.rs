@@ -14,7 +14,7 @@ use provender_foundation::diagnostic::{
 use provender_project::exclusion_hint;
 
 use crate::output::abbreviation::{format_list, is_verbose, omitted_roots_note, root_module_dir};
-use crate::output::hints::{RunArguments, hint_text};
+use crate::output::hints::{RunArguments, hint_text, replacement_hint};
 use crate::output::reasons::{fact_lines, headline, in_roots, package_list};
 
 #[derive(Default)]
@@ -111,7 +111,10 @@ fn has_variants(errors: &[&Diagnostic]) -> bool {
 pub(super) fn hint_texts(errors: &[&Diagnostic]) -> Vec<String> {
     let mut hints = Vec::new();
     for error in errors {
-        for mut hint in error.hints() {
+        let denied = error.denied_package();
+        let replacement = denied.map(|package| replacement_hint(package, root_name(error)));
+
+        for mut hint in replacement.into_iter().chain(error.hints()) {
             if let Some(ErrorScope::Roots(dirs)) = error.scope() {
                 hint = hint.for_roots(dirs);
             }

@@ -10,10 +10,11 @@ use url::Url;
 
 use provender_foundation::diagnostic::{
     Hint, LockGoal, LockSuggestion, MirrorAddition, ShellWords, Suggestion, Suggestions,
-    UpgradeTarget, shell,
+    UpgradeTarget, hint, shell,
 };
 use provender_foundation::secret::register_path_tokens;
 use provender_packages::context::resolve_mirror;
+use provender_upgrade::Replacements;
 
 use crate::output::hint_source::{HintSource, RunSource};
 
@@ -49,11 +50,21 @@ pub(crate) struct RunArguments {
     pub(crate) assumed_roots: Vec<String>,
     /// The `-test-directory` of the run. Of our commands, only `lock` has that option.
     pub(crate) test_dir: Option<String>,
+    /// How to leave the denied releases that the run has met, once that is known.
+    pub(crate) replacements: Replacements,
 }
 
 /// The text of `hint`, with commands that have the arguments of this process.
 pub(crate) fn hint_text(hint: &Hint) -> String {
     hint.render(|suggestions| CURRENT.read().commands(suggestions))
+}
+
+/// The first hint for a denied release of `package` in the root module with the name `root`.
+pub(super) fn replacement_hint(package: &str, root: Option<&str>) -> Hint {
+    let planned = CURRENT.read().replacements.get(&root.map(str::to_owned)).cloned();
+    planned.unwrap_or_else(|| {
+        hint!("run ", Suggestion::Upgrade(Some(package.to_owned())), " to select another version")
+    })
 }
 
 impl RunArguments {
@@ -72,6 +83,10 @@ impl RunArguments {
         let mut current = CURRENT.write();
         current.selection = vec![shell::literal("--recursive")];
         current.root_count = 1;
+    }
+
+    pub(crate) fn set_replacements(replacements: Replacements) {
+        CURRENT.write().replacements = replacements;
     }
 
     pub(crate) fn set_assumed_roots(names: Vec<String>) {
@@ -267,7 +282,8 @@ impl RunArguments {
             return vec![shell::literal("--recursive")];
         }
 
-        let changes_others = changes_valid_locks(suggestion) && roots.len() != self.root_count;
+        let changes_others = (changes_valid_locks(suggestion) && roots.len() != self.root_count)
+            || matches!(suggestion, Suggestion::UpgradeTo { has_other_roots: true, .. });
 
         if !roots.is_empty() && (changes_others || self.root_count == 0) {
             roots.iter().map(|root| shell::option("--root", root)).collect()
@@ -297,6 +313,7 @@ fn is_repair(suggestion: &Suggestion) -> bool {
         Suggestion::Lock(LockSuggestion { goal: LockGoal::Repair, .. })
             | Suggestion::InstallMissing
             | Suggestion::ApplyUpgrades
+            | Suggestion::AllowDowngrade
             | Suggestion::RepairInstalled
     )
 }
@@ -318,7 +335,7 @@ fn changes_valid_locks(suggestion: &Suggestion) -> bool {
         return matches!(
             suggestion,
             Suggestion::Upgrade(_)
-                | Suggestion::UpgradeTo(_)
+                | Suggestion::UpgradeTo { .. }
                 | Suggestion::ReinstallModules
                 | Suggestion::LockFromMirror { .. }
         );
@@ -343,7 +360,11 @@ fn spell(suggestion: &Suggestion) -> (&'static str, Vec<ShellWords>) {
         }
         Suggestion::Upgrade(None) | Suggestion::ApplyUpgrades => ("upgrade", vec![]),
         Suggestion::Upgrade(Some(package)) => ("upgrade", vec![shell::value(package)]),
-        Suggestion::UpgradeTo(targets) => ("upgrade", targets.iter().map(shell::value).collect()),
+        Suggestion::UpgradeTo { targets, allows_downgrade, .. } => {
+            let option = allows_downgrade.then(|| shell::literal("--allow-downgrade"));
+            ("upgrade", targets.iter().map(shell::value).chain(option).collect())
+        }
+        Suggestion::AllowDowngrade => ("upgrade", vec![shell::literal("--allow-downgrade")]),
         Suggestion::VerifyPublished | Suggestion::VerifyWithoutMirror => {
             ("verify", vec![shell::literal("--registry")])
         }

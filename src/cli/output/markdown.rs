@@ -3,11 +3,11 @@
 //! Names and versions may come from an untrusted lock file. They appear only in code spans, and in
 //! links only if they have no character with a meaning there (promise 1).
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
 
-use provender_foundation::address::{RepositoryName, split_subdir};
+use provender_foundation::address::{Hostname, RepositoryName, Tool, split_subdir};
 use provender_foundation::secret::redact;
 use provender_packages::report::pluralize;
 use provender_project::{
@@ -16,7 +16,7 @@ use provender_project::{
 };
 use provender_upgrade::UpgradeCandidates;
 
-use crate::output::abbreviation::{abbreviate, format_list};
+use crate::output::abbreviation::{abbreviate, is_verbose};
 use crate::output::lines::Lines;
 use crate::output::text::{change_mark, describe_content, platforms_sentence};
 
@@ -24,6 +24,12 @@ use crate::output::text::{change_mark, describe_content, platforms_sentence};
 /// the length at which [`Lines`] would cut it, which could leave a code span open.
 const MAX_NAME_CHARS: usize = 500;
 const MAX_LIST_LEN: usize = 8000;
+
+/// Up to this many root modules are named by their whole paths.
+const MAX_PATHS: usize = 3;
+
+/// More root modules than this in one of several directories are counted.
+const MAX_SIBLINGS: usize = 8;
 
 /// Whether a table has the age and the signer of each release, which only a registry knows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -82,6 +88,32 @@ pub(super) fn candidates_table(groups: &[Vec<&UpgradeCandidates>]) -> Lines {
     table(&header, rows)
 }
 
+/// A list of the releases that an upgrade has not taken, with a line for each reason. The reasons
+/// quote registries and modules, so they are code spans, too.
+pub(super) fn held_back_list(rows: &[UpgradeCandidates]) -> Vec<String> {
+    let mut groups = BTreeMap::<_, (&str, BTreeSet<String>)>::new();
+    for row in rows {
+        let held =
+            row.held_back.iter().map(|it| (&it.release, it.blocker.cause(), it.blocker.reason()));
+        let is_major = row.major.is_some() && !row.goal.is_named();
+        let major = is_major.then_some((&row.major, "", "it is a new major version"));
+
+        for (release, cause, reason) in held.chain(major) {
+            let group =
+                groups.entry((&row.package, release, cause)).or_insert((reason, BTreeSet::new()));
+            group.1.extend(row.root.clone());
+        }
+    }
+
+    let lines = groups.into_iter().map(|((package, release, _), (reason, roots))| {
+        let mut words = vec![code(&package.to_string())];
+        words.extend(release.as_ref().map(release_code));
+        words.extend((!roots.is_empty()).then(|| format!("in {}", roots_cell(&roots))));
+        format!("- {}: {}", words.join(" "), code(&reason.replace('`', "")))
+    });
+    lines.collect()
+}
+
 /// Appends `paragraphs`. Without a blank line, one would become a row of the table before it.
 pub(super) fn with_paragraphs(
     mut lines: Lines,
@@ -137,7 +169,10 @@ fn version_cells(change: &VersionChange) -> Vec<String> {
         new.push(format!("**same version, but** {}", describe_content(content, code)));
     }
     new.extend(change_mark(change.kind()).map(|mark| format!("**{mark}**")));
-    new.extend(compare_url(change).map(|url| format!("([compare]({url}))")));
+    let new_release = change.new.as_ref().filter(|_| change.content.is_none());
+    let release = || Some(("release", release_url(&change.package, new_release?)?));
+    let link = compare_url(change).map(|url| ("compare", url)).or_else(release);
+    new.extend(link.map(|(label, url)| format!("([{label}]({url}))")));
 
     let old = change.old.as_ref().map(release_code).unwrap_or_default();
     vec![code(&change.package.to_string()), old, new.join(" ")]
@@ -159,30 +194,71 @@ fn release_cells(details: &ChangeDetails) -> [String; 2] {
     cells.map(Option::unwrap_or_default)
 }
 
+/// Names root modules by their directories, so that a long list leaves out no stage.
 fn roots_cell(roots: &BTreeSet<String>) -> String {
-    let roots: Vec<_> = roots.iter().map(|root| code(root)).collect();
-    if roots.is_empty() { code(".") } else { shorten_list(format_list(&roots)) }
+    let mut dirs = BTreeMap::<_, Vec<_>>::new();
+    for root in roots {
+        let start = root.rfind('/').filter(|_| roots.len() > MAX_PATHS && !is_verbose());
+        let (dir, name) = root.split_at(start.map_or(0, |slash| slash + 1));
+        dirs.entry(dir).or_default().push(name);
+    }
+
+    let list = |names: &[&str]| names.iter().map(|name| code(name)).collect::<Vec<_>>().join(", ");
+    let parts = dirs.iter().map(|(dir, names)| match names.as_slice() {
+        _ if dir.is_empty() => list(names),
+        [only] => code(&format!("{dir}{only}")),
+        _ if names.len() > MAX_SIBLINGS && dirs.len() > 1 => {
+            format!("{} ({})", code(dir), names.len())
+        }
+        _ => format!("{} ({})", code(dir), list(names)),
+    });
+
+    let cell = parts.collect::<Vec<_>>().join(", ");
+    if roots.is_empty() { code(".") } else { shorten_list(cell) }
 }
 
 fn release_code(release: &Release) -> String {
     code(&release.to_string())
 }
 
-/// The page on GitHub or GitLab that compares the old and the new ref of a git source.
-fn compare_url(change: &VersionChange) -> Option<String> {
-    let DependencyAddr::Remote(source) = &change.package else { return None };
+/// The start of the URLs for the pages of a repository on GitHub or GitLab.
+fn repository_url(package: &DependencyAddr) -> Option<String> {
+    let DependencyAddr::Remote(source) = package else { return None };
     if !source.starts_with("git::") {
         return None;
     }
 
     let repository = RepositoryName::parse(&split_subdir(source).package)?.canonical()?;
-    let host = repository.host();
-    let page = match host {
-        "github.com" => "compare",
-        "gitlab.com" => "-/compare",
-        _ => return None,
+    let path = Some(repository.path()).filter(|path| is_plain_path(path))?;
+    match repository.host() {
+        "github.com" => Some(format!("https://github.com/{path}")),
+        "gitlab.com" => Some(format!("https://gitlab.com/{path}/-")),
+        _ => None,
+    }
+}
+
+/// The page of a release in a public registry or repository.
+fn release_url(package: &DependencyAddr, release: &Release) -> Option<String> {
+    let version = Some(release.name()).filter(|name| is_plain_path(name))?;
+    let (host, kind): (&Hostname, _) = match package {
+        DependencyAddr::Provider(addr) => (addr.hostname(), "provider"),
+        DependencyAddr::Module(addr) => (addr.hostname(), "module"),
+        DependencyAddr::Remote(_) => {
+            return Some(format!("{}/tree/{version}", repository_url(package)?));
+        }
     };
 
+    let address = package.address();
+    let (_, path) = address.split_once('/').filter(|(_, path)| is_plain_path(path))?;
+    let version = version.trim_start_matches('v');
+    match Tool::ALL.into_iter().find(|tool| host.for_comparison() == tool.default_host())? {
+        Tool::Terraform => Some(format!("https://{host}/{kind}s/{path}/{version}")),
+        Tool::Tofu => Some(format!("https://search.opentofu.org/{kind}/{path}/v{version}")),
+    }
+}
+
+/// The page that compares the old and the new ref of a git source.
+fn compare_url(change: &VersionChange) -> Option<String> {
     let mut refs = match &change.content {
         Some(ContentChange::Replaced { field: "commit", old, new }) => [old.as_str(), new.as_str()],
         Some(_) => return None,
@@ -193,12 +269,9 @@ fn compare_url(change: &VersionChange) -> Option<String> {
         refs.reverse();
     }
 
-    let path = repository.path();
     let [old, new] = refs;
-    [path.as_str(), old, new]
-        .into_iter()
-        .all(is_plain_path)
-        .then(|| format!("https://{host}/{path}/{page}/{old}...{new}"))
+    let repository = repository_url(&change.package)?;
+    refs.into_iter().all(is_plain_path).then(|| format!("{repository}/compare/{old}...{new}"))
 }
 
 /// Whether `text` can neither end a link nor lead it to another page.
@@ -207,4 +280,49 @@ fn is_plain_path(text: &str) -> bool {
     text.len() <= MAX_NAME_CHARS
         && !text.contains("..")
         && text.split('/').all(|name| !matches!(name, "" | ".") && name.chars().all(is_plain))
+}
+
+#[cfg(test)]
+mod tests {
+    use provender_foundation::address::ModuleSource;
+
+    use super::*;
+
+    #[test]
+    fn long_list_of_root_modules_names_each_stage() {
+        let many = |dir: &str| (1..=9).map(|n| format!("{dir}/{n}")).collect::<Vec<_>>().join(" ");
+
+        for (roots, expected) in [
+            ("dev/a dev/b prod/a".to_owned(), "`dev/a`, `dev/b`, `prod/a`"),
+            ("a b c d prod".to_owned(), "`a`, `b`, `c`, `d`, `prod`"),
+            ("dev/a dev/b dev/c prod/a".to_owned(), "`dev/` (`a`, `b`, `c`), `prod/a`"),
+            ("a/dev a/prod b/dev b/prod".to_owned(), "`a/` (`dev`, `prod`), `b/` (`dev`, `prod`)"),
+            (format!("{} {}", many("dev"), many("prod")), "`dev/` (9), `prod/` (9)"),
+        ] {
+            assert_eq!(roots_cell(&roots.split(' ').map(str::to_owned).collect()), expected);
+        }
+    }
+
+    #[test]
+    fn only_public_hosts_have_pages_for_releases() {
+        let provider = |text: &str| DependencyAddr::Provider(text.parse().unwrap());
+        let module = |text| {
+            DependencyAddr::from_source(&ModuleSource::parse(text, Tool::Terraform).unwrap())
+        };
+
+        for (package, expected) in [
+            (provider("registry.terraform.io/a/b"), "registry.terraform.io/providers/a/b/1.2.0"),
+            (provider("registry.opentofu.org/a/b"), "search.opentofu.org/provider/a/b/v1.2.0"),
+            (module("a/b/c//sub"), "registry.terraform.io/modules/a/b/c/1.2.0"),
+            (module("registry.opentofu.org/a/b/c"), "search.opentofu.org/module/a/b/c/v1.2.0"),
+            (module("github.com/a/b//sub"), "github.com/a/b/tree/1.2.0"),
+            (module("git::https://gitlab.com/a/b.git"), "gitlab.com/a/b/-/tree/1.2.0"),
+            (provider("registry.example.test/a/b"), ""),
+            (module("app.terraform.io/a/b/c"), ""),
+            (module("git::https://git.example.test/a/b.git"), ""),
+        ] {
+            let url = release_url(&package, &Release::from_reference("1.2.0"));
+            assert_eq!(url, (!expected.is_empty()).then(|| format!("https://{expected}")));
+        }
+    }
 }

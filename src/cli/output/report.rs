@@ -46,13 +46,22 @@ impl Report for () {
 }
 
 /// A type-erased [`Report`]. The `Serialize` bound rules out `dyn Report`.
-pub(crate) struct AnyReport(Box<PrintReport>);
+pub(crate) struct AnyReport {
+    print: Box<PrintReport>,
+    /// The errors of the report.
+    pub(crate) errors: Vec<Diagnostic>,
+}
 
-type PrintReport = dyn FnOnce(&Printer, &str, Option<Diagnostic>) -> Option<ErrorKind>;
+type PrintReport = dyn FnOnce(&Printer, &str, &[Diagnostic]) -> Option<ErrorKind>;
 
 impl AnyReport {
     pub(crate) fn new(report: impl Report + 'static) -> Self {
-        Self(Box::new(move |printer, command, panic| printer.report(command, &report, panic)))
+        Self {
+            errors: report.errors(),
+            print: Box::new(move |printer, command, errors| {
+                printer.report(command, &report, errors)
+            }),
+        }
     }
 
     /// The report of a command that failed or was interrupted before it had a result.
@@ -64,13 +73,15 @@ impl AnyReport {
     }
 
     /// Prints the wrapped report with [`Printer::report`], and returns the most severe error kind.
+    /// A `panic` that the command has survived follows the report's own errors.
     pub(crate) fn print(
-        self,
+        mut self,
         printer: &Printer,
         command: &str,
         panic: Option<Diagnostic>,
     ) -> Option<ErrorKind> {
-        (self.0)(printer, command, panic)
+        self.errors.extend(panic);
+        (self.print)(printer, command, &self.errors)
     }
 }
 
@@ -92,16 +103,14 @@ impl Report for FailureReport {
 }
 
 impl Printer {
-    /// Prints the result and the errors of `command`, such as `cache gc`. `panic` follows the
-    /// report's own errors. Returns the kind of the most severe error, or `None` for success.
-    pub(crate) fn report(
+    /// Prints the result and the errors of `command`, such as `cache gc`. Returns the kind of the
+    /// most severe error, or `None` for success.
+    fn report(
         &self,
         command: &str,
         report: &impl Report,
-        panic: Option<Diagnostic>,
+        errors: &[Diagnostic],
     ) -> Option<ErrorKind> {
-        let mut errors = report.errors();
-        errors.extend(panic);
         let error_kind = ErrorKind::most_severe(errors.iter().map(Diagnostic::kind));
 
         if !report.replaces_changes() {
@@ -114,19 +123,19 @@ impl Printer {
             Format::Text if errors.iter().all(Diagnostic::is_outdated_lock) => {
                 report.print_text(self);
                 report.print_summary(self);
-                self.errors(&errors);
+                self.errors(errors);
             }
             Format::Text => {
                 report.print_text(self);
-                self.errors(&errors);
+                self.errors(errors);
                 report.print_summary(self);
             }
             Format::Json => {
-                self.json(&Envelope::new(command, report, self.take_warnings(), &errors));
+                self.json(&Envelope::new(command, report, self.take_warnings(), errors));
             }
             format @ (Format::Markdown | Format::Mermaid | Format::Cyclonedx) => {
                 report.print_as(format, self);
-                self.errors(&errors);
+                self.errors(errors);
             }
         }
 

@@ -15,6 +15,7 @@ pub struct Classification {
     pub(crate) kind: ErrorKind,
     pub hints: Vec<Hint>,
     reason: Option<Reason>,
+    denied_package: Option<String>,
     request_failure: Option<RequestFailure>,
     is_permanent: bool,
 }
@@ -32,6 +33,12 @@ impl Classification {
         Self { reason, ..self }
     }
 
+    /// See [`Diagnostic::with_denied_package`].
+    #[must_use]
+    pub fn with_denied_package(self, denied_package: Option<String>) -> Self {
+        Self { denied_package, ..self }
+    }
+
     /// See [`Diagnostic::with_request_failure`].
     #[must_use]
     pub fn with_request_failure(self, failure: impl Into<Option<RequestFailure>>) -> Self {
@@ -44,6 +51,7 @@ impl Classification {
         diagnostic
             .with_hints(self.hints)
             .with_reason(self.reason)
+            .with_denied_package(self.denied_package)
             .with_request_failure(self.request_failure)
             .with_permanence(self.is_permanent)
     }
@@ -64,7 +72,14 @@ impl ErrorKind {
 /// Classifies an error by its kind alone, without hints.
 impl From<ErrorKind> for Classification {
     fn from(kind: ErrorKind) -> Self {
-        Self { kind, hints: Vec::new(), reason: None, request_failure: None, is_permanent: false }
+        Self {
+            kind,
+            hints: Vec::new(),
+            reason: None,
+            denied_package: None,
+            request_failure: None,
+            is_permanent: false,
+        }
     }
 }
 
@@ -120,6 +135,7 @@ impl Diagnostic {
         let classification = self.kind().hints(self.hints());
         classification
             .with_reason(self.reason().cloned())
+            .with_denied_package(self.denied_package().map(str::to_owned))
             .with_request_failure(self.request_failure().cloned())
             .with_permanence(self.is_marked_permanent())
     }

@@ -42,8 +42,8 @@ enum HintPart {
 }
 
 /// The commands to print at one position of a hint, each with the names of the root modules that
-/// need it. A command without names is for the whole run. Only merged [`Suggestion::Lock`],
-/// [`Suggestion::UpgradeTo`] and [`Suggestion::AddToMirror`] values give the map several entries.
+/// need it. A command without names is for the whole run. Only merged [`Suggestion::Lock`] and
+/// [`Suggestion::AddToMirror`] values give the map several entries.
 pub type Suggestions = BTreeMap<Suggestion, BTreeSet<String>>;
 
 impl Hint {

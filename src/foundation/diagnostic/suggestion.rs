@@ -26,8 +26,16 @@ pub enum Suggestion {
     InstallMissing,
     /// Upgrade one package, or all packages.
     Upgrade(Option<String>),
-    /// Move packages to certain versions. Each item is `ADDRESS@VERSION`.
-    UpgradeTo(BTreeSet<String>),
+    /// Move packages to certain versions.
+    UpgradeTo {
+        /// Each is `ADDRESS@VERSION`.
+        targets: BTreeSet<String>,
+        allows_downgrade: bool,
+        /// Whether the command includes root modules that are not in this run.
+        has_other_roots: bool,
+    },
+    /// Repeat this upgrade, and let it lower the packages that are in its way.
+    AllowDowngrade,
     /// Make the upgrades that this run has only previewed.
     ApplyUpgrades,
     /// Compare the lock files with the published packages.
@@ -90,10 +98,6 @@ impl Suggestion {
             let is_pruned = addition.is_pruned;
             return MirrorAddition { is_pruned, ..MirrorAddition::new(None, &addition.mirror) }
                 .into();
-        }
-
-        if let Self::UpgradeTo(_) = self {
-            return Self::UpgradeTo(BTreeSet::new());
         }
 
         let Self::Lock(lock) = self else { return self.clone() };

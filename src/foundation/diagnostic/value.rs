@@ -30,6 +30,7 @@ struct DiagnosticData {
     kind: ErrorKind,
     hints: Vec<Hint>,
     reason: Option<Reason>,
+    denied_package: Option<String>,
     request_failure: Option<RequestFailure>,
     is_permanent: bool,
     /// The message without its location.
@@ -101,6 +102,7 @@ impl ErrorKind {
             kind: self,
             hints: Vec::new(),
             reason: None,
+            denied_package: None,
             request_failure: None,
             is_permanent: false,
             message: message.into(),
@@ -143,6 +145,7 @@ impl Diagnostic {
         let mut outer = self.0.kind.error(message);
         outer.0.hints = std::mem::take(&mut self.0.hints);
         outer.0.reason = self.0.reason.take();
+        outer.0.denied_package = self.0.denied_package.take();
         outer.0.is_permanent = self.0.is_permanent;
         outer.0.cause = Some(self);
         outer
@@ -192,7 +195,7 @@ impl Diagnostic {
     #[must_use]
     pub fn with_only_hint(mut self, hint: impl Into<Hint>) -> Self {
         self.0.hints = vec![hint.into()];
-        self
+        self.with_denied_package(None)
     }
 
     /// Replaces each hint.
@@ -213,6 +216,19 @@ impl Diagnostic {
     /// The reason for this error. Errors whose reasons have the same kind are printed as one.
     pub fn reason(&self) -> Option<&Reason> {
         self.0.reason.as_ref()
+    }
+
+    /// Records that the error is the denial of a release of the package with this address, and that
+    /// another release may replace it. `cli` then looks for one, and adds the first hint.
+    #[must_use]
+    pub fn with_denied_package(mut self, address: Option<String>) -> Self {
+        self.0.denied_package = address;
+        self
+    }
+
+    /// See [`Self::with_denied_package`].
+    pub fn denied_package(&self) -> Option<&str> {
+        self.0.denied_package.as_deref()
     }
 
     /// Records the failed request that has caused this error. Takes an `Option`, too.

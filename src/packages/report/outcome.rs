@@ -257,15 +257,6 @@ impl Summary {
             .chain(&self.failures)
     }
 
-    /// Like [`Self::errors`], for changing them.
-    pub fn errors_mut(&mut self) -> impl Iterator<Item = &mut Diagnostic> {
-        self.packages
-            .iter_mut()
-            .filter_map(|outcome| outcome.error.as_mut())
-            .chain(self.modules.iter_mut().filter_map(|outcome| outcome.error.as_mut()))
-            .chain(&mut self.failures)
-    }
-
     /// Like [`Self::errors`], without the rest of the summary.
     pub fn into_errors(self) -> Vec<Diagnostic> {
         self.errors().cloned().collect()

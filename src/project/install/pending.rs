@@ -8,9 +8,7 @@ use std::sync::Arc;
 use provender_configuration::lockfile::ProviderLock;
 use provender_configuration::{RootModule, UnresolvedCall};
 use provender_foundation::address::{PackageId, ProviderAddr};
-use provender_foundation::diagnostic::{
-    Diagnostic, ErrorKind, Hint, ReasonDetail, ReasonKind, warning,
-};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint, ReasonDetail, ReasonKind};
 use provender_foundation::fs::break_hard_links;
 use provender_foundation::task::run_blocking;
 use provender_foundation::version::Prereleases;

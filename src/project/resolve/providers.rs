@@ -9,8 +9,7 @@ use tracing::Instrument;
 use provender_configuration::DependencyGraph;
 use provender_foundation::address::ProviderAddr;
 use provender_foundation::diagnostic::{
-    Diagnostic, ErrorKind, Hint, Location, LocationStyle, LockSuggestion, ReasonKind, Suggestion,
-    hint, warning,
+    Diagnostic, ErrorKind, Hint, Location, LocationStyle, LockSuggestion, Suggestion, hint, warning,
 };
 use provender_foundation::version::{Prereleases, Version, VersionConstraints};
 use provender_packages::gate::{Purpose, admit_provider};
@@ -266,9 +265,9 @@ pub fn source_version_error(
     let hint = hint!("run ").command(lock).text(" to give the unit a version of its own");
 
     let error = cause.context(format!("the unit's source locks `{addr}` {version}"));
-    if error.reason().is_some_and(|reason| reason.kind == ReasonKind::Denied) {
-        // Unlike the command in the hint of a denial, this one repeats the other providers.
-        return error.map_hints(|own| if own.plain_text().is_some() { own } else { hint.clone() });
+    if error.denied_package().is_some() {
+        // Unlike the command that replaces a denied release, this one repeats the other providers.
+        return error.with_denied_package(None).hint_first(hint);
     }
     error.hint(hint)
 }

@@ -44,6 +44,20 @@ impl SelectedRoots {
         Ok(Self { roots, sources, search })
     }
 
+    /// Adds `others`, although the user has not selected them.
+    pub fn extend(
+        &mut self,
+        context: &RunContext<'_>,
+        others: Vec<DiscoveredRootModule>,
+        fetch_rules: FetchRules<'_>,
+    ) -> Result<(), Diagnostic> {
+        self.roots.extend(others);
+
+        let dirs = self.roots.iter().map(|root| (root.dir.as_path(), root.tool.tool));
+        self.sources = SourcePool::new(context, dirs, fetch_rules)?;
+        Ok(())
+    }
+
     /// Marks directories that are only assumed to be root modules, by creating their data
     /// directories. Otherwise, if this run is interrupted after writing some lock files, the next
     /// run would classify the rest as library modules (promise 10).

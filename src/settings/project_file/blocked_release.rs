@@ -8,8 +8,7 @@ use jiff::tz::Offset;
 
 use provender_foundation::address::{PathPattern, Release, Tool};
 use provender_foundation::diagnostic::{
-    Classification, Classify, Diagnostic, ErrorKind, Hint, ReasonDetail, ReasonKind, Suggestion,
-    hint,
+    Classification, Classify, Diagnostic, ErrorKind, ReasonDetail, ReasonKind, Suggestion, hint,
 };
 
 use crate::project_file::rule::Rule;
@@ -121,11 +120,6 @@ impl BlockedRelease {
         matches!(self.remedy, Remedy::AddHost(_))
     }
 
-    /// The hint for a denied release of `address`, as long as no replacement has been looked up.
-    pub fn other_version_hint(address: String) -> Hint {
-        hint!("run ", Suggestion::Upgrade(Some(address)), " to select another version")
-    }
-
     /// Whether `other` refuses the same release for the same reason.
     pub fn is_same(&self, other: &Self) -> bool {
         self.name == other.name && self.reason == other.reason
@@ -222,14 +216,12 @@ impl Classify for BlockedRelease {
 
         let hints = match &self.reason {
             BlockReason::Denied { file, .. } => {
-                let other = (self.remedy == Remedy::OtherVersion).then(|| self.replacement_hint());
                 let place = if file == IN_THIS_MIRROR {
                     " to the operator's file of rules, and record that in the mirror with `--config`"
                 } else {
                     " to the end of the project file"
                 };
-                let exception = hint!("to use it anyway, add ").item(allow).text(place);
-                other.into_iter().chain([exception]).collect()
+                vec![hint!("to use it anyway, add ").item(allow).text(place)]
             }
             BlockReason::Deleted => vec![hint!(
                 "ask for another version; if a lock file has this one, run ",
@@ -252,10 +244,12 @@ impl Classify for BlockedRelease {
 
         let fact =
             ReasonDetail::new(format!("`{addr}`"), format!("is {}", self.reason)).version(&version);
-        let is_shared = matches!(self.reason, BlockReason::Denied { .. }) && needed.is_none();
-        let reason = is_shared.then(|| ReasonKind::Denied.with([fact]));
+        let is_denied = matches!(self.reason, BlockReason::Denied { .. });
+        let reason = (is_denied && needed.is_none()).then(|| ReasonKind::Denied.with([fact]));
+        let replaceable = (is_denied && self.remedy == Remedy::OtherVersion).then_some(addr);
 
-        ErrorKind::NotFound.hints(needed.into_iter().chain(hints)).with_reason(reason)
+        let classification = ErrorKind::NotFound.hints(needed.into_iter().chain(hints));
+        classification.with_reason(reason).with_denied_package(replaceable)
     }
 
     fn to_diagnostic(&self) -> Diagnostic {
@@ -271,22 +265,6 @@ impl BlockedRelease {
     /// Whether programs may read the URL of the repository or archive in different ways.
     fn has_ambiguous_url(&self) -> bool {
         !self.is_ambiguous() && self.name.source().is_some_and(PathPattern::is_ambiguous)
-    }
-
-    /// How to get a release that is not denied. A tag that moves stays in the source.
-    fn replacement_hint(&self) -> Hint {
-        let address = self.name.address();
-        match &self.name {
-            Release::Git(git) if git.is_behind_moving_tag() => {
-                hint!(
-                    "once the tag has moved to another release, run ",
-                    Suggestion::relock(address)
-                )
-            }
-            Release::Provider(..) | Release::Module(..) | Release::Archive(_) | Release::Git(_) => {
-                Self::other_version_hint(address)
-            }
-        }
     }
 
     /// The ways out for a repository or an archive that is or may be denied as a whole.

@@ -32,8 +32,7 @@ impl UpgradedCalls {
     /// The upgraded call that has introduced the module `key`: that call itself, its nearest
     /// upgraded caller, or else the unit's source.
     pub(super) fn responsible_for(&self, key: &str) -> Option<&CallKey> {
-        let callers = key.rmatch_indices('.').map(|(end, _)| &key[..end]);
-        let nearest = [key].into_iter().chain(callers).find_map(|key| self.0.get(key));
+        let nearest = with_callers(key).find_map(|key| self.0.get(key));
         nearest.or_else(|| self.0.get(&CallKey::unit_source()))
     }
 
@@ -125,6 +124,11 @@ impl UpgradedCalls {
     }
 }
 
+/// `key`, and then the keys of the calls that lead to it, the nearest first.
+pub(super) fn with_callers(key: &str) -> impl Iterator<Item = &str> {
+    std::iter::once(key).chain(key.rmatch_indices('.').map(|(end, _)| &key[..end]))
+}
+
 fn describe_conflict(choice: &UpgradeChoice, constraint: &Constraint) -> String {
     let dependency = &choice.dependency;
     let needed = match constraint.text.as_str() {
@@ -149,7 +153,9 @@ fn describe_conflict(choice: &UpgradeChoice, constraint: &Constraint) -> String 
             "would be a downgrade"
         }
         (None, Some(newest)) if !newest.is_denied && dependency.goal == UpgradeGoal::Compatible => {
-            "needs `--major`"
+            let mut releases = dependency.releases.iter().filter(|it| requirement.allows(it));
+            let helps = releases.any(|release| choice.allows_with_major(release));
+            if helps { "needs `--major`" } else { "other constraints exclude" }
         }
         (None, _) => "is not available",
     };

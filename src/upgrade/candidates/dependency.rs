@@ -1,5 +1,6 @@
 //! A provider or a module call of one root module, and the rules for its versions. Has no I/O.
 
+use std::cmp::Reverse;
 use std::rc::Rc;
 
 use provender_foundation::address::{CallKey, ProviderAddr, Tool};
@@ -9,10 +10,10 @@ use provender_foundation::version::{
 };
 use provender_packages::module::{GitModule, RefsCache, prerelease_syntax};
 use provender_project::{DependencyAddr, Release, ReleaseKind};
+use provender_settings::BlockedRelease;
 
 use crate::candidates::choice::UpgradeBlocker;
 use crate::candidates::files::VersionSpans;
-use crate::candidates::replacement::Denial;
 use crate::candidates::rewrite::{
     UpperBounds, lower_bound, lower_minimums, rewrite_constraint, without_passed_bound,
 };
@@ -45,6 +46,25 @@ pub enum UpgradeGoal {
     Compatible,
     Newest,
     Exactly(ModuleVersion),
+    /// The first of these releases that is possible.
+    FirstOf(Vec<Release>),
+}
+
+impl UpgradeGoal {
+    /// Whether the goal names its releases, so that missing it is an error.
+    pub fn is_named(&self) -> bool {
+        matches!(self, Self::Exactly(_) | Self::FirstOf(_))
+    }
+}
+
+/// What an upgrade may do to the packages that stand in the way of a goal.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Leeway {
+    None,
+    /// Lower them, as with `--allow-downgrade`.
+    Downgrade,
+    /// Raise or lower them. The only goal is to leave the denied releases.
+    Replace,
 }
 
 /// When a dependency is upgraded.
@@ -108,6 +128,7 @@ pub(crate) struct Dependency {
     pub(super) is_own: bool,
     pub(super) goal: UpgradeGoal,
     pub(super) selection: UpgradeRule,
+    pub(super) leeway: Leeway,
     pub(super) constraints: Vec<Constraint>,
     /// The version in a lock file, even if the constraints no longer allow it.
     pub(super) locked: Option<Release>,
@@ -122,7 +143,10 @@ pub(crate) struct Dependency {
     pub(super) newest: NewestReleases,
     /// Where the dates of `releases` come from, if they are git tags.
     pub(super) tag_source: Option<(GitModule, Rc<RefsCache>)>,
-    pub(super) denial: Option<Denial>,
+    /// Whether the resolution has met a denial for this call, in the project's rules or in a mirror.
+    pub(super) is_refused: bool,
+    /// Why [`Self::denied_release`] is denied, if a rule of the project file says so.
+    pub(super) denial: Option<Box<BlockedRelease>>,
     /// Why the dependency has no versions to compare, for example because it is pinned to a commit.
     pub(super) unchecked: Option<&'static str>,
     /// The error from listing the dependency's versions.
@@ -180,6 +204,7 @@ impl Dependency {
             is_own: false,
             goal: UpgradeGoal::Compatible,
             selection: UpgradeRule::Selected,
+            leeway: Leeway::None,
             constraints: Vec::new(),
             locked: None,
             is_from_other_tool: false,
@@ -188,6 +213,7 @@ impl Dependency {
             releases: Rc::new([]),
             newest: NewestReleases::default(),
             tag_source: None,
+            is_refused: false,
             denial: None,
             unchecked: None,
             error: None,
@@ -297,9 +323,43 @@ impl Dependency {
         }
     }
 
-    /// The releases within its goal, newest first, whatever the constraints say.
+    /// The usable releases that `matches`, the nearest first: within the same major version if
+    /// possible, newer rather than older, and within the constraints rather than outside.
+    pub(super) fn nearest_releases(&self, matches: impl Fn(&Release) -> bool) -> Vec<Release> {
+        let Some(start) = self.denied_release().or(self.current.as_ref()) else {
+            return Vec::new();
+        };
+        let written = self.requirement();
+
+        let usable = self.releases.iter().filter(|release| !release.is_denied && matches(release));
+        let mut releases: Vec<_> = usable.cloned().collect();
+
+        // The sort is stable, so the newest of equally good releases stays first.
+        releases.sort_by_cached_key(|release| {
+            let is_compatible = release.version.is_compatible_with(&start.version);
+            let is_newer = release > start;
+            let major = (!is_compatible && is_newer).then(|| release.version.numbers()[0]);
+            let advantages =
+                (release == start, release.deprecation.is_none(), is_compatible, is_newer);
+            (Reverse(advantages), is_newer && !written.allows(release), major)
+        });
+        releases
+    }
+
+    /// This dependency as `--major` would treat it.
+    pub(super) fn with_major(&self) -> Self {
+        let goal = if self.goal.is_named() { self.goal.clone() } else { UpgradeGoal::Newest };
+        Self { goal, ..self.clone() }
+    }
+
+    /// The releases within its goal, the best first, whatever the constraints say.
     pub(super) fn releases_in_goal(&self) -> impl Iterator<Item = &Release> {
-        self.releases.iter().filter(|release| !release.is_denied && self.is_in_goal(release))
+        let releases = if let UpgradeGoal::FirstOf(releases) = &self.goal {
+            &releases[..]
+        } else {
+            &self.releases[..]
+        };
+        releases.iter().filter(|release| !release.is_denied && self.is_in_goal(release))
     }
 
     fn is_in_goal(&self, release: &Release) -> bool {
@@ -307,6 +367,7 @@ impl Dependency {
 
         match (&self.goal, &self.base) {
             (UpgradeGoal::Exactly(named), _) => version.total_cmp(named).is_eq(),
+            (UpgradeGoal::FirstOf(_), _) => true,
             (UpgradeGoal::Compatible | UpgradeGoal::Newest, None) => {
                 !version.is_prerelease() || self.requirement().allows(release)
             }
@@ -335,7 +396,8 @@ impl Dependency {
             text = without_passed_bound(text, &release.version);
         }
 
-        let keeps_terms = matches!(constraint.access, Editability::EditableIfNeeded(_));
+        let keeps_terms = matches!(constraint.access, Editability::EditableIfNeeded(_))
+            || matches!(self.goal, UpgradeGoal::FirstOf(_));
         let terms = text.split(',').map(|term| {
             if keeps_terms && self.parse([term.trim()]).allows(release) {
                 return term.to_owned();
@@ -344,11 +406,17 @@ impl Dependency {
         });
         let text = terms.collect::<Vec<_>>().join(",");
 
-        // A minimum says what the configuration needs, so it gives way only to a denial.
-        if self.denial.is_some() && matches!(self.goal, UpgradeGoal::Exactly(_)) {
+        // A minimum says what the configuration needs, so it gives way only to a denial, or on request.
+        if self.goal.is_named() && (self.denial.is_some() || self.leeway != Leeway::None) {
             return lower_minimums(&text, &release.version);
         }
         text
+    }
+
+    /// Whether `constraint` allows `release` once it is edited.
+    pub(super) fn can_allow(&self, constraint: &Constraint, release: &Release) -> bool {
+        let text = self.rewrite(constraint, release);
+        text.is_empty() || self.parse([text]).allows(release)
     }
 
     /// Whether the newest release within the upgrade goal differs from the release that the

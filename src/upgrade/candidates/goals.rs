@@ -1,38 +1,62 @@
 //! Which dependencies the user wants to upgrade, and how far.
 
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
 use provender_foundation::address::{
     ModuleSource, PackagePattern, ProviderAddr, RepositoryName, Tool, short_repository,
     split_subdir,
 };
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
-use provender_project::{DependencyAddr, ModuleSelector};
+use provender_project::{DependencyAddr, ModuleSelector, Release};
 
-use crate::candidates::dependency::{Dependency, DependencyId, UpgradeGoal, UpgradeRule};
+use crate::candidates::dependency::{Dependency, DependencyId, Leeway, UpgradeGoal, UpgradeRule};
 
 /// What to upgrade, and how far. An address names a provider, a registry module, a repository or a
 /// call. Addresses stay unparsed, because their default host depends on the root module.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct UpgradeGoals {
     /// Everything is upgraded if this is empty.
     pub named: Vec<(String, UpgradeGoal)>,
     pub excepted: Vec<String>,
     pub default: UpgradeGoal,
+    pub leeway: Leeway,
+    /// For [`Leeway::Replace`]: the denied dependencies that may leave their major version, each
+    /// with the directory of its root module.
+    pub major_steps: BTreeSet<(PathBuf, DependencyId)>,
 }
 
 impl UpgradeGoals {
-    /// Sets the goal and the selection of `dependency`.
-    pub(super) fn apply(&self, dependency: &mut Dependency) {
+    /// The goals of `upgrade` without options.
+    pub fn new(named: Vec<(String, UpgradeGoal)>) -> Self {
+        Self {
+            named,
+            excepted: Vec::new(),
+            default: UpgradeGoal::Compatible,
+            leeway: Leeway::None,
+            major_steps: BTreeSet::new(),
+        }
+    }
+
+    /// The last address that refers to `dependency`, with its goal.
+    fn find_named(&self, dependency: &Dependency) -> Option<&(String, UpgradeGoal)> {
         // The version in `module.vpc@2.0.0` does not apply to the modules that `vpc` calls.
         let is_nested = !dependency.is_own && dependency.id.key().is_some();
-        let named = self.named.iter().rfind(|(address, goal)| {
+        self.named.iter().rfind(|(address, goal)| {
             match (ModuleSelector::parse_call(address), goal) {
                 (Some(ModuleSelector::Call(key)), UpgradeGoal::Exactly(_)) if is_nested => {
                     dependency.id.is_call(&key)
                 }
                 _ => names(address, dependency),
             }
-        });
+        })
+    }
 
+    /// Sets the goal and the selection of `dependency`.
+    pub(super) fn apply(&self, dependency: &mut Dependency) {
+        let named = self.find_named(dependency);
+
+        dependency.leeway = self.leeway;
         dependency.goal = self.default.clone();
         dependency.selection = if self.excepted.iter().any(|name| names(name, dependency)) {
             UpgradeRule::Excepted
@@ -46,22 +70,99 @@ impl UpgradeGoals {
         };
     }
 
+    /// Sets the goals that depend on the releases of `dependency`, which belongs to the root module
+    /// in `dir`. `is_in_way` says whether it has to move so that another one can reach its goal.
+    pub(super) fn apply_to_releases(
+        &self,
+        dependency: &mut Dependency,
+        dir: &Path,
+        is_in_way: bool,
+    ) {
+        let is_replacing = self.leeway == Leeway::Replace;
+
+        // The releases do not show what only a mirror denies, nor what a moved tag is locked at.
+        if is_replacing && dependency.denied_release().is_none() {
+            let is_named_provider = dependency.is_selected() && dependency.id.key().is_none();
+            if let Some(current) = &mut dependency.current {
+                let is_hidden = is_named_provider && !dependency.releases.contains(current);
+                current.is_denied = is_hidden || dependency.is_refused;
+            }
+        }
+
+        let releases = if is_in_way || (is_replacing && dependency.denied_release().is_some()) {
+            Some(self.alternatives(dependency, dir))
+        } else {
+            self.named_releases(dependency)
+        };
+
+        if let Some(releases) = releases {
+            dependency.goal = UpgradeGoal::FirstOf(releases);
+            dependency.selection = UpgradeRule::Selected;
+        } else if is_replacing {
+            dependency.selection = UpgradeRule::IfNeeded;
+        }
+    }
+
+    /// The releases to choose from, if the user has named an address with several versions.
+    fn named_releases(&self, dependency: &Dependency) -> Option<Vec<Release>> {
+        let (address, _) = self.find_named(dependency).filter(|_| dependency.is_selected())?;
+        let goals = self.named.iter().filter(|(other, _)| other == address).map(|(_, goal)| goal);
+        let is_named = |release: &Release| {
+            goals.clone().any(|goal| {
+                matches!(goal, UpgradeGoal::Exactly(named) if release.version.total_cmp(named).is_eq())
+            })
+        };
+
+        let releases =
+            (goals.clone().count() > 1).then(|| dependency.nearest_releases(is_named))?;
+        (!releases.is_empty()).then_some(releases)
+    }
+
+    /// The releases that a dependency may take if it is denied, or in the way of another one.
+    fn alternatives(&self, dependency: &Dependency, dir: &Path) -> Vec<Release> {
+        let denied = dependency.denied_release();
+        let Some(start) = denied.or(dependency.current.as_ref()) else { return Vec::new() };
+
+        let mut steps = self.major_steps.iter().filter(|(root, _)| root == dir);
+        let takes_majors = steps.any(|(_, id)| denied.is_none() || *id == dependency.id);
+        let mut releases = dependency.nearest_releases(|release| {
+            let is_in_reach = match self.leeway {
+                Leeway::Replace => {
+                    takes_majors || release.version.is_compatible_with(&start.version)
+                }
+                Leeway::Downgrade | Leeway::None => release < start,
+            };
+            is_in_reach && release != start && !release.version.is_prerelease()
+        });
+
+        // A module is in the way as it is. A provider may fit again once the modules have moved.
+        let position = if dependency.id.key().is_some() { releases.len() } else { 0 };
+        releases.insert(position, start.clone());
+        releases
+    }
+
     /// Fails if an address names none of `dependencies`, since it is probably misspelled.
     pub(super) fn check_addresses(&self, dependencies: &[&Dependency]) -> Result<(), Diagnostic> {
         let mut addresses = self.named.iter().map(|(address, _)| address).chain(&self.excepted);
         let is_unknown =
             |address: &&String| !dependencies.iter().any(|dependency| names(address, dependency));
         let Some(address) = addresses.find(is_unknown) else { return Ok(()) };
-        PackagePattern::reject(address)?;
 
-        let hint =
-            match dependencies.iter().find_map(|dependency| similar_address(address, dependency)) {
-                Some(similar) => hint!("did you mean `{similar}`?"),
-                None => hint!("run ", Suggestion::ShowTree, " to see what it requires"),
-            };
-        let message = format!("the configuration does not require `{address}`");
-        Err(ErrorKind::NotFound.error(message).hint(hint))
+        let mut all = dependencies.iter();
+        Err(not_required(address, all.find_map(|other| similar_address(address, other))))
     }
+}
+
+/// The error for an `address` that names no dependency. `similar` is one that does.
+pub(crate) fn not_required(address: &str, similar: Option<String>) -> Diagnostic {
+    let hint = match similar {
+        Some(similar) => hint!("did you mean `{similar}`?"),
+        None => hint!("run ", Suggestion::ShowTree, " to see what it requires"),
+    };
+    let message = format!("the configuration does not require `{address}`");
+    PackagePattern::reject(address)
+        .err()
+        .unwrap_or_else(|| ErrorKind::NotFound.error(message).hint(hint))
 }
 
 /// Whether the user's `address` refers to `dependency`.
@@ -76,7 +177,7 @@ pub(super) fn names(address: &str, dependency: &Dependency) -> bool {
 
 /// Whether the user's `address` refers to `package`. A repository matches in any spelling. An
 /// address without a subdirectory matches all modules in the repository.
-fn names_package(address: &str, package: &DependencyAddr, tool: Tool) -> bool {
+pub(crate) fn names_package(address: &str, package: &DependencyAddr, tool: Tool) -> bool {
     let parsed =
         || ModuleSource::parse(address, tool).map(|source| DependencyAddr::from_source(&source));
 

@@ -9,7 +9,7 @@
 //! | `choice` | the pure choice of versions and edits, also for shared constraints |
 //! | `rewrite` | the new text of a constraint |
 //! | `conflicts` | the pure search for the new module version that causes a conflict |
-//! | `replacement` | the release to take instead of a denied one |
+//! | `replacement` | the command that replaces denied releases |
 //! | `resolution` | the dependencies of a resolved root module |
 //! | `sources` | requests for versions, dates and platforms |
 //! | `files` | finds a version in a file; `other_roots` and `unselected_roots` find the file's other users |
@@ -36,13 +36,14 @@ mod sources;
 mod unselected_roots;
 
 pub use choice::{HeldBackRelease, UpgradeBlocker};
-pub use dependency::UpgradeGoal;
+pub use dependency::{Leeway, UpgradeGoal};
 pub use files::EditedFile;
 pub use goals::UpgradeGoals;
+pub(crate) use goals::{names_package, not_required};
 pub(crate) use other_roots::find_other_roots;
 pub(crate) use planner::{UpgradePlan, UpgradePlanner, UpgradeRequest};
 pub(crate) use promotion::PromotionSource;
-pub use replacement::suggest_replacements;
+pub use replacement::{ConfigTrust, Replacements, find_replacements};
 pub use report::{ConstraintChange, UpgradeCandidates};
 pub(crate) use report::{release_changes, warn_about_unknown_constraints};
 pub(crate) use sources::ReleaseLists;

@@ -1,224 +1,301 @@
-//! Finds the release that can replace a denied one, so that the error has one command that works.
+//! Finds the one command that replaces the denied releases of a run.
+//!
+//! The planner solves this like any upgrade, with [`Leeway::Replace`]. Its result is then spelled as
+//! the arguments of `upgrade`, and these are planned once more, so that the command is known to work.
 
-use std::cmp::Reverse;
-use std::collections::BTreeSet;
-use std::rc::Rc;
+use std::collections::{BTreeMap, BTreeSet};
 
 use tracing::instrument::WithSubscriber as _;
 use tracing::subscriber::NoSubscriber;
 
+use provender_configuration::DiscoveredRootModule;
 use provender_foundation::diagnostic::{Diagnostic, Hint, Suggestion, hint};
-use provender_foundation::version::{LatestVersions, ModuleVersion};
+use provender_foundation::fs;
+use provender_foundation::version::ModuleVersion;
 use provender_packages::context::{FetchRules, RunContext};
-use provender_packages::provider::select_latest;
-use provender_packages::report::{SilentReporter, Summary, WriteMode};
+use provender_packages::provider::ProviderDownloader;
+use provender_packages::report::{SilentReporter, format_names};
 use provender_project::{
-    ConfiguredRoot, LockOptions, ModuleReadMode, ModuleSelector, Release, RunSummary, SearchMode,
-    SelectedRoots, UnlockedUnits,
+    ConfiguredRoot, ModuleSelector, Release, ReleaseKind, SearchMode, SelectedRoots, UnlockedUnits,
 };
-use provender_settings::BlockedRelease;
 
-use crate::candidates::dependency::{Dependency, DependencyId, UpgradeGoal, UpgradeRule};
+use crate::candidates::choice::{UpgradeBlocker, UpgradeChoice};
+use crate::candidates::dependency::{Leeway, UpgradeGoal};
+use crate::candidates::find_other_roots;
 use crate::candidates::goals::{UpgradeGoals, names};
 use crate::candidates::planner::{UpgradePlan, UpgradePlanner, UpgradeRequest};
-use crate::candidates::sources::{ReleaseFilter, denial};
-use crate::candidates::unselected_roots::UnselectedRoots;
 
-/// The denied release that a dependency has, or that its constraints lead to.
-#[derive(Debug, Clone)]
-pub(super) struct Denial {
-    pub(super) release: Box<BlockedRelease>,
-    /// The nearest release that `upgrade ADDRESS@VERSION` could take instead.
-    pub(super) replacement: Option<Release>,
+/// The first hint for the denials in each root module, by its name. A root module has none if the
+/// releases cannot be listed.
+pub type Replacements = BTreeMap<Option<String>, Hint>;
+
+/// Whether somebody has reviewed the configuration.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ConfigTrust {
+    Trusted,
+    /// It comes from a pull request, and could put the job's secrets into a request (promise 5).
+    Unreviewed,
 }
 
-/// The denial of `dependency`, if it has one. The replacement is within the same major version if
-/// possible, and newer rather than older.
-pub(super) async fn find_denial(
-    root: &ConfiguredRoot<'_>,
-    dependency: &Dependency,
-) -> Result<Option<Denial>, Diagnostic> {
-    let Some(denied) = dependency.denied_release() else { return Ok(None) };
-    let Some(release) = denial(root, &dependency.package, denied) else { return Ok(None) };
-    let written = dependency.requirement();
+/// The arguments of `upgrade`: each address as it is typed, with or without a version.
+type Targets = BTreeMap<String, (String, UpgradeGoal)>;
 
-    // The dependency as `upgrade ADDRESS@VERSION` sees it, to tell what that could write.
-    let mut named = dependency.clone();
-    named.selection = UpgradeRule::Selected;
-    named.goal = UpgradeGoal::Exactly(denied.version.clone());
-    named.denial = Some(Denial { release: release.clone(), replacement: None });
+/// Plans how the root modules of the run can leave the denied releases of these `packages`, and any
+/// other denied ones. Changes no file.
+pub async fn find_replacements(
+    context: &RunContext<'_>,
+    packages: &BTreeSet<&str>,
+    trust: ConfigTrust,
+) -> Replacements {
+    let named = packages.iter().map(|&address| (address.to_owned(), UpgradeGoal::Compatible));
+    let goals = UpgradeGoals { leeway: Leeway::Replace, ..UpgradeGoals::new(named.collect()) };
 
-    let is_usable = |release: &&Release| {
-        let texts = named.constraints.iter().map(|constraint| named.rewrite(constraint, release));
-        !release.is_denied && !release.version.is_prerelease() && named.parse(texts).allows(release)
-    };
-    let mut candidates: Vec<_> = dependency.releases.iter().filter(is_usable).collect();
-
-    // The sort is stable, so the newest of equally good releases stays first.
-    candidates.sort_by_cached_key(|release| {
-        let is_compatible = release.version.is_compatible_with(&denied.version);
-        let is_newer = *release > denied;
-        let major = (!is_compatible && is_newer).then(|| release.version.numbers()[0]);
-        let advantages = (release.deprecation.is_none(), is_compatible, is_newer);
-        (Reverse(advantages), !written.allows(release), major)
-    });
-
-    let filter = ReleaseFilter::new(root, dependency);
-    let check = async |release| filter.admit(release).await;
-    let selection = select_latest(candidates, LatestVersions::ONE, check).await?;
-    Ok(Some(Denial { release, replacement: selection.newest().cloned() }))
+    // The command has read these root modules before, and has printed their warnings.
+    let context = context.without_network_mirror_option();
+    let search = search(&context, goals, trust).with_subscriber(NoSubscriber::default());
+    Box::pin(search).await.unwrap_or_else(|error| {
+        tracing::info!("cannot find a replacement: {error}");
+        Replacements::new()
+    })
 }
 
-/// Fills in the versions in the hints of the denials in `summary`. Makes no request if there is no
-/// denial. A hint stays as it is if the releases cannot be listed.
-pub async fn suggest_replacements(context: &RunContext<'_>, summary: &mut RunSummary) {
-    let errors = summary.summaries().flat_map(Summary::errors);
-    if errors.flat_map(Diagnostic::hints).any(|hint| denied_address(&hint).is_some()) {
-        // The command has read these root modules before, and has printed their warnings.
-        Box::pin(plan_replacements(context, summary).with_subscriber(NoSubscriber::default()))
-            .await;
-    }
-}
-
-async fn plan_replacements(context: &RunContext<'_>, summary: &mut RunSummary) {
-    let found = SelectedRoots::find(context, SearchMode::strict_if(false), FetchRules::RESOLVE);
-    let Ok(found) = found.await else { return };
-    let roots = found.with_sources(context, UnlockedUnits::Skipped).await;
-
-    let mut addresses = BTreeSet::new();
-    let mut affected = Vec::new();
-    let mut errors = Vec::new();
-    for (root, outcome) in roots.iter().zip(&mut summary.roots) {
-        let own: Vec<_> = outcome.summary.errors_mut().collect();
-
-        let hints = own.iter().flat_map(|error| error.hints());
-        let denied: Vec<_> = hints.filter_map(|hint| denied_address(&hint)).collect();
-        if !denied.is_empty() {
-            addresses.extend(denied);
-            affected.push(root.clone());
-            errors.push(own);
-        }
-    }
-
-    let named = addresses.into_iter().map(|address| (address, UpgradeGoal::Compatible)).collect();
-    let request = UpgradeRequest {
-        roots: &affected,
-        goals: UpgradeGoals { named, excepted: Vec::new(), default: UpgradeGoal::Compatible },
-        source: None,
-        options: LockOptions::new(context, WriteMode::DryRun),
-        find_other_roots: &UnselectedRoots::default,
-    };
-
+/// Plans until all is replaced. If a plan fails, the next one includes the root modules that share
+/// its files. Only if there are none, it may take other major versions.
+async fn search(
+    context: &RunContext<'_>,
+    mut goals: UpgradeGoals,
+    trust: ConfigTrust,
+) -> Result<Replacements, Diagnostic> {
+    let mut found = SelectedRoots::find(context, SearchMode::Lenient, FetchRules::RESOLVE).await?;
     let cache = context.writable_cache();
-    let downloader = found.downloader(&SilentReporter, cache.as_ref());
-    let planner = UpgradePlanner::new(&downloader, &request, ModuleReadMode::PackagesOrInstalled);
-    let Ok(planner) = Box::pin(planner).await else {
-        return;
+    let mut added = 0;
+
+    loop {
+        let mut roots = found.with_sources(context, UnlockedUnits::Skipped).await;
+        if trust == ConfigTrust::Unreviewed {
+            roots.iter_mut().for_each(|root| root.module.restrict_for_review());
+        }
+
+        let downloader = found.downloader(&SilentReporter, cache.as_ref());
+        let others = || find_other_roots(context, &roots);
+        let request = UpgradeRequest::preview(context, &roots, goals.clone(), &others);
+        let planner = UpgradePlanner::try_out(&downloader, &request).await?;
+
+        let stuck = planner.roots.iter().flat_map(|plan| {
+            stuck_choices(plan).map(|it| (plan.root.module.dir.clone(), it.dependency.id.clone()))
+        });
+        let stuck: BTreeSet<_> = stuck.collect();
+        let sharing = if stuck.is_empty() { Vec::new() } else { sharing_roots(&planner) };
+
+        if sharing.is_empty() && stuck.is_subset(&goals.major_steps) {
+            let selected = roots.len() - added;
+            return Ok(Box::pin(hints(context, &downloader, &planner.roots, selected)).await);
+        }
+
+        drop(planner);
+        drop(roots);
+        if sharing.is_empty() {
+            goals.major_steps.extend(stuck);
+        } else {
+            added += sharing.len();
+            found.extend(context, sharing, FetchRules::RESOLVE)?;
+        }
+    }
+}
+
+fn sharing_roots(planner: &UpgradePlanner<'_>) -> Vec<DiscoveredRootModule> {
+    let roots = planner.sharing_roots().into_iter().map(|root| DiscoveredRootModule {
+        name: root.name.clone(),
+        dir: root.module.dir.clone(),
+        tool: root.module.tool_choice(),
+        is_assumed: false,
+    });
+    roots.collect()
+}
+
+/// The denied dependencies of `plan` that get no other release.
+fn stuck_choices<'p>(plan: &'p UpgradePlan<'_>) -> impl Iterator<Item = &'p UpgradeChoice> {
+    let choices = plan.choices.values();
+    choices.filter(|choice| choice.dependency.denied_release().is_some() && choice.misses_goal())
+}
+
+/// The choices of `plan` that the command has to name, each with its new release.
+fn moves<'p>(plan: &'p UpgradePlan<'_>) -> impl Iterator<Item = (&'p UpgradeChoice, &'p Release)> {
+    let selected = plan.choices.values().filter(|choice| choice.dependency.is_selected());
+    let changed = selected.filter(|it| it.new_release().is_some() || !it.edits.is_empty());
+    changed.filter_map(|choice| Some((choice, choice.release.as_ref()?)))
+}
+
+/// The hints for `plans`, of which the first `selected` are those of the run.
+async fn hints(
+    context: &RunContext<'_>,
+    downloader: &ProviderDownloader<'_>,
+    plans: &[UpgradePlan<'_>],
+    selected: usize,
+) -> Replacements {
+    let is_solved = |plan: &&UpgradePlan<'_>| !plan.has_errors() && moves(plan).next().is_some();
+    let mut scope: Vec<_> = plans.iter().filter(is_solved).collect();
+    let targets = spell(&scope);
+
+    // The run's own options are shorter than a list of root modules.
+    let all: Vec<_> = plans.iter().collect();
+    if plans.len() == selected
+        && !plans.iter().any(UpgradePlan::has_errors)
+        && spell(&all) == targets
+    {
+        scope = all;
+    }
+
+    let others: Vec<_> = plans[selected..].iter().filter(is_solved).collect();
+    let command = command_hint(context, downloader, &scope, &others, targets).await;
+
+    let mut hints = Replacements::new();
+    for plan in &plans[..selected] {
+        let hint = command.clone().filter(|_| is_solved(&plan)).or_else(|| obstacles_hint(plan));
+        hints.extend(hint.map(|hint| (plan.root.name.clone(), hint)));
+    }
+    hints
+}
+
+/// The hint with the command for the root modules in `scope`, of which `others` are not in the run.
+/// `None` if that command would fail.
+async fn command_hint(
+    context: &RunContext<'_>,
+    downloader: &ProviderDownloader<'_>,
+    scope: &[&UpgradePlan<'_>],
+    others: &[&UpgradePlan<'_>],
+    targets: Targets,
+) -> Option<Hint> {
+    let mut majors = BTreeSet::new();
+    let mut goes_back = false;
+    let mut allows_downgrade = false;
+    for (choice, new) in scope.iter().flat_map(|plan| moves(plan)) {
+        let denied = choice.dependency.denied_release();
+        let Some(old) = denied.or(choice.dependency.current.as_ref()) else { continue };
+
+        let is_major = new.has_version() && !new.version.is_compatible_with(&old.version);
+        majors.extend(is_major.then(|| choice.dependency.package.to_string()));
+        goes_back |= !new.is_newer_than(Some(old));
+        allows_downgrade |= denied.is_none() && !new.is_newer_than(Some(old));
+    }
+
+    let leeway = if allows_downgrade { Leeway::Downgrade } else { Leeway::None };
+    let goals = UpgradeGoals { leeway, ..UpgradeGoals::new(targets.values().cloned().collect()) };
+    let roots: Vec<_> = scope.iter().map(|plan| plan.root.clone()).collect();
+    let unselected = || find_other_roots(context, &roots);
+    let request = UpgradeRequest::preview(context, &roots, goals, &unselected);
+    if UpgradePlanner::try_out(downloader, &request)
+        .await
+        .ok()?
+        .roots
+        .iter()
+        .any(UpgradePlan::has_errors)
+    {
+        return None;
+    }
+
+    let has_other_roots = !others.is_empty();
+    let targets = targets.into_keys().collect();
+    let command = Suggestion::UpgradeTo { targets, allows_downgrade, has_other_roots };
+    let mut hint = hint!("run ", command, " to replace it");
+
+    if has_other_roots {
+        let names = format_names(others.iter().map(|plan| relative_name(context, plan.root)));
+        hint = hint.for_roots(roots.iter().map(|root| relative_name(context, root)));
+        hint = hint.and(format!("this also changes {names}, because of a shared file"));
+    } else {
+        hint = hint.for_roots(roots.iter().filter_map(|root| root.name.clone()));
+    }
+    if !majors.is_empty() {
+        let names = format_names(majors);
+        hint = hint.and(format!("only another major version of {names} is left"));
+    }
+    if goes_back && context.installs_from_mirror() {
+        hint =
+            hint.and("this goes back to an older release, and `--no-mirror` may find a newer one");
+    }
+    Some(hint)
+}
+
+/// The path of `root` from `--chdir`.
+fn relative_name(context: &RunContext<'_>, root: &ConfiguredRoot<'_>) -> String {
+    let [from, to] = [&context.dir, &root.module.dir]
+        .map(|dir| fs::canonicalize(dir).unwrap_or_else(|_| dir.clone()));
+    fs::to_slash_string(&fs::relative_path(&from, &to))
+}
+
+/// Says what keeps `plan` from leaving its denied releases. `None` if that is not known.
+fn obstacles_hint(plan: &UpgradePlan<'_>) -> Option<Hint> {
+    if plan.choices.values().any(|choice| choice.dependency.error.is_some()) {
+        return None;
+    }
+
+    let Some(choice) = stuck_choices(plan).next() else {
+        let has_others = plan.errors().iter().any(|error| error.denied_package().is_none());
+        return Some(if has_others && moves(plan).next().is_some() {
+            hint!("another release can replace it once the other errors are fixed")
+        } else {
+            hint!("select another release in the configuration")
+        });
     };
 
-    for (plan, errors) in planner.roots.iter().zip(errors) {
-        for error in errors {
-            *error = plan.with_replacements(error.clone());
-        }
+    let package = &choice.dependency.package;
+    if let Some(reason) = choice.dependency.unchecked {
+        return Some(hint!(
+            "name another tag of `{package}` in its source; `upgrade` cannot: {reason}"
+        ));
     }
+
+    let obstacles: Vec<_> = choice.obstacles().iter().map(UpgradeBlocker::describe).collect();
+    Some(match choice.dependency.releases_in_goal().next() {
+        Some(best) if !obstacles.is_empty() => {
+            let obstacles = obstacles.join("; ");
+            hint!(
+                "no other release of `{package}` can replace it; {best} is held back: {obstacles}"
+            )
+        }
+        Some(_) | None => hint!("no other release of `{package}` can replace it yet"),
+    })
 }
 
-/// The package, if `hint` is the one for a denied release whose replacement is not known yet.
-fn denied_address(hint: &Hint) -> Option<String> {
-    let Suggestion::Upgrade(Some(address)) = hint.suggestions().next()? else { return None };
-    (*hint == BlockedRelease::other_version_hint(address.clone())).then(|| address.clone())
-}
+/// The arguments with which `upgrade` makes the moves of `plans`, and leaves the rest as it is.
+fn spell(plans: &[&UpgradePlan<'_>]) -> Targets {
+    let releases_of = |address: &str| -> BTreeSet<Option<&Release>> {
+        let choices = plans.iter().flat_map(|plan| plan.choices.values());
+        let named = choices.filter(|choice| names(address, &choice.dependency));
+        named.map(|choice| choice.release.as_ref()).collect()
+    };
 
-impl UpgradePlan<'_> {
-    /// Gives the error for a denied release the command that replaces it.
-    pub(super) fn with_replacements(&self, error: Diagnostic) -> Diagnostic {
-        error.map_hints(|hint| {
-            denied_address(&hint)
-                .and_then(|address| self.replacement_hint(&address))
-                .unwrap_or(hint)
+    // Many root modules make the same move.
+    let all = plans.iter().flat_map(|plan| moves(plan));
+    let distinct: BTreeMap<_, _> = all
+        .map(|(choice, _)| {
+            ((&choice.dependency.id, &choice.dependency.package), &choice.dependency)
         })
-    }
+        .collect();
 
-    /// `None` if the releases of `address` are not known.
-    fn replacement_hint(&self, address: &str) -> Option<Hint> {
-        let Some((dependency, denial)) =
-            self.denials().find(|(dependency, _)| names(address, dependency))
-        else {
-            return self.bare_pin_hint(address);
-        };
-
-        // One command replaces all denied releases, since it would otherwise fail for the others.
-        if denial.replacement.is_some() {
-            let targets = self.denials().filter_map(|(dependency, denial)| {
-                Some(self.upgrade_target(dependency, denial, denial.replacement.as_ref()?))
-            });
-            let command = Suggestion::UpgradeTo(targets.collect());
-            return Some(hint!("run ", command, " to replace it"));
-        }
-
-        let owner = dependency.constraints.iter().find_map(|constraint| {
-            let is_binding = !dependency.releases.iter().any(|release| {
-                !release.is_denied && dependency.parse([&constraint.text]).allows(release)
-            });
-            if !is_binding {
-                return None;
-            }
-            let id = DependencyId::Call(constraint.owner()?.clone());
-            self.before.dependencies.get(&id)
-        });
-        Some(match owner {
-            Some(owner) => {
-                let package = owner.package.to_string();
-                let command = Suggestion::Upgrade(Some(package.clone()));
-                hint!("`{package}` allows no other release; run ", command, ", or stop using it")
-            }
-            None => hint!("no other release of `{address}` can replace it yet"),
-        })
-    }
-
-    /// The hint for a pinned commit of `address` that `upgrade` cannot move, if there is one.
-    fn bare_pin_hint(&self, address: &str) -> Option<Hint> {
-        let mut dependencies = self.before.dependencies.values();
-        let pin = dependencies.find(|other| other.unchecked.is_some() && names(address, other))?;
-
-        Some(if pin.is_own {
-            hint!("pin the commit of another tag, and name that tag in a comment after the source")
-        } else {
-            hint!("a downloaded module pins this commit; upgrade that module, or stop using it")
-        })
-    }
-
-    fn denials(&self) -> impl Iterator<Item = (&Dependency, &Denial)> {
-        let dependencies = self.before.dependencies.values().map(Rc::as_ref);
-        dependencies.filter_map(|dependency| Some((dependency, dependency.denial.as_ref()?)))
-    }
-
-    /// `ADDRESS@VERSION`, with an address that moves no call which should stay.
-    fn upgrade_target(
-        &self,
-        dependency: &Dependency,
-        denial: &Denial,
-        replacement: &Release,
-    ) -> String {
-        let moves_alike = |other: &Rc<Dependency>| {
-            let own = other.denial.as_ref().and_then(|denial| denial.replacement.as_ref());
-            own.is_some_and(|own| own.version == replacement.version)
-        };
-        let is_precise = |address: &String| {
-            let all = self.before.dependencies.values();
-            all.filter(|other| names(address, other)).all(moves_alike)
-        };
-
+    let mut targets = Targets::new();
+    for dependency in distinct.into_values() {
         let package = dependency.package.to_string();
+        let whole = dependency.denial.as_ref().map(|denial| denial.name.address());
         let call = dependency.id.key().map(|key| ModuleSelector::Call(key.to_string()).to_string());
-        let mut addresses = [denial.release.name.address(), package.clone()].into_iter();
-        let address = addresses.find(is_precise).or(call).unwrap_or(package);
 
-        // `upgrade` takes the version in a tag, with or without its `v`.
-        if replacement.name.parse::<ModuleVersion>().is_ok() {
-            format!("{address}@{}", replacement.name)
-        } else {
-            format!("{address}@{}", replacement.version)
-        }
+        // If no address stands for one release, each user of the package takes the nearest.
+        let mut addresses = whole.into_iter().chain([package.clone()]).chain(call);
+        let address = addresses.find(|it| releases_of(it).len() == 1).unwrap_or(package);
+        targets.extend(releases_of(&address).into_iter().flatten().map(|it| target(&address, it)));
     }
+    targets
+}
+
+fn target(address: &str, release: &Release) -> (String, (String, UpgradeGoal)) {
+    if matches!(release.kind, ReleaseKind::Commit) {
+        return (address.to_owned(), (address.to_owned(), UpgradeGoal::Compatible));
+    }
+
+    // `upgrade` takes the version in a tag, with or without its `v`.
+    let is_version = release.name.parse::<ModuleVersion>().is_ok();
+    let version = if is_version { release.name.clone() } else { release.version.to_string() };
+    let goal = UpgradeGoal::Exactly(release.version.clone());
+    (format!("{address}@{version}"), (address.to_owned(), goal))
 }

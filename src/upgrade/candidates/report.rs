@@ -46,6 +46,8 @@ pub struct UpgradeCandidates {
     pub newest: Option<Release>,
     /// The newest prerelease, if it is newer than `newest` and `current`.
     pub newer_prerelease: Option<Release>,
+    /// The release of a newer major version that `--major` selects.
+    pub major: Option<Release>,
     pub held_back: Option<HeldBackRelease>,
     /// Why the module is not checked for newer versions.
     pub unchecked: Option<&'static str>,
@@ -77,16 +79,15 @@ impl UpgradeCandidates {
             .is_some_and(|held| held.blocker == UpgradeBlocker::UnknownConstraints)
     }
 
-    /// Whether to advise `--major`. That option does not help against unknown constraints.
-    pub fn needs_major(&self) -> bool {
-        self.has_new_major() && !self.has_unknown_constraints
-    }
-
     /// Whether the newest version is incompatible with the one that `upgrade` selects.
     pub fn has_new_major(&self) -> bool {
+        self.newest.as_ref().is_some_and(|newest| self.is_new_major(newest))
+    }
+
+    fn is_new_major(&self, release: &Release) -> bool {
         let reached = self.compatible.as_ref().or(self.current.as_ref());
-        reached.zip(self.newest.as_ref()).is_some_and(|(reached, newest)| {
-            newest > reached && !newest.version.is_compatible_with(&reached.version)
+        reached.is_some_and(|reached| {
+            release > reached && !release.version.is_compatible_with(&reached.version)
         })
     }
 }
@@ -96,7 +97,7 @@ impl UpgradeCandidates {
 pub(crate) fn warn_about_unknown_constraints(rows: &[UpgradeCandidates]) {
     let mut held = BTreeMap::<_, Vec<_>>::new();
     for row in rows {
-        let is_named = matches!(row.goal, UpgradeGoal::Exactly(_));
+        let is_named = row.goal.is_named();
         if row.has_unknown_constraints && is_named && row.changes_version() {
             warn_about_unchecked_upgrade(&row.package.to_string());
         } else if row.has_unknown_constraints && row.allows_newer && !is_named {
@@ -155,7 +156,13 @@ impl UpgradePlan<'_> {
             let choice = self.choices.get(id);
             let choice = choice.filter(|choice| choice.dependency.package == dependency.package);
 
-            let row = self.row(dependency, choice);
+            let mut row = self.row(dependency, choice);
+
+            // A release beyond `newest` is too new, which the preview does not check.
+            let major = self.majors.get(id).and_then(|choice| choice.release.as_ref());
+            let major = major.min(row.newest.as_ref()).filter(|major| row.is_new_major(major));
+            row.major = major.cloned();
+
             if dependency.is_selected() || row.changes_version() {
                 rows.push(row);
             }
@@ -203,14 +210,12 @@ impl UpgradePlan<'_> {
 
         // If the user names a version that cannot be taken, that is an error and not "held back".
         // So is a conflict.
-        let held_back = match dependency.goal {
-            UpgradeGoal::Compatible | UpgradeGoal::Newest => {
-                let has_conflict =
-                    |choice: &&UpgradeChoice| choice.is_unsatisfied() && dependency.error.is_none();
-                choice.filter(|choice| !has_conflict(choice)).and_then(UpgradeChoice::held_back)
-            }
-            UpgradeGoal::Exactly(_) => None,
+        let goal = choice.map_or(&dependency.goal, |choice| &choice.dependency.goal);
+        let is_error = |choice: &&UpgradeChoice| {
+            goal.is_named() || (choice.is_unsatisfied() && dependency.error.is_none())
         };
+        let held_back =
+            choice.filter(|choice| !is_error(choice)).and_then(UpgradeChoice::held_back);
 
         let listed = dependency
             .releases
@@ -238,12 +243,13 @@ impl UpgradePlan<'_> {
             compatible: choice.and_then(|choice| choice.release.clone()),
             newest: newest.stable,
             newer_prerelease: newest.prerelease,
+            major: None,
             held_back,
             unchecked: dependency.unchecked,
             is_behind,
             has_unknown_constraints,
             allows_newer,
-            goal: dependency.goal.clone(),
+            goal: goal.clone(),
         }
     }
 
@@ -285,6 +291,11 @@ impl UpgradePlan<'_> {
             let bounds = constraints.iter().filter_map(|constraint| lower_bound(&constraint.text));
             bounds.max_by(ModuleVersion::total_cmp)
         };
+
+        // A module that could not be read, such as a denied one, may have had the same minimum.
+        if self.before.unresolved.keys().any(|key| !self.latest.unresolved.contains_key(key)) {
+            return None;
+        }
 
         let new = minimum(&self.latest.tool_constraints)?;
         let old = minimum(&self.before.tool_constraints);

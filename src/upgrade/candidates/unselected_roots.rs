@@ -1,7 +1,7 @@
 //! The files that others depend on: root modules that an upgrade does not lock, and the callers of
 //! local modules. An edit could break them.
 
-use std::cell::OnceCell;
+use std::cell::{OnceCell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
@@ -45,6 +45,8 @@ pub(super) struct ProtectedFiles<'r> {
     called_in_run: BTreeSet<PathBuf>,
     used_by_others: OnceCell<BTreeMap<PathBuf, UpgradeBlocker>>,
     used_by_failed: BTreeMap<PathBuf, UpgradeBlocker>,
+    /// The files for which [`Self::blocker`] has named a root module outside of the run.
+    refused: RefCell<BTreeSet<PathBuf>>,
     originals: TemplateOriginals,
 }
 
@@ -56,6 +58,7 @@ impl<'r> ProtectedFiles<'r> {
             called_in_run: BTreeSet::new(),
             used_by_others: OnceCell::new(),
             used_by_failed: BTreeMap::new(),
+            refused: RefCell::default(),
             originals: TemplateOriginals::default(),
         }
     }
@@ -95,16 +98,29 @@ impl<'r> ProtectedFiles<'r> {
     /// The names of the excluded root modules that use one of the `edited` files. Blocks the
     /// thread.
     pub(super) fn excluded_users(&self, edited: &[EditedFile]) -> Vec<&str> {
-        if edited.is_empty() {
+        let users = self.users(&edited.iter().map(|file| file.path.clone()).collect());
+        users
+            .into_iter()
+            .filter(|root| root.hint.is_none())
+            .map(|root| root.name.as_str())
+            .collect()
+    }
+
+    /// The root modules outside of the run that have kept a file from being edited. Blocks the
+    /// thread.
+    pub(super) fn blocking_roots(&self) -> Vec<&UnselectedRoot> {
+        self.users(&self.refused.borrow()).into_iter().filter(|root| root.hint.is_some()).collect()
+    }
+
+    fn users(&self, files: &BTreeSet<PathBuf>) -> Vec<&UnselectedRoot> {
+        if files.is_empty() {
             return Vec::new();
         }
 
-        let is_affected = |root: &&UnselectedRoot| {
-            let used = used_files(&root.module, &self.originals);
-            edited.iter().any(|file| used.contains(&file.path))
+        let is_user = |root: &&UnselectedRoot| {
+            used_files(&root.module, &self.originals).iter().any(|file| files.contains(file))
         };
-        let excluded = self.others().roots.iter().filter(|root| root.hint.is_none());
-        excluded.filter(is_affected).map(|root| root.name.as_str()).collect()
+        self.others().roots.iter().filter(is_user).collect()
     }
 
     /// Why `file` must not be edited. Blocks the thread.
@@ -122,6 +138,10 @@ impl<'r> ProtectedFiles<'r> {
             }
             files
         });
+
+        if used_by_others.contains_key(file) {
+            self.refused.borrow_mut().insert(file.to_owned());
+        }
 
         let in_template = || file.ancestors().find_map(|dir| self.others().templates.get(dir));
         self.used_by_failed

@@ -4,14 +4,14 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use provender_configuration::{DependencyGraph, GraphCall, GraphModule, RootModule, UnitSource};
-use provender_foundation::address::{CallKey, ModuleSource, ProviderAddr, Tool, short_repository};
+use provender_foundation::address::{CallKey, ModuleSource, ProviderAddr, Tool, split_subdir};
 use provender_foundation::diagnostic::with_causes;
 use provender_foundation::fs::real_path;
 use provender_foundation::version::Prereleases;
 use provender_packages::context::RunContext;
 use provender_project::{ConfiguredRoot, DependencyAddr, Release};
 
-use crate::candidates::ReleaseLists;
+use crate::candidates::{ReleaseLists, names_package};
 use crate::tree::dependency::{DependencyEdge, NewerVersion, ProviderVersions};
 
 /// The argument of `--invert`.
@@ -132,16 +132,10 @@ fn callers(
 
 /// Whether `address` names the package of `source`, in any version and with any directory.
 fn names(address: &str, source: &ModuleSource, tool: Tool) -> bool {
-    let package = |source: &ModuleSource| match source {
-        ModuleSource::Local(path) => path.clone(),
-        ModuleSource::Registry(module) => module.addr.to_string(),
-        ModuleSource::Remote(module) => short_repository(module.url()),
-    };
-
-    let is_short_spelling =
-        matches!(source, ModuleSource::Remote(_)) && short_repository(address) == package(source);
-    is_short_spelling
-        || ModuleSource::parse(address, tool).is_ok_and(|named| package(&named) == package(source))
+    if let ModuleSource::Local(_) = source {
+        return ModuleSource::parse(address, tool).is_ok_and(|named| named == *source);
+    }
+    names_package(&split_subdir(address).package, &DependencyAddr::from_source(source), tool)
 }
 
 /// Looks up a newer release. A failure is only a warning, since the tree is useful without it.

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use provender_foundation::address::{CallKey, PackagePattern};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
+use provender_foundation::address::CallKey;
+use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::hash::CommitId;
 use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::module::ModulesDir;
@@ -12,7 +12,7 @@ use provender_project::{
     SelectedRoots, UnlockedUnits, resolve_for_display,
 };
 
-use crate::candidates::ReleaseLists;
+use crate::candidates::{ReleaseLists, not_required};
 use crate::tree::dependency::{DependencyTree, ProviderVersions, all_dependencies};
 use crate::tree::invert::{InvertTarget, dependencies_on};
 use crate::tree::report::TreeReport;
@@ -95,7 +95,7 @@ async fn build_trees(
     }
 
     if trees.is_empty() && failures.is_empty() {
-        failures.extend(request.target.map(not_required));
+        failures.extend(request.target.map(|address| not_required(address, None)));
     }
 
     TreeReport { trees, inverted_depth: request.target.and(Some(request.depth)), failures }
@@ -120,14 +120,4 @@ fn module_commits(
     };
 
     resolved.calls().iter().filter_map(commit).collect()
-}
-
-fn not_required(address: &str) -> Diagnostic {
-    if let Err(error) = PackagePattern::reject(address) {
-        return error;
-    }
-
-    let error =
-        ErrorKind::NotFound.error(format!("the configuration does not require `{address}`"));
-    error.hint(hint!("run ", Suggestion::ShowTree, " to see what it requires"))
 }

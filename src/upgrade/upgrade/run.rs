@@ -1,11 +1,11 @@
 //! `upgrade`: plans, resolves and hashes first, and writes last.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use futures_util::FutureExt;
 
-use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::diagnostic::{Diagnostic, Hint, Suggestion, hint};
 use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::provider::ProviderDownloader;
 use provender_packages::report::{Summary, WriteMode};
@@ -19,7 +19,7 @@ use provender_project::{
 use crate::candidates::find_other_roots;
 use crate::candidates::release_changes;
 use crate::candidates::{
-    PromotionSource, UpgradeGoals, UpgradePlan, UpgradePlanner, UpgradeRequest,
+    Leeway, PromotionSource, UpgradeGoals, UpgradePlan, UpgradePlanner, UpgradeRequest,
     warn_about_unknown_constraints,
 };
 use crate::upgrade::report::UpgradeReport;
@@ -58,7 +58,7 @@ pub async fn upgrade(
     let request = UpgradeRequest {
         roots: &roots,
         goals: options.goals,
-        source,
+        source: source.as_ref(),
         options: options.lock,
         find_other_roots: &|| find_other_roots(context, &roots),
     };
@@ -103,6 +103,8 @@ async fn upgrade_roots(
         }
     };
 
+    planner.preview_majors();
+    let downgrade = Box::pin(downgrade_hint(&planner, downloader, request)).await;
     if let Some(source) = &request.source {
         source.warn_about_kept_versions(&planner.roots);
     }
@@ -137,7 +139,10 @@ async fn upgrade_roots(
             }
         }
 
-        summary.failures.extend(plan.errors());
+        summary.failures.extend(plan.errors().into_iter().map(|error| match &downgrade {
+            Some(hint) => error.hint_first(hint.clone()),
+            None => error,
+        }));
         summary.failures.extend(plan.downgrade_errors());
         candidates.extend(plan.candidates());
         results.push(Ok(summary));
@@ -159,6 +164,34 @@ async fn upgrade_roots(
         write_mode,
         is_check,
     })
+}
+
+/// The hint that names all that `--allow-downgrade` would lower, if a named version is blocked and
+/// the command succeeds with that option.
+async fn downgrade_hint(
+    planner: &UpgradePlanner<'_>,
+    downloader: &ProviderDownloader<'_>,
+    request: &UpgradeRequest<'_>,
+) -> Option<Hint> {
+    let is_blocked = planner.roots.iter().any(UpgradePlan::misses_named_version);
+    if !is_blocked || request.goals.leeway != Leeway::None || request.source.is_some() {
+        return None;
+    }
+
+    let mut request = request.clone();
+    request.goals.leeway = Leeway::Downgrade;
+    let trial = UpgradePlanner::try_out(downloader, &request).await.ok()?;
+    if trial.roots.iter().any(UpgradePlan::has_errors) {
+        return None;
+    }
+
+    let lowered: BTreeSet<_> = trial.roots.iter().flat_map(UpgradePlan::lowered).collect();
+    let lowered = if lowered.is_empty() {
+        "the minimums in your files".to_owned()
+    } else {
+        Vec::from_iter(lowered).join(", ")
+    };
+    Some(hint!("run ", Suggestion::AllowDowngrade, " to also lower {lowered}"))
 }
 
 /// Whether a module has got a new version that neither a lock entry nor its constraint demands.
@@ -244,24 +277,24 @@ async fn prepare_locks<'r>(
     }
 
     // A change of tool is checked last, so that the run names every package that it lacks.
-    if has_failed || fail_partial_tool_changes(planner, &locks) {
+    if has_failed || fail_partial_changes(planner, &locks) {
         return None;
     }
     Some(locks)
 }
 
 /// Gives up each root module that would change its tool despite an error, because neither tool could
-/// use its lock files then. Returns whether there was any.
-fn fail_partial_tool_changes(
+/// use its lock files then, or that would lower packages in vain. Returns whether there was any.
+fn fail_partial_changes(
     planner: &mut UpgradePlanner<'_>,
     locks: &BTreeMap<usize, LockPlan<'_>>,
 ) -> bool {
     let mut has_failed = false;
     for (&index, lock) in locks {
         let plan = &planner.roots[index];
-        let has_errors = !plan.errors().is_empty() || plan.downgrade_errors().next().is_some();
+        let is_whole = lock.state.resolved.tool_change().is_move() || !plan.in_way.is_empty();
 
-        if has_errors && lock.state.resolved.tool_change().is_move() {
+        if is_whole && plan.has_errors() {
             // A failed plan drops its choices, but keeps all other errors.
             let mut errors = plan.choice_errors();
             errors.extend(plan.downgrade_errors());

@@ -24,7 +24,9 @@ impl Report for DiffReport {
         let mut lines = Vec::new();
         for (change, details) in self.changes.for_review() {
             if change.kind() != ChangeKind::Platforms {
-                lines.push(change_line(change) + &in_roots(&details.roots, literal));
+                let mark = change_mark(change.kind()).map(|mark| format!(" ({mark})"));
+                let roots = in_roots(&details.roots, literal);
+                lines.push(describe_change(change) + &mark.unwrap_or_default() + &roots);
             }
         }
         lines.extend(platforms_sentence(&self.changes, literal));
@@ -61,11 +63,12 @@ fn literal(text: &str) -> String {
     format!("`{}`", text.replace('`', "?"))
 }
 
-fn change_line(change: &VersionChange) -> String {
+/// The sign, the package and its versions.
+pub(super) fn describe_change(change: &VersionChange) -> String {
     let package = literal(&change.package.to_string());
     let [old, new] = [&change.old, &change.new].map(Option::as_ref);
 
-    let line = match (old, new, &change.content) {
+    match (old, new, &change.content) {
         // Without a version, the commits stand in for it, and the description has them.
         (_, Some(new), Some(content)) => {
             let version = if old == Some(new) { format!(" {new}") } else { String::new() };
@@ -75,11 +78,6 @@ fn change_line(change: &VersionChange) -> String {
         (None, Some(new), None) => format!("+ {package} {new}"),
         (Some(old), None, _) => format!("- {package} {old}"),
         (None, None, _) => format!("- {package}"),
-    };
-
-    match change_mark(change.kind()) {
-        Some(mark) => format!("{line} ({mark})"),
-        None => line,
     }
 }
 

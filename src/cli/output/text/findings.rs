@@ -3,7 +3,7 @@
 //! Hashes and paths are too long for columns, so they get lines of their own. A problem
 //! that several root modules or module calls have is shown once.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use provender_foundation::diagnostic::Diagnostic;
@@ -154,25 +154,20 @@ fn verification_line(verification: &VerifyReport) -> String {
 /// Counts the verified packages by how they were verified.
 fn verdict_counts(summary: &Summary) -> Vec<String> {
     let verified = summary.packages.iter().filter(|outcome| outcome.action == Action::Verified);
-    let labels = verified.filter_map(|outcome| match outcome.verdict.as_ref()? {
-        Verdict::Signed { expired: false, .. } => Some("signed"),
-        Verdict::Signed { expired: true, .. } => Some("signed by an expired key"),
-        Verdict::Checksum => Some("checksum only"),
-        Verdict::Unauthenticated => Some("unauthenticated"),
-    });
-    let labels: Vec<&str> = labels.collect();
 
-    let count = |word: &str| labels.iter().filter(|label| **label == word).count();
-    VERDICTS
-        .into_iter()
-        .filter(|word| count(word) > 0)
-        .map(|word| format!("{} {word}", count(word)))
-        .collect()
+    // The numbers sort the labels from the strongest verification to the weakest.
+    let mut counts = BTreeMap::<_, usize>::new();
+    for verdict in verified.filter_map(|outcome| outcome.verdict.as_ref()) {
+        let label = match verdict {
+            Verdict::Signed { expired: false, .. } => (0, "signed"),
+            Verdict::Signed { expired: true, .. } => (1, "signed by an expired key"),
+            Verdict::Checksum => (2, "checksum only"),
+            Verdict::Unauthenticated => (3, "unauthenticated"),
+        };
+        *counts.entry(label).or_default() += 1;
+    }
+    counts.into_iter().map(|((_, label), count)| format!("{count} {label}")).collect()
 }
-
-/// The labels for how a package was verified, from the strongest verification to the weakest.
-const VERDICTS: [&str; 4] =
-    ["signed", "signed by an expired key", "checksum only", "unauthenticated"];
 
 fn kind_label(finding: &Finding) -> String {
     let fixed = if finding.fixed { " (fixed)" } else { "" };

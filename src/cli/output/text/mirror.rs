@@ -18,7 +18,7 @@ use provender_protocols::login::LoginDialog;
 use provender_protocols::signature::Verdict;
 use provender_server::SettingsReport;
 
-use crate::output::abbreviation::is_verbose;
+use crate::output::abbreviation::{is_verbose, join_at_most};
 use crate::output::lines::Lines;
 use crate::output::progress::describe_verdict;
 use crate::output::table::{Detail, Table, shows_everything};
@@ -148,14 +148,7 @@ impl Report for PruneReport {
 
 /// Says which unused versions stay for lack of evidence, and for whom.
 fn kept_lines(report: &PruneReport) -> Vec<String> {
-    const MAX_NAMES: usize = 5;
-
-    let list = |names: &[String]| {
-        let (shown, more) = names.split_at(names.len().min(MAX_NAMES));
-        let more =
-            if more.is_empty() { String::new() } else { format!(" and {} more", more.len()) };
-        sanitize_server_text(&format!("{}{more}", shown.join(", ")))
-    };
+    let list = |names: &[String]| sanitize_server_text(&join_at_most(names, 5));
 
     let mut lines = Vec::new();
     for (name, versions) in &report.kept_for {

@@ -4,13 +4,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use provender_foundation::diagnostic::{Diagnostic, warning};
+use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::report::pluralize;
 use provender_project::Release;
 use provender_upgrade::{HeldBackRelease, OutdatedReport, UpgradeBlocker, UpgradeCandidates};
 
-use crate::output::abbreviation::is_verbose;
-use crate::output::error_report::hint_texts;
+use crate::output::abbreviation::{format_long_list, is_verbose};
 use crate::output::lines::Lines;
 use crate::output::markdown::candidates_table;
 use crate::output::table::{Detail, Table};
@@ -133,7 +132,9 @@ fn group_rows<'r>(
 /// What follows the table.
 fn sentences(report: &OutdatedReport) -> Vec<String> {
     let mut sentences = deprecation_lines(&report.rows);
-    sentences.extend(held_back_warnings(&report.rows).iter().map(sentence_with_hints));
+    for (sentence, remedy) in held_back_sentences(&report.rows) {
+        sentences.push(remedy.map(|remedy| format!("{sentence}; {remedy}")).unwrap_or(sentence));
+    }
     sentences.extend(summary_lines(&report.rows));
     sentences.extend(unchecked_lines(&report.rows, report.unknown_sources));
     sentences
@@ -181,9 +182,10 @@ fn deprecation_lines(rows: &[UpgradeCandidates]) -> Vec<String> {
     Vec::from_iter(rows.iter().filter_map(sentence).collect::<BTreeSet<_>>())
 }
 
-/// The root modules in which one cause holds a release back.
+/// The releases that one cause holds back, and where.
 #[derive(Default)]
 struct HeldBackGroup<'r> {
+    releases: BTreeSet<String>,
     /// The text for each file that has the cause.
     reasons: BTreeSet<&'r str>,
     remedy: Option<&'static str>,
@@ -191,66 +193,69 @@ struct HeldBackGroup<'r> {
 }
 
 impl HeldBackGroup<'_> {
-    /// The warning that starts with `subject`. It names the first file, and counts the others.
-    fn warning(self, subject: &str) -> Diagnostic {
-        let sentence = if self.roots.is_empty() {
-            subject.to_owned()
-        } else {
-            format!("{subject} in {}", format_roots(&Vec::from_iter(self.roots)))
-        };
+    /// Names the first file, and counts the others.
+    fn sentence(self) -> String {
+        let verb = if self.releases.len() == 1 { "is" } else { "are" };
+        let mut sentence =
+            format!("{} {verb} held back", format_long_list(&Vec::from_iter(self.releases)));
+        if !self.roots.is_empty() {
+            sentence.extend([" in ", &format_roots(&Vec::from_iter(self.roots))]);
+        }
 
         let reason = self.reasons.first().copied().unwrap_or_default();
-        let warning = match self.reasons.len() {
-            0 | 1 => warning!("{sentence}: {reason}"),
+        match self.reasons.len() {
+            0 | 1 => format!("{sentence}: {reason}"),
             count => {
                 let others = pluralize(count - 1, "more file");
-                warning!("{sentence}: {reason} (likewise in {others}; `-v` names all)")
+                format!("{sentence}: {reason} (likewise in {others}; `-v` names all)")
             }
-        };
-        warning.with_hints(self.remedy)
+        }
     }
 }
 
-/// A warning as a part of the result, which has no hints of its own.
-fn sentence_with_hints(warning: &Diagnostic) -> String {
-    [vec![warning.to_string()], hint_texts(&[warning])].concat().join("; ")
-}
-
-/// A warning for each release that is held back, and each cause; with `-v`, for each file, too.
-/// Releases that are too new are left out, because a warning has already named them.
-pub(super) fn held_back_warnings<'r>(
+/// A sentence for each cause that holds releases back; with `-v`, for each file. A remedy comes with
+/// the first cause that it lifts. Releases that are too new already have a warning.
+pub(super) fn held_back_sentences<'r>(
     rows: impl IntoIterator<Item = &'r UpgradeCandidates>,
-) -> Vec<Diagnostic> {
-    let mut grouped: BTreeMap<_, BTreeMap<&str, HeldBackGroup<'_>>> = BTreeMap::new();
-    for row in rows {
-        if let Some(HeldBackRelease { release, blocker }) = &row.held_back
-            && !matches!(blocker, UpgradeBlocker::TooNew { .. })
-        {
-            let key = if is_verbose() { blocker.reason() } else { blocker.cause() };
-            let groups = grouped.entry((row.package.to_string(), release)).or_default();
+) -> Vec<(String, Option<&'static str>)> {
+    let limit = if is_verbose() { usize::MAX } else { MAX_REASONS };
 
-            let group = groups.entry(key).or_default();
+    let mut groups = BTreeMap::<&str, HeldBackGroup<'_>>::new();
+    let mut causes = BTreeMap::<String, Vec<&str>>::new();
+    for row in rows {
+        let Some(HeldBackRelease { release, blocker }) = &row.held_back else { continue };
+        if matches!(blocker, UpgradeBlocker::TooNew { .. }) {
+            continue;
+        }
+
+        let version = release.as_ref().map(|release| format!(" {release}")).unwrap_or_default();
+        let release = format!("`{}`{version}", row.package);
+        let cause = if is_verbose() { blocker.reason() } else { blocker.cause() };
+
+        let known = causes.entry(release.clone()).or_default();
+        if !known.contains(&cause) {
+            known.push(cause);
+        }
+        if known.iter().take(limit).any(|shown| *shown == cause) {
+            let group = groups.entry(cause).or_default();
+            group.releases.insert(release);
             group.reasons.insert(blocker.reason());
             group.remedy = group.remedy.or(blocker.remedy());
             group.roots.extend(row.root.clone());
         }
     }
 
-    let limit = if is_verbose() { usize::MAX } else { MAX_REASONS };
-    let mut warnings = Vec::new();
-    for ((address, release), groups) in grouped {
-        let version = release.as_ref().map(|release| format!(" {release}")).unwrap_or_default();
-        let subject = format!("`{address}`{version} is held back");
-        let omitted = groups.len().saturating_sub(limit);
-
-        warnings.extend(groups.into_values().take(limit).map(|group| group.warning(&subject)));
-        if omitted > 0 {
-            let more = pluralize(omitted, "more reason");
-            warnings.push(warning!("{subject} for {more}").hint("`-v` shows all"));
-        }
+    let mut remedies = BTreeSet::new();
+    let mut sentences = Vec::new();
+    for group in groups.into_values() {
+        let remedy = group.remedy.filter(|remedy| remedies.insert(*remedy));
+        sentences.push((group.sentence(), remedy));
     }
-
-    warnings
+    for (release, known) in causes.iter().filter(|(_, known)| known.len() > limit) {
+        let more = pluralize(known.len() - limit, "more reason");
+        sentences.push((format!("{release} is held back for {more}"), Some("`-v` shows all")));
+    }
+    sentences
 }
 
 /// Counts packages, however many root modules and calls use them. The packages that can be
@@ -283,7 +288,7 @@ fn summary_lines(rows: &[UpgradeCandidates]) -> Vec<String> {
     };
     let mut lines = vec![format!("{} can be upgraded{allowed}", parts.join(" and "))];
 
-    match count(&checked, UpgradeCandidates::needs_major) {
+    match count(&checked, |row| row.major.is_some()) {
         0 => {}
         1 => lines.push("1 has a version that needs `--major`".to_owned()),
         majors => lines.push(format!("{majors} have versions that need `--major`")),

@@ -3,18 +3,19 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::diagnostic::{Diagnostic, warning};
 use provender_packages::report::{WriteMode, pluralize};
-use provender_project::{VersionChange, VersionChanges};
+use provender_project::{ChangeDetails, VersionChange};
 use provender_upgrade::{
     ConstraintChange, EditedFile, UpgradeCandidates, UpgradeGoal, UpgradeReport,
 };
 
 use crate::output::abbreviation::{format_long_list, is_verbose};
 use crate::output::lines::{Lines, sanitize_line};
-use crate::output::markdown::{ReleaseDetails, changes_table};
+use crate::output::markdown::{ReleaseDetails, changes_table, held_back_list};
 use crate::output::printer::Printer;
-use crate::output::text::outdated::{held_back_warnings, unchecked_lines};
+use crate::output::text::diff::{change_mark, describe_change};
+use crate::output::text::outdated::{held_back_sentences, unchecked_lines};
 use crate::output::{Format, Report};
 
 /// How many edited files are named without `-v`. More are only counted.
@@ -50,7 +51,15 @@ impl Report for UpgradeReport {
     fn print_as(&self, _: Format, printer: &Printer) {
         print_blockers(self, printer);
         printer.note_result(result_lines(self));
-        printer.output(changes_table(&self.changes, ReleaseDetails::Shown));
+
+        // Without a change, there is no pull request to describe.
+        let mut lines = changes_table(&self.changes, ReleaseDetails::Shown);
+        let held_back = held_back_list(&self.candidates);
+        if !self.changes.0.is_empty() && !held_back.is_empty() {
+            lines.extend(["", "Held back:", ""]);
+            lines.extend(held_back);
+        }
+        printer.output(lines);
     }
 
     fn errors(&self) -> Vec<Diagnostic> {
@@ -62,8 +71,8 @@ impl Report for UpgradeReport {
 fn print_blockers(report: &UpgradeReport, printer: &Printer) {
     // A provider with unknown constraints already has a warning, with a hint.
     let rows = report.candidates.iter().filter(|row| !row.is_held_by_unknown_constraints());
-    for warning in held_back_warnings(rows) {
-        warning.warn();
+    for (sentence, remedy) in held_back_sentences(rows) {
+        warning!("{sentence}").with_hints(remedy).warn();
     }
 
     for line in unchecked_lines(&report.candidates, 0) {
@@ -80,8 +89,8 @@ fn print_blockers(report: &UpgradeReport, printer: &Printer) {
 fn new_major_versions(rows: &[UpgradeCandidates]) -> Vec<String> {
     let releases: BTreeSet<_> = rows
         .iter()
-        .filter(|row| row.goal == UpgradeGoal::Compatible && row.needs_major())
-        .filter_map(|row| Some(format!("`{}` {}", row.package, row.newest.as_ref()?)))
+        .filter(|row| row.goal == UpgradeGoal::Compatible)
+        .filter_map(|row| Some(format!("`{}` {}", row.package, row.major.as_ref()?)))
         .collect();
 
     Vec::from_iter(releases)
@@ -89,7 +98,7 @@ fn new_major_versions(rows: &[UpgradeCandidates]) -> Vec<String> {
 
 /// The changed versions and constraints, and the edited files.
 fn result_lines(report: &UpgradeReport) -> Vec<String> {
-    let mut lines = Vec::from_iter(change_lines(&report.changes));
+    let mut lines = Vec::from_iter(report.changes.0.iter().map(change_line));
     if lines.is_empty() {
         lines.push("no version changes".to_owned());
     }
@@ -113,22 +122,15 @@ fn result_lines(report: &UpgradeReport) -> Vec<String> {
     lines
 }
 
-/// One line for each change.
-fn change_lines(changes: &VersionChanges) -> Lines {
-    let mut lines = Lines::default();
-    for (VersionChange { package, old, new, .. }, details) in &changes.0 {
-        let change = match (old, new) {
-            (Some(old), Some(new)) => format!("~ `{package}` {old} -> {new}"),
-            (None, Some(new)) => format!("+ `{package}` {new}"),
-            (_, None) => format!("- `{package}`"),
-        };
-        lines.push(match details.roots.len() {
-            0 | 1 => change,
-            count => format!("{change} ({})", pluralize(count, "root module")),
-        });
-    }
+fn change_line((change, details): (&VersionChange, &ChangeDetails)) -> String {
+    // The sign says that a package is added or removed.
+    let is_moved = change.old.is_some() && change.new.is_some();
+    let mark = change_mark(change.kind()).filter(|_| is_moved).map(str::to_owned);
+    let roots = (details.roots.len() > 1).then(|| pluralize(details.roots.len(), "root module"));
 
-    lines
+    let notes: Vec<_> = mark.into_iter().chain(roots).collect();
+    let line = describe_change(change);
+    if notes.is_empty() { line } else { format!("{line} ({})", notes.join("; ")) }
 }
 
 /// Prints a unified diff with the file's path relative to `dir`. It has no context lines, since

@@ -7,7 +7,7 @@ mod shared;
 #[cfg(test)]
 pub(super) mod tests;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 use jiff::Timestamp;
@@ -23,12 +23,12 @@ use provender_project::{
 };
 
 use crate::candidates::dependency::{
-    Constraint, Dependency, DependencyId, Editability, Requirement, UpgradeGoal, UpgradeRule,
+    Constraint, Dependency, DependencyId, Editability, Leeway, Requirement, UpgradeGoal,
+    UpgradeRule,
 };
 use crate::candidates::document::HeldBackFields;
 use crate::candidates::files::Edits;
-use crate::candidates::replacement::Denial;
-use crate::candidates::rewrite::{UpperBounds, rewrite_constraint, with_upper_bound};
+use crate::candidates::rewrite::with_upper_bound;
 
 /// Why a release cannot be taken.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -143,7 +143,7 @@ impl UpgradeChoice {
         mut rejections: RejectedReleases,
     ) -> Self {
         // A user who names the version takes the risk of unknown constraints, and gets a warning.
-        let is_named = matches!(dependency.goal, UpgradeGoal::Exactly(_));
+        let is_named = dependency.goal.is_named();
         if let Some(blocker) = &dependency.blocked
             && !(is_named && dependency.has_unknown_constraints())
         {
@@ -176,7 +176,7 @@ impl UpgradeChoice {
         let DependencyId::Provider(addr) = &dependency.id else { return None };
         let locked = dependency.locked.as_ref()?.provider_version()?;
         let selected = self.release.as_ref()?.provider_version()?;
-        if dependency.is_selected() || selected >= locked {
+        if dependency.is_selected() || dependency.leeway != Leeway::None || selected >= locked {
             return None;
         }
 
@@ -189,6 +189,21 @@ impl UpgradeChoice {
     /// Whether the dependency has versions, but none can be chosen.
     pub(super) fn is_unsatisfied(&self) -> bool {
         self.release.is_none() && self.dependency.unchecked.is_none()
+    }
+
+    /// Whether the dependency gets no release, or none of those that its goal names.
+    pub(super) fn misses_goal(&self) -> bool {
+        let mut releases = self.dependency.releases_in_goal();
+        if self.dependency.goal.is_named() {
+            return !releases.any(|release| Some(release) == self.release.as_ref());
+        }
+        self.is_unsatisfied()
+    }
+
+    /// Whether all constraints would allow `release` after the edits that `--major` makes.
+    pub(super) fn allows_with_major(&self, release: &Release) -> bool {
+        let dependency = self.dependency.with_major();
+        self.unshared.iter().all(|constraint| dependency.can_allow(constraint, release))
     }
 
     /// The release that the dependency would get under `constraints`.
@@ -204,7 +219,7 @@ impl UpgradeChoice {
         }
     }
 
-    /// The releases within its goal that `constraints` allow once they are edited, newest first.
+    /// The releases within its goal that `constraints` allow once they are edited, the best first.
     pub(super) fn acceptable<'c>(
         &'c self,
         constraints: &'c [Constraint],
@@ -295,82 +310,83 @@ impl UpgradeChoice {
                 "an unresolved part may exclude it, so edit its constraint by hand".to_owned(),
             ),
             Some(blocker) => blocker.clone(),
-            None => self.explain_exclusion(best)?,
+            None => self.exclusions(best).into_iter().next()?,
         };
         Some(HeldBackRelease { release: Some(best.clone()), blocker })
     }
 
-    /// Names a constraint that excludes `release`. A shared one is only named if it is the cause.
-    fn explain_exclusion(&self, release: &Release) -> Option<UpgradeBlocker> {
-        let dependency = &self.dependency;
-        let mut constraints = self.unshared.iter().chain(&self.constraints);
-        let constraint = constraints.find(|constraint| {
-            let text = dependency.rewrite(constraint, release);
-            !text.is_empty() && !dependency.parse([text]).allows(release)
-        })?;
-
-        let explanation = &constraint.explanation;
-        let raised = rewrite_constraint(&constraint.text, &release.version, UpperBounds::Raise);
-        Some(match &constraint.access {
+    /// The constraints that exclude `release`. Shared ones only count if no other does.
+    fn exclusions(&self, release: &Release) -> Vec<UpgradeBlocker> {
+        let explain = |constraint: &Constraint| match &constraint.access {
             Editability::ReadOnly(blocker) => blocker.clone(),
-            Editability::Editable(_) | Editability::EditableIfNeeded(_) => {
-                let can_raise = dependency.parse([&raised]).allows(release);
-                UpgradeBlocker::InFile {
-                    cause: constraint.text.clone(),
-                    reason: explanation.clone(),
-                    remedy: can_raise.then_some("`--major` or a named version raises upper bounds"),
-                }
-            }
-            Editability::Downloaded(_) => UpgradeBlocker::Other(explanation.clone()),
-        })
+            Editability::Editable(_) | Editability::EditableIfNeeded(_) => UpgradeBlocker::InFile {
+                cause: constraint.text.clone(),
+                reason: constraint.explanation.clone(),
+                remedy: self
+                    .allows_with_major(release)
+                    .then_some("`--major` or a named version raises upper bounds"),
+            },
+            Editability::Downloaded(_) => UpgradeBlocker::Other(constraint.explanation.clone()),
+        };
+
+        let excluding = |constraints: &[Constraint]| -> Vec<_> {
+            let all = constraints.iter();
+            all.filter(|it| !self.dependency.can_allow(it, release)).map(explain).collect()
+        };
+        let own = excluding(&self.unshared);
+        if own.is_empty() { excluding(&self.constraints) } else { own }
+    }
+
+    /// All that keeps the dependency from the best release of its goal.
+    pub(super) fn obstacles(&self) -> BTreeSet<UpgradeBlocker> {
+        let Some(best) = self.dependency.releases_in_goal().next() else { return BTreeSet::new() };
+        self.rejection(best).cloned().into_iter().chain(self.exclusions(best)).collect()
     }
 
     /// Returns an error if the versions cannot be listed, if none can be chosen, or if the version
     /// that the user named cannot be chosen.
     pub(super) fn error(&self) -> Option<Diagnostic> {
         let dependency = &self.dependency;
-        if dependency.error.is_some() {
+        if dependency.error.is_some() || !self.misses_goal() {
             return dependency.error.clone();
         }
 
-        if let UpgradeGoal::Exactly(version) = &dependency.goal {
-            let package = &dependency.package;
-            if dependency.releases_in_goal().next().is_none() {
-                let message = format!("`{package}` has no usable version {version}");
-                let hint = "name a version that is published, and that no `deny` block matches";
-                return Some(ErrorKind::NotFound.error(message).hint(hint));
+        let package = &dependency.package;
+        Some(match (&dependency.goal, dependency.releases_in_goal().next(), &dependency.denial) {
+            (UpgradeGoal::Exactly(version), None, _) => ErrorKind::NotFound
+                .error(format!("`{package}` has no usable version {version}"))
+                .hint("name a version that is published, and that no `deny` block matches"),
+            (goal, Some(best), _) if goal.is_named() => self.obstacles_error(best),
+            (_, _, Some(denial)) => {
+                with_problems(denial.clone().into(), self.binding_constraints())
             }
-
-            if let Some(held_back) = self.held_back() {
-                let error = ErrorKind::NotFound
-                    .error(held_back.blocker.reason())
-                    .with_hints(held_back.blocker.remedy());
-                let error = error.context(format!("cannot select `{package}` {version}"));
-                return Some(error.hint("name another version, or edit the constraints by hand"));
-            }
-        }
-
-        self.is_unsatisfied().then(|| match &dependency.denial {
-            Some(denial) => self.denial_error(denial),
-            None => self.conflict(),
+            (_, _, None) => self.conflict(),
         })
     }
 
-    /// The error for a denied release that the upgrade cannot leave by itself. It lists only the
-    /// constraints that stand in the way.
-    fn denial_error(&self, denial: &Denial) -> Diagnostic {
-        let dependency = &self.dependency;
-        let excludes_others = |constraint: &&Constraint| {
-            let requirement = dependency.parse([&constraint.text]);
-            let mut others = dependency.releases.iter().filter(|release| !release.is_denied);
-            match &denial.replacement {
-                Some(replacement) => !requirement.allows(replacement),
-                None => !others.any(|release| requirement.allows(release)),
-            }
-        };
+    /// The error for a named `release` that cannot be taken.
+    fn obstacles_error(&self, release: &Release) -> Diagnostic {
+        let obstacles = Vec::from_iter(self.obstacles());
+        let remedies: BTreeSet<_> = obstacles.iter().filter_map(UpgradeBlocker::remedy).collect();
 
-        let lines = explain(self.written_constraints().filter(excludes_others));
-        with_problems(denial.release.clone().into(), lines)
+        let message = format!("cannot select `{}` {}", self.dependency.package, release.version);
+        let error = if let [only] = obstacles.as_slice() {
+            ErrorKind::NotFound.error(only.reason()).context(message)
+        } else {
+            let lines = obstacles.iter().map(|blocker| blocker.reason().to_owned());
+            with_problems(ErrorKind::NotFound.error(message), lines.collect())
+        };
+        error.with_hints(remedies).hint("name another version, or edit the constraints by hand")
+    }
+
+    /// A line for each constraint that allows only denied releases.
+    fn binding_constraints(&self) -> Vec<String> {
+        let is_binding = |constraint: &&Constraint| {
+            let requirement = self.dependency.parse([&constraint.text]);
+            let mut releases = self.dependency.releases.iter();
+            !releases.any(|release| !release.is_denied && requirement.allows(release))
+        };
+        explain(self.written_constraints().filter(is_binding))
     }
 
     fn written_constraints(&self) -> impl Iterator<Item = &Constraint> {

@@ -2,19 +2,24 @@
 //!
 //! Each round chooses the newest releases that have not been rejected. `checks` applies the minimum
 //! age and the platforms to them. `trial` resolves the root modules whose modules have changed.
-//! `root` rejects the modules that cause a conflict. The plan is final when a round finds nothing.
+//! `way_back` moves what stands in the way of a goal, if the run may. `root` rejects the modules that
+//! cause a conflict. The plan is final when a round finds nothing.
 
 mod checks;
 mod root;
 mod trial;
+mod way_back;
 
 use std::rc::Rc;
 
 use futures_util::{FutureExt, StreamExt, stream};
+use tracing::instrument::WithSubscriber as _;
+use tracing::subscriber::NoSubscriber;
 
 use provender_foundation::diagnostic::{Diagnostic, warning};
+use provender_packages::context::RunContext;
 use provender_packages::provider::ProviderDownloader;
-use provender_packages::report::format_names;
+use provender_packages::report::{WriteMode, format_names};
 use provender_project::{
     ConfiguredRoot, DependencyScope, LockOptions, ModuleReadMode, PlatformDetector, ResolveOptions,
     Resolver, VersionOverrides,
@@ -22,25 +27,41 @@ use provender_project::{
 
 use crate::candidates::choice::choose_all;
 use crate::candidates::conflicts::ConflictSearch;
+use crate::candidates::dependency::Dependency;
 use crate::candidates::files::{ConfigFiles, EditedFile};
 use crate::candidates::goals::UpgradeGoals;
-use crate::candidates::planner::checks::UpgradeVetter;
+use crate::candidates::planner::checks::check_choice;
+use crate::candidates::planner::root::Choices;
 use crate::candidates::promotion::PromotionSource;
 use crate::candidates::resolution::VersionLookup;
-use crate::candidates::unselected_roots::{ProtectedFiles, UnselectedRoots};
+use crate::candidates::unselected_roots::{ProtectedFiles, UnselectedRoot, UnselectedRoots};
 
 pub(crate) use root::UpgradePlan;
 
 /// The input of `outdated` and `upgrade`.
+#[derive(Clone)]
 pub(crate) struct UpgradeRequest<'r> {
     pub(crate) roots: &'r [ConfiguredRoot<'r>],
     pub(crate) goals: UpgradeGoals,
     /// The root module whose locked versions replace the default goal.
-    pub(crate) source: Option<PromotionSource>,
+    pub(crate) source: Option<&'r PromotionSource>,
     pub(crate) options: LockOptions,
     /// Finds the root modules outside of the run, whose files must not be edited. It blocks, and is
     /// called at most once, when a file would be edited.
     pub(crate) find_other_roots: &'r dyn Fn() -> UnselectedRoots,
+}
+
+impl<'r> UpgradeRequest<'r> {
+    /// A request whose plan is not written.
+    pub(crate) fn preview(
+        context: &RunContext<'_>,
+        roots: &'r [ConfiguredRoot<'r>],
+        goals: UpgradeGoals,
+        find_other_roots: &'r dyn Fn() -> UnselectedRoots,
+    ) -> Self {
+        let options = LockOptions::new(context, WriteMode::DryRun);
+        Self { roots, goals, source: None, options, find_other_roots }
+    }
 }
 
 /// Chooses the releases and the file edits for an upgrade of all root modules of a run.
@@ -128,19 +149,48 @@ impl<'r> UpgradePlanner<'r> {
         self.request.goals.check_addresses(&all.map(Rc::as_ref).collect::<Vec<_>>())
     }
 
+    /// The finished plan for `request`, without the warnings that the command has printed already.
+    pub(crate) async fn try_out(
+        downloader: &'r ProviderDownloader<'r>,
+        request: &'r UpgradeRequest<'r>,
+    ) -> Result<Self, Diagnostic> {
+        let trial = async {
+            let mut planner = Self::new(downloader, request, ModuleReadMode::Packages).await?;
+            planner.plan().await;
+            Ok(planner)
+        };
+        trial.with_subscriber(NoSubscriber::default()).boxed_local().await
+    }
+
     /// Chooses a release for each dependency. Call this again after rejecting a chosen release.
     pub(crate) async fn plan(&mut self) {
         loop {
-            self.choose();
+            let choices = self.choose(Rc::clone);
+            self.roots.iter_mut().zip(choices).for_each(|(plan, choices)| plan.choices = choices);
 
             let has_changed = self.check_releases().boxed_local().await
                 || self.resolve_moved_modules().boxed_local().await
-                || self.reject_conflicts(ConflictSearch::Single)
-                || self.reject_conflicts(ConflictSearch::Combined);
+                || self.change_plans(UpgradePlan::clear_way)
+                || self.change_plans(|plan| plan.reject_conflicts(ConflictSearch::Single))
+                || self.change_plans(|plan| plan.reject_conflicts(ConflictSearch::Combined));
             if !has_changed {
                 return;
             }
         }
+    }
+
+    /// Finds out what `--major` would select, as far as the modules that were read can tell.
+    pub(crate) fn preview_majors(&mut self) {
+        let mut rows = self.roots.iter().flat_map(UpgradePlan::candidates);
+        if rows.any(|row| row.has_new_major()) {
+            let choices = self.choose(|dependency| Rc::new(dependency.with_major()));
+            self.roots.iter_mut().zip(choices).for_each(|(plan, choices)| plan.majors = choices);
+        }
+    }
+
+    /// The root modules outside of the run whose files the plan would have liked to edit.
+    pub(super) fn sharing_roots(&self) -> Vec<&UnselectedRoot> {
+        self.protected.blocking_roots()
     }
 
     /// Leaves a root module and all of its files as they are. Each of `errors` names it already.
@@ -168,32 +218,31 @@ impl<'r> UpgradePlanner<'r> {
         }
     }
 
-    fn choose(&mut self) {
+    /// The choices of each root module, for its dependencies as `adapt` returns them.
+    fn choose(&self, adapt: fn(&Rc<Dependency>) -> Rc<Dependency>) -> Vec<Choices> {
         // All users of a constraint have to treat it alike, also those that are up to date.
         let movable = self.roots.iter().flat_map(UpgradePlan::movable_provider_constraints);
         let called = movable.filter(|span| self.protected.is_called(&span.file)).cloned().collect();
 
-        for plan in &mut self.roots {
-            plan.reset_choices(&self.protected, &called);
-        }
-
-        let choices = self.roots.iter_mut().flat_map(|plan| plan.choices.values_mut());
-        choose_all(&mut choices.collect::<Vec<_>>());
+        let plans = self.roots.iter();
+        let mut choices: Vec<_> =
+            plans.map(|plan| plan.new_choices(&self.protected, &called, adapt)).collect();
+        choose_all(&mut choices.iter_mut().flat_map(Choices::values_mut).collect::<Vec<_>>());
+        choices
     }
 
     /// Returns whether a chosen release was rejected.
     async fn check_releases(&mut self) -> bool {
-        let options = &self.request.options;
-        let checks = UpgradeVetter { locked_platforms: &self.locked_platforms };
-
         let mut pending = Vec::new();
         for (index, plan) in self.roots.iter().enumerate() {
             for choice in plan.unchecked_choices() {
                 let id = choice.dependency.id.clone();
-                pending.push(checks.run(plan, choice).map(move |result| (index, id, result)));
+                let check = check_choice(plan, choice, &self.locked_platforms);
+                pending.push(check.map(move |result| (index, id, result)));
             }
         }
-        let results: Vec<_> = stream::iter(pending).buffered(options.jobs).collect().await;
+        let results: Vec<_> =
+            stream::iter(pending).buffered(self.request.options.jobs).collect().await;
 
         let mut has_rejected = false;
         for (index, id, result) in results {
@@ -203,12 +252,8 @@ impl<'r> UpgradePlanner<'r> {
         has_rejected
     }
 
-    /// Returns whether a chosen module was rejected.
-    fn reject_conflicts(&mut self, search: ConflictSearch) -> bool {
-        let mut has_rejected = false;
-        for plan in &mut self.roots {
-            has_rejected |= plan.reject_unresolved_modules() || plan.reject_conflicts(search);
-        }
-        has_rejected
+    /// Applies `change` to each plan. Returns whether it has changed any.
+    fn change_plans(&mut self, change: impl Fn(&mut UpgradePlan<'r>) -> bool) -> bool {
+        self.roots.iter_mut().map(change).filter(|has_changed| *has_changed).count() > 0
     }
 }

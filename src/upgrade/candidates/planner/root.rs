@@ -23,6 +23,8 @@ use crate::candidates::unselected_roots::ProtectedFiles;
 /// The calls that are pinned to a chosen release in a resolution, with the edits that this needs.
 pub(super) type ModuleUpgrades = BTreeMap<CallKey, (Release, Edits)>;
 
+pub(super) type Choices = BTreeMap<DependencyId, UpgradeChoice>;
+
 /// The newest release that has passed the checks, and the newer releases that have failed them.
 #[derive(Default)]
 pub(super) struct CheckedReleases {
@@ -38,7 +40,13 @@ pub(crate) struct UpgradePlan<'r> {
     pub(crate) latest: Rc<ResolvedDependencies>,
     pub(super) moves: ModuleUpgrades,
     /// The choice for each dependency in `latest`, unless the root module has failed.
-    pub(crate) choices: BTreeMap<DependencyId, UpgradeChoice>,
+    pub(crate) choices: Choices,
+    /// The choices that `--major` would make. Empty if there is no new major version.
+    pub(crate) majors: Choices,
+    /// The dependencies that have to move so that another one can reach its goal.
+    pub(crate) in_way: BTreeSet<DependencyId>,
+    /// Whether `latest` predates an addition to `in_way`.
+    pub(super) needs_resolution: bool,
 
     pub(super) own: OriginalDeclarations,
     pub(super) provider_locks: BTreeMap<ProviderAddr, Arc<ProviderLock>>,
@@ -66,7 +74,10 @@ impl<'r> UpgradePlan<'r> {
             before: Rc::default(),
             latest: Rc::default(),
             moves: ModuleUpgrades::new(),
-            choices: BTreeMap::new(),
+            choices: Choices::new(),
+            majors: Choices::new(),
+            in_way: BTreeSet::new(),
+            needs_resolution: false,
             own: OriginalDeclarations::default(),
             provider_locks: BTreeMap::new(),
             locked_releases: ResolvedReleases::new(),
@@ -112,7 +123,12 @@ impl<'r> UpgradePlan<'r> {
         if self.is_active() {
             errors.extend(self.choice_errors());
         }
-        errors.into_iter().map(|error| self.with_replacements(error)).collect()
+        errors
+    }
+
+    /// Whether `upgrade` would fail for this root module.
+    pub(crate) fn has_errors(&self) -> bool {
+        !self.errors().is_empty() || self.downgrade_errors().next().is_some()
     }
 
     /// The errors of the current choices, except those that the resolution has already.
@@ -150,23 +166,21 @@ impl<'r> UpgradePlan<'r> {
         constraints.filter_map(|constraint| Some(&constraint.spans()?.version))
     }
 
-    /// Starts a round with nothing chosen. `called` are provider constraints in called modules.
-    pub(super) fn reset_choices(
-        &mut self,
+    /// The choices at the start of a round. `called` are provider constraints in called modules.
+    pub(super) fn new_choices(
+        &self,
         protected: &ProtectedFiles<'_>,
         called: &BTreeSet<TextSpan>,
-    ) {
-        self.choices.clear();
-        if self.has_failed {
-            return;
-        }
-
-        for (id, dependency) in &self.latest.dependencies {
-            let constraints = protect_constraints(dependency, protected, called);
+        adapt: fn(&Rc<Dependency>) -> Rc<Dependency>,
+    ) -> Choices {
+        let mut choices = Choices::new();
+        for (id, dependency) in self.latest.dependencies.iter().filter(|_| !self.has_failed) {
+            let dependency = adapt(dependency);
+            let constraints = protect_constraints(&dependency, protected, called);
             let rejections = self.rejections.get(id).cloned().unwrap_or_default();
-            let choice = UpgradeChoice::new(Rc::clone(dependency), constraints, rejections);
-            self.choices.insert(id.clone(), choice);
+            choices.insert(id.clone(), UpgradeChoice::new(dependency, constraints, rejections));
         }
+        choices
     }
 
     pub(super) fn edits(&self) -> Edits {
@@ -256,7 +270,7 @@ impl<'r> UpgradePlan<'r> {
     }
 
     /// Rejects the new modules that are unreadable, or that call an unreadable module.
-    pub(super) fn reject_unresolved_modules(&mut self) -> bool {
+    fn reject_unresolved_modules(&mut self) -> bool {
         let moved = self.moved_calls();
         let latest = Rc::clone(&self.latest);
 
@@ -281,8 +295,13 @@ impl<'r> UpgradePlan<'r> {
         has_rejected
     }
 
-    /// Rejects the new modules whose constraints cannot be satisfied.
+    /// Rejects the new modules that cannot be read, or else those whose constraints cannot be
+    /// satisfied. Returns whether there was any.
     pub(super) fn reject_conflicts(&mut self, search: ConflictSearch) -> bool {
+        if self.reject_unresolved_modules() {
+            return true;
+        }
+
         let moved = self.moved_calls();
 
         let old = &self.before.tool_constraints;
@@ -292,10 +311,15 @@ impl<'r> UpgradePlan<'r> {
             conflicts.extend(moved.version_conflicts(choice, old, search));
         }
 
-        let mut has_rejected = false;
+        let mut reasons = BTreeMap::<_, BTreeSet<_>>::new();
         for Conflict { call, reason } in conflicts {
-            has_rejected |=
-                self.reject(&DependencyId::Call(call), UpgradeBlocker::Conflict(reason));
+            reasons.entry(DependencyId::Call(call)).or_default().insert(reason);
+        }
+
+        let mut has_rejected = false;
+        for (id, reasons) in reasons {
+            let blocker = UpgradeBlocker::Conflict(Vec::from_iter(reasons).join("; "));
+            has_rejected |= self.reject(&id, blocker);
         }
         has_rejected
     }
@@ -330,7 +354,7 @@ impl<'r> UpgradePlan<'r> {
     }
 
     /// Rejects the chosen release. Returns `false` if that is the current one.
-    fn reject(&mut self, id: &DependencyId, blocker: UpgradeBlocker) -> bool {
+    pub(super) fn reject(&mut self, id: &DependencyId, blocker: UpgradeBlocker) -> bool {
         let Some(choice) = self.choices.get(id) else { return false };
         let Some(release) = choice.new_release() else { return false };
 

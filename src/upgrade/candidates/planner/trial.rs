@@ -22,7 +22,7 @@ impl<'r> UpgradePlanner<'r> {
         let mut inputs = Vec::new();
         for (index, plan) in self.roots.iter().enumerate().filter(|(_, plan)| plan.is_active()) {
             let moves = plan.chosen_moves();
-            if moves != plan.moves {
+            if moves != plan.moves || plan.needs_resolution {
                 inputs.push(self.input(index, &moves, Edits::new()));
                 changed.push((index, moves));
             }
@@ -173,12 +173,14 @@ impl<'r> UpgradePlanner<'r> {
         for (index, _, declarations) in &mut resolutions {
             let plan = &self.roots[*index];
             if plan.is_selected {
-                pending.extend(declarations.iter_mut().map(|declared| (plan.root, declared)));
+                pending.extend(declarations.iter_mut().map(|declared| (plan, declared)));
             }
         }
 
-        let lookups = stream::iter(pending)
-            .map(|(root, declared)| self.lookup.complete(root, declared).boxed_local());
+        let lookups = stream::iter(pending).map(|(plan, declared)| {
+            let is_in_way = plan.in_way.contains(&declared.dependency.id);
+            self.lookup.complete(plan.root, declared, is_in_way).boxed_local()
+        });
         lookups.buffer_unordered(self.request.options.jobs).collect::<()>().await;
 
         for (index, mut resolution, declarations) in resolutions {
@@ -188,6 +190,9 @@ impl<'r> UpgradePlanner<'r> {
                     source.set_goal(&mut dependency);
                 }
 
+                let is_in_way = plan.in_way.contains(&dependency.id);
+                goals.apply_to_releases(&mut dependency, &plan.root.module.dir, is_in_way);
+
                 let dependency = Rc::new(dependency);
                 if dependency.is_own {
                     plan.own.calls.insert(dependency.id.clone(), Rc::clone(&dependency));
@@ -195,6 +200,7 @@ impl<'r> UpgradePlanner<'r> {
                 resolution.dependencies.insert(dependency.id.clone(), dependency);
             }
             plan.latest = Rc::new(resolution);
+            plan.needs_resolution = false;
         }
     }
 }

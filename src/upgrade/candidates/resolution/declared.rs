@@ -36,6 +36,8 @@ pub(super) struct DeclaredGitSource {
     pub(super) location: Location,
     /// The possible tags: the `ref`, or for a commit pin, the words in its comment.
     pub(super) tags: Vec<(VersionTag, Constraint)>,
+    /// What to replace if the `ref` is a commit without a comment, or a tag such as `v1`.
+    pub(super) alias: Option<Constraint>,
     /// The lock entry, if it is for the same repository and directory.
     pub(super) locked: Option<LockedModule>,
 }
@@ -201,6 +203,11 @@ impl DependencyReader<'_> {
         dependency.is_from_other_tool = counterpart.is_some();
         dependency.is_own = !DependencyGraph::is_downloaded(&written.location);
 
+        dependency.is_refused = matches!(
+            &called.package,
+            CallPackage::Failed { error, .. } if error.denied_package().is_some()
+        );
+
         let mut git = None;
         if let ModuleSource::Registry(_) = &call.source {
             let locked = locked.and_then(|entry| entry.version.as_ref());
@@ -217,7 +224,13 @@ impl DependencyReader<'_> {
 
             let location =
                 Location::new(normalize_path(&written.location.file), written.location.line);
-            git = Some(DeclaredGitSource { module, location, tags, locked: locked.cloned() });
+            let alias = match (module.pinned_commit(), tags.first()) {
+                (Some(_), None) => Some(self.pin_constraint(&module, written)),
+                (None, Some((tag, short))) if tag.precision() < 3 => Some(short.clone()),
+                (_, _) => None,
+            };
+            git =
+                Some(DeclaredGitSource { module, location, tags, alias, locked: locked.cloned() });
         } else {
             dependency.unchecked = Some("the source has no versions");
         }
@@ -236,7 +249,7 @@ impl DependencyReader<'_> {
             return vec![(tag, constraint)];
         }
 
-        let pin = self.call_constraint(written, module.reference(), "");
+        let pin = self.pin_constraint(module, written);
         let (None, Ok(file)) = (pin.owner(), self.files.open(self.root, &written.location.file))
         else {
             return Vec::new();
@@ -245,11 +258,20 @@ impl DependencyReader<'_> {
         let tags = file.commented_tags(&written.location).into_iter().map(|(tag, version)| {
             let mut constraint = Constraint { text: tag.version_text().to_owned(), ..pin.clone() };
             if let Editability::Editable(spans) = &mut constraint.access {
-                *spans = VersionSpans { version, commit: Some(spans.version.clone()) };
+                spans.version = version;
             }
             (tag, constraint)
         });
         tags.collect()
+    }
+
+    /// The commit id in a source. Without a comment, the new commit is all that an edit writes.
+    fn pin_constraint(&self, module: &GitModule, written: &GraphCall) -> Constraint {
+        let mut pin = self.call_constraint(written, module.reference(), "");
+        if let Editability::Editable(spans) = &mut pin.access {
+            spans.commit = Some(spans.version.clone());
+        }
+        pin
     }
 
     /// The constraint `text` in a `version` argument, or in a source's query before `suffix`.

@@ -2,6 +2,7 @@
 //!
 //! `declared` reads them from the resolution and the user's files. `versions` adds their releases.
 
+mod alias;
 mod declared;
 mod versions;
 

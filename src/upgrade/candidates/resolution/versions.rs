@@ -19,7 +19,7 @@ use provender_project::{
 use provender_protocols::git::Refs;
 
 use crate::candidates::dependency::Dependency;
-use crate::candidates::replacement::find_denial;
+use crate::candidates::resolution::alias::leaves_ref;
 use crate::candidates::resolution::declared::{DeclaredDependency, DeclaredGitSource};
 use crate::candidates::sources::{ReleaseLists, apply_rules, denial, newest_releases};
 
@@ -32,11 +32,12 @@ pub(crate) struct VersionLookup {
 
 impl VersionLookup {
     /// Fills in the available releases and the current version of a dependency. Makes no request if
-    /// the dependency is not selected and can keep its version.
+    /// the dependency is not selected, is not in the way of another, and can keep its version.
     pub(crate) async fn complete(
         &self,
         root: &ConfiguredRoot<'_>,
         DeclaredDependency { dependency, git }: &mut DeclaredDependency,
+        is_in_way: bool,
     ) {
         if let (DependencyAddr::Provider(addr), None) = (&dependency.package, &dependency.current) {
             dependency.current = installed_provider(&root.module, addr, dependency);
@@ -53,11 +54,12 @@ impl VersionLookup {
             current.is_denied = true;
         }
 
-        if !dependency.is_selected() && dependency.keepable(&dependency.constraints).is_some() {
+        let may_stay = !dependency.is_selected() && !is_in_way && !dependency.is_refused;
+        if may_stay && dependency.keepable(&dependency.constraints).is_some() {
             return;
         }
 
-        if let Err(error) = self.add_releases(root, dependency, git.as_ref()).await {
+        if let Err(error) = self.add_releases(root, dependency, git.as_mut(), is_in_way).await {
             dependency.releases = Rc::new([]);
             dependency.error = Some(error);
         }
@@ -72,8 +74,22 @@ impl VersionLookup {
         &self,
         root: &ConfiguredRoot<'_>,
         dependency: &mut Dependency,
-        git: Option<&DeclaredGitSource>,
+        mut git: Option<&mut DeclaredGitSource>,
+        is_in_way: bool,
     ) -> Result<(), Diagnostic> {
+        let must_leave = leaves_ref(dependency, is_in_way);
+        if let Some(git) = git.as_mut().filter(|git| git.alias.is_some())
+            && (must_leave || dependency.is_refused)
+        {
+            // A denied tag that has moved on to an allowed release can stay in the source.
+            let refs = self.refs.get(root.module_resolver, &git.module).await?;
+            let head = git.release_at_head(&refs).map(|tag| Release::from_lost_tag(&tag));
+            let is_denied = head.is_some_and(|it| denial(root, &dependency.package, &it).is_some());
+            if must_leave || is_denied || git.module.pinned_commit().is_some() {
+                git.resolve_alias(&refs);
+            }
+        }
+
         match git {
             None => dependency.releases = self.lists.get(root, &dependency.package).await?,
             Some(git) if git.module.pinned_commit().is_some() && git.tags.is_empty() => {
@@ -92,7 +108,9 @@ impl VersionLookup {
         }
 
         dependency.newest = newest_releases(root, dependency).await?;
-        dependency.denial = find_denial(root, dependency).await?;
+        dependency.denial = dependency
+            .denied_release()
+            .and_then(|denied| denial(root, &dependency.package, denied));
         Ok(())
     }
 }

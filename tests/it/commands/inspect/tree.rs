@@ -52,6 +52,9 @@ fn inverted_tree_names_the_constraint_that_holds_a_package_back() {
     let far = format!("{HOST}/acme/far/any");
     fixture.root_in("other", [("acme/dns", "")]);
 
+    let all = fixture.run(["tree", "--invert", &net, "-v"]).stdout;
+    assert!(all.contains("the root module requires `>= 1.0.0`") && !all.contains("-v"), "{all}");
+
     assert_snapshot!(fixture.run(["tree", "--invert", &net]), @"
     code: 0
     --- stdout

@@ -5,7 +5,9 @@ use insta::assert_snapshot;
 use provender_test_support::fixtures::basic::{Fixture, net_with_versions, required_providers};
 use provender_test_support::fixtures::names::{HOST, NET};
 use provender_test_support::fixtures::remote_module::registry_with_remote_module;
-use provender_test_support::fixtures::upgrade::{constrained_module_call, publish_module_releases};
+use provender_test_support::fixtures::upgrade::{
+    constrained_module_call, locks_version, publish_module_releases,
+};
 use provender_test_support::module::call;
 use provender_test_support::{Outcome, exit_code};
 
@@ -133,9 +135,95 @@ fn hint_names_the_downloaded_module_that_pins_a_denied_release() {
 
     let outcome = fixture.run(["lock"]).expect_code(exit_code::NOT_FOUND);
 
-    assert_eq!(hinted_command(&outcome), format!("upgrade {HOST}/acme/far/any"));
+    assert_eq!(hinted_command(&outcome), format!("upgrade {HOST}/acme/far/any@1.1.0 {NET}@1.2.0"));
     fixture.cx.run(hinted_command(&outcome).split(' ')).expect_code(0);
     fixture.run(["lock", "--check"]).expect_code(0);
+}
+
+#[test]
+fn hint_lowers_a_module_rather_than_taking_another_major_version() {
+    for (old_minimum, command, is_major) in [
+        (
+            ">= 1.0",
+            format!("upgrade {HOST}/acme/far/any@1.0.0 {NET}@1.1.0 --allow-downgrade"),
+            false,
+        ),
+        (">= 1.2", format!("upgrade {NET}@2.0.0"), true),
+    ] {
+        let fixture = fixture();
+        let [old, new] =
+            [old_minimum, ">= 1.2"].map(|text| required_providers([("acme/net", text)]));
+        publish_module_releases(&fixture, "far", &[("1.0.0", &old), ("1.1.0", &new)]);
+        fixture.root([("acme/net", "1.2.0")]);
+        fixture.cx.write("far.tf", constrained_module_call("\"1.1.0\""));
+        fixture.run(["lock"]).expect_code(0);
+        deny_labels(&fixture, &["net@1.2.0"]);
+
+        let outcome = fixture.run(["lock"]).expect_code(exit_code::NOT_FOUND);
+
+        assert_eq!(hinted_command(&outcome), command);
+        assert_eq!(outcome.stderr.contains("major"), is_major, "{outcome}");
+        fixture.cx.run(command.split(' ')).expect_code(0);
+        fixture.run(["check"]).expect_code(0);
+    }
+}
+
+#[test]
+fn one_command_gives_each_root_module_its_own_major_version() {
+    let fixture = fixture();
+    fixture.registry.publish(&net_with_versions(["1.0.0", "1.1.0", "2.0.0", "2.1.0", "3.0.0"]));
+    let stages = [("old", "1.1.0", "1.0.0"), ("new", "2.1.0", "2.0.0"), ("safe", "3.0.0", "3.0.0")];
+    for (root, version, _) in stages {
+        fixture.root_in(root, [("acme/net", version)]);
+        fixture.backend_in(root);
+    }
+    fixture.run(["lock", "-r"]).expect_code(0);
+    deny_labels(&fixture, &["net@1.1.0", "net@2.1.0"]);
+
+    let outcome = fixture.run(["check"]).expect_code(exit_code::NOT_FOUND);
+
+    fixture.cx.run(hinted_command(&outcome).split(' ')).expect_code(0);
+    for (root, _, expected) in stages {
+        assert!(locks_version(&fixture, root, expected), "{root}: {outcome}");
+    }
+}
+
+#[test]
+fn hint_without_a_replacement_names_the_obstacle_and_no_command() {
+    let fixture = fixture();
+    let pin = required_providers([("acme/net", "1.1.0")]);
+    publish_module_releases(&fixture, "far", &[("1.0.0", &pin), ("1.1.0", &pin)]);
+    fixture.cx.write("main.tf", constrained_module_call("\"1.0.0\""));
+    fixture.run(["lock"]).expect_code(0);
+    deny_labels(&fixture, &["net@1.1.0"]);
+
+    assert_snapshot!(fixture.run(["check"]).stderr, @"");
+}
+
+#[test]
+fn hint_says_that_a_mirror_has_only_older_releases() {
+    let fixture = fixture();
+    fixture.root([("acme/net", "1.1.0")]);
+    fixture.run(["lock"]).expect_code(0);
+    let [old, denied] = ["1.0.0", "1.1.0"].map(|version| format!("{NET}@{version}"));
+    fixture.run(["mirror", &old, &denied, "--to", "mirror"]).expect_code(0);
+    deny_labels(&fixture, &["net@1.1.0"]);
+
+    assert_snapshot!(fixture.run(["lock", "--mirror", "mirror"]).stderr, @"");
+}
+
+#[test]
+fn leaving_a_denied_module_claims_no_higher_minimum_of_the_tool() {
+    let fixture = fixture();
+    let text = "terraform { required_version = \">= 1.3\" }";
+    publish_module_releases(&fixture, "far", &[("1.0.0", text), ("1.1.0", text)]);
+    fixture.cx.write("main.tf", constrained_module_call("\"1.1.0\""));
+    fixture.run(["lock"]).expect_code(0);
+    deny_labels(&fixture, &["far/any@1.1.0"]);
+
+    let outcome = fixture.run(["upgrade", "module.far@1.0.0"]).expect_code(0);
+
+    assert!(!outcome.stderr.contains("required_version"), "{outcome}");
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! The rules of the project file, across all kinds of sources and commands.
 
+mod first_hint;
 mod hints;
 #[cfg(unix)]
 mod matrix;

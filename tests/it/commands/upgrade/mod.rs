@@ -4,6 +4,7 @@ mod from;
 #[cfg(unix)]
 mod git;
 mod obstacles;
+mod way_back;
 
 use std::time::Duration;
 

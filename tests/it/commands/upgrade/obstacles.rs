@@ -312,3 +312,60 @@ fn root_module_without_a_module_lock_gets_none() {
     run_upgrade(&fixture, &[]).expect_code(0);
     assert!(fixture.cx.read(MODULE_LOCK).contains("\"1.1.0\""));
 }
+
+#[test]
+fn major_is_advised_only_if_it_moves_the_version() {
+    let net = |constraint| required_providers([("acme/net", constraint)]);
+    let local = "module \"s\" { source = \"../shared\" }\n";
+
+    for (own, other, helps) in [
+        (net("~> 1.0"), String::new(), true),
+        (constrained_module_call("\"1.0.0\""), String::new(), false),
+        (local.to_owned(), String::new(), true),
+        (local.to_owned(), local.to_owned(), false),
+    ] {
+        let fixture = registry_with_remote_module().locking_only_linux();
+        fixture.registry.publish(&net_with_minor_versions().version("2.0.0"));
+        publish_module_releases(&fixture, "far", &[("1.0.0", &net("~> 1.0"))]);
+        fixture.cx.write("shared/main.tf", net("~> 1.0"));
+        for (root, text) in [("dev", &own), ("prod", &other)] {
+            fixture.backend_in(root);
+            fixture.cx.write(&format!("{root}/main.tf"), text);
+        }
+        fixture.run(["lock", "--root", "dev"]).expect_code(0);
+
+        for command in ["outdated", "upgrade"] {
+            let outcome = fixture.run([command, "--root", "dev"]).expect_code(0).to_string();
+            assert_eq!(outcome.contains("--major"), helps, "{own}{outcome}");
+        }
+        fixture.run(["upgrade", "--root", "dev", "--major"]).expect_code(0);
+        assert_eq!(locks_version(&fixture, "dev", "2.0.0"), helps, "{own}");
+    }
+}
+
+#[test]
+fn one_reason_has_one_warning_with_all_its_packages() {
+    let fixture = registry_with_remote_module().locking_only_linux();
+    for name in ["a", "b"] {
+        publish_module_releases(&fixture, name, &[("1.0.0", ""), ("1.1.0", "")]);
+        let text = constrained_module_call("\"1.0.0\"").replace("far", name);
+        fixture.cx.write(&format!("shared/{name}.tf"), text);
+    }
+    for root in ["dev", "prod"] {
+        fixture.backend_in(root);
+        fixture.cx.write(&format!("{root}/main.tf"), call("shared", "../shared"));
+    }
+
+    assert_snapshot!(fixture.run(["upgrade", "--root", "dev"]).stderr, @"");
+}
+
+#[test]
+fn pull_request_lists_what_is_held_back_only_beside_a_change() {
+    let fixture = with_module(">= 2.0").locking_only_linux();
+    fixture.registry.publish(&net_with_minor_versions().version("2.0.0"));
+    let text = required_providers([("acme/net", "1.0.0")]) + &constrained_module_call("\"1.0.0\"");
+    fixture.cx.write("main.tf", text);
+
+    assert_snapshot!(fixture.run(["upgrade", "--format", "markdown"]).stdout, @"");
+    assert_eq!(fixture.run(["upgrade", "--format", "markdown"]).expect_code(0).stdout, "");
+}
