@@ -9,7 +9,7 @@ use provender_foundation::fs::{self, ReadRoot};
 
 use crate::module_walk::UnresolvedCall;
 use crate::root_module::{RootModule, RootModuleKind};
-use crate::terragrunt::{STACK_FILE, Stack, UnitSource, has_stack_file};
+use crate::terragrunt::{STACK_FILE, Stack, UnitSource, UnresolvedUnitPart, has_stack_file};
 
 /// Finds the catalogs of the stacks that have generated a run's units, and reads each stack once.
 #[derive(Default)]
@@ -22,14 +22,14 @@ pub struct StackCatalogs {
 #[derive(Default)]
 pub struct CatalogCalls {
     pub calls: Vec<UnresolvedCall>,
-    /// Whether a source cannot be computed, so that there may be another catalog.
-    pub has_unknown: bool,
+    /// The sources that cannot be computed. Each may be another catalog.
+    pub unknown: Vec<UnresolvedUnitPart>,
 }
 
 impl StackCatalogs {
     /// A call for each catalog of the stacks that have generated `root`, unless an earlier root module has
     /// led to that stack. Terragrunt generates a stack as a whole, so the catalogs of its other units
-    /// count, too. Warns about a source that cannot be computed. Blocks the thread.
+    /// count, too. Blocks the thread.
     pub fn take_for(&mut self, root: &RootModule) -> CatalogCalls {
         let mut found = CatalogCalls::default();
         let RootModuleKind::Unit(environment) = &root.kind else { return found };
@@ -64,16 +64,21 @@ fn add_calls(found: &mut CatalogCalls, stack: &Stack, file: &Path, root: &RootMo
         if root.is_first_party { SourceAuthor::FirstParty } else { SourceAuthor::ThirdParty };
 
     let mut packages = BTreeSet::new();
-    for (name, source) in stack.remote_sources() {
-        let UnitSource::Package { source, version, .. } = source else {
-            let block = name
-                .map_or_else(|| "a block".to_owned(), |name| format!("`{}`", name.escape_debug()));
-            tracing::warn!(
-                "cannot compute the source of {block} in `{}`; if it is remote, the mirror may lack it",
-                file.user_display()
-            );
-            found.has_unknown = true;
-            continue;
+    for (name, source) in stack.sources() {
+        let (source, version) = match source {
+            Ok(package @ UnitSource::Package { source, version, .. })
+                if package.local_dir().is_none() =>
+            {
+                (source, version)
+            }
+            Ok(_) => continue,
+            Err(reason) => {
+                let block = name.map(|name| format!("`{}` in ", name.escape_debug()));
+                let file = file.user_display();
+                let part = format!("the source of {}`{file}`", block.unwrap_or_default());
+                found.unknown.extend(UnresolvedUnitPart::new(part, vec![reason.clone()]));
+                continue;
+            }
         };
 
         let package = match source {

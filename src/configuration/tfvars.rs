@@ -19,18 +19,41 @@ use provender_foundation::hcl;
 use provender_foundation::hcl::MAX_CONFIG_BYTES;
 use provender_foundation::text;
 
-use crate::eval::encode_json;
 use crate::eval::{InputValue, ModuleInputs, ValueRestriction, is_state_file, parse_tfvars};
+use crate::eval::{Value, encode_json};
 use crate::root_module::RootModule;
 use crate::scan::GeneratedText;
 use crate::terragrunt::{IfExists, Unit};
 
 const FIXED_NAMES: [&str; 2] = ["terraform.tfvars", "terraform.tfvars.json"];
 
+/// The file that Terragrunt writes while the tool runs, with the `inputs` that are null.
+const NULL_INPUTS_FILE: &str = ".terragrunt-null-vars.auto.tfvars.json";
+
 /// Adds the values of the files in `dir` to `inputs`. As in the tools, later files take precedence.
 pub(crate) fn load_auto_tfvars(dir: &Path, repository: &ReadRoot, inputs: &mut ModuleInputs) {
-    for name in auto_tfvars_names(dir) {
+    load_in_order(auto_tfvars_names(dir).into_iter(), inputs, |name, inputs| {
         load_tfvars_in_repository(&dir.join(name), repository, inputs);
+    });
+}
+
+/// Calls `load` for those of `names` that the tools load by themselves, and adds a unit's null inputs
+/// where their file sorts.
+fn load_in_order(
+    names: impl Iterator<Item = OsString>,
+    inputs: &mut ModuleInputs,
+    load: impl Fn(OsString, &mut ModuleInputs),
+) {
+    let nulls = std::mem::take(&mut inputs.null_inputs);
+    let null_file = (!nulls.is_empty()).then(|| OsString::from(NULL_INPUTS_FILE));
+
+    for name in in_load_order(names.chain(null_file.clone())) {
+        if Some(&name) == null_file.as_ref() {
+            let null = InputValue::Evaluated(Ok(Value::Null));
+            inputs.variables.extend(nulls.iter().map(|name| (name.clone(), null.clone())));
+        } else {
+            load(name, inputs);
+        }
     }
 }
 
@@ -46,7 +69,8 @@ pub(crate) fn load_working_copy_tfvars(
     let own = auto_tfvars_names(&root.dir);
     let generated = unit.generated.iter().map(|file| OsString::from(&file.path));
 
-    for name in in_load_order(generated.chain(own.clone()).chain(auto_tfvars_names(source_dir))) {
+    let names = generated.chain(own.clone()).chain(auto_tfvars_names(source_dir));
+    load_in_order(names, inputs, |name, inputs| {
         let in_unit = root.dir.join(&name);
         let in_source = source_dir.join(&name);
         let generated = unit.generated_file(&in_unit);
@@ -61,7 +85,7 @@ pub(crate) fn load_working_copy_tfvars(
             (None, Some(read_root)) => load_tfvars_in_repository(&in_source, read_root, inputs),
             (None, None) => inputs.mark_all_unknown(ValueRestriction::UnitInputs),
         }
-    }
+    });
 }
 
 fn load_generated_tfvars(path: &str, contents: &GeneratedText, inputs: &mut ModuleInputs) {
@@ -153,6 +177,11 @@ fn in_load_order(names: impl Iterator<Item = OsString>) -> Vec<OsString> {
     let fixed = FIXED_NAMES.map(OsString::from).into_iter().filter(|name| names.contains(name));
     let auto = names.iter().filter(|name| is_auto_tfvars(&name.to_string_lossy()));
     fixed.chain(auto.cloned()).collect()
+}
+
+/// Whether the tools load a file with this name in a root module, without an option.
+pub(crate) fn is_default_tfvars(name: &str) -> bool {
+    FIXED_NAMES.contains(&name) || is_auto_tfvars(name)
 }
 
 fn is_auto_tfvars(name: &str) -> bool {

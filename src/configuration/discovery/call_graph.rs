@@ -122,7 +122,12 @@ impl<'c> CallGraph<'c> {
         let reason = |index: &usize| self.nodes[*index].candidate.reason;
         let reached_by_any = self.reachable(&roots, TestScope::All);
         if roots.iter().any(|root| reason(root).is_marker()) {
-            roots.retain(|root| reason(root) != RootModuleReason::Uncalled);
+            let called = self.called_dirs();
+            roots.retain(|root| {
+                let CandidateDir { reason, real, .. } = self.nodes[*root].candidate;
+                *reason != RootModuleReason::Uncalled
+                    && !(*reason == RootModuleReason::RootFile && called.contains(real))
+            });
         }
 
         let reached = self.reachable(&roots, TestScope::All);

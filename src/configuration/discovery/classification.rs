@@ -47,6 +47,8 @@ pub enum RootModuleReason {
     Invalid,
     /// The directory has a data directory such as `.terraform`, from `init`, `install` or `lock`.
     DataDir,
+    /// The directory has a state or a variables file, which the tools read only in a root module.
+    RootFile,
     Uncalled,
 }
 
@@ -93,6 +95,7 @@ impl fmt::Display for DirectoryRole {
                 f.write_str("cannot be read, so it may be one")
             }
             Self::Root(RootModuleReason::DataDir) => f.write_str("has a data directory"),
+            Self::Root(RootModuleReason::RootFile) => f.write_str("has a state or variables file"),
             Self::Root(RootModuleReason::Uncalled) => f.write_str("not called from outside"),
             Self::EmptyUnit => f.write_str("skipped; has no configuration"),
             Self::UnitSource(unit) => write!(f, "source of `{unit}`"),

@@ -12,6 +12,10 @@ use crate::discovery::classification::RootModuleReason;
 use crate::discovery::git_status::is_lock_file;
 use crate::scan::{LocalCalls, is_stack_file};
 use crate::terragrunt::{GENERATED_UNITS_DIR, STACK_FILE, unit_file};
+use crate::tfvars::is_default_tfvars;
+
+/// The local state of the default workspace, and the directory with those of the others.
+const STATE_NAMES: [&str; 2] = ["terraform.tfstate", "terraform.tfstate.d"];
 
 /// The entries of a directory that matter to the search for root modules.
 #[derive(Default)]
@@ -23,6 +27,8 @@ pub(super) struct DirEntries {
     pub(super) hidden_dirs: Vec<OsString>,
     /// Links to files and directories that are not hidden.
     pub(super) links: Vec<OsString>,
+    /// The local states and the variables files that the tools load by themselves.
+    pub(super) root_files: Vec<OsString>,
     pub(super) has_lock_file: bool,
     /// Whether an `init` has left lock files that do not count, and so neither does its data directory.
     pub(super) has_leftovers: bool,
@@ -44,6 +50,7 @@ impl DirEntries {
             _ if self.has_lock_file => RootModuleReason::LockFile,
             Some(evidence) if evidence.has_provider_block => RootModuleReason::ProviderBlock,
             Some(_) if has_data_dir => RootModuleReason::DataDir,
+            Some(_) if !self.root_files.is_empty() => RootModuleReason::RootFile,
             Some(_) => RootModuleReason::Uncalled,
             None => RootModuleReason::Invalid,
         })
@@ -61,6 +68,10 @@ pub(super) fn list_dir(dir: &Path) -> Result<DirEntries, DiskError> {
         if is_lock_file(&name) {
             // A broken link counts, because it may lead somewhere when the tools run.
             entries.has_lock_file |= !kind.is_dir();
+        }
+        if name.to_str().is_some_and(|name| STATE_NAMES.contains(&name) || is_default_tfvars(name))
+        {
+            entries.root_files.push(name.clone());
         }
         entries.has_git_file |= name == ".git" && kind.is_file();
         if is_skipped_as_hidden(&name) {

@@ -122,12 +122,20 @@ fn ignored_lock_files<'d>(
     git: &dyn GitStatus,
     dirs: impl Iterator<Item = &'d Path>,
 ) -> BTreeSet<PathBuf> {
+    ignored_files(git, dirs.flat_map(|dir| lock_files(dir, dir)))
+}
+
+/// Those of `files` that git ignores. Their directories are canonical. Blocks the thread.
+pub(super) fn ignored_files(
+    git: &dyn GitStatus,
+    files: impl Iterator<Item = PathBuf>,
+) -> BTreeSet<PathBuf> {
     let mut by_work_tree: BTreeMap<PathBuf, Vec<PathBuf>> = BTreeMap::new();
-    for dir in dirs {
-        if let Some(work_tree) = find_repository_root(dir, None)
-            && let Ok(relative) = dir.strip_prefix(&work_tree)
+    for file in files {
+        if let Some(work_tree) = file.parent().and_then(|dir| find_repository_root(dir, None))
+            && let Ok(relative) = file.strip_prefix(&work_tree)
         {
-            by_work_tree.entry(work_tree).or_default().extend(lock_files(dir, relative));
+            by_work_tree.entry(work_tree).or_default().push(relative.to_owned());
         }
     }
 

@@ -3,9 +3,10 @@
 //! Terragrunt units, Terraform Stacks, and directories with a lock file, a `backend` or a `cloud`
 //! block are *marked* as root modules. An unmarked directory is a root module if nothing outside it
 //! calls it; calls from its own examples do not count. If any directory is marked, an unmarked one
-//! also needs a `provider` block or a data directory, or else it is a library. The sources of
-//! units, the components of stacks and directories of snippets are root modules only if they have a
-//! lock file. So are the templates of Terragrunt stacks, which must also be readable in place.
+//! also needs a `provider` block, a data directory, or a state or variables file of its own, or else
+//! it is a library. The sources of units, the components of stacks and directories of snippets are
+//! root modules only if they have a lock file. So are the templates of Terragrunt stacks, which must
+//! also be readable in place.
 //!
 //! A hidden directory is a root module if git tracks its lock file, and is reported if git cannot
 //! tell. A lock file that git ignores does not mark a module that a `module` block calls. For a
@@ -88,7 +89,7 @@ pub struct RootModuleSearch {
 }
 
 /// The root modules that [`find_root_modules`] has found, and the directories that it has left out.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct DiscoveredRootModules {
     /// The root modules, ordered by path.
     pub roots: Vec<DiscoveredRootModule>,
@@ -121,7 +122,7 @@ pub struct DiscoveredRootModules {
     pub has_leftover_locks: bool,
     /// The links to directories that the search does not reach otherwise, relative to the searched
     /// directory.
-    links: Vec<PathBuf>,
+    pub links: Vec<PathBuf>,
 }
 
 impl DiscoveredRootModules {

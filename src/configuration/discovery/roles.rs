@@ -11,7 +11,7 @@ use crate::discovery::candidate::{CandidateDir, UnitReferences};
 use crate::discovery::classification::RootModuleReason;
 use crate::discovery::entries::DirEntries;
 use crate::discovery::error::SkippedDirectory;
-use crate::discovery::git_status::dirs_with_leftover_locks;
+use crate::discovery::git_status::{dirs_with_leftover_locks, ignored_files};
 use crate::discovery::templates::StackTemplates;
 use crate::discovery::tools::choose_tools;
 use crate::discovery::walk::{DiscoveryWalk, QueuedDir, display_name};
@@ -25,6 +25,7 @@ use crate::tool_choice::ToolChoice;
 impl DiscoveryWalk<'_> {
     pub(super) fn finish(mut self) -> DiscoveredRootModules {
         let templates = self.check_stacks();
+        self.drop_irrelevant_root_files();
         let mut candidates = self.read_candidates();
         let mut graph = CallGraph::new(&Vec::from_iter(&candidates));
 
@@ -106,6 +107,27 @@ impl DiscoveryWalk<'_> {
             project_dirs,
             has_leftover_locks: !leftovers.is_empty(),
             links: visited_links,
+        }
+    }
+
+    /// Forgets the states and variables files below `modules`, and for a check those that a fresh clone
+    /// lacks.
+    fn drop_irrelevant_root_files(&mut self) {
+        for (queued, _, entries) in &mut self.to_read {
+            if entries.marker.is_some() || queued.relative.iter().any(|name| name == "modules") {
+                entries.root_files.clear();
+            }
+        }
+        if !self.search.is_like_fresh_clone {
+            return;
+        }
+
+        let files = self.to_read.iter().flat_map(|(queued, _, entries)| {
+            entries.root_files.iter().map(|name| queued.real.join(name))
+        });
+        let ignored = ignored_files(&*self.search.git, files);
+        for (queued, _, entries) in &mut self.to_read {
+            entries.root_files.retain(|name| !ignored.contains(&queued.real.join(name)));
         }
     }
 

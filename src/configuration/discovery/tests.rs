@@ -367,3 +367,27 @@ impl GitStatus for NoGit {
         Vec::new()
     }
 }
+
+#[test]
+fn state_or_variables_file_makes_an_uncalled_directory_a_root_module() {
+    let tree = Tree::new(&[
+        ("prod/main.tf", &["../called"]),
+        ("prod/.terraform.lock.hcl", &[]),
+        ("module/examples/a/main.tf", &["../.."]),
+    ]);
+    for (dir, file) in [
+        ("auto", "a.auto.tfvars.json"),
+        ("called", "terraform.tfvars"),
+        ("module", "terraform.tfvars"),
+        ("modules/net", "terraform.tfvars"),
+        ("sample", "example.tfvars"),
+        ("state", "terraform.tfstate"),
+        ("values", "terraform.tfvars"),
+        ("workspaces", "terraform.tfstate.d/dev/terraform.tfstate"),
+    ] {
+        tree.write(&format!("{dir}/main.tf"), &[]);
+        tree.write(&format!("{dir}/{file}"), &[]);
+    }
+
+    assert_eq!(tree.names(), ["auto", "prod", "state", "values", "workspaces"]);
+}

@@ -10,6 +10,7 @@
 //! In a module, a part that cannot be computed fails the whole expression, as in the tools. In a
 //! Terragrunt file, it becomes an [`Unknown`] value: see [`Evaluator::with_unknown_values`].
 
+use std::cell::OnceCell;
 use std::sync::Arc;
 
 use provender_foundation::hcl::{
@@ -101,8 +102,9 @@ pub(crate) struct Evaluator<'e> {
     limit: &'e CostLimit,
     /// The name of the definition that is evaluated, if its failed parts become unknown values.
     definition: Option<&'e str>,
-    /// Whether `try` or `can` is waiting for a mistake, which must then stay a failure.
-    is_in_try: bool,
+    /// Set while `try` or `can` is waiting for a mistake, which must then stay a failure. Receives the
+    /// reason of the first unknown operand, which may fail in Terragrunt.
+    attempt: Option<&'e OnceCell<EvalError>>,
 }
 
 impl<'e> Evaluator<'e> {
@@ -111,7 +113,7 @@ impl<'e> Evaluator<'e> {
         files: &'e FileAccess,
         limit: &'e CostLimit,
     ) -> Self {
-        Self { references, files, limit, definition: None, is_in_try: false }
+        Self { references, files, limit, definition: None, attempt: None }
     }
 
     /// Continues after a part of a collection, a template or a call has failed, with an unknown value
@@ -131,11 +133,22 @@ impl<'e> Evaluator<'e> {
     }
 
     fn or_unknown(&self, result: EvalResult) -> EvalResult {
-        let is_caught = self.is_in_try && result.as_ref().is_err_and(EvalError::is_invalid);
+        let is_caught = self.attempt.is_some() && result.as_ref().is_err_and(EvalError::is_invalid);
         match self.definition {
-            Some(name) if !is_caught => Value::or_unknown(result, name),
+            Some(name) if !is_caught => self.note_unknown(Value::or_unknown(result, name)),
             Some(_) | None => result,
         }
+    }
+
+    /// Tells the enclosing `try` or `can` if `result` is unknown. The unknown members of a collection
+    /// do not count: they were either noted already, or computed outside of the argument.
+    fn note_unknown(&self, result: EvalResult) -> EvalResult {
+        if let (Some(attempt), Ok(value)) = (self.attempt, &result)
+            && let Err(reason) = value.require_shape()
+        {
+            attempt.get_or_init(|| reason);
+        }
+        result
     }
 
     /// The value that is one of two branches, if `reason` leaves open which.
@@ -147,7 +160,7 @@ impl<'e> Evaluator<'e> {
         }
 
         // Whether a branch fails depends on the choice, so `try` must not catch it.
-        let inner = Self { is_in_try: false, ..*self };
+        let inner = Self { attempt: None, ..*self };
         let values =
             [true, false].into_iter().map(|is_met| inner.or_unknown(branch(&inner, is_met)));
         let values = values.collect::<Result<_, _>>()?;
@@ -189,6 +202,15 @@ impl<'e> Evaluator<'e> {
     }
 
     fn eval(&self, expression: &Expression, bindings: &Bindings<'_>, depth: usize) -> EvalResult {
+        self.note_unknown(self.compute(expression, bindings, depth))
+    }
+
+    fn compute(
+        &self,
+        expression: &Expression,
+        bindings: &Bindings<'_>,
+        depth: usize,
+    ) -> EvalResult {
         if depth > MAX_DEPTH {
             return Err(EvalError::TooLarge);
         }
@@ -411,7 +433,11 @@ impl<'e> Evaluator<'e> {
             let element = Value::from(Unknown::Any(reason.clone()));
             let local = &bind((element.clone(), element));
             let body = if has_elements { body } else { &[] };
-            inner.eval_text(body, &Bindings { local, outer: Some(bindings) }, depth)
+            let text = inner.eval_text(body, &Bindings { local, outer: Some(bindings) }, depth)?;
+
+            // Without an unknown part, one repetition would pass for the exact text.
+            let is_exact = !body.is_empty() && text.as_unknown().is_none();
+            if is_exact { Err(reason.clone()) } else { Ok(text) }
         });
         out.push(self.or_unknown(text)?, self.limit)
     }
@@ -470,7 +496,7 @@ impl<'e> Evaluator<'e> {
             })?;
 
             // Terragrunt fails the call for a mistake anywhere in a file that it reads.
-            if self.is_in_try
+            if self.attempt.is_some()
                 && let Some(mistake) = value.mistake()
             {
                 return Err(mistake.clone().in_read_file());
@@ -571,15 +597,21 @@ impl<'e> Evaluator<'e> {
         let is_met = match self.eval_condition(&conditional.condition, bindings, depth) {
             Ok(is_met) => is_met,
             Err(reason) => {
-                return self
-                    .either(reason, |inner, is_met| inner.eval(branch(is_met), bindings, depth));
+                return self.either(reason.clone(), |inner, is_met| {
+                    Ok(inner.eval(branch(is_met), bindings, depth)?.with_unknown_type(&reason))
+                });
             }
         };
 
         let chosen = self.eval(branch(is_met), bindings, depth)?;
         let other = branch(!is_met);
-        let other = match self.eval_or_unknown(other, bindings, depth) {
-            Err(problem) if problem.is_invalid() && has_unknown_type(other) => return Ok(chosen),
+        let other = match self.eval(other, bindings, depth) {
+            // Neither of these has a type to convert the chosen result to.
+            Err(problem) if problem.is_mistake() && has_unknown_type(other) => return Ok(chosen),
+            Ok(Value::Null) => return Ok(chosen),
+            other => self.or_unknown(other),
+        };
+        let other = match other {
             Err(problem) if problem.is_invalid() => {
                 return Err(EvalError::Unsupported("a conditional with an invalid result"));
             }
@@ -593,7 +625,7 @@ impl<'e> Evaluator<'e> {
         };
 
         if let Some(reason) = chosen.unknown_reason().or(other.unknown_reason()) {
-            return Ok(beside_unknown_result(chosen.clone(), reason));
+            return self.check_new_value(chosen.with_unknown_type(reason));
         }
 
         let size = chosen.size().bytes.saturating_add(other.size().bytes);
@@ -690,8 +722,9 @@ impl<'e> Evaluator<'e> {
         depth: usize,
     ) -> EvalResult {
         let mut last = EvalError::invalid("`try` has no arguments");
-        let inner = Self { is_in_try: true, ..*self };
         for (index, argument) in arguments.iter().enumerate() {
+            let attempt = OnceCell::new();
+            let inner = Evaluator { attempt: Some(&attempt), ..*self };
             let value = match inner.eval(argument, bindings, depth) {
                 // Only an invalid argument is skipped. The tools may get a value from one that we
                 // cannot compute, and would then return that.
@@ -702,11 +735,7 @@ impl<'e> Evaluator<'e> {
                 value => value?,
             };
 
-            // An unknown part may still fail, unless it was computed outside of the argument.
-            if value.as_unknown().is_none() && self.is_reference(argument) {
-                return Ok(value);
-            }
-            let Some(reason) = value.unknown_reason() else {
+            let Some(reason) = attempt.get() else {
                 return Ok(value);
             };
 
@@ -718,15 +747,6 @@ impl<'e> Evaluator<'e> {
             });
         }
         Err(last)
-    }
-
-    /// Whether `expression` only selects a part of a definition, in this file or in another one.
-    fn is_reference(&self, expression: &Expression) -> bool {
-        if let Expression::Attribute(operand, _) | Expression::Index(operand, _) = expression {
-            return self.is_reference(operand);
-        }
-        matches!(expression, Expression::Name(_))
-            || matches!(expression, Expression::Call(call) if self.references.defines_function(&call.name))
     }
 
     /// Renders a template from a file or string, which can only use its own variables.
@@ -742,16 +762,6 @@ impl<'e> Evaluator<'e> {
 
         let inner = Evaluator { references: &TemplateVariables(variables), ..*self };
         inner.evaluate(&template, depth)
-    }
-}
-
-/// The `chosen` result of a conditional, if `reason` leaves the common type of both results open.
-fn beside_unknown_result(chosen: Value, reason: &EvalError) -> Value {
-    // A number or a bool becomes a string if the other result is one.
-    let text = chosen.to_text().map(Value::String).filter(|text| *text != chosen);
-    match text {
-        Some(text) => Unknown::OneOf { reason: reason.clone(), values: vec![chosen, text] }.into(),
-        None => chosen,
     }
 }
 

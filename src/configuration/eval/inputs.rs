@@ -21,6 +21,9 @@ pub(crate) enum InputValue {
 pub struct ModuleInputs {
     /// The values of input variables, by name.
     pub(crate) variables: BTreeMap<String, InputValue>,
+    /// The variables that the `inputs` of a Terragrunt unit set to null. They take effect among the
+    /// `*.auto.tfvars` files.
+    pub(crate) null_inputs: Vec<String>,
     /// If set, a variable that is not in `variables` is unknown for this reason, and does not get
     /// its default.
     pub(crate) unknown_reason: Option<ValueRestriction>,
@@ -42,6 +45,7 @@ impl ModuleInputs {
     pub fn for_root() -> Self {
         Self {
             variables: BTreeMap::new(),
+            null_inputs: Vec::new(),
             unknown_reason: None,
             module_path: ROOT.to_owned(),
             workspace: Ok("default".to_owned()),

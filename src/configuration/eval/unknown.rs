@@ -4,11 +4,9 @@
 //! failure only surfaces where something needs the missing part. The tools have no such values in
 //! module sources, so the expressions of a module never create one.
 
-use std::sync::Arc;
-
 use crate::eval::cost_limit::{CostLimit, STEP_COST};
 use crate::eval::error::EvalError;
-use crate::eval::value::{EvalResult, ObjectMap, SharedValue, Value, ValueSize};
+use crate::eval::value::{EvalResult, MappingKind, ObjectMap, SharedValue, Value, ValueSize};
 
 /// The maximum number of alternatives that are followed. Each unknown condition doubles them.
 const MAX_ALTERNATIVES: usize = 64;
@@ -171,6 +169,38 @@ impl Value {
         }
     }
 
+    /// What is known about this value once it is converted to a type that `reason` leaves open.
+    pub(super) fn with_unknown_type(&self, reason: &EvalError) -> Self {
+        let convert = |value: &Self| value.with_unknown_type(reason);
+        let convert_members = |members: &ObjectMap| -> ObjectMap {
+            members.iter().map(|(name, value)| (name.clone(), convert(value))).collect()
+        };
+
+        match self {
+            Self::Null | Self::TypedNull(_) | Self::String(_) => self.clone(),
+            Self::Bool(_) | Self::Number(_) => {
+                let values = [self.clone()].into_iter().chain(self.to_text().map(Self::String));
+                Unknown::OneOf { reason: reason.clone(), values: values.collect() }.into()
+            }
+            // It may become a set, with another order and length.
+            Self::Sequence(..) => Unknown::Any(reason.clone()).into(),
+            Self::Mapping(_, members) => {
+                Self::mapping(MappingKind::Ambiguous, convert_members(members))
+            }
+            Self::Unknown(unknown) => match &**unknown {
+                Unknown::Any(_) | Unknown::Text(_) => self.clone(),
+                Unknown::OneOf { reason, values } => {
+                    let values = values.iter().map(convert).collect();
+                    Unknown::OneOf { reason: reason.clone(), values }.into()
+                }
+                Unknown::Object { reason, members } => {
+                    let members = convert_members(members);
+                    Unknown::Object { reason: reason.clone(), members }.into()
+                }
+            },
+        }
+    }
+
     /// Whether `==` is false, whatever the unknown parts of both values are.
     pub(super) fn certainly_differs(&self, other: &Self) -> bool {
         let differs = |left: &Self, right: &Self| match (left, right) {
@@ -178,10 +208,12 @@ impl Value {
             (Self::Sequence(_, left), Self::Sequence(_, right)) => left.len() != right.len(),
             (Self::Mapping(..) | Self::Sequence(..), _) => right.is_null(),
             (Self::Unknown(unknown), _) => match &**unknown {
+                // The known parts say no more, since `format` and `jsonencode` only estimate the
+                // padding and the quotes around an unknown one.
                 Unknown::Text(parts) => {
-                    let mut known = parts.iter().filter_map(Self::to_text);
-                    let lacks_a_part = |text: Arc<str>| known.any(|part| !text.contains(&*part));
-                    right.is_null() || right.to_text().is_some_and(lacks_a_part)
+                    let empty = Self::from("");
+                    let has_text = |part: &Self| part.as_unknown().is_none() && *part != empty;
+                    right.is_null() || (*right == empty && parts.iter().any(has_text))
                 }
                 Unknown::Object { .. } => right.is_null(),
                 Unknown::Any(_) | Unknown::OneOf { .. } => false,

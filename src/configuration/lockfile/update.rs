@@ -21,12 +21,13 @@ pub fn updated_lock_text(path: &Path, rendered: &str) -> Option<String> {
         return None;
     }
 
-    let old_comments = leading_comments(&old);
-    let comments = with_header_of(old_comments, rendered);
-    if comments == old_comments && has_same_entries(path, &old, rendered) {
+    let is_same_tool =
+        parse_header_tool(&old).is_none_or(|tool| parse_header_tool(rendered) == Some(tool));
+    if is_same_tool && has_same_entries(path, &old, rendered) {
         return None;
     }
 
+    let comments = with_header_of(leading_comments(&old), rendered);
     // A symlink must not bring the text of another file into the repository (promise 5).
     if comments.trim().is_empty() || path.is_symlink() {
         return Some(rendered.to_owned());

@@ -528,8 +528,6 @@ impl ModuleWalk {
 
     fn module_inputs(&self, ready: &ModuleToVisit, read_root: Option<ReadRoot>) -> ModuleInputs {
         ModuleInputs {
-            variables: BTreeMap::new(),
-            unknown_reason: None,
             module_path: ready.dir.clone(),
             workspace: self.workspace.clone(),
             files: FileAccess {
@@ -537,7 +535,7 @@ impl ModuleWalk {
                 read_root,
                 log: Some(self.access_log.clone()),
             },
-            unit: None,
+            ..ModuleInputs::for_root()
         }
     }
 

@@ -62,6 +62,7 @@ impl WalkedUnit {
         // Terragrunt keeps a `TF_VAR_*` that is already set.
         let passed = self.root.read_unit_inputs()?;
         inputs.unknown_reason = passed.unknown_reason;
+        inputs.null_inputs = passed.null_inputs;
         for (name, value) in passed.variables {
             inputs.variables.entry(name).or_insert(value);
         }

@@ -239,7 +239,7 @@ impl ModuleBlock {
         }
 
         // Null has the same effect as no argument.
-        let constraint = constraint.filter(|constraint| *constraint != Value::Null);
+        let constraint = constraint.filter(|constraint| !constraint.is_null());
         let constraint = match (version, constraint) {
             (Some(version), Some(_)) if !ModuleSource::is_registry(&address) => {
                 let text = format!(

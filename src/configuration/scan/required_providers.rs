@@ -117,7 +117,7 @@ pub(super) fn evaluate(
         }
 
         let value = match scope.evaluate_member(&entry.text, key) {
-            Ok(Value::Null) => None,
+            Ok(value) if value.is_null() => None,
             Ok(Value::String(text)) => Some(Constant::String(text.to_string())),
             Ok(_) => Some(Constant::Dynamic),
             Err(error) => return Ok(without_value(entry, &members, error, tool)),

@@ -75,7 +75,7 @@ struct StackMember {
     name: Option<String>,
     /// See [`member_dir`].
     dir: Result<Option<PathBuf>, EvalError>,
-    source: UnitSource,
+    source: Result<UnitSource, EvalError>,
 }
 
 /// A directory on this machine from which a stack generates a unit or a stack.
@@ -141,7 +141,7 @@ impl Stack {
     /// The templates that exist, except those of disabled blocks. Blocks the thread.
     pub(crate) fn templates(&self) -> impl Iterator<Item = Template> {
         self.members.iter().chain(&self.added_members).filter_map(|member| {
-            let mut source = member.source.local_dir()?;
+            let mut source = member.source.as_ref().ok()?.local_dir()?;
             if let Ok(inside) = source.strip_prefix(&self.run_dir) {
                 source = self.dir.join(inside);
             }
@@ -156,12 +156,13 @@ impl Stack {
         })
     }
 
-    /// The sources that may be on another machine, except those of disabled blocks. Each comes with the
-    /// `TYPE.LABEL` of its block, unless its file cannot be read.
-    pub(crate) fn remote_sources(&self) -> impl Iterator<Item = (Option<&str>, &UnitSource)> {
+    /// The sources, except those of disabled blocks. Each comes with the `TYPE.LABEL` of its block,
+    /// unless its file cannot be read.
+    pub(crate) fn sources(
+        &self,
+    ) -> impl Iterator<Item = (Option<&str>, &Result<UnitSource, EvalError>)> {
         let enabled = self.members.iter().filter(|member| !matches!(member.dir, Ok(None)));
-        let remote = enabled.filter(|member| member.source.local_dir().is_none());
-        remote.map(|member| (member.name.as_deref(), &member.source))
+        enabled.map(|member| (member.name.as_deref(), &member.source))
     }
 
     /// Whether the real path `dir` is among what this stack generates.
@@ -175,7 +176,7 @@ impl Stack {
     /// cannot be computed, only the existence of `.terragrunt-stack` is checked. Blocks the thread.
     pub(crate) fn generation(&self) -> GenerationStatus {
         let states = self.members.iter().map(|member| match &member.dir {
-            Ok(Some(path)) => self.member_generation(path, &member.source),
+            Ok(Some(path)) => self.member_generation(path, member.source.as_ref().ok()),
             Err(_) if !self.dir.join(GENERATED_UNITS_DIR).is_dir() => GenerationStatus::Missing,
             Ok(None) | Err(_) => GenerationStatus::Current,
         });
@@ -192,17 +193,15 @@ impl Stack {
         enabled.map(|path| fs::canonicalize(self.dir.join(path.ok()?)).ok()).collect()
     }
 
-    fn member_generation(&self, path: &Path, source: &UnitSource) -> GenerationStatus {
+    fn member_generation(&self, path: &Path, source: Option<&UnitSource>) -> GenerationStatus {
         let Some(copy) = GeneratedCopy::open(self.dir.join(path), &self.repository) else {
             let has_others = self.dir.join(GENERATED_UNITS_DIR).is_dir();
             return if has_others { GenerationStatus::Stale } else { GenerationStatus::Missing };
         };
 
         let by_template = match source {
-            UnitSource::Local { package, subdir } => copy.compare(&package.join(subdir)),
-            UnitSource::None | UnitSource::Package { .. } | UnitSource::Unknown => {
-                GenerationStatus::Current
-            }
+            Some(UnitSource::Local { package, subdir }) => copy.compare(&package.join(subdir)),
+            Some(_) | None => GenerationStatus::Current,
         };
 
         let stack_file = self.dir.join(STACK_FILE);
@@ -223,15 +222,11 @@ impl StackMember {
         let source = scope
             .text(name, block, "source", 0)
             .and_then(|text| UnitSource::parse(text.as_deref().unwrap_or_default(), stack, tool));
-        Self {
-            name: Some(name.to_owned()),
-            dir: member_dir(scope, name, block),
-            source: source.unwrap_or(UnitSource::Unknown),
-        }
+        Self { name: Some(name.to_owned()), dir: member_dir(scope, name, block), source }
     }
 
     fn unknown(reason: EvalError) -> Self {
-        Self { name: None, dir: Err(reason), source: UnitSource::Unknown }
+        Self { name: None, dir: Err(reason.clone()), source: Err(reason) }
     }
 }
 

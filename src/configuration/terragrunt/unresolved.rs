@@ -21,7 +21,7 @@ pub struct UnresolvedUnitPart {
 
 impl UnresolvedUnitPart {
     /// The part with the name `part`; `None` if there are no `reasons`.
-    pub(super) fn new(part: String, reasons: Vec<EvalError>) -> Option<Self> {
+    pub(crate) fn new(part: String, reasons: Vec<EvalError>) -> Option<Self> {
         let variables = reasons.iter().filter_map(disallowed_variable).map(str::to_owned).collect();
         let reason = reasons.into_iter().min_by_key(needs_only_a_variable)?;
         Some(Self { part, reason, variables, has_dependencies: false })

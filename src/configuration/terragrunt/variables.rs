@@ -1,6 +1,7 @@
 //! The values that Terragrunt gives to the variables of a unit's root module.
 //!
 //! It passes `inputs` as `TF_VAR_*`, so every variables file of the working copy takes precedence.
+//! Only null values go into a file.
 
 use crate::eval::{
     EvalError, EvalResult, InputValue, ModuleInputs, Unknown, Value, ValueRestriction, encode_json,
@@ -13,7 +14,8 @@ use crate::terragrunt::scope::Scope;
 /// The arguments of an `extra_arguments` block that can set any variable.
 const VARIABLE_SOURCES: [&str; 3] = ["env_vars", "optional_var_files", "required_var_files"];
 
-/// The `inputs` of the merged `files`. Only `variables` and `unknown_reason` of the result are set.
+/// The `inputs` of the merged `files`. Only `variables`, `null_inputs` and `unknown_reason` of the
+/// result are set.
 pub(super) fn unit_inputs(files: &[Option<Scope<'_>>]) -> ModuleInputs {
     let mut inputs = ModuleInputs::for_root();
     inputs.unknown_reason = Some(ValueRestriction::UnitInputs);
@@ -34,9 +36,13 @@ pub(super) fn unit_inputs(files: &[Option<Scope<'_>>]) -> ModuleInputs {
         return inputs;
     };
 
-    // Terragrunt leaves out null, so the variable keeps its default.
-    let values = members.iter().filter(|(_, value)| !value.is_null());
-    inputs.variables = values.map(|(name, value)| (name.to_string(), to_input(value))).collect();
+    for (name, value) in members {
+        if value.is_null() {
+            inputs.null_inputs.push(name.to_string());
+        } else {
+            inputs.variables.insert(name.to_string(), to_input(value));
+        }
+    }
     inputs
 }
 

@@ -27,6 +27,7 @@ pub async fn check(context: &RunContext<'_>) -> Result<CheckReport, Diagnostic> 
     let configured = &context.without_network_mirror_option();
 
     let mut found = SelectedRoots::find(configured, SearchMode::Check, FetchRules::RESOLVE).await?;
+    found.check_links(configured).await?;
     let search = found.search.take();
     let mut roots = found.with_sources(configured, UnlockedUnits::Refused).await;
     ensure_separate_data_dirs(roots.iter().map(|root| &root.module))?;

@@ -137,6 +137,9 @@ pub async fn lock(
     };
     let mode = SearchMode::strict_if(options.is_check);
     let found = SelectedRoots::find(context, mode, fetch_rules).await?;
+    if options.is_check {
+        found.check_links(context).await?;
+    }
 
     let tool = found.tool().unwrap_or(context.tool_choice());
     let targets = LockTargets::parse(&context.with_tool(tool), selection)?;

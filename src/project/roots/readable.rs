@@ -5,12 +5,13 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use provender_configuration::{DiscoveredRootModule, DiscoveredRootModules, RootModuleSearchError};
-use provender_foundation::diagnostic::{Diagnostic, shell};
-use provender_foundation::fs::{normalize_path, real_path, to_slash_string};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, shell};
+use provender_foundation::fs::{ConfinedPath, normalize_path, real_path, to_slash_string};
 use provender_packages::context::RunContext;
 use provender_settings::PROJECT_FILE_NAME;
 
 use crate::discover_root_modules;
+use crate::roots::ignored::{absolute_path, find_all_ignored_files};
 use crate::roots::selection::{
     SearchMode, discover_directories, finish_search, hidden_dirs_error, note_libraries,
     note_possible_roots,
@@ -22,7 +23,7 @@ pub struct FoundRoots {
     pub roots: Vec<DiscoveredRootModule>,
     /// The directories below `--chdir` that have a project file.
     pub project_dirs: Vec<PathBuf>,
-    /// The error for unreadable or hidden directories, which may hold further root modules.
+    /// The error for unreadable, hidden or linked directories, which may hold further root modules.
     pub unreadable: Option<Diagnostic>,
     /// The error for a caller that needs a root module, if there is none.
     pub not_found: Option<Diagnostic>,
@@ -55,8 +56,9 @@ pub async fn find_readable_roots(
     discovered.uncertain_libraries.retain(|name| !is_covered(&dir(name)));
     discovered.uncertain_hidden_dirs.retain(|name| !is_covered(&dir(name)));
 
+    let linked = check_links(context, &discovered).await.err();
     let unreadable =
-        discovered.take_unreadable().or_else(|| hidden_dirs_error(context, &discovered));
+        discovered.take_unreadable().or_else(|| hidden_dirs_error(context, &discovered)).or(linked);
     finish_search(context, &discovered)?;
     note_libraries(context, &discovered);
     note_possible_roots(context, &discovered);
@@ -68,6 +70,54 @@ pub async fn find_readable_roots(
             .into()
     });
     Ok(FoundRoots { roots, project_dirs, unreadable, not_found })
+}
+
+/// Fails if the search has skipped a root module behind a link, for commands that claim to cover all.
+/// A link that git ignores, such as a build tool's, does not count.
+pub(super) async fn check_links(
+    context: &RunContext<'_>,
+    discovered: &DiscoveredRootModules,
+) -> Result<(), Diagnostic> {
+    let links = committed_links(context, &discovered.links).await;
+    if links.is_empty() {
+        return Ok(());
+    }
+
+    let directories = discovered.directories.clone();
+    let mut behind = DiscoveredRootModules { directories, links, ..Default::default() };
+    follow_links(context, &mut behind).await?;
+
+    // As in the search itself, a directory needs some sign of a root module once another has one.
+    let has_signs = discovered.roots.iter().any(|root| !root.is_assumed);
+    let named: Vec<_> = context.settings.roots.iter().flat_map(|dir| real_path(dir)).collect();
+    behind.roots.retain(|root| !(has_signs && root.is_assumed) && !named.contains(&root.dir));
+
+    // Only the link is named, because its target may be outside of the repository (promise 5).
+    let mut links = discovered.links.iter();
+    let has_root =
+        |link: &&PathBuf| behind.roots.iter().any(|root| Path::new(&root.name).starts_with(link));
+    let Some(link) = links.find(has_root).map(|link| to_slash_string(link)) else { return Ok(()) };
+
+    let [chdir, exclude] = ["--chdir", "--exclude"].map(|option| shell::option(option, &link));
+    let hint = format!(
+        "cover them in a run with {chdir}, and skip them here with {exclude} or `exclude` in `provender.hcl`"
+    );
+    let message = format!("skipped the root modules behind the link `{link}`");
+    Err(ErrorKind::Local.error(message).hint(hint))
+}
+
+/// Those of `links` that git does not ignore, and that are not behind another one.
+async fn committed_links(context: &RunContext<'_>, links: &[PathBuf]) -> Vec<PathBuf> {
+    let all: BTreeSet<_> = links.iter().map(PathBuf::as_path).collect();
+    let outer = links.iter().filter(|link| !link.ancestors().skip(1).any(|dir| all.contains(dir)));
+
+    let top = context.root_module(context.dir.clone(), context.tool_choice());
+    let path = |link: &PathBuf| ConfinedPath::new(&context.dir).join(link);
+    let files: Vec<_> = outer.clone().map(|link| (&top, path(link))).collect();
+    let ignored = find_all_ignored_files(&context.local_git(), &files).await;
+
+    let ignored: BTreeSet<_> = ignored.into_iter().map(|file| Some(file.path)).collect();
+    outer.filter(|link| !ignored.contains(&absolute_path(&path(link)))).cloned().collect()
 }
 
 fn allow_empty(

@@ -58,6 +58,12 @@ impl SelectedRoots {
         Ok(())
     }
 
+    /// Fails if the search has skipped a root module behind a link.
+    pub(crate) async fn check_links(&self, context: &RunContext<'_>) -> Result<(), Diagnostic> {
+        let Some(search) = &self.search else { return Ok(()) };
+        Box::pin(super::readable::check_links(context, search)).await
+    }
+
     /// Marks directories that are only assumed to be root modules, by creating their data
     /// directories. Otherwise, if this run is interrupted after writing some lock files, the next
     /// run would classify the rest as library modules (promise 10).

@@ -98,15 +98,13 @@ pub(crate) fn unverifiable_module_error(
     Some(error.context(format!("cannot compare the locked module `{key}` with the unit")))
 }
 
-/// The error for a unit whose source is among its unknown `parts`, and is not locked.
-pub(crate) fn unknown_source_error(parts: &[UnresolvedUnitPart]) -> Diagnostic {
+/// The error for a source that is among the unknown `parts` of a unit or a stack, and is not locked.
+pub(crate) fn unknown_source_error(problem: &str, parts: &[UnresolvedUnitPart]) -> Diagnostic {
     let hint = environment_hint(parts).unwrap_or_else(|| {
         format!("{KNOWN_SOURCE_HINT}, or add `--providers-only` to go on without modules")
     });
     let reason = cause_clause(parts);
-    ErrorKind::Difference
-        .error(format!("the unit's source is unknown and not locked{reason}"))
-        .hint(hint)
+    ErrorKind::Difference.error(format!("{problem}{reason}")).hint(hint)
 }
 
 const KNOWN_SOURCE_HINT: &str =

@@ -14,6 +14,7 @@ mod client_settings;
 mod configurations;
 #[cfg(unix)]
 mod exec;
+mod expressions;
 mod init_after_install;
 mod init_after_recursive_install;
 mod init_beside_the_cache;

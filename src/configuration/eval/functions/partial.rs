@@ -5,7 +5,7 @@
 
 use crate::eval::error::EvalError;
 use crate::eval::unknown::Unknown;
-use crate::eval::value::{EvalResult, ObjectMap, Value};
+use crate::eval::value::{EvalResult, MappingKind, ObjectMap, Value};
 
 /// The characters that stand for unknown parts while a function on strings runs: a private use area
 /// of Unicode.
@@ -19,7 +19,6 @@ pub(super) fn call(
     reason: &EvalError,
     call: impl Fn(&[Value]) -> EvalResult,
 ) -> EvalResult {
-    let is_shaped = |value: &Value| value.as_unknown().is_none();
     let result = match (name, arguments) {
         (
             "concat" | "element" | "keys" | "length" | "reverse" | "slice" | "values" | "zipmap",
@@ -33,17 +32,13 @@ pub(super) fn call(
         }
         ("merge", _) => return merge(arguments),
         ("coalesce", [first @ Value::String(text), ..]) if !text.is_empty() => Some(first.clone()),
-        ("tolist" | "tomap", [collection]) if is_shaped(collection) => Some(collection.clone()),
-        ("nonsensitive" | "tostring", [value]) => Some(value.clone()),
-        ("chomp" | "format" | "indent" | "join" | "trimspace", _) => {
-            with_markers(arguments, Choices::Keep, call)
+        ("nonsensitive", [value]) => Some(value.clone()),
+        ("tostring", [text]) if matches!(text.as_unknown(), Some(Unknown::Text(_))) => {
+            Some(text.clone())
         }
+        ("format" | "indent" | "join", _) => with_markers(arguments, Choices::Keep, call),
         // Nothing is known about the JSON of an unknown value, not even that it is quoted.
         ("jsonencode", [value]) if !matches!(value.as_unknown(), Some(Unknown::Any(_))) => {
-            with_markers(arguments, Choices::Forget, call)
-        }
-        // A regular expression could match a marker.
-        ("replace", [_, Value::String(old), _]) if !old.is_empty() && !old.starts_with('/') => {
             with_markers(arguments, Choices::Forget, call)
         }
         _ => None,
@@ -61,10 +56,15 @@ fn is_flat_shape_known(list: &Value) -> bool {
 }
 
 fn lookup(map: &Value, key: &Value, default: Option<&Value>, reason: &EvalError) -> EvalResult {
-    let Some((_, members)) = map.as_mapping() else {
+    let Some((kind, members)) = map.as_mapping() else {
         let member = map.as_unknown().zip(key.to_text()).and_then(|(map, key)| map.member(&key));
         return member.cloned().ok_or_else(|| reason.clone());
     };
+
+    // The default of a map is converted to the type of its members.
+    let converted = default.filter(|_| kind != MappingKind::Object);
+    let converted = converted.map(|default| default.with_unknown_type(reason));
+    let default = converted.as_ref().or(default);
 
     if let Some(reason) = key.unknown_reason()
         && !members.is_empty()

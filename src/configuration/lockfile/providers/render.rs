@@ -45,15 +45,22 @@ fn header_of_command(command: &str) -> String {
     format!("{HEADER_PREFIX}\"{command}\".")
 }
 
+/// The command that has written the file according to `line`, whatever the spacing around it.
+fn header_command(line: &str) -> Option<String> {
+    let words: Vec<_> = line.trim_start().strip_prefix('#')?.split_whitespace().collect();
+    let line = format!("# {}", words.join(" "));
+    line.strip_prefix(HEADER_PREFIX)?.split('"').nth(1).map(str::to_owned)
+}
+
 /// Whether `line` names the command that has written the file.
 pub(crate) fn is_header(line: &str) -> bool {
-    line.starts_with(HEADER_PREFIX)
+    header_command(line).is_some()
 }
 
 /// The tool that wrote `text` according to the comments at its top, or `None` if it was neither.
 pub fn parse_header_tool(text: &str) -> Option<Tool> {
-    let line = leading_comments(text).lines().find(|line| is_header(line))?;
-    Tool::ALL.into_iter().find(|tool| header(*tool) == line)
+    let command = leading_comments(text).lines().find_map(header_command)?;
+    Tool::ALL.into_iter().find(|tool| command.strip_suffix(" init") == Some(tool.name()))
 }
 
 /// A block with the blank line before it. The equals signs of `version` and `constraints` are

@@ -90,7 +90,11 @@ pub async fn find_required_packages(
         // No provider depends on a catalog, so only a run that wants the modules needs it.
         if reading.files == ModuleReadMode::Mirrored {
             let found = catalogs.take_for(&root.module);
-            required_packages.may_call_any_module |= found.has_unknown;
+            if !found.unknown.is_empty() {
+                required_packages.may_call_any_module = true;
+                let error = unknown_source_error("a stack's catalog is unknown", &found.unknown);
+                required_packages.unknown_modules.push(error);
+            }
 
             for call in found.calls {
                 if reading.is_direct(&call.source, None) {
@@ -183,7 +187,8 @@ fn derive_required_packages(
     let mut unknown_modules =
         required.unresolved.unlocked_downloads(resolved.locks.modules.as_ref());
     if !unit_parts.is_empty() && has_lock_file && has_unknown_source(root, &resolved.locks) {
-        unknown_modules.push(unknown_source_error(unit_parts));
+        let problem = "the unit's source is unknown and not locked";
+        unknown_modules.push(unknown_source_error(problem, unit_parts));
     }
 
     let RequirementRules { stale_providers, stale_modules, .. } = rules;

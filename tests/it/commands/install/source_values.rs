@@ -3,7 +3,7 @@
 use insta::assert_snapshot;
 use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::Fixture;
-use provender_test_support::fixtures::names::MANIFEST;
+use provender_test_support::fixtures::names::{HOST, MANIFEST};
 use provender_test_support::fixtures::remote_module::{
     registry_with_remote_module, remote_module_call,
 };
@@ -241,4 +241,17 @@ fn large_generated_files_are_read() {
     fixture.install(["--tool=tofu"]).expect_code(0);
 
     assert!(fixture.cx.read(".terraform/modules/modules.json").contains("./net"));
+}
+
+#[test]
+fn version_that_is_a_typed_null_is_no_constraint() {
+    let fixture = write_variable_source("  type = string\n  default = null", "./a");
+    let declaration = fixture.cx.read("main.tf").replace(&call("m", "./a"), "");
+
+    for source in ["./a".to_owned(), format!("{HOST}/acme/far/any")] {
+        let call = format!("module \"m\" {{\n  source = \"{source}\"\n  version = var.v\n}}\n");
+        fixture.cx.write("main.tf", declaration.clone() + &call);
+        fixture.install([]).expect_code(0);
+    }
+    fixture.install(["--var", "v=9.0.0"]).expect_code(exit_code::NOT_FOUND);
 }

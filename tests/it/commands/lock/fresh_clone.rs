@@ -200,3 +200,49 @@ fn first_entry_of_an_older_installed_module_gets_a_note() {
     lock(" --upgrade module.far").expect_code(0);
     assert!(fixture.cx.read(MODULE_LOCK).contains("1.5.0"));
 }
+
+#[test]
+fn state_that_git_ignores_makes_no_root_module_for_a_check() {
+    let mut fixture = Fixture::standard();
+    init_repository(&mut fixture, "*.tfstate\n");
+    add_locked_root(&fixture, "prod");
+    fixture.root_in("trial", [("acme/net", "")]);
+    fixture.cx.write("trial/terraform.tfstate", r#"{"version": 4, "resources": []}"#);
+
+    assert_eq!(found_roots(&fixture), ["prod", "trial"]);
+    run_line(&fixture, "lock --check -r").expect_code(0);
+
+    fixture.cx.write("trial/terraform.tfvars", "");
+    run_line(&fixture, "lock --check -r").expect_failure(exit_code::DIFFERENCE, "trial");
+}
+
+#[cfg(unix)]
+#[test]
+fn root_module_behind_a_link_fails_the_commands_that_claim_to_cover_all() {
+    let mut fixture = Fixture::standard();
+    init_repository(&mut fixture, "build-*\nmirror\n");
+    add_locked_root(&fixture, "prod");
+    add_locked_root(&fixture, "../outside/envs/test");
+    fixture.root_in("../library", [("acme/net", "")]);
+    let link = |target: &str, name: &str| {
+        provender_test_support::symlink(target, fixture.cx.work_dir().join(name)).unwrap();
+    };
+    let commands =
+        ["mirror -r --to mirror", "mirror verify mirror -r", "check -r", "lock --check -r"];
+
+    link("../outside", "build-out");
+    link("../library", "shared");
+    link("prod", "alias");
+    for command in commands {
+        run_line(&fixture, command).expect_code(0);
+    }
+
+    fs::remove_file(fixture.cx.work_dir().join("build-out")).unwrap();
+    fs::remove_file(fixture.cx.work_dir().join("shared")).unwrap();
+    link("../outside", "more");
+    assert_snapshot!(run_line(&fixture, "check -r").stderr, @"");
+    for command in commands {
+        run_line(&fixture, command).expect_failure(exit_code::LOCAL, "behind the link `more`");
+        run_line(&fixture, &format!("{command} --exclude more")).expect_code(0);
+    }
+}

@@ -28,7 +28,9 @@ fn edit_locks(fixture: &Fixture, edit: impl Fn(&str) -> String) {
 
 #[test]
 fn files_with_the_right_entries_pass_and_are_left_alone() {
-    let edits: [fn(&str) -> String; 3] = [
+    let edits: [fn(&str) -> String; 5] = [
+        |text| text.replace('\n', " \n"),
+        |text| text.replace("# This", "  #\tThis"),
         |text| format!("{LICENCE}{text}"),
         |text| text.split_inclusive('\n').filter(|line| !line.starts_with('#')).collect(),
         |text| text.replace("  ", "\t").replace("{\n", "{ # reviewed\n\n"),

@@ -3,6 +3,7 @@
 use std::fs::File;
 use std::time::UNIX_EPOCH;
 
+use insta::assert_snapshot;
 use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::{Fixture, run_line};
 use provender_test_support::fixtures::module_mirror::{repository_catalog, tagged_repository};
@@ -93,9 +94,18 @@ fn catalog_stays_if_a_prune_cannot_compute_its_source() {
 }
 
 #[test]
-fn source_that_cannot_be_computed_is_named() {
-    let fixture = stack_in_repository("source = run_cmd(\"where\")", ".terragrunt-stack/app");
+fn source_that_cannot_be_computed_fails_after_the_rest() {
+    let source = "source = get_env(\"WHERE\", \"CATALOG\")";
+    let fixture = stack_in_repository(source, ".terragrunt-stack/app");
+    let verify = "mirror verify mirror --recursive";
 
-    let outcome = run_line(&fixture, MIRROR).expect_code(0);
-    assert!(outcome.stderr.contains("cannot compute the source of `unit.app`"), "{outcome}");
+    assert_snapshot!(run_line(&fixture, MIRROR).expect_code(exit_code::DIFFERENCE).stderr, @"");
+    assert!(fixture.mirrored("net").is_dir());
+    run_line(&fixture, verify).expect_failure(exit_code::DIFFERENCE, "--allow-env WHERE");
+
+    for option in ["--providers-only", "--allow-env WHERE"] {
+        run_line(&fixture, &format!("{MIRROR} {option}")).expect_code(0);
+        run_line(&fixture, &format!("{verify} {option}")).expect_code(0);
+    }
+    assert!(repository_catalog(&fixture, "catalog").is_some());
 }

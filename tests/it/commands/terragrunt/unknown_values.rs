@@ -48,7 +48,7 @@ fn generated_constraint_is_read_beside_an_unknown_value() {
 
     for block in [
         generate("pin_override.tf", rendered, ""),
-        generate("pin_override.tf", "trimspace(local.text)", ""),
+        generate("pin_override.tf", "indent(2, local.text)", ""),
         generate("pin_override.tf.json", &json, ""),
         generate("${get_terragrunt_dir()}/pin_override.tf", "local.text", ""),
         "generate = read_terragrunt_config(\"../shared\").generate\n".to_owned(),
@@ -255,4 +255,28 @@ fn verify_reads_a_working_copy_with_the_inputs_of_its_unit() {
     let outcome = run(&fixture, "verify -C unit").expect_code(0);
 
     assert!(!outcome.stderr.contains("missing"), "{outcome}");
+}
+
+#[test]
+fn null_input_is_null_at_the_rank_of_its_file() {
+    for (argument, tfvars, expected) in [
+        ("", "unused.tfvars", "1.1.0"),
+        ("", "terraform.tfvars", "1.1.0"),
+        ("", "site.auto.tfvars", "1.0.0"),
+        ("nullable = false", "unused.tfvars", "1.0.0"),
+    ] {
+        let fixture = repository("terraform { source = \"..//app\" }\ninputs = { name = null }\n");
+        let call = "module \"m\" {\n  source = \"../${coalesce(var.name, \"new\")}\"\n}\n";
+        let variable =
+            format!("variable \"name\" {{\n  const = true\n  default = \"old\"\n{argument}\n}}\n");
+        fixture.cx.write("app/call.tf", variable + call);
+        fixture.cx.write(&format!("unit/{tfvars}"), "name = \"old\"\n");
+        fixture.root_in("old", [("acme/net", "1.0.0")]);
+        fixture.root_in("new", [("acme/net", "1.1.0")]);
+
+        lock(&fixture, "").expect_code(0);
+
+        let version = format!("version     = \"{expected}\"");
+        assert!(fixture.cx.read(LOCK).contains(&version), "{argument} {tfvars}");
+    }
 }
