@@ -1,7 +1,7 @@
 //! The dependency graph of a root module: which module requires what, and in which line.
 
 use std::collections::BTreeMap;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use provender_foundation::address::{CallKey, ModuleSource, ProviderAddr};
@@ -35,6 +35,8 @@ pub struct GraphModule {
     pub providers: Arc<[DeclaredProvider]>,
     /// The module's constraints on the version of Terraform or OpenTofu.
     pub required_versions: Vec<ModuleConstraints>,
+    /// The file with the `source` of its call.
+    pub source_file: Option<PathBuf>,
     /// The keys of the modules that this module calls.
     pub calls: Vec<CallKey>,
 }
@@ -83,10 +85,14 @@ impl ModuleWalk {
                 declarations.tool_versions.constraints(self.tool, root_versions);
             node.providers = Arc::clone(shared);
 
-            let calls = module.scan.module_calls.iter();
-            for (child, call) in calls.filter_map(|call| self.graph_call(key, call)) {
+            for call in &*module.scan.module_calls {
+                let Some((child, edge)) = self.graph_call(key, call) else { continue };
                 modules.entry(key.clone()).or_default().calls.push(child.clone());
-                modules.entry(child).or_default().call = Some(call);
+
+                let node = modules.entry(child).or_default();
+                node.call = Some(edge);
+                node.source_file =
+                    Some(self.graph_location(&call.source_location).file.to_path_buf());
             }
         }
 

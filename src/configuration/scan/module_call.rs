@@ -43,6 +43,8 @@ pub struct ModuleCall {
     pub(crate) snippet: Option<Snippet>,
     /// The location of the `version` argument, or else of the `source` argument.
     pub(crate) version_location: Location,
+    /// The location of the `source` argument, or else of the block.
+    pub(crate) source_location: Location,
     /// Whether the source is in a linked file outside the repository.
     pub(crate) is_external: bool,
     /// The test file's path below the module directory, if the module is called by a `run` block.
@@ -139,7 +141,8 @@ impl ModuleBlock {
         problems: &mut ConfigProblems,
     ) -> Option<ModuleCall> {
         let argument = self.version.as_ref().filter(|version| version.value != Constant::Null);
-        let argument = argument.or(self.source.as_ref());
+        let source_location =
+            self.source.as_ref().map_or(&self.location, |source| &source.location);
 
         match self.evaluate_source_and_version(scope) {
             Ok((source, version)) => Some(ModuleCall {
@@ -150,12 +153,10 @@ impl ModuleBlock {
                 line: self.location.line,
                 snippet: self.location.snippet.clone(),
                 version_location: argument
-                    .map_or(&self.location, |attribute| &attribute.location)
+                    .map_or(source_location, |attribute| &attribute.location)
                     .clone(),
-                is_external: self
-                    .source
-                    .as_ref()
-                    .is_some_and(|attribute| attribute.location.is_external),
+                source_location: source_location.clone(),
+                is_external: self.source.is_some() && source_location.is_external,
                 test_file: self.test_file.clone(),
             }),
             Err(problem) => {
@@ -317,6 +318,7 @@ mod tests {
                 line: 1,
                 snippet: None,
                 version_location: Location::new("", 1),
+                source_location: Location::new("", 1),
                 is_external: false,
                 test_file: file.map(str::to_owned),
             };

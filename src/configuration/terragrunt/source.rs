@@ -104,7 +104,9 @@ impl UnitSource {
     ) -> Option<Self> {
         let package = &*expand_hosted(package);
         let remote = |package: &str| RemoteModule::parse(&join_subdir(package, subdir), tool);
-        let from_remote = |module: RemoteModule| {
+        let from_remote = |mut module: RemoteModule| {
+            module.keeps_short_form = package.trim_start_matches("git::").starts_with("git@");
+
             // Only a path that is the same in every checkout can be locked. That excludes a
             // relative path, one that climbs with `..`, and one in the unit's own repository.
             let is_checkout_relative = local_path(&module).is_some_and(|path| {

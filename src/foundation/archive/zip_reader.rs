@@ -37,6 +37,7 @@ use crate::archive::zip_records::{CentralHeader, DeclaredDirectory, EndRecordErr
 const TYPE_MASK: u32 = 0o170_000;
 const DIRECTORY: u32 = 0o040_000;
 const DOS_DIRECTORY: u32 = 0x10;
+const DOS_READ_ONLY: u32 = 0x01;
 
 /// Limits the entries of an archive, and also the files and directories that it creates.
 pub(crate) const MAX_ENTRIES: u64 = 100_000;
@@ -108,6 +109,8 @@ fn unix_mode(system: u16, attributes: u32) -> u32 {
         3 | 19 => attributes >> 16,
         // DOS and Windows. Go takes 11 for NTFS, although the specification says 10.
         0 | 11 | 14 if attributes & DOS_DIRECTORY != 0 => DIRECTORY | 0o777,
+        0 | 11 | 14 if attributes & DOS_READ_ONLY != 0 => 0o444,
+        0 | 11 | 14 => 0o666,
         _ => 0o644,
     }
 }

@@ -62,7 +62,7 @@ pub use path::safe::{SafePath, UnsafePathReason};
 pub use read::{modified_time, open_file, read_capped};
 pub(crate) use read_buffer::AlignedReader;
 pub use read_buffer::ReadBuffer;
-pub use system::executable::{create_new_file, is_executable, make_executable, set_usual_modes};
+pub use system::executable::{create_new_file, is_executable, make_executable};
 pub use system::link_program::link_program;
 pub use system::private_dir::{create_private_dir_all, is_world_writable};
 pub use system::space::{is_disk_full, is_mount_point};
@@ -78,5 +78,7 @@ pub use tree::fingerprint::{
     restore_fingerprints, touch, wait_for_clock_tick,
 };
 pub use tree::list::{file_names, sorted_entries};
+pub(crate) use tree::modes::set_permission_bits;
+pub use tree::modes::{FileModes, set_default_modes};
 pub use tree::unshare::break_hard_links;
 pub use tree::walk::{DirWalk, WalkLimits, walk, walk_unsorted};

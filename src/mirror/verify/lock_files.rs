@@ -14,7 +14,9 @@ use parking_lot::Mutex;
 use provender_configuration::lockfile::ProviderLock;
 use provender_foundation::address::{PackageId, Platform};
 use provender_foundation::archive::{PackageContents, inspect};
-use provender_foundation::diagnostic::{Classify, ErrorKind, with_causes};
+use provender_foundation::diagnostic::{
+    Classify, Diagnostic, ErrorKind, Suggestion, hint, with_causes,
+};
 use provender_foundation::fs::{self, ConfinedPath, TempDir};
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::task::{SingleFlightCache, run_blocking};
@@ -235,7 +237,7 @@ impl LockVerifierRun<'_> {
 
                 let lacks_hash = known.lacks_hash && work.locks.is_empty();
                 if lacks_hash {
-                    tracing::warn!("{id} is not locked, so there is no hash to compare it with");
+                    self.results.lock().failures.push(no_hash_error(&id));
                 }
                 CheckedDetails { lacks_hash, ..known.clone() }
             }
@@ -359,6 +361,14 @@ fn for_each_lock(finding: Finding, locks: &PackageLocks<'_>) -> Vec<Finding> {
     }
 
     locks.iter().map(|(lock, _)| lock.label(finding.clone())).collect()
+}
+
+/// The error for a required package that cannot be verified.
+fn no_hash_error(id: &PackageId) -> Diagnostic {
+    let message = format!("cannot verify {id}, for which no lock file and no index has a hash");
+    let hint = hint!("if you trust its files, lock them with ", Suggestion::lock())
+        .or("add the published package with `provender mirror`");
+    ErrorKind::Difference.error(message).hint(hint)
 }
 
 /// Whether the mirror itself says that it does not have the package.

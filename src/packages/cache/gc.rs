@@ -242,7 +242,7 @@ mod tests {
             std::fs::write(tree.join("main.tf"), name.repeat(4)).unwrap();
             let identity = PackageIdentity::Archive(Sha256Digest::compute(name.as_bytes()));
             let key = ModuleCacheKey::from_source(name);
-            cache.modules().insert(key, name, &identity, &tree).unwrap();
+            cache.modules().insert(key, name, &identity, &tree, None).unwrap();
         }
         assert!(cache.has_grown());
 

@@ -13,7 +13,7 @@
 use serde::{Deserialize, Serialize};
 
 use provender_foundation::fs;
-use provender_foundation::fs::{ConfinedPath, FileLock};
+use provender_foundation::fs::{ConfinedPath, FileLock, FileModes};
 use provender_foundation::hash::{PackageIdentity, Sha256Digest};
 
 use crate::cache::error::CacheError;
@@ -42,6 +42,9 @@ pub(crate) struct ModulePointer {
     pub(super) key: ModuleCacheKey,
     pub(crate) identity: PackageIdentity,
     pub(super) tree: Sha256Digest,
+    /// The modes in an archive. Older releases have not recorded them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) modes: Option<FileModes>,
 }
 
 impl ModuleCache {

@@ -22,7 +22,7 @@ use std::time::SystemTime;
 use serde::{Deserialize, Serialize};
 
 use provender_foundation::fs;
-use provender_foundation::fs::{ConfinedPath, Durability, FileLock, TempDir};
+use provender_foundation::fs::{ConfinedPath, Durability, FileLock, FileModes, TempDir};
 use provender_foundation::hash::{PackageIdentity, Sha256Digest};
 
 use crate::cache::entry::CacheCorruption;
@@ -135,9 +135,11 @@ impl ModuleCache {
         source: &str,
         identity: &PackageIdentity,
         dir: &Path,
+        modes: Option<FileModes>,
     ) -> Result<ModulePointer, CacheError> {
         // An archive that is not locked is downloaded in every run, and need not be copied again.
         if let Some(known) = self.find(key, identity)
+            && known.modes == modes
             && fs::hash_tree(dir)?.digest == known.tree
             && self.is_intact(known.tree)
         {
@@ -146,7 +148,7 @@ impl ModuleCache {
         }
 
         let tree = self.insert_tree(source, identity, dir)?;
-        let pointer = ModulePointer { key, identity: identity.clone(), tree };
+        let pointer = ModulePointer { key, identity: identity.clone(), tree, modes };
         self.write_pointer(&pointer)?;
         Ok(pointer)
     }

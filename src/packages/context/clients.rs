@@ -9,6 +9,7 @@ use provender_foundation::address::{ProviderAddr, Tool};
 use provender_foundation::archive::ModuleLimits;
 use provender_foundation::diagnostic::{Diagnostic, ShellWords, warning};
 use provender_foundation::fs::ConfinedPath;
+use provender_protocols::credentials::Credentials;
 use provender_protocols::git::{GitClient, LfsPointers, secrets_in_address};
 use provender_protocols::http::{AccessRules, AllowedHosts, Client, RetryPolicy};
 use provender_protocols::registry::ListingClient;
@@ -98,10 +99,15 @@ impl RunContext<'_> {
             policy = Arc::new(ReleasePolicy::new(policy.rules.without_age_limits()));
         }
 
+        // Behind a mirror, a registry would otherwise get no credentials (promise 5).
+        let http = sources.http.without_netrc();
+        let discovery =
+            self.discovery(sources.tool, &http, &sources.config, Credentials::default());
+
         Ok(Clients {
             source: Box::new(PolicySource::new(
                 providers,
-                sources.registries(),
+                sources.registries_with(http, Arc::new(discovery)),
                 Arc::clone(&policy),
             )),
             mirror_option: sources.mirror_option(),

@@ -303,6 +303,15 @@ impl PackageSources {
     }
 
     pub(super) fn registries(&self) -> Box<dyn PackageSource> {
+        self.registries_with(self.http.clone(), Arc::clone(&self.discovery))
+    }
+
+    /// The origin registries, which get the credentials of these clients.
+    pub(super) fn registries_with(
+        &self,
+        http: Client,
+        discovery: Arc<DiscoveryClient>,
+    ) -> Box<dyn PackageSource> {
         if self.network_mode == NetworkMode::Offline {
             return Box::new(OfflineSource::for_origin(
                 self.tool,
@@ -311,8 +320,7 @@ impl PackageSources {
             ));
         }
 
-        let discovery = Arc::clone(&self.discovery);
-        let registry = ProviderRegistryClient::new(self.http.clone(), discovery, self.retry)
+        let registry = ProviderRegistryClient::new(http, discovery, self.retry)
             .with_alternative(self.unused_mirror_hint());
         let rules = OriginPolicy {
             tool: self.tool,

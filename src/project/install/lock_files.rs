@@ -65,7 +65,9 @@ pub(super) async fn write_locks_if_finished(install: &PendingInstall<'_>) {
     // The module lock comes second, so that it stays as it is if the first write fails.
     if install.lock_update == LockUpdate::LikeLock {
         Box::pin(write_module_lock(state, &diff)).await;
-    } else if !diff.providers.is_empty() || !diff.modules.is_empty() {
+    } else if !diff.providers.is_empty()
+        || diff.modules.iter().any(|(key, _)| !state.resolved.private_overrides.sets_call(key))
+    {
         state.mark_needs_lock();
     }
 }

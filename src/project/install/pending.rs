@@ -256,7 +256,11 @@ fn dropped_entries(
         (LockUpdate::LikeInit, _) => UnusedEntries::Ignore,
     };
 
-    LockDiff::new(resolved, unused_entries).removed_providers().cloned().collect()
+    let diff = LockDiff::new(resolved, unused_entries);
+    diff.removed_providers()
+        .filter(|addr| !resolved.private_overrides.may_decide(addr))
+        .cloned()
+        .collect()
 }
 
 /// The required providers, given the results for the `modules`.

@@ -326,8 +326,8 @@ fn kept_constraints(resolved: &ResolvedRoot, keep: &ToleratedFailures) -> Provid
     let mut kept = ProviderConstraints::new();
     for (addr, selected) in resolved.constraints() {
         // A state has no constraints, so a provider that only the state needs keeps its locked
-        // ones.
-        if required.state_only.contains(addr)
+        // ones. Those of a private override file are not the team's.
+        if (required.state_only.contains(addr) || resolved.private_overrides.may_decide(addr))
             && let Some(lock) = resolved.locks().usable.providers.get(addr)
             && resolved.provider_version(addr) == Some(&lock.version)
         {

@@ -24,14 +24,14 @@ use provender_foundation::diagnostic::{
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::version::Version;
 use provender_packages::provider::{
-    MirrorUse, PackageError, PackageMeta, PreparedWork, ProviderDownloader, Supplier, WorkerSlot,
-    run_largest_first, run_unsized,
+    MirrorUse, PackageError, PackageMeta, PackageSource, PreparedWork, ProviderDownloader,
+    Supplier, WorkerSlot, run_largest_first, run_unsized,
 };
 use provender_packages::report::{
     Action, PackageOutcome, WriteMode, package_error, package_span, release_span,
 };
 
-use crate::hash_owners::{HashOwners, ReleaseVerdict, has_checksums};
+use crate::hash_owners::{HashOwner, HashOwners, ReleaseVerdict, has_checksums};
 use crate::lock::command::LockOptions;
 use crate::lock::hasher::{HashLookup, PackageHasher};
 use crate::lock::plan::LockPlan;
@@ -485,6 +485,7 @@ impl<'a> LockRun<'a, '_> {
     /// Locks the packages that are for new platforms, and refuses the others.
     async fn record_unmatched(&self, release: &mut HashedRelease<'_>, slot: &WorkerSlot) {
         let HashedRelease { owners, unmatched, .. } = release;
+        let mut registry = None;
 
         for (state, id, hashed) in unmatched.drain(..) {
             let downloader = state.root.downloader(self.downloader);
@@ -514,11 +515,71 @@ impl<'a> LockRun<'a, '_> {
                 warning!("could not compare {id} with the locked hashes, because {reason}")
                     .hint(hint!("run ", Suggestion::VerifyPublished, " before you commit its hash"))
                     .warn();
-            } else if is_from_mirror && self.options.write_mode == WriteMode::Write {
-                warn_about_believed_mirror(&id);
+            } else if is_from_mirror {
+                if registry.is_none() {
+                    let source = state.root.source.registry_with(&id.addr, &id.version).await;
+                    let owners = HashOwners::new(&id.addr, &id.version, [id.platform.clone()]);
+                    registry = Some(source.map(|source| (source, owners)));
+                }
+
+                let is_published = match &mut registry {
+                    Some(Some((source, owners))) => {
+                        Box::pin(self.is_published(*source, owners, state, &id, &hashed, slot))
+                            .await
+                    }
+                    Some(None) | None => None,
+                };
+                if is_published == Some(false) {
+                    let problem =
+                        "the registry has published a locked package, but not the mirror's";
+                    state.record_failure(&id, untrusted_mirror_error(state, &id, problem));
+                    continue;
+                }
+                if is_published.is_none() && self.options.write_mode == WriteMode::Write {
+                    warn_about_believed_mirror(&id);
+                }
             }
             self.record_hashes(state, &id, &hashed, update.added);
         }
+    }
+
+    /// Whether `registry` has published the mirror's package `hashed`. `None` if the registry fails, or
+    /// has published no locked package either, as for a company's own builds.
+    async fn is_published(
+        &self,
+        registry: &dyn PackageSource,
+        owners: &mut HashOwners,
+        state: &LockingState<'_>,
+        id: &PackageId,
+        hashed: &HashedPackage,
+        slot: &WorkerSlot,
+    ) -> Option<bool> {
+        let http = state.root.http.without_netrc();
+        let downloader =
+            ProviderDownloader { http: &http, ..state.root.downloader(self.downloader) };
+        let hasher = PackageHasher::new(registry, &downloader, &self.options.temp_dir);
+        let hash = async |meta: &PackageMeta| hasher.hash_for_comparison(meta, slot).await;
+
+        // A mirror may have packed the files again. The `h1:` of its archive proves nothing, since it
+        // also fits files in place of directory entries.
+        let mut own = hashed.archive.clone();
+        own.retain(|hash| hash.scheme() == HashScheme::Zh);
+        own.push(hashed.h1.clone());
+
+        let locked = state.existing_hashes(id);
+        let has_any = |owners: &HashOwners, hashes: &[PackageHash]| {
+            hashes.iter().any(|hash| owners.owner(hash) == HashOwner::Release)
+        };
+        let is_refuted = |owners: &HashOwners| {
+            has_any(owners, locked) && !owners.unhashed_platforms().contains(&id.platform)
+        };
+        let is_done = |owners: &HashOwners| {
+            has_any(owners, &own) || is_refuted(owners) || owners.source_failure().is_some()
+        };
+
+        owners.read_checksums(hasher.cached_fetcher, &own).await;
+        owners.search(hasher.cached_fetcher, locked, hash, is_done).await;
+        if has_any(owners, &own) { Some(true) } else { is_refuted(owners).then_some(false) }
     }
 
     /// Locks the `added` hashes of a package. The outcome says whether the lock file gains any,
@@ -591,7 +652,7 @@ fn record_skipped(state: &LockingState<'_>, id: &PackageId) {
     state.record(PackageOutcome::new(id.clone(), Action::Skipped, None, None), None);
 }
 
-/// Warns that an entry gains the hash of a mirror's package, which matches no locked hash.
+/// Warns that an entry gains the hash of a mirror's package, which no registry has confirmed.
 ///
 /// The warning never calls the platform new. A mirror can hide a replacement by offering the locked
 /// package under another platform.

@@ -43,6 +43,11 @@ pub(crate) async fn lock_resolved(
     let mut plans = Vec::new();
     let mut needed = Vec::new();
     for (root, resolved) in request.roots.iter().zip(resolved) {
+        let resolved = resolved.and_then(|resolved| {
+            let is_named = |addr: &_| request.is_upgrade && request.only_providers.contains(addr);
+            let error = resolved.private_change_error(is_named, &request.only_modules);
+            error.map_or(Ok(resolved), Err)
+        });
         needed.extend(resolved.iter().map(|resolved| NeededLockFiles::new(root, resolved)));
         plans.push(resolved.map(|resolved| plan(root, resolved, request, downloader.reporter)));
     }

@@ -19,6 +19,7 @@ mod loader;
 mod modules;
 mod old_entry;
 mod overrides;
+mod private_overrides;
 mod providers;
 mod required_packages;
 mod resolved;

@@ -8,8 +8,9 @@ use provender_foundation::address::{CallKey, ProviderAddr, Tool};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::hash::CommitId;
 use provender_foundation::version::{ModuleVersion, Version, VersionConstraints};
-use provender_packages::module::{ModuleMismatch, is_tracked_file};
+use provender_packages::module::ModuleMismatch;
 
+use crate::resolve::private_overrides::PrivateOverrides;
 use crate::resolve::unused::{KeepReason, OtherProviderUsers};
 use crate::roots::{ConfigRequirements, ConfiguredRoot, DependencyScope};
 use crate::tool_change::{LockedVersion, ToolChange};
@@ -31,9 +32,7 @@ pub struct ResolvedRoot {
     pub(super) selection: Option<SelectedProviders>,
     pub(super) other_users: OtherProviderUsers,
     pub(super) tool_change: ToolChange,
-    /// The locked calls that an untracked override file points to a local path, each with the name
-    /// of that file.
-    pub(super) private_overrides: BTreeMap<CallKey, String>,
+    pub(crate) private_overrides: PrivateOverrides,
 }
 
 /// The constraints on each provider.
@@ -152,25 +151,13 @@ impl ResolvedRoot {
             selection: None,
             other_users,
             tool_change,
-            private_overrides: BTreeMap::new(),
+            private_overrides: PrivateOverrides::default(),
         })
     }
 
-    /// Records the locked calls that an untracked override file replaces with a local module. Runs
-    /// git only if an override file replaces a locked module.
+    /// Records what the override files set that other checkouts lack.
     pub(crate) async fn find_private_overrides(&mut self, root: &ConfiguredRoot<'_>) {
-        let git = &root.module_resolver.downloader.git;
-        let checkout = root.module.repository.dir();
-        let Some(lock) = &self.locks.modules else { return };
-
-        for (key, _, call) in self.required.graph.calls() {
-            if let Some(name) = call.local_override()
-                && lock.calls.keys().any(|locked| is_in_call(locked, key))
-                && !is_tracked_file(git, checkout, &call.location.file).await
-            {
-                self.private_overrides.insert(key.clone(), name.to_owned());
-            }
-        }
+        self.private_overrides = PrivateOverrides::find(self, root).await;
     }
 
     /// The same root module, with the versions of its providers.

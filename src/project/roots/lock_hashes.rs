@@ -11,8 +11,9 @@
 //! 4. Only a registry adds published hashes to an existing entry. A mirror adds only those of the
 //!    package that it delivers, and to an entry with checksums only the `h1:` of its directory
 //!    (promise 3).
-//! 5. That package must match the entry. Only `lock` may add another one, with a warning, to an
-//!    entry without checksums, and only if the mirror has every package that is locked.
+//! 5. That package must match the entry. Only `lock` may add another one to an entry without
+//!    checksums, and only if the mirror has every package that is locked. If the registry has
+//!    published one of those, it must have published the new one, too.
 //! 6. An entry is complete if it has the `h1:` of each requested platform and, from a registry,
 //!    every `zh:` that `init` would lock.
 //! 7. `lock --check` demands only that, and `install` leaves a complete entry alone.
@@ -105,7 +106,7 @@ pub(crate) enum PackageMatch {
     /// caller must check that it has not replaced a locked package.
     Unmatched,
     /// Like [`Self::Unmatched`], for any other mirror. The caller must also check that the mirror
-    /// has the package of every locked hash, and warn.
+    /// has the package of every locked hash, and ask the registry.
     Believed,
     /// The package adds nothing, although `lock` would accept it.
     NeedsLock,

@@ -90,7 +90,7 @@ pub(super) async fn check_links(
     // As in the search itself, a directory needs some sign of a root module once another has one.
     let has_signs = discovered.roots.iter().any(|root| !root.is_assumed);
     let named: Vec<_> = context.settings.roots.iter().flat_map(|dir| real_path(dir)).collect();
-    behind.roots.retain(|root| !(has_signs && root.is_assumed) && !named.contains(&root.dir));
+    behind.roots.retain(|root| !(named.contains(&root.dir) || (has_signs && root.is_assumed)));
 
     // Only the link is named, because its target may be outside of the repository (promise 5).
     let mut links = discovered.links.iter();

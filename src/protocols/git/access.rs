@@ -167,6 +167,10 @@ impl GitClient {
             return Err(GitError::Offline);
         }
 
+        let short_form = source.with_rewritten_short_form(self.user_config().await?);
+        let short_form = short_form.filter(|_| self.url_rewrites != UrlRewrites::Ignored);
+        let source = short_form.as_ref().unwrap_or(source);
+
         // Files that stay on this machine need no access rules, so git has the user's settings.
         let user_remote = GitRemote::with_user_credentials(source);
         let Some(http) = self.mirroring_client() else {

@@ -152,7 +152,7 @@ impl GitCheckout {
         }
 
         if has_gitmodules && !submodules.is_empty() {
-            let gitmodules = repository.read_submodules(dir.unchecked()).await?;
+            let gitmodules = repository.workspace.read_submodules(dir.unchecked()).await?;
             for (path, commit) in submodules {
                 if let Some(url) = gitmodules.url(&path)? {
                     let source = job.source.submodule(url, &commit)?;

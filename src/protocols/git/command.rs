@@ -54,7 +54,8 @@ const BASE_CONFIG: [&str; 16] = [
     "gc.auto=0",
     "maintenance.auto=false",
 ];
-/// Settings for writing files, so that these are the same on every machine.
+/// Settings for writing files, so that these are the same on every machine. `line_ends` applies the
+/// user's settings afterwards.
 const CHECKOUT_CONFIG: [&str; 4] = [
     "core.autocrlf=false",
     "core.eol=lf",

@@ -16,13 +16,14 @@ use std::net::Ipv6Addr;
 use url::Url;
 
 use provender_foundation::address::{
-    Organisation, RepositoryName, commit_prefix, encode_pairs, query_pairs, unescape,
+    Organisation, RemoteModule, RepositoryName, commit_prefix, encode_pairs, query_pairs, unescape,
 };
 use provender_foundation::hash::CommitId;
 use provender_foundation::secret::{Secret, may_have_secrets};
 
 use crate::git::error::GitError;
 use crate::git::source_errors;
+use crate::git::user_config::GitUserConfig;
 use crate::http::SpecifiedBy;
 use crate::registry::SpecifiedModule;
 
@@ -52,6 +53,8 @@ pub struct GitSource {
     /// `CodeCommit`'s helper, or `[USER@]HOST:PATH`. Such a path is relative to the home directory,
     /// which a URL cannot express.
     pub fetch_address: Option<String>,
+    /// See [`RemoteModule::keeps_short_form`].
+    pub keeps_short_form: bool,
     /// Who specified the source.
     pub specified_by: SpecifiedBy,
 }
@@ -97,7 +100,25 @@ impl GitSource {
     ///
     /// Fails like [`Self::parse`].
     pub fn from_module(module: &SpecifiedModule) -> Result<Self, GitError> {
-        Ok(Self { specified_by: module.specified_by, ..Self::parse(module.module.url())? })
+        Ok(Self { specified_by: module.specified_by, ..Self::from_remote(&module.module)? })
+    }
+
+    /// Like [`Self::from_module`], for a source that the user has specified.
+    pub fn from_remote(module: &RemoteModule) -> Result<Self, GitError> {
+        Ok(Self { keeps_short_form: module.keeps_short_form, ..Self::parse(module.url())? })
+    }
+
+    /// This source with the address `git@HOST:PATH`, if it keeps that spelling and the user has an
+    /// `insteadOf` rule for it. Otherwise the URL stays, for which there may be a rule, too.
+    pub(super) fn with_rewritten_short_form(&self, config: &GitUserConfig) -> Option<Self> {
+        let address = self.url.strip_prefix("ssh://").filter(|_| self.keeps_short_form)?;
+        let (host, path) = address.split_once('/')?;
+        let path = String::from_utf8(unescape(path)?).ok()?;
+
+        // The URL does not show whether the path was absolute.
+        let mut forms = [":", ":/"].into_iter().map(|colon| [host, colon, &path].concat());
+        let address = forms.find(|address| config.rewrites(address))?;
+        Some(Self { fetch_address: Some(address), keeps_short_form: false, ..self.clone() })
     }
 
     /// Parses the URL of a module source.
@@ -179,6 +200,7 @@ impl GitSource {
             credentials,
             ssh_key,
             fetch_address,
+            keeps_short_form: false,
             specified_by: SpecifiedBy::User,
         })
     }
@@ -316,6 +338,7 @@ impl GitSource {
             return Err(GitError::bad_source("a submodule refers to the local disk"));
         }
 
+        submodule.keeps_short_form = self.keeps_short_form && url.starts_with('.');
         submodule.reference = Some(commit.to_string());
         submodule.specified_by = self.specified_by_for(&submodule);
         Ok(submodule)
@@ -578,6 +601,7 @@ mod tests {
             credentials: None,
             ssh_key: Some(Secret::new("hi")),
             fetch_address: None,
+            keeps_short_form: false,
             specified_by: SpecifiedBy::User,
         };
         assert_eq!(source, expected);

@@ -10,10 +10,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use provender_foundation::diagnostic::ErrorKind;
+use provender_foundation::fs::{ConfinedPath, SafePath};
 
-use crate::git::command::{CommandKind, GitInput};
+use crate::git::command::{CommandKind, GitInput, GitWorkspace};
 use crate::git::error::GitError;
-use crate::git::repository::{GitRepository, require_utf8};
+use crate::git::repository::require_utf8;
 
 /// All values that `.gitmodules` has for one name.
 #[derive(Default)]
@@ -35,7 +36,7 @@ enum SubmoduleAction {
 /// The contents of `.gitmodules`, by path.
 pub(crate) struct Submodules(BTreeMap<String, SubmoduleAction>);
 
-impl GitRepository {
+impl GitWorkspace {
     /// Reads `.gitmodules` in `dir`, which has the files of a commit.
     pub(crate) async fn read_submodules(&self, dir: &Path) -> Result<Submodules, GitError> {
         // The file cannot be a symlink, because git refuses to check out a symlink named
@@ -44,7 +45,7 @@ impl GitRepository {
         let file = format!("--file={}", file.display());
 
         let arguments = ["config", &file, "--no-includes", "--null", "--list"];
-        let output = self.workspace.git(CommandKind::Local, &arguments, GitInput::Nothing);
+        let output = self.git(CommandKind::Local, &arguments, GitInput::Nothing);
         Ok(Submodules::parse(require_utf8(&output.await?)?))
     }
 }
@@ -83,6 +84,13 @@ impl Submodules {
         }
 
         Self(by_path)
+    }
+
+    /// The directories of the submodules that are checked out below `dir`.
+    pub(super) fn dirs_in(&self, dir: &ConfinedPath) -> Vec<ConfinedPath> {
+        let paths = self.0.keys().filter_map(|path| path.parse::<SafePath>().ok());
+        let dirs = paths.map(|path| dir.join(path.to_path(Path::new(""))));
+        dirs.filter(|sub| sub != dir && sub.checked().is_ok_and(Path::is_dir)).collect()
     }
 
     /// The URL of the submodule at `path`, unless git skips it.

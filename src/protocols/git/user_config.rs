@@ -55,6 +55,12 @@ impl GitUserConfig {
         keys.filter_map(move |key| key.strip_prefix("http.")?.strip_suffix(name)?.strip_suffix('.'))
     }
 
+    /// Whether a setting `url.BASE.insteadOf` applies to `address`.
+    pub(super) fn rewrites(&self, address: &str) -> bool {
+        let mut rules = self.all.iter().filter(|(key, _)| key.ends_with(".insteadof"));
+        rules.any(|(_, prefix)| address.starts_with(prefix.expose()))
+    }
+
     /// Whether a setting `url.BASE.insteadOf` names the server of `url`.
     pub(crate) fn rewrites_to(&self, url: &Url) -> bool {
         let keys = self.keys_with_prefix("url.");

@@ -226,6 +226,7 @@ async fn prepare_locks<'r>(
         let errors: Vec<_> = match result {
             Ok(resolved) if keep.errors(&resolved).is_empty() => {
                 let mut errors = unlocked_provider_errors(plan.root, &resolved);
+                errors.extend(resolved.private_change_error(|_| false, &[]));
                 if errors.is_empty() {
                     let unused = UnusedEntries::RemoveIfSafe;
                     let lock = LockPlan::new(plan.root, resolved, unused, &keep, locking_settings);

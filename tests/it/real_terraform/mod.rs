@@ -31,6 +31,8 @@ mod login;
 mod matrix;
 mod mirror_of_terraform;
 #[cfg(unix)]
+mod module_files;
+#[cfg(unix)]
 mod modules;
 #[cfg(unix)]
 mod plugin_cache;

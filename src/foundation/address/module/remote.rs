@@ -23,6 +23,9 @@ use crate::secret::{Redacted, redact_url};
 pub struct RemoteModule {
     package: String,
     subdir: String,
+    /// Whether this is the source of a Terragrunt unit that is written as `git@HOST:PATH`. Terragrunt
+    /// gives git that spelling, whereas the tools give it the normal form.
+    pub keeps_short_form: bool,
 }
 
 /// Why a server may not refer to a location.
@@ -70,7 +73,7 @@ impl RemoteModule {
             return Err(ModuleSourceError::SubdirOutside(text.to_owned()));
         }
 
-        Ok(Self { package, subdir })
+        Ok(Self { package, subdir, keeps_short_form: false })
     }
 
     /// The package address: `[GETTER::]URL`, without the subdirectory. Two sources for which this
@@ -87,7 +90,7 @@ impl RemoteModule {
     /// The same package with another subdirectory, which is not validated.
     #[must_use]
     pub fn with_subdir(&self, subdir: impl Into<String>) -> Self {
-        Self { package: self.package.clone(), subdir: subdir.into() }
+        Self { subdir: subdir.into(), ..self.clone() }
     }
 
     /// The getter: the prefix before `::`, or the lower-case scheme of the URL.

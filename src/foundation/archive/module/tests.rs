@@ -68,7 +68,7 @@ fn mode(path: &std::path::Path) -> u32 {
 
 #[cfg(unix)]
 #[test]
-fn only_the_executable_bit_is_taken_from_the_archive() {
+fn only_the_permission_bits_of_files_are_taken_from_the_archive() {
     let dir = unpack_tar_gz(&[
         ("suid", FILE, 0o4777, b"x"),
         ("none", FILE, 0o0, b"x"),
@@ -80,18 +80,16 @@ fn only_the_executable_bit_is_taken_from_the_archive() {
     .unwrap();
     let out = dir.path().join("out");
 
-    // The modes that the user's umask gives to new files and directories.
-    std::fs::write(dir.path().join("file"), "").unwrap();
+    // The mode that the user's umask gives to new directories.
     std::fs::create_dir(dir.path().join("directory")).unwrap();
-    let [file, directory] = ["file", "directory"].map(|name| mode(&dir.path().join(name)));
+    let directory = mode(&dir.path().join("directory"));
 
-    for name in ["none", "d/f", "locked/f"] {
-        assert_eq!(mode(&out.join(name)), file, "{name}");
+    for (name, bits) in [("suid", 0o777), ("none", 0o400), ("d/f", 0o666), ("locked/f", 0o444)] {
+        assert_eq!(mode(&out.join(name)) & 0o7777, bits, "{name}");
     }
     for name in ["d", "locked"] {
         assert_eq!(mode(&out.join(name)), directory, "{name}");
     }
-    assert_eq!(mode(&out.join("suid")) & 0o7777, directory & 0o777);
 }
 
 #[test]

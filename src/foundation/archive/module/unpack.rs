@@ -11,8 +11,8 @@
 //! - *A `.git` whose settings run commands as soon as the user runs git there*: left out, unlike in
 //!   `terraform` and `tofu`. Other spellings that file systems accept are refused, since the tools
 //!   may read such files.
-//! - *World-writable modes, modes that lock the owner out, and set-user-id bits*: unlike in
-//!   `terraform` and `tofu`, only the executable bit of files is taken from the archive.
+//! - *Modes that lock the owner out, and set-user-id bits*: unlike in `terraform` and `tofu`, only
+//!   the permission bits of files are taken from the archive, and the owner can always read them.
 //! - *A device, pipe or sparse file in a tar archive*: refused.
 //! - *Other unsafe names*: see `SafePath`.
 //! - *Headers that two readers interpret differently*, to hide a file from a check (two names or

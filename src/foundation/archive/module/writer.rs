@@ -10,9 +10,7 @@ use crate::archive::module::error::ModuleArchiveError;
 use crate::archive::module::files::GIT_DIR_NAME;
 use crate::archive::module::limits::ModuleLimits;
 use crate::archive::zip_reader::display_name;
-use crate::fs::{ConfinedPath, SafePath, UnsafePathReason, create_new_file};
-
-const ANY_EXECUTE: u32 = 0o111;
+use crate::fs::{ConfinedPath, SafePath, UnsafePathReason, create_new_file, set_permission_bits};
 
 /// Writes files and directories, and counts them against the limits.
 pub struct ModuleWriter<'d> {
@@ -20,7 +18,8 @@ pub struct ModuleWriter<'d> {
     limits: ModuleLimits,
     entries: usize,
     bytes: u64,
-    files: usize,
+    /// The files so far, with the modes that they get once they are written.
+    files: Vec<(PathBuf, u32)>,
     /// Whether a file in `.git` was skipped.
     pub(super) has_git_files: bool,
 }
@@ -32,7 +31,7 @@ impl<'d> ModuleWriter<'d> {
     /// Fails if `dest` or one of its parents below the root is a symlink.
     pub fn new(dest: &'d ConfinedPath, limits: ModuleLimits) -> Result<Self, ModuleArchiveError> {
         let dest = dest.checked().map_err(|error| write_error(&error.path)(error.source))?;
-        Ok(Self { dest, limits, entries: 0, bytes: 0, files: 0, has_git_files: false })
+        Ok(Self { dest, limits, entries: 0, bytes: 0, files: Vec::new(), has_git_files: false })
     }
 
     pub(super) fn byte_limit(&self) -> u64 {
@@ -107,7 +106,7 @@ impl<'d> ModuleWriter<'d> {
         Ok(())
     }
 
-    /// Creates an empty file and its parent directories. Only the executable bits of `mode` count.
+    /// Creates an empty file and its parent directories. It gets `mode` in [`Self::finish`].
     /// Returns `None` for files in `.git`, which are skipped.
     pub fn create_file(
         &mut self,
@@ -127,9 +126,9 @@ impl<'d> ModuleWriter<'d> {
             fs::remove_file(&path).map_err(write_error(&path))?;
         }
 
-        let file = create_new_file(&path, mode & ANY_EXECUTE != 0);
+        let file = create_new_file(&path, false);
         let file = file.map_err(create_error(name, &path))?;
-        self.files += 1;
+        self.files.push((path.clone(), mode));
         Ok(Some((path, file)))
     }
 
@@ -149,8 +148,11 @@ impl<'d> ModuleWriter<'d> {
     ///
     /// Fails with [`ModuleArchiveError::Empty`] if no file was created.
     pub fn finish(self) -> Result<(), ModuleArchiveError> {
-        if self.files == 0 {
+        if self.files.is_empty() {
             return Err(ModuleArchiveError::Empty);
+        }
+        for (path, mode) in self.files {
+            set_permission_bits(&path, mode);
         }
         Ok(())
     }

@@ -52,7 +52,9 @@ impl SafePath {
     pub(crate) const MAX_DEPTH: usize = 100;
 
     /// The path of an archive's entry. An absolute name counts as relative, and `./` is the root.
-    pub(crate) fn from_entry(name: &[u8]) -> Result<Self, UnsafePathReason> {
+    ///
+    /// Fails if the name leads outside, is too long, or cannot be a file's name here.
+    pub fn from_entry(name: &[u8]) -> Result<Self, UnsafePathReason> {
         if name.contains(&0) || name.contains(&b'\n') {
             return Err(UnsafePathReason::ControlCharacter);
         }

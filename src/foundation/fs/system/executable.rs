@@ -7,7 +7,6 @@ use std::path::Path;
 use crate::fs::error::DiskError;
 use crate::fs::path::confined::ConfinedPath;
 use crate::fs::system;
-use crate::fs::tree::walk::{WalkLimits, walk_unsorted};
 
 /// Whether the file at `path` has an executable bit. Follows links. Always true on systems without
 /// executable bits.
@@ -23,23 +22,6 @@ pub fn is_executable(path: &Path) -> Result<bool, DiskError> {
 pub fn make_executable(path: &ConfinedPath) -> Result<(), DiskError> {
     let path = path.checked()?;
     system::make_executable(path).map_err(DiskError::wrap("set the executable bit of", path))
-}
-
-/// Gives each file below `dir` the mode 644, or 755 if it is executable. Follows no link.
-///
-/// Fails if `dir` has a symlink below its root, or cannot be read.
-pub fn set_usual_modes(dir: &ConfinedPath) -> Result<(), DiskError> {
-    for entry in walk_unsorted(dir.checked()?, WalkLimits::default()) {
-        let entry = entry?;
-
-        // Some mounts have no modes, and refuse to change them.
-        if entry.file_type().is_file()
-            && let Err(error) = system::set_usual_mode(entry.path())
-        {
-            tracing::info!("cannot set the mode of `{}`: {error}", entry.path().display());
-        }
-    }
-    Ok(())
 }
 
 /// Creates a new file. An untrusted archive determines only the executable bit; the user's umask

@@ -263,16 +263,6 @@ pub(crate) fn make_executable(path: &Path) -> io::Result<()> {
     std::fs::set_permissions(path, permissions)
 }
 
-/// Gives a file the mode 644, or 755 if it is executable.
-pub(crate) fn set_usual_mode(path: &Path) -> io::Result<()> {
-    let mode = path.symlink_metadata()?.mode() & 0o7777;
-    let usual = if mode & 0o100 == 0 { 0o644 } else { 0o755 };
-    if mode == usual {
-        return Ok(());
-    }
-    std::fs::set_permissions(path, std::fs::Permissions::from_mode(usual))
-}
-
 /// Creates a file with the mode of `original`, as far as the umask allows. Needs no `chmod`, which
 /// some mounts refuse.
 pub(crate) fn create_like(original: &Metadata, path: &Path) -> io::Result<File> {

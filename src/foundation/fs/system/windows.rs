@@ -80,10 +80,6 @@ pub(crate) fn make_executable(path: &Path) -> io::Result<()> {
     path.metadata().map(drop)
 }
 
-pub(crate) fn set_usual_mode(path: &Path) -> io::Result<()> {
-    path.metadata().map(drop)
-}
-
 pub(crate) fn create_like(_original: &Metadata, path: &Path) -> io::Result<File> {
     File::create_new(path)
 }

@@ -123,7 +123,7 @@ pub fn copy_tree_again(
 }
 
 /// Like [`copy_tree()`] with plain copies and preserved symlinks, but returns the digest and size
-/// of what was read.
+/// of what was read. The copy has only what the digest covers, so the umask gives it its modes.
 ///
 /// Fails if [`copy_tree()`] would, or the tree exceeds 8 GiB or 256 levels.
 pub fn copy_tree_hashed(from: &Path, to: &ConfinedPath) -> Result<TreeDigest, DiskError> {
@@ -174,9 +174,12 @@ impl Copier<'_> {
             return self.copy_regular_file(from, to);
         }
         if kind.is_dir() {
-            let created = match self.options.symlinks {
-                SymlinkPolicy::Preserve => system::create_dir_like(&metadata(entry)?, to),
-                SymlinkPolicy::Refuse | SymlinkPolicy::Resolve => fs::create_dir(to),
+            let keeps_mode =
+                self.options.symlinks == SymlinkPolicy::Preserve && self.hasher.is_none();
+            let created = if keeps_mode {
+                system::create_dir_like(&metadata(entry)?, to)
+            } else {
+                fs::create_dir(to)
             };
             return created.map_err(DiskError::wrap("create the directory", to));
         }

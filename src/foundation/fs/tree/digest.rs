@@ -16,6 +16,7 @@ use crate::fs::error::{DiskError, unsupported_file_type_error};
 use crate::fs::read::open_file;
 use crate::fs::read_buffer::ReadBuffer;
 use crate::fs::system;
+use crate::fs::system::executable::create_new_file;
 use crate::fs::tree::walk::{WalkLimits, metadata, walk};
 use crate::hash::{Sha256Digest, Sha256Hasher};
 
@@ -107,7 +108,8 @@ impl TreeHasher {
         }
 
         let source = open_file(path).map_err(DiskError::wrap("open", path))?;
-        let create = |to| system::create_like(&metadata, to).map_err(DiskError::wrap("create", to));
+        let is_executable = system::identity(&metadata).mode & 0o100 != 0;
+        let create = |to| create_new_file(to, is_executable).map_err(DiskError::wrap("create", to));
         let mut copy = copy.map(create).transpose()?;
 
         let mut content = Sha256Hasher::new();
@@ -119,7 +121,6 @@ impl TreeHasher {
         });
         self.bytes += read.map_err(DiskError::wrap(action, path))?;
 
-        let is_executable = system::identity(&metadata).mode & 0o100 != 0;
         self.hasher.update(if is_executable { b"x" } else { b"f" });
         self.hasher.update(content.finalize());
         Ok(())

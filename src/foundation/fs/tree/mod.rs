@@ -9,5 +9,6 @@ pub(super) mod directory;
 pub(super) mod file_contents;
 pub(super) mod fingerprint;
 pub(super) mod list;
+pub(super) mod modes;
 pub(super) mod unshare;
 pub(super) mod walk;

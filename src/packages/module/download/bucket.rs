@@ -161,7 +161,8 @@ fn create_file(
     writer: &mut ModuleWriter<'_>,
     object: &ListedObject,
 ) -> Result<Option<File>, ModuleArchiveError> {
-    Ok(writer.create_file(object.name.as_bytes(), 0)?.map(|(_, file)| file))
+    // The tools give an object this mode, whatever the umask is.
+    Ok(writer.create_file(object.name.as_bytes(), 0o666)?.map(|(_, file)| file))
 }
 
 impl BucketCredentials {

@@ -13,7 +13,6 @@
 //! lock that fits its cache, so those files never reach a lock entry or a mirror (promise 3).
 
 use std::collections::BTreeMap;
-use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -108,17 +107,28 @@ impl<'r> ModuleCacheClient<'r> {
         None
     }
 
+    /// Whether `pointer` is an archive whose modes are unknown, and a download could show them.
+    fn lacks_modes(&self, pointer: &ModulePointer) -> bool {
+        matches!(pointer.identity, PackageIdentity::Archive(_))
+            && pointer.modes.is_none()
+            && !self.resolver.is_offline()
+    }
+
     /// If the cache has the locked package, puts it into the new directory `dest` and returns
     /// that copy. Otherwise `dest` does not exist. Makes no requests.
+    ///
+    /// An archive whose modes are unknown counts only as the `is_last_resort`, after a failed download.
     pub(crate) async fn restore_locked(
         &self,
         ResolvedModuleJob { job, package, .. }: &ResolvedModuleJob,
         origin: &ModulePackageSource,
         dest: &ConfinedPath,
+        is_last_resort: bool,
     ) -> Option<UnverifiedModule> {
         let cache = self.for_job(job)?;
         let locked = job.locked_package()?;
-        let pointer = cache.find(origin.cache_key(package), &locked.identity)?;
+        let pointer = cache.find(origin.cache_key(package), &locked.identity);
+        let pointer = pointer.filter(|pointer| self.lacks_modes(pointer) == is_last_resort)?;
 
         // Offline, the caller reports a mismatch, which says more than a missing package would.
         if cache.is_trusted() && self.resolver.is_offline() {
@@ -138,7 +148,8 @@ impl<'r> ModuleCacheClient<'r> {
     ) -> Option<UnverifiedModule> {
         let cache = self.for_job(job)?;
         let locked = job.locked_package()?;
-        let latest = cache.latest(origin.cache_key(package), None)?;
+        let latest =
+            cache.latest(origin.cache_key(package), None).filter(|last| !self.lacks_modes(last))?;
         if latest.identity == locked.identity || !may_be_repacked(&latest.identity, locked) {
             return None;
         }
@@ -159,7 +170,7 @@ impl<'r> ModuleCacheClient<'r> {
 
         // If the cache has no package of this source, do not ask the server for its current commit.
         let scope = self.resolver.ref_scope(&resolved.package);
-        let latest = cache.latest(key, scope)?;
+        let latest = cache.latest(key, scope).filter(|last| !self.lacks_modes(last))?;
         let current = current_identity(origin, latest.identity, &self.resolver.downloader).await?;
         let pointer = cache.find(key, &current)?;
 
@@ -201,14 +212,14 @@ impl<'r> ModuleCacheClient<'r> {
         copy
     }
 
-    /// Adds a fetched package to the cache. Its files are in `tree`.
+    /// Adds a fetched package to the cache.
     pub(crate) async fn insert(
         &self,
         resolved: &ResolvedModuleJob,
         origin: &ModulePackageSource,
-        identity: PackageIdentity,
-        tree: &Path,
+        files: UnverifiedModule,
     ) {
+        let UnverifiedModule { identity, root_dir: tree, modes, .. } = files;
         if !origin.is_cacheable() || identity == PackageIdentity::Directory {
             return;
         }
@@ -220,10 +231,9 @@ impl<'r> ModuleCacheClient<'r> {
         let source = origin.cache_label(&resolved.package);
         let may_be_old = resolved.job.is_locked_commit(&identity);
         let scope = self.resolver.ref_scope(&resolved.package);
-        let tree = tree.to_owned();
 
         let inserted = run_blocking(move || {
-            let pointer = cache.insert(key, &source, &identity, &tree)?;
+            let pointer = cache.insert(key, &source, &identity, &tree, modes)?;
 
             // A locked commit does not replace the latest package, which `--offline` uses.
             if may_be_old && cache.latest(key, scope).is_some() {
@@ -250,7 +260,9 @@ async fn restore(
         if !matches!(copied, Ok(true)) {
             fs::remove_dir_all(&dest)?;
         }
-        Ok(copied?.then(|| UnverifiedModule::new(pointer.identity, dest.unchecked().to_owned())))
+        let mut copy = UnverifiedModule::new(pointer.identity, dest.unchecked().to_owned());
+        copy.modes = pointer.modes;
+        Ok(copied?.then_some(copy))
     });
     ok_or_warn(restored.await).flatten()
 }

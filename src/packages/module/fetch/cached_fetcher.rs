@@ -12,7 +12,9 @@ use provender_configuration::lockfile::LockedModule;
 use provender_foundation::address::{ModuleAddr, PackageSubdir};
 use provender_foundation::archive::check_installable;
 use provender_foundation::fs;
-use provender_foundation::fs::{ConfinedPath, CopyOptions, Durability, FileContents, TempDir};
+use provender_foundation::fs::{
+    ConfinedPath, CopyOptions, Durability, FileContents, FileModes, TempDir,
+};
 use provender_foundation::hash::PackageIdentity;
 use provender_foundation::task::run_blocking;
 use provender_foundation::version::ModuleVersion;
@@ -172,7 +174,7 @@ impl<'g> CachedModuleFetcher<'g> {
 
         let copies = self.copies_for(&origin);
         let existing = self.find_or_fetch(resolved, &origin, &copies, target, Some(job)).await?;
-        let identity = existing.downloaded.identity.clone();
+        let UnverifiedModule { identity, modes, .. } = existing.downloaded.clone();
         if existing.dir != *target {
             check_package_of_job(&existing.downloaded, job).await?;
             let from = existing.dir.unchecked().to_owned();
@@ -187,7 +189,7 @@ impl<'g> CachedModuleFetcher<'g> {
         // them.
         if matches!(identity, PackageIdentity::Archive(_)) {
             let target = target.clone();
-            run_blocking(move || fs::set_usual_modes(&target)).await?;
+            run_blocking(move || modes.unwrap_or_default().apply(&target)).await?;
         }
 
         let directory = subdir.locate(target.unchecked()).await?;
@@ -306,7 +308,7 @@ impl<'g> CachedModuleFetcher<'g> {
         let content = staged.path().join("package");
 
         let _download = self.cache.await_download(resolved, origin).await;
-        let restored = self.cache.restore_locked(resolved, origin, &content).await;
+        let restored = self.cache.restore_locked(resolved, origin, &content, false).await;
 
         // Of all sources, only a repository can supply a package other than its current one.
         let requested = resolved.job.locked_commit();
@@ -316,11 +318,18 @@ impl<'g> CachedModuleFetcher<'g> {
         let FreshPackage { fetched, files, is_current, renewed } = match (restored, current) {
             (Some(files), _) => FreshPackage::from_cache(files, origin),
             (None, Some(current)) => return Ok(current),
-            (None, None) => self.fetch_from_source(resolved, origin, &content).await?,
+            (None, None) => match self.fetch_from_source(resolved, origin, &content).await {
+                Ok(fresh) => fresh,
+                Err(error) => {
+                    fs::remove_dir_all(&content)?;
+                    let files = self.cache.restore_locked(resolved, origin, &content, true).await;
+                    FreshPackage::from_cache(files.ok_or(error)?, origin)
+                }
+            },
         };
 
-        let downloaded = files.with_root_dir(target.unchecked().to_owned());
         if !matches!(fetched, ModuleDownload::Symlink(_)) {
+            let content = content.clone();
             run_blocking(move || check_installable(content.unchecked())).await?;
         }
         if let Some(job) = checked_job
@@ -330,6 +339,7 @@ impl<'g> CachedModuleFetcher<'g> {
             mismatches.entry(origin.key()).or_default().extend(error.mismatch().cloned());
             return Err(error);
         }
+        let downloaded = self.convert_line_ends(&resolved.job, &files, &content, target).await?;
         persist_package(fetched, staged, target).await?;
 
         let new_copy = PackageCopy { dir: target.to_owned(), downloaded, is_current, requested };
@@ -341,6 +351,29 @@ impl<'g> CachedModuleFetcher<'g> {
         }
 
         Ok(new_copy)
+    }
+
+    /// Gives the `files` of a repository in `content` the line ends that the tools would write on this
+    /// machine. Returns the package as it will be in `target`.
+    async fn convert_line_ends(
+        &self,
+        job: &ModuleJob,
+        files: &UnverifiedModule,
+        content: &ConfinedPath,
+        target: &ConfinedPath,
+    ) -> Result<UnverifiedModule, ModuleInstallError> {
+        let git = &self.resolver.downloader.git;
+        let target = target.unchecked().to_owned();
+
+        // The hash of an entry that is locked as an archive covers the line ends.
+        let is_repository = files.identity.commit().is_some()
+            && job.locked_package().is_none_or(|locked| locked.identity.commit().is_some());
+        if is_repository && let Some(conversion) = git.line_end_conversion().await {
+            let converted = files.with_own_hashes(target).await?;
+            Box::pin(git.convert_line_ends(content, conversion)).await?;
+            return Ok(converted);
+        }
+        Ok(files.with_root_dir(target))
     }
 
     /// Fails if this run has already fetched the package for an equal lock entry, and got another.
@@ -416,7 +449,18 @@ impl<'g> CachedModuleFetcher<'g> {
         let origin = renewed.as_ref().unwrap_or(origin);
         let identity = fetched.identity();
         let is_current = !resolved.job.is_locked_commit(&identity);
-        self.downloads.lock().insert(identity.clone());
+        self.downloads.lock().insert(identity);
+
+        let mut files = fetched.files(content);
+        let dir = content.clone();
+        match &fetched {
+            ModuleDownload::Files(PackageIdentity::Archive(_)) => {
+                files.modes = Some(run_blocking(move || FileModes::read(&dir)).await?);
+            }
+            // A mirror has packed the repository, whose files git would have written.
+            ModuleDownload::Files(_) => run_blocking(move || fs::set_default_modes(&dir)).await?,
+            ModuleDownload::Checkout(_) | ModuleDownload::Symlink(_) => {}
+        }
 
         // Do not cache a checkout with unresolved LFS pointers, since the user may set up git-lfs
         // before the next run.
@@ -426,10 +470,9 @@ impl<'g> CachedModuleFetcher<'g> {
         // also serves runs that do not trust this mirror.
         let is_unverified = is_from_mirror && !matches!(fetched, ModuleDownload::Checkout(_));
         if !is_partial && !is_unverified {
-            self.cache.insert(resolved, origin, identity, content.unchecked()).await;
+            self.cache.insert(resolved, origin, files.clone()).await;
         }
 
-        let files = fetched.files(content);
         Ok(FreshPackage { fetched, files, is_current, renewed })
     }
 

@@ -139,7 +139,7 @@ impl ModulesDir {
             // Overlayfs cannot rename a directory in a layer of a container image.
             Err(error) if error.source.kind() == ErrorKind::CrossesDevices => {
                 fs::create_dir_all(&backup)?;
-                fs::copy_tree_hashed(package.checked()?, &backup)?;
+                fs::copy_tree(package.checked()?, &backup, fs::CopyOptions::WHOLE)?;
             }
             moved => moved?,
         }

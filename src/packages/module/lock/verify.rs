@@ -15,6 +15,7 @@ use provender_configuration::lockfile::{LockedModule, ModuleLock};
 use provender_foundation::address::{ModuleSource, PackageSubdir};
 use provender_foundation::archive::{ModuleHashError, ModuleHashes, hash_module, is_visible_copy};
 use provender_foundation::diagnostic::ErrorKind;
+use provender_foundation::fs::FileModes;
 use provender_foundation::hash::{ModuleHash, PackageIdentity};
 use provender_foundation::task::run_blocking;
 
@@ -35,13 +36,15 @@ pub struct UnverifiedModule {
     /// Whether git is known to have written the files on this machine. If they come from a mirror's
     /// archive, a commit in `identity` is only that mirror's claim.
     pub is_checkout: bool,
+    /// The modes that the files of an archive get when they are installed.
+    pub(crate) modes: Option<FileModes>,
     hash: Arc<OnceCell<ModuleHashes>>,
 }
 
 impl UnverifiedModule {
     /// Wraps the package in `root_dir` without reading its files.
     pub fn new(identity: PackageIdentity, root_dir: PathBuf) -> Self {
-        Self { identity, root_dir, is_checkout: false, hash: Arc::default() }
+        Self { identity, root_dir, is_checkout: false, modes: None, hash: Arc::default() }
     }
 
     pub(crate) fn with_hashes(
@@ -49,13 +52,20 @@ impl UnverifiedModule {
         root_dir: PathBuf,
         hashes: ModuleHashes,
     ) -> Self {
-        Self { identity, root_dir, is_checkout: false, hash: Arc::new(OnceCell::from(hashes)) }
+        Self { hash: Arc::new(OnceCell::from(hashes)), ..Self::new(identity, root_dir) }
     }
 
     /// The same download, but with the files in `root_dir`.
     #[must_use]
     pub fn with_root_dir(&self, root_dir: PathBuf) -> Self {
         Self { root_dir, hash: Arc::default(), ..self.clone() }
+    }
+
+    /// Like [`Self::with_root_dir`], for files whose line ends are about to be converted. The hashes
+    /// stay those of the repository's own bytes, so that lock files are the same on every machine.
+    pub(crate) async fn with_own_hashes(&self, root_dir: PathBuf) -> Result<Self, ModuleHashError> {
+        self.hash().await?;
+        Ok(Self { root_dir, ..self.clone() })
     }
 
     /// The hashes of the package. They are computed once, since thousands of calls can share it.

@@ -45,14 +45,14 @@ impl GitModule {
             return None;
         }
 
-        let mut source = GitSource::parse(module.url()).ok()?;
+        let mut source = GitSource::from_remote(module).ok()?;
         source.specified_by = call.origin.into();
         Some(Self(source))
     }
 
     /// A repository that the user has named. Fails if its URL is not valid for git.
     pub(super) fn from_user(module: &RemoteModule) -> Result<Self, Diagnostic> {
-        Ok(Self(GitSource::parse(module.url())?))
+        Ok(Self(GitSource::from_remote(module)?))
     }
 
     /// The tags that the resolver's mirror denies or deprecates.

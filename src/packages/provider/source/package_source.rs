@@ -82,6 +82,16 @@ pub trait PackageSource: Send + Sync + fmt::Debug {
         ReleaseDate::Undated
     }
 
+    /// The registries behind a mirror, if that of `addr` can be asked and lists `version`. They get no
+    /// credentials.
+    async fn registry_with(
+        &self,
+        _addr: &ProviderAddr,
+        _version: &Version,
+    ) -> Option<&dyn PackageSource> {
+        None
+    }
+
     /// Why this source does not offer a version; `None` if the version is not denied there.
     ///
     /// Fails if the source cannot be queried, or its response is invalid.

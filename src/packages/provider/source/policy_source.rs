@@ -5,6 +5,7 @@
 //! - an old document for the package that dates the version, and a new one for the others.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use async_trait::async_trait;
 use jiff::Timestamp;
@@ -23,13 +24,16 @@ use crate::provider::source::package_meta::PackageMeta;
 use crate::provider::source::package_source::{MirrorUse, PackageSource, ReleaseDate};
 use crate::provider::verify::TrustSource;
 
+/// How long to wait for a registry behind a mirror, since the firewall of an air gap may drop packets.
+const REGISTRY_TIMEOUT: Duration = Duration::from_secs(5);
+
 /// A source with a release policy. Version selection applies the policy to versions, since it knows
 /// which are locked. This type checks the age of each package.
 #[derive(Debug)]
 pub(crate) struct PolicySource {
     source: Box<dyn PackageSource>,
     policy: Arc<ReleasePolicy>,
-    /// The registries, which are only asked for the dates that a mirror lacks.
+    /// The registries, which are only asked, without credentials, for what a mirror cannot show.
     registries: Box<dyn PackageSource>,
     /// Keeps failures, too, so that an air gap costs one attempt for each provider.
     listings: SingleFlightCache<ProviderAddr, Result<Arc<AvailableVersions>, ReleaseDate>>,
@@ -55,7 +59,7 @@ impl PolicySource {
                 return ReleaseDate::Undated;
             }
 
-            tracing::info!("cannot ask the registry for dates: {}", with_causes(&error));
+            tracing::info!("cannot ask the registry: {}", with_causes(&error));
             ReleaseDate::Unavailable
         })
     }
@@ -104,6 +108,17 @@ impl PackageSource for PolicySource {
                 ReleaseDate::Unavailable
             }
         }
+    }
+
+    async fn registry_with(
+        &self,
+        addr: &ProviderAddr,
+        version: &Version,
+    ) -> Option<&dyn PackageSource> {
+        let listing = self.listings.get_or_init(addr.clone(), || self.list_in_registry(addr));
+        let listing = tokio::time::timeout(REGISTRY_TIMEOUT, listing).await.ok()?;
+        let is_listed = matches!(&*listing, Ok(available) if available.get(version).is_some());
+        is_listed.then_some(&*self.registries)
     }
 
     async fn denial_reason(

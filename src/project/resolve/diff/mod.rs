@@ -71,7 +71,7 @@ impl LockDiff {
     /// Keeps the entries of the calls that an untracked override file points to a local path, and
     /// those below them, since other checkouts need them. Passes a sentence on each to `report`.
     pub(crate) fn keep_overridden_calls(&mut self, resolved: &ResolvedRoot, report: impl Fn(&str)) {
-        for (key, file) in &resolved.private_overrides {
+        for (key, file) in &resolved.private_overrides.local_calls {
             let count = self.modules.len();
             self.modules.retain(|(other, change)| {
                 !(is_in_call(other, key) && matches!(change, ModuleChange::Remove(_)))
@@ -193,8 +193,9 @@ impl LockDiff {
             }
 
             // The source of a unit may require any provider of the file that they share, and so may a
-            // file that its hook copies.
+            // file that its hook copies, and a module that only this checkout replaces.
             if unused == UnusedEntries::Ignore
+                || (unused != UnusedEntries::Remove && resolved.private_overrides.may_decide(addr))
                 || resolved.locks.shares_providers
                 || required.unresolved.has_hooks()
             {

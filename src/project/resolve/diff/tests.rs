@@ -8,6 +8,7 @@ use provender_foundation::address::{ModuleSource, ProviderAddr, Tool};
 use provender_settings::Environment;
 
 use crate::resolve::diff::*;
+use crate::resolve::private_overrides::PrivateOverrides;
 use crate::resolve::resolved::{LoadedLocks, ResolvedCall, SelectedProviders};
 use crate::resolve::unused::OtherProviderUsers;
 use crate::roots::{ConfigRequirements, DependencyScope};
@@ -30,7 +31,7 @@ fn empty_root() -> ResolvedRoot {
         calls: BTreeMap::new(),
         selection: None,
         tool_change: ToolChange::default(),
-        private_overrides: [].into(),
+        private_overrides: PrivateOverrides::default(),
         other_users: OtherProviderUsers::Workspaces(BTreeMap::new()),
     }
 }

@@ -6,6 +6,7 @@ use provender_foundation::address::{ModuleSource, ProviderAddr, SourceAuthor, To
 use provender_foundation::diagnostic::ErrorKind;
 use provender_packages::provider::VersionChoice;
 
+use crate::resolve::private_overrides::PrivateOverrides;
 use crate::resolve::required_packages::rules::RequirementRules;
 use crate::resolve::resolved::{CallPackage, LoadedLocks, ResolvedCall, ResolvedRoot};
 use crate::resolve::unused::{KeepReason, OtherProviderUsers};
@@ -32,7 +33,7 @@ fn root(locked: Option<&str>, constraints: Option<&str>) -> ResolvedRoot {
         calls: [].into(),
         selection: None,
         tool_change: crate::tool_change::ToolChange::default(),
-        private_overrides: [].into(),
+        private_overrides: PrivateOverrides::default(),
         other_users: OtherProviderUsers::Workspaces([].into()),
     }
 }

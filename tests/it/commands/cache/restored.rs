@@ -4,12 +4,13 @@ use std::fs;
 use std::os::unix::fs::{PermissionsExt, lchown};
 use std::path::Path;
 
-use provender_test_support::fixtures::basic::{Fixture, required_providers, run_lock};
+use provender_test_support::archive::{archive_entry, zip};
+use provender_test_support::fixtures::basic::{Fixture, edit_json, required_providers, run_lock};
 use provender_test_support::fixtures::names::{HOST, LINUX};
 use provender_test_support::fixtures::remote_module::{
-    registry_with_remote_module, remote_module_call,
+    REMOTE_MODULE_ARCHIVE, registry_with_remote_module, remote_module_call,
 };
-use provender_test_support::{programs, tree};
+use provender_test_support::{Reply, programs, tree};
 
 /// A root module with a module and a provider, locked and installed.
 fn installed(plugin_cache: Option<&str>) -> Fixture {
@@ -120,4 +121,31 @@ fn copies_from_the_cache_get_the_umask_of_this_run() {
         let mode = installed.join(&name).metadata().unwrap().permissions().mode();
         assert_eq!(mode & 0o022, 0, "{name}");
     }
+}
+
+#[test]
+fn cached_archive_without_a_record_of_its_modes_is_downloaded_again_if_possible() {
+    let fixture = registry_with_remote_module();
+    let archive = zip(&[archive_entry("main.tf", 0o664, b"")]);
+    fixture.registry.route(REMOTE_MODULE_ARCHIVE, Reply::body(archive));
+    fixture.cx.write("main.tf", remote_module_call());
+    fixture.run(["lock"]).expect_code(0);
+
+    let installed_mode = || {
+        for pointer in fs::read_dir(fixture.cx.cache().join("v1/module-sources")).unwrap() {
+            edit_json(&pointer.unwrap().path(), |json| {
+                json.as_object_mut().unwrap().remove("modes");
+            });
+        }
+        fixture.install([]).expect_code(0);
+
+        let dir = fixture.cx.work_dir().join(".terraform");
+        let mode = dir.join("modules/far/main.tf").metadata().unwrap().permissions().mode();
+        fs::remove_dir_all(dir).unwrap();
+        mode & 0o777
+    };
+
+    assert_eq!(installed_mode(), 0o664);
+    fixture.registry.route(REMOTE_MODULE_ARCHIVE, Reply::status(404));
+    assert_eq!(installed_mode(), 0o644);
 }

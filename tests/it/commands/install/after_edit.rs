@@ -90,7 +90,7 @@ fn untracked_override_file_keeps_the_module_lock() {
 
     let outcome = fixture.install([]).expect_code(0);
 
-    assert!(outcome.stderr.contains("`provender lock`"), "{outcome}");
+    assert!(!outcome.stderr.contains("`provender lock`"), "{outcome}");
     assert_eq!(lock_files(&fixture), before);
 }
 

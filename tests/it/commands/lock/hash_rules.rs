@@ -2,10 +2,12 @@
 
 use std::fs;
 
+use provender_test_support::archive::{archive_file, h1, zip};
 use provender_test_support::fixtures::basic::{Fixture, run_line, run_lock, uninstall};
 use provender_test_support::fixtures::names::{HOST, LINUX, MACOS};
+use provender_test_support::fixtures::real_tool::lock_text;
 use provender_test_support::registry::paths;
-use provender_test_support::{ProviderSpec, exit_code};
+use provender_test_support::{ProviderSpec, Reply, exit_code};
 
 const LOCK: &str = ".terraform.lock.hcl";
 const WINDOWS: &str = "windows_amd64";
@@ -82,8 +84,9 @@ fn package_outside_the_locked_checksums_needs_an_explicitly_trusted_mirror() {
 }
 
 #[test]
-fn lock_warns_when_it_believes_a_mirror() {
+fn lock_warns_when_it_believes_a_mirror_in_an_air_gap() {
     let fixture = with_wider_mirror();
+    fixture.registry.intercept(|_| Some(Reply::status(403)));
     let before = remove_hashes(&fixture, "zh:");
     let options = format!("--mirror mirror --platform {MACOS}");
 
@@ -179,4 +182,42 @@ fn download_of_many_inherited_platforms_is_announced_once() {
         assert_eq!(outcome.stderr.matches("5 platforms").count(), 1, "{outcome}");
         assert_eq!(fixture.cx.read(LOCK).matches("h1:").count(), 5);
     }
+}
+
+#[test]
+fn registry_is_asked_without_a_token_before_a_mirror_adds_a_platform() {
+    let mut fixture = root_with_platforms([LINUX, MACOS]);
+    fixture.cx.env(format!("TF_TOKEN_{}", HOST.replace('.', "_")), "secret");
+    let published = |platform| fixture.registry.archive_bytes("acme/net", "1.0.0", platform);
+    let build = |text| zip(&[archive_file("terraform-provider-net", text)]);
+
+    // The locked package, the mirror's for Linux and macOS, and whether `lock` warns if it passes.
+    for (locked, linux, macos, expected) in [
+        (published(LINUX), published(LINUX), published(MACOS), Some(false)),
+        (published(LINUX), published(LINUX), build("forged"), None),
+        (published(LINUX), build("forged"), published(LINUX), None),
+        (build("own"), build("own"), build("own for macOS"), Some(true)),
+    ] {
+        for (platform, archive) in [(LINUX, linux), (MACOS, macos)] {
+            let name =
+                format!("mirror/{HOST}/acme/net/terraform-provider-net_1.0.0_{platform}.zip");
+            fixture.cx.write(&name, archive);
+        }
+        let before =
+            lock_text(&format!("{HOST}/acme/net"), "1.0.0", "1.0.0", &[h1(&locked).unwrap()]);
+        fixture.cx.write(LOCK, &before);
+
+        let options = format!("--platform {LINUX} --platform {MACOS} --tool terraform --no-cache");
+        let outcome = run_line(&fixture, &format!("lock --mirror mirror {options}"));
+
+        let warns = outcome.stderr.contains("believed the mirror");
+        assert_eq!((outcome.code == 0).then_some(warns), expected, "{outcome}");
+        assert_eq!(fixture.cx.read(LOCK) == before, expected.is_none());
+        if expected.is_none() {
+            outcome.expect_failure(exit_code::VERIFICATION, "but not the mirror's");
+        }
+    }
+
+    let requests = fixture.registry.requests();
+    assert!(requests.iter().all(|request| request.header("authorization").is_none()));
 }

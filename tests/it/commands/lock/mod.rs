@@ -11,6 +11,7 @@ mod minimal;
 mod module_format;
 mod module_tree;
 mod modules;
+mod overrides;
 mod pins;
 mod platforms;
 mod providers;

@@ -8,9 +8,11 @@ use provender_test_support::fixtures::git::{
 };
 use provender_test_support::fixtures::module_mirror::{locate, publish_module_files};
 use provender_test_support::fixtures::module_server::ModuleFixture;
+use provender_test_support::fixtures::names::HOST;
 use provender_test_support::fixtures::private_server::PrivateServerFixture;
+use provender_test_support::fixtures::terragrunt::unit_with_source;
 use provender_test_support::module::call;
-use provender_test_support::repository::{Repository, git};
+use provender_test_support::repository::{Repository, create_tagged, git};
 use provender_test_support::{Reply, exit_code, programs, tree};
 
 /// `ci:hunter2`
@@ -122,7 +124,7 @@ fn worktree_is_a_source() {
 }
 
 #[test]
-fn files_of_a_module_do_not_depend_on_the_users_settings() {
+fn users_settings_change_only_the_line_ends_of_a_module() {
     let fixture = ModuleFixture::new();
     let repository = fixture.repository("net");
     let attributes = "*.bat eol=crlf\n*.tf filter=upper\n";
@@ -136,7 +138,10 @@ fn files_of_a_module_do_not_depend_on_the_users_settings() {
     write_settings(&fixture, &format!("{core}[filter \"upper\"]\nsmudge = tr a A\nrequired\n"));
 
     fixture.install("a", ["--locked", "--no-cache"]).expect_code(0);
-    assert_eq!(["x/main.tf", "x/a.bat"].map(|path| fixture.content("a", path)), ["# a\n", "a\r\n"]);
+    assert_eq!(
+        ["x/main.tf", "x/a.bat"].map(|path| fixture.content("a", path)),
+        ["# a\r\n", "a\r\n"]
+    );
 }
 
 #[test]
@@ -339,4 +344,74 @@ fn checkout_with_lfs_attributes_but_no_pointers_is_cached() {
 
     fixture.install("a", []).expect_code(0);
     fixture.install("b", ["--offline"]).expect_code(0);
+}
+
+#[test]
+fn lock_file_of_a_converted_module_is_that_of_every_machine() {
+    let locks = ["false", "true"].map(|autocrlf| {
+        let fixture = ModuleFixture::standard();
+        let repository = fixture.repository("net");
+        repository.commit([("main.tf", "# a\n")], "v1");
+        let base = "/v1/modules/acme/net/any";
+        let versions = r#"{"modules":[{"versions":[{"version":"1.0.0"}]}]}"#;
+        fixture.base.registry.route(&format!("{base}/versions"), Reply::body(versions));
+        let location = Reply::status(204).header("X-Terraform-Get", &repository.source("?ref=v1"));
+        fixture.base.registry.route(&format!("{base}/1.0.0/download"), location);
+
+        write_settings(&fixture, &format!("[core]\nautocrlf = {autocrlf}\n"));
+        let source = format!("{HOST}/acme/net/any");
+        fixture.root("a", [("x", &source), ("y", &source)]);
+        fixture.base.cx.write("a/.provender.lock.hcl", "");
+        fixture.install("a", []).expect_code(0);
+        fixture.base.uninstall_in("a");
+        for command in ["install --locked", "verify", "lock --check", "mirror --to ../mirror"] {
+            fixture.base.cx.run(["-C", "a"].into_iter().chain(command.split(' '))).expect_code(0);
+        }
+
+        let expected = if autocrlf == "true" { "# a\r\n" } else { "# a\n" };
+        assert_eq!(fixture.content("a", "y/main.tf"), expected);
+        fixture.base.uninstall_in("a");
+        fixture.install("a", ["--locked", "--no-cache", "--mirror", "../mirror"]).expect_code(0);
+        assert_eq!(fixture.content("a", "x/main.tf"), expected);
+
+        let lock = fixture.base.cx.read("a/.provender.lock.hcl");
+        lock.lines().filter(|line| line.contains("h1:")).collect::<String>()
+    });
+
+    assert!(!locks[0].is_empty());
+    assert_eq!(locks[0], locks[1]);
+}
+
+#[test]
+fn git_gets_the_spelling_of_terragrunt_for_a_unit_and_that_of_the_tools_for_a_call() {
+    let fixture = ModuleFixture::new();
+    let rules = [("short", "git@git.example.test:"), ("url", "ssh://git@git.example.test/")].map(
+        |(name, prefix)| {
+            let dir = fixture.base.cx.path(name);
+            let variable = format!("variable \"{name}\" {{}}\n");
+            create_tagged(&dir.join("net.git"), &[("main.tf", &variable)]);
+            let base = url::Url::from_directory_path(dir).unwrap();
+            format!("[url \"{base}\"]\ninsteadOf = {prefix}\n")
+        },
+    );
+    let source = "git::git@git.example.test:net.git?ref=v1";
+    fixture.base.cx.write("unit/terragrunt.hcl", unit_with_source(source));
+    fixture.root("root", [("x", source)]);
+
+    let origin = |dir: &str, rules: &str| {
+        write_settings(&fixture, rules);
+        let lock = format!("{dir}/.provender.lock.hcl");
+        fixture.base.cx.write(&lock, "");
+        fixture.base.cx.run(["lock", "-C", dir, "--no-cache"]).expect_code(0);
+
+        let commit =
+            |name: &&str| git(&fixture.base.cx.path(name).join("net.git"), &["rev-parse", "v1"]);
+        ["short", "url"]
+            .into_iter()
+            .find(|name| fixture.base.cx.read(&lock).contains(commit(name).trim()))
+    };
+
+    assert_eq!(origin("unit", &rules.concat()), Some("short"));
+    assert_eq!(origin("unit", &rules[1]), Some("url"));
+    assert_eq!(origin("root", &rules.concat()), Some("url"));
 }

@@ -497,17 +497,20 @@ fn offline_makes_no_request() {
 }
 
 #[test]
-fn package_without_a_hash_to_compare_is_skipped() {
+fn package_without_a_hash_to_compare_is_skipped_unless_it_is_required() {
     let fixture = Fixture::standard();
     fixture.root([("acme/net", "1.0.0")]);
     fixture.cx.write(&format!("plain/{NET}/1.0.0/{LINUX}/terraform-provider-net"), "in-house");
 
-    for scope in [&[][..], &["--root", ".", "--platform", LINUX]] {
-        let outcome =
-            fixture.cx.run([&["mirror", "verify", "plain"], scope].concat()).expect_code(0);
-        let summary = "verified 0 provider packages, skipped 1 provider package; pass `--lock FILE` to compare with its hashes\n";
-        assert_eq!(outcome.stdout, summary, "{outcome}");
-    }
+    let verify = |scope: &[&str]| fixture.cx.run([&["mirror", "verify", "plain"], scope].concat());
+    let required = ["--root", ".", "--platform", LINUX];
+
+    let summary = "verified 0 provider packages, skipped 1 provider package; pass `--lock FILE` to compare with its hashes\n";
+    assert_eq!(verify(&[]).expect_code(0).stdout, summary);
+    insta::assert_snapshot!(verify(&required).expect_code(exit_code::DIFFERENCE).stderr, @"");
+
+    fixture.cx.run(["lock", "--mirror", "plain", "--platform", LINUX]).expect_code(0);
+    verify(&required).expect_code(0);
 }
 
 #[test]
