@@ -54,7 +54,7 @@ jobs:
     env:
       # The Linux job runs the tests that need these. On macOS, the tools ignore SSL_CERT_FILE, and so trust no test server.
       PROVENDER_MISSING_TOOLS: >-
-        chromium dbus-run-session docker-registry fish gnome-keyring-daemon minio nginx setsid SSL_CERT_FILE
+        chromium dbus-run-session docker-registry fish gnome-keyring-daemon minio mise nginx setsid SSL_CERT_FILE
         PROVENDER_AZURITE PROVENDER_NEWER_TERRAFORM PROVENDER_OIDC_PROVIDER PROVENDER_REAL_PROVIDERS
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1

@@ -9,7 +9,6 @@
 //! `compatibility` translates command lines of `terraform`, `help` lays out the help, and
 //! `manual` has the prose of the man pages. `shim` is the program under the name `terraform`
 //! or `tofu`. `serve_variables` reads the options of `serve` from the environment.
-//! `user_command` runs the command of `exec`.
 
 mod args;
 mod commands;
@@ -32,7 +31,6 @@ mod session;
 mod shim;
 mod usage;
 mod usage_hints;
-mod user_command;
 
 pub use commands::{completion_script, man_pages, visible_subcommands};
 pub use compatibility::translate_args;

@@ -199,7 +199,7 @@ const ENVIRONMENT: &[(&str, &str)] = &[
     (
         "TG_TF_PATH, TERRAGRUNT_TFPATH",
         "The program that Terragrunt runs. Its name is a hint for `--tool`. `exec` replaces \
-         the path of a tool with that of a shim.",
+         the path of a tool with that of a shim, and otherwise sets the project's tool.",
     ),
     (
         "ATMOS_COMPONENTS_TERRAFORM_COMMAND",

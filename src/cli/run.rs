@@ -5,9 +5,9 @@ use std::ffi::OsString;
 use std::path::Path;
 use std::process;
 
-use clap::{CommandFactory as _, Parser};
+use clap::CommandFactory as _;
 
-use provender_exec::{ServedMirror, ToolProgram, is_git, is_terragrunt};
+use provender_exec::{Invocation, ToolProgram, is_git, is_terragrunt};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::process::run_if_detaching;
 use provender_foundation::secret::register_address;
@@ -44,7 +44,7 @@ pub fn run(
         return run_helper(&args, &printer);
     }
 
-    let environment = &ServedMirror::hide_registry(environment);
+    let environment = &Invocation::user_environment(environment);
     if let Some((name, args)) = args.split_first() {
         let name = Path::new(name);
         if is_git(name) {

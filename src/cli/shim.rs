@@ -14,11 +14,13 @@ use provender_exec::{
 };
 use provender_foundation::address::{PackageId, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
+use provender_foundation::process::{replace_with, run_and_exit};
 use provender_packages::context::resolve_mirror;
 use provender_settings::Environment;
 use provender_upgrade::ConfigTrust;
 
 use crate::args::{ColorChoice, ToolName};
+use crate::commands::run_user_command;
 use crate::definition::{Cli, Command};
 use crate::exit_codes::exit_code;
 use crate::output::{
@@ -27,7 +29,6 @@ use crate::output::{
 use crate::panics::catch_panics;
 use crate::runtime::{plain_printer, printer_options, with_session};
 use crate::session::Session;
-use crate::user_command::run_user_command;
 
 /// Terragrunt runs the tool again if its error has certain words, such as `provider`, `tcp` and
 /// `timeout` in this order.
@@ -49,7 +50,18 @@ pub(super) fn run_shim(
     args: &[OsString],
     environment: &Environment,
 ) -> process::ExitCode {
-    finish_shim(catch_panics(|| shim(tool, path, args, environment)))
+    let result = catch_panics(|| {
+        let real_tool = RealTool::for_call(tool, path, args, environment)?;
+        if real_tool.is_version_probe(args)
+            && let Ok(session) = terragrunt_session(environment)
+            && let Some(version) = real_tool.version_text(&session)
+            && writeln!(stdout(), "{version}").is_ok()
+        {
+            return Ok(None);
+        }
+        shim(&real_tool, args, environment).map(Some)
+    });
+    result.transpose().map_or(process::ExitCode::SUCCESS, finish_shim)
 }
 
 /// Runs as the shim for Terragrunt. Returns only if that is not started.
@@ -61,7 +73,7 @@ pub(super) fn run_terragrunt_shim(
         let command = prepare_terragrunt(args, environment)?;
 
         // The shims for the tools report invalid settings, if the command needs them.
-        let session = command.terragrunt.is_some().then(|| terragrunt_session(environment));
+        let session = command.downloading_run().map(|_| terragrunt_session(environment));
         Err(match &session {
             Some(Ok(session)) => run_user_command(session, command),
             Some(Err(_)) | None => command.run(),
@@ -69,7 +81,7 @@ pub(super) fn run_terragrunt_shim(
     }))
 }
 
-/// A session with the options of `exec`, in the directory where a script calls Terragrunt.
+/// A session with the options of `exec`, in the current directory.
 fn terragrunt_session(environment: &Environment) -> Result<Session<'_>, Diagnostic> {
     let invocation = Invocation::from_environment(environment)?;
     let mut cli = parse_options(&invocation)?;
@@ -108,12 +120,10 @@ fn finish_shim(result: Result<ErrorKind, Diagnostic>) -> process::ExitCode {
 }
 
 fn shim(
-    tool: &ToolProgram,
-    path: &Path,
+    real_tool: &RealTool,
     args: &[OsString],
     environment: &Environment,
 ) -> Result<ErrorKind, Diagnostic> {
-    let real_tool = RealTool::for_call(tool, path, args, environment)?;
     let tool = real_tool.tool;
 
     let mut printer = plain_printer(Format::Text);
@@ -128,10 +138,10 @@ fn shim(
         Err(error) => return Ok(fail_like_tool(tool, &call, &[error], None, &printer)),
     };
 
-    let mut step = shim.install(&real_tool);
+    let mut step = shim.install(real_tool);
     if let Ok(NextStep::Restart(tool)) = step {
         shim.set_tool(tool);
-        step = shim.install(&real_tool);
+        step = shim.install(real_tool);
     }
 
     match step {
@@ -245,24 +255,19 @@ impl<'s> Shim<'s> {
     }
 
     /// Runs the tool with the user's `args`, and exits as it does. Returns only if it cannot start.
-    fn run_tool(&self, mut program: RealTool, args: &[OsString], run: ToolRun) -> Diagnostic {
-        let ToolRun { args: added, skipped, has_new_locks, implied_mirror, checkpoint } = run;
-        let args = self.call.with_flags(args, &added);
-
-        program.skip_providers(&skipped);
+    fn run_tool(&self, program: &RealTool, args: &[OsString], run: ToolRun) -> Diagnostic {
+        let command = program.command(&self.call.with_flags(args, &run.args), &run);
+        let ToolRun { skipped, has_new_locks, implied_mirror, checkpoint, .. } = run;
         self.name_skipped(&skipped, has_new_locks);
-        if let Some(mirror) = &implied_mirror {
-            program.set_data_dirs(&mirror.data_dirs);
-        }
 
         let may_find_damage = skipped.is_empty()
             && self.call.hashes_providers()
             && self.dir.has_providers(&self.environment);
         if !may_find_damage && implied_mirror.is_none() && checkpoint.is_none() {
-            return program.replace_process(&args);
+            return replace_with(command);
         }
 
-        program.run(&args, |status| {
+        run_and_exit(command, |status| {
             // The process exits next, without running destructors.
             drop(implied_mirror);
 
@@ -342,9 +347,9 @@ impl<'s> Shim<'s> {
 
 /// The options of `provender exec`, with absolute paths.
 fn parse_options(invocation: &Invocation) -> Result<Cli, Diagnostic> {
-    let args = invocation.args().iter().map(String::as_str).chain(["COMMAND"]);
+    let args = invocation.args.iter().map(String::as_str).chain(["COMMAND"]);
     let mut cli = Cli::try_parse_from(args).map_err(|_| Invocation::invalid())?;
-    let base = invocation.dir().unwrap_or(Path::new(""));
+    let base = invocation.dir.as_deref().unwrap_or(Path::new(""));
 
     let shared = &mut cli.global.shared;
     let paths = [

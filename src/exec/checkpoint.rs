@@ -4,16 +4,25 @@
 //! `required_version` leaves it as it was, but by then the shim has written it. So a failed call
 //! restores it, and so does a violation that `audit` finds.
 
+use std::fs::Permissions;
+use std::io;
+use std::path::{Path, PathBuf};
+
 use provender_configuration::RootModule;
 use provender_configuration::lockfile::{LOCK_FILE_NAME, ModuleLock};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
-use provender_foundation::fs::{self, ConfinedPath};
+use provender_foundation::fs::{self, ConfinedPath, DiskError, Durability};
+use provender_foundation::hcl::MAX_HCL_BYTES;
 use provender_packages::module::ModulesDir;
 use provender_packages::provider::ProvidersDir;
 use provender_project::read_locks;
 
 use crate::audit::{DependencySnapshot, InstalledPackage, PostRunAudit, StateUse, Violation};
-use crate::lock_file_state::LockFileState;
+
+#[cfg(unix)]
+use std::os::unix::fs::symlink;
+#[cfg(windows)]
+use std::os::windows::fs::symlink_file as symlink;
 
 /// The state of a root module between the shim's installation and the start of the tool.
 ///
@@ -39,11 +48,6 @@ pub struct InstallCheckpoint {
 }
 
 impl InstallCheckpoint {
-    /// Whether anything has to be done after the tool.
-    pub(super) fn is_needed(&self) -> bool {
-        self.written.is_some() || self.selections.is_some()
-    }
-
     /// Prepares the check of the packages that the tool has selected; `None` if no check is needed.
     /// Blocks the thread.
     pub fn audit(&self) -> Option<PostRunAudit<'_>> {
@@ -134,5 +138,49 @@ impl InstallCheckpoint {
 
     fn providers_dir(&self) -> ProvidersDir {
         ProvidersDir::new(self.root.data_dir.join("providers"))
+    }
+}
+
+/// What is at the path of a lock file, so that it can be restored.
+#[derive(PartialEq, Eq)]
+pub(super) enum LockFileState {
+    Missing,
+    File(Vec<u8>, Permissions),
+    /// A symlink with this target. Writing the lock file replaces it.
+    Symlink(PathBuf),
+}
+
+impl LockFileState {
+    pub(super) fn read(path: &Path) -> Result<Self, DiskError> {
+        match path.symlink_metadata() {
+            Ok(metadata) if metadata.is_symlink() => {
+                path.read_link().map(Self::Symlink).map_err(DiskError::wrap("read", path))
+            }
+            Ok(metadata) => {
+                Ok(Self::File(fs::read_capped(path, MAX_HCL_BYTES)?, metadata.permissions()))
+            }
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Self::Missing),
+            Err(error) => Err(DiskError::wrap("read", path)(error)),
+        }
+    }
+
+    fn restore(&self, path: &Path) -> Result<(), DiskError> {
+        let result = match self {
+            Self::Missing => std::fs::remove_file(path),
+            Self::File(bytes, permissions) => {
+                fs::write_atomically(&ConfinedPath::from_file(path), bytes, Durability::Synced)?;
+                std::fs::set_permissions(path, permissions.clone())
+            }
+            Self::Symlink(target) => remove_if_exists(path).and_then(|()| symlink(target, path)),
+        };
+
+        result.map_err(DiskError::wrap("restore", path))
+    }
+}
+
+fn remove_if_exists(path: &Path) -> io::Result<()> {
+    match std::fs::remove_file(path) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+        result => result,
     }
 }

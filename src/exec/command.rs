@@ -9,7 +9,6 @@ use std::thread;
 
 use schemars::JsonSchema;
 use serde::Serialize;
-use tempfile::{NamedTempFile, TempPath};
 use tokio::sync::oneshot;
 
 use provender_foundation::address::Tool;
@@ -19,15 +18,14 @@ use provender_foundation::process::{current_program, replace_with, run_and_exit,
 use provender_packages::context::{RunContext, resolve_mirror};
 use provender_settings::{Environment, environment};
 
-use crate::bypass::{tool_path_advice, warn_about_missing_shims, warn_about_unused_shims};
+use crate::bypass::{BypassCheck, tool_path_advice, warn_about_missing_shims};
 use crate::files::{ShimLocation, ToolSearchPath, write_shims};
-use crate::invocation::Invocation;
-use crate::program::{ToolProgram, is_terragrunt, terragrunt_file_name};
+use crate::guessed_tool::needs_tool_variable;
+use crate::invocation::{Invocation, as_text};
+use crate::program::{ToolProgram, file_name, is_terragrunt};
 use crate::redirect::ToolRedirector;
-use crate::served::{ServedMirror, TerragruntRun};
-use crate::terragrunt::{
-    downloading_run, refuse_unit_programs, runs_units, without_provider_cache,
-};
+use crate::served::ServedMirror;
+use crate::terragrunt::{TerragruntRun, find_exec_command, without_provider_cache};
 
 /// The command that `exec` runs.
 pub struct ExecRequest<'a> {
@@ -51,45 +49,116 @@ pub struct ShimFiles {
 pub fn create_shims(dir: &Path, environment: &Environment) -> Result<ShimFiles, Diagnostic> {
     let mut tools = ToolSearchPath::new(environment).programs();
     tools.extend(Tool::ALL.map(ToolProgram::from));
-    let names: Vec<_> = tools.iter().map(ToolProgram::file_name).collect();
+    let names: Vec<_> = tools.iter().map(file_name).collect();
     let files = write_shims(&current_program()?, dir, &names)?;
 
     Ok(ShimFiles { shims: files.iter().map(|file| fs::normalize_path(file)).collect() })
 }
 
-/// What `exec` checks after its command. It may return an exit code that replaces the command's.
-type FinalCheck<'c> = Box<dyn FnOnce(ExitStatus) -> Option<u8> + 'c>;
-
 /// A command that is ready to run with the shims.
-pub struct UserCommand<'c> {
+pub struct UserCommand<'e> {
+    /// The program and its environment.
     command: Command,
-    /// `None` unless the command is a Terragrunt that may download sources.
-    pub terragrunt: Option<TerragruntRun>,
-    final_check: Option<FinalCheck<'c>>,
+    args: Vec<OsString>,
+    /// Whether a shim has replaced a tool in the arguments or the variables.
+    has_redirects: bool,
+    invocation: Invocation,
+    environment: &'e Environment,
+    terragrunt: Option<TerragruntRun>,
+    bypass: Option<BypassCheck>,
 }
 
-impl UserCommand<'_> {
+impl<'e> UserCommand<'e> {
+    fn new(
+        program: &Path,
+        args: &[OsString],
+        redirector: &ToolRedirector<'_, 'e>,
+        invocation: Invocation,
+    ) -> Result<Self, Diagnostic> {
+        let environment = redirector.environment;
+        let variables = redirector.variables()?;
+        let mut redirected = redirector.args(args)?;
+        let has_redirects = !variables.is_empty() || redirected != args;
+
+        // The command may be that of a hook, below another `exec`.
+        let mut command = user_command(program.as_os_str());
+        Invocation::replaced_variables(environment).restore(&mut command, environment);
+        command.envs(variables);
+
+        // Terragrunt's provider cache refuses the first request for a package, and locks every
+        // release that a shim asks about, whatever its age.
+        command.env_remove(environment::TG_PROVIDER_CACHE);
+        command.env_remove(environment::TERRAGRUNT_PROVIDER_CACHE);
+
+        let terragrunt =
+            is_terragrunt(program).then(|| TerragruntRun::new(args, redirector.dir, environment));
+        if let Some(run) = &terragrunt {
+            run.refuse_unit_programs(environment)?;
+            redirected = without_provider_cache(&redirected);
+        }
+
+        let args = redirected;
+        Ok(Self { command, args, has_redirects, invocation, environment, terragrunt, bypass: None })
+    }
+
+    /// The call of Terragrunt, if the command is one that may download sources.
+    pub fn downloading_run(&self) -> Option<&TerragruntRun> {
+        self.terragrunt.as_ref().filter(|run| run.may_download)
+    }
+
+    /// Makes Terragrunt run the project's tool, unless the user has chosen one. Blocks the thread.
+    pub fn use_project_tool(&mut self, context: &RunContext<'_>) {
+        if !self.downloading_run().is_some_and(|run| needs_tool_variable(context, run)) {
+            return;
+        }
+
+        for name in [environment::TG_TF_PATH, environment::TERRAGRUNT_TFPATH] {
+            let tool = Tool::Terraform.to_string();
+            self.invocation.replaced.set(&mut self.command, name, tool, self.environment);
+        }
+    }
+
     /// Makes Terragrunt download its sources from `served`. Fails without changing the command.
-    pub fn use_mirror(
-        &mut self,
-        served: &ServedMirror,
-        environment: &Environment,
-    ) -> Result<(), Diagnostic> {
-        served.configure(&mut self.command, environment)
+    pub fn use_mirror(&mut self, served: &ServedMirror) -> Result<(), Diagnostic> {
+        served.configure(&mut self.command, &mut self.invocation.replaced, self.environment)?;
+
+        // Unlike for a hook, no variable tells the shim for git that this command is the user's.
+        if let Some(index) = find_exec_command(&self.args).filter(|index| *index < self.args.len())
+            && self.environment.find_program("env").is_some()
+        {
+            let prefix = ["env", "-u", environment::PROVENDER_EXEC_MIRROR];
+            self.args.splice(index..index, prefix.map(OsString::from));
+        }
+        Ok(())
+    }
+
+    /// The command, and the check after it, which may return an exit code in place of the command's.
+    fn into_parts(self) -> (Command, Option<impl FnOnce(ExitStatus) -> Option<u8>>) {
+        let Self { mut command, args, invocation, environment, terragrunt, bypass, .. } = self;
+        command.args(args).env(environment::PROVENDER_EXEC, invocation.encode());
+
+        let check = bypass.map(|bypass| {
+            move |status: ExitStatus| bypass.finish(status, terragrunt.as_ref(), environment)
+        });
+        (command, check)
     }
 
     /// Runs the command, and exits as it does. Returns only if it cannot start.
     pub fn run(self) -> Diagnostic {
-        match self.final_check {
-            Some(check) => run_and_exit(self.command, check),
-            None => replace_with(self.command),
+        match self.into_parts() {
+            (command, Some(check)) => run_and_exit(command, check),
+            (command, None) => replace_with(command),
         }
     }
 
     /// Like [`Self::run`], but calls `meanwhile` on this thread, and exits only after that has
     /// returned. Its receiver gets the command's status, or an error if the command cannot start.
-    pub fn run_beside(self, meanwhile: impl FnOnce(oneshot::Receiver<ExitStatus>)) -> Diagnostic {
-        let Self { command, final_check, .. } = self;
+    /// It returns whether it has explained a failure, which then needs no further warning.
+    pub fn run_beside(
+        self,
+        meanwhile: impl FnOnce(oneshot::Receiver<ExitStatus>) -> bool,
+    ) -> Diagnostic {
+        let (command, final_check) = self.into_parts();
         let (announce_end, has_ended) = oneshot::channel();
         let (send_status, status) = mpsc::channel();
         let (send_code, code) = mpsc::channel::<Option<u8>>();
@@ -106,7 +175,8 @@ impl UserCommand<'_> {
             Err(error) => return ErrorKind::Local.error("cannot start a thread").caused_by(&error),
         };
 
-        meanwhile(has_ended);
+        let is_explained = meanwhile(has_ended);
+        let final_check = final_check.filter(|_| !is_explained);
         if let Ok(status) = status.recv() {
             let _has_panicked = send_code.send(final_check.and_then(|check| check(status)));
         }
@@ -117,10 +187,10 @@ impl UserCommand<'_> {
 /// Puts the shims first on the `PATH` of the command.
 ///
 /// Fails if the shims cannot be set up, or a unit would bypass them.
-pub fn prepare_command<'c>(
-    context: &'c RunContext<'c>,
-    request: &'c ExecRequest<'c>,
-) -> Result<UserCommand<'c>, Diagnostic> {
+pub fn prepare_command<'e>(
+    context: &RunContext<'e>,
+    request: &ExecRequest<'_>,
+) -> Result<UserCommand<'e>, Diagnostic> {
     let environment = context.environment;
     Invocation::record_call(environment);
 
@@ -129,101 +199,52 @@ pub fn prepare_command<'c>(
     let shim = redirector.shim_for_command(request.program)?;
     let program = Path::new(shim.as_deref().unwrap_or(request.program));
 
-    let (mut command, has_redirects) = redirected_command(program, request.args, &redirector)?;
-    command.envs(absolute_variables(context));
-    set_working_dir(&mut command, program, context);
+    let invocation = Invocation::new(context, request, &shims);
+    let mut prepared = UserCommand::new(program, request.args, &redirector, invocation)?;
+    prepared.command.envs(absolute_variables(context));
+    set_working_dir(&mut prepared.command, program, context);
 
     let search_path = ToolSearchPath::new(environment);
     let tools = search_path.programs();
     let dirs = shim_dirs(&shims, &tools, program, &search_path)?;
     if !dirs.is_empty() {
-        command.env(environment::PATH, search_path.join(&dirs)?);
+        prepared.command.env(environment::PATH, search_path.join(&dirs)?);
     }
 
-    let advice = tool_path_advice(request, &context.dir, environment);
-    let mut marker = None;
-    if tools.is_empty() && shim.is_none() && !has_redirects {
+    let advice = tool_path_advice(request.args, &context.dir, environment);
+    if tools.is_empty() && shim.is_none() && !prepared.has_redirects {
         warn_about_missing_shims(advice.as_deref());
     } else if ToolProgram::parse(program).is_none() {
-        marker = create_unused_marker(context);
+        prepared.bypass = BypassCheck::new(&context.temp_dir(), advice);
+        prepared.invocation.unused_marker =
+            prepared.bypass.as_ref().map(|own| as_text(&own.marker));
     }
-
-    let invocation = Invocation::new(context, request, shims, marker.as_deref());
-    command.env(environment::PROVENDER_EXEC, invocation.encode());
-
-    let is_terragrunt = is_terragrunt(program);
-    let final_check = marker.map(|marker| -> FinalCheck<'c> {
-        Box::new(move |status| {
-            // The first shim has removed the marker.
-            marker.close().ok()?;
-            if !is_terragrunt || runs_units(request.args, environment) {
-                warn_about_unused_shims(status, advice.as_deref());
-            }
-
-            // The units of a stack may exist only now.
-            let checked = is_terragrunt
-                .then(|| refuse_unit_programs(request.args, &context.dir, environment));
-            let error = checked?.err()?;
-            error.warn();
-            Some(1)
-        })
-    });
-
-    let terragrunt =
-        is_terragrunt.then(|| downloading_run(request.args, &context.dir, environment)).flatten();
-    Ok(UserCommand { command, terragrunt, final_check })
+    Ok(prepared)
 }
 
 /// Prepares the real Terragrunt for its shim, as [`prepare_command`] does, and fails like it.
-pub fn prepare_terragrunt(
+pub fn prepare_terragrunt<'e>(
     args: &[OsString],
-    environment: &Environment,
-) -> Result<UserCommand<'static>, Diagnostic> {
+    environment: &'e Environment,
+) -> Result<UserCommand<'e>, Diagnostic> {
     let invocation = Invocation::from_environment(environment)?.with_terragrunt(args);
 
     // A script may have cleared its environment, except for `PATH`.
     let temporary = ShimLocation { shared: None, temp: std::env::temp_dir() };
-    let shims = invocation.shims().unwrap_or(&temporary);
+    let shims = invocation.shims.clone().unwrap_or(temporary);
     let dir = std::env::current_dir().map_err(|error| {
         ErrorKind::Local.error("cannot determine the working directory").caused_by(&error)
     })?;
 
-    let search_path = ToolSearchPath::without_shim(&terragrunt_file_name(), environment);
-    let program = search_path.require(&terragrunt_file_name())?;
-    let redirector = ToolRedirector { shims, dir: &dir, environment };
-    let (mut command, _) = redirected_command(&program, args, &redirector)?;
+    let name = file_name("terragrunt");
+    let search_path = ToolSearchPath::without_shim(&name, environment);
+    let redirector = ToolRedirector { shims: &shims, dir: &dir, environment };
+    let mut prepared =
+        UserCommand::new(&search_path.require(&name)?, args, &redirector, invocation)?;
 
     // The program may be a wrapper that searches `PATH` for Terragrunt.
-    command.env(environment::PATH, search_path.join(&[])?);
-    command.env(environment::PROVENDER_EXEC, invocation.encode());
-
-    let terragrunt = downloading_run(args, &dir, environment);
-    Ok(UserCommand { command, terragrunt, final_check: None })
-}
-
-/// The command for `program`, and whether a shim has replaced a tool in its arguments or variables.
-fn redirected_command(
-    program: &Path,
-    args: &[OsString],
-    redirector: &ToolRedirector<'_>,
-) -> Result<(Command, bool), Diagnostic> {
-    let variables = redirector.variables()?;
-    let mut redirected = redirector.args(args)?;
-    let has_redirects = !variables.is_empty() || redirected != args;
-
-    // Terragrunt's provider cache refuses the first request for a package, and locks every release
-    // that a shim asks about, whatever its age.
-    let mut command = user_command(program.as_os_str());
-    command.env_remove(environment::TG_PROVIDER_CACHE);
-    command.env_remove(environment::TERRAGRUNT_PROVIDER_CACHE);
-
-    if is_terragrunt(program) {
-        refuse_unit_programs(args, redirector.dir, redirector.environment)?;
-        redirected = without_provider_cache(&redirected);
-    }
-
-    command.args(redirected).envs(variables);
-    Ok((command, has_redirects))
+    prepared.command.env(environment::PATH, search_path.join(&[])?);
+    Ok(prepared)
 }
 
 /// Applies `--chdir`.
@@ -251,27 +272,16 @@ fn shim_dirs(
 ) -> Result<Vec<PathBuf>, Diagnostic> {
     let mut dirs = Vec::new();
     if !tools.is_empty() {
-        let names: Vec<_> = tools.iter().map(ToolProgram::file_name).collect();
+        let names: Vec<_> = tools.iter().map(file_name).collect();
         dirs.push(shims.create(&names, None)?);
     }
 
     // This shim has a directory of its own, which it takes off `PATH` again.
     let may_be_script = !is_terragrunt(program) && ToolProgram::parse(program).is_none();
-    if may_be_script && search_path.find(terragrunt_file_name()).is_some() {
-        dirs.push(shims.create(&[terragrunt_file_name()], None)?);
+    if may_be_script && search_path.find(file_name("terragrunt")).is_some() {
+        dirs.push(shims.create(&[file_name("terragrunt")], None)?);
     }
     Ok(dirs)
-}
-
-/// A file that the first shim of a tool removes.
-fn create_unused_marker(context: &RunContext<'_>) -> Option<TempPath> {
-    match NamedTempFile::with_prefix_in("provender-", context.temp_dir()) {
-        Ok(file) => Some(file.into_temp_path()),
-        Err(error) => {
-            tracing::info!("cannot check whether the command calls a shim: {error}");
-            None
-        }
-    }
 }
 
 /// Our variables with paths, made valid for shims that run in other directories.

@@ -3,7 +3,6 @@
 //! The cache knows its files by size, mode and time, and a change can keep all three. The tool
 //! refuses such a package and advises `init`, which would install the same files again.
 
-use provender_configuration::RootModuleKind;
 use provender_foundation::diagnostic::{Diagnostic, hint, shell, warning};
 use provender_foundation::fs;
 use provender_packages::cache::remove_damaged_packages;
@@ -11,7 +10,7 @@ use provender_packages::context::RunContext;
 use provender_packages::provider::ProvidersDir;
 use provender_project::read_locks;
 
-use crate::working_dir::WorkingDir;
+use crate::working_dir::{WorkingDir, plain_root};
 
 /// Hashes the locked providers in `dir`. Removes a damaged one from there and from the cache, and
 /// says so. Blocks the thread.
@@ -21,8 +20,7 @@ pub fn remove_damaged_providers(
     context: &RunContext<'_>,
     dir: &WorkingDir,
 ) -> Result<(), Diagnostic> {
-    let mut root = context.root_module(dir.path.clone(), context.tool_choice());
-    root.kind = RootModuleKind::Plain;
+    let root = plain_root(context, &dir.path, context.tool_choice());
     let providers_dir = ProvidersDir::new(root.data_dir.join("providers"));
 
     // Without a cache, `init` reads all files. The tool has reported an invalid lock file.

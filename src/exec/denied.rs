@@ -1,6 +1,7 @@
 //! Applies the `deny` rules to everything that the tool would run, however it was required or
 //! installed. A pull request chooses the state, and can commit a lock file and `modules.json`.
-//! It makes a request only to find the tags of a commit, if a rule names some.
+//! It makes a request only to find the tags of a commit, if a rule names some, and to ask the mirror
+//! about the source of a unit.
 
 use std::cell::LazyCell;
 
@@ -13,8 +14,9 @@ use provender_configuration::{
 use provender_foundation::address::{
     CallKey, Getter, ModuleSource, Release, RemoteModule, SourceAuthor,
 };
-use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::hash::CommitId;
+use provender_foundation::task::run_blocking;
 use provender_foundation::version::ModuleVersion;
 use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::gate::Purpose;
@@ -29,6 +31,8 @@ use provender_settings::{Environment, PartlyKnownSource, ReleaseRules};
 
 use crate::audit::{DependencySnapshot, InstalledPackage, Violation, recorded_source};
 use crate::gate::{ShimCheck, offline_resolver};
+use crate::served::{Question, Route, ServedMirror};
+use crate::unit::LoadedUnit;
 
 /// The variables that send the requests of Amazon's library to another server.
 const S3_ENDPOINT_VARIABLES: [&str; 2] = ["AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"];
@@ -190,43 +194,57 @@ fn is_left_over(key: &str, required: &ConfigRequirements) -> bool {
 /// `locked` is its lock entry, and `downloaded` what Terragrunt has made of it. Blocks the thread.
 pub(super) async fn admit_unit_source(
     context: &RunContext<'_>,
-    unit: &RootModule,
+    unit: &LoadedUnit,
     call: Option<&UnresolvedCall>,
     locked: Option<&LockedModule>,
     downloaded: &DownloadedSource,
     mode: ShimCheck,
 ) -> Result<(), Diagnostic> {
     let rules = &context.policy().rules;
-    let asks_mirror = mode == ShimCheck::Full && context.installs_from_mirror();
-    if !rules.can_deny() && !asks_mirror {
-        return Ok(());
-    }
-
-    let (source, unknown) = match unit.read_unit() {
-        Ok(Some(unit)) => (unit.source, unit.unknown),
-        Ok(None) | Err(_) => (UnitSource::Unknown, Vec::new()),
-    };
-    let (source, version) = match source {
-        UnitSource::None | UnitSource::Local { .. } => return Ok(()),
-        UnitSource::Package { source, version, .. } => (source, version.unwrap_or_default()),
-        UnitSource::Unknown => {
+    let (source, version) = match unit.source() {
+        Some(UnitSource::None | UnitSource::Local { .. }) => return Ok(()),
+        Some(UnitSource::Package { source, version, .. }) => {
+            (source, version.as_deref().unwrap_or_default())
+        }
+        Some(UnitSource::Unknown) | None => {
             return rules.check_uncertain(PartlyKnownSource::Unknown).map_err(|error| {
-                let hint = uncomputed_source_hint(&unknown);
-                error.context("cannot compute the unit's source").hint(hint)
+                let unknown = unit.config.as_ref().map_or(&[][..], |config| &config.unknown);
+                error
+                    .context("cannot compute the unit's source")
+                    .hint(uncomputed_source_hint(unknown))
             });
         }
     };
 
+    let mut asks_mirror =
+        mode == ShimCheck::Full && context.installs_from_mirror() && !rules.direct.has_call(source);
+    if !rules.can_deny() && !asks_mirror {
+        return Ok(());
+    }
+
     let constraints = if version.is_empty() { None } else { version.parse().ok() };
     let call = match call {
         Some(call) => call.clone(),
-        None => UnresolvedCall::from_command_line(0, source, constraints),
+        None => UnresolvedCall::from_command_line(0, source.clone(), constraints),
     };
-    let version = version.parse().ok().or_else(|| locked?.version.clone());
+    let version: Option<ModuleVersion> = version.parse().ok().or_else(|| locked?.version.clone());
     let commit = match locked {
         Some(locked) => locked.identity.commit().cloned(),
         None => checked_out_commit(&downloaded.dir),
     };
+
+    // The server of this run asks the mirror once for all units and calls of the tool.
+    if asks_mirror && let Some(served) = ServedMirror::for_context(context) {
+        let question = Question::Keep {
+            source: call.source.id().as_str().to_owned(),
+            version: version.as_ref().map(ToString::to_string),
+            commit: commit.as_ref().map(ToString::to_string),
+        };
+        match run_blocking(move || served.ask(&question)).await {
+            Ok(Route::Denied(reason)) => return Err(ErrorKind::NotFound.error(reason)),
+            answer => asks_mirror = answer.is_err(),
+        }
+    }
 
     let resolver = resolver_for(context, asks_mirror || needs_tags(rules, &call.source))?;
     let purpose = if asks_mirror { Purpose::Keep } else { Purpose::Recheck };

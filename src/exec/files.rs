@@ -1,10 +1,10 @@
 //! Directories of shims, and the search for the real tools.
 
 use std::collections::BTreeSet;
-use std::ffi::OsString;
+use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay as _};
@@ -13,7 +13,7 @@ use provender_foundation::process::current_program;
 use provender_packages::context::RunContext;
 use provender_settings::{Environment, environment, user_data_dir};
 
-use crate::program::ToolProgram;
+use crate::program::{ToolProgram, file_name};
 
 /// Marks a directory that holds nothing but shims.
 const MARKER: &str = ".provender-shims";
@@ -23,7 +23,7 @@ const TARGET_FILE: &str = "target";
 const MAX_PATH_BYTES: u64 = 32 * 1024;
 
 /// Where `exec` creates its directories of shims.
-#[derive(Debug, Clone, Deserialize)]
+#[derive(Debug, Clone, Deserialize, Serialize)]
 pub(super) struct ShimLocation {
     /// The parent of the directories that later runs reuse.
     pub(super) shared: Option<PathBuf>,
@@ -172,15 +172,22 @@ impl ToolSearchPath {
             programs.extend(names.iter().filter_map(|name| ToolProgram::parse(Path::new(name))));
         }
 
-        programs.retain(|program| self.find(program.file_name()).is_some());
+        programs.retain(|program| self.find(file_name(program)).is_some());
         programs
     }
 
     /// The value for `PATH`, starting with `first`.
     pub(super) fn join(&self, first: &[PathBuf]) -> Result<OsString, Diagnostic> {
-        let dirs = first.iter().chain(&self.0);
-        std::env::join_paths(dirs).map_err(|error| {
-            ErrorKind::Local.error("cannot add the shims to `PATH`").caused_by(&error)
-        })
+        join_dirs(environment::PATH, first.iter().chain(&self.0))
     }
+}
+
+/// The value for `variable` that lists `dirs`.
+pub(super) fn join_dirs(
+    variable: &str,
+    dirs: impl IntoIterator<Item: AsRef<OsStr>>,
+) -> Result<OsString, Diagnostic> {
+    std::env::join_paths(dirs).map_err(|error| {
+        ErrorKind::Local.error(format!("cannot add a directory to `{variable}`")).caused_by(&error)
+    })
 }

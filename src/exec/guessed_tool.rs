@@ -1,42 +1,100 @@
-//! Keeps Terragrunt's default program from moving the lock file of a unit to the other tool.
+//! Replaces Terragrunt's default program with the project's tool, or else keeps it from moving the
+//! lock file of a unit to the other tool.
 //!
 //! Terragrunt runs `tofu` wherever that is installed. That is no request for a move, unlike a tool
 //! that the user runs or names.
 
 use provender_configuration::{
-    RootModule, RootModuleKind, ToolChoice, ToolChoiceOrigin, UnitEnvironment, has_unit_file,
+    RootModule, ToolChoice, ToolChoiceOrigin, UnitDownload, has_unit_file,
 };
+use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay, shell};
+use provender_foundation::task::parallel_map;
 use provender_packages::context::RunContext;
 use provender_packages::report::WarningMode;
 use provender_project::{
     LoadedLocks, installed_requirements, read_locks_leniently, refuse_detected_tool,
 };
+use provender_settings::environment;
 
+use crate::files::ToolSearchPath;
+use crate::program::file_name;
+use crate::terragrunt::{TerragruntRun, predict_download};
 use crate::tool_call::ToolCall;
-use crate::working_dir::WorkingDir;
+use crate::unit::LoadedUnit;
+use crate::working_dir::{WorkingDir, plain_root};
 
-/// Fails if `call` would replace the other tool's entries in the lock file of `unit`, and only
-/// Terragrunt has chosen the tool. Blocks the thread.
+/// Whether all units of `run` are meant for Terraform, while Terragrunt would choose `tofu`. Blocks
+/// the thread.
+pub(super) fn needs_tool_variable(context: &RunContext<'_>, run: &TerragruntRun) -> bool {
+    let environment = context.environment;
+    let search_path = ToolSearchPath::new(environment);
+    let is_installed = |tool: Tool| search_path.find(file_name(tool)).is_some();
+    if run.names_tool || !Tool::ALL.into_iter().all(is_installed) {
+        return false;
+    }
+
+    // The start stands in for the units that a stack has yet to generate.
+    let mut dirs = run.dirs();
+    if dirs.len() > 1 {
+        dirs.retain(|dir| has_unit_file(dir));
+    }
+
+    let is_for_terraform = dirs.iter().all(|dir| {
+        let choice = context.settings.tool_for(dir);
+        choice.is_ok_and(|choice| choice.is_named() && choice.tool == Tool::Terraform)
+    });
+    is_for_terraform
+        && !parallel_map(&dirs, |dir| may_choose_other_program(&predict_download(dir, environment)))
+            .contains(&true)
+}
+
+/// Whether a unit's `terraform_binary`, which `TG_TF_PATH` overrides, may not be `terraform`.
+fn may_choose_other_program(download: &UnitDownload) -> bool {
+    download.may_set_program && download.program.as_deref() != Some(Tool::Terraform.name())
+}
+
+/// Fails if `exec` has overridden the tool that `unit` chooses. Also fails if `call` would replace
+/// the other tool's entries in the lock file of `unit`, and only Terragrunt has chosen the tool.
+/// Blocks the thread.
 pub(super) fn refuse_guessed_tool(
     context: &RunContext<'_>,
     call: &ToolCall,
     dir: &WorkingDir,
-    unit: &RootModule,
+    unit: &LoadedUnit,
 ) -> Result<(), Diagnostic> {
-    if !call.writes_lock_file()
+    // `exec` cannot see dependencies and the units of a new stack in advance.
+    let invocation = &dir.invocation;
+    if invocation.replaced.contains(environment::TG_TF_PATH)
+        && may_choose_other_program(&unit.download)
+    {
+        let message = format!(
+            "the project's tool is `terraform`, but the unit `{}` may set another `terraform_binary`",
+            unit.root.dir.user_display()
+        );
+        let hint =
+            "run Terragrunt for that unit alone, or set `TG_TF_PATH` to the tool for all units";
+        return Err(ErrorKind::Usage.error(message).hint(hint));
+    }
+
+    let tool = context.tool;
+    let named = invocation.tool.as_ref().and_then(|name| name.parse().ok());
+    let is_named = !dir.is_for_terragrunt()
+        || invocation.terragrunt.names_tool(context.environment)
+        || named.or(context.project.tool().map(|(tool, _)| tool)) == Some(tool)
+        || unit.download.program.is_some();
+    if is_named
+        || !call.writes_lock_file()
         || !has_unit_file(&dir.path)
-        || is_tool_named(context, dir, unit)
-        || !would_move(context, dir, unit)
+        || !would_move(context, dir, &unit.root)
     {
         return Ok(());
     }
 
-    let tool = context.tool;
     let other = tool.other();
     let message = format!(
         "`{}` has entries for `{other}`, but Terragrunt runs `{tool}` by default",
-        unit.lock_files.providers.current.user_display()
+        unit.root.lock_files.providers.current.user_display()
     );
     Err(ErrorKind::Difference
         .error(message)
@@ -44,22 +102,10 @@ pub(super) fn refuse_guessed_tool(
         .hint(format!("to move them, set {}", shell::variable("TG_TF_PATH", tool))))
 }
 
-fn is_tool_named(context: &RunContext<'_>, dir: &WorkingDir, unit: &RootModule) -> bool {
-    let invocation = &dir.invocation;
-    let configured = invocation.named_tool().or(context.project.tool().map(|(tool, _)| tool));
-    let variables = UnitEnvironment::unrestricted(context.environment);
-
-    !dir.is_for_terragrunt()
-        || invocation.terragrunt.names_tool(context.environment)
-        || configured == Some(context.tool)
-        || unit.predict_download(&variables).program.is_some()
-}
-
 /// Only the dependency lock file counts, because a shim never writes the module lock.
 fn would_move(context: &RunContext<'_>, dir: &WorkingDir, unit: &RootModule) -> bool {
     let guess = ToolChoice { chosen_by: ToolChoiceOrigin::Hints, ..context.tool_choice() };
-    let mut root = context.root_module(dir.path.clone(), guess);
-    root.kind = RootModuleKind::Plain;
+    let mut root = plain_root(context, &dir.path, guess);
     root.lock_files = unit.lock_files.clone();
 
     // The installation itself reports a lock file or a configuration that is invalid.

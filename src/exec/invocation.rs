@@ -1,14 +1,15 @@
-//! The options of `provender exec`, which reach its shims in an environment variable.
+//! What `provender exec` passes to its shims in an environment variable: its options, and the user's
+//! values of the variables that it has replaced.
 
+use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 use std::time::SystemTime;
 
 use serde::{Deserialize, Serialize};
-use serde_json::json;
 
 use provender_configuration::{ToolChoiceOrigin, is_working_copy};
-use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_packages::context::RunContext;
 use provender_settings::{Environment, RunStart, environment};
@@ -29,34 +30,33 @@ pub(super) enum Caller {
 }
 
 /// How `provender exec` was called.
-#[derive(Debug, Default, Clone, Deserialize)]
+#[derive(Debug, Default, Clone, Deserialize, Serialize)]
 pub struct Invocation {
     /// The base of the relative paths in `args`. `None` if a shim runs without `exec`.
-    dir: Option<PathBuf>,
+    pub dir: Option<PathBuf>,
     /// Where the user has started `exec`, before any `--chdir`.
     user_dir: Option<PathBuf>,
     /// The command line up to the command to run.
-    args: Vec<String>,
+    pub args: Vec<String>,
     /// The tool that `--tool` or `PROVENDER_TOOL` names.
-    tool: Option<String>,
+    pub(super) tool: Option<String>,
     /// When the command has started, or the call of Terragrunt in it.
     pub(super) started: Option<SystemTime>,
-    #[serde(default)]
     pub(super) caller: Caller,
     /// The options of the command, in case it is Terragrunt or passes them on to it.
-    #[serde(default)]
     pub(super) terragrunt: TerragruntOptions,
-    shims: Option<ShimLocation>,
+    pub(super) replaced: ReplacedVariables,
+    /// Where further shims go; `None` if a shim runs without `exec`.
+    pub(super) shims: Option<ShimLocation>,
     /// A file that the first call of a shim deletes. If it remains, no shim was used.
-    unused_marker: Option<PathBuf>,
+    pub(super) unused_marker: Option<PathBuf>,
 }
 
 impl Invocation {
     pub(super) fn new(
         context: &RunContext<'_>,
         request: &ExecRequest<'_>,
-        shims: ShimLocation,
-        unused_marker: Option<&Path>,
+        shims: &ShimLocation,
     ) -> Self {
         let program = Path::new(request.program);
         let caller = if is_terragrunt(program) {
@@ -70,15 +70,18 @@ impl Invocation {
         let choice = context.tool_choice();
         let args = request.options.iter().map(|arg| arg.to_string_lossy().into_owned());
         Self {
-            dir: Some(context.dir.clone()),
-            user_dir: Some(context.settings.working_dir.clone()),
+            dir: Some(as_text(&context.dir)),
+            user_dir: Some(as_text(&context.settings.working_dir)),
             args: args.collect(),
             tool: (choice.chosen_by == ToolChoiceOrigin::User).then(|| choice.tool.to_string()),
             started: Some(SystemTime::now()),
             caller,
             terragrunt: TerragruntOptions::parse(request.args),
-            shims: Some(shims),
-            unused_marker: unused_marker.map(Path::to_owned),
+            shims: Some(ShimLocation {
+                shared: shims.shared.as_deref().map(as_text),
+                temp: as_text(&shims.temp),
+            }),
+            ..Self::default()
         }
     }
 
@@ -88,31 +91,14 @@ impl Invocation {
             started: Some(SystemTime::now()),
             caller: Caller::Terragrunt,
             terragrunt: TerragruntOptions::parse(args),
+            replaced: ReplacedVariables::default(),
             ..self
         }
     }
 
     /// The value of [`environment::PROVENDER_EXEC`].
     pub(super) fn encode(&self) -> String {
-        let dir = self.dir().map(Path::to_string_lossy);
-        let unused_marker = self.unused_marker.as_deref().map(Path::to_string_lossy);
-        let shims = self.shims.as_ref().map(|ShimLocation { shared, temp }| {
-            let shared = shared.as_deref().map(Path::to_string_lossy);
-            json!({ "shared": shared, "temp": temp.to_string_lossy() })
-        });
-
-        json!({
-            "dir": dir,
-            "user_dir": self.user_dir().map(Path::to_string_lossy),
-            "args": self.args,
-            "tool": self.tool,
-            "started": self.started,
-            "caller": self.caller,
-            "terragrunt": self.terragrunt,
-            "shims": shims,
-            "unused_marker": unused_marker,
-        })
-        .to_string()
+        serde_json::to_string(self).expect("texts make JSON")
     }
 
     /// Deletes the marker file, which tells an enclosing `provender exec` that a shim was used.
@@ -137,30 +123,20 @@ impl Invocation {
         }
     }
 
+    /// The variables that an enclosing `exec` has set for Terragrunt.
+    pub(super) fn replaced_variables(environment: &Environment) -> ReplacedVariables {
+        Self::from_environment(environment).map(|own| own.replaced).unwrap_or_default()
+    }
+
+    /// `environment` as the user has set it. The default registry of an enclosing `exec` only routes
+    /// Terragrunt's download, so a `tfr:///` source keeps the address in its lock entry (promise 4).
+    pub fn user_environment(environment: &Environment) -> Environment {
+        Self::replaced_variables(environment).restored(environment)
+    }
+
     /// Whether `exec` has started the Terragrunt that calls this shim.
     pub fn is_under_terragrunt(environment: &Environment) -> bool {
         Self::from_environment(environment).is_ok_and(|own| own.caller == Caller::Terragrunt)
-    }
-
-    /// The tool that `--tool` or `PROVENDER_TOOL` names.
-    pub(super) fn named_tool(&self) -> Option<Tool> {
-        self.tool.as_ref()?.parse().ok()
-    }
-
-    /// Where further shims go; `None` if a shim runs without `exec`.
-    pub(super) fn shims(&self) -> Option<&ShimLocation> {
-        self.shims.as_ref()
-    }
-
-    /// The base of the relative paths in [`Self::args`]; `None` if a shim runs without `exec`.
-    pub fn dir(&self) -> Option<&Path> {
-        self.dir.as_deref()
-    }
-
-    /// The directory in which the user would run a suggested command; `None` if a shim runs without
-    /// `exec`.
-    pub fn user_dir(&self) -> Option<&Path> {
-        self.user_dir.as_deref()
     }
 
     /// Where the command that has called the shim was started. Without `exec`, that is the
@@ -187,14 +163,9 @@ impl Invocation {
         // A wrapper script sets `PWD` to the working copy.
         let bases = current
             .into_iter()
-            .chain(self.dir())
+            .chain(self.dir.as_deref())
             .filter(|dir| dir.is_absolute() && !is_working_copy(dir));
         bases.map(|dir| self.terragrunt.start_dir(dir, environment)).collect()
-    }
-
-    /// The command line of `provender exec`, up to the command to run.
-    pub fn args(&self) -> &[String] {
-        &self.args
     }
 
     /// The error for a variable that this program has not written.
@@ -204,6 +175,71 @@ impl Invocation {
         ErrorKind::Usage
             .error(format!("the environment variable `{name}` is invalid"))
             .hint("unset it; only `provender exec` sets it")
+    }
+}
+
+/// JSON cannot hold a path that is not valid Unicode.
+pub(super) fn as_text(path: &Path) -> PathBuf {
+    path.to_string_lossy().into_owned().into()
+}
+
+/// The variables that `exec` sets only for Terragrunt, by name. The tool, its provisioners and
+/// `provender` itself get the user's values back.
+#[derive(Debug, Default, Clone, Deserialize, Serialize)]
+pub(super) struct ReplacedVariables(BTreeMap<String, Replacement>);
+
+#[derive(Debug, Clone, Deserialize, Serialize)]
+struct Replacement {
+    value: String,
+    original: Option<String>,
+}
+
+impl ReplacedVariables {
+    /// Sets `name` for `command`, and remembers its value in `environment`.
+    pub(super) fn set(
+        &mut self,
+        command: &mut Command,
+        name: &str,
+        value: String,
+        environment: &Environment,
+    ) {
+        command.env(name, &value);
+
+        let original = environment.non_empty(name).map(str::to_owned);
+        self.0.insert(name.to_owned(), Replacement { value, original });
+    }
+
+    pub(super) fn contains(&self, name: &str) -> bool {
+        self.0.contains_key(name)
+    }
+
+    /// `environment` with the user's values. A variable that the user lacks is empty.
+    pub(super) fn restored(&self, environment: &Environment) -> Environment {
+        self.originals(environment).fold(environment.clone(), |restored, (name, original)| {
+            restored.with(name, original.unwrap_or_default())
+        })
+    }
+
+    /// Gives `command` the user's values. `environment` may have been restored already.
+    pub(super) fn restore(&self, command: &mut Command, environment: &Environment) {
+        for (name, original) in self.originals(environment) {
+            match original {
+                Some(value) => command.env(name, value),
+                None => command.env_remove(name),
+            };
+        }
+    }
+
+    /// Leaves out a variable that was changed again, as by a unit's `env_vars`.
+    fn originals<'r>(
+        &'r self,
+        environment: &'r Environment,
+    ) -> impl Iterator<Item = (&'r str, Option<&'r str>)> {
+        self.0.iter().filter_map(|(name, Replacement { value, original })| {
+            let current = environment.non_empty(name);
+            let is_ours = current == Some(value.as_str()) || current == original.as_deref();
+            is_ours.then_some((name.as_str(), original.as_deref()))
+        })
     }
 }
 
@@ -220,6 +256,23 @@ mod tests {
 
             let invocation = Invocation::from_environment(&environment).unwrap();
             assert_eq!(invocation.start_dirs(&environment), [Path::new("/repository/live")]);
+        }
+    }
+
+    #[test]
+    fn only_our_own_value_is_replaced_with_the_original() {
+        for (original, current, expected) in [
+            ("user", "ours", Some("user")),
+            ("", "ours", None),
+            ("user", "of the unit", Some("of the unit")),
+            ("", "of the unit", Some("of the unit")),
+        ] {
+            let environment = |value| Environment::default().with("NAME", value);
+            let mut command = provender_foundation::process::user_command("unused".as_ref());
+            let mut replaced = ReplacedVariables::default();
+            replaced.set(&mut command, "NAME", "ours".to_owned(), &environment(original));
+
+            assert_eq!(replaced.restored(&environment(current)).non_empty("NAME"), expected);
         }
     }
 }

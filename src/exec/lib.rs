@@ -2,19 +2,16 @@
 //! `get` it installs modules and providers first. Then it runs the real tool.
 //!
 //! - `command` starts the user's command, and `invocation` passes the options on to the shims.
-//! - `program` has the names of the tools. `files` writes shims and tells them from the real tools.
+//! - `program` tells which tool a program is. `files` writes shims and tells them from the real tools.
 //!   `redirect` puts them in front of a tool that is named by its path, and `bypass` warns if they
 //!   are not used.
-//! - `terragrunt` reads Terragrunt's command line, and `guessed_tool` keeps its default program from
-//!   moving a lock file. `served` sends its downloads to the mirror.
+//! - `terragrunt` reads Terragrunt's command line, and `guessed_tool` handles its default program.
+//!   `served` sends its downloads to the mirror.
 //! - `tool_call` reads the tool's command line, and `real_tool` finds and starts the tool.
-//!   `tool_version` reads what it says about itself.
-//! - `install` installs packages in the `working_dir`. `from_module` handles `-from-module`.
+//! - `install` installs packages in the `working_dir`, and decides whether the tool may run.
 //! - `unit` prepares the working copy of a Terragrunt unit: `unit_source` checks its source, and
 //!   `lock_sync` copies its lock file. `source_lock` checks the lock file that comes with the source.
 //! - `gate` compares the installed modules with the module lock, before `plan` and the like.
-//! - `implied_mirror` keeps `init` from asking the registry about installed providers.
-//! - `restrictions` decides whether the tool may download what is left.
 //! - `denied` applies the `deny` rules to everything that would run.
 //! - `audit` checks what the tool has added. `checkpoint` undoes that, or the shim's changes if the
 //!   tool fails. `damaged` then looks for providers that have changed.
@@ -26,24 +23,18 @@ mod command;
 mod damaged;
 mod denied;
 mod files;
-mod from_module;
 mod gate;
 mod guessed_tool;
-mod implied_mirror;
 mod install;
 mod invocation;
-mod lock_file_state;
 mod lock_sync;
 mod program;
 mod real_tool;
 mod redirect;
-mod reporter;
-mod restrictions;
 mod served;
 mod source_lock;
 mod terragrunt;
 mod tool_call;
-mod tool_version;
 mod unit;
 mod unit_source;
 mod working_dir;
@@ -54,15 +45,15 @@ pub use command::{
     ExecRequest, ShimFiles, UserCommand, create_shims, prepare_command, prepare_terragrunt,
 };
 pub use damaged::remove_damaged_providers;
-pub use implied_mirror::ImpliedMirror;
-pub use install::{NextStep, ShimProgress, ToolRun, install_for_call};
+pub use install::{ImpliedMirror, NextStep, ShimProgress, ToolRun, install_for_call};
 pub use invocation::Invocation;
 pub use program::{ToolProgram, is_git, is_terragrunt};
 pub use real_tool::RealTool;
 pub use served::{
-    DownloadLog, DownloadOutcome, GIT_CALL_HEADER, GIT_REF_HEADER, ServedMirror, TerragruntRun,
-    UnitSources, run_git,
+    DownloadLog, DownloadOutcome, GIT_CALL_HEADER, Question, Route, ServedMirror, WantedRefs,
+    module_name, repository_name, run_git,
 };
+pub use terragrunt::TerragruntRun;
 pub use tool_call::ToolCall;
 pub use unit_source::verify_unit_source;
 pub use working_dir::WorkingDir;

@@ -2,7 +2,7 @@
 //! does not.
 
 use provender_configuration::lockfile::LOCK_FILE_NAME;
-use provender_configuration::{HookScope, RootModule, UnitEnvironment, UnitSource};
+use provender_configuration::{HookScope, UnitSource};
 use provender_foundation::diagnostic::{Diagnostic, Suggestion, UserDisplay, hint, warning};
 use provender_foundation::fs::{self, FileFingerprint};
 use provender_packages::context::RunContext;
@@ -10,6 +10,7 @@ use provender_packages::report::WriteMode;
 use provender_project::{CopyRecord, copy_lock_file, record_unit_copy};
 
 use crate::tool_call::{ToolCall, ToolCommand};
+use crate::unit::LoadedUnit;
 use crate::working_dir::WorkingDir;
 
 /// When the shim copies a unit's provider lock file to the directory in which the tool runs.
@@ -29,8 +30,8 @@ pub(super) enum LockFileSync {
 
 impl LockFileSync {
     /// The rule for `dir`, which belongs to `unit`. Blocks the thread.
-    pub(super) fn for_unit(unit: &RootModule, dir: &WorkingDir) -> Self {
-        let file = &unit.lock_files.providers;
+    pub(super) fn for_unit(unit: &LoadedUnit, dir: &WorkingDir) -> Self {
+        let file = &unit.root.lock_files.providers;
 
         if !file.exists() {
             Self::Never
@@ -51,26 +52,26 @@ pub(super) fn sync_lock_file(
     context: &RunContext<'_>,
     call: &ToolCall,
     dir: &WorkingDir,
-    unit: &RootModule,
+    unit: &LoadedUnit,
 ) -> Result<(), Diagnostic> {
-    let file = &unit.lock_files.providers;
+    let file = &unit.root.lock_files.providers;
     let destination = dir.path.join(LOCK_FILE_NAME);
     let copy = || {
-        copy_lock_file(unit, file, &destination, WriteMode::Write, |note| context.note(&note))
+        copy_lock_file(&unit.root, file, &destination, WriteMode::Write, |note| context.note(&note))
             .map(drop)
     };
 
     match LockFileSync::for_unit(unit, dir) {
         LockFileSync::Never => Ok(()),
-        LockFileSync::IfChanged => copy_if_changed(context, call, dir, unit, copy),
+        LockFileSync::IfChanged => copy_if_changed(call, dir, unit, copy),
         LockFileSync::Always => {
             copy()?;
             if call.writes_lock_file() {
                 // Terragrunt copies the result into the unit.
-                record_unit_copy(unit);
+                record_unit_copy(&unit.root);
             }
 
-            if call.command == ToolCommand::Init && call.upgrades() && !unit.is_partly_read() {
+            if call.command == ToolCommand::Init && call.upgrades() && !unit.root.is_partly_read() {
                 let path = file.current.user_display();
                 warning!("the next run goes by `{path}` again")
                     .hint(hint!("to upgrade that, run ", Suggestion::lock_newest()))
@@ -83,21 +84,19 @@ pub(super) fn sync_lock_file(
 
 /// Calls `copy`, unless only the file in the working copy has changed since the last call.
 fn copy_if_changed(
-    context: &RunContext<'_>,
     call: &ToolCall,
     dir: &WorkingDir,
-    unit: &RootModule,
+    unit: &LoadedUnit,
     copy: impl Fn() -> Result<(), Diagnostic>,
 ) -> Result<(), Diagnostic> {
     // If nothing else writes the working copy's file, the unit has every change of it already.
-    let download = unit.predict_download(&UnitEnvironment::unrestricted(context.environment));
+    let download = &unit.download;
     let may_have_own_file = download.keeps_lock_file || download.hooks != HookScope::None;
-    if !may_have_own_file {
+    let Some(downloaded) = dir.downloaded.as_ref().filter(|_| may_have_own_file) else {
         return copy();
-    }
-    let Some(downloaded) = dir.downloaded.as_ref() else { return copy() };
+    };
 
-    let original = &unit.lock_files.providers.current;
+    let original = &unit.root.lock_files.providers.current;
     let destination = dir.path.join(LOCK_FILE_NAME);
     let record = CopyRecord(downloaded.record_path("lock-file"));
 
@@ -124,11 +123,11 @@ fn copy_if_changed(
 
 /// Whether the unit has no source, or names its own directory. A source that cannot be evaluated
 /// counts, too, because it may be either.
-fn is_own_source(unit: &RootModule) -> bool {
-    match unit.read_unit().ok().flatten().map(|unit| unit.source) {
+fn is_own_source(unit: &LoadedUnit) -> bool {
+    match unit.source() {
         Some(UnitSource::None | UnitSource::Unknown) => true,
         Some(UnitSource::Local { package, subdir }) => {
-            fs::canonicalize(package.join(subdir)).ok() == fs::canonicalize(&unit.dir).ok()
+            fs::canonicalize(package.join(subdir)).ok() == fs::canonicalize(&unit.root.dir).ok()
         }
         Some(UnitSource::Package { .. }) | None => false,
     }

@@ -1,9 +1,10 @@
-//! The names under which the tools are installed.
+//! Tells which tool a program is: by its name, or by what it says in the output of `version`.
 
 use std::fmt;
 use std::path::Path;
+use std::process::{Command, Stdio};
 
-use provender_foundation::address::Tool;
+use provender_foundation::address::{Platform, Tool};
 
 /// `terraform` or `tofu`, or one of them with a version, such as `terraform1.9.8` or `tofu-1.10`.
 /// Atlantis and package managers name programs like this. `Display` prints it without `.exe`.
@@ -26,10 +27,6 @@ impl ToolProgram {
             (suffix.is_empty() || is_version(suffix)).then(|| Self { tool, suffix: suffix.into() })
         })
     }
-
-    pub(super) fn file_name(&self) -> String {
-        format!("{self}{}", std::env::consts::EXE_SUFFIX)
-    }
 }
 
 /// Whether the file name of `path` is that of Terragrunt.
@@ -37,17 +34,14 @@ pub fn is_terragrunt(path: &Path) -> bool {
     path.file_stem().is_some_and(|name| name.eq_ignore_ascii_case("terragrunt"))
 }
 
-pub(super) fn terragrunt_file_name() -> String {
-    format!("terragrunt{}", std::env::consts::EXE_SUFFIX)
-}
-
 /// Whether the file name of `path` is that of git.
 pub fn is_git(path: &Path) -> bool {
     path.file_stem().is_some_and(|name| name.eq_ignore_ascii_case("git"))
 }
 
-pub(super) fn git_file_name() -> String {
-    format!("git{}", std::env::consts::EXE_SUFFIX)
+/// The name of the file of `program` on this system.
+pub(super) fn file_name(program: impl fmt::Display) -> String {
+    format!("{program}{}", std::env::consts::EXE_SUFFIX)
 }
 
 /// Whether `suffix` is numbers with dots, after an optional separator and before a prerelease.
@@ -71,6 +65,55 @@ impl fmt::Display for ToolProgram {
     }
 }
 
+/// The first lines of `version`. With `-json`, the tools do not say which of them they are.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct ToolVersion {
+    pub(super) tool: Tool,
+    /// The major and the minor number.
+    pub(super) release: (u32, u32),
+    /// The platform that the tool was built for, and whose providers it runs.
+    pub(super) platform: Option<Platform>,
+}
+
+impl ToolVersion {
+    /// Parses lines such as `OpenTofu v1.11.5` and `on linux_amd64`. A version manager or a wrapper
+    /// may print other lines first.
+    pub(super) fn parse(output: &str) -> Option<Self> {
+        let mut lines = output.lines();
+        let (tool, release) = lines.find_map(parse_release)?;
+        let platform = lines.next().and_then(|line| line.strip_prefix("on ")?.parse().ok());
+
+        Some(Self { tool, release, platform })
+    }
+}
+
+fn parse_release(line: &str) -> Option<(Tool, (u32, u32))> {
+    let (tool, version) = match line.split_once(" v")? {
+        ("Terraform", version) => (Tool::Terraform, version),
+        ("OpenTofu", version) => (Tool::Tofu, version),
+        (_, _) => return None,
+    };
+
+    let mut numbers = version.split('.');
+    let major = numbers.next()?.parse().ok()?;
+    let minor = numbers.next()?.parse().ok()?;
+    Some((tool, (major, minor)))
+}
+
+/// Runs the program of `command` with `version`, and returns the lines that name the tool and its
+/// platform. The others depend on the directory. Blocks the thread.
+pub(super) fn version_output(mut command: Command) -> Option<String> {
+    // Terraform would ask its maker for the newest version, and the user's arguments for all
+    // commands may not suit this one.
+    command.arg("version").env("CHECKPOINT_DISABLE", "1").env_remove("TF_CLI_ARGS");
+
+    // The real call reports a program that cannot start.
+    let output = command.stdin(Stdio::null()).output().ok()?;
+    let output = String::from_utf8_lossy(&output.stdout);
+    let lines = output.lines().skip_while(|line| parse_release(line).is_none());
+    Some(lines.take(2).collect::<Vec<_>>().join("\n")).filter(|text| !text.is_empty())
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -92,6 +135,31 @@ mod tests {
                 tool,
                 "{name}"
             );
+        }
+    }
+
+    #[test]
+    fn only_a_line_with_a_version_names_the_tool() {
+        let version = |tool, release, platform: &str| {
+            Some(ToolVersion { tool, release, platform: platform.parse().ok() })
+        };
+
+        for (output, expected) in [
+            (
+                "Terraform v1.11.4\r\non windows_386\r\n",
+                version(Tool::Terraform, (1, 11), "windows_386"),
+            ),
+            (
+                "on darwin_arm64\nTerraform variables loaded\nOpenTofu v1.12.0-rc1\non darwin_amd64\n",
+                version(Tool::Tofu, (1, 12), "darwin_amd64"),
+            ),
+            (
+                "OpenTofu version manager\nTerraform v0.13.7\n",
+                version(Tool::Terraform, (0, 13), ""),
+            ),
+            ("Terraform validation is off\n", None),
+        ] {
+            assert_eq!(ToolVersion::parse(output), expected, "{output}");
         }
     }
 }

@@ -1,26 +1,30 @@
 //! The program that a shim starts in the end.
 
-use std::ffi::OsString;
+use std::collections::BTreeMap;
+use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
-use std::process::{Command, ExitStatus};
+use std::process::{Command, Stdio};
 use std::sync::OnceLock;
 
-use provender_foundation::address::{PackageId, Tool};
+use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::canonicalize;
-use provender_foundation::process::{replace_with, run_and_exit, user_command};
+use provender_foundation::process::{replace_with, user_command};
 use provender_packages::context::{ReattachProviders, RunContext};
 use provender_settings::{Environment, environment};
 
 use crate::files::{ToolSearchPath, shim_target};
+use crate::install::ToolRun;
 use crate::invocation::Invocation;
-use crate::program::ToolProgram;
+use crate::program::{ToolProgram, ToolVersion, file_name, version_output};
 use crate::redirect::is_script;
-use crate::tool_version::{ToolVersion, version_output};
+use crate::served::ServedMirror;
 
-/// Each release of the tools is larger than this. The scripts and proxies of version managers are
-/// much smaller.
+/// Each release of the tools is larger than this. The proxies of version managers are much smaller.
 const MIN_TOOL_BYTES: u64 = 50_000_000;
+
+/// The starts of the variables that may change what `init` installs, or where.
+const INIT_VARIABLES: [&str; 5] = ["TF_", "TOFU_", "TERRAFORM_", "XDG_", "HOME"];
 
 /// The `terraform` or `tofu` that a shim stands for.
 pub struct RealTool {
@@ -30,12 +34,10 @@ pub struct RealTool {
     /// What the program has said about itself, once it has been asked.
     version: OnceLock<Option<ToolVersion>>,
     program: PathBuf,
-    /// Whether the program is a script that runs with the shims on `PATH`, and so may call one.
-    keeps_shims: bool,
-    /// The providers that the tool takes as running; `None` if the user's variable is invalid.
-    reattach: Option<ReattachProviders>,
-    /// The variables that differ from those of this process.
-    variables: Vec<(&'static str, OsString)>,
+    real_file: OnceLock<Option<PathBuf>>,
+    environment: Environment,
+    /// `PATH` without the shims; `None` for a script that keeps them.
+    path: Option<OsString>,
 }
 
 impl RealTool {
@@ -62,85 +64,112 @@ impl RealTool {
         // keeps the shims, unless it is the program that they would start.
         let keeps_shims = target.as_ref().is_some_and(|target| {
             let on_path =
-                search_path.find(tool.file_name()).and_then(|path| canonicalize(path).ok());
+                search_path.find(file_name(tool)).and_then(|path| canonicalize(path).ok());
             is_script(target) && on_path != canonicalize(target).ok()
         });
-        let program = target.map_or_else(|| search_path.require(&tool.file_name()), Ok)?;
+        let program = target.map_or_else(|| search_path.require(&file_name(tool)), Ok)?;
 
         // The program may be a wrapper that searches `PATH` for the tool.
-        let mut variables = Vec::new();
-        if !keeps_shims {
-            variables.push((environment::PATH, search_path.join(&[])?));
-        }
+        let path = (!keeps_shims).then(|| search_path.join(&[])).transpose()?;
 
         let target = canonicalize(&program).ok().and_then(|path| ToolProgram::parse(&path));
         let tool = target.as_ref().unwrap_or(tool).tool;
-        let reattach = ReattachProviders::from_environment(environment);
-        Ok(Self { tool, version: OnceLock::new(), program, keeps_shims, reattach, variables })
+        Ok(Self {
+            tool,
+            version: OnceLock::new(),
+            program,
+            real_file: OnceLock::new(),
+            environment: environment.clone(),
+            path,
+        })
     }
 
     /// What the program says about itself. A wrapper or a copy may have the name of the other tool.
     /// Starts the program at most once, and blocks the thread.
     pub(super) fn version(&self, context: &RunContext<'_>) -> Option<&ToolVersion> {
-        let ask = || version_output(self.command(&[]));
+        let parse = || ToolVersion::parse(&self.version_text(context)?);
+        self.version.get_or_init(parse).as_ref()
+    }
 
-        let version = self.version.get_or_init(|| {
-            let output = match (self.real_file(), context.writable_cache()) {
-                (Some(file), Some(cache)) => cache.tool_version(&file, ask),
-                (None, _) | (_, None) => ask(),
-            };
-            ToolVersion::parse(&output?)
-        });
-        version.as_ref()
+    /// The lines of `version` that name the tool and its platform. The cache remembers those of the
+    /// tool's own binary. Blocks the thread.
+    pub fn version_text(&self, context: &RunContext<'_>) -> Option<String> {
+        let ask = || version_output(self.command(&[], &ToolRun::default()));
+
+        match (self.real_file(), context.writable_cache()) {
+            (Some(file), Some(cache)) => cache.tool_version(file, ask),
+            (None, _) | (_, None) => ask(),
+        }
+    }
+
+    /// Whether Terragrunt asks the tool's own binary for its version, which the cache can answer.
+    /// All units wait for that answer. Blocks the thread.
+    pub fn is_version_probe(&self, args: &[OsString]) -> bool {
+        args == ["-version"]
+            && Invocation::is_under_terragrunt(&self.environment)
+            && self.environment.get(environment::TG_CTX_HOOK_NAME).is_none()
+            && self.real_file().is_some()
     }
 
     /// Whether the program may run the tool elsewhere, or with other arguments. It then reaches a
     /// shim again.
     pub(super) fn keeps_shims(&self) -> bool {
-        self.keeps_shims
+        self.path.is_none()
     }
 
-    /// The file of the program if that is the tool itself. The version that a version manager
-    /// starts depends on the directory, so it cannot be remembered.
-    fn real_file(&self) -> Option<PathBuf> {
-        let file = canonicalize(&self.program).ok()?;
-        let is_large = file.metadata().ok()?.len() >= MIN_TOOL_BYTES;
-        (is_large && ToolProgram::parse(&file).is_some()).then_some(file)
+    /// The tool's own binary, if the program is that, or is known to start it with our settings.
+    /// What any other wrapper starts may depend on the directory and the arguments. Blocks the thread.
+    pub(super) fn real_file(&self) -> Option<&Path> {
+        let find = || {
+            let mut file = canonicalize(&self.program).ok()?;
+            if file.file_name()? == "mise" {
+                file = self.behind_mise(&file)?;
+            }
+
+            let is_large = file.metadata().ok()?.len() >= MIN_TOOL_BYTES;
+            (is_large && ToolProgram::parse(&file).is_some() && !is_script(&file)).then_some(file)
+        };
+        self.real_file.get_or_init(find).as_deref()
     }
 
-    /// Makes the tool's `init` skip the providers of `packages`.
-    pub fn skip_providers(&mut self, packages: &[PackageId]) {
-        let Some(reattach) = &mut self.reattach else { return };
-        for id in packages {
-            reattach.add_checked(&id.addr);
-        }
-    }
+    /// The file that a shim of `mise` starts; `None` if its `[env]` changes a setting of the tool.
+    fn behind_mise(&self, mise: &Path) -> Option<PathBuf> {
+        let mut command = self.command_for(mise.as_os_str());
+        let output =
+            command.args(["exec", "--", "env", "-0"]).stdin(Stdio::null()).output().ok()?;
 
-    /// Sets `XDG_DATA_DIRS` for the tool.
-    pub fn set_data_dirs(&mut self, dirs: &str) {
-        self.variables.push((environment::XDG_DATA_DIRS, dirs.into()));
+        let text = String::from_utf8(output.stdout).ok()?;
+        let variables = text.split('\0').filter_map(|variable| variable.split_once('='));
+        let theirs: Environment =
+            variables.map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
+
+        let program = ToolSearchPath::new(&theirs).find(self.program.file_name()?)?;
+        canonicalize(program)
+            .ok()
+            .filter(|_| init_settings(&theirs) == init_settings(&self.environment))
     }
 
     /// Runs the tool in place of this process. Returns only if it cannot start.
-    pub fn replace_process(self, args: &[OsString]) -> Diagnostic {
-        replace_with(self.command(args))
+    pub fn replace_process(&self, args: &[OsString]) -> Diagnostic {
+        replace_with(self.command(args, &ToolRun::default()))
     }
 
-    /// Runs the tool, and exits as it does unless `after` returns another code. Returns only if it
-    /// cannot start.
-    pub fn run(
-        self,
-        args: &[OsString],
-        after: impl FnOnce(ExitStatus) -> Option<u8>,
-    ) -> Diagnostic {
-        run_and_exit(self.command(args), after)
-    }
+    /// The command that starts the tool with `args`, and with the shortcuts of `run`.
+    pub fn command(&self, args: &[OsString], run: &ToolRun) -> Command {
+        let mut command = self.command_for(self.program.as_os_str());
+        command.args(args);
+        if let Some(mirror) = &run.implied_mirror {
+            command.env(environment::XDG_DATA_DIRS, &mirror.data_dirs);
+        }
 
-    fn command(&self, args: &[OsString]) -> Command {
-        let mut command = user_command(self.program.as_os_str());
-        command.args(args).envs(self.variables.iter().cloned());
-
-        if let Some(reattach) = self.reattach.as_ref().filter(|reattach| reattach.is_changed()) {
+        // The tool reports an invalid variable.
+        let Some(mut reattach) = ReattachProviders::from_environment(&self.environment) else {
+            return command;
+        };
+        for id in &run.skipped {
+            reattach.add_checked(&id.addr);
+        }
+        if reattach.is_changed() {
             match reattach.to_value() {
                 Some(value) => command.env(environment::TF_REATTACH_PROVIDERS, value),
                 None => command.env_remove(environment::TF_REATTACH_PROVIDERS),
@@ -148,4 +177,28 @@ impl RealTool {
         }
         command
     }
+
+    /// A command for `program` with the user's environment.
+    fn command_for(&self, program: &OsStr) -> Command {
+        let mut command = user_command(program);
+        Invocation::replaced_variables(&self.environment).restore(&mut command, &self.environment);
+
+        // A script passes the server on to the shim that it calls.
+        if let Some(path) = &self.path {
+            command.env(environment::PATH, path);
+            let served = ServedMirror::from_environment(&self.environment);
+            for name in served.iter().flat_map(ServedMirror::secret_variables) {
+                command.env_remove(name);
+            }
+        }
+        command
+    }
+}
+
+/// The variables that matter to `init`. A token only decides whether a download succeeds.
+fn init_settings(environment: &Environment) -> BTreeMap<&str, &str> {
+    let matters = |name: &str| {
+        INIT_VARIABLES.iter().any(|start| name.starts_with(start)) && !name.starts_with("TF_TOKEN_")
+    };
+    environment.iter().filter(|(name, _)| matters(name)).collect()
 }

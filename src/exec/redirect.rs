@@ -11,9 +11,8 @@ use provender_foundation::process::user_command;
 use provender_settings::{Environment, environment};
 
 use crate::files::{ShimLocation, ToolSearchPath, has_shims, is_own_program, is_program};
-use crate::program::ToolProgram;
+use crate::program::{ToolProgram, ToolVersion, file_name, version_output};
 use crate::terragrunt::{TOOL_OPTIONS, option_name};
-use crate::tool_version::{ToolVersion, version_output};
 
 /// The variables that tell other programs where the tool is.
 const TOOL_VARIABLES: [&str; 3] = [
@@ -92,13 +91,13 @@ pub(super) fn is_script(file: &Path) -> bool {
 
 /// Replaces real tools with shims, for a command that runs in `dir`. All methods block the thread,
 /// and fail if a shim cannot be created.
-pub(super) struct ToolRedirector<'r> {
+pub(super) struct ToolRedirector<'r, 'e> {
     pub(super) shims: &'r ShimLocation,
     pub(super) dir: &'r Path,
-    pub(super) environment: &'r Environment,
+    pub(super) environment: &'e Environment,
 }
 
-impl ToolRedirector<'_> {
+impl ToolRedirector<'_, '_> {
     /// The new values of the variables that name a real tool.
     pub(super) fn variables(&self) -> Result<Vec<(&'static str, OsString)>, Diagnostic> {
         let mut variables = Vec::new();
@@ -180,7 +179,7 @@ impl ToolRedirector<'_> {
 
     /// A relative `target` stays relative, since the shim runs where the tool would have run.
     fn create_shim(&self, tool: &ToolProgram, target: &Path) -> Result<OsString, Diagnostic> {
-        let dir = self.shims.create(&[tool.file_name()], Some(target))?;
-        Ok(dir.join(tool.file_name()).into())
+        let dir = self.shims.create(&[file_name(tool)], Some(target))?;
+        Ok(dir.join(file_name(tool)).into())
     }
 }

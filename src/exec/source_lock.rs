@@ -15,14 +15,13 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::DiskError;
 use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::gate::{Purpose, admit_provider};
-use provender_packages::report::{WarningMode, WriteMode};
+use provender_packages::report::WriteMode;
 use provender_project::{
-    ConfigRequirements, has_entry, read_locks_leniently, root_requirements, source_version_error,
-    update_lock_file,
+    ConfigRequirements, has_entry, read_locks_leniently, source_version_error, update_lock_file,
 };
 
 use crate::tool_call::ToolCall;
-use crate::unit_source::has_local_source;
+use crate::unit::LoadedUnit;
 use crate::working_dir::WorkingDir;
 
 /// The name of the file while it is hidden from Terragrunt.
@@ -39,10 +38,8 @@ impl WorkingCopyLockFile {
     pub(super) fn restore(
         call: &ToolCall,
         dir: &WorkingDir,
-        unit: Option<&RootModule>,
+        unit: &LoadedUnit,
     ) -> Result<Option<Self>, DiskError> {
-        let Some(unit) = unit else { return Ok(None) };
-
         // Only a working copy in Terragrunt's download can have the lock file of a source.
         if dir.downloaded.is_none() || !has_unit_file(&dir.path) {
             return Ok(None);
@@ -60,8 +57,9 @@ impl WorkingCopyLockFile {
             std::fs::rename(&hidden, &path).map_err(DiskError::wrap("restore", &path))?;
         }
 
-        let is_from_source =
-            has_entry(&path) && !unit.lock_files.providers.exists() && !has_local_source(unit);
+        let is_from_source = has_entry(&path)
+            && !unit.root.lock_files.providers.exists()
+            && !unit.has_local_source();
         Ok((is_copied && is_from_source).then_some(Self { path }))
     }
 
@@ -82,9 +80,10 @@ impl WorkingCopyLockFile {
 /// the policy rules out, and that nothing requires.
 ///
 /// Fails if a version that may be required is ruled out or cannot be checked.
-pub(super) async fn apply_release_policy(
+pub(super) async fn apply_release_policy<'r>(
     context: &RunContext<'_>,
     root: &RootModule,
+    required: impl FnOnce() -> Result<&'r ConfigRequirements, &'r Diagnostic>,
 ) -> Result<(), Diagnostic> {
     if !context.policy().rules.can_block() {
         return Ok(());
@@ -94,9 +93,9 @@ pub(super) async fn apply_release_policy(
     let mut locks = read_locks_leniently(root)?;
 
     // An invalid configuration is an error only if the policy rules out one of the versions.
-    let required = root_requirements(root, WarningMode::Hide);
+    let required = required();
     let unknown = ConfigRequirements::default();
-    let usable = required.as_ref().unwrap_or(&unknown).usable_locks(&locks, root);
+    let usable = required.unwrap_or(&unknown).usable_locks(&locks, root);
 
     for (addr, lock) in &usable.providers {
         let cause = match admit_provider(source, addr, &lock.version, Purpose::Add).await {
@@ -104,7 +103,7 @@ pub(super) async fn apply_release_policy(
             Ok(Err(blocked)) => blocked.into(),
             Err(error) => error,
         };
-        if required.as_ref().map_err(Clone::clone)?.may_require(addr) {
+        if required.map_err(Clone::clone)?.may_require(addr) {
             return Err(source_version_error(addr, &lock.version, cause));
         }
 

@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use serde::{Deserialize, Serialize};
 
 use provender_configuration::{
-    GENERATED_UNITS_DIR, RootModule, ToolChoice, UnitEnvironment, has_unit_file,
+    GENERATED_UNITS_DIR, RootModule, ToolChoice, UnitDownload, UnitEnvironment, has_unit_file,
 };
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
 use provender_foundation::fs::{self, WalkLimits};
@@ -17,7 +17,6 @@ use provender_foundation::task::parallel_map;
 use provender_settings::{Environment, environment};
 
 use crate::redirect::NamedProgram;
-use crate::served::TerragruntRun;
 
 /// The options that name the tool. Each list has the former names, too.
 pub(super) const TOOL_OPTIONS: [&str; 2] = ["tf-path", "terragrunt-tfpath"];
@@ -50,7 +49,6 @@ const COMMANDS_WITHOUT_PACKAGES: &[&str] = &[
 
 /// The options of Terragrunt that a shim has to know.
 #[derive(Debug, Default, Clone, Deserialize, Serialize)]
-#[serde(default)]
 pub(super) struct TerragruntOptions {
     working_dir: Option<String>,
     names_tool: bool,
@@ -113,73 +111,91 @@ pub(super) fn without_provider_cache(args: &[OsString]) -> Vec<OsString> {
     own.iter().filter(is_kept).chain(rest).cloned().collect()
 }
 
-/// Fails if Terragrunt, called with `args` in `dir`, would run a real tool that the
-/// `terraform_binary` of a unit names. No shim would see that unit. Blocks the thread.
-pub(super) fn refuse_unit_programs(
-    args: &[OsString],
-    dir: &Path,
-    environment: &Environment,
-) -> Result<(), Diagnostic> {
-    let options = TerragruntOptions::parse(args);
-    if options.names_tool(environment) {
-        return Ok(());
+/// A call of Terragrunt.
+#[derive(Debug, Clone)]
+pub struct TerragruntRun {
+    pub start_dir: PathBuf,
+    units: UnitSelection,
+    pub(super) may_download: bool,
+    /// Whether an option or a variable names the tool.
+    pub(super) names_tool: bool,
+    /// Whether the user has asked for other sources than those of the units.
+    pub replaces_source: bool,
+}
+
+impl TerragruntRun {
+    /// The call with `args` in `dir`.
+    pub(super) fn new(args: &[OsString], dir: &Path, environment: &Environment) -> Self {
+        let options = TerragruntOptions::parse(args);
+        let units = UnitSelection::parse(args, environment);
+
+        // `render` and `hcl validate` download the sources of dependencies, to read their outputs.
+        let reads_outputs = args.iter().any(|arg| arg == "render" || arg == "validate");
+        Self {
+            start_dir: options.start_dir(dir, environment),
+            units,
+            may_download: units != UnitSelection::None || reads_outputs,
+            names_tool: options.names_tool(environment),
+            replaces_source: options.replaces_source(environment),
+        }
     }
 
-    let start = options.start_dir(dir, environment);
-    let units = match UnitSelection::parse(args, environment) {
-        UnitSelection::None | UnitSelection::Templates => return Ok(()),
-        UnitSelection::One => vec![start],
-        UnitSelection::All => units_below(start),
-    };
+    /// Whether the call exists to run the tool, unlike `stack generate`.
+    pub(super) fn runs_units(&self) -> bool {
+        matches!(self.units, UnitSelection::One | UnitSelection::All)
+    }
 
-    let bypasses_shims = parallel_map(&units, |dir| has_real_tool(dir, environment));
-    let Some(index) = bypasses_shims.iter().position(|&bypasses| bypasses) else { return Ok(()) };
+    /// Its start, and the units that it covers below that. Blocks the thread.
+    pub fn dirs(&self) -> Vec<PathBuf> {
+        let start = self.start_dir.clone();
+        if self.units == UnitSelection::All { units_below(start) } else { vec![start] }
+    }
 
-    // The value is not printed, because it may come from any variable (promise 5).
-    let message = format!(
-        "`terraform_binary` of the unit `{}` leads past the shims, so nothing would be checked",
-        units[index].user_display()
-    );
-    Err(ErrorKind::Usage
-        .error(message)
-        .hint("set `TG_TF_PATH` to the same value; `exec` can redirect that variable")
-        .hint("or write only `terraform` or `tofu` there, and put its directory on `PATH`"))
+    /// Fails if Terragrunt would run a real tool that the `terraform_binary` of a unit names. No shim
+    /// would see that unit. Blocks the thread.
+    pub(super) fn refuse_unit_programs(&self, environment: &Environment) -> Result<(), Diagnostic> {
+        if self.names_tool || !self.runs_units() {
+            return Ok(());
+        }
+
+        let bypasses_shims = |dir: &PathBuf| {
+            let name = predict_download(dir, environment).program?;
+            let program = NamedProgram::find(Path::new(&*name), dir, environment);
+            (program != NamedProgram::Covered).then(|| dir.clone())
+        };
+        let Some(unit) = parallel_map(&self.dirs(), bypasses_shims).into_iter().flatten().next()
+        else {
+            return Ok(());
+        };
+
+        // The value is not printed, because it may come from any variable (promise 5).
+        let message = format!(
+            "`terraform_binary` of the unit `{}` leads past the shims, so nothing would be checked",
+            unit.user_display()
+        );
+        Err(ErrorKind::Usage
+            .error(message)
+            .hint("set `TG_TF_PATH` to the same value; `exec` can redirect that variable")
+            .hint("or write only `terraform` or `tofu` there, and put its directory on `PATH`"))
+    }
 }
 
-/// The call of Terragrunt with `args` in `dir`; `None` if it downloads no source.
-pub(super) fn downloading_run(
-    args: &[OsString],
-    dir: &Path,
-    environment: &Environment,
-) -> Option<TerragruntRun> {
-    // `render` and `hcl validate` download the sources of dependencies, to read their outputs.
-    let reads_outputs = args.iter().any(|arg| arg == "render" || arg == "validate");
-
-    let is_recursive = match UnitSelection::parse(args, environment) {
-        UnitSelection::None if !reads_outputs => return None,
-        UnitSelection::None | UnitSelection::Templates | UnitSelection::One => false,
-        UnitSelection::All => true,
-    };
-    let start_dir = TerragruntOptions::parse(args).start_dir(dir, environment);
-    Some(TerragruntRun { start_dir, is_recursive })
+/// Where the user's own command begins in the `args` of `terragrunt exec`.
+pub(super) fn find_exec_command(args: &[OsString]) -> Option<usize> {
+    let separator = args.iter().position(|arg| arg == "--")?;
+    let has = |command: &str| args[..separator].iter().any(|arg| arg == command);
+    (has("exec") && !has("run")).then_some(separator + 1)
 }
 
-/// Whether a call of Terragrunt with `args` exists to run the tool, unlike `stack generate`.
-pub(super) fn runs_units(args: &[OsString], environment: &Environment) -> bool {
-    matches!(UnitSelection::parse(args, environment), UnitSelection::One | UnitSelection::All)
-}
-
-fn has_real_tool(dir: &Path, environment: &Environment) -> bool {
+/// What Terragrunt will do with the unit in `dir`. Blocks the thread.
+pub(super) fn predict_download(dir: &Path, environment: &Environment) -> UnitDownload {
     let variables = UnitEnvironment::unrestricted(environment);
     let unit = RootModule::new(dir, environment, ToolChoice::default());
-
-    unit.with_detected_kind(&variables).predict_download(&variables).program.is_some_and(|name| {
-        NamedProgram::find(Path::new(&*name), dir, environment) != NamedProgram::Covered
-    })
+    unit.with_detected_kind(&variables).predict_download(&variables)
 }
 
 /// The units in which a call of Terragrunt may install or plan.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum UnitSelection {
     None,
     /// No unit runs, but stacks download the templates of theirs.
@@ -220,7 +236,7 @@ impl UnitSelection {
 }
 
 /// `top` and the units below it. Like Terragrunt, skips hidden directories, except those of stacks.
-pub(super) fn units_below(top: PathBuf) -> Vec<PathBuf> {
+fn units_below(top: PathBuf) -> Vec<PathBuf> {
     let mut entries = fs::walk(&top, WalkLimits::default());
     let mut units = vec![top];
 

@@ -3,9 +3,11 @@
 use std::path::{Path, PathBuf};
 
 use provender_configuration::{
-    COPY_MANIFEST_FILE, DownloadedSource, data_dir, enclosing_unit, has_unit_file, is_working_copy,
+    COPY_MANIFEST_FILE, DownloadedSource, RootModule, RootModuleKind, ToolChoice, data_dir,
+    enclosing_unit, has_unit_file, is_working_copy,
 };
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay as _};
+use provender_packages::context::RunContext;
 use provender_settings::Environment;
 
 use crate::invocation::{Caller, Invocation};
@@ -66,6 +68,14 @@ impl WorkingDir {
             Caller::Unknown => self.downloaded.is_some(),
         }
     }
+}
+
+/// The root module in which the tool runs. Terragrunt has already copied all files to `dir`, so its
+/// own files do not make that a unit.
+pub(super) fn plain_root(context: &RunContext<'_>, dir: &Path, tool: ToolChoice) -> RootModule {
+    let mut root = context.root_module(dir.to_owned(), tool);
+    root.kind = RootModuleKind::Plain;
+    root
 }
 
 fn unknown_unit(copy: &Path) -> Diagnostic {

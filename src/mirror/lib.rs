@@ -44,6 +44,7 @@ pub mod verify;
 
 pub use add::command::{AddRequest, add};
 pub use add::destination::Destination;
+pub use add::unserved::warn_about_unserved_sources;
 pub use add::update::{UpdateMode, UpdateReport};
 pub use adopt::AdoptedProvider;
 pub use catalog::{Catalog, CatalogId, Entry, EntryContents, EntryId, EntryOrigin, Status};

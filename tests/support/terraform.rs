@@ -30,6 +30,15 @@ impl RealTool {
         probe::version(context.command(["version"]), (0, 0)).expect("it has passed this probe")
     }
 
+    /// Whether the shim lets this release skip providers. To add one, add it here and in the shim,
+    /// and run `real_terraform::skipped_providers` with it.
+    pub fn is_tested_with_skipping(&self) -> bool {
+        matches!(
+            (self.name, self.version()),
+            ("terraform", (1, 11 | 13..=15)) | ("tofu", (1, 11 | 12))
+        )
+    }
+
     fn trusts_test_servers(&self) -> bool {
         programs::trusts_test_servers(self.name, &self.program)
     }

@@ -4,14 +4,17 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueHint};
+use tokio::runtime::{Builder, Runtime};
 
-use provender_exec::{ExecRequest, ShimFiles, create_shims, prepare_command};
-use provender_foundation::diagnostic::Diagnostic;
+use provender_exec::{ExecRequest, ShimFiles, UserCommand, create_shims, prepare_command};
+use provender_foundation::diagnostic::{Diagnostic, warning, with_causes};
+use provender_server::SourceServer;
 
 use crate::args::{KeyArgs, SourceArgs};
+use crate::output::RunArguments;
 use crate::run_arguments::HintArguments;
+use crate::runtime::thread_start_error;
 use crate::session::{CommandOptions, Session};
-use crate::user_command::run_user_command;
 
 #[derive(Debug, Args)]
 pub(crate) struct ExecArgs {
@@ -23,7 +26,7 @@ pub(crate) struct ExecArgs {
     /// Write the shims into DIR instead, for programs that take a path, e.g. `TG_TF_PATH`
     ///
     /// DIR must be empty or hold earlier shims. The shims take their settings from the project file
-    /// and the environment.
+    /// and the environment. They serve no mirror to Terragrunt.
     #[arg(long, value_name = "DIR")]
     #[arg(conflicts_with_all = ["command", "mirror", "no_mirror", "expired_keys"])]
     pub(crate) shims: Option<PathBuf>,
@@ -63,4 +66,48 @@ impl ExecArgs {
         let request = ExecRequest { program, args, options };
         Err(run_user_command(session, prepare_command(session, &request)?))
     }
+}
+
+/// Runs `command`, and exits as it does. Serves the mirror to it, if it is Terragrunt. Returns
+/// only if it cannot start.
+pub(crate) fn run_user_command(session: &Session<'_>, mut command: UserCommand<'_>) -> Diagnostic {
+    command.use_project_tool(session);
+
+    let (server, runtime) = match prepare_server(session, &mut command) {
+        Ok(Some(prepared)) => prepared,
+        Ok(None) => return command.run(),
+        Err(error) => {
+            let cause = with_causes(&error);
+            warning!("Terragrunt will not get its sources from the mirror: {cause}")
+                .hint("if their origins are out of reach, see the guide to the server, `docs/guides/server.md`")
+                .warn();
+            return command.run();
+        }
+    };
+
+    command.run_beside(move |status| {
+        let has_failed = async { status.await.is_ok_and(|status| !status.success()) };
+        let errors = runtime.block_on(Box::pin(server.run(has_failed)));
+
+        // The process exits next, without running destructors.
+        drop(runtime);
+
+        RunArguments::select_recursively();
+        session.printer.errors(&errors);
+        !errors.is_empty()
+    })
+}
+
+fn prepare_server<'s>(
+    session: &'s Session<'s>,
+    command: &mut UserCommand<'_>,
+) -> Result<Option<(SourceServer<'s>, Runtime)>, Diagnostic> {
+    let Some(terragrunt) = command.downloading_run().cloned() else { return Ok(None) };
+    let Some(server) = SourceServer::bind(session, terragrunt)? else { return Ok(None) };
+
+    let runtime = Builder::new_current_thread().enable_all().build();
+    let runtime = runtime.map_err(|error| thread_start_error(&error))?;
+
+    command.use_mirror(server.served())?;
+    Ok(Some((server, runtime)))
 }

@@ -31,7 +31,7 @@ pub(crate) use check::CheckArgs;
 pub(crate) use completions::CompletionsArgs;
 pub use completions::completion_script;
 pub(crate) use diff::DiffArgs;
-pub(crate) use exec::ExecArgs;
+pub(crate) use exec::{ExecArgs, run_user_command};
 pub(crate) use explain::ExplainArgs;
 pub(crate) use install::InstallArgs;
 pub(crate) use list::ListArgs;

@@ -24,6 +24,8 @@ pub struct UnitDownload {
     pub keeps_lock_file: bool,
     /// The `terraform_binary` argument, if it is known.
     pub program: Option<Arc<str>>,
+    /// Whether a file has `terraform_binary`, or cannot be read.
+    pub may_set_program: bool,
 }
 
 /// What a `generate` block does to its file.
@@ -63,6 +65,11 @@ impl UnitDownload {
             hooks: merged_hooks(files).iter().map(Hook::write_scope).max().unwrap_or_default(),
             keeps_lock_file: keeps_lock_file(files),
             program: argument("terraform_binary").filter(|name| !name.is_empty()),
+            may_set_program: files.iter().any(|scope| {
+                scope
+                    .as_ref()
+                    .is_none_or(|scope| scope.file.arguments.contains_key("terraform_binary"))
+            }),
         };
 
         let mut has_unknown_part = files.iter().any(Option::is_none);

@@ -1,6 +1,6 @@
 //! The checks before `plan` and the other commands that evaluate the configuration.
 
-use provender_configuration::{RootModule, RootModuleKind, find_backend_host};
+use provender_configuration::find_backend_host;
 use provender_foundation::diagnostic::{
     Diagnostic, ErrorKind, Hint, Suggestion, hint, shell, warning,
 };
@@ -15,7 +15,7 @@ use crate::install::passes::InstallPass;
 use crate::install::{CallInstaller, NextStep};
 use crate::lock_sync::LockFileSync;
 use crate::unit_source::download_hint;
-use crate::working_dir::WorkingDir;
+use crate::working_dir::{WorkingDir, plain_root};
 
 /// Stops the tool if one of the `selection` of providers in `dir` is denied. Blocks the thread.
 pub(super) fn check_providers(
@@ -29,8 +29,7 @@ pub(super) fn check_providers(
 
     let backend_host = find_backend_host(&dir.path, context.tool, context.environment);
     let context = context.with_backend_host(backend_host);
-    let mut root = context.root_module(dir.path.clone(), context.tool_choice());
-    root.kind = RootModuleKind::Plain;
+    let root = plain_root(&context, &dir.path, context.tool_choice());
 
     let errors = provider_denials(&root, &context.policy().rules, selection);
     if errors.is_empty() { NextStep::run_tool(Vec::new()) } else { NextStep::Stop(errors) }
@@ -42,14 +41,12 @@ impl CallInstaller<'_> {
     ///
     /// The working copy of a `unit` is first brought up to the lock files that Terragrunt does not
     /// know. It runs no `init` when they change, or after an `init` without the shim.
-    pub(super) async fn before_run(
-        &self,
-        dir: &WorkingDir,
-        unit: Option<&RootModule>,
-    ) -> Result<NextStep, Diagnostic> {
+    pub(super) async fn before_run(&self) -> Result<NextStep, Diagnostic> {
+        let Self { dir, unit, .. } = *self;
         let mode = self.call.check_mode;
         let lock = self.module_lock.as_ref();
-        let check = || check_modules(&self.context, &self.root, self.unit.as_deref(), lock, mode);
+        let name = self.unit_name();
+        let check = || check_modules(&self.context, &self.root, name.as_deref(), lock, mode);
         let mut modules = check().await?;
 
         // A saved plan may have been made with the installed modules, so they are not replaced.
@@ -97,10 +94,7 @@ impl CallInstaller<'_> {
         }
 
         self.mark_packages_used();
-        match unit {
-            Some(unit) => self.refresh_providers(dir, unit).await,
-            None => Ok(NextStep::run_tool(Vec::new())),
-        }
+        self.refresh_providers().await
     }
 
     /// Keeps `cache gc` from deleting the packages of a job that only plans or applies. Blocks the
@@ -119,12 +113,10 @@ impl CallInstaller<'_> {
 
     /// Installs the providers of a lock file that the shim has copied. Terragrunt does not notice
     /// that copy, and so runs no `init`.
-    async fn refresh_providers(
-        &self,
-        dir: &WorkingDir,
-        unit: &RootModule,
-    ) -> Result<NextStep, Diagnostic> {
-        if LockFileSync::for_unit(unit, dir) != LockFileSync::Never
+    async fn refresh_providers(&self) -> Result<NextStep, Diagnostic> {
+        if self
+            .unit
+            .is_some_and(|unit| LockFileSync::for_unit(unit, self.dir) != LockFileSync::Never)
             && self.root.data_dir.join("providers").unchecked().is_dir()
             && self.lacks_providers()
         {

@@ -1,14 +1,57 @@
-//! Decides whether the tool may run after an installation has failed.
+//! Decides whether the tool may install by itself what a shim could not.
 
 use provender_configuration::ModuleWalk;
+use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint, ReasonKind, warning};
-use provender_packages::report::{Summary, WarningMode};
-use provender_project::{DependencyScope, root_requirements};
+use provender_packages::context::RunContext;
+use provender_packages::report::Summary;
+use provender_project::DependencyScope;
 use provender_settings::{CliConfigProblem, CliConfigWarning, InstallationProblem};
 
 use crate::install::passes::InstallPass;
 use crate::install::{CallInstaller, NextStep};
-use crate::restrictions::DownloadRestriction;
+
+/// A reason not to let the tool download packages. The download itself would break the rule, so a
+/// check afterwards would be too late. A minimum age is no restriction, because `audit` applies it
+/// to whatever the tool has added.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum DownloadRestriction {
+    /// The tool would download modules itself, and ignore their locked hashes (promise 4).
+    ModuleLock,
+    /// The tool would not verify that a module has the commit that its source names (promise 4).
+    PinnedCommit,
+    Mirror,
+    Offline,
+    DenyRule,
+}
+
+impl DownloadRestriction {
+    /// The first restriction in the settings. These apply to modules and providers alike.
+    pub(super) fn from_settings(context: &RunContext<'_>) -> Option<Self> {
+        if context.installs_from_mirror() {
+            Some(Self::Mirror)
+        } else if !context.is_online() {
+            Some(Self::Offline)
+        } else if context.policy().rules.can_deny() {
+            Some(Self::DenyRule)
+        } else {
+            None
+        }
+    }
+
+    /// The error that explains why the tool was not started. It follows the installation's errors.
+    pub(super) fn error(self, tool: Tool) -> Diagnostic {
+        let subject = match self {
+            Self::ModuleLock => "ignore the module lock",
+            Self::PinnedCommit => "not verify the pinned commit",
+            Self::Mirror => "ignore the mirror",
+            Self::Offline => "ignore `--offline`",
+            Self::DenyRule => "ignore the `deny` rules",
+        };
+
+        ErrorKind::Local.error(format!("`{tool}` was not started, because it would {subject}"))
+    }
+}
 
 /// Whether the tool has to download modules after a failure.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -50,14 +93,13 @@ impl CallInstaller<'_> {
     /// other failure it would bypass a check.
     pub(super) fn after_failures(&self, summary: &Summary) -> NextStep {
         let mut errors: Vec<Diagnostic> = summary.errors().cloned().collect();
-        let unevaluated =
-            root_requirements(&self.root, WarningMode::Hide).map(|required| required.failures);
+        let unevaluated = self.required().map(|required| &required.failures);
 
         // The tool may be able to evaluate a part that we cannot, or find a provider by an
         // installation method that we do not know.
         let tool_may_succeed = |error: &Diagnostic| {
             matches!(error.kind(), ErrorKind::Local | ErrorKind::Difference)
-                || unevaluated.as_ref().is_ok_and(|failures| failures.contains(error))
+                || unevaluated.is_ok_and(|failures| failures.contains(error))
                 || (error.kind() == ErrorKind::NotFound && self.has_unknown_method())
         };
         let is_downgrade = |error: &Diagnostic| {
@@ -68,16 +110,14 @@ impl CallInstaller<'_> {
         }
 
         // The tool would download a failed module without checking its pinned commit (promise 4).
-        if let Some(restriction) =
-            summary.modules.iter().find_map(DownloadRestriction::from_outcome)
-        {
-            errors.push(restriction.error(self.context.tool));
+        if summary.modules.iter().any(|module| module.is_pinned && module.error.is_some()) {
+            errors.push(DownloadRestriction::PinnedCommit.error(self.context.tool));
             return NextStep::Stop(errors);
         }
 
         // A part that we could not evaluate may call further modules, which the tool would
         // download.
-        let has_all_modules = unevaluated.is_ok_and(|failures| failures.is_empty())
+        let has_all_modules = unevaluated.is_ok_and(Vec::is_empty)
             && summary.modules.iter().all(|module| module.error.is_none());
         self.leave_to_tool(
             errors,

@@ -1,42 +1,45 @@
 //! Installs the packages that `init` or `get` would download, and decides whether and how the tool
 //! runs afterwards.
 //!
-//! `passes` installs. Then `tool_args` has the arguments for the tool and `skip` the providers that
-//! it need not check again, or `failures` decides whether it may run at all.
+//! `passes` installs. Then `tool_args` has the arguments for the tool and `shortcuts` what it need
+//! not do again, or `failures` decides whether it may run at all.
 //! `before_run` has the checks for commands that install nothing.
 
 mod before_run;
 mod failures;
 mod passes;
-mod skip;
+mod shortcuts;
 mod tool_args;
 
 use std::ffi::OsString;
+use std::path::Path;
+use std::sync::OnceLock;
 
-use provender_configuration::lockfile::{LOCK_FILE_NAME, LockOwner, ModuleLock};
-use provender_configuration::{RootModule, RootModuleKind, ToolChoice, find_backend_host};
-use provender_foundation::address::{PackageId, Tool};
-use provender_foundation::diagnostic::{Diagnostic, Hint};
-use provender_foundation::fs::ConfinedPath;
-use provender_packages::context::RunContext;
-use provender_packages::module::read_module_lock;
-use provender_project::may_start_move;
+use provender_configuration::lockfile::{LOCK_FILE_NAME, LockOwner, ModuleLock, ProviderLocks};
+use provender_configuration::{RootModule, ToolChoice, find_backend_host};
+use provender_foundation::address::{ModuleSource, PackageId, Tool};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint, ResultExt as _};
+use provender_foundation::fs::{self, ConfinedPath};
+use provender_packages::context::{FetchRules, RunContext};
+use provender_packages::module::{copy_module, read_module_lock};
+use provender_packages::report::WarningMode;
+use provender_project::{ConfigRequirements, may_start_move, read_locks, root_requirements};
 
 use crate::audit::{DependencySnapshot, StateUse};
-use crate::checkpoint::InstallCheckpoint;
+use crate::checkpoint::{InstallCheckpoint, LockFileState};
 use crate::denied::LockedProviders;
-use crate::from_module::{copy_into, is_empty_target, parse_source};
 use crate::guessed_tool::refuse_guessed_tool;
-use crate::implied_mirror::ImpliedMirror;
-use crate::lock_file_state::LockFileState;
+use crate::program::ToolVersion;
 use crate::real_tool::RealTool;
+use crate::served::ServedMirror;
 use crate::source_lock::{WorkingCopyLockFile, apply_release_policy};
 use crate::tool_call::{ToolCall, ToolCommand};
-use crate::tool_version::ToolVersion;
-use crate::unit::{find_unit, prepare_unit};
-use crate::working_dir::WorkingDir;
+use crate::unit::LoadedUnit;
+use crate::working_dir::{WorkingDir, plain_root};
 use before_run::check_providers;
 use failures::ModuleFallback;
+
+pub use shortcuts::ImpliedMirror;
 
 /// What a shim does after the installation.
 pub enum NextStep {
@@ -52,7 +55,7 @@ pub enum NextStep {
 
 impl NextStep {
     /// Runs the tool with the additional `args`, and checks nothing afterwards.
-    pub fn run_tool(args: Vec<OsString>) -> Self {
+    fn run_tool(args: Vec<OsString>) -> Self {
         Self::RunTool(ToolRun { args, ..ToolRun::default() })
     }
 }
@@ -84,12 +87,15 @@ struct CallInstaller<'a> {
     context: RunContext<'a>,
     program: &'a RealTool,
     call: &'a ToolCall,
+    dir: &'a WorkingDir,
     root: RootModule,
     /// The Terragrunt unit that `root` belongs to.
-    unit: Option<String>,
+    unit: Option<&'a LoadedUnit>,
     /// The module lock; `None` if it is missing or has no entries.
     module_lock: Option<ModuleLock>,
     progress: ShimProgress,
+    required: OnceLock<Result<ConfigRequirements, Diagnostic>>,
+    locks: OnceLock<Option<ProviderLocks>>,
 }
 
 /// Installs what `call` needs in `dir`, and decides whether the tool runs next.
@@ -109,9 +115,10 @@ pub async fn install_for_call(
         ToolCommand::Init | ToolCommand::Get | ToolCommand::ProvidersLock | ToolCommand::Run => {}
     }
 
-    let unit = find_unit(context, dir).await;
+    let unit = LoadedUnit::find(context, dir).await;
     let unit = unit.as_ref();
-    let source_lock = WorkingCopyLockFile::restore(call, dir, unit)?;
+    let source_lock =
+        unit.map_or(Ok(None), |unit| WorkingCopyLockFile::restore(call, dir, unit))?;
 
     // The providers depend on the tool. And a move drops the locked hashes: if the program is
     // really the old tool, it would then install its own packages without any (promise 3).
@@ -125,24 +132,31 @@ pub async fn install_for_call(
 
     if let Some(unit) = unit {
         refuse_guessed_tool(context, call, dir, unit)?;
+        if let Err(error) = Box::pin(unit.prepare(context, call, dir)).await {
+            source_lock.as_ref().map(WorkingCopyLockFile::hide).transpose()?;
+            return Err(error);
+        }
     }
 
-    if let Some(unit) = unit
-        && let Err(error) = Box::pin(prepare_unit(context, call, dir, unit)).await
-    {
-        source_lock.as_ref().map(WorkingCopyLockFile::hide).transpose()?;
-        return Err(error);
+    let mut installer = CallInstaller::new(context, program, call, dir, unit, progress)?;
+    if source_lock.is_some() {
+        installer.root.lock_files.providers.owner = LockOwner::RemoteSource;
     }
 
-    let owner = if source_lock.is_some() { LockOwner::RemoteSource } else { LockOwner::Itself };
-    let new_installer = || CallInstaller::new(context, program, call, dir, unit, owner, progress);
-
-    let step = Box::pin(prepare_call(context, call, dir, unit, new_installer)).await;
+    let served = ServedMirror::for_context(context);
+    let share_outage = || {
+        if let Some(served) = &served {
+            served.share_outage(&installer.context.policy());
+        }
+    };
+    share_outage();
+    let step = Box::pin(installer.prepare()).await;
+    share_outage();
     let Some(source_lock) = source_lock else { return step };
 
     // Terragrunt copies the file even if the installation has stopped, so the policy always applies.
-    let installer = new_installer()?;
-    let checked = apply_release_policy(&installer.context, &installer.root).await;
+    let checked =
+        apply_release_policy(&installer.context, &installer.root, || installer.required()).await;
     if checked.is_err() {
         source_lock.hide()?;
     }
@@ -151,20 +165,19 @@ pub async fn install_for_call(
     checked?;
 
     // A failure of the tool must not restore the unchecked file.
-    Ok(installer.with_checkpoint(run, installer.read_lock_file(), Vec::new()))
+    Ok(installer.with_audit(run))
 }
 
 /// Whether a call in `dir` could move lock files to the tool of `context`. Blocks the thread.
 fn may_move_lock_files(
     context: &RunContext<'_>,
     dir: &WorkingDir,
-    unit: Option<&RootModule>,
+    unit: Option<&LoadedUnit>,
 ) -> bool {
-    let mut root = context.root_module(dir.path.clone(), context.tool_choice());
-    root.kind = RootModuleKind::Plain;
+    let mut root = plain_root(context, &dir.path, context.tool_choice());
 
     // The files of a unit may be elsewhere, and are not copied to `dir` yet.
-    if let Some(unit) = unit {
+    if let Some(LoadedUnit { root: unit, .. }) = unit {
         root.lock_files.modules = unit.lock_files.modules.clone();
         if unit.lock_files.providers.exists() {
             root.lock_files.providers = unit.lock_files.providers.clone();
@@ -174,49 +187,17 @@ fn may_move_lock_files(
     may_start_move(&root)
 }
 
-async fn prepare_call<'a>(
-    context: &RunContext<'_>,
-    call: &ToolCall,
-    dir: &WorkingDir,
-    unit: Option<&RootModule>,
-    new_installer: impl Fn() -> Result<CallInstaller<'a>, Diagnostic>,
-) -> Result<NextStep, Diagnostic> {
-    if call.command == ToolCommand::Run {
-        return Box::pin(new_installer()?.before_run(dir, unit)).await;
-    }
-
-    if call.command == ToolCommand::ProvidersLock {
-        let installer = new_installer()?;
-        let step = NextStep::run_tool(Vec::new());
-        return Ok(installer.with_checkpoint(step, installer.read_lock_file(), Vec::new()));
-    }
-
-    let (ToolCommand::Init, Some(source), Ok(())) =
-        (call.command, call.value("from-module"), call.validate())
-    else {
-        return new_installer()?.install().await;
+/// The source in `-from-module`. A relative path starts from the canonical directory `dir`.
+fn parse_source(text: &str, dir: &Path, tool: Tool) -> Result<ModuleSource, Diagnostic> {
+    let source = if ModuleSource::is_local(text) {
+        ModuleSource::parse(&fs::to_slash_string(&fs::normalize_path(&dir.join(text))), tool)
+    } else {
+        ModuleSource::parse(text, tool)
     };
 
-    if !is_empty_target(&dir.path)? {
-        // The tool refuses before it downloads anything.
-        return Ok(NextStep::run_tool(Vec::new()));
-    }
-
-    let installer = new_installer()?;
-    match parse_source(source, &dir.path, context.tool) {
-        Ok(source) => copy_into(&installer.context, &source, &dir.path).await?,
-        Err(error) => {
-            let step = installer.leave_to_tool(vec![error], ModuleFallback::Incomplete);
-            return Ok(installer.with_checkpoint(step, installer.read_lock_file(), Vec::new()));
-        }
-    }
-
-    let mut step = new_installer()?.install().await?;
-    if let NextStep::RunTool(run) = &mut step {
-        run.args.push("-from-module=".into());
-    }
-
-    Ok(step)
+    source.map_err(|error| {
+        ErrorKind::Usage.error("the source in `-from-module` is invalid").caused_by(&error)
+    })
 }
 
 impl<'a> CallInstaller<'a> {
@@ -225,26 +206,81 @@ impl<'a> CallInstaller<'a> {
         context: &RunContext<'a>,
         program: &'a RealTool,
         call: &'a ToolCall,
-        dir: &WorkingDir,
-        unit: Option<&RootModule>,
-        lock_owner: LockOwner,
+        dir: &'a WorkingDir,
+        unit: Option<&'a LoadedUnit>,
         progress: ShimProgress,
     ) -> Result<Self, Diagnostic> {
         let backend_host = find_backend_host(&dir.path, context.tool, context.environment);
         let context = context.with_dir(&dir.path).with_backend_host(backend_host);
 
         let tool = ToolChoice::from_user(context.tool, "the program under `exec`");
-        let mut root = context.root_module(dir.path.clone(), tool);
-        // Terragrunt has already copied all files here, so its own files do not make this a unit.
-        root.kind = RootModuleKind::Plain;
-        root.lock_files.providers.owner = lock_owner;
+        let mut root = plain_root(&context, &dir.path, tool);
         if let Some(unit) = unit {
-            root.lock_files.modules = unit.lock_files.modules.clone();
+            root.lock_files.modules = unit.root.lock_files.modules.clone();
         }
 
         let module_lock = read_module_lock(&root)?.filter(|lock| !lock.calls.is_empty());
-        let unit = unit.map(|unit| unit.dir.display().to_string());
-        Ok(Self { context, program, call, root, unit, module_lock, progress })
+        let required = OnceLock::new();
+        let locks = OnceLock::new();
+        Ok(Self { context, program, call, dir, root, unit, module_lock, progress, required, locks })
+    }
+
+    async fn prepare(&self) -> Result<NextStep, Diagnostic> {
+        let call = self.call;
+        match (call.command, call.value("from-module"), call.validate()) {
+            (ToolCommand::Run, ..) => Box::pin(self.before_run()).await,
+            (ToolCommand::ProvidersLock, ..) => Ok(self.with_audit(NextStep::run_tool(Vec::new()))),
+            (ToolCommand::Init, Some(source), Ok(())) => {
+                Box::pin(self.copy_and_install(source)).await
+            }
+            _ => self.install().await,
+        }
+    }
+
+    /// `init -from-module=SOURCE` copies a module into the empty working directory. If the tool did
+    /// that, it would go on to install, bypassing the cache, the mirror and the policy.
+    async fn copy_and_install(&self, source: &str) -> Result<NextStep, Diagnostic> {
+        let Self { ref context, program, call, dir, unit, progress, .. } = *self;
+
+        // The tool refuses any other directory before it downloads anything.
+        let is_ignored = |name: &String| name == ".terraform" || fs::is_temp_name(name);
+        if !fs::file_names(&dir.path)?.iter().all(is_ignored) {
+            return Ok(NextStep::run_tool(Vec::new()));
+        }
+
+        let source = match parse_source(source, &dir.path, context.tool) {
+            Ok(source) => source,
+            Err(error) => {
+                return Ok(
+                    self.with_audit(self.leave_to_tool(vec![error], ModuleFallback::Incomplete))
+                );
+            }
+        };
+        let resolver = context.clients(FetchRules::INSTALL)?.modules;
+        let copied =
+            copy_module(&resolver, context.writable_cache().as_ref(), &source, &dir.path).await;
+        copied.with_context(|| format!("cannot copy module `{}`", source.redacted()))?;
+
+        // The copy may have a module lock and a backend.
+        let mut step = Self::new(context, program, call, dir, unit, progress)?.install().await?;
+        if let NextStep::RunTool(run) = &mut step {
+            run.args.push("-from-module=".into());
+        }
+        Ok(step)
+    }
+
+    /// The requirements of the root module. They are read once, so ask only after the installation.
+    fn required(&self) -> Result<&ConfigRequirements, &Diagnostic> {
+        self.required.get_or_init(|| root_requirements(&self.root, WarningMode::Hide)).as_ref()
+    }
+
+    /// The lock file after the installation, like [`Self::required`]; `None` if it is invalid.
+    fn locks(&self) -> Option<&ProviderLocks> {
+        self.locks.get_or_init(|| read_locks(&self.root).ok()).as_ref()
+    }
+
+    fn unit_name(&self) -> Option<String> {
+        self.unit.map(|unit| unit.root.dir.display().to_string())
     }
 
     /// The version of the tool; `None` for a script, which leaves that to the shim that it calls.
@@ -254,13 +290,18 @@ impl<'a> CallInstaller<'a> {
 
     /// Makes the commands in `hint` name the unit, since Terragrunt may have started elsewhere.
     fn for_unit(&self, hint: Hint) -> Hint {
-        hint.for_roots(self.unit.as_deref())
+        hint.for_roots(self.unit_name())
     }
 
     /// Saves the lock file for a later restore. `None` if it cannot be read, in which case the shim
     /// does not write it either.
     fn read_lock_file(&self) -> Option<LockFileState> {
         LockFileState::read(&self.root.dir.join(LOCK_FILE_NAME)).ok()
+    }
+
+    /// Adds a checkpoint to `step` that keeps the lock file as it is now.
+    fn with_audit(&self, step: NextStep) -> NextStep {
+        self.with_checkpoint(step, self.read_lock_file(), Vec::new())
     }
 
     /// Adds a checkpoint to `step`, so that changes can be checked or undone after the tool has
@@ -290,7 +331,8 @@ impl<'a> CallInstaller<'a> {
             },
             checks_kept_packages: is_init && self.context.policy().rules.can_deny(),
         };
-        run.checkpoint = checkpoint.is_needed().then(|| Box::new(checkpoint));
+        let is_needed = checkpoint.written.is_some() || has_rules;
+        run.checkpoint = is_needed.then(|| Box::new(checkpoint));
         NextStep::RunTool(run)
     }
 }

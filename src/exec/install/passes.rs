@@ -2,22 +2,23 @@
 
 use std::collections::BTreeSet;
 
-use provender_foundation::address::{PackageId, Platform};
+use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::{Diagnostic, with_causes};
 use provender_foundation::fs::ConfinedPath;
 use provender_packages::context::{FetchRules, SourceChoice};
 use provender_packages::module::{ModulesDir, locked_versions_note};
 use provender_packages::provider::{LockMode, ProvidersDir};
-use provender_packages::report::{Action, PackageOutcome, Reporter, Summary, WarningMode};
+use provender_packages::report::{
+    Action, ModuleOutcome, PackageOutcome, Reporter, Summary, WarningMode,
+};
 use provender_project::{
     ConfiguredRoot, DependencyScope, InstallOptions, LockUpdate, StateProviders, UnusedEntries,
-    install_roots, note_skipped_providers, read_locks, root_requirements, unlocked_modules_note,
+    install_roots, installed_requirements, note_skipped_providers, read_locks,
+    unlocked_modules_note,
 };
 
-use crate::implied_mirror::create_implied_mirror;
 use crate::install::failures::ModuleFallback;
-use crate::install::{CallInstaller, NextStep, ShimProgress, ToolRun};
-use crate::reporter::LockChangeReporter;
+use crate::install::{CallInstaller, NextStep, ShimProgress};
 use crate::tool_call::ToolCommand;
 
 /// One run of `install`. Modules and providers get separate passes if their options differ.
@@ -45,8 +46,7 @@ impl<'a> CallInstaller<'a> {
     async fn run_passes(&self, installed: &mut Vec<ConfinedPath>) -> Result<NextStep, Diagnostic> {
         let providers_dir = ProvidersDir::new(self.root.data_dir.join("providers"));
 
-        let locked = || read_locks(&self.root).ok().map(|locks| locks.providers);
-        let locked_before = locked();
+        let locked_before = read_locks(&self.root).ok().map(|locks| locks.providers);
 
         let mut packages = Vec::new();
         for pass in self.passes() {
@@ -68,65 +68,20 @@ impl<'a> CallInstaller<'a> {
         }
 
         let mut step = self.after_success();
-
-        // This only saves the tool its requests, so a failure does not stop the call.
         if let NextStep::RunTool(run) = &mut step
             && self.has_selected_providers()
-            && let Err(error) = self.offer_providers(run, &packages)
         {
-            tracing::info!("`init` asks the registry: {}", with_causes(&error));
-        }
+            // This only saves the tool its requests, so a failure does not stop the call.
+            if let Err(error) = self.offer_providers(run, &packages) {
+                tracing::info!("`init` asks the registry: {}", with_causes(&error));
+            }
 
-        // The tool does not notice new lock entries for providers that it skips, so the shim has to
-        // tell the user.
-        if let NextStep::RunTool(run) = &mut step {
-            run.has_new_locks = !run.skipped.is_empty() && locked() != locked_before;
+            // The tool does not notice new lock entries for providers that it skips, so the shim has
+            // to tell the user.
+            let locked = self.locks().map(|locks| &locks.providers);
+            run.has_new_locks = !run.skipped.is_empty() && locked != locked_before.as_ref();
         }
         Ok(step)
-    }
-
-    /// Lets the tool skip the installed `packages`, or else find them without a registry.
-    fn offer_providers(
-        &self,
-        run: &mut ToolRun,
-        packages: &[PackageOutcome],
-    ) -> Result<(), Diagnostic> {
-        let checked = self.with_locked_h1(packages)?;
-        if checked.is_empty() {
-            return Ok(());
-        }
-
-        if checked.len() == packages.len() && self.may_skip(&checked) {
-            run.skipped = checked;
-        } else if !self.forbids_registry() {
-            run.implied_mirror =
-                create_implied_mirror(&self.context, self.call, &self.root, &checked)?;
-        }
-        Ok(())
-    }
-
-    /// Those `packages` whose `h1:` hash is in the lock file.
-    fn with_locked_h1(&self, packages: &[PackageOutcome]) -> Result<Vec<PackageId>, Diagnostic> {
-        let locks = read_locks(&self.root)?;
-        let cache = self.context.existing_cache();
-        let providers_dir = ProvidersDir::new(self.root.data_dir.join("providers"));
-
-        let mut ids = Vec::new();
-        for PackageOutcome { id, action, .. } in packages {
-            let Some(lock) = locks.providers.get(&id.addr) else { continue };
-
-            // The installation has found or written the hash, unless the lock file is read-only.
-            let is_locked = *action == Action::Kept
-                || !self.call.is_read_only()
-                || providers_dir
-                    .hash(id, cache.as_ref())?
-                    .is_some_and(|h1| lock.hashes.contains(&h1));
-            if is_locked {
-                ids.push(id.clone());
-            }
-        }
-
-        Ok(ids)
     }
 
     fn passes(&self) -> Vec<InstallPass<'a>> {
@@ -176,7 +131,7 @@ impl<'a> CallInstaller<'a> {
 
     /// Whether a called module has never been installed, so that `init -get=false` fails.
     fn lacks_modules(&self) -> bool {
-        let required = root_requirements(&self.root, WarningMode::Hide);
+        let required = installed_requirements(&self.root, WarningMode::Hide);
         let manifest = ModulesDir::for_root(&self.root).read_manifest(self.root.tool);
         let (Ok(required), Ok(manifest)) = (required, manifest) else {
             return false;
@@ -215,13 +170,12 @@ impl<'a> CallInstaller<'a> {
         let downloader = clients.downloader(&*reporter, cache.as_ref());
         let result = install_roots(&[root], &options, &downloader).await.remove(0);
 
-        if self.root.lock_files.modules.exists()
-            && let Ok(summary) = &result
-            && let Some(note) = unlocked_modules_note(summary)
-        {
-            context.suggest(&self.for_unit(note));
-        }
         if let Ok(summary) = &result {
+            if self.root.lock_files.modules.exists()
+                && let Some(note) = unlocked_modules_note(summary)
+            {
+                context.suggest(&self.for_unit(note));
+            }
             note_skipped_providers(context, [summary]);
         }
         Ok(result)
@@ -262,4 +216,29 @@ impl<'a> CallInstaller<'a> {
             );
         }
     }
+}
+
+/// For hidden progress: passes on only what changes a locked version, or the tool of the lock files.
+/// The tool cannot report that, because it finds the new lock file and says that it reuses its
+/// versions.
+struct LockChangeReporter(Box<dyn Reporter>);
+
+impl Reporter for LockChangeReporter {
+    fn on_finish(&self, outcome: &PackageOutcome) {
+        if outcome.previous.is_some() {
+            self.0.on_finish(outcome);
+        }
+    }
+
+    fn on_module_change(&self, outcome: &ModuleOutcome) {
+        if outcome.previous.is_some() {
+            self.0.on_module_change(outcome);
+        }
+    }
+
+    fn on_tool_change(&self, line: &str) {
+        self.0.on_tool_change(line);
+    }
+
+    fn note(&self, _: &str) {}
 }

@@ -2,14 +2,14 @@
 
 use std::ffi::OsString;
 
+use provender_configuration::lockfile::ProviderLocks;
 use provender_configuration::{UnresolvedPartKind, data_dir};
 use provender_foundation::diagnostic::shell;
 use provender_packages::module::ModulesDir;
-use provender_packages::report::WarningMode;
-use provender_project::{ConfigRequirements, UnresolvedConfig, read_locks, root_requirements};
+use provender_project::{ConfigRequirements, UnresolvedConfig};
 
+use crate::install::failures::DownloadRestriction;
 use crate::install::{CallInstaller, NextStep};
-use crate::restrictions::DownloadRestriction;
 use crate::tool_call::ToolCommand;
 
 impl CallInstaller<'_> {
@@ -20,13 +20,12 @@ impl CallInstaller<'_> {
         let restriction = DownloadRestriction::from_settings(&self.context);
         let mut args = self.tool_args();
 
-        // The checks below read the configuration again. They matter only under a restriction, with
-        // a module lock, or for an upgrade.
+        // The checks below matter only under a restriction, with a module lock, or for an upgrade.
         if restriction.is_none() && self.module_lock.is_none() && !self.call.upgrades() {
             return NextStep::run_tool(args);
         }
 
-        let Ok(required) = root_requirements(&self.root, WarningMode::Hide) else {
+        let Ok(required) = self.required() else {
             return NextStep::run_tool(args);
         };
         let unresolved = &required.unresolved;
@@ -44,7 +43,7 @@ impl CallInstaller<'_> {
             // them. `-get=false` then keeps the tool from downloading them again.
             let leaves_modules =
                 self.call.gets_modules() && !unresolved.unlocked_downloads(None).is_empty();
-            if self.leaves_providers(&required)
+            if self.leaves_providers(required)
                 || (leaves_modules && !self.has_tool_downloads(unresolved))
             {
                 let init = shell::literal(tool.name()).literal("init");
@@ -68,13 +67,14 @@ impl CallInstaller<'_> {
     /// parse.
     fn leaves_providers(&self, required: &ConfigRequirements) -> bool {
         let unresolved = &required.unresolved;
-        let locks = read_locks(&self.root).unwrap_or_default();
+        let no_locks = ProviderLocks::default();
+        let locks = self.locks().unwrap_or(&no_locks);
         let mut unlocked =
             required.requirements.keys().filter(|addr| !locks.providers.contains_key(addr));
 
         self.call.command == ToolCommand::Init
             && (unlocked.any(|addr| unresolved.constraint_on(addr).is_some())
-                || !unresolved.unlocked_providers(&locks).is_empty())
+                || !unresolved.unlocked_providers(locks).is_empty())
     }
 
     /// Whether an earlier `init` has installed all downloads that we cannot parse. The tool records
@@ -142,11 +142,7 @@ impl CallInstaller<'_> {
             return false;
         }
 
-        let required = root_requirements(&self.root, WarningMode::Hide);
-        let (Ok(required), Ok(locks)) = (required, read_locks(&self.root)) else {
-            return false;
-        };
-
+        let (Ok(required), Some(locks)) = (self.required(), self.locks()) else { return false };
         locks.providers.keys().any(|addr| !required.requirements.contains_key(addr))
     }
 }

@@ -1,12 +1,15 @@
 //! Tells the git commands with which Terragrunt downloads a source from those of the user.
 //!
 //! Git's own conditions cannot do that: Terragrunt's store lists the refs of a source while it is in
-//! the user's checkout, and that checkout may be of the very same repository.
+//! the user's checkout, and that checkout may be of the very same repository. The arguments
+//! only show what a command needs; the server decides where that comes from.
 
 use std::path::Path;
 
+use super::route::WantedRefs;
+
 /// The options of Terragrunt's calls that have their value in the next argument.
-const OPTIONS_WITH_VALUE: [&str; 3] = ["--depth", "--branch", "-b"];
+const OPTIONS_WITH_VALUE: [&str; 4] = ["--depth", "--filter", "--branch", "-b"];
 
 /// What the current directory of a call is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -40,8 +43,8 @@ pub(super) enum DownloadStep<'a> {
     Fetch,
     /// Makes a clone in this directory.
     Clone(&'a Path),
-    /// Checks out a ref, which a clone from the mirror may lack.
-    Checkout,
+    /// Looks for a ref in a clone, which may lack it if it has come from the mirror.
+    Resolve,
     Submodules,
 }
 
@@ -51,35 +54,40 @@ pub(super) struct GitDownload<'a> {
     pub(super) step: DownloadStep<'a>,
     /// The address of the repository; `None` for the clone's remote `origin`.
     pub(super) url: Option<&'a str>,
-    /// The branch, tag or commit that the command needs, if it names one.
-    pub(super) reference: Option<&'a str>,
+    pub(super) refs: WantedRefs,
 }
 
 impl<'a> GitDownload<'a> {
-    /// `None` for any other command. Terragrunt passes no option before the subcommand.
-    pub(super) fn parse(args: &[&'a str], dir: GitDir) -> Option<Self> {
+    /// `None` for any other command.
+    pub(super) fn parse(mut args: &[&'a str], dir: GitDir) -> Option<Self> {
+        while let ["-c", _, rest @ ..] = args {
+            args = rest;
+        }
         let (&command, args) = args.split_first()?;
         let (operands, branch) = split_options(args);
 
-        let (step, url, reference) = match (command, dir, operands.as_slice()) {
-            ("ls-remote", _, &[url, name]) | ("fetch", GitDir::Bare, &[url, name]) => {
-                (DownloadStep::Fetch, Some(url), Some(name))
+        let (step, url, name) = match (command, dir, operands.as_slice()) {
+            ("ls-remote", _, &[url, name, ..]) | ("fetch", GitDir::Bare, &[url, name, ..]) => {
+                (DownloadStep::Fetch, Some(url), name)
             }
             ("clone", _, &[url, dest]) if Path::new(dest).is_absolute() => {
-                (DownloadStep::Clone(Path::new(dest)), Some(url), branch)
+                (DownloadStep::Clone(Path::new(dest)), Some(url), branch.unwrap_or_default())
             }
-            ("fetch" | "pull", GitDir::Clone, [] | ["origin"]) => (DownloadStep::Fetch, None, None),
+            ("fetch" | "pull", GitDir::Clone, [] | ["origin"]) => (DownloadStep::Fetch, None, ""),
             ("fetch" | "pull", GitDir::Clone, &["origin", name]) => {
-                (DownloadStep::Fetch, None, Some(name))
+                (DownloadStep::Fetch, None, name)
             }
             ("checkout", GitDir::Clone, &[name]) if args.len() == 1 && !name.is_empty() => {
-                (DownloadStep::Checkout, None, Some(name))
+                (DownloadStep::Resolve, None, name)
             }
-            ("submodule", GitDir::Clone, ["update"]) => (DownloadStep::Submodules, None, None),
+            ("rev-parse", GitDir::Clone, &[name]) => {
+                (DownloadStep::Resolve, None, name.strip_suffix("^{commit}")?)
+            }
+            ("submodule", GitDir::Clone, ["update"]) => (DownloadStep::Submodules, None, ""),
             _ => return None,
         };
 
-        Some(Self { step, url, reference: reference.filter(|name| is_single_ref(name)) })
+        Some(Self { step, url, refs: wanted_refs(name) })
     }
 }
 
@@ -94,7 +102,7 @@ fn split_options<'a>(args: &[&'a str]) -> (Vec<&'a str>, Option<&'a str>) {
             operands.extend(args.by_ref());
         } else if OPTIONS_WITH_VALUE.contains(&arg) {
             let value = args.next();
-            branch = if arg == "--depth" { branch } else { value };
+            branch = if matches!(arg, "--branch" | "-b") { value } else { branch };
         } else if !arg.starts_with('-') {
             operands.push(arg);
         }
@@ -102,35 +110,47 @@ fn split_options<'a>(args: &[&'a str]) -> (Vec<&'a str>, Option<&'a str>) {
     (operands, branch)
 }
 
-/// Whether `name` is neither the default branch nor a refspec.
-fn is_single_ref(name: &str) -> bool {
-    !matches!(name, "" | "HEAD") && !name.contains([':', '*'])
+/// What a ref or a refspec asks the remote repository for.
+fn wanted_refs(refspec: &str) -> WantedRefs {
+    let name = refspec.trim_start_matches('+').split(':').next().unwrap_or_default();
+
+    match name.strip_prefix("refs/remotes/origin/").unwrap_or(name) {
+        "" | "HEAD" => WantedRefs::Unnamed,
+        name if name.contains('*') => WantedRefs::All,
+        name => WantedRefs::One(name.to_owned()),
+    }
 }
 
 #[cfg(all(test, unix))]
 mod tests {
     use super::*;
 
-    fn parse(line: &str, dir: GitDir) -> Option<(Option<&str>, Option<&str>)> {
+    fn parse(line: &str, dir: GitDir) -> Option<(Option<&str>, WantedRefs)> {
         let args: Vec<_> = line.split(' ').collect();
-        GitDownload::parse(&args, dir).map(|download| (download.url, download.reference))
+        GitDownload::parse(&args, dir).map(|download| (download.url, download.refs))
     }
 
     #[test]
     fn downloads_of_terragrunt_are_recognized() {
-        for (line, dir, url, reference) in [
-            ("ls-remote URL v1", GitDir::Other, Some("URL"), Some("v1")),
-            ("ls-remote --symref -- URL HEAD", GitDir::Other, Some("URL"), None),
-            ("clone URL /cache/a", GitDir::Other, Some("URL"), None),
-            ("clone --depth 1 --branch v1 -- URL /a", GitDir::Other, Some("URL"), Some("v1")),
-            ("fetch --depth 1 --no-tags -- URL v1", GitDir::Bare, Some("URL"), Some("v1")),
-            ("fetch -- URL +refs/*:refs/*", GitDir::Bare, Some("URL"), None),
-            ("fetch --tags", GitDir::Clone, None, None),
-            ("pull origin --depth 1 --ff-only -- main", GitDir::Clone, None, Some("main")),
-            ("checkout v1", GitDir::Clone, None, Some("v1")),
-            ("submodule update --init --recursive --depth 1", GitDir::Clone, None, None),
+        use WantedRefs::{All, Unnamed};
+        let v1 = || WantedRefs::One("v1".to_owned());
+
+        for (line, dir, url, refs) in [
+            ("ls-remote URL v1", GitDir::Other, Some("URL"), v1()),
+            ("ls-remote --symref -- URL HEAD", GitDir::Other, Some("URL"), Unnamed),
+            ("clone URL /cache/a", GitDir::Other, Some("URL"), Unnamed),
+            ("clone --depth 1 --branch v1 -- URL /a", GitDir::Other, Some("URL"), v1()),
+            ("fetch --depth 1 --no-tags -- URL v1", GitDir::Bare, Some("URL"), v1()),
+            ("-c gc.auto=0 fetch --filter tree:0 URL +v1:pin", GitDir::Bare, Some("URL"), v1()),
+            ("fetch -- URL +refs/*:refs/*", GitDir::Bare, Some("URL"), All),
+            ("fetch URL refs/heads/*:a/* refs/tags/*:b/*", GitDir::Bare, Some("URL"), All),
+            ("fetch --tags", GitDir::Clone, None, Unnamed),
+            ("pull origin --depth 1 --ff-only -- v1", GitDir::Clone, None, v1()),
+            ("checkout v1", GitDir::Clone, None, v1()),
+            ("rev-parse --verify refs/remotes/origin/v1^{commit}", GitDir::Clone, None, v1()),
+            ("submodule update --init --recursive --depth 1", GitDir::Clone, None, Unnamed),
         ] {
-            assert_eq!(parse(line, dir), Some((url, reference)), "{line}");
+            assert_eq!(parse(line, dir), Some((url, refs)), "{line}");
         }
     }
 
@@ -144,6 +164,7 @@ mod tests {
             ("clone URL relative", GitDir::Other),
             ("push origin main", GitDir::Clone),
             ("checkout -- main.tf", GitDir::Clone),
+            ("rev-parse --short main", GitDir::Clone),
             ("-C /a fetch origin", GitDir::Clone),
         ] {
             assert_eq!(parse(line, dir), None, "{line}");

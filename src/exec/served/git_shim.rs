@@ -1,5 +1,5 @@
-//! This program under the name `git`. It runs Terragrunt's downloads against the mirror, and
-//! against their origin if that fails. Every other command starts the real git unchanged.
+//! This program under the name `git`. It runs Terragrunt's downloads against the mirror or their
+//! origin, as the server decides. Every other command starts the real git unchanged.
 
 use std::ffi::{OsStr, OsString};
 use std::fmt::Write as _;
@@ -8,8 +8,8 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
 
 use tempfile::NamedTempFile;
-use url::form_urlencoded::byte_serialize;
 
+use provender_foundation::address::split_query;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::{self, ConfinedPath, DiskError};
 use provender_foundation::process::{replace_with, user_command};
@@ -19,19 +19,23 @@ use provender_settings::{Environment, environment};
 use super::ServedMirror;
 use super::git_call::{DownloadStep, GitDir, GitDownload};
 use super::log::{DownloadOutcome, repository_name};
+use super::route::{Question, Route};
 use crate::files::ToolSearchPath;
-use crate::program::git_file_name;
+use crate::invocation::as_text;
+use crate::program::file_name;
 
-/// The header with the id of the shim's process, by which the server finds it in the log.
+/// The header with the id of one attempt, under which the server logs a refusal.
 pub const GIT_CALL_HEADER: &str = "provender-call";
-/// The header with the ref that a download needs, encoded as in a query.
-pub const GIT_REF_HEADER: &str = "provender-ref";
 
-/// The starts of the addresses that submodules may have.
-const URL_PREFIXES: [&str; 5] = ["https://", "http://", "ssh://", "git://", "git@"];
+/// The starts of the addresses that submodules may have. `http` also covers `https::http://`, so no
+/// submodule can use the permission for plain http that the server needs.
+const URL_PREFIXES: [&str; 4] = ["http", "ssh://", "git://", "git@"];
+
+/// Overrides the `protocol` settings of git.
+const ALLOWED_PROTOCOLS: &str = "GIT_ALLOW_PROTOCOL";
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Route {
+enum Remote {
     Mirror,
     /// Wherever the user's own settings lead.
     Origin,
@@ -40,7 +44,7 @@ enum Route {
 /// Runs as the shim for git. For a download, returns what git has printed and how it has ended.
 /// Any other command replaces this process.
 ///
-/// Fails if git cannot start.
+/// Fails if git cannot start, or the mirror denies the source.
 pub fn run_git(args: &[OsString], environment: &Environment) -> Result<Output, Diagnostic> {
     let git = RealGit::find(environment)?;
 
@@ -60,13 +64,16 @@ struct RealGit {
     program: PathBuf,
     /// `PATH` without this shim, since the program may be a wrapper that searches it for git.
     path: OsString,
+    /// The user's value of [`ALLOWED_PROTOCOLS`].
+    protocols: Option<String>,
 }
 
 impl RealGit {
     fn find(environment: &Environment) -> Result<Self, Diagnostic> {
-        let name = git_file_name();
+        let name = file_name("git");
         let search_path = ToolSearchPath::without_shim(&name, environment);
-        Ok(Self { program: search_path.require(&name)?, path: search_path.join(&[])? })
+        let protocols = environment.get(ALLOWED_PROTOCOLS).map(str::to_owned);
+        Ok(Self { program: search_path.require(&name)?, path: search_path.join(&[])?, protocols })
     }
 
     fn command(&self, args: &[impl AsRef<OsStr>]) -> Command {
@@ -75,14 +82,18 @@ impl RealGit {
         command
     }
 
-    fn run(&self, args: &[impl AsRef<OsStr>]) -> Result<Output, Diagnostic> {
-        let output = self.command(args).stdin(Stdio::inherit()).output();
-        output.map_err(|error| ErrorKind::Local.error("cannot run `git`").caused_by(&error))
+    fn run(&self, args: &[&str]) -> Result<Output, Diagnostic> {
+        capture(self.command(args))
     }
 
     fn read_line(&self, args: &[&str]) -> Result<String, Diagnostic> {
         Ok(String::from_utf8_lossy(&self.run(args)?.stdout).trim_end().to_owned())
     }
+}
+
+fn capture(mut command: Command) -> Result<Output, Diagnostic> {
+    let output = command.stdin(Stdio::inherit()).output();
+    output.map_err(|error| ErrorKind::Local.error("cannot run `git`").caused_by(&error))
 }
 
 /// A download from a repository that is not on this machine.
@@ -118,114 +129,148 @@ impl<'a> RoutedDownload<'a> {
         Ok(repository_name(&url).map(|name| Self { git, served, args, download, url, name }))
     }
 
-    /// Returns the first attempt that succeeds, or else the one with the user's own settings.
     fn run(&self) -> Result<Output, Diagnostic> {
-        if self.download.step == DownloadStep::Checkout {
-            let output = self.git.run(self.args)?;
-            if output.status.success() {
-                return Ok(output);
-            }
+        let remotes = self.remotes()?;
+        if self.download.step != DownloadStep::Resolve {
+            return self.try_remotes(remotes, self.args);
         }
 
-        // The user's own `insteadOf` wins.
-        let is_rewritten = self.download.step != DownloadStep::Submodules
-            && self.git.read_line(&["ls-remote", "--get-url", "--", &self.url])? != self.url;
-        let [first, second] = if is_rewritten {
-            [Route::Origin, Route::Mirror]
-        } else {
-            [Route::Mirror, Route::Origin]
-        };
-
-        let first_output = self.attempt(first)?;
-        if first_output.status.success() {
-            return Ok(first_output);
-        }
-        let second_output = self.attempt(second)?;
-        if second_output.status.success() {
-            return Ok(second_output);
+        let output = self.git.run(self.args)?;
+        if output.status.success() {
+            return Ok(output);
         }
 
-        self.served.log().add(self.name.clone(), DownloadOutcome::Failed);
-        Ok(if first == Route::Origin { first_output } else { second_output })
+        // Without `--force`, an unrelated tag that has moved would fail the fetch.
+        let fetched = self.try_remotes(remotes, &["fetch", "--force", "--tags", "origin"])?;
+        if fetched.status.success() { self.git.run(self.args) } else { Ok(fetched) }
     }
 
-    fn attempt(&self, route: Route) -> Result<Output, Diagnostic> {
-        let output = match self.download.step {
-            DownloadStep::Fetch | DownloadStep::Submodules => self.run_by(route, self.args)?,
-            DownloadStep::Clone(dest) => {
-                // Git keeps a clone whose checkout has failed, and then refuses to try again.
-                let is_new = fs::is_empty_or_missing(dest)?;
-                let output = self.run_by(route, self.args)?;
-                if is_new && !output.status.success() && !fs::is_empty_or_missing(dest)? {
-                    fs::remove_dir_all(&ConfinedPath::new(dest))?;
-                }
-                output
-            }
-            DownloadStep::Checkout => {
-                // A fetch also fails for an unrelated tag that has moved, so the checkout decides.
-                let fetched = self.run_by(route, &["fetch", "--tags", "origin"])?;
-                let output = self.git.run(self.args)?;
-                if output.status.success() || fetched.status.success() { output } else { fetched }
+    /// The remotes to try, in this order. Fails if the mirror denies the source.
+    fn remotes(&self) -> Result<&'static [Remote], Diagnostic> {
+        let dir = match self.download.step {
+            DownloadStep::Submodules => return Ok(&[Remote::Mirror, Remote::Origin]),
+            DownloadStep::Clone(dest) => dest.to_owned(),
+            DownloadStep::Fetch | DownloadStep::Resolve => {
+                fs::canonicalize(".").unwrap_or_default()
             }
         };
 
-        // Submodules from the mirror say nothing about the repository that has them.
-        let outcome = match route {
-            Route::Mirror if self.download.step == DownloadStep::Submodules => None,
-            Route::Mirror => Some(DownloadOutcome::FromMirror),
-            Route::Origin => Some(DownloadOutcome::FromOrigin),
+        // A process that outlives the run has no server.
+        let refs = self.download.refs.clone();
+        let question = Question::Download { url: self.url.clone(), refs, dir: as_text(&dir) };
+        match self.served.ask(&question).unwrap_or(Route::Origin) {
+            Route::Denied(reason) => Err(ErrorKind::NotFound.error(reason)),
+            Route::Origin => Ok(&[Remote::Origin]),
+            Route::Mirror if !self.is_rewritten()? => Ok(&[Remote::Mirror, Remote::Origin]),
+            Route::Mirror | Route::OriginFirst => Ok(&[Remote::Origin, Remote::Mirror]),
+        }
+    }
+
+    /// Whether the user has an `insteadOf` for the source, which wins over the mirror.
+    fn is_rewritten(&self) -> Result<bool, Diagnostic> {
+        Ok(self.git.read_line(&["ls-remote", "--get-url", "--", &self.url])? != self.url)
+    }
+
+    /// Returns the first attempt that succeeds, or else the one with the user's own settings.
+    fn try_remotes(&self, remotes: &[Remote], args: &[&str]) -> Result<Output, Diagnostic> {
+        let log = self.served.log();
+        let mut from_origin = None;
+
+        for &remote in remotes {
+            let output = self.attempt(remote, args)?;
+            match (remote, output.status.success()) {
+                // Submodules from the mirror say nothing about the repository that has them.
+                (Remote::Mirror, true) if self.download.step == DownloadStep::Submodules => {}
+                (Remote::Mirror, true) => log.add(&self.name, DownloadOutcome::FromMirror),
+                (Remote::Origin, true) => log.add(&self.name, DownloadOutcome::FromOrigin),
+                (Remote::Mirror, false) => continue,
+                (Remote::Origin, false) => {
+                    from_origin = Some(output);
+                    continue;
+                }
+            }
+            return Ok(output);
+        }
+
+        log.add(&self.name, DownloadOutcome::Failed);
+        Ok(from_origin.expect("every route includes the origin"))
+    }
+
+    fn attempt(&self, remote: Remote, args: &[&str]) -> Result<Output, Diagnostic> {
+        let run = || match remote {
+            Remote::Mirror => self.run_with_mirror(args),
+            Remote::Origin => self.git.run(args),
         };
-        if let Some(outcome) = outcome
-            && output.status.success()
-        {
-            self.served.log().add(self.name.clone(), outcome);
+        let DownloadStep::Clone(dest) = self.download.step else { return run() };
+
+        // Git keeps a clone whose checkout has failed, and then refuses to try again.
+        let is_new = fs::is_empty_or_missing(dest)?;
+        let output = run()?;
+        if is_new && !output.status.success() && !fs::is_empty_or_missing(dest)? {
+            fs::remove_dir_all(&ConfinedPath::new(dest))?;
         }
         Ok(output)
     }
 
-    fn run_by(&self, route: Route, args: &[&str]) -> Result<Output, Diagnostic> {
-        if route == Route::Origin {
-            return self.git.run(args);
-        }
-
+    /// Fails if the mirror denies a submodule.
+    fn run_with_mirror(&self, args: &[&str]) -> Result<Output, Diagnostic> {
         // The settings go into a file, because other users can read the arguments of a process.
         let dir = &self.served.dir;
         let mut file = NamedTempFile::new_in(dir).map_err(DiskError::wrap("write to", dir))?;
-        file.write_all(self.mirror_config().as_bytes())
+        let call = file.path().file_name().unwrap_or_default().to_string_lossy().into_owned();
+        file.write_all(self.mirror_config(&call).as_bytes())
             .map_err(DiskError::wrap("write to", dir))?;
 
         let mut include = OsString::from("include.path=");
         include.push(file.path());
-        let options = [OsStr::new("-c"), &include].into_iter();
-        self.git.run(&options.chain(args.iter().map(OsStr::new)).collect::<Vec<_>>())
+        let mut command = self.git.command(&[OsStr::new("-c"), &include]);
+        command.args(args);
+        if let Some(protocols) = &self.git.protocols {
+            command.env(ALLOWED_PROTOCOLS, format!("{protocols}:http"));
+        }
+
+        let output = capture(command)?;
+        if !output.status.success() {
+            self.explain_failure(&call, &output)?;
+        }
+        Ok(output)
+    }
+
+    /// Logs git's own error, unless the server has refused `call`. Fails if that was a denial.
+    fn explain_failure(&self, call: &str, output: &Output) -> Result<(), Diagnostic> {
+        let log = self.served.log();
+        let refusals = log.outcomes(call);
+        if refusals.contains(&DownloadOutcome::Denied) {
+            let message = format!("the mirror denies a submodule of `{}`", self.name);
+            return Err(ErrorKind::NotFound.error(message));
+        }
+
+        if refusals.is_empty() {
+            // Git does not mask a password in the path of the server's URL (promise 5).
+            let text = String::from_utf8_lossy(&output.stderr);
+            let text = text.replace(split_query(&self.url).0, &self.name);
+            let message = text.lines().map(str::trim).collect::<Vec<_>>().join(" ");
+            log.add(&self.name, DownloadOutcome::GitError(message));
+        }
+        Ok(())
     }
 
     /// The settings that send this one command to the server.
-    fn mirror_config(&self) -> String {
+    fn mirror_config(&self, call: &str) -> String {
         let ServedMirror { git_url, token, .. } = self.served;
 
         // The empty values turn off the user's proxy, and the headers that are meant for git hosts.
         let mut config = format!("[http {}]\n\tproxy =\n\textraHeader =\n", quote(git_url));
-        let reference = self.download.reference.map(|name| {
-            format!("{GIT_REF_HEADER}: {}", byte_serialize(name.as_bytes()).collect::<String>())
-        });
-        let headers = [
-            format!("Authorization: Bearer {token}"),
-            format!("{GIT_CALL_HEADER}: {}", std::process::id()),
-        ];
-        for header in headers.into_iter().chain(reference) {
+        for header in
+            [format!("Authorization: Bearer {token}"), format!("{GIT_CALL_HEADER}: {call}")]
+        {
             let _ = writeln!(config, "\textraHeader = {}", quote(&header));
         }
+        config.push_str("[protocol \"http\"]\n\tallow = always\n");
 
-        let prefixes = match self.download.step {
-            DownloadStep::Submodules => URL_PREFIXES.to_vec(),
-            DownloadStep::Fetch | DownloadStep::Clone(_) | DownloadStep::Checkout => {
-                vec![self.url.as_str()]
-            }
-        };
-        for prefix in prefixes {
+        for prefix in URL_PREFIXES.into_iter().chain([self.url.as_str()]) {
             // The store of Terragrunt 1.0 leaves `?depth=1` in the address.
-            let base = format!("{git_url}{}", prefix.split('?').next().unwrap_or(prefix));
+            let base = format!("{git_url}{}", split_query(prefix).0);
             let _ = writeln!(config, "[url {}]\n\tinsteadOf = {}", quote(&base), quote(prefix));
         }
         config

@@ -1,5 +1,6 @@
 //! Where the downloads of one call of Terragrunt have come from.
 
+use std::collections::BTreeSet;
 use std::fs::OpenOptions;
 use std::io::Write as _;
 use std::path::PathBuf;
@@ -9,39 +10,34 @@ use serde::{Deserialize, Serialize};
 use provender_foundation::address::{ModuleAddr, ModuleSource, RepositoryName};
 
 /// How an attempt to download a source has ended.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, Serialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize)]
 pub enum DownloadOutcome {
     FromMirror,
     /// The source has come from where it would without `exec`.
     FromOrigin,
     Failed,
+    /// The server has refused a request of git, because the mirror denies the repository.
+    Denied,
+    /// The server has refused a request of git for another reason, which it reports itself.
+    NotSupplied,
+    /// Git has failed with this message, although the server has refused nothing.
+    GitError(String),
 }
 
 #[derive(Deserialize, Serialize)]
 struct LogEntry {
-    /// A repository's name, or a registry module without its host.
-    source: String,
-    /// The id of the process that has made the attempt.
-    process: u32,
+    /// A repository's name, or a registry module without its host. For a refusal, the call of git.
+    subject: String,
     outcome: DownloadOutcome,
 }
 
 /// A file with one line of JSON for each attempt. The server and the shims for git append to it.
-pub struct DownloadLog(PathBuf);
+pub struct DownloadLog(pub(super) PathBuf);
 
 impl DownloadLog {
-    pub(super) fn new(path: PathBuf) -> Self {
-        Self(path)
-    }
-
-    /// Records an attempt to download a module from a registry.
-    pub fn add_module(&self, addr: &ModuleAddr, outcome: DownloadOutcome) {
-        self.add(module_name(addr), outcome);
-    }
-
     /// Records an attempt. Without its line, the shim asks the origin, and an error lacks its hint.
-    pub(super) fn add(&self, source: String, outcome: DownloadOutcome) {
-        let entry = LogEntry { source, process: std::process::id(), outcome };
+    pub fn add(&self, subject: &str, outcome: DownloadOutcome) {
+        let entry = LogEntry { subject: subject.to_owned(), outcome };
         let line = serde_json::to_string(&entry).expect("texts make JSON") + "\n";
 
         // A single write keeps the lines of several processes apart.
@@ -51,11 +47,26 @@ impl DownloadLog {
         }
     }
 
-    /// The shims for git that have got their source neither from the mirror nor from its origin.
-    pub fn failed_processes(&self) -> Vec<u32> {
-        let entries = self.entries().into_iter();
-        let failed = entries.filter(|entry| entry.outcome == DownloadOutcome::Failed);
-        failed.map(|entry| entry.process).collect()
+    /// Whether git has got a source neither from the mirror nor from its origin.
+    pub fn has_failure(&self) -> bool {
+        self.entries().iter().any(|entry| entry.outcome == DownloadOutcome::Failed)
+    }
+
+    /// Terragrunt shows only the error of the last attempt, and none if that has succeeded.
+    pub fn warn_about_git_errors(&self) {
+        let mut named = BTreeSet::new();
+        for LogEntry { subject, outcome } in self.entries() {
+            if let DownloadOutcome::GitError(message) = outcome
+                && named.insert(subject.clone())
+            {
+                tracing::warn!("git cannot get `{subject}` from the mirror: {message}");
+            }
+        }
+    }
+
+    pub(super) fn outcomes(&self, subject: &str) -> Vec<DownloadOutcome> {
+        let entries = self.entries().into_iter().filter(|entry| entry.subject == subject);
+        entries.map(|entry| entry.outcome).collect()
     }
 
     /// Whether this run has downloaded `source`, and only from the mirror.
@@ -66,11 +77,9 @@ impl DownloadLog {
             ModuleSource::Local(_) => None,
         };
 
-        let mut entries = self.entries();
-        entries.retain(|entry| Some(&entry.source) == name.as_ref());
-
-        let has = |outcome| entries.iter().any(|entry| entry.outcome == outcome);
-        has(DownloadOutcome::FromMirror) && !has(DownloadOutcome::FromOrigin)
+        let outcomes = name.map(|name| self.outcomes(&name)).unwrap_or_default();
+        outcomes.contains(&DownloadOutcome::FromMirror)
+            && !outcomes.contains(&DownloadOutcome::FromOrigin)
     }
 
     fn entries(&self) -> Vec<LogEntry> {
@@ -80,11 +89,11 @@ impl DownloadLog {
 }
 
 /// Terragrunt's requests for a `tfr:///` source do not say which registry they mean.
-pub(super) fn module_name(addr: &ModuleAddr) -> String {
+pub fn module_name(addr: &ModuleAddr) -> String {
     format!("{}/{}/{}", addr.namespace(), addr.name(), addr.target_system())
 }
 
 /// The name of the repository at `url`, which has no secret; `None` if it is on this machine.
-pub(super) fn repository_name(url: &str) -> Option<String> {
+pub fn repository_name(url: &str) -> Option<String> {
     RepositoryName::from_git_address(url).filter(|name| !name.is_local())?.stored()
 }

@@ -3,41 +3,51 @@
 //!
 //! - [`ServedMirror`] tells Terragrunt and the shims where the server is.
 //! - `git_call` recognizes Terragrunt's downloads among the calls of git, and `git_shim` runs them.
+//! - `route` asks the server where a source comes from, and whether the mirror denies it.
 //! - `log` records where each source has come from.
-//! - `units` finds the sources that the run may need.
 
 mod git_call;
 mod git_shim;
 mod log;
-mod units;
+mod route;
 
 use std::ffi::OsString;
+use std::iter;
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use serde::{Deserialize, Serialize};
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
+use provender_foundation::fs::{self, ConfinedPath, DiskError, Durability};
 use provender_foundation::process::current_program;
+use provender_packages::context::{FetchRules, RunContext, SourceKind};
+use provender_packages::provider::ReleasePolicy;
 use provender_protocols::http::TrustStore;
 use provender_settings::{Environment, environment};
 
-use crate::files::write_shims;
-use crate::program::git_file_name;
+use crate::files::{join_dirs, write_shims};
+use crate::invocation::ReplacedVariables;
+use crate::program::file_name;
 
-pub use git_shim::{GIT_CALL_HEADER, GIT_REF_HEADER, run_git};
-pub use log::{DownloadLog, DownloadOutcome};
-pub use units::{TerragruntRun, UnitSources};
+pub use git_shim::{GIT_CALL_HEADER, run_git};
+pub use log::{DownloadLog, DownloadOutcome, module_name, repository_name};
+pub use route::{Question, Route, WantedRefs};
 
 /// The server of one call of Terragrunt. It has no `Debug`, because of its token.
 #[derive(Clone, Deserialize, Serialize)]
 pub struct ServedMirror {
     /// A directory that only this user can read, and that is deleted after the run.
     pub dir: PathBuf,
+    /// The digest of the mirror's location.
+    pub mirror_id: String,
     /// Where Terragrunt starts.
     pub start_dir: PathBuf,
     /// The URL to which a repository's whole address is appended.
     pub git_url: String,
+    /// Where a shim asks for a [`Route`].
+    pub route_address: SocketAddr,
     /// `IP:PORT` of the registry for `tfr:///` sources; `None` if these are not served.
     pub registry_host: Option<String>,
     /// The bearer token, which keeps out the other users of this machine.
@@ -50,32 +60,47 @@ impl ServedMirror {
         serde_json::from_str(environment.non_empty(environment::PROVENDER_EXEC_MIRROR)?).ok()
     }
 
-    /// `environment` without the default registry that an enclosing `exec` has set. That only routes
-    /// Terragrunt's download, so a `tfr:///` source keeps the address in its lock entry (promise 4).
-    pub fn hide_registry(environment: &Environment) -> Environment {
-        let name = environment::TG_TF_DEFAULT_REGISTRY_HOST;
-        let served = Self::from_environment(environment).and_then(|served| served.registry_host);
+    /// Like [`Self::from_environment`], if it serves the mirror of `context`. The project file of a
+    /// unit may name another one.
+    pub(super) fn for_context(context: &RunContext<'_>) -> Option<Self> {
+        let served = Self::from_environment(context.environment)?;
+        let Ok(SourceKind::Mirror(location, _)) = context.source_kind(FetchRules::INSTALL) else {
+            return None;
+        };
+        (location.digest().to_string() == served.mirror_id).then_some(served)
+    }
 
-        if served.is_some() && served.as_deref() == environment.get(name) {
-            environment.clone().with(name, "")
-        } else {
-            environment.clone()
+    /// Tells the other processes of the run if `policy` has found the mirror down, and `policy` if one
+    /// of them has. Blocks the thread.
+    pub fn share_outage(&self, policy: &ReleasePolicy) {
+        let marker = self.dir.join("outage");
+        if marker.exists() {
+            policy.set_mirror_unreachable();
+        } else if policy.is_mirror_unreachable() {
+            let _has_ended = std::fs::write(marker, "");
         }
     }
 
     pub fn log(&self) -> DownloadLog {
-        DownloadLog::new(self.dir.join("downloads"))
+        DownloadLog(self.dir.join("downloads"))
     }
 
-    /// The directory for the certificate of the registry.
-    pub fn certificate_dir(&self) -> PathBuf {
-        self.dir.join("certificates")
+    /// The certificate of the registry, which is alone in its directory.
+    pub fn certificate_file(&self) -> PathBuf {
+        self.dir.join("certificates/registry.pem")
+    }
+
+    /// The variables with the token, which no provider or provisioner needs.
+    pub(super) fn secret_variables(&self) -> Vec<String> {
+        let token = self.registry_host.as_deref().map(token_variable);
+        token.into_iter().chain([environment::PROVENDER_EXEC_MIRROR.to_owned()]).collect()
     }
 
     /// Points the Terragrunt of `command` at this server. Fails without changing `command`.
     pub(super) fn configure(
         &self,
         command: &mut Command,
+        replaced: &mut ReplacedVariables,
         environment: &Environment,
     ) -> Result<(), Diagnostic> {
         let text = serde_json::to_string(self).map_err(|error| {
@@ -88,7 +113,11 @@ impl ServedMirror {
                 .push((environment::PATH.to_owned(), self.add_git_shim(command, environment)?));
         }
         if let Some(host) = &self.registry_host {
-            variables.extend(self.registry_variables(host, environment)?);
+            let (name, certificates) = self.trust_variable(environment)?;
+            replaced.set(command, name, certificates, environment);
+            let name = environment::TG_TF_DEFAULT_REGISTRY_HOST;
+            replaced.set(command, name, host.clone(), environment);
+            variables.push((token_variable(host), self.token.clone().into()));
         }
 
         // A hook of another Terragrunt may have started this one.
@@ -103,44 +132,45 @@ impl ServedMirror {
         environment: &Environment,
     ) -> Result<OsString, Diagnostic> {
         let dir = self.dir.join("bin");
-        write_shims(&current_program()?, &dir, &[git_file_name()])?;
+        write_shims(&current_program()?, &dir, &[file_name("git")])?;
 
         let changed = command.get_envs().find(|(name, _)| *name == environment::PATH);
         let path = changed.and_then(|(_, value)| value);
         let path = path.or(environment.get(environment::PATH).map(AsRef::as_ref));
 
         let others = path.into_iter().flat_map(std::env::split_paths);
-        join_dirs(environment::PATH, &dir, others)
+        join_dirs(environment::PATH, iter::once(dir).chain(others))
     }
 
-    fn registry_variables(
+    /// The variable that adds the registry's certificate to those that are trusted, and its value.
+    /// Hooks inherit it. So it is `SSL_CERT_DIR` only if the user has that already: with it, a curl
+    /// from before August 2023 ignores `SSL_CERT_FILE`.
+    fn trust_variable(
         &self,
-        host: &str,
         environment: &Environment,
-    ) -> Result<[(String, OsString); 3], Diagnostic> {
-        // Terragrunt looks for a token under the host without its port.
-        let address = host.split(':').next().unwrap_or(host);
-        let token_name = format!("TF_TOKEN_{}", address.replace('.', "_"));
+    ) -> Result<(&'static str, String), Diagnostic> {
+        let own = self.certificate_file();
+        if let Some(dirs) = environment.non_empty(environment::SSL_CERT_DIR) {
+            let name = environment::SSL_CERT_DIR;
+            let own = own.parent().map(Path::to_owned);
+            let dirs = join_dirs(name, own.into_iter().chain(std::env::split_paths(dirs)))?;
+            return Ok((name, dirs.to_string_lossy().into_owned()));
+        }
 
-        // Providers and hooks inherit the variable, and still need the machine's certificates.
-        let trusted = TrustStore::new(None, environment.non_empty(environment::SSL_CERT_DIR));
-        let others = trusted.dirs().iter().cloned();
-        let dirs = join_dirs(environment::SSL_CERT_DIR, &self.certificate_dir(), others)?;
+        // Go also skips a bundle that it cannot read.
+        let trusted = TrustStore::new(environment.non_empty(environment::SSL_CERT_FILE), None);
+        let others = trusted.bundle().and_then(|file| std::fs::read(file).ok()).unwrap_or_default();
+        let own = std::fs::read(&own).map_err(DiskError::wrap("read", &own))?;
 
-        Ok([
-            (environment::TG_TF_DEFAULT_REGISTRY_HOST.to_owned(), host.into()),
-            (token_name, self.token.clone().into()),
-            (environment::SSL_CERT_DIR.to_owned(), dirs),
-        ])
+        let file = self.dir.join("bundle.pem");
+        let bundle = [others, own].join(&b'\n');
+        fs::write_atomically(&ConfinedPath::new(&file), &bundle, Durability::Unsynced)?;
+        Ok((environment::SSL_CERT_FILE, file.to_string_lossy().into_owned()))
     }
 }
 
-fn join_dirs(
-    variable: &str,
-    first: &Path,
-    others: impl Iterator<Item = PathBuf>,
-) -> Result<OsString, Diagnostic> {
-    std::env::join_paths([first.to_owned()].into_iter().chain(others)).map_err(|error| {
-        ErrorKind::Local.error(format!("cannot add a directory to `{variable}`")).caused_by(&error)
-    })
+/// Terragrunt looks for a token under the host without its port.
+fn token_variable(host: &str) -> String {
+    let address = host.split(':').next().unwrap_or(host);
+    format!("TF_TOKEN_{}", address.replace('.', "_"))
 }

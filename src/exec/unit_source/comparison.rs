@@ -1,18 +1,13 @@
 //! Gathers the facts about the download of a pinned source, and acts on the result.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
-use std::time::SystemTime;
 
-use provender_configuration::{
-    DownloadedSource, HookScope, SOURCE_VERSION_FILE, UnitDownload, data_dir,
-};
-use provender_foundation::address::PackageSubdir;
+use provender_configuration::HookScope;
 use provender_foundation::archive::{FileChanges, FileList};
 use provender_foundation::diagnostic::{
     Diagnostic, Hint, Suggestion, UserDisplay, hint, warning, with_causes,
 };
-use provender_foundation::fs::{self, ConfinedPath};
+use provender_foundation::fs::ConfinedPath;
 use provender_packages::module::{GitModule, ModuleChanges, ModuleInstallError};
 use provender_protocols::git::checked_out_commit;
 
@@ -20,17 +15,14 @@ use crate::gate::ShimCheck;
 use crate::unit_source::decision::{ChangedFileAction, FileChange, FileDifference, FileKind};
 use crate::unit_source::expected::ExpectedSource;
 use crate::unit_source::files::UnitDownloadDiffer;
-use crate::unit_source::loaded::LoadedModules;
-use crate::unit_source::origin::{DownloadClock, FileOrigin, FileTimes};
-use crate::unit_source::record::VerificationRecord;
+use crate::unit_source::origin::{FileOrigin, VerificationRecord};
 use crate::unit_source::repair::{download_hint, set_aside};
 
 /// The download of a unit, and the package that it has to be.
 pub(super) struct UnitSourceVerifier<'c> {
-    expected: ExpectedSource<'c>,
-    downloaded: &'c DownloadedSource,
-    download: &'c UnitDownload,
-    clock: DownloadClock,
+    expected: &'c ExpectedSource<'c>,
+    files: UnitDownloadDiffer<'c>,
+    hooks: HookScope,
     record: Option<VerificationRecord>,
 }
 
@@ -48,30 +40,19 @@ struct Comparison {
 }
 
 impl<'c> UnitSourceVerifier<'c> {
-    /// `started` is when Terragrunt has started, if that is known. Blocks the thread.
-    pub(super) fn new(
-        expected: ExpectedSource<'c>,
-        downloaded: &'c DownloadedSource,
-        download: &'c UnitDownload,
-        started: Option<SystemTime>,
-    ) -> Self {
-        let marker = downloaded.dir.join(SOURCE_VERSION_FILE).symlink_metadata().ok();
-        let clock = DownloadClock { marker: marker.as_ref().and_then(FileTimes::new), started };
-
-        Self { expected, downloaded, download, clock, record: VerificationRecord::read(downloaded) }
+    /// Blocks the thread.
+    pub(super) fn new(expected: &'c ExpectedSource<'c>, files: UnitDownloadDiffer<'c>) -> Self {
+        let record = VerificationRecord::read(expected.downloaded);
+        Self { expected, files, hooks: expected.download.hooks, record }
     }
 
-    /// Compares the download with its package, before the tool runs in `working_dir`. Names the
-    /// edits, and sets aside what an earlier release has left.
+    /// Compares the download with its package, before the tool runs. Names the edits, and
+    /// sets aside what an earlier release has left.
     ///
     /// Fails if the tool must not start.
-    pub(super) async fn run(self, working_dir: &Path) -> Result<(), Diagnostic> {
+    pub(super) async fn run(self) -> Result<(), Diagnostic> {
         let context = self.expected.context;
-        let files = UnitDownloadDiffer {
-            loaded: LoadedModules::read(context, working_dir),
-            ..self.files()
-        };
-        let Some(mut comparison) = self.compare(&files, FileHashing::IfTouched).await? else {
+        let Some(mut comparison) = self.compare(FileHashing::IfTouched).await? else {
             return Ok(());
         };
 
@@ -81,14 +62,14 @@ impl<'c> UnitSourceVerifier<'c> {
         if !comparison.is_confirmed {
             let all = describe(&comparison.differences, &comparison.expected).to_string();
             comparison.is_confirmed = comparison.differences.iter().all(is_usual)
-                || self.expected.ask_source(&all, self.clock).await?;
+                || self.expected.ask_source(&all, self.files.clock).await?;
         }
-        self.reject_other_source(&files, &comparison)?;
+        self.reject_other_source(&comparison)?;
 
         let leftovers = self.select(&comparison, ChangedFileAction::SetAside);
         if !leftovers.is_empty() {
             let names = leftovers.iter().map(|file| file.name.as_str());
-            let backup = set_aside(files.dir, &files.module_dir, names)?;
+            let backup = set_aside(self.files.dir, &self.files.module_dir, names)?;
             context.note(&format!(
                 "note: the download had files that the unit's source lacks, which are now in `{}`: {}",
                 backup.user_display(),
@@ -98,30 +79,27 @@ impl<'c> UnitSourceVerifier<'c> {
 
         // A hook edits in every run, and its owner knows that.
         match self.describe_edits(&comparison) {
-            Some(text) if self.download.hooks == HookScope::None => tracing::warn!("{text}"),
+            Some(text) if self.hooks == HookScope::None => tracing::warn!("{text}"),
             Some(text) => context.note(&format!("note: {text}")),
             None => {}
         }
-        self.warn_about_unexplained_files(&files, &comparison);
+        self.warn_about_unexplained_files(&comparison);
 
-        self.write_record(&files, &comparison);
+        self.write_record(&comparison);
         Ok(())
     }
 
     /// Hashes all files, and changes nothing. Unlike [`Self::run`], it also fails for a changed data
     /// file in a unit without hooks.
     pub(super) async fn verify(self) -> Result<(), Diagnostic> {
-        let files = self.files();
-        let loaded = LoadedModules::read(self.expected.context, &files.module_dir);
-        let files = UnitDownloadDiffer { loaded, ..files };
-        let Some(mut comparison) = self.compare(&files, FileHashing::Always).await? else {
+        let Some(mut comparison) = self.compare(FileHashing::Always).await? else {
             return Ok(());
         };
 
         // The user may have edited the unit's own files since Terragrunt copied them.
-        comparison.differences.retain(|file| !files.is_in_unit(&file.name));
+        comparison.differences.retain(|file| !self.files.is_in_unit(&file.name));
         let is_checked = std::mem::replace(&mut comparison.is_confirmed, true);
-        self.reject_other_source(&files, &comparison)?;
+        self.reject_other_source(&comparison)?;
 
         // Only the source can tell whether these files belong to a release that has moved.
         let mut unclear = self.select(&comparison, ChangedFileAction::NameEdit);
@@ -129,14 +107,14 @@ impl<'c> UnitSourceVerifier<'c> {
         unclear.extend(self.select(&comparison, ChangedFileAction::Warn));
         if !is_checked && !unclear.is_empty() {
             let unclear = describe(unclear, &comparison.expected).to_string();
-            self.expected.ask_source(&unclear, self.clock).await?;
+            self.expected.ask_source(&unclear, self.files.clock).await?;
         }
 
         let mismatch =
             |found| self.expected.mismatch(&describe(found, &comparison.expected).to_string());
         let edits = self.select(&comparison, ChangedFileAction::NameEdit);
-        if !edits.is_empty() && self.download.hooks == HookScope::None {
-            return Err(mismatch(edits).hint(self.hint(&files)));
+        if !edits.is_empty() && self.hooks == HookScope::None {
+            return Err(mismatch(edits).hint(self.hint()));
         }
 
         let leftovers = self.select(&comparison, ChangedFileAction::SetAside);
@@ -149,59 +127,33 @@ impl<'c> UnitSourceVerifier<'c> {
         if let Some(text) = self.describe_edits(&comparison) {
             tracing::warn!("{text}");
         }
-        self.warn_about_unexplained_files(&files, &comparison);
+        self.warn_about_unexplained_files(&comparison);
         Ok(())
-    }
-
-    fn files(&self) -> UnitDownloadDiffer<'_> {
-        let ExpectedSource { context, unit, call, pin, .. } = &self.expected;
-        let dir = &self.downloaded.dir;
-
-        let subdir = call.source.directory().unwrap_or_else(|_| PackageSubdir::root());
-        let module_dir = subdir.to_path(dir);
-        let module_dir = fs::canonicalize(&module_dir).unwrap_or(module_dir);
-        let data_dir = fs::normalize_path(&module_dir.join(data_dir(context.environment)));
-
-        UnitDownloadDiffer {
-            dir,
-            subdir,
-            module_dir,
-            data_dir,
-            unit_dir: &unit.dir,
-            download: self.download,
-            pin,
-            clock: self.clock,
-            loaded: None,
-        }
     }
 
     /// Finds the differing files and their origins. `None` if the package is not available, and the
     /// download may do without the comparison.
-    async fn compare(
-        &self,
-        files: &UnitDownloadDiffer<'_>,
-        hashing: FileHashing,
-    ) -> Result<Option<Comparison>, Diagnostic> {
-        let has_commit = self.check_commit(files).await?;
-        let package = match self.package_files(files).await {
+    async fn compare(&self, hashing: FileHashing) -> Result<Option<Comparison>, Diagnostic> {
+        let has_commit = self.check_commit().await?;
+        let package = match self.package_files().await {
             Ok(package) => package,
             Err(error) => return self.without_files(error, has_commit).map(|()| None),
         };
 
-        let expected = files.downloaded_part(&package);
-        let fingerprint = files.fingerprint(&expected);
+        let expected = self.files.downloaded_part(&package);
+        let fingerprint = self.files.fingerprint(&expected);
         let is_untouched = fingerprint.is_some()
             && self.current_record().is_some_and(|record| record.fingerprint == fingerprint);
 
         let mut differences = if is_untouched && hashing == FileHashing::IfTouched {
-            files.find_added(&expected)
+            self.files.find_added(&expected)
         } else {
-            files.compare(&expected).map_err(|error| not_compared(error).hint(self.hint(files)))?
+            self.files.compare(&expected).map_err(|error| not_compared(error).hint(self.hint()))?
         };
 
         let is_confirmed = has_commit || self.was_accepted();
-        self.correct_origins(files, &mut differences, is_confirmed);
-        self.distrust_lost_dates(files, &mut differences, &expected);
+        self.correct_origins(&mut differences, is_confirmed);
+        self.distrust_lost_dates(&mut differences, &expected);
         Ok(Some(Comparison { package, expected, differences, is_confirmed, fingerprint }))
     }
 
@@ -209,22 +161,22 @@ impl<'c> UnitSourceVerifier<'c> {
     /// has no commit.
     ///
     /// Fails if it is at another one.
-    async fn check_commit(&self, files: &UnitDownloadDiffer<'_>) -> Result<bool, Diagnostic> {
+    async fn check_commit(&self) -> Result<bool, Diagnostic> {
         // The two registries may have the same files in different repositories.
         if self.expected.counterpart().is_some() {
             return Ok(false);
         }
 
         let identity = self.expected.pin.identity();
-        let (Some(pinned), Some(commit)) = (identity.commit(), checked_out_commit(files.dir))
+        let (Some(pinned), Some(commit)) = (identity.commit(), checked_out_commit(self.files.dir))
         else {
             return Ok(false);
         };
         if commit != *pinned {
             // The hint depends on whether the source has moved, or the download is old.
             let difference = format!("it has commit {commit}, but {pinned} is locked");
-            self.expected.ask_source(&difference, self.clock).await?;
-            return Err(self.expected.moved(&difference).hint_first(self.hint(files)));
+            self.expected.ask_source(&difference, self.files.clock).await?;
+            return Err(self.expected.moved(&difference).hint_first(self.hint()));
         }
 
         // Trust `.git` only for a git source. An archive from a registry could contain a forged
@@ -233,15 +185,12 @@ impl<'c> UnitSourceVerifier<'c> {
     }
 
     /// Lists the package from the record or the download, or else from the cache or the source.
-    async fn package_files(
-        &self,
-        files: &UnitDownloadDiffer<'_>,
-    ) -> Result<FileList, ModuleInstallError> {
+    async fn package_files(&self) -> Result<FileList, ModuleInstallError> {
         let locked = self.expected.pin.locked();
         let recorded = self.current_record().and_then(VerificationRecord::files);
         let recorded = recorded.filter(|list| locked.is_none_or(|own| list.matches(&own.hash.all)));
 
-        match recorded.or_else(|| files.read_package()) {
+        match recorded.or_else(|| self.files.read_package()) {
             Some(package) => Ok(package),
             None => self.expected.fetch_files().await,
         }
@@ -250,7 +199,7 @@ impl<'c> UnitSourceVerifier<'c> {
     /// Decides whether the tool may run although fetching the package failed with `error`. It may if
     /// the commit has been compared, or if it applies a saved plan.
     fn without_files(&self, error: ModuleInstallError, has_commit: bool) -> Result<(), Diagnostic> {
-        let ExpectedSource { context, unit, mode, .. } = self.expected;
+        let ExpectedSource { context, unit, mode, .. } = *self.expected;
 
         // A saved plan has its own copy of the configuration, and its check makes no request.
         if mode == ShimCheck::SavedPlan {
@@ -292,10 +241,10 @@ impl<'c> UnitSourceVerifier<'c> {
     fn is_same_download(&self, record: &VerificationRecord) -> bool {
         // A saved plan often arrives together with its download, in an archive that keeps no dates.
         let is_restored =
-            self.expected.mode == ShimCheck::SavedPlan && !self.clock.is_new_download();
+            self.expected.mode == ShimCheck::SavedPlan && !self.files.clock.is_new_download();
 
         record.downloaded.is_some_and(|time| {
-            is_restored || self.clock.marker.is_some_and(|marker| marker.modified == time)
+            is_restored || self.files.clock.marker.is_some_and(|marker| marker.modified == time)
         })
     }
 
@@ -305,28 +254,24 @@ impl<'c> UnitSourceVerifier<'c> {
     }
 
     /// Replaces what the times of the files suggest with what is known about them.
-    fn correct_origins(
-        &self,
-        files: &UnitDownloadDiffer<'_>,
-        differences: &mut [FileDifference],
-        is_confirmed: bool,
-    ) {
-        let as_before = self.find_files_of_earlier_package(files, differences);
+    fn correct_origins(&self, differences: &mut [FileDifference], is_confirmed: bool) {
+        let as_before = self.find_files_of_earlier_package(differences);
 
         for file in differences.iter_mut().filter(|file| file.kind != FileKind::Tool) {
             // Once its hook is gone, a configuration file is as stale as that of another release.
-            let may_be_edit =
-                self.download.hooks != HookScope::None || file.kind != FileKind::Configuration;
+            let may_be_edit = self.hooks != HookScope::None || file.kind != FileKind::Configuration;
             let recorded = self.record.as_ref().and_then(|record| record.edits.get(&file.name));
-            let is_recorded_edit =
-                may_be_edit && recorded.is_some_and(|digest| *digest == files.digest(&file.name));
+            let is_recorded_edit = may_be_edit
+                && recorded.is_some_and(|digest| *digest == self.files.digest(&file.name));
 
             // The data of all releases that were checked here is known, so a plan wrote any other.
             let is_output = self.record.is_some()
                 && (file.kind, file.change) == (FileKind::Data, FileChange::Added)
                 && file.origin != FileOrigin::OtherRelease;
 
-            if !is_recorded_edit && as_before.contains(&file.name) && !files.is_new_edit(&file.name)
+            if !is_recorded_edit
+                && as_before.contains(&file.name)
+                && !self.files.is_new_edit(&file.name)
             {
                 file.origin = FileOrigin::OtherRelease;
             } else if is_recorded_edit || is_output || (is_confirmed && file.is_package_file()) {
@@ -337,43 +282,35 @@ impl<'c> UnitSourceVerifier<'c> {
 
     /// A copy without `-p` dates the files of a download in any order. Then an added file may as well
     /// be one that the release has deleted, unless an earlier check or this run shows otherwise.
-    fn distrust_lost_dates(
-        &self,
-        files: &UnitDownloadDiffer<'_>,
-        differences: &mut [FileDifference],
-        expected: &FileList,
-    ) {
-        if self.record.is_some() || self.clock.is_new_download() {
+    fn distrust_lost_dates(&self, differences: &mut [FileDifference], expected: &FileList) {
+        if self.record.is_some() || self.files.clock.is_new_download() {
             return;
         }
 
         // Files that are still those of the package have no other reason to be newer than it.
         let is_intact = |name: &String| !differences.iter().any(|file| file.name == *name);
-        if !expected.names().filter(is_intact).any(|name| files.is_old_edit(&name)) {
+        if !expected.names().filter(is_intact).any(|name| self.files.is_old_edit(&name)) {
             return;
         }
 
         for file in differences.iter_mut().filter(|file| file.change == FileChange::Added) {
             let is_loaded = matches!(file.kind, FileKind::Configuration | FileKind::Input);
-            if is_loaded && file.origin == FileOrigin::Later && !files.is_new_edit(&file.name) {
+            if is_loaded && file.origin == FileOrigin::Later && !self.files.is_new_edit(&file.name)
+            {
                 file.origin = FileOrigin::Tie;
             }
         }
     }
 
     /// The names of those `differences` that are as in the package which was expected here before.
-    fn find_files_of_earlier_package(
-        &self,
-        files: &UnitDownloadDiffer<'_>,
-        differences: &[FileDifference],
-    ) -> BTreeSet<String> {
+    fn find_files_of_earlier_package(&self, differences: &[FileDifference]) -> BTreeSet<String> {
         if differences.is_empty() || self.current_record().is_some() {
             return BTreeSet::new();
         }
 
         let earlier = self.record.as_ref().and_then(|record| {
-            let package = files.downloaded_part(&record.files()?);
-            Some((files.compare(&package).ok()?, self.is_same_download(record)))
+            let package = self.files.downloaded_part(&record.files()?);
+            Some((self.files.compare(&package).ok()?, self.is_same_download(record)))
         });
         let Some((others, is_same_download)) = earlier else { return BTreeSet::new() };
 
@@ -390,31 +327,25 @@ impl<'c> UnitSourceVerifier<'c> {
         comparison: &'d Comparison,
         action: ChangedFileAction,
     ) -> Vec<&'d FileDifference> {
-        let is_match = |file: &&FileDifference| {
-            file.decide(self.download.hooks, comparison.is_confirmed) == action
-        };
+        let is_match =
+            |file: &&FileDifference| file.decide(self.hooks, comparison.is_confirmed) == action;
         comparison.differences.iter().filter(is_match).collect()
     }
 
-    fn reject_other_source(
-        &self,
-        files: &UnitDownloadDiffer<'_>,
-        comparison: &Comparison,
-    ) -> Result<(), Diagnostic> {
+    fn reject_other_source(&self, comparison: &Comparison) -> Result<(), Diagnostic> {
         let refused = self.select(comparison, ChangedFileAction::Stop);
         if refused.is_empty() {
             return Ok(());
         }
 
         let refused = describe(refused, &comparison.expected);
-        Err(self.expected.mismatch(&refused.to_string()).hint(self.hint(files)))
+        Err(self.expected.mismatch(&refused.to_string()).hint(self.hint()))
     }
 
     fn describe_edits(&self, comparison: &Comparison) -> Option<String> {
         let edits =
             describe(self.select(comparison, ChangedFileAction::NameEdit), &comparison.expected);
-        let writer =
-            if self.download.hooks == HookScope::None { "a plan" } else { "a hook or a plan" };
+        let writer = if self.hooks == HookScope::None { "a plan" } else { "a hook or a plan" };
 
         (!edits.is_empty()).then(|| {
             let subject = self.expected.subject();
@@ -422,33 +353,29 @@ impl<'c> UnitSourceVerifier<'c> {
         })
     }
 
-    fn warn_about_unexplained_files(
-        &self,
-        files: &UnitDownloadDiffer<'_>,
-        comparison: &Comparison,
-    ) {
+    fn warn_about_unexplained_files(&self, comparison: &Comparison) {
         let named =
             describe(self.select(comparison, ChangedFileAction::Warn), &comparison.expected);
         if !named.is_empty() {
             let subject = self.expected.subject();
             warning!("the unit's source differs from {subject}: {named}; this may have come with the download")
-                .hint(self.hint(files))
+                .hint(self.hint())
                 .warn();
         }
     }
 
-    fn write_record(&self, files: &UnitDownloadDiffer<'_>, comparison: &Comparison) {
+    fn write_record(&self, comparison: &Comparison) {
         let Comparison { differences, is_confirmed, .. } = comparison;
 
         // Added data is never hashed, because a plan may write huge files.
         let mut edits = BTreeMap::new();
-        for file in differences.iter().filter(|file| file.is_edit(self.download.hooks)) {
+        for file in differences.iter().filter(|file| file.is_edit(self.hooks)) {
             let is_loaded = matches!(
                 file.kind,
                 FileKind::Configuration | FileKind::Input | FileKind::Generated
             );
             if is_loaded || file.is_package_file() {
-                edits.insert(file.name.clone(), files.digest(&file.name));
+                edits.insert(file.name.clone(), self.files.digest(&file.name));
             }
         }
 
@@ -464,17 +391,17 @@ impl<'c> UnitSourceVerifier<'c> {
         let record = VerificationRecord {
             key: self.expected.pin.key(),
             package: comparison.package.to_json(),
-            downloaded: self.clock.marker.map(|marker| marker.modified),
+            downloaded: self.files.clock.marker.map(|marker| marker.modified),
             fingerprint: if is_intact { comparison.fingerprint.clone() } else { None },
             edits,
         };
         if self.record.as_ref() != Some(&record) {
-            record.write(self.downloaded);
+            record.write(self.expected.downloaded);
         }
     }
 
-    fn hint(&self, files: &UnitDownloadDiffer<'_>) -> Hint {
-        download_hint(Some(self.downloaded), &ConfinedPath::new(&files.data_dir))
+    fn hint(&self) -> Hint {
+        download_hint(Some(self.expected.downloaded), &ConfinedPath::new(&self.files.data_dir))
     }
 }
 

@@ -1,7 +1,9 @@
 //! The package that the download of a unit has to be, and the errors if it is another one.
 
 use provender_configuration::lockfile::{LockedModule, ModuleLock};
-use provender_configuration::{RootModule, ToolChoice, UnresolvedCall};
+use provender_configuration::{
+    DownloadedSource, RootModule, ToolChoice, UnitDownload, UnresolvedCall,
+};
 use provender_foundation::address::{CallKey, ModuleSource, SourceAuthor};
 use provender_foundation::archive::FileList;
 use provender_foundation::diagnostic::{
@@ -68,6 +70,8 @@ impl<'l> Pin<'l> {
 pub(super) struct ExpectedSource<'e> {
     pub(super) context: &'e RunContext<'e>,
     pub(super) unit: &'e RootModule,
+    pub(super) downloaded: &'e DownloadedSource,
+    pub(super) download: &'e UnitDownload,
     pub(super) call: &'e UnresolvedCall,
     pub(super) pin: Pin<'e>,
     pub(super) mode: ShimCheck,

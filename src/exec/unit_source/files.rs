@@ -2,21 +2,23 @@
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
+use std::time::SystemTime;
 
 use provender_configuration::lockfile::LOCK_FILE_NAME;
 use provender_configuration::{
-    COPY_MANIFEST_FILE, GenerateEffect, HookScope, SOURCE_VERSION_FILE, STATE_FILE, UnitDownload,
-    has_configuration, is_configuration_file,
+    COPY_MANIFEST_FILE, GenerateEffect, HookScope, ModuleWalk, SOURCE_VERSION_FILE, STATE_FILE,
+    UnitDownload, data_dir, has_configuration, is_configuration_file,
 };
 use provender_foundation::address::PackageSubdir;
 use provender_foundation::archive::{FileChanges, FileList, HiddenFiles, ModuleHashError};
 use provender_foundation::fs;
+use provender_packages::context::RunContext;
 
 use crate::unit_source::decision::{FileChange, FileDifference, FileKind};
-use crate::unit_source::expected::Pin;
-use crate::unit_source::loaded::LoadedModules;
+use crate::unit_source::expected::{ExpectedSource, Pin};
 use crate::unit_source::origin::{DownloadClock, FileOrigin, FileTimes};
 use crate::unit_source::repair::DEFAULT_DATA_DIR;
+use crate::working_dir::plain_root;
 
 /// The files of Terragrunt and of this program that the tool does not read.
 const MARKER_FILES: [&str; 5] = [
@@ -39,19 +41,47 @@ const TEST_SUFFIXES: [&str; 2] = [".tftest", ".tofutest"];
 pub(super) struct UnitDownloadDiffer<'d> {
     pub(super) dir: &'d Path,
     /// The module's directory in `dir`, as the source names it.
-    pub(super) subdir: PackageSubdir,
+    subdir: PackageSubdir,
     /// The same directory as a canonical path.
     pub(super) module_dir: PathBuf,
     pub(super) data_dir: PathBuf,
-    pub(super) unit_dir: &'d Path,
-    pub(super) download: &'d UnitDownload,
-    pub(super) pin: &'d Pin<'d>,
+    unit_dir: &'d Path,
+    download: &'d UnitDownload,
+    pin: &'d Pin<'d>,
     pub(super) clock: DownloadClock,
     /// The modules that the tool loads; `None` if every module in the download counts as loaded.
-    pub(super) loaded: Option<LoadedModules>,
+    loaded: Option<LoadedModules>,
 }
 
-impl UnitDownloadDiffer<'_> {
+impl<'d> UnitDownloadDiffer<'d> {
+    /// The tool runs in `working_dir`, or else in the module's directory. `started` is when Terragrunt
+    /// has started, if that is known.
+    pub(super) fn new(
+        expected: &'d ExpectedSource<'d>,
+        working_dir: Option<&Path>,
+        started: Option<SystemTime>,
+    ) -> Self {
+        let ExpectedSource { context, unit, call, pin, .. } = expected;
+        let dir = &expected.downloaded.dir;
+
+        let subdir = call.source.directory().unwrap_or_else(|_| PackageSubdir::root());
+        let module_dir = subdir.to_path(dir);
+        let module_dir = fs::canonicalize(&module_dir).unwrap_or(module_dir);
+        let marker = dir.join(SOURCE_VERSION_FILE).symlink_metadata().ok();
+
+        Self {
+            dir,
+            subdir,
+            data_dir: fs::normalize_path(&module_dir.join(data_dir(context.environment))),
+            unit_dir: &unit.dir,
+            download: expected.download,
+            pin,
+            clock: DownloadClock { marker: marker.as_ref().and_then(FileTimes::new), started },
+            loaded: LoadedModules::read(context, working_dir.unwrap_or(&module_dir)),
+            module_dir,
+        }
+    }
+
     /// The files of the locked package, if the download has exactly these besides known additions.
     pub(super) fn read_package(&self) -> Option<FileList> {
         let is_downloaded = |name: &Path, _is_dir: bool| {
@@ -312,5 +342,38 @@ impl UnitDownloadDiffer<'_> {
     /// The path in the unit that Terragrunt copies to `path`.
     fn in_unit(&self, path: &Path) -> Option<PathBuf> {
         Some(self.unit_dir.join(path.strip_prefix(&self.module_dir).ok()?))
+    }
+}
+
+/// The module in which the tool runs, and the modules that it calls by a local path. All paths are
+/// canonical.
+#[derive(Default)]
+struct LoadedModules {
+    dirs: BTreeSet<PathBuf>,
+    /// The configuration files of these modules. A symlink may lead to a file outside of `dirs`.
+    files: BTreeSet<PathBuf>,
+}
+
+impl LoadedModules {
+    /// Follows the local calls from `working_dir`. `None` if a call cannot be read, since the tool
+    /// may then load any directory. Blocks the thread.
+    fn read(context: &RunContext<'_>, working_dir: &Path) -> Option<Self> {
+        let root = plain_root(context, working_dir, context.tool_choice());
+        let mut walk = ModuleWalk::start(&root, &root.inputs()).ok()?;
+        walk.advance();
+        if !walk.failures.is_empty() || !walk.unresolved_parts().is_empty() {
+            return None;
+        }
+
+        let mut loaded = Self::default();
+        for module in walk.modules.values() {
+            let dir = fs::canonicalize(working_dir.join(&module.dir)).ok()?;
+            for file in &module.scan.declarations.files {
+                loaded.files.extend(fs::canonicalize(dir.join(file.file_name()?)));
+            }
+            loaded.dirs.insert(dir);
+        }
+
+        Some(loaded)
     }
 }

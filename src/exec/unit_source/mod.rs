@@ -3,27 +3,22 @@
 //! (promise 4).
 //!
 //! - `expected` gets the list of the right files, and asks the source whether it has moved.
-//! - `files` finds the files that differ, and that Terragrunt has not copied or generated. `loaded`
-//!   finds those that the tool reads.
-//! - `origin` tells whether such a file has come with the download, or was written later. `record`
-//!   keeps the result.
+//! - `files` finds the files that differ, and that Terragrunt has not copied or generated.
+//! - `origin` tells whether such a file has come with the download, or was written later.
 //! - `decision` has the rules, `comparison` applies them, and `repair` has the remedies.
 
 mod comparison;
 mod decision;
 mod expected;
 mod files;
-mod loaded;
 mod origin;
-mod record;
 mod repair;
 
 use std::time::SystemTime;
 
 use provender_configuration::lockfile::{MODULE_LOCK_NAME, ModuleLock};
 use provender_configuration::{
-    DownloadedSource, ModuleWalk, RootModule, UnitDownload, UnitEnvironment, UnitSource,
-    UnresolvedCall,
+    DownloadedSource, ModuleWalk, RootModule, UnitSource, UnresolvedCall,
 };
 use provender_foundation::address::CallKey;
 use provender_foundation::diagnostic::{
@@ -31,42 +26,43 @@ use provender_foundation::diagnostic::{
 };
 use provender_packages::context::RunContext;
 use provender_packages::module::{find_binding_entry, read_module_lock};
-use provender_packages::report::WarningMode;
 
 use crate::denied::admit_unit_source;
 use crate::gate::ShimCheck;
+use crate::tool_call::{ToolCall, ToolCommand};
+use crate::unit::LoadedUnit;
 use crate::working_dir::WorkingDir;
 use comparison::UnitSourceVerifier;
 use expected::{ExpectedSource, Pin, locked_call};
+use files::UnitDownloadDiffer;
+
 pub(super) use repair::download_hint;
 
 const UNKNOWN_SOURCE_HINT: &str = "the unit's source cannot be computed; if it reads an environment variable, set `PROVENDER_ALLOW_ENV=NAME`";
 
 /// Fails if the source of `unit` is denied, if `downloaded` is another one, or if it is pinned and
-/// cannot be compared. The tool runs in `dir`. `warnings` applies only to a source without any lock
-/// entry.
+/// cannot be compared. The tool runs in `dir`.
 pub(super) async fn check_unit_source(
     context: &RunContext<'_>,
-    unit: &RootModule,
+    loaded: &LoadedUnit,
     downloaded: &DownloadedSource,
     dir: &WorkingDir,
-    mode: ShimCheck,
-    warnings: WarningMode,
+    tool_call: &ToolCall,
 ) -> Result<(), Diagnostic> {
-    let environment = context.environment;
+    let LoadedUnit { root: unit, download, .. } = loaded;
+    let mode = tool_call.check_mode;
     let lock = read_module_lock(unit)?;
-    let call = source_call(unit);
+    let call = source_call(loaded);
 
     // The rules come first, because they also apply to a source that is replaced or not pinned.
     let locked =
         lock.as_ref().zip(call.as_ref()).and_then(|(lock, call)| find_binding_entry(lock, call));
-    Box::pin(admit_unit_source(context, unit, call.as_ref(), locked, downloaded, mode)).await?;
+    Box::pin(admit_unit_source(context, loaded, call.as_ref(), locked, downloaded, mode)).await?;
 
     // Another address is fine if the user has asked for it. Otherwise we have misread the unit, and
     // have applied the lock and the rules to a source that does not run (promise 4).
-    let download = &unit.predict_download(&UnitEnvironment::unrestricted(environment));
-    if is_replaced(unit, downloaded, download) {
-        if !dir.invocation.terragrunt.replaces_source(environment) {
+    if is_replaced(loaded, downloaded) {
+        if !dir.invocation.terragrunt.replaces_source(context.environment) {
             return Err(misread_error(unit));
         }
         if lock.is_some() {
@@ -78,20 +74,20 @@ pub(super) async fn check_unit_source(
     if let Some(lock) = lock.as_ref()
         && locked.is_none()
     {
-        warn_if_unlocked(unit, lock, call.as_ref(), warnings);
+        warn_if_unlocked(loaded, lock, call.as_ref(), tool_call.command);
     }
 
     // A source that cannot be computed is compared with its lock entry. A difference may then only
     // mean that we lack an environment variable, so each error gets that hint.
     let hint = call.is_none().then_some(UNKNOWN_SOURCE_HINT);
     let add_hint = |error: Diagnostic| error.with_hints(hint);
-    let Some((call, pin)) = find_pin(unit, call, lock.as_ref()).map_err(add_hint)? else {
+    let Some((call, pin)) = find_pin(loaded, call, lock.as_ref()).map_err(add_hint)? else {
         return Ok(());
     };
 
-    let expected = ExpectedSource { context, unit, call: &call, pin, mode };
-    let verifier = UnitSourceVerifier::new(expected, downloaded, download, dir.invocation.started);
-    Box::pin(verifier.run(&dir.path)).await.map_err(add_hint)
+    let expected = ExpectedSource { context, unit, downloaded, download, call: &call, pin, mode };
+    let files = UnitDownloadDiffer::new(&expected, Some(&dir.path), dir.invocation.started);
+    Box::pin(UnitSourceVerifier::new(&expected, files).run()).await.map_err(add_hint)
 }
 
 /// Hashes the source in the last working copy of `unit`, for `verify`. Does nothing for a plain
@@ -102,20 +98,17 @@ pub async fn verify_unit_source(
     context: &RunContext<'_>,
     unit: &RootModule,
 ) -> Result<(), Diagnostic> {
-    if !unit.is_unit() || has_local_source(unit) {
+    let loaded = &LoadedUnit::read(unit.clone(), &context.settings.unit_environment);
+    if !unit.is_unit() || loaded.has_local_source() {
         return Ok(());
     }
 
     let Some(downloaded) = &unit.last_download() else { return Ok(()) };
     let Ok(lock) = read_module_lock(unit) else { return Ok(()) };
-    let download = &unit.predict_download(&context.settings.unit_environment);
+    let download = &loaded.download;
 
-    let pin = find_pin(unit, source_call(unit), lock.as_ref())?;
-    let pin = match pin {
-        Some(_) if is_replaced(unit, downloaded, download) => None,
-        pin => pin,
-    };
-    let Some((call, pin)) = pin else {
+    let pin = find_pin(loaded, source_call(loaded), lock.as_ref())?;
+    let Some((call, pin)) = pin.filter(|_| !is_replaced(loaded, downloaded)) else {
         if lock.as_ref().is_some_and(|lock| lock.calls.contains_key(&CallKey::unit_source())) {
             tracing::warn!(
                 "skipped the source of `{}`, because Terragrunt last ran with another address than the locked one",
@@ -126,15 +119,23 @@ pub async fn verify_unit_source(
     };
 
     let context = &context.for_root(&unit.dir, context.tool_choice())?;
-    let expected = ExpectedSource { context, unit, call: &call, pin, mode: ShimCheck::Full };
-    let verifier = UnitSourceVerifier::new(expected, downloaded, download, Some(SystemTime::now()));
-    Box::pin(verifier.verify()).await
+    let expected = ExpectedSource {
+        context,
+        unit,
+        downloaded,
+        download,
+        call: &call,
+        pin,
+        mode: ShimCheck::Full,
+    };
+    let files = UnitDownloadDiffer::new(&expected, None, Some(SystemTime::now()));
+    Box::pin(UnitSourceVerifier::new(&expected, files).verify()).await
 }
 
 /// What fixes the files of the unit's source, with the call that stands for it. If there is no
 /// `call` because the source cannot be computed, the lock entry supplies one.
 fn find_pin<'l>(
-    unit: &RootModule,
+    unit: &LoadedUnit,
     call: Option<UnresolvedCall>,
     lock: Option<&'l ModuleLock>,
 ) -> Result<Option<(UnresolvedCall, Pin<'l>)>, Diagnostic> {
@@ -143,23 +144,20 @@ fn find_pin<'l>(
     }
 
     let locked = lock.and_then(|lock| Some((lock, lock.calls.get(&CallKey::unit_source())?)));
-    if has_local_source(unit) {
-        return Ok(None);
-    }
-    let Some((lock, locked)) = locked else { return Ok(None) };
-    Ok(Some((locked_call(unit, locked)?, Pin::Locked { lock, locked })))
+    let Some((lock, locked)) = locked.filter(|_| !unit.has_local_source()) else { return Ok(None) };
+    Ok(Some((locked_call(&unit.root, locked)?, Pin::Locked { lock, locked })))
 }
 
 /// Warns about a source that has no matching entry in `lock`.
 fn warn_if_unlocked(
-    unit: &RootModule,
+    unit: &LoadedUnit,
     lock: &ModuleLock,
     call: Option<&UnresolvedCall>,
-    warnings: WarningMode,
+    command: ToolCommand,
 ) {
     let has_entry = lock.calls.contains_key(&CallKey::unit_source());
     let Some(call) = call else {
-        if has_entry && has_local_source(unit) {
+        if has_entry && unit.has_local_source() {
             tracing::warn!(
                 "the unit's source is local, so it is not compared with the module lock"
             );
@@ -169,9 +167,12 @@ fn warn_if_unlocked(
 
     if has_entry {
         warning!("the unit's source runs unlocked, because its lock entry does not match it")
-            .hint(hint!("run ", Suggestion::lock()).for_roots([unit.dir.display().to_string()]))
+            .hint(
+                hint!("run ", Suggestion::lock()).for_roots([unit.root.dir.display().to_string()]),
+            )
             .warn();
-    } else if call.needs_lock_entry() && warnings == WarningMode::Show {
+    } else if call.needs_lock_entry() && command != ToolCommand::Run {
+        // Terragrunt runs `init` before the other commands, so once is enough.
         warning!("the unit's source is not in `{MODULE_LOCK_NAME}`")
             .hint(hint!("run ", Suggestion::lock(), " to lock it"))
             .warn();
@@ -179,9 +180,9 @@ fn warn_if_unlocked(
 }
 
 /// Whether Terragrunt has downloaded another address than the source that we read in `unit`.
-fn is_replaced(unit: &RootModule, downloaded: &DownloadedSource, download: &UnitDownload) -> bool {
-    match unit.read_unit().ok().flatten().map(|unit| unit.source) {
-        Some(UnitSource::Package { source, .. }) => downloaded.is_replaced(download, &source),
+fn is_replaced(unit: &LoadedUnit, downloaded: &DownloadedSource) -> bool {
+    match unit.source() {
+        Some(UnitSource::Package { source, .. }) => downloaded.is_replaced(&unit.download, source),
         Some(UnitSource::None | UnitSource::Local { .. }) => downloaded.is_remote(),
         Some(UnitSource::Unknown) | None => false,
     }
@@ -201,12 +202,11 @@ fn misread_error(unit: &RootModule) -> Diagnostic {
 }
 
 /// The call that stands for the source of `unit`; `None` if that is local or unknown.
-fn source_call(unit: &RootModule) -> Option<UnresolvedCall> {
-    let calls = ModuleWalk::start(unit, &unit.inputs()).ok()?.advance();
-    calls.into_iter().find(|call| call.key.is_unit_source())
-}
+fn source_call(unit: &LoadedUnit) -> Option<UnresolvedCall> {
+    if unit.has_local_source() {
+        return None;
+    }
 
-pub(super) fn has_local_source(unit: &RootModule) -> bool {
-    let Ok(Some(unit)) = unit.read_unit() else { return false };
-    matches!(unit.source, UnitSource::None | UnitSource::Local { .. })
+    let calls = ModuleWalk::start(&unit.root, &unit.root.inputs()).ok()?.advance();
+    calls.into_iter().find(|call| call.key.is_unit_source())
 }

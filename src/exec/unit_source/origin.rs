@@ -1,10 +1,22 @@
-//! Tells from its times whether a file has come with a download, or was written later.
+//! Tells from its times, and from the record of the last check, whether a file has come with a
+//! download or was written later.
 //!
 //! Terragrunt calls no shim between its download and its hooks. But at that moment it writes its
 //! version file, the *marker*.
 
+use std::collections::BTreeMap;
 use std::fs::Metadata;
 use std::time::SystemTime;
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use provender_configuration::DownloadedSource;
+use provender_foundation::archive::FileList;
+use provender_foundation::fs::{self, Durability};
+
+const RECORD_NAME: &str = "source";
+const MAX_RECORD_BYTES: u64 = 64 << 20;
 
 /// Where a differing file comes from, from the most to the least certain download.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -140,6 +152,47 @@ impl DownloadClock {
 
     fn is_in_run(self, time: SystemTime) -> bool {
         self.started.is_some_and(|started| time >= started)
+    }
+}
+
+/// What the last successful check of a download has found. That saves hashing it again, and outlasts
+/// the times of its files.
+#[derive(Debug, Default, Clone, PartialEq, Deserialize, Serialize)]
+pub(super) struct VerificationRecord {
+    /// The [key](super::expected::Pin::key) of the package.
+    pub(super) key: String,
+    /// The files of the package, from [`FileList::to_json`].
+    pub(super) package: Value,
+    /// The time of the marker, if the download was found to be that package.
+    pub(super) downloaded: Option<SystemTime>,
+    /// The fingerprint of the package's files in the download, if none of them differed.
+    pub(super) fingerprint: Option<String>,
+    /// The files that were written after the download, each with its digest unless it was removed.
+    pub(super) edits: BTreeMap<String, Option<String>>,
+}
+
+impl VerificationRecord {
+    /// Blocks the thread.
+    pub(super) fn read(downloaded: &DownloadedSource) -> Option<Self> {
+        let bytes =
+            fs::read_capped(downloaded.record_path(RECORD_NAME).checked().ok()?, MAX_RECORD_BYTES)
+                .ok()?;
+        serde_json::from_slice(&bytes).ok()
+    }
+
+    /// Later checks can do without the record, so a failure is only logged. Blocks the thread.
+    pub(super) fn write(&self, downloaded: &DownloadedSource) {
+        let Ok(text) = serde_json::to_vec(self) else { return };
+
+        if let Err(error) =
+            fs::write_atomically(&downloaded.record_path(RECORD_NAME), &text, Durability::Unsynced)
+        {
+            tracing::info!("{error}: {}", error.source);
+        }
+    }
+
+    pub(super) fn files(&self) -> Option<FileList> {
+        FileList::from_json(self.package.to_string().as_bytes())
     }
 }
 

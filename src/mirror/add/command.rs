@@ -23,6 +23,7 @@ use provender_packages::report::{Action, ModuleOutcome, Summary};
 use provender_project::{NamedRoot, ResolvedCall};
 use provender_settings::{BlockedRelease, PROJECT_FILE_NAME};
 
+use crate::add::unserved::warn_about_unserved_sources;
 use crate::add::update::MirrorUpdate;
 use crate::modules::{ModuleMirrorRun, ModuleOptions, OfferedVersions};
 use crate::policy::{PolicyApplier, record_rules_hint, warn_about_unrecorded_rules};
@@ -182,6 +183,13 @@ impl AddRequest<'_> {
         // The remaining steps only read. They come last, so that they see what clients will get.
         let warned = Box::pin(warn_about_unrecorded_rules(context, &all.groups, mirror)).await;
         update.summary.failures.extend(warned.err());
+
+        for GroupNeeds { group, requirements, .. } in &required {
+            let sources =
+                requirements.calls.iter().filter(|(_, called)| called.call.key.is_unit_source());
+            let sources = sources.map(|(root, called)| (&root.module, &called.call.source));
+            warn_about_unserved_sources(&group.context, sources, true);
+        }
 
         Box::pin(update.find_omitted(mirror, mode.write_mode())).await;
         update.check_patterns();

@@ -6,4 +6,5 @@
 pub(super) mod command;
 pub(super) mod destination;
 mod omissions;
+pub(super) mod unserved;
 pub(super) mod update;

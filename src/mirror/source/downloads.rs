@@ -18,9 +18,9 @@ use crate::{Catalog, OpenMirrors};
 
 /// Reads any kind of mirror as `install` does, with the same errors. Each repository is copied once.
 pub struct MirrorDownloads {
-    modules: MirrorModules,
-    /// The clients for the origins, and the sources in `direct`.
-    pub origins: ModuleResolver,
+    modules: Arc<MirrorModules>,
+    /// Has this mirror, and the clients for the origins.
+    pub resolver: ModuleResolver,
 }
 
 impl MirrorDownloads {
@@ -32,15 +32,14 @@ impl MirrorDownloads {
 
         // The run does not share this connection, so its temporary files are deleted with `self`.
         let reader = OpenMirrors::default().reader(&sources, location);
-        Ok(Self {
-            modules: MirrorModules::new(reader),
-            origins: context.module_resolver(&sources, None),
-        })
+        let modules = Arc::new(MirrorModules::new(reader));
+        let resolver = context.module_resolver(&sources, Some(modules.clone()));
+        Ok(Self { modules, resolver })
     }
 
     /// The versions and statuses of registry modules.
     pub fn modules(&self) -> &dyn ModuleMirror {
-        &self.modules
+        &*self.modules
     }
 
     /// The zip archive of a version, compared with its digest.
@@ -63,6 +62,6 @@ impl MirrorDownloads {
         &self,
         source: &GitSource,
     ) -> Result<(Arc<Catalog>, OwnedMutexGuard<Option<RepositoryCopy>>), Diagnostic> {
-        self.modules.sources(&self.origins.downloader).await?.open_repository(source).await
+        self.modules.sources(&self.resolver.downloader).await?.open_repository(source).await
     }
 }

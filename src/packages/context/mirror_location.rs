@@ -28,7 +28,7 @@ pub enum MirrorLocation {
 
 impl MirrorLocation {
     /// Identifies the mirror in the cache, without revealing a token in its URL.
-    pub(super) fn digest(&self) -> Sha256Digest {
+    pub fn digest(&self) -> Sha256Digest {
         match self {
             Self::Dir(dir) => Sha256Digest::compute(dir.as_os_str().as_encoded_bytes()),
             Self::Http(url) => Sha256Digest::compute(url.as_str().as_bytes()),

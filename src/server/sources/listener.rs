@@ -19,9 +19,11 @@ use hyper::service::service_fn;
 use hyper_util::rt::TokioIo;
 use rustls::ServerConfig;
 use rustls::pki_types::PrivateKeyDer;
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio_rustls::TlsAcceptor;
 
+use provender_exec::{Question, Route};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::{self, ConfinedPath, Durability};
 
@@ -32,22 +34,28 @@ use crate::connection::tls::server_config;
 /// own, and servers on `127.0.0.1` neither get that token nor lose theirs.
 const REGISTRY_IP: Ipv4Addr = Ipv4Addr::new(127, 80, 86, 1);
 
+const MAX_ROUTE_REQUEST_LEN: u64 = 64 << 10;
+
 pub(super) struct Listeners {
     git: std::net::TcpListener,
     pub(super) git_address: SocketAddr,
+    routes: std::net::TcpListener,
+    pub(super) route_address: SocketAddr,
     registry: Option<(std::net::TcpListener, Arc<ServerConfig>)>,
 }
 
 impl Listeners {
-    /// Binds the socket for git.
+    /// Binds the sockets for git and its shim.
     pub(super) fn bind() -> Result<Self, Diagnostic> {
-        let (git, git_address) = bind(Ipv4Addr::LOCALHOST).map_err(|error| listen_error(&error))?;
-        Ok(Self { git, git_address, registry: None })
+        let bind = || bind(Ipv4Addr::LOCALHOST).map_err(|error| listen_error(&error));
+        let (git, git_address) = bind()?;
+        let (routes, route_address) = bind()?;
+        Ok(Self { git, git_address, routes, route_address, registry: None })
     }
 
-    /// Binds the socket of the registry, and writes its certificate into `dir`. Returns its host, or
+    /// Binds the socket of the registry, and writes its certificate to `file`. Returns its host, or
     /// `None` on a system where Terragrunt cannot use it.
-    pub(super) fn add_registry(&mut self, dir: &Path) -> Result<Option<String>, Diagnostic> {
+    pub(super) fn add_registry(&mut self, file: &Path) -> Result<Option<String>, Diagnostic> {
         // On macOS and Windows, no variable adds to the certificates that a Go program trusts.
         if !cfg!(target_os = "linux") {
             return Ok(None);
@@ -60,28 +68,33 @@ impl Listeners {
         let key = PrivateKeyDer::Pkcs8(generated.signing_key.serialize_der().into());
         let config = server_config(vec![generated.cert.der().clone()], key).map_err(tls_error)?;
 
-        let dir = ConfinedPath::new(dir);
-        fs::create_dir_all(&dir)?;
+        fs::create_dir_all(&ConfinedPath::new(file.parent().unwrap_or(file)))?;
         let pem = generated.cert.pem();
-        fs::write_atomically(&dir.join("registry.pem"), pem.as_bytes(), Durability::Unsynced)?;
+        fs::write_atomically(&ConfinedPath::new(file), pem.as_bytes(), Durability::Unsynced)?;
 
         self.registry = Some((listener, Arc::new(config)));
         Ok(Some(address.to_string()))
     }
 
-    /// Passes all requests to `handler`, in the current task. Returns only if it cannot begin.
-    pub(super) async fn serve<F: Future<Output = Response>>(
+    /// Passes all requests to `handler` or `router`, in the current task. Returns only if it cannot
+    /// begin.
+    pub(super) async fn serve<F: Future<Output = Response>, R: Future<Output = Option<Route>>>(
         &self,
         timeout: Duration,
         handler: impl Fn(Request<Body>) -> F,
+        router: impl Fn(String, Question) -> R,
     ) -> Diagnostic {
-        let git = accept_all(&self.git, None, timeout, &handler);
-        let result = match &self.registry {
-            Some((listener, config)) => tokio::select! {
-                result = git => result,
-                result = accept_all(listener, Some(config), timeout, &handler) => result,
-            },
-            None => git.await,
+        let registry = async {
+            let Some((listener, config)) = &self.registry else {
+                return std::future::pending().await;
+            };
+            accept_all(listener, |socket| connect(socket, Some(config), timeout, &handler)).await
+        };
+
+        let result = tokio::select! {
+            result = accept_all(&self.git, |socket| connect(socket, None, timeout, &handler)) => result,
+            result = accept_all(&self.routes, |socket| send_route(socket, timeout, &router)) => result,
+            result = registry => result,
         };
 
         let Err(error) = result;
@@ -97,11 +110,9 @@ fn bind(ip: Ipv4Addr) -> io::Result<(std::net::TcpListener, SocketAddr)> {
     Ok((listener, address))
 }
 
-async fn accept_all<F: Future<Output = Response>>(
+async fn accept_all<F: Future<Output = Result<(), Box<dyn Error>>>>(
     listener: &std::net::TcpListener,
-    tls: Option<&Arc<ServerConfig>>,
-    timeout: Duration,
-    handler: &impl Fn(Request<Body>) -> F,
+    connect: impl Fn(TcpStream) -> F,
 ) -> io::Result<Infallible> {
     let listener = TcpListener::from_std(listener.try_clone()?)?;
 
@@ -109,7 +120,7 @@ async fn accept_all<F: Future<Output = Response>>(
     loop {
         tokio::select! {
             accepted = listener.accept() => match accepted {
-                Ok((socket, _)) => connections.push(connect(socket, tls, timeout, handler)),
+                Ok((socket, _)) => connections.push(connect(socket)),
                 Err(error) => {
                     tracing::warn!("cannot accept a connection: {error}");
                     tokio::time::sleep(ACCEPT_BACKOFF).await;
@@ -143,6 +154,20 @@ async fn connect<F: Future<Output = Response>>(
     let handshake = TlsAcceptor::from(Arc::clone(config)).accept(socket);
     let socket = tokio::time::timeout(timeout, handshake).await??;
     Ok(builder.serve_connection(TokioIo::new(socket), service).await?)
+}
+
+async fn send_route<R: Future<Output = Option<Route>>>(
+    mut socket: TcpStream,
+    timeout: Duration,
+    router: &impl Fn(String, Question) -> R,
+) -> Result<(), Box<dyn Error>> {
+    let mut request = Vec::new();
+    let mut limited = (&mut socket).take(MAX_ROUTE_REQUEST_LEN);
+    tokio::time::timeout(timeout, limited.read_to_end(&mut request)).await??;
+
+    let (token, question) = serde_json::from_slice(&request)?;
+    let route = router(token, question).await.ok_or("the question has no answer")?;
+    Ok(socket.write_all(&serde_json::to_vec(&route)?).await?)
 }
 
 fn listen_error(cause: &io::Error) -> Diagnostic {

@@ -4,13 +4,19 @@
 //! the mirror at the first request, and keeps the errors of the sources that it cannot supply.
 //!
 //! - `listener` has the sockets, and the certificate for the registry.
+//! - `supply` decides whether the mirror supplies a source, denies it, or leaves it to its origin.
 //! - `repositories` responds to git, and `registry` to the requests for `tfr:///` sources.
+//! - `units` knows the tools, refs and locked commits that these requests do not name.
 
 mod listener;
 mod registry;
 mod repositories;
+mod supply;
+mod units;
 
-use std::cell::{OnceCell, RefCell};
+use std::cell::{Cell, OnceCell, RefCell};
+use std::collections::HashSet;
+use std::sync::Arc;
 
 use axum::body::Body;
 use axum::http::StatusCode;
@@ -21,9 +27,10 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use hyper::Request;
 use subtle::ConstantTimeEq as _;
+use tokio::sync::Mutex;
 
-use provender_exec::{ServedMirror, TerragruntRun, UnitSources};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
+use provender_exec::{Question, Route, ServedMirror, TerragruntRun};
+use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::{ConfinedPath, TempDir};
 use provender_mirror::MirrorDownloads;
 use provender_packages::context::{FetchRules, MirrorLocation, RunContext, SourceKind};
@@ -33,6 +40,8 @@ use crate::error::RequestError;
 use crate::routing::request::header_text;
 use crate::startup::random_secret;
 use listener::Listeners;
+use repositories::{Copies, Decisions};
+use units::UnitSources;
 
 /// The path below which git finds a repository by its whole address.
 const GIT_PATH: &str = "/git/";
@@ -73,13 +82,15 @@ impl<'s> SourceServer<'s> {
         let mut listeners = Listeners::bind()?;
         let mut served = ServedMirror {
             dir: dir.path().unchecked().to_owned(),
+            mirror_id: location.digest().to_string(),
             start_dir: terragrunt.start_dir.clone(),
             git_url: format!("http://{}{GIT_PATH}", listeners.git_address),
+            route_address: listeners.route_address,
             registry_host: None,
             token: URL_SAFE_NO_PAD.encode(random_secret()),
         };
         if context.environment.non_empty(environment::TG_TF_DEFAULT_REGISTRY_HOST).is_none() {
-            served.registry_host = listeners.add_registry(&served.certificate_dir())?;
+            served.registry_host = listeners.add_registry(&served.certificate_file())?;
         }
 
         Ok(Some(Self { context, location, terragrunt, served, listeners, _dir: dir }))
@@ -96,24 +107,34 @@ impl<'s> SourceServer<'s> {
         let state = SourceState {
             server: &self,
             downloads: OnceCell::new(),
-            units: OnceCell::new(),
+            units: RefCell::default(),
+            decisions: Decisions::default(),
+            copies: RefCell::default(),
+            turn: Mutex::default(),
+            has_client_without_token: Cell::new(false),
+            errors: RefCell::default(),
             misses: RefCell::default(),
         };
 
         let timeout = self.context.stall_timeout();
+        let respond = |request| state.respond(request);
         let has_failed = tokio::select! {
             has_failed = has_failed => has_failed,
-            error = self.listeners.serve(timeout, |request| state.respond(request)) => {
+            error = self.listeners.serve(timeout, respond, |token, question| state.answer(token, question)) => {
                 return vec![error];
             }
         };
+
+        self.served.log().warn_about_git_errors();
         if !has_failed {
             return Vec::new();
         }
 
         // Stacks may have generated further units since the first request.
         let units = UnitSources::read(&self.context, &self.terragrunt);
-        units.warn_about_unserved(&self.context, &self.served);
+        let serves_registry =
+            self.served.registry_host.is_some() && !state.has_client_without_token.get();
+        units.warn_about_missing_downloads(&self.context, serves_registry);
         state.failures()
     }
 }
@@ -122,15 +143,17 @@ impl<'s> SourceServer<'s> {
 struct SourceState<'s> {
     server: &'s SourceServer<'s>,
     downloads: OnceCell<Result<MirrorDownloads, Diagnostic>>,
-    units: OnceCell<UnitSources>,
-    misses: RefCell<Vec<Miss>>,
-}
-
-/// A source that the mirror could not supply.
-struct Miss {
-    error: Diagnostic,
-    /// The shim for git that goes on to ask the origin; `None` if the download has failed for good.
-    process: Option<u32>,
+    units: RefCell<UnitSources>,
+    decisions: Decisions,
+    copies: RefCell<Copies>,
+    /// Held while the mirror is asked about a source, so that only one waits for a mirror that is down.
+    turn: Mutex<()>,
+    /// Whether Terragrunt is too old for the registry.
+    has_client_without_token: Cell<bool>,
+    /// The errors of the downloads that have failed for good.
+    errors: RefCell<Vec<Diagnostic>>,
+    /// Why the mirror has left repositories to their origins.
+    misses: RefCell<Vec<Diagnostic>>,
 }
 
 impl SourceState<'_> {
@@ -144,6 +167,20 @@ impl SourceState<'_> {
         response.into_response()
     }
 
+    /// `None` unless `token` is that of this run.
+    async fn answer(&self, token: String, question: Question) -> Option<Route> {
+        check_secret(&token, &self.server.served.token).ok()?;
+
+        match question {
+            Question::Download { url, refs, dir } => {
+                Some(Box::pin(repositories::route(self, &url, &refs, &dir)).await)
+            }
+            Question::Keep { source, version, commit } => {
+                Box::pin(self.keep(&source, version.as_deref(), commit.as_deref())).await
+            }
+        }
+    }
+
     /// Fails unless `request` has the token of this run.
     fn check_token(&self, request: &Parts) -> Result<(), RequestError> {
         let sent = header_text(&request.headers, AUTHORIZATION).unwrap_or_default();
@@ -152,26 +189,33 @@ impl SourceState<'_> {
 
     fn downloads(&self) -> Result<&MirrorDownloads, Diagnostic> {
         let SourceServer { context, location, .. } = self.server;
-        let downloads = self.downloads.get_or_init(|| MirrorDownloads::new(context, location));
+        let downloads = self.downloads.get_or_init(|| {
+            // The shims apply the project's rules, since each unit may have its own.
+            let mut downloads = MirrorDownloads::new(context, location)?;
+            downloads.resolver.policy = Arc::default();
+            Ok(downloads)
+        });
         downloads.as_ref().map_err(Clone::clone)
     }
 
-    /// Keeps `error` for the end of the run, and returns the response for it.
-    fn add_miss(&self, error: Diagnostic, process: Option<u32>) -> RequestError {
-        self.misses.borrow_mut().push(Miss { error, process });
-        RequestError::not_found()
+    /// Reads the units if `find` finds nothing in those known so far. A stack generates its units
+    /// during the run.
+    fn search_units<T>(&self, find: impl Fn(&UnitSources) -> Option<T>) -> Option<T> {
+        let mut units = self.units.borrow_mut();
+        find(&units).or_else(|| {
+            *units = UnitSources::read(&self.server.context, &self.server.terragrunt);
+            find(&units)
+        })
     }
 
     fn failures(&self) -> Vec<Diagnostic> {
-        let failed = self.server.served.log().failed_processes();
-
-        let mut errors: Vec<Diagnostic> = Vec::new();
-        for Miss { error, process } in self.misses.take() {
-            let is_known = errors.iter().any(|known| known.to_string() == error.to_string());
-            if !is_known && process.is_none_or(|process| failed.contains(&process)) {
-                errors.push(error);
-            }
+        let mut errors = self.errors.take();
+        if self.server.served.log().has_failure() {
+            errors.extend(self.misses.take());
         }
+
+        let mut messages = HashSet::new();
+        errors.retain(|error| messages.insert(error.to_string()));
         errors
     }
 }
@@ -182,11 +226,4 @@ fn check_secret(sent: &str, expected: &str) -> Result<(), RequestError> {
         return Ok(());
     }
     Err(RequestError::new(StatusCode::FORBIDDEN, "this server belongs to one run of `exec`"))
-}
-
-/// A mirror need not have a source, but its operator has to learn that it is damaged or down.
-fn warn_unless_missing(error: &Diagnostic) {
-    if error.kind() != ErrorKind::NotFound {
-        tracing::warn!("cannot take a source from the mirror: {}", with_causes(error));
-    }
 }

@@ -14,8 +14,8 @@ use ring::hmac;
 use serde_json::json;
 use tokio::io::AsyncReadExt as _;
 
-use provender_exec::{DownloadOutcome, UnitSources};
-use provender_foundation::address::{ModuleAddr, Release, Tool};
+use provender_exec::{DownloadOutcome, module_name};
+use provender_foundation::address::{ModuleAddr, ModuleSource, RegistryModule, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::DiskError;
 use provender_foundation::version::ModuleVersion;
@@ -24,7 +24,8 @@ use provender_mirror::{CatalogId, MirrorDownloads};
 use provender_packages::module::{CatalogSource, ModuleDownloadError};
 use provender_protocols::registry::{ModuleLocation, ModuleRegistryClient};
 
-use super::{SourceState, check_secret, warn_unless_missing};
+use super::supply::Refusal;
+use super::{SourceState, check_secret};
 use crate::error::RequestError;
 use crate::protocol::reply::{Reply, to_json};
 use crate::protocol::urls::Urls;
@@ -41,11 +42,20 @@ pub(super) async fn respond(
     // Terragrunt sends no token for a package, so its URL is signed.
     if let Route::Module(addr, ModuleRoute::Package(version)) = &route {
         check_secret(request.uri.query().unwrap_or_default(), &signature(state, addr, version))?;
-        return send_archive(state, addr, version)
-            .await
-            .map_err(|error| state.add_miss(error, None));
+        return send_archive(state, addr, version).await.map_err(|error| fail(state, error));
     }
-    state.check_token(request)?;
+
+    // Before 0.81.5, Terragrunt reads no `TF_TOKEN_*` for a source, and some builds do not tell
+    // their version. Such a client goes where it would without `exec`.
+    let token = state.check_token(request);
+    if token.is_err() && matches!(route, Route::Discovery(None)) {
+        state.has_client_without_token.set(true);
+
+        let tool = state.search_units(|units| units.tool_of(None));
+        let host = tool.unwrap_or(state.server.context.tool).default_host();
+        return Ok(discovery(&format!("https://{host}/v1/modules/")));
+    }
+    token?;
 
     let host = state.server.served.registry_host.as_deref().unwrap_or_default();
     let base = format!("https://{host}/").parse().map_err(|_| RequestError::not_found())?;
@@ -58,8 +68,17 @@ pub(super) async fn respond(
         return Err(RequestError::not_found());
     }
 
-    let services = json!({ "modules.v1": urls.service(Service::Modules, DEFAULT_HOST) });
-    Ok(Reply::Metadata(to_json(&services)).into_response())
+    Ok(discovery(urls.service(Service::Modules, DEFAULT_HOST).as_str()))
+}
+
+fn discovery(modules_url: &str) -> Response {
+    Reply::Metadata(to_json(&json!({ "modules.v1": modules_url }))).into_response()
+}
+
+/// Keeps `error` for the end of the run, and returns the response for it.
+fn fail(state: &SourceState<'_>, error: Diagnostic) -> RequestError {
+    state.errors.borrow_mut().push(error);
+    RequestError::not_found()
 }
 
 async fn get_module(
@@ -74,31 +93,29 @@ async fn get_module(
     };
 
     // The request does not name its registry, but the tool of its unit has locked the source.
-    let server = state.server;
-    let units = state.units.get_or_init(|| UnitSources::read(&server.context, &server.terragrunt));
-    let (any_addr, _) = on_registry(server.context.tool)?;
-    let tool = units.tool_of(&any_addr).unwrap_or(server.context.tool);
+    let default_tool = state.server.context.tool;
+    let (any_addr, _) = on_registry(default_tool)?;
+    let tool = state.search_units(|units| units.tool_of(Some(&any_addr))).unwrap_or(default_tool);
 
     let (addr, route) = on_registry(tool)?;
     let (counterpart, _) = on_registry(tool.other())?;
     let module = RequestedModule {
-        downloads: state.downloads().map_err(|error| state.add_miss(error, None))?,
+        downloads: state.downloads().map_err(|error| fail(state, error))?,
         state,
         addr,
         counterpart,
         tool,
     };
 
-    let reply = match route {
+    match route {
         ModuleRoute::Versions => module.versions().await,
         ModuleRoute::Location(normalized) => {
             // A registry may know the version only as the unit spells it.
             let spelled = request.uri.path().rsplit('/').nth(1).and_then(|text| text.parse().ok());
             module.location(&spelled.unwrap_or(normalized), urls).await
         }
-        ModuleRoute::Release(_) | ModuleRoute::Package(_) => return Err(RequestError::not_found()),
-    };
-    reply.map_err(|error| state.add_miss(error, None))
+        ModuleRoute::Release(_) | ModuleRoute::Package(_) => Err(RequestError::not_found()),
+    }
 }
 
 /// A module that Terragrunt asks for.
@@ -113,7 +130,7 @@ struct RequestedModule<'m, 's> {
 }
 
 impl RequestedModule<'_, '_> {
-    async fn versions(&self) -> Result<Reply, Diagnostic> {
+    async fn versions(&self) -> Result<Reply, RequestError> {
         let from_mirror = async |addr: &ModuleAddr| -> Result<_, Diagnostic> {
             let versions = self.downloads.modules().versions(addr).await?.into_iter();
             let listed = versions.filter(|(_, reason)| reason.is_none());
@@ -122,7 +139,7 @@ impl RequestedModule<'_, '_> {
         let from_origin = async |registry: &ModuleRegistryClient| -> Result<_, Diagnostic> {
             Ok(registry.available_versions(&self.addr).await?.versions.clone())
         };
-        let (versions, _) = self.find(from_mirror, from_origin).await?;
+        let (versions, _) = self.find(None, from_mirror, from_origin).await?;
 
         let versions = versions.iter().map(|version| json!({ "version": version.to_string() }));
         let document = json!({ "modules": [{ "versions": versions.collect::<Vec<_>>() }] });
@@ -133,18 +150,9 @@ impl RequestedModule<'_, '_> {
         &self,
         version: &ModuleVersion,
         urls: &Urls<'_>,
-    ) -> Result<Reply, Diagnostic> {
-        let mirror = self.downloads.modules();
-        let release = Release::module(&self.addr, version);
-        if !self.is_direct()
-            && let Ok(Some(denial)) =
-                mirror.denial(CatalogSource::Registry(&self.addr), &release).await
-        {
-            return Err(denial.into());
-        }
-
+    ) -> Result<Reply, RequestError> {
         let from_mirror = async |addr: &ModuleAddr| -> Result<_, Diagnostic> {
-            let (_, subdir) = mirror.locate(addr, version).await?;
+            let (_, subdir) = self.downloads.modules().locate(addr, version).await?;
             let subdir = (!subdir.is_root()).then(|| subdir.as_str());
 
             let version = version.normalized();
@@ -161,9 +169,9 @@ impl RequestedModule<'_, '_> {
                 ModuleLocation::Direct(archive) => archive.url.to_string(),
             })
         };
-        let (location, outcome) = self.find(from_mirror, from_origin).await?;
+        let (location, outcome) = self.find(Some(version), from_mirror, from_origin).await?;
 
-        self.state.server.served.log().add_module(&self.addr, outcome);
+        self.state.server.served.log().add(&module_name(&self.addr), outcome);
         Ok(Reply::ModuleLocation(location))
     }
 
@@ -171,36 +179,36 @@ impl RequestedModule<'_, '_> {
     /// mirror's, which says how to add the module.
     async fn find<T>(
         &self,
+        version: Option<&ModuleVersion>,
         from_mirror: impl AsyncFn(&ModuleAddr) -> Result<T, Diagnostic>,
         from_origin: impl AsyncFn(&ModuleRegistryClient) -> Result<T, Diagnostic>,
-    ) -> Result<(T, DownloadOutcome), Diagnostic> {
+    ) -> Result<(T, DownloadOutcome), RequestError> {
         let mut miss = None;
-        let mirrored = if self.is_direct() { vec![] } else { vec![&self.addr, &self.counterpart] };
-        for addr in mirrored {
-            match from_mirror(addr).await {
+        for addr in [&self.addr, &self.counterpart] {
+            let source = ModuleSource::Registry(RegistryModule {
+                addr: addr.clone(),
+                subdir: String::new(),
+            });
+            let read = async |_: &MirrorDownloads| from_mirror(addr).await;
+            match self.state.supply(&source, version, CatalogSource::Registry(addr), read).await {
                 Ok(found) => return Ok((found, DownloadOutcome::FromMirror)),
-                Err(error) => {
-                    let is_missing = error.kind() == ErrorKind::NotFound;
-                    warn_unless_missing(&error);
-                    miss.get_or_insert(error);
-                    if !is_missing {
+                Err(denial @ Refusal::Denied(_)) => return Err(self.state.refuse(denial)),
+                Err(Refusal::NotAsked) => break,
+                Err(Refusal::Missing(error)) => {
+                    if miss.get_or_insert(error).kind() != ErrorKind::NotFound {
                         break;
                     }
                 }
             }
         }
 
-        let found = match &self.downloads.origins.registry {
+        let found = match &self.downloads.resolver.registry {
             Some(registry) => from_origin(registry).await,
             None => Err(ModuleDownloadError::Offline.into()),
         };
         found
             .map(|found| (found, DownloadOutcome::FromOrigin))
-            .map_err(|error| miss.unwrap_or(error))
-    }
-
-    fn is_direct(&self) -> bool {
-        self.downloads.origins.direct.has_module(&self.addr)
+            .map_err(|error| fail(self.state, miss.unwrap_or(error)))
     }
 }
 

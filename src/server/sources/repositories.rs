@@ -1,23 +1,134 @@
-//! Git's smart HTTP protocol below `git/ADDRESS`, where `ADDRESS` is what Terragrunt has given git.
+//! Decides where a git source comes from, and speaks git's smart HTTP protocol below `git/ADDRESS`.
+//! `ADDRESS` is what Terragrunt has given git.
+
+use std::collections::HashMap;
+use std::path::Path;
+use std::sync::Arc;
 
 use axum::body::Body;
 use axum::http::request::Parts;
 use axum::response::Response;
-use bytes::Bytes;
+use tokio::sync::{Mutex, OwnedMutexGuard};
+use url::form_urlencoded::byte_serialize;
 
-use provender_exec::{GIT_CALL_HEADER, GIT_REF_HEADER};
-use provender_foundation::address::RepositoryName;
+use provender_exec::{DownloadOutcome, GIT_CALL_HEADER, Route, WantedRefs};
+use provender_foundation::address::{ModuleSource, RemoteModule, RepositoryName, Tool};
 use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::hash::CommitId;
+use provender_foundation::task::SingleFlightCache;
+use provender_mirror::git::RepositoryCopy;
+use provender_mirror::{Catalog, MirrorDownloads};
+use provender_packages::module::CatalogSource;
 use provender_protocols::git::GitSource;
 
-use super::{SourceState, warn_unless_missing};
+use super::SourceState;
+use super::supply::Refusal;
+use super::units::ref_of_download;
 use crate::error::RequestError;
 use crate::protocol::git;
 use crate::routing::request::header_text;
-use crate::routing::routes::{GitRoute, Route};
+use crate::routing::routes;
 
-/// Responds with 404 if the mirror lacks the repository or the ref, or if `direct` matches. The
-/// shim for git then asks the origin.
+/// The decision of this run for each URL and ref.
+pub(super) type Decisions = SingleFlightCache<(String, Option<String>), Decision>;
+
+/// The catalog and the copy of each repository that has been opened, by URL.
+pub(super) type Copies = HashMap<String, (Arc<Catalog>, Arc<Mutex<Option<RepositoryCopy>>>)>;
+
+pub(super) struct Decision {
+    route: Route,
+    /// The commit that the mirror has for the ref.
+    commit: Option<CommitId>,
+}
+
+/// Answers a shim for git.
+pub(super) async fn route(
+    state: &SourceState<'_>,
+    url: &str,
+    refs: &WantedRefs,
+    dir: &Path,
+) -> Route {
+    let server = state.server;
+    let reference = match refs {
+        WantedRefs::One(name) => Some(name.clone()),
+        WantedRefs::Unnamed if !server.terragrunt.replaces_source => {
+            ref_of_download(&server.context, url, dir)
+        }
+        WantedRefs::Unnamed | WantedRefs::All => None,
+    };
+    let Some((source, git)) = parse_source(url, reference.as_deref()) else {
+        return Route::Origin;
+    };
+
+    let has_decided = |is_match: &dyn Fn(&Decision) -> bool| {
+        state.decisions.keys_where(is_match).iter().any(|(url, _)| *url == git.url)
+    };
+
+    // Some releases of Terragrunt check out an allowed tag by its commit, which a denied tag of
+    // another module may share.
+    let is_commit_of =
+        |known: &Decision| known.commit.as_ref().map(ToString::to_string) == reference;
+    if git.may_pin_commit() && has_decided(&is_commit_of) {
+        return Route::Mirror;
+    }
+
+    let key = (git.url.clone(), reference.clone());
+    let decision = state.decisions.get_or_init(key, || decide(state, &source, &git)).await;
+
+    // Terragrunt's store asks for a commit by its id, and then fetches all refs to find it.
+    let may_lack_commit =
+        *refs == WantedRefs::All && has_decided(&|known| known.route == Route::Origin);
+    if may_lack_commit && decision.route == Route::Mirror {
+        return Route::OriginFirst;
+    }
+    decision.route.clone()
+}
+
+async fn decide(state: &SourceState<'_>, source: &ModuleSource, git: &GitSource) -> Decision {
+    let find_commit = async |downloads: &MirrorDownloads| {
+        let (_, slot) = open(state, downloads, git).await?;
+        Ok(slot.as_ref().expect("the repository has been copied").find_commit(git).await?)
+    };
+
+    match state.supply(source, None, CatalogSource::Repository(git), find_commit).await {
+        Ok(commit) => {
+            // A team may have locked a newer commit of a branch than the mirror has.
+            let locked = state.search_units(|units| units.locked_commits(git)).unwrap_or_default();
+            let is_locked = |commit: &CommitId| locked.is_empty() || locked.contains(commit);
+            let route = if commit.as_ref().is_none_or(is_locked) {
+                Route::Mirror
+            } else {
+                Route::OriginFirst
+            };
+            Decision { route, commit }
+        }
+        Err(refusal) => Decision { route: state.route_without_mirror(refusal), commit: None },
+    }
+}
+
+/// Asks the mirror about a ref. A repository without one is opened only once.
+async fn open(
+    state: &SourceState<'_>,
+    downloads: &MirrorDownloads,
+    git: &GitSource,
+) -> Result<(Arc<Catalog>, OwnedMutexGuard<Option<RepositoryCopy>>), Diagnostic> {
+    let known = state.copies.borrow().get(&git.url).cloned();
+    if let (Some((catalog, slot)), None) = (known, &git.reference) {
+        // A failed update loses the copy.
+        let slot = slot.lock_owned().await;
+        if slot.is_some() {
+            return Ok((catalog, slot));
+        }
+    }
+
+    let (catalog, slot) = downloads.repository(git).await?;
+    let known = (Arc::clone(&catalog), Arc::clone(OwnedMutexGuard::mutex(&slot)));
+    state.copies.borrow_mut().insert(git.url.clone(), known);
+    Ok((catalog, slot))
+}
+
+/// Responds to git. Nobody has asked for the route of a submodule, so its shim learns from the log
+/// why this fails.
 pub(super) async fn respond(
     state: &SourceState<'_>,
     path: &str,
@@ -27,48 +138,45 @@ pub(super) async fn respond(
     state.check_token(request)?;
 
     let query = request.uri.query().unwrap_or_default();
-    let Route::Git(address, route) = Route::from_git_path(&request.method, path, query)? else {
+    let routes::Route::Git(address, route) =
+        routes::Route::from_git_path(&request.method, path, query)?
+    else {
         return Err(RequestError::not_found());
     };
-
-    // Every fetch begins with the list of refs, so only that request checks the ref.
-    let lists_refs = matches!(route, GitRoute::Refs);
-    let reference = if lists_refs { header_text(&request.headers, GIT_REF_HEADER) } else { None };
-    let source = parse_source(&address, reference).ok_or_else(RequestError::not_found)?;
-    if state.server.context.policy().rules.direct.has_source(&format!("git::{}", source.url)) {
-        return Err(RequestError::not_found());
-    }
-
+    let (source, git) = parse_source(&address, None).ok_or_else(RequestError::not_found)?;
     let body = git::read_request(route, request, body).await?;
-    let output = upload_pack(state, &source, request, body).await.map_err(|error| {
-        warn_unless_missing(&error);
-        let process = header_text(&request.headers, GIT_CALL_HEADER);
-        state.add_miss(error, process.and_then(|id| id.parse().ok()))
+
+    let upload_pack = async |downloads: &MirrorDownloads| {
+        let (catalog, slot) = open(state, downloads, &git).await?;
+        let copy = slot.as_ref().expect("the repository has been copied");
+        git::run_upload_pack(copy, &catalog, git::protocol(request), body).await
+    };
+    let catalog = CatalogSource::Repository(&git);
+    let output = state.supply(&source, None, catalog, upload_pack).await.map_err(|refusal| {
+        let outcome = match refusal {
+            Refusal::Denied(_) => DownloadOutcome::Denied,
+            Refusal::Missing(_) | Refusal::NotAsked => DownloadOutcome::NotSupplied,
+        };
+        let call = header_text(&request.headers, GIT_CALL_HEADER).unwrap_or_default();
+        state.server.served.log().add(call, outcome);
+        state.refuse(refusal)
     })?;
-    Ok(git::response(route, output))
+    Ok(git::response(route, Body::from_stream(output)))
 }
 
-fn parse_source(address: &str, encoded_ref: Option<&str>) -> Option<GitSource> {
+fn parse_source(address: &str, reference: Option<&str>) -> Option<(ModuleSource, GitSource)> {
+    // The store of Terragrunt 1.0 leaves `?depth=1` in the address.
+    let address = address.split('?').next()?;
     let mut url = if address.contains("://") {
         address.to_owned()
     } else {
         RepositoryName::scp_url(address)?
     };
-    if let Some(reference) = encoded_ref {
-        url = format!("{url}?ref={reference}");
+    if let Some(reference) = reference {
+        url.push_str("?ref=");
+        url.extend(byte_serialize(reference.as_bytes()));
     }
 
-    GitSource::parse(&url).ok()
-}
-
-async fn upload_pack(
-    state: &SourceState<'_>,
-    source: &GitSource,
-    request: &Parts,
-    body: Option<Bytes>,
-) -> Result<Body, Diagnostic> {
-    let (catalog, slot) = state.downloads()?.repository(source).await?;
-    let copy = slot.as_ref().expect("the repository has been copied");
-
-    Ok(Body::from_stream(git::run_upload_pack(copy, &catalog, git::protocol(request), body).await?))
+    let module = RemoteModule::parse(&format!("git::{url}"), Tool::default()).ok()?;
+    Some((ModuleSource::Remote(module), GitSource::parse(&url).ok()?))
 }

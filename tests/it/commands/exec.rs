@@ -1,6 +1,7 @@
 //! `provender exec` and its shims, with a script in place of the real tool.
 
 mod checks_stay_on;
+#[cfg(target_os = "linux")]
 mod tool_version;
 
 use std::fs;
@@ -401,7 +402,11 @@ fn links_for_init_are_removed_however_it_ends() {
         [("exit 0", Some(0), None), ("exit 3", Some(3), None), ("kill -TERM $$", None, Some(15))]
     {
         let package = format!("\"${{XDG_DATA_DIRS##*:}}\"/terraform/plugins/{HOST}/acme/net/*/*");
-        write_program(&fixture, "bin/terraform", &format!("test -d {package} && {ending}"));
+        let init = format!("test -d {package} && {ending}");
+        provender_test_support::fixtures::basic::write_binary_tool(
+            &fixture,
+            &[("init", &init), ("version", "")],
+        );
 
         let status = fixture.cx.command(["exec", "terraform", "init"]).output().unwrap().status;
         assert_eq!((status.code(), status.signal()), (code, signal));

@@ -62,3 +62,5 @@ mod terragrunt_mirror;
 mod unusual_packages;
 mod unusual_releases;
 mod verify;
+#[cfg(unix)]
+mod wrappers;

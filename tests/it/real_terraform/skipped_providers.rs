@@ -64,7 +64,11 @@ impl<'f> Twins<'f> {
         if alone.code == 0 {
             assert_eq!(self.files(shim_dir), self.files(alone_dir), "{what}");
         }
-        assert_eq!(has_skipped(&shim), expected == Providers::Skipped && is_tested(tool), "{what}");
+        assert_eq!(
+            has_skipped(&shim),
+            expected == Providers::Skipped && tool.is_tested_with_skipping(),
+            "{what}"
+        );
         shim.code
     }
 
@@ -101,11 +105,6 @@ fn has_skipped(outcome: &Outcome) -> bool {
         outcome.stdout.contains(&format!("Reusing previous version of {HOST}/acme/net"));
     assert!(!(is_named && is_reused), "{outcome}");
     is_named
-}
-
-/// To add a release, add it here and in the shim, and run this file with it.
-fn is_tested(tool: &RealTool) -> bool {
-    matches!((tool.name, tool.version()), ("terraform", (1, 11 | 13..=15)) | ("tofu", (1, 11 | 12)))
 }
 
 fn fixture_with_tool(tool: &RealTool, registry: &TestRegistry) -> RealToolFixture {
@@ -172,7 +171,7 @@ fn new_lock_file_is_named_once() {
             let outcome = fixture.context.run(arguments).expect_code(0);
 
             let is_named = outcome.stderr.contains("The lock file has changed");
-            assert_eq!(is_named, is_new && is_tested(&fixture.tool), "{outcome}");
+            assert_eq!(is_named, is_new && fixture.tool.is_tested_with_skipping(), "{outcome}");
         }
     });
 }

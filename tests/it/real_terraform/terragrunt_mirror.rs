@@ -1,16 +1,20 @@
 //! With a mirror, `exec` is all that the real Terragrunt needs behind an air gap.
 
+use std::collections::BTreeSet;
 use std::fs;
 
+use insta::assert_snapshot;
 use provender_foundation::hash::Sha256Digest;
 use provender_test_support::archive::{archive_file, zip};
 use provender_test_support::fixtures::names::HOST;
-use provender_test_support::fixtures::real_tool::{publish_module_version, services};
+use provender_test_support::fixtures::real_tool::{
+    RealToolFixture, publish_module_version, services,
+};
 use provender_test_support::repository::{Repository, git, smart_http_reply};
 use provender_test_support::serve::MirrorServer;
 use provender_test_support::server::Transport;
 use provender_test_support::{
-    Outcome, Reply, TestContext, TestRegistry, TestServer, programs, symlink, tree,
+    Outcome, Reply, TestContext, TestRegistry, TestServer, programs, symlink, terraform, tree,
 };
 
 use super::terragrunt::{Live, unit};
@@ -304,4 +308,337 @@ fn source_that_cannot_be_served_names_the_guide() {
 
     assert!(outcome.stderr.contains("cannot serve the source of `zip`"), "{outcome}");
     assert!(outcome.stderr.contains("docs/guides/server.md"), "{outcome}");
+}
+
+#[test]
+fn mirror_names_the_sources_that_cannot_be_served() {
+    let Some(mut origins) = Origins::new() else { return };
+    let hosts = ["registry.terraform.io", "registry.opentofu.org"];
+    let blocks = hosts.map(|host| services(&origins.registry).replace(HOST, host));
+    origins.live.base.context.config(&blocks.concat());
+
+    origins.write_unit("git", &origins.git_source("v1"), "");
+    origins.write_unit("short", TFR_SOURCE, "");
+    for (dir, host) in [("long-a", hosts[0]), ("long-b", hosts[0]), ("other", hosts[1])] {
+        origins.write_unit(dir, &TFR_SOURCE.replace("///", &format!("//{host}/")), "");
+    }
+
+    let outcome = origins.live.base.provender(&["mirror", "-r", "--to", "../mirror"]);
+
+    assert_snapshot!(own_messages(&origins, &outcome), @"");
+}
+
+/// Our warnings and errors, without the output of Terragrunt.
+fn own_messages(origins: &Origins, outcome: &Outcome) -> String {
+    let is_ours = |line: &&str| {
+        ["warning:", "error:", "hint:"].iter().any(|start| line.trim_start().starts_with(start))
+    };
+    let lines: Vec<_> = outcome.stderr.lines().filter(is_ours).collect();
+
+    let root = origins.context().path("").display().to_string();
+    lines.join("\n").replace(&origins.git_host.host(), "[HOST]").replace(&root, "[TEMP]/")
+}
+
+/// Records a rule in the mirror, which the project knows nothing about.
+fn deny_in_mirror(origins: &Origins, patterns: &[&str]) {
+    let blocks =
+        patterns.iter().map(|pattern| format!("deny \"{pattern}\" {{ reason = \"bad\" }}\n"));
+    origins.context().write("../rules/rules.hcl", blocks.collect::<String>());
+    origins.live.base.provender(&[
+        "-C",
+        "../rules",
+        "mirror",
+        "--config",
+        "rules.hcl",
+        "--to",
+        "../mirror",
+    ]);
+}
+
+#[test]
+fn denied_source_never_comes_from_its_origin() {
+    let Some(mut origins) = Origins::new() else { return };
+    let denied = origins.modules.commit([("app/main.tf", &module("denied"))], "v2.0.0");
+    origins.write_unit("allowed", &origins.git_source("v1"), "");
+    origins.write_unit("tag", &origins.git_source("v2.0.0"), "");
+    origins.write_unit("commit", &origins.git_source(&denied), "");
+    origins.write_unit("tfr", TFR_SOURCE, "");
+    origins.lock_and_mirror(&[]);
+
+    let tag = format!("{}/modules@v2.0.0", origins.git_host.host());
+    deny_in_mirror(&origins, &[&tag, "acme/app/any@1.0.0"]);
+
+    for (name, value) in [("TG_NO_CAS", "true"), ("TG_EXPERIMENT", "cas")] {
+        origins.cross_air_gap();
+        origins.live.base.context.env_remove("TG_NO_CAS");
+        origins.live.base.context.env(name, value);
+
+        for dir in ["tag", "commit", "tfr"] {
+            let outcome = origins.terragrunt(&format!("plan --working-dir {dir}")).expect_code(1);
+            let messages = own_messages(&origins, &outcome);
+            assert!(messages.contains("is denied") && messages.contains("bad"), "{outcome}");
+            assert!(!messages.contains("warning:"), "{outcome}");
+        }
+        assert_plans(origins.terragrunt("plan --working-dir allowed"), &["from-v1"]);
+        assert_eq!(origins.outside_requests(), [""; 0]);
+    }
+}
+
+#[test]
+fn denied_source_does_not_run_from_an_earlier_download() {
+    let Some(origins) = Origins::new() else { return };
+    origins.modules.commit([("app/main.tf", &module("denied"))], "v2.0.0");
+    origins.write_unit("allowed", &origins.git_source("v1"), "");
+    origins.write_unit("tag", &origins.git_source("v2.0.0"), "");
+    origins.write_unit("tfr", TFR_SOURCE, "");
+    origins.lock_and_mirror(&[]);
+    origins.terragrunt("run --all -- init").expect_code(0);
+
+    let tag = format!("{}/modules@v2.0.0", origins.git_host.host());
+    deny_in_mirror(&origins, &[&tag, "acme/app/any@1.0.0"]);
+
+    let messages = ["tag", "tfr"].map(|dir| {
+        let outcome = origins.terragrunt(&format!("plan --working-dir {dir}")).expect_code(1);
+        own_messages(&origins, &outcome)
+    });
+    assert_snapshot!(messages.join("\n"), @"");
+    assert_plans(origins.terragrunt("plan --working-dir allowed"), &["from-v1"]);
+
+    // Without the server of `exec`, the shim asks the mirror itself.
+    let terragrunt = origins.live.terragrunt.display().to_string();
+    let arguments = ["exec", "--mirror", "../mirror", "--", "env", &terragrunt, "plan"];
+    let outcome = origins.context().run(arguments.into_iter().chain(["--working-dir", "tfr"]));
+    assert!(outcome.expect_code(1).stderr.contains("is denied"));
+}
+
+#[test]
+fn more_units_with_the_same_sources_take_no_more_requests() {
+    let Some(origins) = Origins::new() else { return };
+    let write_units = |name: &str| {
+        origins.write_unit(&format!("git-{name}"), &origins.git_source("v1"), "");
+        origins.write_unit(&format!("tfr-{name}"), TFR_SOURCE, "");
+        origins.lock_and_mirror(&[]);
+    };
+    write_units("a");
+    let mirror = TestServer::serve_directory(&origins.context().path("mirror"));
+
+    let catalog_requests = |command: &str| {
+        mirror.clear_requests();
+        let start = ["exec", "--mirror", &mirror.url("/"), "--", "terragrunt", "run", "--all"];
+        origins.context().run(start.into_iter().chain([command])).expect_code(0);
+        mirror.request_lines().iter().filter(|line| line.contains(".json")).count()
+    };
+    let few = [catalog_requests("init"), catalog_requests("plan")];
+
+    write_units("b");
+    write_units("c");
+    origins.live.git(&["clean", "--quiet", "-ffdX"]);
+    assert_eq!([catalog_requests("plan"), catalog_requests("plan")], few);
+    assert!(few[1] > 0);
+}
+
+#[test]
+fn denied_submodule_never_comes_from_its_origin() {
+    let Some(mut origins) = Origins::new() else { return };
+    let inner = repository(origins.context(), &origins.git_host, "inner");
+    inner.commit([("main.tf", &module("from-submodule"))], "v1");
+    let url = inner.source("").replace("git::", "");
+    git(&origins.context().path("work-modules"), &["submodule", "--quiet", "add", &url, "inner"]);
+    origins.modules.commit([], "v2");
+    origins.write_unit("git", &origins.modules.source("//inner?ref=v2"), "");
+    origins.lock_and_mirror(&[]);
+
+    deny_in_mirror(&origins, &[&format!("{}/inner", origins.git_host.host())]);
+    origins.cross_air_gap();
+    let outcome = origins.terragrunt(PLAN_ALL).expect_code(1);
+
+    assert!(own_messages(&origins, &outcome).contains("/inner` is denied"), "{outcome}");
+    assert_eq!(origins.outside_requests(), [""; 0]);
+}
+
+#[test]
+fn branch_that_is_locked_ahead_of_the_mirror_comes_from_its_origin() {
+    let Some(origins) = Origins::new() else { return };
+    origins.write_unit("tag", &origins.git_source("v1"), "");
+    origins.lock_and_mirror(&[]);
+
+    origins.modules.commit([("app/main.tf", &module("from-main"))], "v2");
+    origins.write_unit("branch", &origins.git_source("main"), "");
+    origins.live.base.provender(&["lock", "--recursive"]);
+
+    // The tag still comes from the mirror, although the same repository is behind.
+    git(&origins.modules.bare, &["tag", "--force", "v1", "v2"]);
+    assert_plans(origins.terragrunt(PLAN_ALL), &["from-v1", "from-main"]);
+}
+
+/// The scripts have the calls of other releases of Terragrunt, for a source that no unit names.
+#[test]
+fn ref_that_the_mirror_lacks_is_found_however_terragrunt_asks() {
+    let Some(origins) = Origins::new() else { return };
+    origins.write_unit("git", &origins.git_source("v1"), "");
+    origins.lock_and_mirror(&[]);
+    let commit = origins.modules.commit([("app/main.tf", &module("from-v2"))], "v2");
+
+    let url = origins.modules.source("").replace("git::", "");
+    let clone = format!("git clone -- {url} \"$dir\"; cd \"$dir\"");
+    let store = "git init --bare \"$dir\"; cd \"$dir\"";
+    for script in [
+        format!("{clone}; git rev-parse --verify --quiet 'v2^{{commit}}'"),
+        format!("{clone}; git checkout {commit}"),
+        format!("git ls-remote -- {url} {commit}; {store}; git fetch -- {url} '+refs/*:refs/*'"),
+        format!("{store}; git -c gc.auto=0 fetch --depth 1 -- {url} +refs/tags/v2:refs/pin"),
+    ] {
+        let script =
+            format!("#!/bin/sh -e\ndir=$(mktemp -d)\n{script}\ngit cat-file -e {commit}\n");
+        let program = origins.context().path("bin/terragrunt");
+        fs::remove_file(&program).unwrap();
+        programs::write_executable(&program, &script);
+
+        origins.terragrunt("init").expect_code(0);
+    }
+}
+
+#[test]
+fn mirror_that_is_down_is_asked_once() {
+    let Some(origins) = Origins::new() else { return };
+    let mirror = TestServer::builder().start();
+    mirror.intercept(|_| Some(Reply::status(503)));
+
+    let requests = |dirs: &[&str]| {
+        for dir in dirs {
+            let source = repository(origins.context(), &origins.git_host, dir);
+            source.commit([("main.tf", &module("from-origin"))], "v1");
+            origins.write_unit(dir, &source.source("//.?ref=v1"), "");
+        }
+        origins.live.git(&["clean", "--quiet", "-ffdX"]);
+        mirror.clear_requests();
+
+        let start = ["exec", "--mirror", &mirror.url("/"), "--", "terragrunt"];
+        let outcome =
+            origins.context().run(start.into_iter().chain(PLAN_ALL.split(' '))).expect_code(0);
+        assert_eq!(outcome.stderr.matches("warning:").count(), 1, "{outcome}");
+        mirror.request_lines().len()
+    };
+
+    assert_eq!(requests(&["a"]), requests(&["b", "c"]));
+
+    // The downloads stay, and no call of the tool asks again.
+    let once = mirror.request_lines().len();
+    mirror.clear_requests();
+    let start = ["exec", "--mirror", &mirror.url("/"), "--", "terragrunt"];
+    origins.context().run(start.into_iter().chain(PLAN_ALL.split(' '))).expect_code(0);
+    assert_eq!(mirror.request_lines().len(), once);
+}
+
+#[test]
+fn git_without_plain_http_reaches_the_mirror() {
+    let Some(mut origins) = Origins::new() else { return };
+    origins.write_unit("git", &origins.git_source("v1"), "");
+    origins.lock_and_mirror(&[]);
+
+    for (name, value) in [
+        ("GIT_CONFIG_PARAMETERS", "'protocol.http.allow=never'"),
+        ("GIT_ALLOW_PROTOCOL", "https:ssh:file"),
+    ] {
+        origins.cross_air_gap();
+        origins.live.base.context.env(name, value);
+        assert_plans(origins.terragrunt(PLAN_ALL), &["from-v1"]);
+    }
+}
+
+#[test]
+fn error_of_git_with_the_mirror_is_printed() {
+    let Some(origins) = Origins::new() else { return };
+    origins.write_unit("git", &origins.git_source("v1"), "");
+    origins.lock_and_mirror(&[]);
+
+    let real = programs::find("git").unwrap();
+    let refuse = "case $2 in include.path=*) echo 'fatal: not here' >&2; exit 128; esac";
+    let script = format!("#!/bin/sh\n{refuse}\nexec '{}' \"$@\"\n", real.display());
+    programs::write_executable(&origins.context().path("bin/git"), &script);
+
+    let outcome = origins.terragrunt(PLAN_ALL).expect_code(0);
+
+    assert_snapshot!(own_messages(&origins, &outcome), @"");
+}
+
+#[test]
+fn command_of_terragrunt_exec_asks_the_origin() {
+    let Some(origins) = Origins::new() else { return };
+    origins.write_unit("git", &origins.git_source("v1"), "");
+    origins.lock_and_mirror(&[]);
+    let newest = origins.modules.commit([], "v2");
+
+    let url = origins.modules.source("").replace("git::", "");
+    let outcome =
+        origins.terragrunt(&format!("exec --working-dir git -- git ls-remote {url} main"));
+
+    assert_plans(outcome, &[&newest]);
+}
+
+#[test]
+fn terragrunt_without_the_token_is_sent_to_the_public_registry() {
+    let Some(origins) = Origins::new() else { return };
+    let Some(_) = programs::find("curl") else { return };
+    origins.write_unit("tfr", TFR_SOURCE, "");
+    origins.lock_and_mirror(&[]);
+
+    let script = "#!/bin/sh\ncurl --silent --noproxy '*' --cacert \"${SSL_CERT_DIR%%:*}/registry.pem\" \
+                  \"https://$TG_TF_DEFAULT_REGISTRY_HOST/.well-known/terraform.json\"\nexit 1\n";
+    let program = origins.context().path("bin/terragrunt");
+    fs::remove_file(&program).unwrap();
+    programs::write_executable(&program, script);
+
+    let outcome = origins.terragrunt("init --working-dir tfr").expect_code(1);
+
+    assert_eq!(outcome.stdout, r#"{"modules.v1":"https://registry.terraform.io/v1/modules/"}"#);
+    assert_snapshot!(own_messages(&origins, &outcome), @"");
+}
+
+/// The manual lists these differences, in `shims.md`.
+#[test]
+fn hooks_provisioners_and_wrappers_get_the_environment_of_the_user() {
+    let Some(mut origins) = Origins::new() else { return };
+    let Some(tofu) = terraform::tofu() else { return };
+    origins.write_unit("tfr", TFR_SOURCE, "");
+    origins.lock_and_mirror(&[]);
+
+    let RealToolFixture { context, tool } = &mut origins.live.base;
+    context.env("OUT", context.work_dir());
+    context.env_remove("SSL_CERT_DIR");
+    symlink(&tofu.program, context.path("bin/tofu")).unwrap();
+
+    let wrapper =
+        format!("#!/bin/sh\nenv >\"$OUT/wrapper\"\nexec '{}' \"$@\"\n", tool.program.display());
+    fs::remove_file(context.path("bin/terraform")).unwrap();
+    programs::write_executable(&context.path("bin/terraform"), &wrapper);
+
+    let provisioner = "provisioner \"local-exec\" { command = \"env >$OUT/provisioner\" }";
+    let resource = format!("resource \"terraform_data\" \"a\" {{\n{provisioner}\n}}\n");
+    context.write("tfr/extra.tf", resource);
+    let hook = "before_hook \"h\" {\ncommands = [\"apply\"]\nexecute = [\"sh\", \"-c\", \"env >$OUT/hook\"]\n}\n";
+    origins.write_unit("tfr", TFR_SOURCE, hook);
+
+    // The download stays, since Terragrunt alone cannot reach the registry.
+    origins.terragrunt("init --working-dir tfr").expect_code(0);
+    let apply = "apply -auto-approve -replace=terraform_data.a --working-dir tfr";
+    let read = |origins: &Origins| {
+        ["hook", "provisioner", "wrapper"].map(|name| {
+            let variables = origins.context().read(name);
+            (name, variables.lines().map(str::to_owned).collect::<BTreeSet<_>>())
+        })
+    };
+
+    let arguments = apply.split(' ').chain(["--tf-path", "terraform"]);
+    origins.live.base.context.env_remove("TG_TF_PATH");
+    origins.context().run_program(&origins.live.terragrunt, arguments).expect_code(0);
+    let alone = read(&origins);
+    origins.terragrunt(apply).expect_code(0);
+
+    let differences = alone.iter().zip(read(&origins)).map(|((name, alone), (_, wrapped))| {
+        let changed =
+            alone.symmetric_difference(&wrapped).filter_map(|line| line.split('=').next());
+        format!("{name}: {}", Vec::from_iter(BTreeSet::from_iter(changed)).join(" "))
+    });
+    assert_snapshot!(differences.collect::<Vec<_>>().join("\n"), @"");
 }

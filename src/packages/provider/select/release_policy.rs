@@ -145,7 +145,7 @@ impl ReleasePolicy {
         &self,
         request: impl Future<Output = Result<Option<T>, Diagnostic>>,
     ) -> Option<T> {
-        if self.is_mirror_unreachable.load(Ordering::Relaxed) {
+        if self.is_mirror_unreachable() {
             return None;
         }
 
@@ -156,13 +156,22 @@ impl ReleasePolicy {
         };
 
         if error.kind() == ErrorKind::Remote && !error.is_permanent() {
-            self.is_mirror_unreachable.store(true, Ordering::Relaxed);
+            self.set_mirror_unreachable();
         }
         tracing::info!("{}", with_causes(&error));
         warning!("cannot ask the mirror which versions it denies")
             .hint("`--verbose` shows why, and `--offline` does not wait for it")
             .warn();
         None
+    }
+
+    /// Whether the mirror is no longer asked what it denies.
+    pub fn is_mirror_unreachable(&self) -> bool {
+        self.is_mirror_unreachable.load(Ordering::Relaxed)
+    }
+
+    pub fn set_mirror_unreachable(&self) {
+        self.is_mirror_unreachable.store(true, Ordering::Relaxed);
     }
 
     /// Records denied versions that a registry offers, so that a mirror can store their status.

@@ -62,9 +62,9 @@ impl TrustStore {
         Self { bundles, dirs, added: Vec::new() }
     }
 
-    /// The directories whose files are trusted.
-    pub fn dirs(&self) -> &[PathBuf] {
-        &self.dirs
+    /// The bundle whose certificates are trusted, if it exists.
+    pub fn bundle(&self) -> Option<&PathBuf> {
+        self.bundles.iter().find(|path| path.exists())
     }
 
     /// Also trusts the certificates in the PEM file at `path`. Such a file is often a copy of the
@@ -82,8 +82,7 @@ impl TrustStore {
     pub(crate) fn certificates(&self) -> Vec<CertificateDer<'static>> {
         let entries = self.dirs.iter().flat_map(std::fs::read_dir).flatten().flatten();
         let files = entries.map(|entry| entry.path()).filter(|path| path.is_file());
-        let bundle = self.bundles.iter().find(|path| path.exists());
-        let mut files: Vec<_> = files.chain(bundle.cloned()).collect();
+        let mut files: Vec<_> = files.chain(self.bundle().cloned()).collect();
 
         // Most entries of these directories are links to the same files.
         for file in &mut files {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 
-use provender_test_support::fixtures::basic::{Fixture, write_program};
+use provender_test_support::fixtures::basic::{Fixture, write_binary_tool, write_program};
 use provender_test_support::fixtures::names::HOST;
 use provender_test_support::fixtures::real_tool::{
     FOREIGN_PLATFORMS, current_platform, portable_provider,
@@ -22,11 +22,12 @@ fn fixture() -> Fixture {
 
 /// Installs a `terraform` that prints [`VARIABLE`] for all commands but `version`.
 fn write_tool(fixture: &Fixture, version: &str, platform: &str) {
-    let script = format!(
-        "[ \"$1\" = version ] && exec printf 'Terraform v{version}\\non {platform}\\n'\n\
-         printf %s \"${{{VARIABLE}:-null}}\""
+    let version = format!("printf 'Terraform v{version}\\non {platform}\\n'");
+    let print = format!("printf %s \"${{{VARIABLE}:-null}}\"");
+    write_binary_tool(
+        fixture,
+        &[("version", &version), ("init", &print), ("plan", &print), ("fmt", &print)],
     );
-    write_program(fixture, "bin/terraform", &script);
 }
 
 fn variable(fixture: &Fixture, command: &str) -> Value {
@@ -46,15 +47,43 @@ fn providers_are_installed_for_the_platform_of_the_tool() {
 }
 
 #[test]
-fn only_a_tested_release_skips_providers_and_a_script_is_asked_each_time() {
-    let fixture = fixture();
-
+fn only_a_tested_release_skips_providers() {
     for (version, is_skipped) in [("1.15.2", true), ("1.16.0-dev", false), ("1.11.0", true)] {
+        let fixture = fixture();
         write_tool(&fixture, version, &current_platform());
 
         assert_eq!(variable(&fixture, "init").is_object(), is_skipped, "{version}");
         assert_eq!(variable(&fixture, "plan"), Value::Null);
     }
+}
+
+#[test]
+fn only_terragrunt_itself_gets_the_remembered_version() {
+    let fixture = fixture();
+    let version = "printf 'Terraform v1.15.2\\non linux_amd64\\n+ provider\\n'";
+    write_binary_tool(&fixture, &[("version", version)]);
+
+    // The shell that stands for the tool rejects `-version`.
+    write_program(&fixture, "bin/terragrunt", "terraform -version");
+    let outcome = exec(&fixture, "terragrunt init").expect_code(0);
+    assert_eq!(outcome.stdout, "Terraform v1.15.2\non linux_amd64\n");
+
+    write_program(&fixture, "bin/terragrunt", "TG_CTX_HOOK_NAME=a terraform -version");
+    for command in ["terragrunt init", "terraform -version"] {
+        assert!(!exec(&fixture, command).stdout.contains("Terraform"), "{command}");
+    }
+}
+
+#[test]
+fn wrapper_gets_no_shortcut() {
+    let fixture = fixture();
+    let script = format!(
+        "[ $1 = version ] && exec printf 'Terraform v1.15.0\\non {}\\n'\necho \"[${VARIABLE}$XDG_DATA_DIRS]\"",
+        current_platform()
+    );
+    write_program(&fixture, "bin/terraform", &script);
+
+    assert_eq!(exec(&fixture, "terraform init").expect_code(0).stdout, "[]\n");
 }
 
 #[test]
@@ -70,7 +99,8 @@ fn child_of_init_keeps_only_the_entries_of_the_user() {
 
     fixture.cx.env(VARIABLE, inherited.to_string());
     fixture.root_in("other", [("acme/net", "")]);
-    exec(&fixture, "terraform -chdir=other init").expect_code(0);
+    fixture.cx.write("other/init", "");
+    exec(&fixture, "-C other terraform init").expect_code(0);
     assert!(fixture.cx.read("other/.terraform.lock.hcl").contains("acme/net"));
 
     for command in ["plan", "fmt"] {

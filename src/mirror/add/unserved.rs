@@ -1,0 +1,81 @@
+//! Names the Terragrunt units whose sources `exec` cannot serve from a mirror, so that the user can
+//! change them before an air gap.
+
+use std::collections::BTreeMap;
+
+use provender_configuration::{RootModule, UnitEnvironment};
+use provender_foundation::address::{Getter, ModuleSource, Tool};
+use provender_foundation::diagnostic::{Hint, Suggestion, UserDisplay as _, hint, warning};
+use provender_packages::context::RunContext;
+use provender_settings::environment;
+
+const SERVER_HINT: &str =
+    "if its origin is out of reach, see the guide to the server, `docs/guides/server.md`";
+
+/// Warns about such `units`, once for each remedy. `serves_registry` is whether `tfr:///` sources are
+/// served. Blocks the thread.
+pub fn warn_about_unserved_sources<'u>(
+    context: &RunContext<'_>,
+    units: impl Iterator<Item = (&'u RootModule, &'u ModuleSource)>,
+    serves_registry: bool,
+) {
+    let policy = context.policy();
+
+    let mut by_cause = BTreeMap::<_, (_, Vec<_>)>::new();
+    for (unit, source) in units.filter(|(_, source)| !policy.rules.direct.has_call(source)) {
+        if let Some((reason, edit)) = find_obstacle(context, unit, source, serves_registry) {
+            let (_, names) = by_cause.entry((reason, unit.tool)).or_insert((edit, Vec::new()));
+            names.push(format!("`{}`", unit.dir.user_display()));
+        }
+    }
+
+    for ((reason, _), (hints, names)) in by_cause {
+        let names = names.join(", ");
+        warning!("`exec` cannot serve the source of {names} from the mirror, because {reason}")
+            .with_hints(hints)
+            .warn();
+    }
+}
+
+/// Why `source` is not served, and what helps.
+fn find_obstacle(
+    context: &RunContext<'_>,
+    unit: &RootModule,
+    source: &ModuleSource,
+    serves_registry: bool,
+) -> Option<(String, Vec<Hint>)> {
+    let use_git =
+        || vec!["write the module's git repository as the `source`".into(), SERVER_HINT.into()];
+    let host = match source {
+        ModuleSource::Registry(module) => module.addr.hostname().for_comparison(),
+        ModuleSource::Remote(module) if !matches!(module.getter(), Getter::Git | Getter::File) => {
+            return Some((
+                "it is neither a git repository nor a `tfr:///` source".into(),
+                use_git(),
+            ));
+        }
+        ModuleSource::Remote(_) | ModuleSource::Local(_) => return None,
+    };
+
+    let variables = context.environment;
+    let has_server = variables.non_empty(environment::TG_TF_DEFAULT_REGISTRY_HOST).is_some();
+    if unit.predict_download(&UnitEnvironment::unrestricted(variables)).uses_default_registry() {
+        let reason = "`tfr:///` sources need Linux, and Terragrunt 0.81.5 or newer";
+        return (!has_server && !serves_registry).then(|| (reason.into(), use_git()));
+    }
+
+    let reason = format!("Terragrunt asks `{host}` itself");
+    let edit = format!("replace `tfr://{host}/` with `tfr:///`");
+    let tool = unit.tool;
+    if host == tool.default_host() {
+        Some((reason, vec![edit.into()]))
+    } else if Tool::ALL.iter().any(|other| host == other.default_host()) {
+        let meaning = format!("{edit}, which means `{}` for `{tool}`", tool.default_host());
+        Some((
+            reason,
+            vec![hint!("{meaning}; then run ", Suggestion::lock(), " and update the mirror")],
+        ))
+    } else {
+        (!has_server).then(|| (reason, use_git()))
+    }
+}

@@ -1,0 +1,66 @@
+//! `exec` passes the project's tool on to Terragrunt, unless the user has chosen one.
+
+use insta::assert_snapshot;
+
+use provender_test_support::exit_code;
+use provender_test_support::fixtures::basic::{Fixture, run_line, write_program};
+
+/// A project for Terraform with the units `a` and `b`, on a machine with both tools.
+fn fixture() -> Fixture {
+    let fixture = Fixture::standard();
+    for tool in ["terraform", "tofu"] {
+        write_program(&fixture, &format!("bin/{tool}"), "echo started");
+    }
+    write_program(&fixture, "bin/terragrunt", "printf %s \"$TG_TF_PATH\"");
+
+    fixture.cx.write(".git/HEAD", "");
+    fixture.cx.write("provender.hcl", "tool = \"terraform\"\n");
+    fixture.cx.write("a/terragrunt.hcl", "");
+    fixture.cx.write("b/terragrunt.hcl", "");
+    fixture
+}
+
+#[test]
+fn variable_is_set_only_if_nothing_else_chooses() {
+    let unit = "b/terragrunt.hcl";
+    for (file, text, arguments, expected) in [
+        (unit, "", "run --all plan", "terraform"),
+        (unit, "", "run --all plan --tf-path tofu", ""),
+        (unit, "terraform_binary = \"terraform\"", "run --all plan", "terraform"),
+        (unit, "terraform_binary = \"tofu\"", "run --all plan", ""),
+        (unit, "terraform_binary = \"tofu\"", "plan --working-dir a", "terraform"),
+        (unit, "terraform_binary = run_cmd(\"which-tool\")", "run --all plan", ""),
+        ("b/provender.hcl", "tool = \"tofu\"", "run --all plan", ""),
+        ("provender.hcl", "", "run --all plan", ""),
+    ] {
+        let mut fixture = fixture();
+        fixture.cx.env_remove("PROVENDER_TOOL");
+        fixture.cx.write(file, text);
+
+        let outcome = run_line(&fixture, &format!("exec -- terragrunt {arguments}")).expect_code(0);
+        assert_eq!(outcome.stdout, expected, "{file}: {text}, {arguments}");
+    }
+}
+
+#[test]
+fn script_gets_the_tool_and_the_users_variable_wins() {
+    let mut fixture = fixture();
+    let chosen = |fixture: &Fixture| {
+        fixture.run(["exec", "sh", "-c", "cd a && terragrunt plan"]).expect_code(0).stdout
+    };
+    assert_eq!(chosen(&fixture), "terraform");
+
+    fixture.cx.env("TG_TF_PATH", "tofu");
+    assert_eq!(chosen(&fixture), "tofu");
+}
+
+#[test]
+fn dependency_with_another_program_does_not_run_the_projects_tool() {
+    let fixture = fixture();
+    fixture.cx.write("b/terragrunt.hcl", "terraform_binary = \"tofu\"\n");
+    write_program(&fixture, "bin/terragrunt", "cd b && \"$TG_TF_PATH\" init");
+
+    let outcome = run_line(&fixture, "exec -- terragrunt plan --working-dir a");
+
+    assert_snapshot!(outcome.expect_code(exit_code::TOOL_ERROR), @"");
+}
