@@ -308,8 +308,9 @@ impl LockedCall<'_> {
         };
 
         // Take the fingerprint before comparing the files, so that it cannot cover a change made
-        // after the comparison.
-        let fingerprint = read_fingerprint(&self.package);
+        // after the comparison. It is of use only beside an old record, or in a new one.
+        let has_use = self.record.is_some() || self.tree.destination == Destination::DataDir;
+        let fingerprint = if has_use { read_fingerprint(&self.package) } else { None };
         let is_unchanged = fingerprint.is_some()
             && self.record.is_some_and(|record| record.fingerprint == fingerprint);
 
