@@ -8,6 +8,7 @@ use std::sync::Arc;
 use url::Url;
 
 use provender_configuration::VariableArg;
+use provender_configuration::has_module_files;
 use provender_foundation::address::{DirPattern, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint, shorten_paths_in};
 use provender_foundation::fs;
@@ -79,7 +80,10 @@ impl<'e> Session<'e> {
 /// `lock --check .`. That selects one root module, but is easily taken for the whole project.
 fn note_disabled_recursion(options: &RunOptions<'_>, context: &MirrorContext<'_>) {
     let [root] = &context.settings.roots[..] else { return };
-    if options.recursion != Recursion::IfConfigured || !context.project.is_recursive() {
+    if options.recursion != Recursion::IfConfigured
+        || !context.project.is_recursive()
+        || !has_module_files(root)
+    {
         return;
     }
     let Ok(root) = fs::canonicalize(root) else { return };

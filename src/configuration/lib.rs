@@ -50,7 +50,7 @@ pub use module_walk::{
     DependencyGraph, GraphCall, GraphModule, ModuleWalk, PACKAGE_PLACEHOLDER, ParsedPackages,
     TreeModule, UnresolvedCall,
 };
-pub use root_kind::{has_configuration, has_unit_file};
+pub use root_kind::{has_configuration, has_module_files, has_unit_file};
 pub use root_module::{RootModule, RootModuleKind, data_dir};
 pub use scan::{
     CallSource, Declarations, DeclaredProvider, DeclaredValue, ModuleCall, ModuleInterface,

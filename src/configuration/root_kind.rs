@@ -9,7 +9,7 @@ use provender_foundation::fs;
 use provender_foundation::fs::{ConfinedPath, Durability, ReadRoot};
 
 use crate::eval::{EvalError, ModuleInputs};
-use crate::lockfile::{LOCK_FILE_NAME, LockFileText, ModuleLock};
+use crate::lockfile::{LOCK_FILE_NAME, LockFileText, LockFiles, ModuleLock};
 use crate::root_module::{RootModule, RootModuleKind};
 use crate::scan::{ScanError, is_configuration_file, is_stack};
 use crate::terragrunt::{
@@ -79,11 +79,17 @@ impl RootModule {
     }
 
     /// The values that this unit's `inputs` give to variables. Blocks the thread.
-    pub(crate) fn read_unit_inputs(&self) -> Result<ModuleInputs, ScanError> {
+    pub fn read_unit_inputs(&self) -> Result<ModuleInputs, ScanError> {
         let RootModuleKind::Unit(environment) = &self.kind else {
             return Ok(ModuleInputs::for_root());
         };
         Unit::read_inputs(&self.spelled_dir(), &self.repository, environment)
+    }
+
+    /// The files that Terragrunt evaluates for this unit; none if it is invalid. Blocks the thread.
+    pub fn unit_files(&self) -> Vec<PathBuf> {
+        let RootModuleKind::Unit(environment) = &self.kind else { return Vec::new() };
+        Unit::read_files(&self.spelled_dir(), &self.repository, environment).unwrap_or_default()
     }
 
     /// Whether this is a unit that an `exclude` block switches off. Blocks the thread.
@@ -277,6 +283,14 @@ pub fn has_configuration(dir: &Path) -> bool {
     let names = fs::file_names(dir).unwrap_or_default();
 
     unit_file(dir).is_some() || names.iter().any(|name| is_configuration_file(name))
+}
+
+/// Whether `dir` has a lock file, or configuration other than Terragrunt's.
+pub fn has_module_files(dir: &Path) -> bool {
+    let names = fs::file_names(dir).unwrap_or_default();
+
+    LockFiles::in_dir(&ConfinedPath::new(dir)).any_exists()
+        || names.iter().any(|name| is_configuration_file(name))
 }
 
 /// Whether `dir` has the file of a Terragrunt unit, as a unit and its working copies do.

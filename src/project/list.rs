@@ -83,7 +83,7 @@ impl ListedDirectory {
 pub async fn list(context: &RunContext<'_>) -> Result<ListReport, Diagnostic> {
     let (roots, directories) = if context.settings.is_recursive {
         let found = list_directories(context).await?;
-        (add_root_dirs(context, found.roots, &context.settings.roots)?, found.directories)
+        (add_root_dirs(context, found.roots, &context.settings.roots).await?, found.directories)
     } else {
         (select_root_modules(context, SearchMode::Lenient).await?, Vec::new())
     };

@@ -22,11 +22,11 @@ pub(crate) struct RootModuleArgs {
     #[arg(long, overrides_with = "recursive", hide_short_help = true)]
     pub(crate) no_recursive: bool,
 
-    /// Use the root module in DIR; repeatable
+    /// Use the root module in DIR, or if it is none, all below it; repeatable
     #[arg(long, value_name = "DIR")]
     pub(crate) root: Vec<PathBuf>,
 
-    /// With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable
+    /// In a search, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable
     ///
     /// A name such as `examples` matches at any depth. A pattern with a slash, such as `modules/*`,
     /// is relative to `--chdir`. Modules in a skipped directory are still read if a root module

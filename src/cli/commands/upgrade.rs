@@ -29,16 +29,20 @@ pub(crate) struct UpgradeArgs {
     #[arg(long, value_name = "ADDRESS")]
     pub(crate) except: Vec<String>,
 
-    /// Take the versions that the root module in DIR has locked; a newer version stays
+    /// Take what the root module in DIR has locked, or those below DIR; a newer version stays
     ///
-    /// Upgrades the packages that both root modules use, as if you had named each with its version.
-    /// Addresses and `--except` narrow that.
+    /// With `--from qa --root prod`, `prod/db` gets the versions of `qa/db`. A package that is not
+    /// the one locked there stays, and fails the command. Addresses and `--except` narrow the upgrade.
     #[arg(long, value_name = "DIR", conflicts_with = "major")]
     pub(crate) from: Option<String>,
 
     /// Also take new major versions, or minor ones below 1.0, and raise upper bounds
     #[arg(long)]
     pub(crate) major: bool,
+
+    /// Take only patch releases, such as 5.1.2 after 5.1.0
+    #[arg(long, conflicts_with_all = ["major", "from"])]
+    pub(crate) patch: bool,
 
     /// Also lower the packages that stand in the way of a named version, as little as possible
     ///
@@ -77,6 +81,7 @@ impl UpgradeArgs {
             own: HintArguments::new("upgrade", &self.addresses, &self.platform)
                 .values("--except", &self.except)
                 .values("--from", self.from.as_slice())
+                .flag("--patch", self.patch)
                 .flag("--major", self.major)
                 .flag("--allow-downgrade", self.allow_downgrade),
             expiry: self.expiry,
@@ -99,7 +104,11 @@ impl UpgradeArgs {
     }
 
     fn goals(&self) -> Result<UpgradeGoals, Diagnostic> {
-        let default = if self.major { UpgradeGoal::Newest } else { UpgradeGoal::Compatible };
+        let default = match (self.major, self.patch) {
+            (true, _) => UpgradeGoal::Newest,
+            (_, true) => UpgradeGoal::Patch,
+            (false, false) => UpgradeGoal::Compatible,
+        };
 
         let mut named = Vec::new();
         for text in &self.addresses {

@@ -45,11 +45,12 @@ pub use error::{RootModuleSearchError, stale_stacks_error};
 pub use git_status::GitStatus;
 
 use std::collections::BTreeSet;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use provender_foundation::address::DirPattern;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, warning};
+use provender_foundation::fs::{normalize_path, to_slash_string};
 use provender_settings::{Environment, ProjectFiles};
 
 use crate::discovery::error::{
@@ -126,6 +127,22 @@ pub struct DiscoveredRootModules {
 }
 
 impl DiscoveredRootModules {
+    /// Makes all names start at the directory from which the searched one has the name `top`.
+    #[must_use]
+    pub fn named_from(mut self, top: &str) -> Self {
+        let names = (self.roots.iter_mut().chain(&mut self.indirect).map(|root| &mut root.name))
+            .chain(self.directories.iter_mut().map(|dir| &mut dir.name))
+            .chain(self.ungenerated.iter_mut().map(|stack| &mut stack.name))
+            .chain(&mut self.uncertain_libraries)
+            .chain(&mut self.uncertain_hidden_dirs)
+            .chain(&mut self.unchecked_templates);
+
+        for name in names {
+            *name = to_slash_string(&normalize_path(&Path::new(top).join(&name)));
+        }
+        self
+    }
+
     /// Requires that the search has covered everything, as checks must.
     ///
     /// Fails if a directory could not be read, or a stack is not generated.

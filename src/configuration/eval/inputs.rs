@@ -54,6 +54,11 @@ impl ModuleInputs {
         }
     }
 
+    /// The variables that have another value in `other`.
+    pub fn differences<'i>(&'i self, other: &'i Self) -> impl Iterator<Item = &'i String> {
+        self.variables.keys().filter(|name| self.variables.get(*name) != other.variables.get(*name))
+    }
+
     /// Makes all variables unknown, because an input with higher precedence may override any of
     /// them but cannot be used.
     pub(crate) fn mark_all_unknown(&mut self, reason: ValueRestriction) {

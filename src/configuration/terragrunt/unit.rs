@@ -111,6 +111,22 @@ impl Unit {
         })
     }
 
+    /// The files that the source, the generated files and the `inputs` of the unit in `dir` come from.
+    pub(crate) fn read_files(
+        dir: &Path,
+        repository: &ReadRoot,
+        environment: &UnitEnvironment,
+    ) -> Result<Vec<PathBuf>, ScanError> {
+        with_scope(dir, repository, environment, |file, own| {
+            let mut unit = Self::empty(file);
+            let files = unit.merged_files(own);
+            unit.read_source(&files, Tool::Tofu);
+            unit.read_generated(&files);
+            unit_inputs(&files);
+            own.context.files_read().into_iter().chain([unit.file]).collect()
+        })
+    }
+
     /// Whether an `exclude` block is known to switch off the unit in `dir`.
     pub(crate) fn is_switched_off(
         dir: &Path,

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use regex::bytes::Regex;
 
 use crate::address::glob::compile_glob;
-use crate::fs::to_slash_string;
+use crate::fs::{normalize_path, to_slash_string};
 
 /// A glob for directories. `examples` matches a name at any depth, `modules/*` a path from the
 /// pattern's base directory. `modules/**` also matches `modules` itself.
@@ -52,7 +52,7 @@ impl DirPattern {
             return None;
         }
 
-        Some(Self { search_dir: self.search_dir.join(search_dir), ..self })
+        Some(Self { search_dir: normalize_path(&self.search_dir.join(search_dir)), ..self })
     }
 
     /// Whether this pattern matches a directory, given relative to the one that is searched.
@@ -65,7 +65,7 @@ impl DirPattern {
 
 impl PartialEq for DirPattern {
     fn eq(&self, other: &Self) -> bool {
-        self.text == other.text && self.search_dir == other.search_dir
+        self.text == other.text
     }
 }
 

@@ -22,7 +22,7 @@ pub use expression::{
     UnaryOperator,
 };
 pub use lexer::{SyntaxError, decode};
-pub use literal::{ArgumentSpans, leading_comments};
+pub use literal::{Argument, ArgumentSpans, leading_comments};
 pub use number::{Number, may_be_number};
 pub use parser::{parse_expression, parse_template};
 pub use structure::{Attribute, Block, Body, list_item_offsets, scan};

@@ -73,6 +73,11 @@ impl VersionTag {
         self.prefix().trim_end_matches(['v', 'V'])
     }
 
+    /// The `v` before the version; empty if the tag has none.
+    pub fn letter(&self) -> &str {
+        &self.prefix()[self.series().len()..]
+    }
+
     /// Whether both have the same version in the same series.
     pub(crate) fn is(&self, other: &Self) -> bool {
         self.version == other.version && self.series() == other.series()
@@ -116,24 +121,22 @@ impl VersionTag {
         &self.text[self.span.clone()]
     }
 
-    /// The tags in `names` that differ from this tag only in their version, newest first. The
-    /// result is empty if `names` lacks this tag, since the ref may then be a branch.
+    /// The tags in `names` that differ from this tag only in their version and their `v`, newest
+    /// first. Of two spellings of a version, the one like this tag counts.
     pub fn matching(&self, names: &[String]) -> Vec<Self> {
-        let tags = ["", "tags/", "refs/tags/"].into_iter().find_map(|qualifier| {
-            let name = self.text.strip_prefix(qualifier)?;
-            let tags =
-                names.iter().filter_map(move |tag| Self::parse(&format!("{qualifier}{tag}")));
-            names.iter().any(|tag| tag == name).then_some(tags)
-        });
+        let qualifier = self.text.strip_suffix(self.name()).filter(|_| !names.contains(&self.text));
+        let qualifier = qualifier.unwrap_or_default();
 
-        let tags = tags.into_iter().flatten();
+        let tags = names.iter().filter_map(|name| Self::parse(&format!("{qualifier}{name}")));
         let mut tags: Vec<Self> = tags.filter(|tag| tag.pattern() == self.pattern()).collect();
+        tags.sort_by_key(|tag| tag.prefix() != self.prefix());
         tags.sort_by(|a, b| b.version.total_cmp(&a.version));
+        tags.dedup_by(|a, b| a.version_text() == b.version_text());
         tags
     }
 
     fn pattern(&self) -> (&str, usize, &str) {
-        (self.prefix(), self.version.segment_count(), self.suffix())
+        (self.series(), self.version.segment_count(), self.suffix())
     }
 }
 
@@ -183,18 +186,19 @@ mod tests {
     #[test]
     fn only_tags_of_the_same_pattern_match() {
         let names =
-            "v1 v2 v1.9.0 v1.10.0 v2.0.0-rc1 v3.0 4.0.0 a/v1.0.0 b/v5.0.0 v1.0.0-a v6.0.0-b";
+            "v1 v2 1.9.0 v1.9.0 v1.10.0 v2.0.0-rc1 v3.0 4.0.0 a/v1.0.0 b/v5.0.0 v1.0.0-a v6.0.0-b";
         let names: Vec<String> = names.split(' ').map(str::to_owned).collect();
 
         for (current, expected) in [
-            ("v1.9.0", "v2.0.0-rc1 v1.10.0 v1.9.0"),
-            ("v2.0.0-rc1", "v2.0.0-rc1 v1.10.0 v1.9.0"),
+            ("v1.9.0", "4.0.0 v2.0.0-rc1 v1.10.0 v1.9.0"),
+            ("1.9.0", "4.0.0 v2.0.0-rc1 v1.10.0 1.9.0"),
+            ("v2.0.0-rc1", "4.0.0 v2.0.0-rc1 v1.10.0 v1.9.0"),
             ("v1", "v2 v1"),
             ("tags/v1", "tags/v2 tags/v1"),
-            ("refs/tags/4.0.0", "refs/tags/4.0.0"),
+            ("refs/tags/b/5.0.0", "refs/tags/b/v5.0.0"),
             ("a/v1.0.0", "a/v1.0.0"),
             ("v1.0.0-a", "v1.0.0-a"),
-            ("v1.0", ""),
+            ("v1.0", "v3.0"),
         ] {
             let tags = VersionTag::parse(current).unwrap().matching(&names);
             let tags: Vec<String> = tags.iter().map(ToString::to_string).collect();

@@ -92,7 +92,7 @@ impl<'a> MirrorTargets<'a> {
             }
         }
 
-        let roots = add_root_dirs(context, found.roots, self.roots)?;
+        let roots = add_root_dirs(context, found.roots, self.roots).await?;
         let has_names = is_search || roots.len() > 1 || !context.settings.roots.is_empty();
 
         all.unresolved.extend(found.unreadable);
@@ -129,7 +129,7 @@ impl<'a> MirrorTargets<'a> {
         if self.is_recursive || context.project.file().is_some() {
             found = self.search(context, SymlinkMode::Follow).await?;
         }
-        found.roots = add_root_dirs(context, found.roots, self.roots)?;
+        found.roots = add_root_dirs(context, found.roots, self.roots).await?;
 
         let not_found = found.not_found.take();
         all.keep(context, found)?;

@@ -9,9 +9,11 @@ use parking_lot::Mutex;
 use provender_configuration::{
     ClassifiedDirectory, DiscoveredRootModule, RootModule, ToolChoice, UnitEnvironment,
 };
-use provender_foundation::address::{Hostname, ModuleRequest, Platform, ProviderRequest, Tool};
+use provender_foundation::address::{
+    DirPattern, Hostname, ModuleRequest, Platform, ProviderRequest, Tool,
+};
 use provender_foundation::diagnostic::{Diagnostic, Hint, UserDisplay, warning};
-use provender_foundation::fs::TempDir;
+use provender_foundation::fs::{TempDir, normalize_path, relative_path, to_slash_string};
 use provender_protocols::git::ListedRefs;
 use provender_protocols::signature::RevokedKeys;
 use provender_settings::{CliConfig, Environment, ProjectSettings, environment, home_dir};
@@ -156,6 +158,18 @@ impl<'e> RunContext<'e> {
     /// Resolves the path of an argument relative to `--chdir`.
     pub fn resolve_path(&self, path: &Path) -> PathBuf {
         self.dir.join(path)
+    }
+
+    /// The name of `dir` in reports: its path from `--chdir`, unless the user gave an absolute one.
+    pub fn name_of(&self, dir: &Path) -> String {
+        to_slash_string(&normalize_path(dir.strip_prefix(&self.dir).unwrap_or(dir)))
+    }
+
+    /// The `patterns` of this run for a search in `dir`, except those that match `dir` itself.
+    pub fn patterns_below(&self, dir: &Path, patterns: &[DirPattern]) -> Vec<DirPattern> {
+        let path = relative_path(&self.dir, &normalize_path(dir));
+        let path = path.strip_prefix(".").unwrap_or(&path);
+        patterns.iter().filter_map(|pattern| pattern.clone().for_search_in(path)).collect()
     }
 
     /// The tool of the command's root module, and what decided on it.

@@ -307,9 +307,9 @@ fn is_recursive(options: &RunOptions<'_>, project: &ProjectSettings) -> Result<b
         Recursion::IfConfigured => options.roots.is_empty() && project.is_recursive(),
     };
 
-    if !is_recursive && !options.excluded.is_empty() {
+    if !is_recursive && options.roots.is_empty() && !options.excluded.is_empty() {
         return Err(ErrorKind::Usage
-            .error("`--exclude` works only with `--recursive`")
+            .error("`--exclude` works only with `--recursive` or `--root`")
             .hint("add `--recursive`, or remove `--exclude`"));
     }
 

@@ -32,14 +32,6 @@ impl DependencyAddr {
         }
     }
 
-    /// The directory of a module within its repository or archive; empty for other packages.
-    pub fn subdir(&self) -> String {
-        match self {
-            Self::Provider(_) | Self::Module(_) => String::new(),
-            Self::Remote(source) => split_subdir(source).subdir,
-        }
-    }
-
     /// The full address, for JSON.
     pub fn address(&self) -> String {
         match self {
@@ -72,6 +64,8 @@ pub struct Release {
     pub is_denied: bool,
     /// Why the project file or the package source marks this release as deprecated.
     pub deprecation: Option<String>,
+    /// The git tags by which rules judge it. They differ from the name of a tag that moves.
+    pub judged_as: Vec<String>,
     pub kind: ReleaseKind,
 }
 
@@ -86,12 +80,10 @@ pub enum ReleaseKind {
     Tag {
         tag: VersionTag,
         commit: CommitId,
-        /// The tags by which rules judge it, which differ from its name if it moves.
-        judged_as: Vec<String>,
     },
-    /// A denied tag that the configuration names, and that the repository no longer has.
+    /// A tag that the configuration names, and that the repository no longer has.
     LostTag,
-    /// A commit of a branch.
+    /// A commit of a branch, or of a tag that has moved.
     Commit,
     /// A `ref` that is not compared with others.
     Reference,
@@ -100,7 +92,7 @@ pub enum ReleaseKind {
 impl Release {
     fn new(name: String, version: Option<ModuleVersion>, kind: ReleaseKind) -> Self {
         let version = version.unwrap_or_else(|| ModuleVersion::from_numbers([0; 3]));
-        Self { name, version, is_denied: false, deprecation: None, kind }
+        Self { name, version, is_denied: false, deprecation: None, judged_as: Vec::new(), kind }
     }
 
     /// Whether a move from `current` to this release is an upgrade. Commits have no order, but the
@@ -129,14 +121,13 @@ impl Release {
         Self::new(version.to_string(), Some(version.clone()), ReleaseKind::Module)
     }
 
-    pub fn from_tag(tag: VersionTag, commit: CommitId, judged_as: Vec<String>) -> Self {
-        let version = Some(tag.version().clone());
-        Self::new(tag.to_string(), version, ReleaseKind::Tag { tag, commit, judged_as })
+    pub fn from_tag(tag: VersionTag, commit: CommitId) -> Self {
+        Self::new(tag.to_string(), Some(tag.version().clone()), ReleaseKind::Tag { tag, commit })
     }
 
     pub fn from_lost_tag(tag: &VersionTag) -> Self {
         let release = Self::new(tag.to_string(), Some(tag.version().clone()), ReleaseKind::LostTag);
-        Self { is_denied: true, ..release }
+        Self { judged_as: vec![tag.name().to_owned()], ..release }
     }
 
     pub fn from_commit(commit: &CommitId) -> Self {
@@ -161,15 +152,10 @@ impl Release {
             DependencyAddr::Remote(source) => split_subdir(source),
         };
 
-        let tags = match &self.kind {
-            ReleaseKind::Tag { judged_as, .. } => judged_as.clone(),
-            ReleaseKind::LostTag => vec![self.name.clone()],
-            ReleaseKind::Provider { .. }
-            | ReleaseKind::Module
-            | ReleaseKind::Commit
-            | ReleaseKind::Reference => return None,
-        };
-        let git = GitRelease::at(&source.package, &self.name, tags);
+        if self.judged_as.is_empty() {
+            return None;
+        }
+        let git = GitRelease::at(&source.package, &self.name, self.judged_as.clone());
         Some(address::Release::Git(GitRelease { subdir: Some(source.subdir), ..git }))
     }
 

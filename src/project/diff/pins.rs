@@ -56,7 +56,7 @@ fn with_tag(release: Release, texts: &[String]) -> Release {
     let tag =
         texts.iter().find_map(|text| tags_after_ref(text, 1, &release.name).into_iter().next());
     match tag {
-        Some(tag) => Release { name: release.name, ..Release::from_tag(tag, commit, Vec::new()) },
+        Some(tag) => Release { name: release.name, ..Release::from_tag(tag, commit) },
         None => release,
     }
 }

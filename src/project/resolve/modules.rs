@@ -222,6 +222,12 @@ impl<'t> ModuleTree<'t> {
 
         let rules = &self.reading.loader.resolver().policy.rules;
         let mut job = ModuleJob::keeping(call, lock, Some(&self.manifest), &self.walk, rules);
+        let fallback = &self.overrides.fallback_entries;
+        if job.locked.is_none() && !fallback.calls.is_empty() {
+            job.locked =
+                ModuleJob::keeping(job.call.clone(), Some(fallback), None, &self.walk, rules)
+                    .locked;
+        }
         if self.reading.files == ModuleReadMode::Published {
             job.commit_scope = CommitScope::Branch;
         }

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use provender_configuration::UnresolvedCall;
+use provender_configuration::lockfile::ModuleLock;
 use provender_foundation::address::{CallKey, ProviderAddr};
 use provender_foundation::version::{ModuleVersion, Version};
 
@@ -14,8 +15,11 @@ pub struct VersionOverrides {
     pub providers: BTreeMap<ProviderAddr, Version>,
     /// Versions for calls of registry modules. A version that its call rejects is ignored.
     pub modules: BTreeMap<CallKey, ModuleVersion>,
-    /// The calls of git branches that take the newest commit. The calls below them stay locked.
+    /// The calls of branches and moving tags that take the newest commit. The calls below them
+    /// stay locked.
     pub followed_branches: BTreeSet<CallKey>,
+    /// Entries for the calls whose source the module lock lacks.
+    pub fallback_entries: ModuleLock,
     pub unpinned_providers: UnlockedDependencies<ProviderAddr>,
     pub unpinned_modules: UnlockedDependencies<ModuleSelector>,
     pub rejected_versions: RejectedVersions,

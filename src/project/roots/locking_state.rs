@@ -5,7 +5,8 @@
 //! and write the lock file last. They differ in what they do with a package.
 
 use std::cell::RefCell;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
 use std::sync::Arc;
 
 use provender_configuration::RootModuleKind;
@@ -62,13 +63,15 @@ impl LockingSettings<'_> {
 /// `record_failure`. `take_locks` returns the new locks once, when no package is pending and no
 /// failure forbids writing them.
 pub struct LockingState<'r> {
-    pub(crate) root: &'r ConfiguredRoot<'r>,
+    pub root: &'r ConfiguredRoot<'r>,
     pub(crate) options: LockingSettings<'r>,
     pub resolved: ResolvedRoot,
     /// The selected providers that get no packages and no new entry.
     pub(crate) skipped: BTreeSet<ProviderAddr>,
     /// The constraints for new entries, where they differ from those of the selection.
     pub(crate) constraints: ProviderConstraints,
+    /// Entries of another root module. A new entry of the same version starts with their hashes.
+    pub adopted: BTreeMap<ProviderAddr, Arc<ProviderLock>>,
     results: RefCell<LockingResults>,
 }
 
@@ -114,6 +117,7 @@ impl<'r> LockingState<'r> {
             resolved,
             skipped: BTreeSet::new(),
             constraints: ProviderConstraints::new(),
+            adopted: BTreeMap::new(),
             results: RefCell::new(results),
         }
     }
@@ -163,10 +167,14 @@ impl<'r> LockingState<'r> {
         self.resolved.required().inherited_lock(&id.addr).filter(|lock| lock.version == id.version)
     }
 
-    /// The hashes that the package has to match, whether they are locked or inherited. Empty for a
-    /// new version.
+    /// The hashes that the package has to match, whether they are locked, adopted or inherited.
+    /// Empty for a new version.
     pub(crate) fn existing_hashes(&self, id: &PackageId) -> &[PackageHash] {
-        self.existing_lock(id).or(self.inherited_lock(id)).map_or(&[], |lock| &lock.hashes)
+        let adopted = self.adopted.get(&id.addr).filter(|lock| lock.version == id.version);
+        self.existing_lock(id)
+            .or(adopted)
+            .or(self.inherited_lock(id))
+            .map_or(&[], |lock| &lock.hashes)
     }
 
     /// The hashes that the new locks have for the version of `id` so far.
@@ -383,6 +391,11 @@ impl<'r> LockingState<'r> {
     /// Records that `install` leaves lock entries for `lock` to update.
     pub(crate) fn mark_needs_lock(&self) {
         self.results.borrow_mut().summary.needs_lock = true;
+    }
+
+    /// Whether the lock file at `path` was written.
+    pub fn has_written(&self, path: &Path) -> bool {
+        self.results.borrow().summary.written_lock_files.iter().any(|name| path.ends_with(name))
     }
 
     /// Records that the lock file was written.

@@ -53,7 +53,7 @@ pub use search::new_search;
 pub(crate) use search::{discover_root_modules, run_search};
 pub use selection::{
     SearchMode, SelectedRoots, add_root_dirs, check_generating_stacks, directory_hint,
-    exclusion_hint, reject_directories,
+    exclusion_hint, reject_directories, search_below,
 };
 pub(crate) use selection::{list_directories, select_root_modules};
 pub(crate) use sources::SourcePool;

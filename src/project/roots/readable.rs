@@ -47,7 +47,8 @@ pub async fn find_readable_roots(
     symlinks: SymlinkMode,
     is_covered: impl Fn(&Path) -> bool,
 ) -> Result<FoundRoots, Diagnostic> {
-    let mut discovered = allow_empty(discover_directories(context, SearchMode::Strict).await)?;
+    let mut discovered =
+        allow_empty(discover_directories(context, &context.dir, SearchMode::Strict).await)?;
     if symlinks == SymlinkMode::Follow {
         follow_links(context, &mut discovered).await?;
     }

@@ -1,12 +1,12 @@
 //! Finds the root modules that a command works on, and builds their sources.
 
 use std::collections::BTreeSet;
-use std::path::{MAIN_SEPARATOR, Path, PathBuf};
+use std::path::{Path, PathBuf};
 
 use provender_configuration::{
     DirectoryRole, DiscoveredRootModule, DiscoveredRootModules, GENERATED_UNITS_DIR,
     GenerationStatus, RootModuleSearch, RootModuleSearchError, ToolChoice, generating_stacks,
-    stack_generation, stale_stacks_error,
+    has_module_files, stack_generation, stale_stacks_error,
 };
 use provender_foundation::diagnostic::{
     Diagnostic, ErrorKind, Hint, Suggestion, UserDisplay, hint, shell, warning,
@@ -138,17 +138,14 @@ pub fn reject_directories(
 
     Err(ErrorKind::Usage
         .error(format!("`{text}` is a directory, not an address"))
-        .hint(directory_hint(text, context.settings.is_recursive)))
+        .hint(directory_hint(text, context.settings.has_recursive_option)))
 }
 
 /// The hint for a directory in the place of an address.
-pub fn directory_hint(dir: &str, is_recursive: bool) -> Hint {
-    let [chdir, root] = ["--chdir", "--root"].map(|name| shell::option(name, dir));
-    if is_recursive {
-        hint!("use {chdir} to search only there, or {root} without `--recursive`")
-    } else {
-        hint!("use {root} to work on the root module there")
-    }
+pub fn directory_hint(dir: &str, has_recursive_option: bool) -> Hint {
+    let root = shell::option("--root", dir);
+    let rest = if has_recursive_option { ", without `--recursive`" } else { "" };
+    hint!("use {root} to work on the root modules there{rest}")
 }
 
 /// The hint that keeps the search from finding the root module `name`. `None` for the top directory,
@@ -211,37 +208,47 @@ async fn search_and_select(
     let named = &context.settings.roots;
     let mut search = None;
     if context.settings.is_recursive || named.is_empty() {
-        search = Some(search_root_modules(context, mode).await?);
+        let discovered = discover_directories(context, &context.dir, mode).await?;
+        search = Some(check_search(context, discovered, mode)?);
     }
 
     check_generating_stacks(context, named, mode)?;
     let found = search.iter().flat_map(|search| search.roots.clone()).collect();
-    Ok((merge_root_dirs(context, found, named)?, search))
+    Ok((merge_root_dirs(context, found, named, mode).await?, search))
 }
 
-/// Adds the root modules in `dirs`, which are relative to `--chdir`, unless they are among `roots`.
+/// Adds the root modules that `dirs` stand for, unless they are among `roots`. See [`search_below`].
 ///
-/// Fails if one is not a directory, or its project file is invalid.
-pub fn add_root_dirs(
+/// Fails if one is not a directory or cannot be searched, or if its project file is invalid.
+pub async fn add_root_dirs(
     context: &RunContext<'_>,
     roots: Vec<DiscoveredRootModule>,
     dirs: &[PathBuf],
 ) -> Result<Vec<DiscoveredRootModule>, Diagnostic> {
     check_generating_stacks(context, dirs, SearchMode::Lenient)?;
-    merge_root_dirs(context, roots, dirs)
+    merge_root_dirs(context, roots, dirs, SearchMode::Strict).await
 }
 
-fn merge_root_dirs(
+async fn merge_root_dirs(
     context: &RunContext<'_>,
     mut roots: Vec<DiscoveredRootModule>,
     dirs: &[PathBuf],
+    mode: SearchMode,
 ) -> Result<Vec<DiscoveredRootModule>, Diagnostic> {
     if dirs.is_empty() {
         return Ok(roots);
     }
 
-    for dir in dirs {
-        roots.push(named_root_module(context, &context.resolve_path(dir))?);
+    for dir in dirs.iter().map(|dir| context.resolve_path(dir)) {
+        match search_below(context, &dir, mode).await? {
+            Some(below) => roots.extend(check_search(context, below, mode)?.roots),
+            None => roots.push(DiscoveredRootModule {
+                name: context.name_of(&dir),
+                tool: context.settings.tool_for(&dir)?,
+                dir,
+                is_assumed: false,
+            }),
+        }
     }
 
     let mut seen = BTreeSet::new();
@@ -251,6 +258,32 @@ fn merge_root_dirs(
 
     context.announce_roots(&roots);
     Ok(roots)
+}
+
+/// The root modules below a directory that the user has named, such as a stage. `None` if `dir`
+/// stands for itself, because it is a root module or has none below it.
+///
+/// Fails if `dir` is not a directory, or if the search fails.
+pub async fn search_below(
+    context: &RunContext<'_>,
+    dir: &Path,
+    mode: SearchMode,
+) -> Result<Option<DiscoveredRootModules>, Diagnostic> {
+    if !dir.is_dir() {
+        let is_generated = dir.iter().any(|name| name == GENERATED_UNITS_DIR);
+        let hint = || hint!("run ", Suggestion::GenerateStacks(None), " first");
+        return Err(not_a_directory(dir).with_hints(is_generated.then(hint)));
+    }
+    if has_module_files(dir) {
+        return Ok(None);
+    }
+
+    // Only the search can tell a unit from a `terragrunt.hcl` that the units below it include.
+    match discover_directories(context, dir, mode).await {
+        Ok(found) => Ok(found.roots.iter().all(|root| root.dir != dir).then_some(found)),
+        Err(RootModuleSearchError::NotFound { .. }) => Ok(None),
+        Err(error) => Err(error.into()),
+    }
 }
 
 /// Reports the changed stacks that have generated any of `dirs`, as a search would.
@@ -284,39 +317,17 @@ fn warn_about_changed_stack(name: &str) {
         .warn();
 }
 
-fn named_root_module(
+/// Reports what a search has left out, as an error if `mode` does not accept that.
+fn check_search(
     context: &RunContext<'_>,
-    dir: &Path,
-) -> Result<DiscoveredRootModule, Diagnostic> {
-    if !dir.is_dir() {
-        let error = not_a_directory(dir);
-        let is_generated = dir.iter().any(|name| name == GENERATED_UNITS_DIR);
-        return Err(if is_generated {
-            error.hint(hint!("run ", Suggestion::GenerateStacks(None), " first"))
-        } else {
-            error
-        });
-    }
-
-    let relative = fs::normalize_path(dir.strip_prefix(&context.dir).unwrap_or(dir));
-    Ok(DiscoveredRootModule {
-        name: relative.to_string_lossy().replace(MAIN_SEPARATOR, "/"),
-        dir: dir.to_owned(),
-        tool: context.settings.tool_for(dir)?,
-        is_assumed: false,
-    })
-}
-
-async fn search_root_modules(
-    context: &RunContext<'_>,
+    mut discovered: DiscoveredRootModules,
     mode: SearchMode,
-) -> Result<DiscoveredRootModules, RootModuleSearchError> {
-    let mut discovered = discover_directories(context, mode).await?;
+) -> Result<DiscoveredRootModules, Diagnostic> {
     match mode {
         SearchMode::Check | SearchMode::Strict => {
             discovered = discovered.require_complete()?;
             if let Some(error) = hidden_dirs_error(context, &discovered) {
-                return Err(error.into());
+                return Err(error);
             }
             note_possible_roots(context, &discovered);
         }
@@ -404,7 +415,7 @@ fn is_named_root(context: &RunContext<'_>, name: &str) -> bool {
 pub(crate) async fn list_directories(
     context: &RunContext<'_>,
 ) -> Result<DiscoveredRootModules, RootModuleSearchError> {
-    let discovered = match discover_directories(context, SearchMode::Lenient).await {
+    let discovered = match discover_directories(context, &context.dir, SearchMode::Lenient).await {
         Err(RootModuleSearchError::NotGenerated { rest, .. }) => *rest,
         result => result?,
     };
@@ -413,26 +424,17 @@ pub(crate) async fn list_directories(
     Ok(discovered)
 }
 
+/// Searches `dir`. The names in the result are relative to `--chdir`.
 pub(super) async fn discover_directories(
     context: &RunContext<'_>,
+    dir: &Path,
     mode: SearchMode,
 ) -> Result<DiscoveredRootModules, RootModuleSearchError> {
     let search = RootModuleSearch {
         is_like_fresh_clone: mode == SearchMode::Check,
-        ..new_search(context, &context.dir, &context.settings.excluded)
+        ..new_search(context, dir, &context.patterns_below(dir, &context.settings.excluded))
     };
-    let discovered = run_search(search).await?;
-
-    // Report only unmatched `--exclude` options. A pattern of the project file may be meant for
-    // another directory.
-    for pattern in &context.settings.exclude_option {
-        if discovered.unmatched.contains(pattern) {
-            let option = shell::option("--exclude", pattern);
-            context.note(&format!("note: {option} matches no directory"));
-        }
-    }
-
-    Ok(discovered)
+    Ok(run_search(search).await?.named_from(&context.name_of(dir)))
 }
 
 /// Warns about skipped directories and stale stacks.
@@ -442,6 +444,17 @@ pub(super) fn finish_search(
     context: &RunContext<'_>,
     discovered: &DiscoveredRootModules,
 ) -> Result<(), Diagnostic> {
+    // A pattern of the project file may be meant for another directory, and so may an option if the
+    // run names several.
+    let settings = &context.settings;
+    let is_only_search = settings.roots.len() <= 1 || settings.is_recursive;
+    for pattern in settings.exclude_option.iter().filter(|_| is_only_search) {
+        if discovered.unmatched.contains(pattern) {
+            let option = shell::option("--exclude", pattern);
+            context.note(&format!("note: {option} matches no directory"));
+        }
+    }
+
     for skipped in &discovered.skipped {
         let text = format!("skipping root modules: {skipped}");
         tracing::warn!("{text}");

@@ -42,9 +42,11 @@ impl UnpinnedSource {
         }
 
         match GitModule::from_call(call).filter(|module| module.pinned_commit().is_none()) {
-            Some(module) => {
-                Ok(module.branch_head(&*refs.get(resolver, &module).await?).map(Self::Branch))
-            }
+            Some(module) => Ok(refs
+                .get(resolver, &module)
+                .await?
+                .branch_head(module.reference())
+                .map(Self::Branch)),
             None => Ok(None),
         }
     }

@@ -55,12 +55,18 @@ impl PublishedTargets {
     pub(crate) async fn new(
         context: &RunContext<'_>,
         mut roots: Vec<NamedRoot>,
-        search: Option<DiscoveredRootModules>,
+        mut search: Option<DiscoveredRootModules>,
         lock_files: &[PathBuf],
     ) -> Result<Self, Diagnostic> {
         let mut hidden_roots = Vec::new();
-        if context.settings.is_recursive {
-            let hidden = find_hidden_roots(context, &roots, search).await;
+        let mut searched = context.settings.roots.clone();
+        searched.retain(|dir| {
+            lock_files.is_empty() && roots.iter().all(|root| root.module.dir != *dir)
+        });
+        searched.extend(context.settings.is_recursive.then(|| context.dir.clone()));
+
+        for top in searched.iter().rev() {
+            let hidden = find_hidden_roots(context, top, &roots, search.take()).await;
             let hidden = hidden.map_err(|error| explain_search_error(context, error))?;
             hidden_roots.extend(hidden.iter().filter_map(|root| root.name.clone()));
             roots.extend(hidden);
@@ -208,11 +214,12 @@ fn tool_in(context: &RunContext<'_>, dir: &Path) -> ToolChoice {
     context.tool_choice().with_project(&project.unwrap_or_default())
 }
 
-/// The directories with a lock file that a run could use, and that `discovered` does not cover: the
+/// The directories in `top` with a lock file that a run could use, and that `discovered` does not cover: the
 /// project file excludes them, they are behind a symlink, or only a unit leads to them. A pull
 /// request could hide a lock file like this (promise 3).
 async fn find_hidden_roots(
     context: &RunContext<'_>,
+    top: &Path,
     discovered: &[NamedRoot],
     earlier_search: Option<DiscoveredRootModules>,
 ) -> Result<Vec<NamedRoot>, Diagnostic> {
@@ -223,10 +230,14 @@ async fn find_hidden_roots(
         &settings.excluded
     };
 
+    let below = context.patterns_below(top, excluded);
+
     // A search parses every configuration, so it is repeated only if the first has skipped more.
     let mut all = match earlier_search {
         Some(search) if *excluded == settings.excluded && !search.has_leftover_locks => search,
-        Some(_) | None => discover_root_modules(context, &context.dir, excluded).await?,
+        Some(_) | None => {
+            discover_root_modules(context, top, &below).await?.named_from(&context.name_of(top))
+        }
     };
 
     // A template has no lock files to hide.
@@ -243,19 +254,18 @@ async fn find_hidden_roots(
         .collect();
 
     let repository = context.root_module(context.dir.clone(), context.tool_choice()).repository;
-    let UnitLocks { unit_dirs, in_stacks, others } =
-        UnitLocks::find(&context.dir, &repository, excluded)?;
+    let UnitLocks { unit_dirs, in_stacks, others } = UnitLocks::find(top, &repository, &below)?;
     let locate = |relative: &Path| {
-        let dir = context.dir.join(relative);
+        let dir = top.join(relative);
         let tool = tool_in(context, &dir);
-        (to_slash_string(relative), (dir, tool))
+        (context.name_of(&dir), (dir, tool))
     };
     let open = |(name, (dir, tool)): (String, (PathBuf, ToolChoice))| {
         let tool = tool.for_root_module(&dir);
         NamedRoot { name: Some(name), module: context.root_module(dir, tool) }
     };
 
-    let hidden_dirs = all.uncertain_hidden_dirs.into_iter().map(PathBuf::from);
+    let hidden_dirs = all.uncertain_hidden_dirs.into_iter().map(|name| context.dir.join(name));
     for (name, location) in unit_dirs.into_iter().chain(hidden_dirs).map(|dir| locate(&dir)) {
         dirs.entry(name).or_insert(location);
     }
@@ -275,7 +285,7 @@ async fn find_hidden_roots(
 
     let mut covered: BTreeSet<_> =
         discovered.iter().flat_map(|root| existing_files(&root.module)).collect();
-    files.retain(|file| !covered.contains(&in_real_dir(&context.dir.join(file))));
+    files.retain(|file| !covered.contains(&in_real_dir(&top.join(file))));
     hidden.extend(files.iter().filter_map(|file| file.parent()).map(locate).map(open));
 
     hidden.retain(|root| {

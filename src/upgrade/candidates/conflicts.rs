@@ -157,6 +157,7 @@ fn describe_conflict(choice: &UpgradeChoice, constraint: &Constraint) -> String 
             let helps = releases.any(|release| choice.allows_with_major(release));
             if helps { "needs `--major`" } else { "other constraints exclude" }
         }
+        (None, Some(_)) if dependency.goal == UpgradeGoal::Patch => "is not a patch release",
         (None, _) => "is not available",
     };
     format!("{needed}, which {problem}")

@@ -3,12 +3,12 @@
 use std::cmp::Reverse;
 use std::rc::Rc;
 
-use provender_foundation::address::{CallKey, ProviderAddr, Tool};
+use provender_foundation::address::{CallKey, ModuleSource, ProviderAddr, Tool};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::version::{
     ModuleConstraints, ModuleVersion, PrereleaseSyntax, Prereleases, VersionConstraints,
 };
-use provender_packages::module::{GitModule, RefsCache, prerelease_syntax};
+use provender_packages::module::{GitModule, prerelease_syntax};
 use provender_project::{DependencyAddr, Release, ReleaseKind};
 use provender_settings::BlockedRelease;
 
@@ -42,6 +42,8 @@ impl DependencyId {
 /// How far a dependency may be upgraded.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum UpgradeGoal {
+    /// Within its minor version.
+    Patch,
     /// Within its major version, or below 1.0 within its minor version.
     Compatible,
     Newest,
@@ -123,6 +125,8 @@ impl Constraint {
 pub(crate) struct Dependency {
     pub(super) id: DependencyId,
     pub(super) package: DependencyAddr,
+    /// The source of a module call.
+    pub(super) source: Option<ModuleSource>,
     pub(super) tool: Tool,
     /// Whether the dependency is a module call in the user's files, not in a downloaded module.
     pub(super) is_own: bool,
@@ -142,7 +146,7 @@ pub(crate) struct Dependency {
     pub(super) releases: Rc<[Release]>,
     pub(super) newest: NewestReleases,
     /// Where the dates of `releases` come from, if they are git tags.
-    pub(super) tag_source: Option<(GitModule, Rc<RefsCache>)>,
+    pub(super) tag_source: Option<GitModule>,
     /// Whether the resolution has met a denial for this call, in the project's rules or in a mirror.
     pub(super) is_refused: bool,
     /// Why [`Self::denied_release`] is denied, if a rule of the project file says so.
@@ -153,8 +157,8 @@ pub(crate) struct Dependency {
     pub(super) error: Option<Diagnostic>,
     /// Why the dependency has to keep its version, even if newer releases are available.
     pub(super) blocked: Option<UpgradeBlocker>,
-    /// Why the dependency does not get the version of `--from`.
-    pub(super) unpromoted: Option<String>,
+    /// `Ok` if the goal is what the partner of `--from` has locked, or else why it is not.
+    pub(super) promotion: Option<Result<(), String>>,
 }
 
 /// The newest releases that the release policy allows.
@@ -200,6 +204,7 @@ impl Dependency {
         Self {
             id,
             package,
+            source: None,
             tool,
             is_own: false,
             goal: UpgradeGoal::Compatible,
@@ -218,12 +223,21 @@ impl Dependency {
             unchecked: None,
             error: None,
             blocked: None,
-            unpromoted: None,
+            promotion: None,
         }
     }
 
     pub(super) fn is_selected(&self) -> bool {
         self.selection == UpgradeRule::Selected
+    }
+
+    /// Whether a downloaded module has the call.
+    pub(super) fn is_nested(&self) -> bool {
+        !self.is_own && self.id.key().is_some()
+    }
+
+    pub(super) fn is_promoted(&self) -> bool {
+        self.promotion == Some(Ok(()))
     }
 
     pub(super) fn has_unknown_constraints(&self) -> bool {
@@ -365,20 +379,19 @@ impl Dependency {
     fn is_in_goal(&self, release: &Release) -> bool {
         let version = &release.version;
 
-        match (&self.goal, &self.base) {
-            (UpgradeGoal::Exactly(named), _) => version.total_cmp(named).is_eq(),
-            (UpgradeGoal::FirstOf(_), _) => true,
-            (UpgradeGoal::Compatible | UpgradeGoal::Newest, None) => {
-                !version.is_prerelease() || self.requirement().allows(release)
-            }
-            (UpgradeGoal::Compatible | UpgradeGoal::Newest, Some(base)) => {
-                // A prerelease is followed by the other prereleases of its version, as in Cargo.
-                let is_successor = base.is_prerelease() && base.numbers() == version.numbers();
-                (self.goal == UpgradeGoal::Newest || version.is_compatible_with(base))
-                    && (!version.is_prerelease() || is_successor)
-                    && version.total_cmp(base).is_ge()
-            }
-        }
+        let base = match (&self.goal, &self.base) {
+            (UpgradeGoal::Exactly(named), _) => return version.total_cmp(named).is_eq(),
+            (UpgradeGoal::FirstOf(_), _) => return true,
+            (_, None) => return !version.is_prerelease() || self.requirement().allows(release),
+            (_, Some(base)) => base,
+        };
+
+        // A prerelease is followed by the other prereleases of its version, as in Cargo.
+        let is_successor = base.is_prerelease() && base.numbers() == version.numbers();
+        (self.goal == UpgradeGoal::Newest || version.is_compatible_with(base))
+            && (self.goal != UpgradeGoal::Patch || is_patch_of(version, base))
+            && (!version.is_prerelease() || is_successor)
+            && version.total_cmp(base).is_ge()
     }
 
     /// The text of `constraint` after a move to `release`.
@@ -433,6 +446,16 @@ impl Dependency {
     }
 
     fn upper_bounds(&self) -> UpperBounds {
-        if self.goal == UpgradeGoal::Compatible { UpperBounds::Keep } else { UpperBounds::Raise }
+        match self.goal {
+            UpgradeGoal::Patch | UpgradeGoal::Compatible => UpperBounds::Keep,
+            UpgradeGoal::Newest | UpgradeGoal::Exactly(_) | UpgradeGoal::FirstOf(_) => {
+                UpperBounds::Raise
+            }
+        }
     }
+}
+
+/// Whether both have the same major and minor version.
+pub(super) fn is_patch_of(version: &ModuleVersion, base: &ModuleVersion) -> bool {
+    version.numbers()[..2] == base.numbers()[..2]
 }

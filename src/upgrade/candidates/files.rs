@@ -8,17 +8,20 @@ use std::rc::Rc;
 
 use provender_configuration::{
     DependencyGraph, GENERATED_UNITS_DIR, RootModule, RootModuleKind, STACK_MANIFEST_FILE,
-    TemplateOriginals, UnitEnvironment,
+    TemplateOriginals, UnitEnvironment, is_configuration_file,
 };
 use provender_foundation::diagnostic::Location;
 use provender_foundation::fs;
 use provender_foundation::fs::ConfinedPath;
 use provender_foundation::hcl::{ArgumentSpans, MAX_CONFIG_BYTES};
 use provender_foundation::version::VersionTag;
-use provender_project::{ConfiguredRoot, ResolvedRoot, find_all_ignored_files};
+use provender_project::{
+    ConfiguredRoot, Release, ReleaseKind, ResolvedRoot, find_all_ignored_files,
+};
 
 use crate::candidates::generated::has_generated_marker;
 use crate::candidates::json_strings::{find_unescaped, json_literals, unescape};
+use crate::candidates::locals::LocalString;
 
 /// A byte range in a file. The path is canonical, so root modules that share a file have equal
 /// spans.
@@ -42,6 +45,28 @@ pub(super) struct VersionSpans {
     pub(super) version: TextSpan,
     /// The id in a commit pin, whose tag is in a comment.
     pub(super) commit: Option<TextSpan>,
+    /// The `v` before the version in a `ref`, or the place for one.
+    pub(super) letter: Option<TextSpan>,
+    /// The start of the constraint that is not in the span, as in `"~> ${local.version}"`.
+    pub(super) outside: String,
+    pub(super) local: Option<LocalString>,
+}
+
+impl VersionSpans {
+    pub(super) fn new(version: TextSpan) -> Self {
+        Self { version, commit: None, letter: None, outside: String::new(), local: None }
+    }
+
+    /// The edits that write `text`, which is the constraint for `release`.
+    pub(super) fn edits(&self, text: &str, release: &Release) -> Edits {
+        let text = text.strip_prefix(&self.outside).unwrap_or(text);
+        let mut edits = Edits::from([(self.version.clone(), text.to_owned())]);
+        if let ReleaseKind::Tag { tag, commit } = &release.kind {
+            edits.extend(self.commit.clone().map(|span| (span, commit.to_string())));
+            edits.extend(self.letter.clone().map(|span| (span, tag.letter().to_owned())));
+        }
+        edits
+    }
 }
 
 /// The new text of each span.
@@ -82,10 +107,10 @@ pub(super) struct ConfigFiles {
 }
 
 pub(super) struct ConfigFile {
-    path: PathBuf,
-    text: String,
+    pub(super) path: PathBuf,
+    pub(super) text: String,
     /// The positions of the file's HCL arguments; `None` for a JSON file.
-    arguments: Option<ArgumentSpans>,
+    pub(super) arguments: Option<ArgumentSpans>,
     pub(super) is_generated: bool,
 }
 
@@ -97,8 +122,9 @@ impl ConfigFiles {
 
         let mut files = BTreeMap::new();
         for (root, resolved) in roots {
-            for file in files_with_versions(resolved) {
-                if let Some(original) = self.trace(&root.module, file).pop() {
+            let graph = &resolved.required().graph;
+            for file in files_with_versions(graph).into_iter().chain(root.module.unit_files()) {
+                if let Some(original) = self.trace(&root.module, &file).pop() {
                     files.insert(original, &root.module);
                 }
             }
@@ -145,6 +171,23 @@ impl ConfigFiles {
         let file = Rc::new(ConfigFile { path: path.clone(), text, arguments, is_generated });
         self.files.borrow_mut().insert(path, Rc::clone(&file));
         Ok(file)
+    }
+
+    /// The span of `text`, if that is what the file has right before `span`.
+    pub(super) fn span_before(&self, span: &TextSpan, text: &str) -> Option<TextSpan> {
+        let start = self.files.borrow()[&span.file].text[..span.start].strip_suffix(text)?.len();
+        Some(TextSpan::new(&span.file, start..span.start))
+    }
+
+    /// `root` as it is with these edits, which stay in memory.
+    pub(super) fn overlay(&self, root: &RootModule, edits: &Edits) -> RootModule {
+        let files = self.edit(edits);
+        let texts =
+            files.iter().flat_map(|file| file.paths().map(|path| (path.clone(), file.new.clone())));
+
+        let mut root = root.clone();
+        root.repository = root.repository.with_overlay(texts.collect());
+        root
     }
 
     /// The files with these spans replaced, sorted by path.
@@ -217,15 +260,27 @@ impl ConfigFile {
     }
 }
 
-/// The user's files that call a remote module or require a provider.
-fn files_with_versions(resolved: &ResolvedRoot) -> BTreeSet<&Path> {
-    let required = resolved.required();
-    let calls = required.graph.calls().map(|(_, _, call)| &call.location);
-    let providers = required.requirements.keys().flat_map(|addr| required.graph.dependents(addr));
-
-    let locations = calls.chain(providers.map(|(_, provider)| &provider.location));
+/// The user's files that call a module or require a provider, and the others of their modules, which
+/// may have the version in a local.
+pub(super) fn files_with_versions(graph: &DependencyGraph) -> BTreeSet<PathBuf> {
+    let calls = graph.calls().map(|(_, _, call)| &call.location);
+    let locations = calls.chain(graph.providers().map(|(_, provider)| &provider.location));
     let own = locations.filter(|location| !DependencyGraph::is_downloaded(location));
-    own.map(|location| &*location.file).collect()
+    let own: BTreeSet<_> = own.map(|location| location.file.to_path_buf()).collect();
+
+    let dirs: BTreeSet<_> = own.iter().filter_map(|file| module_dir(file)).collect();
+    dirs.into_iter().flat_map(module_files).chain(own.iter().cloned()).collect()
+}
+
+/// The directory of `file`, unless that is a file of Terragrunt.
+pub(super) fn module_dir(file: &Path) -> Option<&Path> {
+    file.parent()
+        .filter(|_| is_configuration_file(&file.file_name().unwrap_or_default().to_string_lossy()))
+}
+
+pub(super) fn module_files(dir: &Path) -> Vec<PathBuf> {
+    let names = fs::file_names(&Path::new(".").join(dir)).unwrap_or_default();
+    names.iter().filter(|name| is_configuration_file(name)).map(|name| dir.join(name)).collect()
 }
 
 /// `file`, followed by the template files that Terragrunt stacks have copied it from. See

@@ -41,10 +41,11 @@ impl UpgradeGoals {
     /// The last address that refers to `dependency`, with its goal.
     fn find_named(&self, dependency: &Dependency) -> Option<&(String, UpgradeGoal)> {
         // The version in `module.vpc@2.0.0` does not apply to the modules that `vpc` calls.
-        let is_nested = !dependency.is_own && dependency.id.key().is_some();
         self.named.iter().rfind(|(address, goal)| {
             match (ModuleSelector::parse_call(address), goal) {
-                (Some(ModuleSelector::Call(key)), UpgradeGoal::Exactly(_)) if is_nested => {
+                (Some(ModuleSelector::Call(key)), UpgradeGoal::Exactly(_))
+                    if dependency.is_nested() =>
+                {
                     dependency.id.is_call(&key)
                 }
                 _ => names(address, dependency),
@@ -198,8 +199,18 @@ pub(crate) fn names_package(address: &str, package: &DependencyAddr, tool: Tool)
     }
 }
 
+/// Whether both are one provider or registry module, or are in one repository.
+pub(super) fn is_same_package(first: &DependencyAddr, second: &DependencyAddr) -> bool {
+    match (first, second) {
+        (DependencyAddr::Remote(one), DependencyAddr::Remote(other)) => {
+            is_same_repository(one, other)
+        }
+        (_, _) => first == second,
+    }
+}
+
 /// Whether two sources are in one repository. An ambiguous address has to be spelled alike.
-pub(super) fn is_same_repository(first: &str, second: &str) -> bool {
+fn is_same_repository(first: &str, second: &str) -> bool {
     let name = |source| RepositoryName::parse(&split_subdir(source).package);
     let is_same =
         name(first).zip(name(second)).is_some_and(|(first, second)| first.is_same(&second));

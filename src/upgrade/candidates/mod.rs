@@ -11,8 +11,10 @@
 //! | `conflicts` | the pure search for the new module version that causes a conflict |
 //! | `replacement` | the command that replaces denied releases |
 //! | `resolution` | the dependencies of a resolved root module |
-//! | `sources` | requests for versions, dates and platforms |
+//! | `sources` | requests for versions and dates |
 //! | `files` | finds a version in a file; `other_roots` and `unselected_roots` find the file's other users |
+//! | `locals` | finds a version in a local, and what else uses that |
+//! | `promotion` | the goals and the checks of `--from` |
 //! | `report` | the result as rows; `document` serializes them |
 //!
 //! Nothing here writes to the checkout.
@@ -25,6 +27,7 @@ mod files;
 mod generated;
 mod goals;
 mod json_strings;
+mod locals;
 mod other_roots;
 mod planner;
 mod promotion;

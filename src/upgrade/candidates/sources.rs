@@ -1,14 +1,14 @@
-//! Asks the sources of a root module for releases, their dates and their platforms.
+//! Asks the sources of a root module for releases and their dates.
 
 use std::cell::RefCell;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use tokio::sync::OnceCell;
 use tracing::Instrument;
 
-use provender_foundation::address::{self, PackageId, Platform, ProviderAddr};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
+use provender_foundation::address;
+use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::secret::sanitize_server_text;
 use provender_foundation::version::LatestVersions;
 use provender_packages::gate::{Admission, Purpose, admit_provider};
@@ -19,7 +19,7 @@ use provender_packages::provider::{
     ReleaseDate, VersionSelection, report_registry_warnings, select_latest, versions_error,
 };
 use provender_packages::report::{WarningMode, labelled_span};
-use provender_project::{ConfiguredRoot, DependencyAddr, Release, ReleaseKind, SourceId};
+use provender_project::{ConfiguredRoot, DependencyAddr, Release, SourceId};
 use provender_settings::BlockedRelease;
 
 use crate::candidates::dependency::{Dependency, NewestReleases};
@@ -57,8 +57,9 @@ impl ReleaseLists {
     ) -> Result<Option<Release>, Diagnostic> {
         let releases = self.get(root, package).await?;
 
-        let selection =
-            ReleaseFilter { root, package, current, tagged: None }.newest_stable(&releases).await?;
+        let selection = ReleaseFilter { root, package, current, dependency: None }
+            .newest_stable(&releases)
+            .await?;
         Ok(selection.newest().filter(|newest| Some(*newest) > current).cloned())
     }
 }
@@ -94,25 +95,22 @@ async fn list_releases(root: &ConfiguredRoot<'_>, package: &DependencyAddr) -> R
         DependencyAddr::Remote(_) => {}
     }
 
-    Ok(apply_rules(root, package, releases))
+    Ok(releases.into_iter().map(|release| apply_rules(root, package, release)).collect())
 }
 
-/// Marks the releases that the project file denies or deprecates.
+/// Marks `release` if the project file denies or deprecates it.
 pub(super) fn apply_rules(
     root: &ConfiguredRoot<'_>,
     package: &DependencyAddr,
-    mut releases: Vec<Release>,
-) -> Rc<[Release]> {
+    mut release: Release,
+) -> Release {
     let rules = &root.module_resolver.policy.rules;
-    for release in &mut releases {
-        let Some(identity) = release.identity(package) else { continue };
-
+    if let Some(identity) = release.identity(package) {
         release.is_denied |= rules.check(&identity).is_err();
-        if let Some(reason) = rules.deprecation(&identity) {
-            release.deprecation = Some(sanitize_server_text(reason));
-        }
+        release.deprecation =
+            rules.deprecation(&identity).map(sanitize_server_text).or(release.deprecation);
     }
-    releases.into()
+    release
 }
 
 /// The `deny` block that matches `release`, if any.
@@ -130,14 +128,14 @@ pub(super) struct ReleaseFilter<'p> {
     package: &'p DependencyAddr,
     /// The current release, which is exempt from the minimum age.
     current: Option<&'p Release>,
-    /// `None` if the releases are not git tags.
-    tagged: Option<&'p Dependency>,
+    /// `None` for `tree`, which has no git tags.
+    dependency: Option<&'p Dependency>,
 }
 
 impl<'p> ReleaseFilter<'p> {
     pub(super) fn new(root: &'p ConfiguredRoot<'p>, dependency: &'p Dependency) -> Self {
-        let tagged = dependency.tag_source.is_some().then_some(dependency);
-        Self { root, package: &dependency.package, current: dependency.current.as_ref(), tagged }
+        let current = dependency.current.as_ref();
+        Self { root, package: &dependency.package, current, dependency: Some(dependency) }
     }
 
     /// Asks the gate about `release`. May request its date.
@@ -167,16 +165,13 @@ impl<'p> ReleaseFilter<'p> {
 
     /// The date of a tag. The tag that the configuration names may have any age.
     async fn tag_date(&self, release: &Release) -> Result<ReleaseDate, Diagnostic> {
-        let (Some(dependency), ReleaseKind::Tag { judged_as, .. }) = (self.tagged, &release.kind)
-        else {
+        let (Some(dependency), Some(tag)) = (self.dependency, release.judged_as.first()) else {
             return Ok(ReleaseDate::Undated);
         };
-        let (Some((module, refs)), Some(tag)) = (&dependency.tag_source, judged_as.first()) else {
+        let is_named = release.tag().is_some() && dependency.requirement().allows(release);
+        let (Some(module), false) = (&dependency.tag_source, is_named) else {
             return Ok(ReleaseDate::Undated);
         };
-        if dependency.requirement().allows(release) {
-            return Ok(ReleaseDate::Undated);
-        }
 
         // The search goes on with the older tags, and ends at the current one.
         let older = dependency.releases.iter().skip_while(|other| *other != release).skip(1);
@@ -184,7 +179,8 @@ impl<'p> ReleaseFilter<'p> {
         let next =
             next.filter(|other| !other.is_denied).filter_map(|other| Some(other.tag()?.name()));
 
-        let made = refs.tag_date(self.root.module_resolver, module, tag, next).await?;
+        let resolver = self.root.module_resolver;
+        let made = resolver.refs.tag_date(resolver, module, tag, next).await?;
         Ok(made.map_or(ReleaseDate::Undated, ReleaseDate::Known))
     }
 
@@ -248,53 +244,4 @@ fn selected_release(selection: VersionSelection<Release>) -> Result<Option<Relea
             Ok(None)
         }
     }
-}
-
-/// The platforms of `root` that the `new` release must have. Platforms that the `current` release
-/// also lacks are left out, unless no platform would remain.
-pub(super) async fn required_platforms(
-    root: &ConfiguredRoot<'_>,
-    addr: &ProviderAddr,
-    current: &Release,
-    new: &Release,
-) -> BTreeSet<Platform> {
-    let mut required = root.platforms.clone();
-    let Some(version) = current.provider_version() else { return required };
-
-    for platform in root.platforms.iter().filter(|platform| !new.platforms().contains(platform)) {
-        let id =
-            PackageId { addr: addr.clone(), version: version.clone(), platform: platform.clone() };
-
-        if root.source.package_meta(&id).await.is_err_and(|error| error.is_unpublished(platform)) {
-            required.remove(platform);
-        }
-    }
-
-    if required.is_empty() { root.platforms.clone() } else { required }
-}
-
-/// One of `platforms` for which a provider's `release` is not published. The list of versions is
-/// only informative, so the source is asked about each platform that it leaves out.
-pub(super) async fn missing_platform(
-    root: &ConfiguredRoot<'_>,
-    addr: &ProviderAddr,
-    release: &Release,
-    platforms: &BTreeSet<Platform>,
-) -> Result<Option<Platform>, Diagnostic> {
-    let Some(version) = release.provider_version() else { return Ok(None) };
-
-    for platform in platforms.iter().filter(|platform| !release.platforms().contains(platform)) {
-        let id =
-            PackageId { addr: addr.clone(), version: version.clone(), platform: platform.clone() };
-
-        match root.source.package_meta(&id).await.map_err(Diagnostic::from) {
-            Ok(_) => {}
-            Err(error) if error.kind() == ErrorKind::NotFound => {
-                return Ok(Some(platform.clone()));
-            }
-            Err(error) => return Err(error.context(format!("cannot check `{addr}` {version}"))),
-        }
-    }
-
-    Ok(None)
 }

@@ -6,12 +6,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use provender_configuration::{DependencyGraph, RootModule, TemplateOriginals};
-use provender_foundation::diagnostic::UserDisplay;
+use provender_foundation::diagnostic::{Location, UserDisplay};
 use provender_foundation::fs;
-use provender_packages::module::start_walk;
+use provender_project::{ConfiguredRoot, DependencyAddr};
 
 use crate::candidates::choice::UpgradeBlocker;
-use crate::candidates::files::{EditedFile, with_originals};
+use crate::candidates::files::{
+    ConfigFiles, EditedFile, VersionSpans, files_with_versions, with_originals,
+};
+use crate::candidates::goals::is_same_package;
+use crate::candidates::locals::{LocalString, Scope, local_graph};
 
 /// The root modules of the repository that are not in the run.
 #[derive(Debug, Default)]
@@ -47,6 +51,10 @@ pub(super) struct ProtectedFiles<'r> {
     used_by_failed: BTreeMap<PathBuf, UpgradeBlocker>,
     /// The files for which [`Self::blocker`] has named a root module outside of the run.
     refused: RefCell<BTreeSet<PathBuf>>,
+    /// The locals that were checked, with the reason not to edit them.
+    locals: BTreeMap<LocalString, Option<UpgradeBlocker>>,
+    /// The scopes of the root modules in the run and outside of it, by their directories.
+    scopes: BTreeMap<PathBuf, Vec<Scope>>,
     originals: TemplateOriginals,
 }
 
@@ -59,16 +67,24 @@ impl<'r> ProtectedFiles<'r> {
             used_by_others: OnceCell::new(),
             used_by_failed: BTreeMap::new(),
             refused: RefCell::default(),
+            locals: BTreeMap::new(),
+            scopes: BTreeMap::new(),
             originals: TemplateOriginals::default(),
         }
     }
 
     /// Protects the files of a root module that has failed. Does blocking I/O.
     pub(super) fn add_failed_root(&mut self, name: &str, root: &RootModule) {
-        for file in used_files(root, &self.originals) {
+        for file in self.read_files(root) {
             let blocker = shared_file_blocker(name, root, &file, None);
             self.used_by_failed.entry(file).or_insert(blocker);
         }
+    }
+
+    /// The [`used_files`] of `root`, and those from which it may take a local.
+    fn read_files(&self, root: &RootModule) -> Vec<PathBuf> {
+        let read = root.unit_files().into_iter().filter_map(|file| fs::canonicalize(&file).ok());
+        used_files(root, &self.originals).into_iter().chain(read).collect()
     }
 
     /// Records the local modules in the `graph` of `root`. Blocks the thread.
@@ -118,13 +134,57 @@ impl<'r> ProtectedFiles<'r> {
         }
 
         let is_user = |root: &&UnselectedRoot| {
-            used_files(&root.module, &self.originals).iter().any(|file| files.contains(file))
+            self.read_files(&root.module).iter().any(|file| files.contains(file))
         };
         self.others().roots.iter().filter(is_user).collect()
     }
 
-    /// Why `file` must not be edited. Blocks the thread.
-    pub(super) fn blocker(&self, file: &Path) -> Option<UpgradeBlocker> {
+    /// Finds out whether `local` is only the version of `package`, and only in the `run`. Blocks
+    /// the thread.
+    pub(super) fn check_local(
+        &mut self,
+        local: &LocalString,
+        package: &DependencyAddr,
+        files: &ConfigFiles,
+        run: &[ConfiguredRoot<'_>],
+    ) {
+        let others = self.others.get_or_init(self.find_other_roots).roots.iter();
+        let others = others.filter(|other| other.hint.is_some()).map(|it| (&it.module, Some(it)));
+        let mut roots = run.iter().map(|root| (&root.module, None)).chain(others);
+
+        let find_blocker = |(root, outside): (&RootModule, Option<&UnselectedRoot>)| {
+            let scopes = self.scopes.entry(root.dir.clone()).or_insert_with(|| files.scopes(root));
+            let user = match files.local_packages(root, scopes, local) {
+                Err(place) => place,
+                Ok(packages) => match packages.iter().find(|it| !is_same_package(it, package)) {
+                    Some(_) => "another package".to_owned(),
+                    None => {
+                        let outside = outside.filter(|_| !packages.is_empty())?;
+                        return Some(shared_file_blocker(
+                            &outside.name,
+                            root,
+                            &local.span.file,
+                            outside.hint,
+                        ));
+                    }
+                },
+            };
+
+            let cause = format!("{user} also uses `local.{}`", local.path.join(".").escape_debug());
+            let remedy = Some("give the version a local of its own, or edit it by hand");
+            Some(UpgradeBlocker::uneditable(
+                &Location::new(&local.span.file, local.line),
+                &cause,
+                remedy,
+            ))
+        };
+        self.locals.entry(local.clone()).or_insert_with(|| roots.find_map(find_blocker));
+    }
+
+    /// Why the version at `spans` must not be edited. Blocks the thread.
+    pub(super) fn blocker(&self, spans: &VersionSpans) -> Option<UpgradeBlocker> {
+        let file = &spans.version.file;
+        let of_local = spans.local.as_ref().and_then(|local| self.locals.get(local)?.as_ref());
         let used_by_others = self.used_by_others.get_or_init(|| {
             let mut files = BTreeMap::new();
             for UnselectedRoot { name, module, hint } in &self.others().roots {
@@ -139,13 +199,14 @@ impl<'r> ProtectedFiles<'r> {
             files
         });
 
-        if used_by_others.contains_key(file) {
+        if used_by_others.contains_key(file) || of_local.is_some() {
             self.refused.borrow_mut().insert(file.to_owned());
         }
 
         let in_template = || file.ancestors().find_map(|dir| self.others().templates.get(dir));
         self.used_by_failed
             .get(file)
+            .or(of_local)
             .or_else(|| used_by_others.get(file))
             .or_else(in_template)
             .cloned()
@@ -173,20 +234,8 @@ fn used_files(root: &RootModule, originals: &TemplateOriginals) -> Vec<PathBuf> 
     let names = fs::file_names(&root.dir).unwrap_or_default();
     let mut files: BTreeSet<PathBuf> = names.iter().map(|name| root.dir.join(name)).collect();
 
-    match start_walk(root) {
-        Ok(mut walk) => {
-            walk.advance();
-            files.extend(files_with_versions(&walk.graph()));
-        }
-        Err(error) => tracing::info!("cannot find the files of `{}`: {error}", root.dir.display()),
-    }
+    files.extend(files_with_versions(&local_graph(root)));
 
     let real = files.iter().filter_map(|file| fs::canonicalize(file).ok());
     real.flat_map(|file| with_originals(originals, root, file)).collect()
-}
-
-fn files_with_versions(graph: &DependencyGraph) -> impl Iterator<Item = PathBuf> {
-    let calls = graph.calls().map(|(_, _, call)| &call.location);
-    let providers = graph.providers().map(|(_, provider)| &provider.location);
-    calls.chain(providers).map(|location| location.file.to_path_buf())
 }

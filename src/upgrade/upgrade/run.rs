@@ -29,7 +29,7 @@ use crate::upgrade::write::write_upgrade;
 #[derive(Debug)]
 pub struct UpgradeOptions {
     pub goals: UpgradeGoals,
-    /// The root module whose locked versions are the goals, relative to `--chdir`.
+    /// The root module or the stage whose locked versions are the goals, relative to `--chdir`.
     pub from: Option<PathBuf>,
     pub lock: LockOptions,
     /// Whether to look up the release dates and signers of the new versions.
@@ -47,14 +47,13 @@ pub async fn upgrade(
 ) -> Result<UpgradeReport, Diagnostic> {
     context.note_configured_mirror();
 
-    let source = match &options.from {
-        Some(dir) => Some(PromotionSource::read(context, dir).await?),
-        None => None,
-    };
-
     let mode = SearchMode::strict_if(options.lock.is_check);
     let found = SelectedRoots::find(context, mode, FetchRules::RESOLVE).await?;
     let roots = found.with_sources(context, UnlockedUnits::Skipped).await;
+    let source = match &options.from {
+        Some(dir) => Some(PromotionSource::read(context, dir, &roots).await?),
+        None => None,
+    };
     let request = UpgradeRequest {
         roots: &roots,
         goals: options.goals,
@@ -93,13 +92,20 @@ async fn upgrade_roots(
     dir: &Path,
 ) -> Result<UpgradeReport, Diagnostic> {
     let mut planner = UpgradePlanner::new(downloader, request, ModuleReadMode::Packages).await?;
-    let mut locks = loop {
+    let writes = request.options.write_mode == WriteMode::Write;
+    let (mut locks, files) = loop {
         planner.plan().await;
 
         let prepared =
             prepare_locks(&mut planner, downloader, &request.options).boxed_local().await;
-        if let Some(locks) = prepared {
-            break locks;
+        let Some(locks) = prepared else { continue };
+
+        let files = planner.edited_files();
+        if !writes || write_upgrade(&files, &Vec::from_iter(locks.values())).await? {
+            break (locks, files);
+        }
+        for (index, lock) in locks.into_iter().filter(|(_, lock)| lock.state.has_errors()) {
+            planner.fail_root(index, lock.into_summary().errors().cloned().collect());
         }
     };
 
@@ -109,10 +115,8 @@ async fn upgrade_roots(
         source.warn_about_kept_versions(&planner.roots);
     }
 
-    let files = planner.edited_files();
     planner.warn_about_excluded_roots(&files);
-    if request.options.write_mode == WriteMode::Write {
-        write_upgrade(&files, &locks.values().collect::<Vec<_>>()).await?;
+    if writes {
         report_written_locks(&locks.values().map(|lock| &lock.state).collect::<Vec<_>>());
         if locks.values().any(|lock| keeps_installed_module(&lock.state.resolved)) {
             downloader.reporter.note(
@@ -223,30 +227,29 @@ async fn prepare_locks<'r>(
     for (index, result) in planner.resolve_upgraded().await {
         let plan = &planner.roots[index];
         let keep = plan.keep();
-        let errors: Vec<_> = match result {
+        let errors = match result {
             Ok(resolved) if keep.errors(&resolved).is_empty() => {
                 let mut errors = unlocked_provider_errors(plan.root, &resolved);
                 errors.extend(resolved.private_change_error(|_| false, &[]));
                 if errors.is_empty() {
                     let unused = UnusedEntries::RemoveIfSafe;
-                    let lock = LockPlan::new(plan.root, resolved, unused, &keep, locking_settings);
+                    let mut lock =
+                        LockPlan::new(plan.root, resolved, unused, &keep, locking_settings);
+                    lock.state.adopted = plan.promoted_providers();
+                    has_failed |= planner.reject_untested_modules(index, &lock.state.resolved);
                     locks.insert(index, lock.without_new_module_lock());
                     continue;
                 }
 
                 // The plan reports these already.
                 errors.retain(|error| !resolved.required().failures.contains(error));
-                errors.into_iter().map(|error| plan.in_root(error)).collect()
+                errors
             }
-            Ok(resolved) => keep
-                .errors(&resolved)
-                .into_iter()
-                .map(|error| plan.in_root(error.clone()))
-                .collect(),
-            Err(error) => vec![plan.in_root(error)],
+            Ok(resolved) => keep.errors(&resolved).into_iter().cloned().collect(),
+            Err(error) => vec![error],
         };
 
-        planner.fail_root(index, errors);
+        planner.fail_root(index, errors.into_iter().map(|error| plan.in_root(error)).collect());
         has_failed = true;
     }
 

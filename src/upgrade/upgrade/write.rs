@@ -3,11 +3,11 @@
 //! An interruption waits until all are written. After a kill in between, the old lock entries still
 //! fix the major versions, so the same command chooses the same releases and finishes (promise 10).
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
 use provender_foundation::fs;
-use provender_foundation::fs::{ConfinedPath, Durability};
+use provender_foundation::fs::{ConfinedPath, DiskError, Durability};
 use provender_foundation::hcl::MAX_CONFIG_BYTES;
 use provender_foundation::process::defer_interruption;
 use provender_packages::report::WriteMode;
@@ -15,40 +15,62 @@ use provender_project::{LockPlan, apply_plans};
 
 use crate::candidates::EditedFile;
 
+/// A file that was written, and its earlier content; `None` if it did not exist.
+type Backup = (ConfinedPath, Option<Vec<u8>>);
+
+/// Returns `false`, with nothing changed, if one of `locks` has failed. Root modules may share an
+/// edited file, so only a new plan can tell what the others may keep.
+///
 /// Fails, with nothing changed, if one of `files` cannot be written or was changed meanwhile.
 pub(super) async fn write_upgrade(
     files: &[EditedFile],
     locks: &[&LockPlan<'_>],
-) -> Result<(), Diagnostic> {
+) -> Result<bool, Diagnostic> {
     let _guard = defer_interruption().await;
 
-    let files: Vec<_> =
-        files.iter().flat_map(|file| file.paths().map(move |path| (path, file))).collect();
-    for (index, (path, file)) in files.iter().enumerate() {
-        if let Err(error) = replace(path, &file.old, &file.new) {
-            restore(&files[..index]);
-            return Err(error);
+    let mut written = Vec::new();
+    for file in files {
+        for path in file.paths() {
+            written.push(replace(path, file).inspect_err(|_| restore(&written))?);
+        }
+    }
+
+    let mut backups = Vec::new();
+    for lock in locks {
+        for file in lock.state.root.module.lock_files.both() {
+            let old = fs::read_capped(file.own.unchecked(), MAX_CONFIG_BYTES).ok();
+            backups.push((lock, (file.own.clone(), old)));
         }
     }
 
     apply_plans(locks, WriteMode::Write).await;
-    Ok(())
+    if locks.iter().all(|lock| !lock.state.has_errors()) {
+        return Ok(true);
+    }
+
+    backups.retain(|(lock, (path, _))| lock.state.has_written(path.unchecked()));
+    written.extend(backups.into_iter().map(|(_, backup)| backup));
+    restore(&written);
+    Ok(false)
 }
 
-fn restore(files: &[(&PathBuf, &EditedFile)]) {
-    for (path, file) in files {
-        if let Err(error) = replace(path, &file.new, &file.old) {
-            tracing::warn!("`{}` stays edited: {error}", path.user_display());
+/// Goes backwards, so that a kill leaves what it could have left while writing.
+fn restore(backups: &[Backup]) {
+    for (path, old) in backups.iter().rev() {
+        let result = match old {
+            Some(old) => fs::write_atomically(path, old, Durability::Synced),
+            None => std::fs::remove_file(path.unchecked())
+                .map_err(DiskError::wrap("remove", path.unchecked())),
+        };
+        if let Err(error) = result {
+            tracing::warn!("`{}` stays edited: {error}", path.unchecked().user_display());
         }
     }
 }
 
-fn replace(path: &Path, from: &str, to: &str) -> Result<(), Diagnostic> {
+fn replace(path: &Path, file: &EditedFile) -> Result<Backup, Diagnostic> {
     let current = fs::read_capped(path, 2 * MAX_CONFIG_BYTES)?;
-    if current == to.as_bytes() {
-        return Ok(());
-    }
-    if current != from.as_bytes() {
+    if current != file.old.as_bytes() && current != file.new.as_bytes() {
         let message = format!("`{}` was changed during the upgrade", path.user_display());
         return Err(ErrorKind::Local.error(message).hint("check the file, then run again"));
     }
@@ -59,5 +81,6 @@ fn replace(path: &Path, from: &str, to: &str) -> Result<(), Diagnostic> {
         tracing::info!("{error}: {}", error.source);
     }
 
-    Ok(fs::write_atomically(&path, to.as_bytes(), Durability::Synced)?)
+    fs::write_atomically(&path, file.new.as_bytes(), Durability::Synced)?;
+    Ok((path, Some(current)))
 }

@@ -14,7 +14,6 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::hash::CommitId;
 use provender_foundation::secret::redact_url;
 use provender_foundation::task::SingleFlightCache;
-use provender_foundation::version::VersionTag;
 use provender_protocols::git::{GitSource, Refs, TagDates};
 use provender_protocols::http::SpecifiedBy;
 
@@ -83,51 +82,6 @@ impl GitModule {
     pub fn pinned_commit(&self) -> Option<CommitId> {
         self.0.commit()
     }
-
-    /// The newest commit, if the source's `ref` is a branch.
-    pub fn branch_head(&self, refs: &Refs) -> Option<CommitId> {
-        refs.branch_head(self.reference())
-    }
-
-    /// The tags with the same pattern as `tag`, and their commits, newest first. The list is empty
-    /// if `tag` does not exist, or if the source pins a commit that `tag` does not point to.
-    pub fn matching_tags(&self, tag: &VersionTag, refs: &Refs) -> Vec<(VersionTag, CommitId)> {
-        let mut tag = tag.clone();
-        if let Some(pinned) = self.pinned_commit() {
-            // The tag of a pinned commit comes from a comment in the configuration, which often
-            // adds or omits the `v`.
-            let is_pinned = |name: &String| refs.tag_commit(name).as_ref() == Some(&pinned);
-            let written = tag.to_string();
-            let bare = written.trim_start_matches('v');
-            let name =
-                [written.clone(), format!("v{bare}"), bare.to_owned()].into_iter().find(is_pinned);
-
-            let Some(named) = name.as_deref().and_then(VersionTag::parse) else {
-                return Vec::new();
-            };
-            tag = named;
-        }
-
-        with_commits(tag.matching(&refs.tag_names()), refs)
-    }
-
-    /// Like [`Self::matching_tags`], for a `tag` that the repository has lost. The list is empty if
-    /// a tag or a branch has that name.
-    pub fn successors(tag: &VersionTag, refs: &Refs) -> Vec<(VersionTag, CommitId)> {
-        let name = tag.to_string();
-        if refs.tag_commit(&name).or_else(|| refs.branch_head(&name)).is_some() {
-            return Vec::new();
-        }
-
-        let mut names = refs.tag_names();
-        names.push(tag.name().to_owned());
-        with_commits(tag.matching(&names), refs)
-    }
-}
-
-fn with_commits(tags: Vec<VersionTag>, refs: &Refs) -> Vec<(VersionTag, CommitId)> {
-    let tags = tags.into_iter();
-    tags.filter_map(|tag| refs.tag_commit(&tag.to_string()).map(|commit| (tag, commit))).collect()
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]

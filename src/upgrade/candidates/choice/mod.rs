@@ -15,7 +15,7 @@ use schemars::JsonSchema;
 
 use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::{
-    Diagnostic, ErrorKind, Problems, ReasonDetail, Suggestion, hint,
+    Diagnostic, ErrorKind, Location, Problems, ReasonDetail, Suggestion, hint,
 };
 use provender_foundation::version::Prereleases;
 use provender_project::{
@@ -57,6 +57,12 @@ pub enum UpgradeBlocker {
 impl UpgradeBlocker {
     pub(super) fn missing_platform(platform: &Platform) -> Self {
         Self::Other(format!("it is not published for `{platform}`"))
+    }
+
+    /// The version on `line` cannot be edited, because of `cause`.
+    pub(super) fn uneditable(line: &Location, cause: &str, remedy: Option<&'static str>) -> Self {
+        let reason = format!("cannot edit `{line}`, because {cause}");
+        Self::InFile { cause: cause.to_owned(), reason, remedy }
     }
 
     /// The text that follows "it is held back: ".
@@ -275,13 +281,11 @@ impl UpgradeChoice {
             text = with_upper_bound(&text, &conflict.version);
         }
 
-        if let Some(spans) = constraint.spans()
-            && text != constraint.text
-        {
-            self.edits.insert(spans.version.clone(), text.clone());
-            if let (Some(span), ReleaseKind::Tag { commit, .. }) = (&spans.commit, &release.kind) {
-                self.edits.insert(span.clone(), commit.to_string());
-            }
+        // A lost tag may have come back with another `v`.
+        let current = self.dependency.current.as_ref();
+        let is_lost = current.is_some_and(|current| matches!(current.kind, ReleaseKind::LostTag));
+        if let Some(spans) = constraint.spans().filter(|_| is_lost || text != constraint.text) {
+            self.edits.extend(spans.edits(&text, release));
         }
 
         text

@@ -17,7 +17,7 @@ fn release(text: &str) -> Release {
 /// A constraint in the user's `file`.
 pub(crate) fn own(file: &str, text: &str) -> Constraint {
     let version = TextSpan::new(Path::new(file), 0..text.len());
-    let access = Editability::Editable(VersionSpans { version, commit: None });
+    let access = Editability::Editable(VersionSpans::new(version));
     Constraint {
         text: text.to_owned(),
         explanation: format!("{file}: {text}"),

@@ -30,10 +30,9 @@ use crate::candidates::conflicts::ConflictSearch;
 use crate::candidates::dependency::Dependency;
 use crate::candidates::files::{ConfigFiles, EditedFile};
 use crate::candidates::goals::UpgradeGoals;
-use crate::candidates::planner::checks::check_choice;
 use crate::candidates::planner::root::Choices;
 use crate::candidates::promotion::PromotionSource;
-use crate::candidates::resolution::VersionLookup;
+use crate::candidates::sources::ReleaseLists;
 use crate::candidates::unselected_roots::{ProtectedFiles, UnselectedRoot, UnselectedRoots};
 
 pub(crate) use root::UpgradePlan;
@@ -43,7 +42,7 @@ pub(crate) use root::UpgradePlan;
 pub(crate) struct UpgradeRequest<'r> {
     pub(crate) roots: &'r [ConfiguredRoot<'r>],
     pub(crate) goals: UpgradeGoals,
-    /// The root module whose locked versions replace the default goal.
+    /// The root modules whose locked versions replace the default goal.
     pub(crate) source: Option<&'r PromotionSource>,
     pub(crate) options: LockOptions,
     /// Finds the root modules outside of the run, whose files must not be edited. It blocks, and is
@@ -76,7 +75,7 @@ pub(crate) struct UpgradePlanner<'r> {
     resolver: Resolver<'r>,
     files: ConfigFiles,
     protected: ProtectedFiles<'r>,
-    lookup: VersionLookup,
+    lookup: ReleaseLists,
 }
 
 impl<'r> UpgradePlanner<'r> {
@@ -97,14 +96,17 @@ impl<'r> UpgradePlanner<'r> {
             jobs: request.options.jobs,
             temp_dir: &request.options.temp_dir,
         };
+        let plans = request.roots.iter().enumerate().map(|(index, root)| {
+            UpgradePlan::new(root, request.source.and_then(|source| source.partner(index)))
+        });
         let mut planner = Self {
-            roots: request.roots.iter().map(UpgradePlan::new).collect(),
+            roots: plans.collect(),
             locked_platforms: PlatformDetector::new(downloader, &request.options),
             request,
             resolver: Resolver::new(request.roots, options),
             files: ConfigFiles::default(),
             protected: ProtectedFiles::new(request.find_other_roots),
-            lookup: VersionLookup::default(),
+            lookup: ReleaseLists::default(),
         };
 
         planner.read_current().boxed_local().await;
@@ -165,6 +167,7 @@ impl<'r> UpgradePlanner<'r> {
     /// Chooses a release for each dependency. Call this again after rejecting a chosen release.
     pub(crate) async fn plan(&mut self) {
         loop {
+            self.check_locals();
             let choices = self.choose(Rc::clone);
             self.roots.iter_mut().zip(choices).for_each(|(plan, choices)| plan.choices = choices);
 
@@ -218,6 +221,21 @@ impl<'r> UpgradePlanner<'r> {
         }
     }
 
+    /// Finds out what else uses the locals that an upgrade could edit.
+    fn check_locals(&mut self) {
+        for dependency in self.roots.iter().flat_map(|plan| plan.latest.dependencies.values()) {
+            let locals = dependency.constraints.iter().filter_map(|it| it.spans()?.local.as_ref());
+            for local in locals.filter(|_| dependency.with_major().may_move()) {
+                self.protected.check_local(
+                    local,
+                    &dependency.package,
+                    &self.files,
+                    self.request.roots,
+                );
+            }
+        }
+    }
+
     /// The choices of each root module, for its dependencies as `adapt` returns them.
     fn choose(&self, adapt: fn(&Rc<Dependency>) -> Rc<Dependency>) -> Vec<Choices> {
         // All users of a constraint have to treat it alike, also those that are up to date.
@@ -237,8 +255,8 @@ impl<'r> UpgradePlanner<'r> {
         for (index, plan) in self.roots.iter().enumerate() {
             for choice in plan.unchecked_choices() {
                 let id = choice.dependency.id.clone();
-                let check = check_choice(plan, choice, &self.locked_platforms);
-                pending.push(check.map(move |result| (index, id, result)));
+                let checked = plan.check_releases(choice, &self.locked_platforms);
+                pending.push(checked.map(move |result| (index, id, result)));
             }
         }
         let results: Vec<_> =

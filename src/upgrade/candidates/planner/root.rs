@@ -14,6 +14,7 @@ use crate::candidates::choice::{RejectedReleases, UpgradeBlocker, UpgradeChoice}
 use crate::candidates::conflicts::{Conflict, ConflictSearch, UpgradedCalls};
 use crate::candidates::dependency::{Constraint, Dependency, DependencyId, Editability};
 use crate::candidates::files::{Edits, TextSpan};
+use crate::candidates::promotion::Partner;
 use crate::candidates::report::{ResolvedReleases, locked_releases};
 use crate::candidates::resolution::{
     OriginalDeclarations, ResolvedDependencies, unresolved_constraints,
@@ -34,6 +35,8 @@ pub(super) struct CheckedReleases {
 
 pub(crate) struct UpgradePlan<'r> {
     pub(crate) root: &'r ConfiguredRoot<'r>,
+    /// The root module that `--from` gives to this one.
+    pub(crate) partner: Option<&'r Partner>,
     /// The dependencies before the upgrade. Empty if the root module cannot be read.
     pub(crate) before: Rc<ResolvedDependencies>,
     /// The dependencies in the latest trial resolution, which has applied `moves`.
@@ -68,9 +71,10 @@ pub(crate) struct UpgradePlan<'r> {
 }
 
 impl<'r> UpgradePlan<'r> {
-    pub(super) fn new(root: &'r ConfiguredRoot<'r>) -> Self {
+    pub(super) fn new(root: &'r ConfiguredRoot<'r>, partner: Option<&'r Partner>) -> Self {
         Self {
             root,
+            partner,
             before: Rc::default(),
             latest: Rc::default(),
             moves: ModuleUpgrades::new(),
@@ -327,6 +331,7 @@ impl<'r> UpgradePlan<'r> {
     /// Records that a package of the plan cannot be hashed. `error` names the root module already.
     pub(crate) fn reject_package(&mut self, package: &PackageId, error: Diagnostic) {
         let id = DependencyId::Provider(package.addr.clone());
+        let error = self.explain_untested_provider(package, error);
 
         if self.choices.get(&id).and_then(UpgradeChoice::new_release).is_none() {
             self.unhashable.insert(package.addr.clone());
@@ -359,7 +364,7 @@ impl<'r> UpgradePlan<'r> {
         let Some(release) = choice.new_release() else { return false };
 
         // What rules out one tag often rules out many, and each would take a fetch of its own.
-        if let Some((module, _)) = &choice.dependency.tag_source {
+        if let Some(module) = &choice.dependency.tag_source {
             module.expect_tags(self.root.module_resolver, tags_to_try_after(choice, release));
         }
 
@@ -369,7 +374,7 @@ impl<'r> UpgradePlan<'r> {
     }
 
     /// Keeps a dependency at its current release, and fails the command.
-    fn give_up(&mut self, id: &DependencyId, error: Diagnostic) {
+    pub(crate) fn give_up(&mut self, id: &DependencyId, error: Diagnostic) {
         let blocker = UpgradeBlocker::Other("its source has failed".to_owned());
         self.rejections.entry(id.clone()).or_default().rest = Some(blocker);
         self.failures.push(error);
@@ -411,7 +416,7 @@ fn protect_constraints(
     for constraint in &mut constraints {
         if let Some(spans) = constraint.spans()
             && dependency.may_rewrite(constraint)
-            && let Some(blocker) = protected.blocker(&spans.version.file)
+            && let Some(blocker) = protected.blocker(spans)
         {
             constraint.access = Editability::ReadOnly(blocker);
         }

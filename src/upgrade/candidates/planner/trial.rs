@@ -12,6 +12,7 @@ use crate::candidates::dependency::DependencyId;
 use crate::candidates::files::Edits;
 use crate::candidates::planner::root::ModuleUpgrades;
 use crate::candidates::planner::{UpgradePlanner, UpgradeRequest};
+use crate::candidates::promotion::Partner;
 use crate::candidates::resolution::{DeclaredDependency, DependencyReader};
 
 impl<'r> UpgradePlanner<'r> {
@@ -74,16 +75,13 @@ impl<'r> UpgradePlanner<'r> {
     /// Resolves the root modules that are to be locked, with all edits and chosen releases. Each
     /// result comes with the index of its plan.
     pub(crate) async fn resolve_upgraded(&self) -> Vec<(usize, Result<ResolvedRoot, Diagnostic>)> {
-        let mut indices = Vec::new();
-        let mut inputs = Vec::new();
-        for (index, plan) in self.roots.iter().enumerate().filter(|(_, plan)| plan.is_active()) {
-            let (root, overrides) = self.input(index, &plan.moves, plan.edits());
-            indices.push(index);
-            inputs.push((
-                root,
-                VersionOverrides { providers: plan.provider_versions(), ..overrides },
-            ));
-        }
+        let active = self.roots.iter().enumerate().filter(|(_, plan)| plan.is_active());
+        let inputs = active.map(|(index, plan)| {
+            let (root, mut overrides) = self.input(index, &plan.moves, plan.edits());
+            overrides.providers = plan.provider_versions();
+            (index, (root, overrides))
+        });
+        let (indices, inputs): (Vec<_>, Vec<_>) = inputs.unzip();
 
         let results = self.resolve_modules(&inputs).await;
         let pinned: Vec<_> = inputs.iter().map(|(root, overrides)| (root, overrides)).collect();
@@ -108,29 +106,22 @@ impl<'r> UpgradePlanner<'r> {
         moves: &ModuleUpgrades,
         mut edits: Edits,
     ) -> (ConfiguredRoot<'r>, VersionOverrides) {
-        let mut overrides = VersionOverrides::default();
+        let fallback_entries =
+            self.roots[index].partner.map(Partner::moving_entries).unwrap_or_default();
+        let mut overrides = VersionOverrides { fallback_entries, ..VersionOverrides::default() };
+
         for (key, (release, own_edits)) in moves {
             edits.extend(own_edits.clone());
 
-            match &release.kind {
-                ReleaseKind::Module => {
-                    overrides.modules.insert(key.clone(), release.version.clone());
-                }
-                ReleaseKind::Commit => {
-                    overrides.followed_branches.insert(key.clone());
-                }
-                ReleaseKind::Provider { .. }
-                | ReleaseKind::Tag { .. }
-                | ReleaseKind::LostTag
-                | ReleaseKind::Reference => {}
+            if matches!(release.kind, ReleaseKind::Module) {
+                overrides.modules.insert(key.clone(), release.version.clone());
+            } else if matches!(release.kind, ReleaseKind::Commit) {
+                overrides.followed_branches.insert(key.clone());
             }
         }
 
-        let files = self.files.edit(&edits);
-        let texts =
-            files.iter().flat_map(|file| file.paths().map(|path| (path.clone(), file.new.clone())));
         let mut root = self.roots[index].root.clone();
-        root.module.repository = root.module.repository.with_overlay(texts.collect());
+        root.module = self.files.overlay(&root.module, &edits);
         (root, overrides)
     }
 
@@ -158,9 +149,9 @@ impl<'r> UpgradePlanner<'r> {
             };
 
             let (resolution, mut declarations) = reader.read(&mut plan.own);
-            if let Some(source) = source {
+            if source.is_some() {
                 for declared in &mut declarations {
-                    source.select(&mut declared.dependency);
+                    plan.select_for_promotion(&mut declared.dependency);
                 }
             }
 
@@ -186,8 +177,8 @@ impl<'r> UpgradePlanner<'r> {
         for (index, mut resolution, declarations) in resolutions {
             let plan = &mut self.roots[index];
             for DeclaredDependency { mut dependency, .. } in declarations {
-                if let Some(source) = source {
-                    source.set_goal(&mut dependency);
+                if let Some(partner) = plan.partner {
+                    partner.set_goal(&mut dependency);
                 }
 
                 let is_in_way = plan.in_way.contains(&dependency.id);

@@ -20,7 +20,7 @@ use provender_project::{
 
 use crate::candidates::choice::UpgradeBlocker;
 use crate::candidates::dependency::{Constraint, Dependency, DependencyId, Editability};
-use crate::candidates::files::{ConfigFiles, TextSpan, VersionSpans, find_in_query};
+use crate::candidates::files::{ConfigFiles, VersionSpans, find_in_query};
 use crate::candidates::goals::UpgradeGoals;
 use crate::candidates::resolution::ResolvedDependencies;
 
@@ -69,19 +69,16 @@ impl DependencyReader<'_> {
         own: &mut OriginalDeclarations,
     ) -> (ResolvedDependencies, Vec<DeclaredDependency>) {
         let required = self.resolved.required();
+        let unresolved = &required.unresolved;
+        let downloads =
+            unresolved.parts.iter().filter(|it| it.kind == UnresolvedPartKind::Download);
+        let is_unread = unresolved.is_everything && unresolved.calls.is_empty();
         let mut resolution = ResolvedDependencies {
             tool_constraints: tool_constraints(&required.graph),
-            unresolved: required.unresolved.calls.iter().map(|key| (key.clone(), None)).collect(),
-            unknown_sources: required.unresolved.unknown_sources.len()
-                + required
-                    .unresolved
-                    .parts
-                    .iter()
-                    .filter(|part| part.kind == UnresolvedPartKind::Download)
-                    .count()
-                + usize::from(
-                    required.unresolved.is_everything && required.unresolved.calls.is_empty(),
-                ),
+            unresolved: unresolved.calls.iter().map(|key| (key.clone(), None)).collect(),
+            unknown_sources: unresolved.unknown_sources.len()
+                + downloads.count()
+                + usize::from(is_unread),
             errors: self.resolved.errors().cloned().collect(),
             ..ResolvedDependencies::default()
         };
@@ -200,6 +197,7 @@ impl DependencyReader<'_> {
         let locked = locked.or(counterpart);
 
         let mut dependency = Dependency::new(id, package, self.root.tool);
+        dependency.source = Some(call.source.clone());
         dependency.is_from_other_tool = counterpart.is_some();
         dependency.is_own = !DependencyGraph::is_downloaded(&written.location);
 
@@ -245,7 +243,10 @@ impl DependencyReader<'_> {
     ) -> Vec<(VersionTag, Constraint)> {
         if module.pinned_commit().is_none() {
             let Some(tag) = VersionTag::parse(module.reference()) else { return Vec::new() };
-            let constraint = self.call_constraint(written, tag.version_text(), tag.suffix());
+            let mut constraint = self.call_constraint(written, tag.version_text(), tag.suffix());
+            if let Editability::Editable(spans) = &mut constraint.access {
+                spans.letter = self.files.span_before(&spans.version, tag.letter());
+            }
             return vec![(tag, constraint)];
         }
 
@@ -305,10 +306,10 @@ impl DependencyReader<'_> {
         } else if text.is_empty() {
             Editability::ReadOnly(UpgradeBlocker::Other(explanation.clone()))
         } else {
-            match self.locate(location, find) {
-                Ok((version, written)) => {
+            match self.locate(location, &text, find) {
+                Ok((spans, written)) => {
                     text = written;
-                    Editability::Editable(VersionSpans { version, commit: None })
+                    Editability::Editable(spans)
                 }
                 Err(blocker) => Editability::ReadOnly(blocker),
             }
@@ -321,8 +322,9 @@ impl DependencyReader<'_> {
     fn locate(
         &self,
         location: &Location,
+        text: &str,
         find: &dyn Fn(&str) -> Option<Range<usize>>,
-    ) -> Result<(TextSpan, String), UpgradeBlocker> {
+    ) -> Result<(VersionSpans, String), UpgradeBlocker> {
         if location.file.parent() == Some(self.root.dir.as_path())
             && let Ok(Some(unit)) = self.root.read_unit()
             && let Some(generated) = unit.generated_file(&location.file)
@@ -335,14 +337,16 @@ impl DependencyReader<'_> {
         }
 
         let line = Location::new(normalize_path(&location.file), location.line);
-        let refuse = |cause: &str, remedy| UpgradeBlocker::InFile {
-            cause: cause.to_owned(),
-            reason: format!("cannot edit `{line}`, because {cause}"),
-            remedy,
-        };
+        let file = self.files.open(self.root, &location.file);
+        let file = file.map_err(|reason| UpgradeBlocker::uneditable(&line, &reason, None))?;
 
-        let file =
-            self.files.open(self.root, &location.file).map_err(|reason| refuse(&reason, None))?;
+        let own = file.find(location, find).map(|span| (Rc::clone(&file), VersionSpans::new(span)));
+        let found = own.or_else(|| self.files.find_local(self.root, location, text, find));
+        let (file, spans) = found.map_or((file, None), |(file, spans)| (file, Some(spans)));
+
+        let local = spans.as_ref().and_then(|spans| spans.local.as_ref());
+        let line = local.map_or(line, |local| Location::new(&file.path, local.line));
+        let refuse = |cause, remedy| UpgradeBlocker::uneditable(&line, cause, remedy);
         if file.is_generated && stack_lock_dir(&self.root.dir).is_some() {
             return Err(refuse(
                 "a stack generates it",
@@ -364,10 +368,9 @@ impl DependencyReader<'_> {
             ));
         }
 
-        let span =
-            file.find(location, find).ok_or_else(|| refuse("it is not a plain string", None))?;
-        let written = file.text(&span);
-        Ok((span, written))
+        let spans = spans.ok_or_else(|| refuse("it is not a plain string", None))?;
+        let written = format!("{}{}", spans.outside, file.text(&spans.version));
+        Ok((spans, written))
     }
 }
 

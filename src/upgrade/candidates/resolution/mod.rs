@@ -1,9 +1,11 @@
 //! The dependencies of a resolved root module, in the form that choices need.
 //!
-//! `declared` reads them from the resolution and the user's files. `versions` adds their releases.
+//! `declared` reads them from the resolution and the user's files. `versions` adds their releases,
+//! which `git` finds among the refs of a repository.
 
 mod alias;
 mod declared;
+mod git;
 mod versions;
 
 use std::collections::BTreeMap;
@@ -17,7 +19,6 @@ use crate::candidates::dependency::{Constraint, Dependency, DependencyId};
 pub(super) use declared::{
     DeclaredDependency, DependencyReader, OriginalDeclarations, unresolved_constraints,
 };
-pub(super) use versions::VersionLookup;
 
 /// The parts of a `ResolvedRoot` that the upgrade planner keeps between its rounds.
 #[derive(Debug, Default)]

@@ -88,7 +88,7 @@ fn address_needs_a_target_directory() {
     --- stderr
     error: `dev` is a directory, not an address
 
-    hint: use `--root dev` to work on the root module there
+    hint: use `--root dev` to work on the root modules there
     ");
 }
 

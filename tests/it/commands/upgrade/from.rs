@@ -1,9 +1,11 @@
 //! `upgrade --from`.
 
 use provender_test_support::fixtures::basic::{Fixture, required_providers};
-use provender_test_support::fixtures::names::{DNS, HOST, LINUX, LOCK_FILE, NET};
+use provender_test_support::fixtures::names::{
+    DNS, HOST, LINUX, LOCK_FILE, MACOS, MODULE_LOCK, NET,
+};
 use provender_test_support::fixtures::upgrade::{
-    locks_version, publish_module_releases, run_upgrade, with_module,
+    constrained_module_call, locks_version, publish_module_releases, run_upgrade, with_module,
 };
 use provender_test_support::module::versioned_call;
 use provender_test_support::{Outcome, ProviderSpec, exit_code};
@@ -136,4 +138,119 @@ fn tags_and_commit_pins_are_taken_unless_the_tag_has_moved() {
 
     promote(fixture, &[]).expect_failure(exit_code::VERIFICATION, "but `dev` has locked");
     assert_eq!(fixture.cx.read("prod/main.tf"), at("tag", "v1.0.0"));
+}
+
+fn promote_afresh(fixture: &Fixture, more: &[&str]) -> Outcome {
+    promote(fixture, &[&["--no-cache"], more].concat())
+}
+
+#[test]
+fn rebuilt_provider_stays_whatever_platforms_the_partner_has_locked() {
+    for platform in [LINUX, MACOS] {
+        let net = || ProviderSpec::new("acme/net").version("1.0.0").version("1.1.0");
+        let dns = ProviderSpec::new("acme/dns").version("1.0.0").version("1.1.0");
+        let fixture = Fixture::with_providers([net(), dns]);
+        fixture.root_in("dev", [("acme/net", "1.1.0"), ("acme/dns", "1.1.0")]);
+        fixture.root_in("prod", [("acme/net", "1.0.0"), ("acme/dns", "1.0.0")]);
+        fixture.run(["lock", "--root", "dev", "--platform", platform]).expect_code(0);
+        fixture.run(["lock", "--root", "prod", "--platform", LINUX]).expect_code(0);
+        fixture.registry.publish(&net().extra_file("rebuilt", b"new"));
+
+        promote_afresh(&fixture, &[])
+            .expect_failure(exit_code::VERIFICATION, "since `dev` locked it");
+
+        let expected = [("acme/net", "1.0.0"), ("acme/dns", "1.1.0")];
+        assert_eq!(fixture.cx.read("prod/main.tf"), required_providers(expected));
+        fixture.run(["lock", "--check", "--root", "prod", "--platform", LINUX]).expect_code(0);
+    }
+}
+
+/// `dev` has `far` 1.1.0, which adds `near` and `acme/net`, both at 1.1.0. Newer ones exist.
+fn with_added_packages() -> Fixture {
+    let fixture = with_module("");
+    let far = versioned_call("near", &format!("{HOST}/acme/near/any"), ">= 1.0")
+        + &required_providers([("acme/net", ">= 1.0")]);
+    publish_module_releases(&fixture, "far", &[("1.0.0", ""), ("1.1.0", &far)]);
+    publish_module_releases(&fixture, "near", &[("1.1.0", "# tested"), ("2.0.0", "")]);
+
+    fixture.cx.write("dev/main.tf", constrained_module_call("\"1.1.0\""));
+    fixture.cx.write("prod/main.tf", constrained_module_call("\"1.0.0\""));
+    lock(&fixture);
+    let tested = [format!("{HOST}/acme/near/any@1.1.0"), format!("{NET}@1.1.0")];
+    run_upgrade(&fixture, &["--root", "dev", &tested[0], &tested[1]]).expect_code(0);
+    fixture
+}
+
+#[test]
+fn packages_that_a_module_adds_get_the_tested_versions() {
+    for named in [&[][..], &[&*format!("{HOST}/acme/far/any")]] {
+        let fixture = with_added_packages();
+
+        promote(&fixture, named).expect_code(0);
+
+        for file in [LOCK_FILE, MODULE_LOCK] {
+            let [dev, prod] = ["dev", "prod"].map(|dir| fixture.cx.read(&format!("{dir}/{file}")));
+            assert_eq!(prod, dev);
+        }
+    }
+}
+
+#[test]
+fn module_stays_if_it_or_a_package_that_it_adds_was_replaced() {
+    for replaced in ["far", "near", "net"] {
+        let fixture = with_added_packages();
+        let locked = fixture.cx.read(&format!("prod/{MODULE_LOCK}"));
+        match replaced {
+            "far" => publish_module_releases(&fixture, "far", &[("1.0.0", ""), ("1.1.0", "# new")]),
+            "near" => {
+                publish_module_releases(&fixture, "near", &[("1.1.0", "# new"), ("2.0.0", "")])
+            }
+            _ => {
+                let net = ProviderSpec::new("acme/net").version("1.2.0").version("1.1.0");
+                fixture.registry.publish(&net.extra_file("rebuilt", b"new"));
+            }
+        }
+
+        promote_afresh(&fixture, &[])
+            .expect_failure(exit_code::VERIFICATION, "since `dev` locked it");
+
+        assert_eq!(fixture.cx.read("prod/main.tf"), constrained_module_call("\"1.0.0\""));
+        assert_eq!(fixture.cx.read(&format!("prod/{MODULE_LOCK}")), locked, "{replaced}");
+        assert!(!fixture.cx.work_dir().join(format!("prod/{LOCK_FILE}")).exists(), "{replaced}");
+    }
+}
+
+#[cfg(unix)]
+#[test]
+fn moving_ref_is_followed_only_to_the_tested_commit() {
+    use provender_test_support::fixtures::module_server::ModuleFixture;
+
+    for reference in ["v1", "main"] {
+        let modules = ModuleFixture::new();
+        let fixture = &modules.base;
+        let repository = modules.repository("net");
+        let source = repository.source(&format!("?ref={reference}"));
+        let locks =
+            |dir, commit: &str| fixture.cx.read(&format!("{dir}/{MODULE_LOCK}")).contains(commit);
+        let release = |text| {
+            let commit = repository.commit([("main.tf", text)], "v1");
+            run_upgrade(fixture, &["--root", "dev"]).expect_code(0);
+            commit
+        };
+
+        repository.commit([("main.tf", "")], "v1");
+        modules.root("dev", [("a", &source)]);
+        modules.root("prod", [("a", &source)]);
+        lock(fixture);
+
+        let second = release("# second");
+        promote(fixture, &[]).expect_code(0);
+        assert!(locks("prod", &second), "{reference}");
+
+        release("# third");
+        repository.commit([("main.tf", "# untested")], "v1");
+        let outcome = promote(fixture, &[]);
+        assert!(outcome.stderr.contains("which is not the newest commit"), "{outcome}");
+        assert!(locks("prod", &second), "{reference}");
+    }
 }

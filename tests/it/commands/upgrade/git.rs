@@ -150,3 +150,93 @@ fn candidates_after_a_rejected_tag_are_fetched_together() {
     assert!(modules.base.cx.read(".provender.lock.hcl").contains(&usable));
     modules.base.run(["install", "--locked", "--no-cache"]).expect_code(0);
 }
+
+/// Locks the call `a` at `reference`, in a repository with these tags.
+fn locked_at(reference: &str, tags: &[&str]) -> (ModuleFixture, Repository) {
+    let modules = ModuleFixture::new();
+    let repository = modules.repository("net");
+    for tag in tags {
+        repository.commit([("main.tf", &format!("# {tag}"))], tag);
+    }
+    modules.root(".", [("a", &repository.source(&format!("?ref={reference}")))]);
+    modules.base.run(["lock"]).expect_code(0);
+    (modules, repository)
+}
+
+fn written_ref(modules: &ModuleFixture) -> String {
+    let text = modules.base.cx.read("main.tf");
+    text.split("?ref=").nth(1).unwrap().split('"').next().unwrap().to_owned()
+}
+
+#[test]
+fn tags_with_and_without_a_v_are_one_series() {
+    for (tags, expected) in [
+        (&["4.7.0", "v4.7.1", "v4.8.0", "dns/v4.9.0"][..], "v4.8.0"),
+        (&["vpc/v4.7.0", "vpc/4.8.0", "v4.9.0"], "vpc/4.8.0"),
+        (&["4.7.0", "v4.8.0", "4.8.0"], "4.8.0"),
+    ] {
+        let (modules, _) = locked_at(tags[0], tags);
+        upgrade_as_announced(&modules.base, &[]);
+        assert_eq!(written_ref(&modules), expected);
+    }
+}
+
+#[test]
+fn deleted_tag_can_be_left() {
+    for (new, named) in
+        [("v1.1.0", "module.a"), ("1.0.0", "module.a"), ("v0.9.0", "module.a@0.9.0")]
+    {
+        let (modules, repository) = locked_at("v1.0.0", &[new, "v1.0.0"]);
+        git(&repository.bare, &["tag", "--delete", "v1.0.0"]);
+        git(&repository.bare, &["update-server-info"]);
+
+        modules.base.run(["upgrade", "--no-cache", named]).expect_code(0);
+
+        assert_eq!(written_ref(&modules), new);
+        modules.base.run(["check"]).expect_code(0);
+    }
+}
+
+/// Publishes `version`, and moves the tag `name` to it.
+fn release_as(repository: &Repository, version: &str, name: &str) -> String {
+    let commit = repository.commit([("main.tf", &format!("# {version}"))], version);
+    git(&repository.work, &["tag", "--force", "--annotate", "-m", name, name]);
+    repository.publish();
+    commit
+}
+
+#[test]
+fn moving_tag_is_followed_like_a_branch() {
+    for name in ["v1", "stable"] {
+        let (modules, repository) = locked_at(name, &[name]);
+        let fixture = &modules.base;
+        fixture.run(["outdated", "--check"]).expect_code(0);
+
+        let new = release_as(&repository, "v1.1.0", name);
+        fixture.run(["outdated", "--check"]).expect_code(exit_code::DIFFERENCE);
+        upgrade_as_announced(fixture, &["--no-cache"]);
+
+        assert_eq!(written_ref(&modules), name);
+        assert!(fixture.cx.read(".provender.lock.hcl").contains(&new));
+    }
+}
+
+#[test]
+fn moving_tag_obeys_the_rules_and_the_goal() {
+    let (modules, repository) = locked_at("v1", &["v1"]);
+    let fixture = &modules.base;
+    let follows = |version, options: &[&str]| {
+        let new = release_as(&repository, version, "v1");
+        fixture.cx.run([&["upgrade"], options].concat());
+        fixture.cx.read(".provender.lock.hcl").contains(&new)
+    };
+
+    assert!(follows("v1.1.0", &[]));
+    assert!(follows("v1.1.1", &["--patch"]));
+    assert!(!follows("v1.2.0", &["--patch"]));
+    assert!(!follows("v1.3.0", &["--min-age", "30000d"]));
+
+    repository.commit([("main.tf", "# next")], "v2");
+    fixture.run(["upgrade", "--major"]).expect_code(0);
+    assert_eq!(written_ref(&modules), "v2");
+}

@@ -3,7 +3,9 @@
 mod from;
 #[cfg(unix)]
 mod git;
+mod locals;
 mod obstacles;
+mod stages;
 mod way_back;
 
 use std::time::Duration;
@@ -319,8 +321,8 @@ fn json_is_edited_but_computed_and_outside_versions_are_reported() {
     };
     fixture.cx.write("repo/.git/HEAD", "");
     fixture.cx.write("repo/versions.tf.json", json("~> 1.0.0"));
-    let main = constrained_module_call("local.v")
-        + "locals { v = \"1.0.0\" }\n"
+    let main = constrained_module_call("var.v")
+        + "variable \"v\" { default = \"1.0.0\" }\n"
         + &call("outside", "../outside");
     fixture.cx.write("repo/main.tf", &main);
     fixture.root_in("outside", [("acme/net", "~> 1.1.0")]);
@@ -548,4 +550,25 @@ fn constraint_that_is_edited_without_a_new_version_is_printed() {
     kept 1 provider package (1.3 KiB) and 1 module
     --- stderr
     "#);
+}
+
+#[test]
+fn patch_stays_within_the_minor_version_and_opens_no_constraint() {
+    for (old, new, version) in [
+        ("1.0.0", "1.0.2", "1.0.2"),
+        ("~> 1.0.0", "~> 1.0.2", "1.0.2"),
+        ("~> 1.0", "~> 1.0", "1.0.2"),
+        (">= 1.0, < 1.0.2", ">= 1.0, < 1.0.2", "1.0.1"),
+    ] {
+        let fixture =
+            Fixture::with_providers([net_with_minor_versions().version("1.0.1").version("1.0.2")]);
+        fixture.root([("acme/net", "1.0.0")]);
+        fixture.run(["lock", "--platform", LINUX]).expect_code(0);
+        fixture.root([("acme/net", old)]);
+
+        run_upgrade(&fixture, &["--patch"]).expect_code(0);
+
+        assert_eq!(fixture.cx.read("main.tf"), required_providers([("acme/net", new)]));
+        assert!(locks_version(&fixture, ".", version), "{old}");
+    }
 }

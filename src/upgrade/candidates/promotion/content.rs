@@ -1,0 +1,141 @@
+//! Keeps a promotion from locking other files than the partner has tested.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use provender_configuration::lockfile::{LockedModule, ProviderLock};
+use provender_foundation::address::{PackageId, ProviderAddr};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint, Suggestion, hint};
+use provender_foundation::hash::{PackageHash, PackageIdentity};
+use provender_project::{CallPackage, ResolvedRoot};
+
+use crate::candidates::choice::UpgradeChoice;
+use crate::candidates::conflicts::UpgradedCalls;
+use crate::candidates::dependency::DependencyId;
+use crate::candidates::planner::{UpgradePlan, UpgradePlanner};
+use crate::candidates::promotion::partner::is_named;
+
+impl UpgradePlan<'_> {
+    /// The partner's entries of the promoted providers. The packages have to match them, as if this
+    /// root module had locked them itself.
+    pub(crate) fn promoted_providers(&self) -> BTreeMap<ProviderAddr, Arc<ProviderLock>> {
+        let mut locks =
+            self.partner.map(|partner| partner.providers.providers.clone()).unwrap_or_default();
+        locks.retain(|addr, _| {
+            let choice = self.choices.get(&DependencyId::Provider(addr.clone()));
+            choice.is_some_and(|choice| choice.dependency.is_promoted())
+        });
+        locks
+    }
+
+    /// Says whose hashes a promoted `package` has failed to match, if that is the `error`.
+    pub(crate) fn explain_untested_provider(
+        &self,
+        package: &PackageId,
+        error: Diagnostic,
+    ) -> Diagnostic {
+        let PackageId { addr, version, .. } = package;
+        let is_promoted =
+            self.promoted_providers().get(addr).is_some_and(|it| it.version == *version);
+        match self.partner {
+            Some(partner) if is_promoted && error.kind() == ErrorKind::Verification => {
+                error.with_only_hint(untested_hint(&partner.name, format!("{addr}@{version}")))
+            }
+            Some(_) | None => error,
+        }
+    }
+
+    /// The first module in `resolved` that should have the partner's files and does not, with the
+    /// promoted call that brings it. That is `None` if no call moves.
+    fn find_untested_module(
+        &self,
+        resolved: &ResolvedRoot,
+    ) -> Option<(Option<DependencyId>, Diagnostic)> {
+        let partner = self.partner?;
+        let moved = self.choices.values().filter(|choice| is_moved_by_promotion(choice));
+        let moved = UpgradedCalls(moved.filter_map(|it| it.dependency.id.key().cloned()).collect());
+
+        resolved.calls().iter().find_map(|(key, called)| {
+            let CallPackage::Hashed(entry) = &called.package else { return None };
+            let choice = self.choices.get(&DependencyId::Call(key.clone()))?;
+            let dependency = &choice.dependency;
+
+            let calls = partner.calls_of(dependency);
+            if is_named(dependency) || calls.iter().any(|call| has_same_files(&call.entry, entry)) {
+                return None;
+            }
+
+            let is_new = resolved.locks().module(key) != Some(entry);
+            let cause = moved.responsible_for(key).filter(|_| is_new);
+            let has_goal = dependency.is_promoted()
+                && choice.release.is_some()
+                && choice.held_back().is_none();
+            if cause.is_none() && !has_goal {
+                return None;
+            }
+
+            let tested = calls
+                .iter()
+                .map(|call| &call.entry)
+                .max_by_key(|it| it.version == entry.version)?;
+            let (new, old) = match (&entry.identity, &tested.identity) {
+                (PackageIdentity::Commit(new), PackageIdentity::Commit(old)) if new != old => {
+                    (new.short().to_owned(), old.short().to_owned())
+                }
+                (_, _) => (entry.hash.all.to_string(), tested.hash.all.to_string()),
+            };
+            let name = &partner.name;
+            let message = format!("{} is at {new}, but `{name}` has locked {old}", entry.label());
+
+            let cause = cause.map(|key| DependencyId::Call(key.clone()));
+            let named = &self.choices[cause.as_ref().unwrap_or(&dependency.id)];
+            let hint = untested_hint(name, named.dependency.id.key()?.address());
+            Some((cause, self.in_root(ErrorKind::Verification.error(message).hint(hint))))
+        })
+    }
+}
+
+impl UpgradePlanner<'_> {
+    /// Gives up a promoted call that would bring other files than the partner has locked. Returns
+    /// whether there was one.
+    pub(crate) fn reject_untested_modules(
+        &mut self,
+        index: usize,
+        resolved: &ResolvedRoot,
+    ) -> bool {
+        match self.roots[index].find_untested_module(resolved) {
+            Some((Some(call), error)) => self.roots[index].give_up(&call, error),
+            Some((None, error)) => self.fail_root(index, vec![error]),
+            None => return false,
+        }
+        true
+    }
+}
+
+/// Whether the promotion moves a call that could also stay, which one that it adds cannot.
+fn is_moved_by_promotion(choice: &UpgradeChoice) -> bool {
+    let dependency = &choice.dependency;
+    let can_stay = dependency.is_own || dependency.locked.is_some();
+    dependency.is_promoted() && can_stay && choice.new_release().is_some()
+}
+
+/// Compares what both entries can show. A mirror packs the repository of a registry module, and the
+/// hash of an archive covers line ends.
+fn has_same_files(one: &LockedModule, other: &LockedModule) -> bool {
+    let is_packed = |commit: &LockedModule, archive: &LockedModule| {
+        let has_hash = |exact: &PackageHash| *exact == archive.hash.all;
+        commit.exact_hash.as_ref().map_or(commit.hash == archive.hash, has_hash)
+    };
+
+    one.directory == other.directory
+        && match (one.identity.commit(), other.identity.commit()) {
+            (Some(_), None) => is_packed(one, other),
+            (None, Some(_)) => is_packed(other, one),
+            (own, others) => own == others && one.hash == other.hash,
+        }
+}
+
+fn untested_hint(partner: &str, address: String) -> Hint {
+    hint!("find out why the package has changed since `{partner}` locked it")
+        .and(hint!("to take an untested one, run ", Suggestion::Upgrade(Some(address))))
+}

@@ -1,0 +1,263 @@
+//! Finds the release that a partner has locked for each dependency, and makes it the goal.
+
+use std::collections::BTreeSet;
+
+use provender_configuration::RootModule;
+use provender_configuration::lockfile::{LockedModule, ModuleLock, ProviderLocks};
+use provender_foundation::address::{CallKey, GitRelease, ModuleSource, commit_prefix};
+use provender_foundation::diagnostic::Diagnostic;
+use provender_packages::module::read_module_lock;
+use provender_packages::report::format_names;
+use provender_project::{DependencyAddr, Release, names_release, read_locks_leniently};
+
+use crate::candidates::dependency::{Dependency, DependencyId, UpgradeGoal, UpgradeRule};
+use crate::candidates::goals::is_same_package;
+use crate::candidates::planner::UpgradePlan;
+
+/// The lock files of the root module whose versions another one takes.
+#[derive(Debug)]
+pub(crate) struct Partner {
+    pub(super) name: String,
+    pub(super) providers: ProviderLocks,
+    /// `None` without a module lock.
+    calls: Option<Vec<LockedCall>>,
+}
+
+#[derive(Debug)]
+pub(super) struct LockedCall {
+    key: CallKey,
+    source: ModuleSource,
+    pub(super) entry: LockedModule,
+    /// Whether a downloaded module has the call.
+    is_nested: bool,
+}
+
+impl Partner {
+    /// Fails if a lock file is invalid.
+    pub(super) fn read(name: String, root: &RootModule) -> Result<Self, Diagnostic> {
+        let calls = read_module_lock(root)?.map(|lock| {
+            let calls = lock.calls.iter().filter_map(|(key, entry)| {
+                let source = ModuleSource::parse(entry.source.as_str(), root.tool).ok()?;
+                let is_nested =
+                    lock.calls.keys().any(|other| key.starts_with(&format!("{other}.")));
+                Some(LockedCall { key: key.clone(), source, entry: entry.clone(), is_nested })
+            });
+            calls.collect()
+        });
+        Ok(Self { name, providers: read_locks_leniently(root)?, calls })
+    }
+
+    /// The entries of branches and moving tags. A call that has none yet starts with their commits.
+    pub(crate) fn moving_entries(&self) -> ModuleLock {
+        let moving = self.calls.iter().flatten().filter(|call| moving_ref(&call.source).is_some());
+        let mut lock = ModuleLock::default();
+        lock.calls.extend(moving.map(|call| (call.key.clone(), call.entry.clone())));
+        lock
+    }
+
+    /// The calls of the module that `dependency` calls: the same directory of the same package.
+    pub(super) fn calls_of(&self, dependency: &Dependency) -> Vec<&LockedCall> {
+        let Some(source) = &dependency.source else { return Vec::new() };
+
+        let calls = self.calls.iter().flatten().filter(|call| {
+            is_same_package(&DependencyAddr::from_source(&call.source), &dependency.package)
+                && call.source.directory().ok() == source.directory().ok()
+        });
+        calls.collect()
+    }
+
+    fn has_package(&self, dependency: &Dependency) -> bool {
+        match &dependency.id {
+            DependencyId::Provider(addr) => self.providers.providers.contains_key(addr),
+            DependencyId::Call(_) => !self.calls_of(dependency).is_empty(),
+        }
+    }
+
+    /// Sets the goal of a dependency that may or must move, once its releases are known.
+    pub(crate) fn set_goal(&self, dependency: &mut Dependency) {
+        let must_move = dependency.selection == UpgradeRule::IfNeeded
+            && dependency.keepable(&dependency.constraints).is_none();
+        if !(dependency.is_selected() || must_move)
+            || is_named(dependency)
+            || dependency.error.is_some()
+        {
+            return;
+        }
+
+        let found = self.find_release(dependency);
+        let Ok(Some(release)) = found else {
+            dependency.selection = UpgradeRule::IfNeeded;
+            dependency.promotion = found.err().map(Err);
+            return;
+        };
+
+        // A provider without an entry must not fall back to a version that nobody has tested.
+        if dependency.id.key().is_none() && dependency.locked.is_none() {
+            dependency.current = None;
+        }
+        dependency.goal = UpgradeGoal::Exactly(release.version);
+        dependency.promotion = Some(Ok(()));
+    }
+
+    /// The release to take; `None` if there is nothing to take or to report. Fails with the reason
+    /// why the dependency keeps another version than the partner has.
+    fn find_release(&self, dependency: &Dependency) -> Result<Option<Release>, String> {
+        let release = match &dependency.id {
+            DependencyId::Provider(addr) => {
+                self.providers.providers.get(addr).map(|lock| Release::from_provider(&lock.version))
+            }
+            DependencyId::Call(key) => self.find_module(key, dependency)?,
+        };
+        let Some(release) = release else { return Ok(None) };
+
+        // A downloaded module decides which versions its own calls may have.
+        let is_allowed = dependency.requirement().allows(&release);
+        if dependency.is_nested() && !is_allowed {
+            return Err(format!("the module that calls it excludes {release}"));
+        }
+
+        // Without a lock entry that can stay, a dependency would merely get the newest version.
+        let is_open = dependency.locked.is_none()
+            || (dependency.is_nested() && dependency.keepable(&dependency.constraints).is_none());
+        let current = dependency.current.as_ref().map(|current| &current.version);
+        let mut versions = current.into_iter().chain(&dependency.base);
+        if !(is_open && is_allowed) && versions.any(|own| own.total_cmp(&release.version).is_gt()) {
+            return Err(format!("`{}` has the older version {release}", self.name));
+        }
+        Ok(Some(release))
+    }
+
+    /// A root module can call one module in several versions. The call with the same name counts,
+    /// or else the one whose name ends alike. A call that the user has written prefers its like.
+    fn find_module(
+        &self,
+        key: &CallKey,
+        dependency: &Dependency,
+    ) -> Result<Option<Release>, String> {
+        let closeness = |call: &LockedCall| {
+            let names = call.key.rsplit('.').zip(key.rsplit('.'));
+            let common = names.take_while(|(one, other)| one == other).count();
+            (call.key == *key, call.is_nested != dependency.is_own, common)
+        };
+        let mut calls = self.calls_of(dependency);
+        let best = calls.iter().map(|call| closeness(call)).max();
+        calls.retain(|call| Some(closeness(call)) == best);
+
+        let name = &self.name;
+        let versions: BTreeSet<_> = calls.iter().filter_map(|call| call.release()).collect();
+        if versions.len() > 1 {
+            let versions = format_names(versions.iter().map(ToString::to_string));
+            return Err(format!("`{name}` has several versions: {versions}"));
+        }
+
+        let (Some(call), Some(release)) = (calls.first(), versions.first()) else {
+            return Ok(None);
+        };
+        let (None, Some(commit)) = (&call.entry.version, call.entry.identity.commit()) else {
+            return Ok(Some(release.clone()));
+        };
+        let listed = |is_match: &dyn Fn(&Release) -> bool| {
+            Some(dependency.releases.iter().find(|listed| is_match(listed))?.clone())
+        };
+        let revision = format!("`{name}` has `{release}` at {}", commit.short());
+        let commit = Release::from_commit(commit);
+        if dependency.current.as_ref().is_some_and(|current| current.name == commit.name) {
+            return Ok(None);
+        }
+
+        // Commits have no order, so only the newest one is known not to be a step back.
+        let own = dependency.source.as_ref().and_then(moving_ref);
+        if own.zip(moving_ref(&call.source)).is_some_and(|(own, other)| own.has_same_pin(&other)) {
+            let has_commit = dependency
+                .locked
+                .as_ref()
+                .is_none_or(|own| *own == commit || own.is_tag_at(&commit.name));
+            return match listed(&|listed| *listed == commit) {
+                None if !has_commit => Err(format!("{revision}, which is not the newest commit")),
+                head => Ok(head),
+            };
+        }
+
+        // If the repository lacks the version, that fails later, like one that the user names.
+        let has_tags = dependency.releases.iter().any(|listed| listed.tag().is_some());
+        let tag = listed(&|listed| listed.is_tag_at(&release.name))
+            .or_else(|| (has_tags && names_release(&release.name)).then(|| release.clone()))
+            .or_else(|| listed(&|listed| listed.is_tag_at(&commit.name)));
+        tag.map(Some).ok_or_else(|| format!("{revision}, and only version tags can be compared"))
+    }
+
+    /// One sentence for each part of `plan` that does not get what this partner has.
+    pub(super) fn describe_kept(&self, plan: &UpgradePlan<'_>) -> Vec<String> {
+        let dependencies = || plan.latest.dependencies.values();
+
+        let mut texts = Vec::new();
+        for dependency in dependencies() {
+            let Some(Err(reason)) = &dependency.promotion else { continue };
+            let version = dependency.current.as_ref().map(|current| format!(" at {current}"));
+            let version = version.unwrap_or_default();
+            texts.push(format!("`{}` stays{version}, because {reason}", dependency.package));
+        }
+
+        let name = &self.name;
+        if self.calls.is_none() && dependencies().any(|dependency| dependency.source.is_some()) {
+            texts.push(format!("modules keep their versions, because `{name}` has no module lock"));
+        } else if dependencies().all(|dependency| !self.has_package(dependency)) {
+            let text = || {
+                format!("nothing is promoted, because `{name}` locks none of the required packages")
+            };
+            texts.extend(dependencies().next().map(|_| text()));
+        }
+        texts
+    }
+}
+
+impl LockedCall {
+    /// The version, or the `ref` of a git source. Other sources have neither.
+    fn release(&self) -> Option<Release> {
+        match (&self.entry.version, git_release(&self.source)) {
+            (Some(version), _) => Some(Release::from_module(version)),
+            (None, git) => {
+                Some(Release::from_reference(git?.reference.as_deref().unwrap_or("HEAD")))
+            }
+        }
+    }
+}
+
+impl UpgradePlan<'_> {
+    /// Leaves a dependency alone unless the partner has its package, or the user names its version.
+    /// One that a new module adds is promoted even if the user has named only that module.
+    pub(crate) fn select_for_promotion(&self, dependency: &mut Dependency) {
+        let is_added = !self.before.dependencies.is_empty()
+            && !self.before.dependencies.contains_key(&dependency.id)
+            && dependency.locked.is_none();
+        let is_promoted = |partner: &Partner| {
+            is_named(dependency)
+                || (partner.has_package(dependency) && (dependency.is_selected() || is_added))
+        };
+
+        if dependency.selection != UpgradeRule::Excepted {
+            let is_selected = self.partner.is_some_and(is_promoted);
+            dependency.selection =
+                if is_selected { UpgradeRule::Selected } else { UpgradeRule::IfNeeded };
+        }
+    }
+}
+
+/// Whether the user has named the version of `dependency`.
+pub(super) fn is_named(dependency: &Dependency) -> bool {
+    matches!(dependency.goal, UpgradeGoal::Exactly(_)) && !dependency.is_promoted()
+}
+
+fn git_release(source: &ModuleSource) -> Option<GitRelease> {
+    let ModuleSource::Remote(module) = source else { return None };
+    GitRelease::from_remote(module)
+}
+
+/// The release of a git source whose `ref` is expected to move.
+fn moving_ref(source: &ModuleSource) -> Option<GitRelease> {
+    git_release(source).filter(|git| {
+        git.reference
+            .as_deref()
+            .is_none_or(|name| !names_release(name) && commit_prefix(name).is_none())
+    })
+}

@@ -1,0 +1,175 @@
+//! The releases of a git source: the tags of its series, and the newest commit of a ref that moves.
+
+use std::collections::BTreeMap;
+
+use provender_foundation::address::{evident_tags, release_tags};
+use provender_foundation::hash::CommitId;
+use provender_foundation::secret::sanitize_server_text;
+use provender_foundation::version::VersionTag;
+use provender_packages::module::TagStatuses;
+use provender_packages::report::git_ref;
+use provender_project::{ConfiguredRoot, DependencyAddr, Release, names_release};
+use provender_protocols::git::Refs;
+
+use crate::candidates::dependency::{Dependency, UpgradeGoal, is_patch_of};
+use crate::candidates::resolution::declared::DeclaredGitSource;
+use crate::candidates::sources::apply_rules;
+
+/// What the repository of a call, its mirror and the rules say about its refs.
+pub(super) struct GitReleases<'g> {
+    root: &'g ConfiguredRoot<'g>,
+    package: DependencyAddr,
+    git: &'g DeclaredGitSource,
+    refs: &'g Refs,
+    statuses: TagStatuses,
+    tags_by_commit: BTreeMap<&'g CommitId, Vec<String>>,
+    /// The `ref` in the lock entry, and its commit.
+    locked: Option<(String, &'g CommitId)>,
+}
+
+impl<'g> GitReleases<'g> {
+    pub(super) fn new(
+        root: &'g ConfiguredRoot<'g>,
+        package: DependencyAddr,
+        git: &'g DeclaredGitSource,
+        refs: &'g Refs,
+        statuses: TagStatuses,
+    ) -> Self {
+        let locked = git.locked.as_ref().and_then(|entry| {
+            let reference = git_ref(entry.source.as_str()).unwrap_or_else(|| "HEAD".to_owned());
+            Some((reference, entry.identity.commit()?))
+        });
+        Self { root, package, git, refs, statuses, tags_by_commit: refs.tags_by_commit(), locked }
+    }
+
+    /// Sets the releases of `dependency` and its current one, or says why it has none.
+    pub(super) fn add_to(&self, dependency: &mut Dependency) {
+        dependency.constraints.clear();
+        let has_series = self.add_series(dependency);
+        let is_release = has_series && self.git.tags.iter().any(|(tag, _)| tag.precision() == 3);
+        if is_release || self.add_moving_ref(dependency) || has_series {
+            return;
+        }
+
+        dependency.unchecked = Some(if self.git.module.pinned_commit().is_some() {
+            let location = &self.git.location;
+            tracing::warn!("the comment in `{location}` names no tag of the pinned commit");
+            "the comment names no tag of the pinned commit"
+        } else if self.refs.branch_head(self.git.module.reference()).is_some() {
+            "a branch that is named like a release moves only with `lock --upgrade module.NAME`"
+        } else {
+            "the `ref` is neither a version tag nor a branch"
+        });
+    }
+
+    /// Adds the tags that are like the written one. Returns `false` if the source names no tag.
+    fn add_series(&self, dependency: &mut Dependency) -> bool {
+        for (tag, constraint) in &self.git.tags {
+            let series = tag.matching(&self.refs.tag_names()).into_iter().filter_map(|tag| {
+                let (name, commit) = (tag.to_string(), self.refs.tag_commit(&tag.to_string())?);
+                Some(self.judge(Release::from_tag(tag, commit.clone()), &name, &commit))
+            });
+            let releases: Vec<_> = series.collect();
+            let Some(written) = self.written_tag(tag, &releases) else { continue };
+
+            // Several tags can have one commit, so the written one goes first.
+            dependency.locked = self.locked.as_ref().and_then(|(locked, _)| {
+                let mut all = [&written].into_iter().chain(&releases);
+                all.find(|release| release.name == *locked || release.is_tag_at(locked)).cloned()
+            });
+            dependency.current = dependency.locked.clone().or(Some(written));
+            dependency.constraints.push(constraint.clone());
+            dependency.releases = releases.into();
+            return true;
+        }
+        false
+    }
+
+    /// The release of `tag`, which the `ref` names or stands for.
+    fn written_tag(&self, tag: &VersionTag, releases: &[Release]) -> Option<Release> {
+        let reference = self.git.module.reference();
+        let listed = releases.iter().find(|release| release.version == *tag.version());
+        let pinned = self.git.module.pinned_commit();
+        let name = if pinned.is_some() { reference.to_owned() } else { tag.to_string() };
+        if let Some(listed) = listed.filter(|release| release.is_tag_at(&name)) {
+            return Some(listed.clone());
+        }
+
+        // The publisher often deletes a bad release, and a server hides it. That must not keep the
+        // upgrade from leaving it. In a comment, a bare number may be the version of anything.
+        let lost = apply_rules(self.root, &self.package, Release::from_lost_tag(tag));
+        let is_lost = match pinned {
+            None => self.refs.branch_head(reference).is_none(),
+            Some(commit) => {
+                let is_tag =
+                    !tag.prefix().is_empty() && self.refs.tags_at(&commit.to_string()).is_empty();
+                listed.is_none() && (is_tag || lost.is_denied)
+            }
+        };
+        if !is_lost || releases.is_empty() {
+            return None;
+        }
+
+        if !lost.is_denied {
+            tracing::warn!("the tag `{tag}` of `{}` cannot be found", self.package);
+        }
+        Some(lost)
+    }
+
+    /// Adds the newest commit of a branch, or of a tag such as `v1` that has moved since it was
+    /// locked. Returns `false` for any other ref.
+    fn add_moving_ref(&self, dependency: &mut Dependency) -> bool {
+        let reference = self.git.module.reference();
+        if self.git.locked.is_some() && names_release(reference) {
+            return false;
+        }
+
+        let locked = self.locked.as_ref().filter(|(name, _)| name == reference);
+        let locked = locked.map(|(_, commit)| *commit);
+        let moved =
+            self.refs.tag_commit(reference).filter(|new| locked.is_some_and(|old| old != new));
+        let Some(head) = moved.clone().or_else(|| self.refs.branch_head(reference)) else {
+            dependency.locked = dependency.locked.take().or(locked.map(Release::from_commit));
+            return false;
+        };
+
+        // The commits of a tag take its place in the series. A branch is no release.
+        let version = Release::from_reference(reference).version;
+        let release = |commit| match Release::from_commit(commit) {
+            release if moved.is_none() => release,
+            release => {
+                self.judge(Release { version: version.clone(), ..release }, reference, commit)
+            }
+        };
+        let (current, head) = (release(locked.unwrap_or(&head)), release(&head));
+
+        let [old, new] = [&current, &head].map(|it| VersionTag::parse(it.judged_as.first()?));
+        let is_patch =
+            old.zip(new).is_some_and(|(old, new)| is_patch_of(new.version(), old.version()));
+        let head =
+            if dependency.goal == UpgradeGoal::Patch && !is_patch { current.clone() } else { head };
+
+        let mut releases = dependency.releases.to_vec();
+        let position = releases.iter().position(|release| release.name == reference);
+        releases.splice(position.map_or(0..0, |index| index..index + 1), [head]);
+        dependency.releases = releases.into();
+        dependency.locked = locked.map(|_| current.clone());
+        dependency.current = Some(current);
+        true
+    }
+
+    /// Applies the rules to the `release` of the tag `name`. One that moves is judged as the release
+    /// at `commit`.
+    fn judge(&self, mut release: Release, name: &str, commit: &CommitId) -> Release {
+        let at_commit = self.tags_by_commit.get(commit).map_or(&[][..], Vec::as_slice);
+        release.judged_as =
+            evident_tags(name).unwrap_or_else(|| release_tags(name, at_commit, &[]));
+
+        let TagStatuses { denied, deprecated, .. } = &self.statuses;
+        let tags = || release.judged_as.iter();
+        let is_denied = tags().any(|tag| denied.contains_key(tag));
+        let deprecation = tags().find_map(|tag| deprecated.get(tag));
+        let deprecation = deprecation.map(|text| sanitize_server_text(text));
+        apply_rules(self.root, &self.package, Release { is_denied, deprecation, ..release })
+    }
+}
