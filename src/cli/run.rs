@@ -5,7 +5,7 @@ use std::ffi::OsString;
 use std::path::Path;
 use std::process;
 
-use clap::CommandFactory as _;
+use clap::{CommandFactory as _, Parser as _};
 
 use provender_exec::{Invocation, ToolProgram, is_git, is_terragrunt};
 use provender_foundation::diagnostic::Diagnostic;

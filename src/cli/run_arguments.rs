@@ -72,7 +72,7 @@ pub(crate) fn run_arguments(
         // A shim runs wherever its caller starts the tool, so make `--chdir` relative to the user's
         // directory.
         let invocation = Invocation::from_environment(context.environment);
-        let start = invocation.as_ref().map_or(None, Invocation::user_dir);
+        let start = invocation.as_ref().ok().and_then(|own| own.user_dir.as_deref());
         common.extend(chdir_option(options, start.unwrap_or(options.working_dir)));
     } else {
         common.extend(chdir_option(options, options.working_dir));

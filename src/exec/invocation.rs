@@ -35,7 +35,7 @@ pub struct Invocation {
     /// The base of the relative paths in `args`. `None` if a shim runs without `exec`.
     pub dir: Option<PathBuf>,
     /// Where the user has started `exec`, before any `--chdir`.
-    user_dir: Option<PathBuf>,
+    pub user_dir: Option<PathBuf>,
     /// The command line up to the command to run.
     pub args: Vec<String>,
     /// The tool that `--tool` or `PROVENDER_TOOL` names.
