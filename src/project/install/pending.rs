@@ -80,6 +80,11 @@ impl<'a> PendingInstall<'a> {
         let mut resolved = ResolvedRoot::new(module, options.scope, locks, required, relocked)?;
         root.register(resolved.required(), &resolved.locks().usable);
         resolved.find_private_overrides(root).await;
+        // Do not suggest `lock` for a call that it would refuse to lock.
+        for outcome in &mut results.modules {
+            outcome.is_unlocked &= !resolved.private_overrides.sets_call(&outcome.key);
+        }
+
         if options.lock_mode == LockMode::Locked {
             ensure_locks_current(root, &resolved, &results, options.unused_entries, reporter)?;
         }

@@ -66,7 +66,7 @@ impl PrivateOverrides {
     }
 
     /// Whether a file sets the source or version of the call `key`, or of one above it.
-    pub(crate) fn sets_call(&self, key: &CallKey) -> bool {
+    pub(crate) fn sets_call(&self, key: &str) -> bool {
         self.calls.keys().any(|call| is_in_call(key, call))
     }
 

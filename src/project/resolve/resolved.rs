@@ -295,6 +295,6 @@ impl ResolvedRoot {
 }
 
 /// Whether `key` is `call` or a call below it.
-pub(super) fn is_in_call(key: &CallKey, call: &CallKey) -> bool {
+pub(super) fn is_in_call(key: &str, call: &str) -> bool {
     key == call || key.starts_with(&format!("{call}."))
 }

@@ -240,7 +240,11 @@ fn root_module_behind_a_link_fails_the_commands_that_claim_to_cover_all() {
     fs::remove_file(fixture.cx.work_dir().join("build-out")).unwrap();
     fs::remove_file(fixture.cx.work_dir().join("shared")).unwrap();
     link("../outside", "more");
-    assert_snapshot!(run_line(&fixture, "check -r").stderr, @"");
+    assert_snapshot!(run_line(&fixture, "check -r").stderr, @"
+    error: skipped the root modules behind the link `more`
+
+    hint: cover them in a run with `--chdir more`, and skip them here with `--exclude more` or `exclude` in `provender.hcl`
+    ");
     for command in commands {
         run_line(&fixture, command).expect_failure(exit_code::LOCAL, "behind the link `more`");
         run_line(&fixture, &format!("{command} --exclude more")).expect_code(0);

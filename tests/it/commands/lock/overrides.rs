@@ -39,7 +39,12 @@ fn other_ref_is_installed_but_locked_only_by_name() {
     let before = locks(&fixture);
     fixture.base.cx.write(IGNORED, other_ref);
 
-    assert_snapshot!(run_line(&fixture.base, "lock").expect_code(exit_code::DIFFERENCE).stderr, @"");
+    assert_snapshot!(run_line(&fixture.base, "lock").expect_code(exit_code::DIFFERENCE).stderr, @"
+    error: the lock entry of `module.m` would change with `dev_override.tf`, which other checkouts may lack
+
+    hint: if the file is only yours, delete it before you lock
+    hint: to change the entry all the same, run `provender lock --upgrade module.m --tool tofu`
+    ");
     run_line(&fixture.base, "lock --upgrade").expect_failure(exit_code::DIFFERENCE, IGNORED);
     run_line(&fixture.base, "install").expect_code(0);
     assert!(fixture.installed(".", "m/README").exists());

@@ -99,7 +99,14 @@ fn source_that_cannot_be_computed_fails_after_the_rest() {
     let fixture = stack_in_repository(source, ".terragrunt-stack/app");
     let verify = "mirror verify mirror --recursive";
 
-    assert_snapshot!(run_line(&fixture, MIRROR).expect_code(exit_code::DIFFERENCE).stderr, @"");
+    assert_snapshot!(run_line(&fixture, MIRROR).expect_code(exit_code::DIFFERENCE).stderr, @"
+    + registry.example.test/acme/net 2.0.0
+    error: cannot mirror the root module `prod/.terragrunt-stack/app`
+      caused by: a stack's catalog is unknown; cannot compute the source of `unit.app` in `prod/terragrunt.stack.hcl`: it depends on the environment variable `WHERE`
+
+    hint: add `--allow-env WHERE`
+    hint: to leave the root module out, add it to `exclude` in `provender.hcl`, or pass `--exclude GLOB`
+    ");
     assert!(fixture.mirrored("net").is_dir());
     run_line(&fixture, verify).expect_failure(exit_code::DIFFERENCE, "--allow-env WHERE");
 

@@ -10,9 +10,11 @@ use provender_test_support::fixtures::module_mirror::{locate, publish_module_fil
 use provender_test_support::fixtures::module_server::ModuleFixture;
 use provender_test_support::fixtures::names::HOST;
 use provender_test_support::fixtures::private_server::PrivateServerFixture;
+use provender_test_support::fixtures::remote_module::registry_with_remote_module;
 use provender_test_support::fixtures::terragrunt::unit_with_source;
 use provender_test_support::module::call;
 use provender_test_support::repository::{Repository, create_tagged, git};
+use provender_test_support::server::Transport;
 use provender_test_support::{Reply, exit_code, programs, tree};
 
 /// `ci:hunter2`
@@ -349,7 +351,7 @@ fn checkout_with_lfs_attributes_but_no_pointers_is_cached() {
 #[test]
 fn lock_file_of_a_converted_module_is_that_of_every_machine() {
     let locks = ["false", "true"].map(|autocrlf| {
-        let fixture = ModuleFixture::standard();
+        let fixture = ModuleFixture::with_fixture(registry_with_remote_module(), Transport::Plain);
         let repository = fixture.repository("net");
         repository.commit([("main.tf", "# a\n")], "v1");
         let base = "/v1/modules/acme/net/any";

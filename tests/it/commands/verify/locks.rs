@@ -507,7 +507,12 @@ fn package_without_a_hash_to_compare_is_skipped_unless_it_is_required() {
 
     let summary = "verified 0 provider packages, skipped 1 provider package; pass `--lock FILE` to compare with its hashes\n";
     assert_eq!(verify(&[]).expect_code(0).stdout, summary);
-    insta::assert_snapshot!(verify(&required).expect_code(exit_code::DIFFERENCE).stderr, @"");
+    insta::assert_snapshot!(verify(&required).expect_code(exit_code::DIFFERENCE).stderr, @"
+    skipped registry.example.test/acme/net 1.0.0
+    error: cannot verify `registry.example.test/acme/net` 1.0.0 for `linux_amd64`, for which no lock file and no index has a hash
+
+    hint: if you trust its files, lock them with `provender lock --root .`, or add the published package with `provender mirror`
+    ");
 
     fixture.cx.run(["lock", "--mirror", "plain", "--platform", LINUX]).expect_code(0);
     verify(&required).expect_code(0);
