@@ -52,7 +52,9 @@ impl DirPattern {
             return None;
         }
 
-        Some(Self { search_dir: normalize_path(&self.search_dir.join(search_dir)), ..self })
+        // The base directory must stay empty, since no pattern matches a path that starts with `./`.
+        let joined = normalize_path(&self.search_dir.join(search_dir));
+        Some(Self { search_dir: joined.strip_prefix(".").unwrap_or(&joined).to_owned(), ..self })
     }
 
     /// Whether this pattern matches a directory, given relative to the one that is searched.
