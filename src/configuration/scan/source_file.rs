@@ -50,9 +50,16 @@ impl SourceFile {
         };
 
         let location = Location { column: Some(1), ..Location::new(&display_path, 1) };
-        let read = match read_root {
-            Some(read_root) => read_root.read_following_links(&path, MAX_CONFIG_BYTES),
-            None => fs::read_capped(&path, MAX_CONFIG_BYTES)
+        let plain = read_root.and_then(|read_root| read_root.read_plain(&path, MAX_CONFIG_BYTES));
+
+        // A symlink is never quoted, because it may lead to a file with secret variables (promise 5).
+        let may_quote =
+            read_root.is_some_and(ReadRoot::may_quote) && (plain.is_some() || !path.is_symlink());
+
+        let read = match (plain, read_root) {
+            (Some(Ok(bytes)), _) => Ok(LinkedFile { bytes, outside: None }),
+            (_, Some(read_root)) => read_root.read_following_links(&path, MAX_CONFIG_BYTES),
+            (_, None) => fs::read_capped(&path, MAX_CONFIG_BYTES)
                 .map(|bytes| LinkedFile { bytes, outside: None })
                 .map_err(|error| error.source.into()),
         };
@@ -62,9 +69,7 @@ impl SourceFile {
         let source = Self::from_bytes(&display_path, file.syntax, &bytes)?;
 
         let is_external = outside.is_some();
-        let is_quotable =
-            !is_external && read_root.is_some_and(|read_root| read_root.may_quote(&path));
-        Ok(Self { is_external, is_quotable, ..source })
+        Ok(Self { is_external, is_quotable: may_quote && !is_external, ..source })
     }
 
     /// A file that is already in memory. Removes a byte order mark. Errors do not show its lines.

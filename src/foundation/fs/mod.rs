@@ -68,17 +68,17 @@ pub use system::private_dir::{create_private_dir_all, is_world_writable};
 pub use system::space::{is_disk_full, is_mount_point};
 pub use system::{available_space, canonicalize, has_same_owner, read_cached};
 pub(crate) use system::{is_owner_executable, name_to_bytes, read_at};
-pub use tree::copy::{CopyMethod, CopyOptions, copy_tree, copy_tree_again, copy_tree_hashed};
+pub use tree::copy::{CopyMethod, CopyOptions, copy_tree, copy_tree_hashed};
 pub use tree::digest::{TreeDigest, hash_tree};
 pub use tree::directory::{TempDir, create_dir_all, remove_dir_all};
-pub use tree::file_contents::FileContents;
 pub use tree::fingerprint::{
-    FileFingerprint, PortableFingerprint, backdate_and_fingerprint, backdate_files,
+    FileFingerprint, PortableFingerprint, backdate_and_fingerprint, backdate_and_fingerprint_tree,
     fingerprint_files, fingerprint_paths, fingerprint_tree, list_dirs_recursively,
     restore_fingerprints, touch, wait_for_clock_tick,
 };
 pub use tree::list::{file_names, sorted_entries};
 pub(crate) use tree::modes::set_permission_bits;
 pub use tree::modes::{FileModes, set_default_modes};
+pub use tree::repeated_copy::RepeatedCopy;
 pub use tree::unshare::break_hard_links;
 pub use tree::walk::{DirWalk, WalkLimits, walk, walk_unsorted};

@@ -6,6 +6,8 @@ use std::path::Path;
 use std::time::SystemTime;
 
 use crate::fs::error::DiskError;
+use crate::fs::system;
+use crate::fs::system::types::Access;
 
 /// The directories of system devices and of the shell's own pipes (`<(COMMAND)`).
 const SYSTEM_DIRS: [&str; 2] = ["/dev", "/proc"];
@@ -46,14 +48,35 @@ pub fn open_file(path: &Path) -> io::Result<io::Take<File>> {
 }
 
 pub(super) fn read(path: &Path, max_size: u64) -> io::Result<Vec<u8>> {
-    let mut file = open_file(path)?;
-    let expected_size = usize::try_from(file.limit().min(max_size)).unwrap_or_default();
-    if is_system_path(path) || file.limit() > 0 {
-        file.set_limit(u64::MAX);
+    let file = open_file(path)?;
+    let size = file.limit();
+    if size == 0 && !is_system_path(path) {
+        return Ok(Vec::new());
+    }
+    read_opened(file.into_inner(), size, max_size)
+}
+
+/// Reads the regular file at the absolute `path` with fewer system calls than a check of its links
+/// needs. `None` if the path has a symlink or names anything else, or the system cannot tell.
+pub(super) fn read_without_links(path: &Path, max_size: u64) -> Option<io::Result<Vec<u8>>> {
+    let file = system::open_without_links(path, Access::Read)?;
+    let metadata = file.metadata().ok().filter(|found| found.is_file() && found.len() > 0)?;
+    Some(read_opened(file, metadata.len(), max_size))
+}
+
+/// Reads a `file` that has reported this `size`.
+fn read_opened(mut file: File, size: u64, max_size: u64) -> io::Result<Vec<u8>> {
+    // If a read of one more byte gives the reported size, no further read has to find the end.
+    let mut bytes = vec![0; usize::try_from(size.min(max_size)).unwrap_or_default() + 1];
+    let count = match file.read(&mut bytes) {
+        Err(error) if error.kind() == io::ErrorKind::Interrupted => 0,
+        count => count?,
+    };
+    bytes.truncate(count);
+    if count == 0 || count as u64 != size {
+        file.take(max_size.saturating_add(1) - count as u64).read_to_end(&mut bytes)?;
     }
 
-    let mut bytes = Vec::with_capacity(expected_size);
-    file.take(max_size.saturating_add(1)).read_to_end(&mut bytes)?;
     if bytes.len() as u64 > max_size {
         return Err(io::Error::new(
             io::ErrorKind::FileTooLarge,

@@ -5,7 +5,7 @@
 //! that they call are obtained at once, each only once, and so on until every call is done.
 //! Only the requests overlap. Calls are read and recorded in a fixed order.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use futures_util::{StreamExt, stream};
 use tracing::Instrument;
@@ -14,6 +14,7 @@ use provender_foundation::diagnostic::{ErrorKind, ErrorScope};
 use provender_foundation::hash::PackageIdentity;
 
 use crate::module::error::ModuleInstallError;
+use crate::module::fetch::cached_fetcher::CachedModuleFetcher;
 use crate::module::job::{ModuleJob, ResolvedModuleJob};
 use crate::module::resolve::releases::OfflineVersions;
 use crate::module::resolve::resolver::ModuleResolver;
@@ -30,6 +31,11 @@ pub trait ModuleVisitor {
     type Module;
     /// Why one call failed. Errors from resolving the call are converted to it.
     type Error: From<ModuleInstallError>;
+
+    /// The fetcher that `fetch` uses, if that checks out the commits of repositories.
+    fn fetcher(&self) -> Option<&CachedModuleFetcher<'_>> {
+        None
+    }
 
     /// Reads the modules that are on disk, and returns the calls that need a package. `None` ends
     /// the walk.
@@ -60,6 +66,7 @@ pub async fn visit_modules<V: ModuleVisitor>(mut visits: Vec<VisitDriver<'_, V>>
     while !visits.is_empty() {
         let level = next_level(&mut visits).await;
         let packages = resolve_level(&mut visits, level, jobs).await;
+        announce_refs(&visits, &packages);
 
         // Unlike `buffered`, this starts further downloads while the first one is still running.
         let fetching = stream::iter(packages.into_iter().enumerate())
@@ -119,6 +126,24 @@ async fn resolve_level<V: ModuleVisitor>(
     }
 
     packages.into_values().collect()
+}
+
+/// Lets git fetch the refs that a level needs from one repository together.
+fn announce_refs<V: ModuleVisitor>(visits: &[VisitDriver<'_, V>], packages: &[PackageCalls]) {
+    let mut by_url = BTreeMap::new();
+    for (index, calls) in packages.iter().filter_map(PackageCalls::first_key_value) {
+        if let Some(fetcher) = visits[*index].visitor.fetcher()
+            && let Some(source) = fetcher.git_download(&calls[0])
+        {
+            let reference = source.reference.clone();
+            let first = (fetcher.resolver(), source.clone(), BTreeSet::new());
+            by_url.entry(source.url).or_insert(first).2.extend(reference);
+        }
+    }
+
+    for (resolver, source, refs) in by_url.into_values().filter(|(.., refs)| refs.len() > 1) {
+        resolver.downloader.git.expected_tags.add(&source, refs.into_iter().collect());
+    }
 }
 
 /// Passes one package to one visitor after another. The later ones reuse the download, and do not

@@ -19,7 +19,7 @@ pub enum LockMode {
 }
 
 /// The hashes that the lock file requires of a package.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum LockedHashes<'l> {
     /// Nothing is locked; any verified package is accepted.
     Unlocked,

@@ -169,6 +169,7 @@ impl InstallRun<'_> {
         // A download that has failed is not repeated for the next root module, unless that one has
         // another source.
         let mut failures: BTreeMap<SourceId, Diagnostic> = BTreeMap::new();
+        let mut previous = None;
         for (install, admitted, plan) in missing {
             if plan == ProviderPlan::Download
                 && let Some(earlier_error) = failures.get(&install.root().source_id)
@@ -181,7 +182,9 @@ impl InstallRun<'_> {
             let result = match (meta.take().transpose(), install.options.write_mode) {
                 (Err(failure), _) => Err(failure),
                 (Ok(_), WriteMode::DryRun) => provider.preview(&plan).await,
-                (Ok(meta), WriteMode::Write) => provider.install(&admitted, meta, &slot).await,
+                (Ok(meta), WriteMode::Write) => {
+                    provider.install(&admitted, meta, &mut previous, &slot).await
+                }
             };
 
             let is_package_error = result.as_ref().is_err_and(PackageError::is_package_error);

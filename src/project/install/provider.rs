@@ -110,7 +110,10 @@ impl<'p> ProviderInRoot<'p> {
 
     /// Whether the lock file has the hash of the installed files.
     async fn is_installed(&self) -> bool {
-        let Some(lock) = self.install.state.existing_lock(self.id) else { return false };
+        let lock = self.install.state.existing_lock(self.id);
+        let Some(lock) = lock.filter(|_| self.install.providers_dir.contains(self.id)) else {
+            return false;
+        };
 
         let providers_dir = self.install.providers_dir.clone();
         let id = self.id.clone();
@@ -173,11 +176,13 @@ impl<'p> ProviderInRoot<'p> {
     }
 
     /// Installs the package from the cache or by download, and replaces any installed copy. `meta`
-    /// is the package's metadata, if that has been requested already.
+    /// is the package's metadata, if that has been requested already. `previous` is the last root
+    /// module that has got the package from the cache.
     pub(super) async fn install(
         &self,
         admitted: &Admitted,
         meta: Option<PackageMeta>,
+        previous: &mut Option<(Self, HashedPackage)>,
         slot: &WorkerSlot,
     ) -> Result<PackageResult, PackageError> {
         let PendingInstall { state, providers_dir, .. } = self.install;
@@ -191,6 +196,12 @@ impl<'p> ProviderInRoot<'p> {
             return Ok((outcome, state.new_lock(self.id, vec![cached.h1])));
         }
 
+        if let Some((other, package)) = previous
+            && self.link_to(other, package).await?
+        {
+            return Ok(self.installed_result(package.clone()).await);
+        }
+
         let installer = ProviderInstaller {
             cached_fetcher: self.cached_fetcher(),
             providers_dir,
@@ -198,7 +209,28 @@ impl<'p> ProviderInRoot<'p> {
         };
         let installed = installer.install(admitted, &id, meta, self.locked_hashes(), slot).await?;
         self.make_executable().await?;
+        if installed.supplier == Supplier::Cache {
+            *previous =
+                Some((Self::new(self.install, self.id, &self.downloader), installed.clone()));
+        }
         Ok(self.installed_result(installed).await)
+    }
+
+    /// Links to the files of the `package` that the root module `other` has got from the cache, if a
+    /// lookup for this one would find the same. Returns whether it has.
+    async fn link_to(&self, other: &Self, package: &HashedPackage) -> Result<bool, PackageError> {
+        let root = self.install.root();
+        if root.source_id != other.install.root().source_id
+            || root.plugin_cache.is_some()
+            || self.locked_hashes() != other.locked_hashes()
+        {
+            return Ok(false);
+        }
+
+        let providers_dir = self.install.providers_dir.clone();
+        let id = self.id.clone();
+        let h1 = package.h1.clone();
+        Ok(run_blocking(move || providers_dir.link_to_other_root(&id, &h1)).await?)
     }
 
     /// Sets the plugin's executable bit, which files that did not come from an archive may lack.

@@ -27,6 +27,11 @@ pub trait PackageLoader {
     /// The versions to select from if the resolver is offline.
     fn offline_versions(&self) -> OfflineVersions<'_>;
 
+    /// See `ModuleVisitor::fetcher`.
+    fn fetcher(&self) -> Option<&CachedModuleFetcher<'_>> {
+        None
+    }
+
     /// The directory that holds the supplied packages.
     fn scratch(&self) -> &ScratchDir;
 
@@ -64,6 +69,10 @@ impl PackageLoader for CachedPackageLoader<'_> {
 
     fn offline_versions(&self) -> OfflineVersions<'_> {
         self.fetcher.offline_versions()
+    }
+
+    fn fetcher(&self) -> Option<&CachedModuleFetcher<'_>> {
+        Some(&self.fetcher)
     }
 
     fn scratch(&self) -> &ScratchDir {

@@ -18,10 +18,10 @@ use provender_foundation::fs;
 use provender_foundation::version::ModuleVersion;
 use provender_packages::gate::Purpose;
 use provender_packages::module::{
-    FetchedModulePackage, ModuleInstallError, ModuleJob, ModuleRecord, ModuleVisitor, ModulesDir,
-    ModulesManifest, ResolvedModuleJob, UnverifiedModule, VisitDriver, check_directory,
-    check_downloaded, check_files, find_counterpart_entry, find_lock_entry, pins_package,
-    prerelease_syntax, visit_modules,
+    CachedModuleFetcher, FetchedModulePackage, ModuleInstallError, ModuleJob, ModuleRecord,
+    ModuleVisitor, ModulesDir, ModulesManifest, ResolvedModuleJob, UnverifiedModule, VisitDriver,
+    check_directory, check_downloaded, check_files, find_counterpart_entry, find_lock_entry,
+    pins_package, prerelease_syntax, visit_modules,
 };
 use provender_packages::report::WarningMode;
 use provender_protocols::git::CommitScope;
@@ -400,6 +400,10 @@ struct ModuleTrees<'v, 't> {
 impl ModuleVisitor for ModuleTrees<'_, '_> {
     type Module = Option<HashedModule>;
     type Error = ModuleInstallError;
+
+    fn fetcher(&self) -> Option<&CachedModuleFetcher<'_>> {
+        self.reading.loader.fetcher()
+    }
 
     async fn next_calls(&mut self) -> Option<Vec<ModuleJob>> {
         let mut jobs = Vec::new();

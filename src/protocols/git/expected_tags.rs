@@ -1,22 +1,28 @@
-//! Fetches many tags of a repository at once, for a caller that tries one after another.
+//! Fetches many tags of a repository at once, for a caller that needs several of them.
+//!
+//! Their files are mostly the same, so that is much less work than a clone for each.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use parking_lot::Mutex;
 
 use provender_foundation::fs::{self, Durability};
 use provender_foundation::hash::CommitId;
-use provender_foundation::task::SingleFlightCache;
+use provender_foundation::task::{SingleFlightCache, run_blocking};
 
 use crate::git::client::GitClient;
 use crate::git::error::GitError;
 use crate::git::listing::RemoteKey;
 use crate::git::local_repository::ALTERNATES_FILE;
+use crate::git::refs::{Refs, TAG_PREFIX};
 use crate::git::remote::GitRemote;
 use crate::git::repository::GitRepository;
 use crate::git::source::GitSource;
 use crate::git::user_config::quote;
+
+/// The size limit for the settings that `git init` writes.
+const MAX_CONFIG_LEN: u64 = 64 << 10;
 
 /// The tags that a run may check out, by the URL of their repository. Clones share them.
 #[derive(Debug, Clone, Default)]
@@ -25,9 +31,22 @@ pub struct ExpectedTags(Arc<Mutex<BTreeMap<String, Vec<Arc<TagBatch>>>>>);
 /// Tags that are fetched together.
 #[derive(Debug)]
 struct TagBatch {
+    /// Names of tags, or ids of commits. Those that lead to no tag are left out of the fetch.
     tags: Vec<String>,
-    /// The repository with their commits; `None` if the fetch has failed.
-    fetched: SingleFlightCache<RemoteKey, Option<GitRepository>>,
+    /// The repository, and the commits that it has; `None` if the fetch has failed.
+    fetched: SingleFlightCache<RemoteKey, Option<(GitRepository, Vec<CommitId>)>>,
+}
+
+impl TagBatch {
+    /// The names of those tags that exist.
+    fn listed_tags(&self, refs: &Refs) -> Vec<String> {
+        let find = |name: &String| match name.parse::<CommitId>() {
+            Ok(commit) => refs.tags_at(&commit.to_string()).pop(),
+            Err(_) => refs.tag_commit(&format!("{TAG_PREFIX}{name}")).map(|_| name.clone()),
+        };
+        let tags: BTreeSet<_> = self.tags.iter().filter_map(find).collect();
+        tags.into_iter().collect()
+    }
 }
 
 impl ExpectedTags {
@@ -52,7 +71,7 @@ impl GitClient {
         source: &GitSource,
     ) -> Result<Option<(GitRepository, CommitId)>, GitError> {
         let batches = self.expected_tags.0.lock().get(&source.url).cloned().unwrap_or_default();
-        if batches.is_empty() || source.locked.is_some() {
+        if batches.is_empty() {
             return Ok(None);
         }
 
@@ -60,25 +79,41 @@ impl GitClient {
         let Some(commit) = source.commit().or_else(|| refs.resolve(source)) else {
             return Ok(None);
         };
+        if source.locked.as_ref().is_some_and(|locked| locked.id != commit) {
+            return Ok(None);
+        }
+
         let is_at_commit = |tag: &String| refs.tag_commit(tag).as_ref() == Some(&commit);
-        let Some(batch) = batches.iter().find(|batch| batch.tags.iter().any(is_at_commit)) else {
+        let mut listed = batches.iter().map(|batch| (batch, batch.listed_tags(&refs)));
+        let Some((batch, tags)) = listed.find(|(_, tags)| tags.iter().any(is_at_commit)) else {
             return Ok(None);
         };
 
         // One tag can fail the whole fetch, so the caller then clones each tag by itself.
         let fetch = || async {
-            let fetched = self.fetch_tags(remote, &refs, &batch.tags, &["--depth=1"]).await;
+            let fetched = self.fetch_commits(remote, &refs, &tags).await;
             fetched.inspect_err(|error| tracing::info!("cannot fetch several tags: {error}")).ok()
         };
-        let fetched = batch.fetched.get_or_init(RemoteKey::new(remote), fetch).await;
-        let Some(shared) = &*fetched else { return Ok(None) };
 
         // The tag may have moved since it was listed.
-        if shared.first_commit(&[commit.to_string()], Some(&commit)).await?.is_none() {
-            return Ok(None);
+        match &*batch.fetched.get_or_init(RemoteKey::new(remote), fetch).await {
+            Some((shared, commits)) if commits.contains(&commit) => {
+                Ok(Some((self.borrow_objects(remote, shared).await?, commit)))
+            }
+            Some(_) | None => Ok(None),
         }
+    }
 
-        Ok(Some((self.borrow_objects(remote, shared, &commit).await?, commit)))
+    async fn fetch_commits(
+        &self,
+        remote: &GitRemote,
+        refs: &Refs,
+        tags: &[String],
+    ) -> Result<(GitRepository, Vec<CommitId>), GitError> {
+        let repository = self.fetch_tags(remote, refs, tags, &["--depth=1"]).await?;
+        let names: Vec<_> = tags.iter().map(|tag| format!("{TAG_PREFIX}{tag}")).collect();
+        let commits = repository.commits(&names, None).await?;
+        Ok((repository, commits))
     }
 
     /// A new repository that reads the objects of `shared`. Each checkout needs its own index and
@@ -87,22 +122,26 @@ impl GitClient {
         &self,
         remote: &GitRemote,
         shared: &GitRepository,
-        commit: &CommitId,
     ) -> Result<GitRepository, GitError> {
-        let mut repository = self.create_repository(Some(commit)).await?;
-        let workspace = &mut repository.workspace;
-
         // As in a clone, git-lfs finds its server by this remote.
         let origin = format!("[remote \"origin\"]\n\turl = {}\n", quote(remote.address.expose()));
-        self.prepare(workspace, &remote.clone().with_config(&origin)).await?;
+        let workspace = self.create_workspace(Some(&remote.clone().with_config(&origin))).await?;
+        let from = shared.workspace.git_dir();
+        let to = workspace.git_dir();
 
-        let objects = shared.workspace.git_dir().join("objects");
-        fs::write_atomically(
-            &workspace.git_dir().join(ALTERNATES_FILE),
-            objects.unchecked().as_os_str().as_encoded_bytes(),
-            Durability::Unsynced,
-        )?;
+        run_blocking(move || {
+            // `git init` has recorded in the settings what the file system supports.
+            let read = |name| fs::read_capped(from.join(name).unchecked(), MAX_CONFIG_LEN);
+            let objects = from.join("objects").unchecked().as_os_str().as_encoded_bytes().to_vec();
 
-        Ok(repository)
+            fs::create_dir_all(&to.join("refs"))?;
+            [("HEAD", read("HEAD")?), ("config", read("config")?), (ALTERNATES_FILE, objects)]
+                .iter()
+                .try_for_each(|(name, bytes)| {
+                    fs::write_atomically(&to.join(name), bytes, Durability::Unsynced)
+                })
+        })
+        .await?;
+        Ok(GitRepository { workspace, head: None })
     }
 }

@@ -211,6 +211,15 @@ impl GitRepository {
         names: &[String],
         id: Option<&CommitId>,
     ) -> Result<Option<CommitId>, GitError> {
+        Ok(self.commits(names, id).await?.into_iter().next())
+    }
+
+    /// Like [`Self::first_commit`], for all `names` that resolve to a commit.
+    pub(super) async fn commits(
+        &self,
+        names: &[String],
+        id: Option<&CommitId>,
+    ) -> Result<Vec<CommitId>, GitError> {
         let lines = names.iter().map(|name| format!("{name}\n{name}^{{commit}}\n"));
         let input = GitInput::from_text(lines.collect());
         let arguments = ["cat-file", "--batch-check"];
@@ -218,7 +227,7 @@ impl GitRepository {
 
         let output = String::from_utf8_lossy(&output);
         let output: Vec<&str> = output.lines().collect();
-        let mut commits = output.chunks(2).filter_map(|lines| {
+        let commits = output.chunks(2).filter_map(|lines| {
             let &[object, commit] = lines else { return None };
             let is_requested_object = id.is_none_or(|id| object.starts_with(&format!("{id} ")));
             if !is_requested_object {
@@ -228,7 +237,7 @@ impl GitRepository {
             let (commit, _) = commit.split_once(" commit ")?;
             commit.parse().ok()
         });
-        Ok(commits.next())
+        Ok(commits.collect())
     }
 
     /// The names that git may have for the ref of `source`, in the order in which `git checkout`

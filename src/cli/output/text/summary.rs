@@ -193,7 +193,12 @@ pub(super) fn package_ids<'s>(
 
 /// Counts the module calls with this action, or for several root modules, their packages.
 pub(super) fn module_count(summaries: &[&Summary], action: Action) -> usize {
-    let modules = summaries.iter().flat_map(|summary| &summary.modules).map(|outcome| {
+    let outcomes = summaries.iter().flat_map(|summary| &summary.modules);
+    if outcomes.clone().all(|outcome| outcome.action != action) {
+        return 0;
+    }
+
+    let modules = outcomes.map(|outcome| {
         let call = outcome.root.is_none().then_some((&outcome.key, &outcome.source));
         ((call, ModulePackageKey::new(outcome)), outcome.action)
     });

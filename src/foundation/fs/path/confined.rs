@@ -14,6 +14,7 @@ use std::path::{Component, Display, Path, PathBuf};
 use crate::diagnostic::{UserDisplay, UserPath};
 use crate::fs::error::{DiskError, SymlinkInPathError};
 use crate::fs::system;
+use crate::fs::system::types::Access;
 
 /// A path that starts with a trusted directory, which the user specified or this program owns. The
 /// path of that directory may contain links; links below it are not followed. The last component
@@ -173,13 +174,7 @@ impl ConfinedPath {
     ///
     /// Fails if one of them is a link or inaccessible, or the path has `..` below the root.
     pub fn check_no_symlink_parents(&self) -> Result<(), DiskError> {
-        for dir in self.intermediate_dirs()? {
-            // Nothing can be below a missing directory.
-            if !exists_as_non_symlink(&dir)? {
-                break;
-            }
-        }
-        Ok(())
+        count_existing(&self.intermediate_dirs()?).map(drop)
     }
 
     /// Whether the path exists.
@@ -208,10 +203,17 @@ impl ConfinedPath {
 
     /// Creates the missing parents of the path, but not the path itself.
     pub(crate) fn create_parents(&self) -> Result<(), DiskError> {
-        if self.path != self.root {
+        if self.path == self.root {
+            return Ok(());
+        }
+
+        // Looking is cheaper than a `mkdir` that fails, which locks the parent directory.
+        let dirs = self.intermediate_dirs()?;
+        let existing = count_existing(&dirs)?;
+        if existing == 0 {
             self.create_root()?;
         }
-        self.intermediate_dirs()?.iter().try_for_each(|dir| self.create_dir_if_missing(dir))
+        dirs[existing..].iter().try_for_each(|dir| self.create_dir_if_missing(dir))
     }
 
     /// Creates the directory and its missing parents.
@@ -227,6 +229,9 @@ impl ConfinedPath {
     fn create_root(&self) -> Result<(), DiskError> {
         // The standard library cannot create `new/.`.
         let root = self.root.components().as_path();
+        if root.is_dir() {
+            return Ok(());
+        }
         fs::create_dir_all(root).map_err(DiskError::wrap("create the directory", root))
     }
 
@@ -254,12 +259,31 @@ impl ConfinedPath {
     fn create_dir_if_missing(&self, dir: &Path) -> Result<(), DiskError> {
         match fs::create_dir(dir) {
             Ok(()) => self.pass_access_to(dir),
-            Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
+            Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {
+                exists_as_non_symlink(dir)?;
+            }
             Err(error) => return Err(DiskError::wrap("create the directory", dir)(error)),
         }
-
-        exists_as_non_symlink(dir).map(drop)
+        Ok(())
     }
+}
+
+/// How many of the nested `dirs` exist. Fails if one of those is a link.
+fn count_existing(dirs: &[PathBuf]) -> Result<usize, DiskError> {
+    // Some systems can check a whole path in one call, which pays for a long one.
+    if let [_, _, .., last] = dirs
+        && system::open_without_links(last, Access::None).is_some()
+    {
+        return Ok(dirs.len());
+    }
+
+    for (count, dir) in dirs.iter().enumerate() {
+        // Nothing can be below a missing directory.
+        if !exists_as_non_symlink(dir)? {
+            return Ok(count);
+        }
+    }
+    Ok(dirs.len())
 }
 
 /// Whether a path exists. Fails if it is a link.

@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use crate::diagnostic::UserDisplay;
 use crate::fs::path::resolved::ResolvedPath;
-use crate::fs::read::read;
+use crate::fs::read::{read, read_without_links};
 use crate::fs::system::canonicalize;
 
 /// The directory that an untrusted configuration may read: its downloaded package, or the user's
@@ -109,10 +109,9 @@ impl ReadRoot {
         Self { overlay: (!texts.is_empty()).then(|| Arc::new(texts)), ..self }
     }
 
-    /// Whether errors may quote lines of the file at `path`, which must be inside the root. A
-    /// symlink is never quoted, because it may lead to a file with secret variables (promise 5).
-    pub fn may_quote(&self, path: &Path) -> bool {
-        !self.is_external && !path.is_symlink()
+    /// Whether errors may quote lines of the files in the root.
+    pub fn may_quote(&self) -> bool {
+        !self.is_external
     }
 
     /// The same root for downloaded files in it, whose symlinks must not lead outside.
@@ -322,11 +321,23 @@ impl ReadRoot {
     ///
     /// Fails if [`Self::resolve`] refuses `path`, or the file is unreadable or too large.
     pub fn read_capped(&self, path: &Path, max_size: u64) -> Result<Vec<u8>, ReadRootError> {
+        if let Some(bytes) = self.read_plain(path, max_size) {
+            return Ok(bytes?);
+        }
+
         let path = self.resolve(path)?;
         match self.overlay.as_ref().and_then(|texts| texts.get(&path)) {
             Some(text) => Ok(text.clone().into_bytes()),
             None => Ok(read(&path, max_size)?),
         }
+    }
+
+    /// Reads a file inside the root whose path has no symlink and no `..`, so that [`Self::resolve`]
+    /// has nothing to check. `None` for any other path, and if the system cannot tell at once.
+    pub fn read_plain(&self, path: &Path, max_size: u64) -> Option<io::Result<Vec<u8>>> {
+        let below = path.strip_prefix(&self.dir).ok().filter(|_| self.overlay.is_none())?;
+        let is_plain = below.components().all(|part| matches!(part, Component::Normal(_)));
+        is_plain.then(|| read_without_links(path, max_size))?
     }
 
     /// Like [`Self::read_capped`], but follows the links of a checkout to any file, as the tools

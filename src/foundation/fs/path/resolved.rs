@@ -123,6 +123,10 @@ fn is_parent(part: &Path) -> bool {
 ///
 /// Fails if the target is missing, or [`ResolvedPath::resolve`] refuses a symlink.
 pub fn real_path(path: &Path) -> io::Result<PathBuf> {
+    if let Some(target) = canonicalize_without_links(path) {
+        return Ok(target);
+    }
+
     let target = ResolvedPath::resolve(path)?.target;
     path.metadata().map(|_| target)
 }

@@ -19,3 +19,11 @@ pub(crate) enum ReadableBy {
     /// Only the owner: mode 0600.
     Owner,
 }
+
+/// What a file is opened for.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Access {
+    /// Only to see that it exists.
+    None,
+    Read,
+}

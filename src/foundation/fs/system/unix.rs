@@ -9,12 +9,25 @@ use std::os::unix::fs::{
     DirBuilderExt, FileExt, MetadataExt, OpenOptionsExt, PermissionsExt, fchown, symlink,
 };
 use std::path::{Path, PathBuf};
+use std::time::{SystemTime, UNIX_EPOCH};
 
-use crate::fs::system::types::{FileIdentity, ReadableBy};
+use crate::fs::system::types::{Access, FileIdentity, ReadableBy};
 
 /// Sets the permissions of an existing file, without the special bits.
 pub(crate) fn change_mode(path: &Path, mode: u32) -> io::Result<()> {
     std::fs::set_permissions(path, Permissions::from_mode(mode & 0o777))
+}
+
+/// Sets the modification time of a file, which may be read-only. Follows no symlink.
+pub(crate) fn set_modified(path: &Path, time: SystemTime) -> io::Result<()> {
+    use rustix::fs::{AtFlags, CWD, Timespec, Timestamps, UTIME_OMIT, utimensat};
+
+    let since_epoch = time.duration_since(UNIX_EPOCH).map_err(io::Error::other)?;
+    let times = Timestamps {
+        last_access: Timespec { tv_sec: 0, tv_nsec: UTIME_OMIT },
+        last_modification: since_epoch.try_into().map_err(io::Error::other)?,
+    };
+    Ok(utimensat(CWD, path, &times, AtFlags::SYMLINK_NOFOLLOW)?)
 }
 
 /// Sets the mode of a new temporary file. The umask still applies.
@@ -305,19 +318,27 @@ pub fn canonicalize(path: impl AsRef<Path>) -> io::Result<PathBuf> {
 
 /// The canonical form of an absolute path that exists and has no symlinks; otherwise `None`. Asks
 /// the kernel once, whereas `realpath` asks for each component.
-#[cfg(target_os = "linux")]
 pub(crate) fn canonicalize_without_links(path: &Path) -> Option<PathBuf> {
+    open_without_links(path, Access::None).map(|_| crate::fs::normalize_path(path))
+}
+
+/// Opens an absolute path that has no symlinks, and does not wait for the writer of a pipe.
+#[cfg(target_os = "linux")]
+pub(crate) fn open_without_links(path: &Path, access: Access) -> Option<File> {
     use rustix::fs::{CWD, Mode, OFlags, ResolveFlags, openat2};
 
-    let flags = OFlags::PATH | OFlags::CLOEXEC;
-    let is_plain = path.is_absolute()
-        && openat2(CWD, path, flags, Mode::empty(), ResolveFlags::NO_SYMLINKS).is_ok();
-    is_plain.then(|| crate::fs::normalize_path(path))
+    let flags = match access {
+        Access::None => OFlags::PATH,
+        Access::Read => OFlags::RDONLY | OFlags::NONBLOCK | OFlags::NOCTTY,
+    };
+    let open =
+        || openat2(CWD, path, flags | OFlags::CLOEXEC, Mode::empty(), ResolveFlags::NO_SYMLINKS);
+    Some(path.is_absolute().then(open)?.ok()?.into())
 }
 
 /// Always `None`: only Linux can check a whole path for symlinks in one call.
 #[cfg(not(target_os = "linux"))]
-pub(crate) fn canonicalize_without_links(_path: &Path) -> Option<PathBuf> {
+pub(crate) fn open_without_links(_path: &Path, _access: Access) -> Option<File> {
     None
 }
 

@@ -18,7 +18,7 @@ use std::io;
 use std::os::windows::fs::{FileExt, MetadataExt, OpenOptionsExt, symlink_file};
 use std::path::{Component, Path, PathBuf, Prefix};
 
-use crate::fs::system::types::{FileIdentity, ReadableBy};
+use crate::fs::system::types::{Access, FileIdentity, ReadableBy};
 
 const FILE_SHARE_READ: u32 = 1;
 const FILE_SHARE_DELETE: u32 = 4;
@@ -38,6 +38,14 @@ pub(crate) fn set_mode(_options: &mut OpenOptions, _readable_by: ReadableBy) {}
 
 pub(crate) fn change_mode(_path: &Path, _mode: u32) -> io::Result<()> {
     Ok(())
+}
+
+pub(crate) fn set_modified(path: &Path, time: std::time::SystemTime) -> io::Result<()> {
+    File::options().write(true).open(path)?.set_modified(time)
+}
+
+pub(crate) fn open_without_links(_path: &Path, _access: Access) -> Option<File> {
+    None
 }
 
 pub(crate) fn set_private_dir_mode(_builder: &mut tempfile::Builder<'_, '_>) {}

@@ -1,5 +1,6 @@
 //! Copying a directory with everything in it.
 
+use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 use std::{fmt, fs, io};
 
@@ -12,7 +13,7 @@ use crate::fs::error::{
 use crate::fs::path::confined::ConfinedPath;
 use crate::fs::system;
 use crate::fs::tree::digest::{TreeDigest, TreeHasher};
-use crate::fs::tree::file_contents::FileContents;
+use crate::fs::tree::modes::set_permission_bits;
 use crate::fs::tree::walk::{WalkLimits, metadata, walk};
 
 /// How files were copied, from the cheapest and most independent method to the most expensive one.
@@ -36,15 +37,16 @@ impl fmt::Display for CopyMethod {
     }
 }
 
-/// How [`copy_tree()`] treats files, links and hidden names. Files always keep their modes, as far
-/// as the umask allows.
+/// How [`copy_tree()`] treats files, links and hidden names. Files keep their modes.
 #[derive(Debug, Clone, Copy)]
 pub struct CopyOptions {
     /// The methods to try, in this order. A method that fails is not tried for later files.
     methods: &'static [CopyMethod],
     symlinks: SymlinkPolicy,
     /// Whether names that start with a dot are left out.
-    skip_hidden: bool,
+    pub(super) skip_hidden: bool,
+    /// Whether files keep their permission bits whatever the umask is.
+    pub(super) ignores_umask: bool,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -85,8 +87,14 @@ impl CopyOptions {
     /// symlinks, and without names that start with a dot. The files are independent.
     pub const VISIBLE: Self = Self { skip_hidden: true, ..Self::WHOLE };
 
+    /// The same options, but files keep their permission bits whatever the umask is.
+    #[must_use]
+    pub const fn ignoring_umask(self) -> Self {
+        Self { ignores_umask: true, ..self }
+    }
+
     const fn new(methods: &'static [CopyMethod], symlinks: SymlinkPolicy) -> Self {
-        Self { methods, symlinks, skip_hidden: false }
+        Self { methods, symlinks, skip_hidden: false, ignores_umask: false }
     }
 }
 
@@ -108,18 +116,7 @@ pub fn copy_tree(
         SymlinkPolicy::Refuse | SymlinkPolicy::Preserve => from.to_owned(),
     };
 
-    Copier { from: &from, options, hasher: None, contents: None }.run(to)
-}
-
-/// Like [`copy_tree()`] with `options` that resolve no symlinks, for one of several copies that
-/// share `contents`.
-pub fn copy_tree_again(
-    from: &Path,
-    to: &ConfinedPath,
-    options: CopyOptions,
-    contents: &FileContents,
-) -> Result<CopyMethod, DiskError> {
-    Copier { from, options, hasher: None, contents: Some(contents) }.run(to)
+    Copier { from: &from, options, hasher: None }.run(to)
 }
 
 /// Like [`copy_tree()`] with plain copies and preserved symlinks, but returns the digest and size
@@ -129,7 +126,7 @@ pub fn copy_tree_again(
 pub fn copy_tree_hashed(from: &Path, to: &ConfinedPath) -> Result<TreeDigest, DiskError> {
     let options = CopyOptions::new(&[CopyMethod::Copy], SymlinkPolicy::Preserve);
     let mut hasher = TreeHasher::new();
-    Copier { from, options, hasher: Some(&mut hasher), contents: None }.run(to)?;
+    Copier { from, options, hasher: Some(&mut hasher) }.run(to)?;
     Ok(hasher.finish())
 }
 
@@ -138,7 +135,6 @@ struct Copier<'a> {
     /// The options, whose `methods` lose each copy method that has failed.
     options: CopyOptions,
     hasher: Option<&'a mut TreeHasher>,
-    contents: Option<&'a FileContents>,
 }
 
 impl Copier<'_> {
@@ -148,7 +144,7 @@ impl Copier<'_> {
 
         let mut entries = walk(self.from, limits);
         while let Some(entry) = entries.next().transpose()? {
-            if self.options.skip_hidden && entry.file_name().as_encoded_bytes().starts_with(b".") {
+            if self.options.skip_hidden && is_hidden(entry.file_name()) {
                 entries.exclude(&entry);
             } else {
                 self.copy_entry(&entry, &to.join(entry.relative_path()))?;
@@ -171,7 +167,11 @@ impl Copier<'_> {
         }
 
         if kind.is_file() {
-            return self.copy_regular_file(from, to);
+            self.copy_regular_file(from, to)?;
+            if self.options.ignores_umask {
+                set_permission_bits(to, system::identity(&metadata(entry)?).mode);
+            }
+            return Ok(());
         }
         if kind.is_dir() {
             let keeps_mode =
@@ -216,11 +216,12 @@ impl Copier<'_> {
             self.options.methods = rest;
         }
 
-        match self.contents {
-            Some(contents) => contents.copy(from, to),
-            None => copy_file(from, to),
-        }
+        copy_file(from, to)
     }
+}
+
+pub(super) fn is_hidden(name: &OsStr) -> bool {
+    name.as_encoded_bytes().starts_with(b".")
 }
 
 fn copy_link(from: &Path, to: &Path) -> Result<(), DiskError> {

@@ -8,6 +8,7 @@ use std::thread::sleep;
 use std::time::{Duration, SystemTime, SystemTimeError, UNIX_EPOCH};
 
 use serde::{Deserialize, Serialize};
+use walkdir::DirEntry;
 
 use crate::fs::error::{DiskError, not_regular_file_error};
 use crate::fs::path::confined::ConfinedPath;
@@ -126,6 +127,18 @@ pub fn fingerprint_files(dir: &Path) -> Result<BTreeMap<String, FileFingerprint>
 ///
 /// Fails if a directory cannot be listed, or an entry is inaccessible or disappears meanwhile.
 pub fn fingerprint_tree(dir: &Path) -> Result<Sha256Digest, DiskError> {
+    fingerprint_entries(dir, |_| {})
+}
+
+/// Like [`fingerprint_tree`], for files that were just written. It dates them back by a few seconds
+/// first, so that any later write changes the fingerprint.
+///
+/// Also fails if `dir` has a symlink below its root.
+pub fn backdate_and_fingerprint_tree(dir: &ConfinedPath) -> Result<Sha256Digest, DiskError> {
+    fingerprint_entries(dir.checked()?, backdater())
+}
+
+fn fingerprint_entries(dir: &Path, prepare: impl Fn(&DirEntry)) -> Result<Sha256Digest, DiskError> {
     let mut bytes = Vec::new();
     append_fingerprint(&mut bytes, dir)?;
 
@@ -136,6 +149,7 @@ pub fn fingerprint_tree(dir: &Path) -> Result<Sha256Digest, DiskError> {
             continue;
         }
 
+        prepare(&entry);
         bytes.extend(entry.relative_path().as_os_str().as_encoded_bytes());
         bytes.push(0);
         append_fingerprint(&mut bytes, entry.path())?;
@@ -190,35 +204,31 @@ pub fn wait_for_clock_tick() {
     sleep(CLOCK_TICK);
 }
 
-/// Calls [`backdate_files`], and returns the fingerprints of the files.
+/// Like [`fingerprint_files`], but dates the files back like [`backdate_and_fingerprint_tree`].
 ///
-/// Fails if [`backdate_files`] or [`fingerprint_files`] does.
+/// Also fails if `dir` has a symlink below its root.
 pub fn backdate_and_fingerprint(
     dir: &ConfinedPath,
 ) -> Result<BTreeMap<String, FileFingerprint>, DiskError> {
-    backdate_files(dir)?;
-    fingerprint_files(dir.unchecked())
+    let dir = dir.checked()?;
+    let backdate = backdater();
+    for entry in walk(dir, WalkLimits::default()) {
+        backdate(&entry?);
+    }
+    fingerprint_files(dir)
 }
 
-/// Dates all files below `dir` back by a few seconds. Any later write then changes a file's
-/// fingerprint. Files whose time cannot be set keep it.
-///
-/// Fails if `dir` has a symlink below its root, or the tree cannot be listed.
-pub fn backdate_files(dir: &ConfinedPath) -> Result<(), DiskError> {
-    let dir = dir.checked()?;
-
+/// A function that dates a file back by a few seconds. A file whose time cannot be set keeps it.
+fn backdater() -> impl Fn(&DirEntry) {
     // Zip files store only even seconds.
     let since_epoch = UNIX_EPOCH.elapsed().unwrap_or_default().saturating_sub(BACKDATE_BY);
     let time = UNIX_EPOCH + Duration::from_secs(since_epoch.as_secs() / 2 * 2);
 
-    for entry in walk(dir, WalkLimits::default()) {
-        let entry = entry?;
+    move |entry| {
         if entry.file_type().is_file() {
             set_modified(entry.path(), time).unwrap_or_else(|error| log_failure(&error));
         }
     }
-
-    Ok(())
 }
 
 /// Gives the files below `dir` the modes and times in `files`, whose keys are those of
@@ -266,12 +276,7 @@ fn log_failure(error: &DiskError) {
 }
 
 fn set_modified(path: &Path, time: SystemTime) -> Result<(), DiskError> {
-    let set = || {
-        let mut options = OpenOptions::new();
-        let file = options.write(true).create(true).truncate(false).open(path)?;
-        file.set_modified(time)
-    };
-    set().map_err(DiskError::wrap("set the time of", path))
+    system::set_modified(path, time).map_err(DiskError::wrap("set the time of", path))
 }
 
 /// A relative path as text. A path that is not UTF-8 is escaped and prefixed with `/`, so that it
@@ -314,7 +319,7 @@ mod tests {
         let path = |name: &str| root.path().join(name);
         fs::create_dir(path("d")).unwrap();
         fs::write(path("d/file"), "old").unwrap();
-        backdate_files(&ConfinedPath::new(root.path())).unwrap();
+        backdate_and_fingerprint_tree(&ConfinedPath::new(root.path())).unwrap();
 
         let mut seen = BTreeSet::new();
         let mut is_new = || seen.insert(fingerprint_tree(root.path()).unwrap().to_string());

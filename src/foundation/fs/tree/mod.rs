@@ -6,9 +6,9 @@
 pub(super) mod copy;
 pub(super) mod digest;
 pub(super) mod directory;
-pub(super) mod file_contents;
 pub(super) mod fingerprint;
 pub(super) mod list;
 pub(super) mod modes;
+pub(super) mod repeated_copy;
 pub(super) mod unshare;
 pub(super) mod walk;

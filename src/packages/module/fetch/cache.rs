@@ -68,27 +68,32 @@ impl<'r> ModuleCacheClient<'r> {
         self.cache.as_ref().filter(|cache| cache.is_trusted() || is_verified)
     }
 
+    /// Whether the cache has the locked package of a job or, if none is locked, any of its source.
+    pub(crate) fn contains(
+        &self,
+        ResolvedModuleJob { job, package, .. }: &ResolvedModuleJob,
+        origin: &ModulePackageSource,
+    ) -> bool {
+        let key = origin.cache_key(package);
+        self.for_job(job).is_some_and(|cache| match job.locked_package() {
+            Some(locked) => cache.find(key, &locked.identity).is_some(),
+            None => cache.latest(key, self.resolver.ref_scope(package)).is_some(),
+        })
+    }
+
     /// If the cache lacks the package, waits while another process downloads it. Returns a lock if
     /// this process should download the package.
     pub(crate) async fn await_download(
         &self,
-        ResolvedModuleJob { job, package, .. }: &ResolvedModuleJob,
+        resolved: &ResolvedModuleJob,
         origin: &ModulePackageSource,
     ) -> Option<FileLock> {
-        if !origin.is_cacheable() {
-            return None;
-        }
-
-        let cache = self.for_job(job)?;
-        let key = origin.cache_key(package);
-        let find = || match job.locked_package() {
-            Some(locked) => cache.find(key, &locked.identity),
-            None => cache.latest(key, self.resolver.ref_scope(package)),
-        };
+        let cache = self.for_job(&resolved.job).filter(|_| origin.is_cacheable())?;
+        let key = origin.cache_key(&resolved.package);
 
         let start = Instant::now();
         let mut is_announced = false;
-        while start.elapsed() < MAX_DOWNLOAD_WAIT && find().is_none() {
+        while start.elapsed() < MAX_DOWNLOAD_WAIT && !self.contains(resolved, origin) {
             // A read-only cache cannot be locked, so each process downloads without waiting.
             if let Some(lock) = cache.try_lock_download(key).ok()? {
                 return Some(lock);

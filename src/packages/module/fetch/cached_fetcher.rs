@@ -9,16 +9,16 @@ use parking_lot::Mutex as SyncMutex;
 use tokio::sync::Mutex;
 
 use provender_configuration::lockfile::LockedModule;
-use provender_foundation::address::{ModuleAddr, PackageSubdir};
+use provender_foundation::address::{Getter, ModuleAddr, PackageSubdir};
 use provender_foundation::archive::check_installable;
 use provender_foundation::fs;
 use provender_foundation::fs::{
-    ConfinedPath, CopyOptions, Durability, FileContents, FileModes, TempDir,
+    ConfinedPath, CopyOptions, Durability, FileModes, RepeatedCopy, TempDir,
 };
 use provender_foundation::hash::PackageIdentity;
 use provender_foundation::task::run_blocking;
 use provender_foundation::version::ModuleVersion;
-use provender_protocols::git::LockedCommit;
+use provender_protocols::git::{GitSource, LockedCommit};
 
 use crate::cache::{ModuleReleaseIndex, PackageCache};
 use crate::module::download::{ModuleDownload, Subdir};
@@ -26,6 +26,7 @@ use crate::module::error::ModuleInstallError;
 use crate::module::fetch::cache::{InPlacePackages, ModuleCacheClient};
 use crate::module::fetch::package_source::ModulePackageSource;
 use crate::module::fetch::scratch_dir::ScratchDir;
+use crate::module::install::changes::SharedFileList;
 use crate::module::job::{ModuleJob, ModulePackage, ResolvedModuleJob};
 use crate::module::lock::mismatch::ModuleMismatch;
 use crate::module::lock::verify::{UnverifiedModule, check_directory, check_package_of_job};
@@ -41,6 +42,8 @@ struct PackageCopy {
     is_current: bool,
     /// The locked commit that the source was asked for. After a tag has moved, it supplies another.
     requested: Option<LockedCommit>,
+    copier: RepeatedCopy,
+    file_list: SharedFileList,
 }
 
 /// A package that was just restored or downloaded.
@@ -82,6 +85,7 @@ pub(crate) struct InstalledPackage {
     pub(crate) identity: PackageIdentity,
     /// The module's directory in the package.
     pub(crate) subdir: PackageSubdir,
+    pub(crate) file_list: SharedFileList,
 }
 
 /// Obtains module packages for all commands that use them on this machine. A locked package comes
@@ -157,13 +161,25 @@ impl<'g> CachedModuleFetcher<'g> {
         OfflineVersions::Cache(self.releases.as_ref())
     }
 
+    /// The repository and ref of a call, if git will have to fetch them from their origin.
+    pub(crate) fn git_download(&self, resolved: &ResolvedModuleJob) -> Option<GitSource> {
+        let ModulePackage::Remote(module) = &resolved.package else { return None };
+        if module.module.getter() != Getter::Git || self.resolver.mirror_for(module).is_some() {
+            return None;
+        }
+
+        let origin = ModulePackageSource::Source(module.clone());
+        let is_at_hand = self.copies.lock().contains_key(&origin.key())
+            || self.cache.contains(resolved, &origin);
+        GitSource::from_module(module).ok().filter(|_| !is_at_hand)
+    }
+
     /// Puts the package of a call into the directory `target`, replacing what is there. If it is
-    /// not the locked package, `target` does not change. The calls of one package share `contents`.
+    /// not the locked package, `target` does not change.
     pub(crate) async fn install(
         &self,
         resolved: &ResolvedModuleJob,
         target: &ConfinedPath,
-        contents: &FileContents,
     ) -> Result<InstalledPackage, ModuleInstallError> {
         let job = &resolved.job;
         let locked = job.binding_entry();
@@ -174,27 +190,21 @@ impl<'g> CachedModuleFetcher<'g> {
 
         let copies = self.copies_for(&origin);
         let existing = self.find_or_fetch(resolved, &origin, &copies, target, Some(job)).await?;
-        let UnverifiedModule { identity, modes, .. } = existing.downloaded.clone();
+        let identity = existing.downloaded.identity.clone();
+        let file_list = existing.file_list.clone();
         if existing.dir != *target {
             check_package_of_job(&existing.downloaded, job).await?;
             let from = existing.dir.unchecked().to_owned();
-            copy_package(from, target.to_owned(), contents.clone()).await?;
+            copy_package(from, target.to_owned(), existing.copier.clone(), &identity).await?;
             record_copy(
                 &mut *copies.lock().await,
                 PackageCopy { dir: target.to_owned(), ..existing },
             );
         }
 
-        // The tools keep the modes in an archive, whatever the umask is, and `archive_file` packs
-        // them.
-        if matches!(identity, PackageIdentity::Archive(_)) {
-            let target = target.clone();
-            run_blocking(move || modes.unwrap_or_default().apply(&target)).await?;
-        }
-
         let directory = subdir.locate(target.unchecked()).await?;
         locked.map_or(Ok(()), |locked| check_directory(locked, &directory))?;
-        Ok(InstalledPackage { identity, subdir: directory })
+        Ok(InstalledPackage { identity, subdir: directory, file_list })
     }
 
     /// Returns the package of a call for reading: in the cache, from an earlier use in this run, or
@@ -330,7 +340,8 @@ impl<'g> CachedModuleFetcher<'g> {
 
         if !matches!(fetched, ModuleDownload::Symlink(_)) {
             let content = content.clone();
-            run_blocking(move || check_installable(content.unchecked())).await?;
+            let files = files.clone();
+            run_blocking(move || prepare_files(&content, files)).await?;
         }
         if let Some(job) = checked_job
             && let Err(error) = check_package_of_job(&files, job).await
@@ -342,7 +353,14 @@ impl<'g> CachedModuleFetcher<'g> {
         let downloaded = self.convert_line_ends(&resolved.job, &files, &content, target).await?;
         persist_package(fetched, staged, target).await?;
 
-        let new_copy = PackageCopy { dir: target.to_owned(), downloaded, is_current, requested };
+        let new_copy = PackageCopy {
+            dir: target.to_owned(),
+            downloaded,
+            is_current,
+            requested,
+            copier: RepeatedCopy::default(),
+            file_list: SharedFileList::default(),
+        };
         if let Some(renewed) = renewed {
             drop(copies);
             record_copy(&mut *self.copies_for(&renewed).lock().await, new_copy.clone());
@@ -501,6 +519,18 @@ impl<'g> CachedModuleFetcher<'g> {
     }
 }
 
+/// Checks the `files` in `content`, and gives those of an archive their modes. Blocks the thread.
+fn prepare_files(
+    content: &ConfinedPath,
+    files: UnverifiedModule,
+) -> Result<(), ModuleInstallError> {
+    check_installable(content.unchecked())?;
+    if matches!(files.identity, PackageIdentity::Archive(_)) {
+        files.modes.unwrap_or_default().apply(content)?;
+    }
+    Ok(())
+}
+
 /// An earlier copy of the `expected` package or, if none is expected, of the source's current
 /// package. Prefers a copy beside `target`.
 fn find_copy(
@@ -566,25 +596,27 @@ async fn persist_package(
 async fn copy_package(
     from: PathBuf,
     target: ConfinedPath,
-    contents: FileContents,
+    copier: RepeatedCopy,
+    identity: &PackageIdentity,
 ) -> Result<(), ModuleInstallError> {
+    let is_second_use = from.parent() == target.unchecked().parent();
+    let options = if is_second_use { CopyOptions::VISIBLE } else { CopyOptions::WHOLE };
+    let options = match identity {
+        PackageIdentity::Archive(_) => options.ignoring_umask(),
+        PackageIdentity::Commit(_) | PackageIdentity::Directory => options,
+    };
+
     let copied = run_blocking(move || {
         if let Ok(linked) = from.read_link() {
             return fs::link_dir(&linked, &target);
         }
 
         let staged = TempDir::create_beside(&target)?;
-        let content = staged.path().join("package");
-        fs::create_dir_all(&content)?;
-
-        let is_second_use = from.parent() == target.unchecked().parent();
-        let options = if is_second_use { CopyOptions::VISIBLE } else { CopyOptions::WHOLE };
-        let copy_method = fs::copy_tree_again(&from, &content, options, &contents)?;
-        tracing::debug!("installed `{}` by {copy_method}", target.display());
+        copier.copy(&from, staged.path(), options)?;
 
         // Not synced here: the module manifest is written to the same directory later, which syncs
         // both.
-        fs::move_into_place(&content, &target, Durability::Unsynced)
+        staged.persist(&target)
     });
     Ok(copied.await?)
 }

@@ -3,7 +3,7 @@
 
 use std::path::{Path, PathBuf};
 
-use provender_foundation::fs::{ConfinedPath, CopyOptions, DiskError, FileContents, TempDir};
+use provender_foundation::fs::{ConfinedPath, CopyOptions, DiskError, TempDir};
 use tracing::Instrument;
 
 use provender_configuration::UnresolvedCall;
@@ -115,8 +115,7 @@ async fn install(
 
     let staged = create_staging_dir(dir).await?;
     let package = staged.path().join("package");
-    let subdir =
-        module_fetcher.install(&resolved, &package, &FileContents::default()).await?.subdir;
+    let subdir = module_fetcher.install(&resolved, &package).await?.subdir;
 
     let dir = dir.to_owned();
     run_blocking(move || extract_module(&staged, &package, &subdir, &dir)).await?;

@@ -7,6 +7,7 @@
 use std::collections::BTreeSet;
 use std::fmt;
 use std::path::{Path, PathBuf};
+use std::sync::{Arc, OnceLock};
 
 use provender_configuration::lockfile::{LockedModule, ModuleLock};
 use provender_configuration::{UnresolvedCall, is_configuration_file};
@@ -235,16 +236,31 @@ impl ChangeFinder<'_> {
     }
 }
 
+/// The list of a package's files. Clones share it, so that it is read once for all copies.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct SharedFileList(Arc<OnceLock<FileList>>);
+
+impl SharedFileList {
+    /// Saves the list, if the files in `dir` or those of an earlier copy are exactly the package
+    /// `locked`. Blocks the thread.
+    pub(crate) fn save(&self, modules_dir: &ModulesDir, dir: &Path, locked: &LockedModule) {
+        let hash = &locked.hash.all;
+        let read = || FileList::read(dir, &locked.identity).ok();
+
+        if saved_file_list(modules_dir, hash).is_none()
+            && let Some(files) = self.0.get().cloned().or_else(read)
+            && files.matches(hash)
+        {
+            modules_dir.write_private(&file_list_name(hash), &files.to_json());
+            self.0.get_or_init(|| files);
+        }
+    }
+}
+
 /// Saves the list of the files in `dir`, if they are exactly the package `locked`.
 pub(crate) async fn save_file_list(modules_dir: &ModulesDir, dir: &Path, locked: &LockedModule) {
-    let hash = &locked.hash.all;
-
-    if saved_file_list(modules_dir, hash).is_none()
-        && let Ok(files) = read_file_list(dir.to_owned(), locked).await
-        && files.matches(hash)
-    {
-        modules_dir.write_private(&file_list_name(hash), &files.to_json());
-    }
+    let (modules_dir, dir, locked) = (modules_dir.clone(), dir.to_owned(), locked.clone());
+    run_blocking(move || SharedFileList::default().save(&modules_dir, &dir, &locked)).await;
 }
 
 /// The saved list of the files that have this `hash`.

@@ -10,7 +10,7 @@
 //! Terragrunt unit or a stack, whose modules only go to the cache.
 
 use futures_util::{StreamExt, stream};
-use provender_foundation::fs::{ConfinedPath, FileContents};
+use provender_foundation::fs::ConfinedPath;
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -33,12 +33,12 @@ use crate::gate::{Admission, Admitted, Purpose};
 use crate::module::error::ModuleInstallError;
 use crate::module::fetch::cached_fetcher::{CachedModuleFetcher, FetchedModulePackage};
 use crate::module::fetch::scratch_dir::ScratchDir;
-use crate::module::install::changes::{ChangeFinder, ModuleChanges, save_file_list};
+use crate::module::install::changes::{ChangeFinder, ModuleChanges};
 use crate::module::install::decision::ChangedFiles;
 use crate::module::install::installed::{InstallState, InstalledTree, KeptModule, manifest_entry};
 use crate::module::install::manifest_format::{ModuleRecord, ModulesManifest};
 use crate::module::install::modules_dir::ModulesDir;
-use crate::module::install::records::{InstallRecord, InstallRecords, read_fingerprint};
+use crate::module::install::records::{InstallRecord, InstallRecords};
 use crate::module::install::tracked_files::TrackedFiles;
 use crate::module::install::unlocked::pinned_commit;
 use crate::module::job::{ModuleJob, ResolvedModuleJob};
@@ -290,6 +290,10 @@ impl ModuleVisitor for TreeInstaller<'_, '_> {
     type Module = NewModule;
     type Error = ModuleInstallError;
 
+    fn fetcher(&self) -> Option<&CachedModuleFetcher<'_>> {
+        Some(&self.installer.module_fetcher)
+    }
+
     async fn next_calls(&mut self) -> Option<Vec<ModuleJob>> {
         let open = self.walk.advance();
         let changed_input = self.tree.find_changed_input(&self.walk, &self.changed);
@@ -356,13 +360,12 @@ impl ModuleVisitor for TreeInstaller<'_, '_> {
         &self,
         calls: Vec<ResolvedModuleJob>,
     ) -> Vec<(ModuleJob, Result<NewModule, ModuleInstallError>)> {
-        let contents = FileContents::default();
         let fetch = async |resolved: &ResolvedModuleJob| {
             // Acquiring a permit cannot fail, because the semaphore is never closed.
             let _permit = self.installer.permits.acquire().await;
 
             if self.destination == Destination::DataDir {
-                self.install_package(resolved, &contents).await
+                self.install_package(resolved).await
             } else {
                 Box::pin(self.read_package(resolved)).await
             }
@@ -567,24 +570,29 @@ impl TreeInstaller<'_, '_> {
     async fn install_package(
         &self,
         resolved: &ResolvedModuleJob,
-        contents: &FileContents,
     ) -> Result<NewModule, ModuleInstallError> {
         let ModuleJob { call, version, .. } = &resolved.job;
         let target = self.modules_dir.package_dir(&call.key);
         let package = target.unchecked().to_owned();
-        let installed = self.installer.module_fetcher.install(resolved, &target, contents).await?;
+        let installed = self.installer.module_fetcher.install(resolved, &target).await?;
 
         let dir = self.modules_dir.manifest_dir(&call.key, &installed.subdir);
         let entry = manifest_entry(call, version.as_ref(), dir);
         let mut record = InstallRecord::new(&entry);
         record.commit = installed.identity.commit().map(ToString::to_string);
 
-        if let Some(locked) = resolved.job.locked_package() {
-            save_file_list(self.modules_dir, &package, locked).await;
-            record.hash = Some(locked.hash.all.to_string());
-        }
-        if record.hash.is_some() || pinned_commit(call).is_some() {
-            record.fingerprint = run_blocking(move || fingerprint_new_package(&target)).await;
+        let locked = resolved.job.locked_package().cloned();
+        record.hash = locked.as_ref().map(|locked| locked.hash.all.to_string());
+        if locked.is_some() || pinned_commit(call).is_some() {
+            let modules_dir = self.modules_dir.clone();
+            let file_list = installed.file_list.clone();
+            record.fingerprint = run_blocking(move || {
+                if let Some(locked) = locked {
+                    file_list.save(&modules_dir, target.unchecked(), &locked);
+                }
+                fingerprint_new_package(&target)
+            })
+            .await;
         }
 
         let outcome = ModuleOutcome::for_job(&resolved.job, Action::Installed);
@@ -694,8 +702,8 @@ impl TreeInstaller<'_, '_> {
 /// The fingerprint of a package that was just written. Its files are dated back first, because a
 /// write in the same tick of the clock would not change their times. Blocks the thread.
 fn fingerprint_new_package(package: &ConfinedPath) -> Option<String> {
-    fs::backdate_files(package).inspect_err(|error| tracing::debug!("{error}")).ok()?;
-    read_fingerprint(package.unchecked())
+    let fingerprint = fs::backdate_and_fingerprint_tree(package);
+    Some(fingerprint.inspect_err(|error| tracing::debug!("{error}")).ok()?.to_string())
 }
 
 /// Starts a walk over the module tree of `root`, with the given values of its variables.

@@ -330,6 +330,26 @@ impl ProvidersDir {
         }
     }
 
+    /// Installs package `id` as hard links to its files in another root module. `false` if none has
+    /// it with the hash `h1`, or links are not allowed or possible. Blocks the thread.
+    ///
+    /// Fails if the providers directory cannot be written.
+    pub fn link_to_other_root(&self, id: &PackageId, h1: &PackageHash) -> Result<bool, CacheError> {
+        let hard_links = self.hard_links.as_ref().filter(|links| links.allows(h1));
+        let Some(files) = hard_links.and_then(|links| links.pool.find(id, h1)) else {
+            return Ok(false);
+        };
+
+        let staged = self.create_staging_dir(id)?;
+        if fs::copy_tree(&files, staged.path(), CopyOptions::HARD_LINKED).is_err() {
+            return Ok(false);
+        }
+
+        tracing::info!("linked {id} to its files in another root module");
+        self.staged_package(id, h1.clone(), StagedContent::Staged(staged)).install()?;
+        Ok(true)
+    }
+
     fn staged_package(
         &self,
         id: &PackageId,
@@ -368,7 +388,12 @@ impl StagedPackage {
             self.providers_dir.hard_links.as_ref().filter(|links| links.allows(&self.h1));
 
         let staged = match self.content {
-            StagedContent::Cached { ref files, .. } => self.stage_from_cache(files, hard_links)?,
+            StagedContent::Cached { ref files, .. } => {
+                if self.providers_dir.link_to_other_root(&self.id, &self.h1)? {
+                    return Ok(());
+                }
+                self.stage_from_cache(files, hard_links)?
+            }
             StagedContent::Staged(dir) => dir,
             StagedContent::Link(dir) => {
                 remove_symlink(&target)?;
@@ -394,15 +419,6 @@ impl StagedPackage {
         files: &Path,
         hard_links: Option<&HardLinks>,
     ) -> Result<TempDir, CacheError> {
-        let link_source = hard_links.and_then(|links| links.pool.find(&self.id, &self.h1));
-        if let Some(link_source) = link_source {
-            let staged = self.providers_dir.create_staging_dir(&self.id)?;
-            if fs::copy_tree(&link_source, staged.path(), CopyOptions::HARD_LINKED).is_ok() {
-                tracing::info!("linked {} to its files in another root module", self.id);
-                return Ok(staged);
-            }
-        }
-
         let staged = self.providers_dir.create_staging_dir(&self.id)?;
         let link_mode = hard_links.map_or(LinkMode::Copy, |links| links.mode);
         let copy_method = fs::copy_tree(files, staged.path(), link_mode.copy_options())?;

@@ -166,3 +166,29 @@ fn ssh_prompts_come_one_at_a_time() {
 
     run_with_input(cx.command(["install", "--recursive"]), "").expect_code(0);
 }
+
+#[test]
+fn tags_of_one_repository_are_fetched_together() {
+    let mut fixture = ModuleFixture::new();
+    let repository = fixture.repository("net");
+    let tags = ["v1", "v2", "v3"];
+    for tag in tags {
+        repository.commit([("main.tf", &format!("# {tag}"))], tag);
+        add_root(&fixture, tag, &repository.source(&format!("?ref={tag}")));
+    }
+
+    let trace = fixture.base.cx.path("trace");
+    fixture.base.cx.env("GIT_TRACE", &trace);
+
+    for command in ["lock --no-cache", "install --no-cache"] {
+        fs::write(&trace, "").unwrap();
+        run(&fixture, command).expect_code(0);
+
+        let trace = fs::read_to_string(&trace).unwrap();
+        let is_transfer = |line: &&str| line.contains("git fetch") || line.contains("git clone");
+        assert_eq!(trace.lines().filter(is_transfer).count(), 1, "{command}: {trace}");
+    }
+    for tag in tags {
+        assert_eq!(fixture.content(tag, "m/main.tf"), format!("# {tag}"));
+    }
+}
