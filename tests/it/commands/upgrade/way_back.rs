@@ -63,7 +63,19 @@ fn older_version_lists_all_that_blocks_it_and_lowers_nothing() {
     let fixture = blocked_by_two_modules();
     let before = files(&fixture);
 
-    assert_snapshot!(fixture.run(["upgrade", "net@1.1.0"]), @"");
+    assert_snapshot!(fixture.run(["upgrade", "net@1.1.0"]), @"
+    code: 12
+    --- stdout
+    no version changes
+    kept 1 provider package (1.3 KiB) and 3 modules, 1 failure
+    --- stderr
+    error: cannot select `registry.example.test/acme/net` 1.1.0
+      module `db` from `registry.example.test/acme/db/any` 1.3.0 requires `>= 1.2.0` (<package>/main.tf:3)
+      module `web` from `registry.example.test/acme/web/any` 1.2.0 requires `>= 1.3.0` (<package>/main.tf:3)
+
+    hint: run `provender upgrade net@1.1.0 --allow-downgrade` to also lower `registry.example.test/acme/db/any` to 1.1.0, `registry.example.test/acme/web/any` to 1.1.0
+    hint: name another version, or edit the constraints by hand
+    ");
     assert_eq!(files(&fixture), before);
 }
 
@@ -71,7 +83,16 @@ fn older_version_lists_all_that_blocks_it_and_lowers_nothing() {
 fn allow_downgrade_lowers_the_modules_in_the_way_as_little_as_possible() {
     let fixture = blocked_by_two_modules();
 
-    assert_snapshot!(fixture.run(["upgrade", "net@1.1.0", "--allow-downgrade"]).stdout, @"");
+    assert_snapshot!(fixture.run(["upgrade", "net@1.1.0", "--allow-downgrade"]).stdout, @"
+    ~ registry.example.test/acme/net 1.3.0 -> 1.1.0 (downgrade)
+    ~ registry.example.test/acme/db/any 1.3.0 -> 1.1.0 (downgrade)
+    ~ registry.example.test/acme/web/any 1.2.0 -> 1.1.0 (downgrade)
+    edited calls.tf
+    edited main.tf
+    wrote .terraform.lock.hcl
+    wrote .provender.lock.hcl
+    locked 1 provider package (1.3 KiB) and 2 modules, kept 1 module
+    ");
     fixture.run(["check"]).expect_code(0);
 }
 
