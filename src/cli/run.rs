@@ -15,6 +15,7 @@ use provender_project::check;
 use provender_settings::Environment;
 use provender_upgrade::ConfigTrust;
 
+use crate::commands::VerifyArgs;
 use crate::compatibility::translate_args;
 use crate::credentials_helper::{is_helper_call, run_helper};
 use crate::definition::{Cli, Command};
@@ -121,6 +122,7 @@ fn configuration_trust(command: &Command) -> Option<ConfigTrust> {
             | Command::Outdated(_)
             | Command::Upgrade(_)
             | Command::Tree(_)
+            | Command::Verify(VerifyArgs { fix: true, .. })
     );
     let unreviewed = matches!(command, Command::Check(_)).then_some(ConfigTrust::Unreviewed);
     unreviewed.or(is_trusted.then_some(ConfigTrust::Trusted))

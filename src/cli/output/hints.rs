@@ -61,10 +61,16 @@ pub(crate) fn hint_text(hint: &Hint) -> String {
 
 /// The first hint for a denied release of `package` in the root module with the name `root`.
 pub(super) fn replacement_hint(package: &str, root: Option<&str>) -> Hint {
-    let planned = CURRENT.read().replacements.get(&root.map(str::to_owned)).cloned();
-    planned.unwrap_or_else(|| {
-        hint!("run ", Suggestion::Upgrade(Some(package.to_owned())), " to select another version")
-    })
+    // Even in a run over several root modules, an error may name none.
+    let current = CURRENT.read();
+    let mut planned = current.replacements.iter();
+    let planned = planned.find(|(name, _)| root.is_none() || name.as_deref() == root);
+
+    let upgrade = Suggestion::Upgrade(Some(package.to_owned()));
+    planned.map_or_else(
+        || hint!("run ", upgrade, " to select another version"),
+        |(_, hint)| hint.clone(),
+    )
 }
 
 impl RunArguments {

@@ -70,15 +70,15 @@ fn remove_repetitions(published: &mut VerifyReport, roots: &RunSummary) {
         !(is_repaired && is_outdated(finding_root(finding)))
     });
 
-    let is_repeated = |error: &Diagnostic| {
-        let (root, cause) = split_root(error);
-        let root = root.unwrap_or_default();
+    let is_repeated = |error: &Diagnostic, root: Option<&str>| {
+        let (named, cause) = split_root(error);
+        let root = named.or(root).unwrap_or_default();
         (error.is_outdated_lock() && is_outdated(root))
             || errors_of(root).any(|known| split_root(known).1 == cause)
     };
-    published.summary.failures.retain(|error| !is_repeated(error));
+    published.summary.failures.retain(|error| !is_repeated(error, None));
     for module in &mut published.summary.modules {
-        module.error.take_if(|error| is_repeated(error));
+        module.error.take_if(|error| is_repeated(error, module.root.as_deref()));
     }
 }
 

@@ -45,6 +45,8 @@ pub(super) struct VersionSpans {
     pub(super) version: TextSpan,
     /// The id in a commit pin, whose tag is in a comment.
     pub(super) commit: Option<TextSpan>,
+    /// A `ref` such as `stable`, which a whole tag replaces.
+    pub(super) tag: Option<TextSpan>,
     /// The `v` before the version in a `ref`, or the place for one.
     pub(super) letter: Option<TextSpan>,
     /// The start of the constraint that is not in the span, as in `"~> ${local.version}"`.
@@ -54,7 +56,7 @@ pub(super) struct VersionSpans {
 
 impl VersionSpans {
     pub(super) fn new(version: TextSpan) -> Self {
-        Self { version, commit: None, letter: None, outside: String::new(), local: None }
+        Self { version, commit: None, tag: None, letter: None, outside: String::new(), local: None }
     }
 
     /// The edits that write `text`, which is the constraint for `release`.
@@ -63,6 +65,7 @@ impl VersionSpans {
         let mut edits = Edits::from([(self.version.clone(), text.to_owned())]);
         if let ReleaseKind::Tag { tag, commit } = &release.kind {
             edits.extend(self.commit.clone().map(|span| (span, commit.to_string())));
+            edits.extend(self.tag.clone().map(|span| (span, tag.to_string())));
             edits.extend(self.letter.clone().map(|span| (span, tag.letter().to_owned())));
         }
         edits

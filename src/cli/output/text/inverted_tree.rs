@@ -54,9 +54,10 @@ pub(crate) fn inverted_tree_lines(trees: &[DependencyTree], depth: usize) -> Lin
         }
 
         for targets in by_package.values() {
-            let (paths, omitted): (Vec<_>, Vec<_>) = paths_to_root(tree, targets, depth)
-                .into_iter()
-                .partition(|path| shows_all || excluded_version(path[0]).is_some());
+            let (paths, omitted): (Vec<_>, Vec<_>) =
+                paths_to_root(tree, targets, depth).into_iter().partition(|path| {
+                    shows_all || targets.len() == 1 || excluded_version(path[0]).is_some()
+                });
 
             let group = groups.entry(TreeShape::new(tree, targets, &paths)).or_default();
             group.add(tree, &paths);
@@ -162,7 +163,10 @@ impl RootModuleGroup {
         }
 
         if self.omitted > 0 {
-            let others = pluralize(self.omitted, "other requirement");
+            let others = pluralize(
+                self.omitted,
+                if children.is_empty() { "requirement" } else { "other requirement" },
+            );
             children.push(Node::new(format!("{others} (`-v` shows all)"), Vec::new()));
         }
 

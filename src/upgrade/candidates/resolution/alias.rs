@@ -36,8 +36,9 @@ impl DeclaredGitSource {
     pub(super) fn resolve_alias(&mut self, refs: &Refs) {
         let Some(written) = self.alias.take() else { return };
 
-        let is_pin = self.module.pinned_commit().is_some();
-        let locked = self.locked.as_ref().filter(|_| !is_pin).and_then(|it| it.identity.commit());
+        // A branch is no release, whatever its commit.
+        let is_tag = refs.tag_commit(self.module.reference()).is_some();
+        let locked = self.locked.as_ref().filter(|_| is_tag).and_then(|it| it.identity.commit());
         let tag = locked.and_then(|commit| self.release_at(commit, refs));
 
         if let Some(tag) = tag.or_else(|| self.release_at_head(refs)) {

@@ -36,7 +36,7 @@ pub(super) struct DeclaredGitSource {
     pub(super) location: Location,
     /// The possible tags: the `ref`, or for a commit pin, the words in its comment.
     pub(super) tags: Vec<(VersionTag, Constraint)>,
-    /// What to replace if the `ref` is a commit without a comment, or a tag such as `v1`.
+    /// What to replace if the `ref` is a commit without a comment, or a tag such as `v1` or `stable`.
     pub(super) alias: Option<Constraint>,
     /// The lock entry, if it is for the same repository and directory.
     pub(super) locked: Option<LockedModule>,
@@ -223,7 +223,7 @@ impl DependencyReader<'_> {
             let location =
                 Location::new(normalize_path(&written.location.file), written.location.line);
             let alias = match (module.pinned_commit(), tags.first()) {
-                (Some(_), None) => Some(self.pin_constraint(&module, written)),
+                (_, None) => Some(self.ref_constraint(&module, written)),
                 (None, Some((tag, short))) if tag.precision() < 3 => Some(short.clone()),
                 (_, _) => None,
             };
@@ -250,7 +250,7 @@ impl DependencyReader<'_> {
             return vec![(tag, constraint)];
         }
 
-        let pin = self.pin_constraint(module, written);
+        let pin = self.ref_constraint(module, written);
         let (None, Ok(file)) = (pin.owner(), self.files.open(self.root, &written.location.file))
         else {
             return Vec::new();
@@ -266,11 +266,13 @@ impl DependencyReader<'_> {
         tags.collect()
     }
 
-    /// The commit id in a source. Without a comment, the new commit is all that an edit writes.
-    fn pin_constraint(&self, module: &GitModule, written: &GraphCall) -> Constraint {
+    /// A `ref` without a version. An edit replaces a commit id by another, and a name by a tag.
+    fn ref_constraint(&self, module: &GitModule, written: &GraphCall) -> Constraint {
         let mut pin = self.call_constraint(written, module.reference(), "");
         if let Editability::Editable(spans) = &mut pin.access {
-            spans.commit = Some(spans.version.clone());
+            let span =
+                if module.pinned_commit().is_some() { &mut spans.commit } else { &mut spans.tag };
+            *span = Some(spans.version.clone());
         }
         pin
     }

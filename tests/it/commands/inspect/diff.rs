@@ -132,11 +132,11 @@ fn markdown_has_marks_and_links() {
     |---|---|---|---|
     | `hashicorp/time` | `0.9.0` | `0.9.0` **same version, but** hashes changed (1 removed, 1 added) | `dns` |
     | `gitlab.com/acme/dns/zone` | `v2.0.0` | `v2.0.0` **same version, but** commit changed from `aaaaaaa` to `bbbbbbb` ([compare](https://gitlab.com/acme/dns/zone/-/compare/aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa...bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb)) | `dns` |
-    | `hashicorp/aws` | `5.9.0` | `6.0.0` **major** | `envs/dev`, `envs/prod`, `envs/staging` and 1 more |
-    | `hashicorp/dns` | `3.4.0` | `3.3.0` **downgrade** | `dns` |
+    | `hashicorp/aws` | `5.9.0` | `6.0.0` **major** ([release](https://registry.terraform.io/providers/hashicorp/aws/6.0.0)) | `envs/` (`dev`, `prod`, `staging`, `test`) |
+    | `hashicorp/dns` | `3.4.0` | `3.3.0` **downgrade** ([release](https://registry.terraform.io/providers/hashicorp/dns/3.3.0)) | `dns` |
     | `hashicorp/null` | `3.2.0` | **removed** | `dns` |
-    | `hashicorp/random` |  | `3.6.0` **added** | `dns` |
-    | `github.com/acme/network` | `v1.2.0` | `v1.10.0` ([compare](https://github.com/acme/network/compare/v1.2.0...v1.10.0)) | `envs/dev`, `envs/prod`, `envs/staging` and 1 more |
+    | `hashicorp/random` |  | `3.6.0` **added** ([release](https://registry.terraform.io/providers/hashicorp/random/3.6.0)) | `dns` |
+    | `github.com/acme/network` | `v1.2.0` | `v1.10.0` ([compare](https://github.com/acme/network/compare/v1.2.0...v1.10.0)) | `envs/` (`dev`, `prod`, `staging`, `test`) |
 
     new platforms for `hashicorp/tls` in `envs/dev`, `envs/prod`, `envs/staging` and 1 more
 
@@ -609,7 +609,14 @@ fn commit_pin_has_the_version_in_its_comment() {
     commit(&cx);
     write([('b', "# v2.0.0"), ('d', "")]);
 
-    assert_snapshot!(diff_text(&cx, &[]) + &diff_text(&cx, &["--format", "markdown"]), @"");
+    assert_snapshot!(diff_text(&cx, &[]) + &diff_text(&cx, &["--format", "markdown"]), @"
+    ~ github.com/acme/network v1.9.0@aaaaaaa -> v2.0.0@bbbbbbb (major)
+    ~ github.com/acme/network v3.0.0@ccccccc -> ddddddd
+    | Package | Old | New | Root modules |
+    |---|---|---|---|
+    | `github.com/acme/network` | `v1.9.0@aaaaaaa` | `v2.0.0@bbbbbbb` **major** ([compare](https://github.com/acme/network/compare/aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa...bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb)) | `.` |
+    | `github.com/acme/network` | `v3.0.0@ccccccc` | `ddddddd` ([compare](https://github.com/acme/network/compare/cccccccccccccccccccccccccccccccccccccccc...dddddddddddddddddddddddddddddddddddddddd)) | `.` |
+    ");
 }
 
 #[test]
@@ -628,5 +635,12 @@ fn major_step_is_marked_across_a_move_to_the_other_tool() {
     cx.write(".terraform.lock.hcl", lock_header("tofu") + &moved);
     write_modules(&cx, ".", &[vpc("registry.opentofu.org", "2.0.0")]);
 
-    assert_snapshot!(diff_text(&cx, &[]), @"");
+    assert_snapshot!(diff_text(&cx, &[]), @"
+    ~ registry.opentofu.org/hashicorp/aws 5.0.0 -> 6.0.0 (major)
+    + registry.opentofu.org/hashicorp/null 3.0.0 (added)
+    - registry.terraform.io/hashicorp/aws 5.0.0 (removed)
+    - registry.terraform.io/hashicorp/null 3.0.0 (removed)
+    ~ registry.opentofu.org/acme/vpc/aws 1.0.0 -> 2.0.0 (major)
+    - registry.terraform.io/acme/vpc/aws 1.0.0 (removed)
+    ");
 }

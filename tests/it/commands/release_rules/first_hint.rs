@@ -27,6 +27,8 @@ enum Ref {
     BareCommit,
     /// `v1`, which still points to the release.
     MovingTag,
+    /// `stable`, which does, too.
+    NamedTag,
     /// `v1`, which has since moved to a newer release.
     MovedTag,
 }
@@ -77,10 +79,12 @@ impl Project {
         project
     }
 
-    /// Publishes `tag`, and moves `v1` to it. Returns its commit.
+    /// Publishes `tag`, and moves `v1` and `stable` to it. Returns its commit.
     fn release(&self, tag: &str) -> String {
         let commit = self.repository.commit([("main.tf", &format!("# {tag}"))], tag);
-        git(&self.repository.work, &["tag", "--force", "v1"]);
+        for name in ["v1", "stable"] {
+            git(&self.repository.work, &["tag", "--force", name]);
+        }
         self.repository.publish();
         commit
     }
@@ -94,6 +98,7 @@ impl Project {
             Ref::CommentedCommit => (&*commit, " # v1.1.0"),
             Ref::BareCommit => (&*commit, ""),
             Ref::MovingTag | Ref::MovedTag => ("v1", ""),
+            Ref::NamedTag => ("stable", ""),
             Ref::Tag => ("v1.1.0", ""),
         };
         format!("source = \"{}?ref={reference}\"{comment}", self.repository.url)
@@ -148,7 +153,8 @@ impl Project {
         base.cx.set_work_dir(base.cx.work_dir().join(dir));
 
         let outcome = run_line(base, command).expect_failure(exit_code::NOT_FOUND, "is denied");
-        outcome.stderr.lines().find(|line| line.starts_with("hint:")).unwrap().to_owned()
+        let hint = outcome.stderr.lines().find(|line| line.starts_with("hint:")).unwrap();
+        hint.replace("[PORT]", self.modules.server.base_url().rsplit(':').next().unwrap())
     }
 }
 
@@ -204,5 +210,6 @@ first_hint_tests! {
     first_hint_replaces_a_commented_commit: Source::Git(Ref::CommentedCommit),
     first_hint_replaces_a_bare_commit: Source::Git(Ref::BareCommit),
     first_hint_leaves_a_moving_tag: Source::Git(Ref::MovingTag),
+    first_hint_leaves_a_named_tag: Source::Git(Ref::NamedTag),
     first_hint_follows_a_moved_tag: Source::Git(Ref::MovedTag),
 }

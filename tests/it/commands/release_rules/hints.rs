@@ -197,7 +197,13 @@ fn hint_without_a_replacement_names_the_obstacle_and_no_command() {
     fixture.run(["lock"]).expect_code(0);
     deny_labels(&fixture, &["net@1.1.0"]);
 
-    assert_snapshot!(fixture.run(["check"]).stderr, @"");
+    assert_snapshot!(fixture.run(["check"]).stderr, @r#"
+    error: cannot check the root module `.`
+      caused by: `registry.example.test/acme/net` 1.1.0 is denied (provender.hcl)
+
+    hint: no other release of `registry.example.test/acme/net` can replace it; 1.2.0 is held back: module `far` from `registry.example.test/acme/far/any` 1.0.0 requires `1.1.0` (<package>/main.tf:3)
+    hint: to use it anyway, add `allow "registry.example.test/acme/net@1.1.0" {}` to the end of the project file
+    "#);
 }
 
 #[test]
@@ -209,7 +215,12 @@ fn hint_says_that_a_mirror_has_only_older_releases() {
     fixture.run(["mirror", &old, &denied, "--to", "mirror"]).expect_code(0);
     deny_labels(&fixture, &["net@1.1.0"]);
 
-    assert_snapshot!(fixture.run(["lock", "--mirror", "mirror"]).stderr, @"");
+    assert_snapshot!(fixture.run(["lock", "--mirror", "mirror"]).stderr, @r#"
+    error: `registry.example.test/acme/net` 1.1.0 is denied (provender.hcl)
+
+    hint: run `provender upgrade registry.example.test/acme/net@1.0.0 --mirror mirror` to replace it; this goes back to an older release, and `--no-mirror` may find a newer one
+    hint: to use it anyway, add `allow "registry.example.test/acme/net@1.1.0" {}` to the end of the project file
+    "#);
 }
 
 #[test]

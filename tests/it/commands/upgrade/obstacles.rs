@@ -14,7 +14,7 @@ use provender_test_support::fixtures::upgrade::{
 };
 use provender_test_support::module::call;
 use provender_test_support::registry::paths;
-use provender_test_support::repository::git;
+use provender_test_support::repository::{git, git_init};
 
 #[test]
 fn module_moves_to_its_newest_version_without_an_obstacle() {
@@ -327,6 +327,7 @@ fn major_is_advised_only_if_it_moves_the_version() {
         let fixture = registry_with_remote_module().locking_only_linux();
         fixture.registry.publish(&net_with_minor_versions().version("2.0.0"));
         publish_module_releases(&fixture, "far", &[("1.0.0", &net("~> 1.0"))]);
+        git_init(&fixture.cx.work_dir());
         fixture.cx.write("shared/main.tf", net("~> 1.0"));
         for (root, text) in [("dev", &own), ("prod", &other)] {
             fixture.backend_in(root);
@@ -346,6 +347,7 @@ fn major_is_advised_only_if_it_moves_the_version() {
 #[test]
 fn one_reason_has_one_warning_with_all_its_packages() {
     let fixture = registry_with_remote_module().locking_only_linux();
+    git_init(&fixture.cx.work_dir());
     for name in ["a", "b"] {
         publish_module_releases(&fixture, name, &[("1.0.0", ""), ("1.1.0", "")]);
         let text = constrained_module_call("\"1.0.0\"").replace("far", name);
