@@ -36,7 +36,7 @@ pub(crate) async fn get(
         pull.adoptions.adopt(&state.mirror, addr).await;
     }
 
-    let stored = state.catalogs.get_or_empty(&CatalogId::Provider(addr.clone())).await?;
+    let stored = state.cached_or_empty(&CatalogId::Provider(addr.clone())).await?;
     if matches!(route, ProviderRoute::List(_)) {
         state.activity.record_list(&stored);
     }

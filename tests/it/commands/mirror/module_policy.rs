@@ -131,7 +131,8 @@ fn only_registry_module_can_be_denied_beside_a_repository() {
 
     fixture.cx.write("provender.hcl", format!("deny \"{}\" {{}}\n", app_address()));
     fixture.mirror(["--root", ".", CONFIG]).expect_code(0);
-    assert!(visible_versions(&fixture, "mirror").is_empty());
+    let versions = format!("mirror/modules/{}/versions", app_address());
+    assert!(!fixture.cx.work_dir().join(versions).exists());
 }
 
 #[test]

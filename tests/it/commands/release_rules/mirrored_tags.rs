@@ -59,7 +59,7 @@ fn range_of_older_releases_spares_a_short_tag_and_a_branch() {
     let (modules, repository, _) = mirrored();
 
     let recorded = record(&modules, "< 1.2.0").to_string();
-    assert!(recorded.contains("v1.1.0 is denied") && !recorded.contains("v1 is"), "{recorded}");
+    assert!(recorded.contains("/vpc v1.0.0, v1.1.0 are denied"), "{recorded}");
 
     for name in ["v1", "v1.1", "v1"] {
         install(&modules, &repository, name).expect_code(0);
@@ -120,9 +120,9 @@ fn mirror_names_the_tags_that_it_serves_against_the_project_file() {
 
     let outcome = modules.base.mirror(["--root", "old"]).expect_code(0);
 
-    let name = format!("localhost:{}/acme/vpc", modules.server.port());
+    let name = "localhost:[PORT]/acme/vpc";
     let expected = format!("still served: `{name} v1.1.0`, `{name} v1.2.0`\n");
-    assert!(outcome.stderr.contains(&expected), "{outcome}");
+    assert!(outcome.to_string().contains(&expected), "{outcome}");
 }
 
 #[cfg(unix)]
