@@ -7,13 +7,12 @@ use std::sync::Arc;
 
 use url::Url;
 
-use provender_configuration::VariableArg;
-use provender_configuration::has_module_files;
+use provender_configuration::{VariableArg, has_module_files};
 use provender_foundation::address::{DirPattern, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint, shorten_paths_in};
 use provender_foundation::fs;
-use provender_mirror::MirrorContext;
-use provender_packages::context::{Console, Recursion, RunOptions, SourceArg};
+use provender_mirror::OpenMirrors;
+use provender_packages::context::{Console, Recursion, RunContext, RunOptions, SourceArg};
 use provender_packages::report::Reporter;
 use provender_settings::{Environment, RunStart};
 use provender_upgrade::{ConfigTrust, find_replacements};
@@ -25,16 +24,16 @@ use crate::run_arguments::{HintArguments, run_arguments};
 /// The settings and clients of a run, and its printer.
 ///
 /// The runtime creates the session after parsing, and lends it to the command's `run`. It
-/// dereferences to [`MirrorContext`], so commands pass it directly to the other crates. Creating a
+/// dereferences to [`RunContext`], so commands pass it directly to the other crates. Creating a
 /// session also sets the process-wide state for abbreviations and hints.
 pub(crate) struct Session<'e> {
-    context: MirrorContext<'e>,
+    context: RunContext<'e>,
     pub(crate) printer: Printer,
 }
 
 impl<'e> Session<'e> {
     /// Loads the settings for a command. Fails if the command does not support `--tool both`, or if
-    /// [`MirrorContext::new`] fails.
+    /// [`RunContext::new`] fails.
     pub(crate) fn new(
         args: &GlobalArgs,
         command: &CommandOptions<'_>,
@@ -59,7 +58,8 @@ impl<'e> Session<'e> {
             .install();
 
         let console = Arc::new(printer.clone());
-        let context = MirrorContext::new(&options, environment, console)?;
+        let context =
+            RunContext::new(&options, environment, console, Arc::new(OpenMirrors::default()))?;
 
         run_arguments(&command.own, &options, &context).install();
         note_disabled_recursion(&options, &context);
@@ -78,7 +78,7 @@ impl<'e> Session<'e> {
 
 /// Prints a note if the user names the top directory of a recursive project, as in
 /// `lock --check .`. That selects one root module, but is easily taken for the whole project.
-fn note_disabled_recursion(options: &RunOptions<'_>, context: &MirrorContext<'_>) {
+fn note_disabled_recursion(options: &RunOptions<'_>, context: &RunContext<'_>) {
     let [root] = &context.settings.roots[..] else { return };
     if options.recursion != Recursion::IfConfigured
         || !context.project.is_recursive()
@@ -96,7 +96,7 @@ fn note_disabled_recursion(options: &RunOptions<'_>, context: &MirrorContext<'_>
 }
 
 impl<'e> Deref for Session<'e> {
-    type Target = MirrorContext<'e>;
+    type Target = RunContext<'e>;
 
     fn deref(&self) -> &Self::Target {
         &self.context

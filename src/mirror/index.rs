@@ -15,14 +15,11 @@ use provender_protocols::registry::{
     PackageResponse, SigningKeys, VersionDocument, VersionsResponse,
 };
 
-use crate::catalog::{
-    Catalog, CatalogId, Checksums, Entry, EntryContents, EntryId, ModulePackage, ProviderPackage,
-    ProviderRelease, Status,
-};
+use crate::catalog::{Checksums, ModulePackage, ProviderPackage, ProviderRelease};
 use crate::layout::{
-    ChecksumsPart, MirrorPath, checksums_path, parse_checksums_name, provider_archive,
-    stored_archive,
+    ChecksumsPart, checksums_path, parse_checksums_name, provider_archive, stored_archive,
 };
+use crate::{Catalog, CatalogId, Entry, EntryContents, EntryId, MirrorPath, Status};
 
 /// The size of the `download` file of a module that is at the top of its archive, in bytes.
 pub(crate) const PLAIN_DOWNLOAD_LEN: u64 = r#"{"location":"./module.zip"}"#.len() as u64;

@@ -5,27 +5,26 @@
 //! - *Packages* never change under their names.
 //! - A [`Catalog`] describes one provider, registry module, git repository or archive. Catalogs are
 //!   the only stored state, beside the operator's [`RecordedRules`].
-//! - *Index files* are the documents that the tools read. They are a pure function of a catalog
-//!   (`index`).
+//! - *Index files* are the documents that the tools read. They are a pure function of a catalog.
 //!
-//! Each command is a function that takes a request and returns a report: `add`, `copy`, `list`,
-//! `verify`, `prune`, `receipt`, `export`, `import`, `publish` and `delete`.
+//! Every command is one loop: read the catalog, compare it with the files, write. Packages are written
+//! first and index files last, so that clients can use the mirror at every moment.
 //!
-//! Every command is one loop: read the catalog, compare it with the files (`MirrorPlan`), write.
-//! Packages are written first and index files last, so that clients can use the mirror at every
-//! moment. Packages that another program has listed are added to the catalog first (`adopt`).
-//! `requirements` finds the packages that `add` stores, `verify` requires and `prune` keeps.
-//! `store` has the steps of that loop, and only `backend` knows where a mirror is stored. Start
-//! reading at [`Catalog`] and [`Mirror::update`], then follow one command from `add/command.rs`.
+//! Read [`catalog`] first, and then the modules in this order. Each uses only those before it.
+//!
+//! 1. What follows from a catalog: its `index` files, the `plan` that stores them, which keys to
+//!    `trust`, the statuses that the rules give (`policy`), and why a package is `omitted`.
+//! 2. Where it is kept: `backend` moves bytes, and `store` has the steps of the loop. Start at
+//!    [`Mirror::update`].
+//! 3. How one kind of package gets in and out: `git`, `modules` and `providers`. `source` reads them for
+//!    clients, and `requirements` finds those that a mirror should have.
+//! 4. The commands, each a function from a request to a report: `add`, `transfer`, `verify`, `list`,
+//!    `prune` and `publish`.
 
 mod add;
-mod adopt;
 pub mod backend;
-pub mod catalog;
 pub mod git;
-mod host_services;
 pub mod index;
-pub mod layout;
 pub mod list;
 pub mod modules;
 mod omitted;
@@ -34,35 +33,40 @@ pub mod policy;
 pub mod providers;
 mod prune;
 pub mod publish;
-mod recorded;
 mod requirements;
 pub(crate) mod source;
 mod store;
+#[cfg(test)]
+mod testing;
 pub mod transfer;
 pub mod trust;
 pub mod verify;
+
+pub use provender_catalog::{self as catalog, layout};
 
 pub use add::command::{AddRequest, add};
 pub use add::destination::Destination;
 pub use add::unserved::warn_about_unserved_sources;
 pub use add::update::{UpdateMode, UpdateReport};
-pub use adopt::AdoptedProvider;
-pub use catalog::{Catalog, CatalogId, Entry, EntryContents, EntryId, EntryOrigin, Status};
+pub use catalog::{
+    Catalog, CatalogId, Entry, EntryContents, EntryId, EntryOrigin, Overwrite, Status,
+};
 pub use layout::{MirrorPath, PackageFile};
 pub use list::{ListRequest, list};
 pub use omitted::{MatchCount, OmissionGroup, OmissionReason, OmittedPackages, PackageName};
 pub use plan::{IndexScope, MirrorPlan};
+pub use policy::RecordedRules;
 pub use prune::{Confirmation, PruneReport, PruneRequest, prune};
-pub use recorded::RecordedRules;
 pub use requirements::{LockFileRule, MirrorTargets, direct_summary};
 pub use source::MirrorDownloads;
-pub use store::mirror::{Mirror, Overwrite};
+pub use store::adopt::AdoptedProvider;
+pub use store::mirror::Mirror;
 pub(crate) use store::mirror::{StagedFile, today};
-pub(crate) use store::open::OpenMirrors;
-pub use store::open::{MirrorContext, existing_mirror, open_mirror};
-pub use store::pulled::Quota;
+pub use store::open::{
+    OpenMirrors, destination_from_paths, existing_mirror, open_mirror, reject_mirrors_as_roots,
+};
 pub use store::read_only::{CatalogSnapshot, ReadOnlyMirror};
-pub use store::recognize::{destination_from_paths, reject_mirrors_as_roots};
+pub use store::serving::Quota;
 pub use transfer::{
     CopyRequest, DigestCheck, ExportReport, ExportRequest, ImportRequest, ReceiptReport,
     ReceiptRequest, copy, export, import, receipt,

@@ -10,16 +10,14 @@ use serde::Serialize;
 
 use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::Diagnostic;
-use provender_packages::context::MirrorAccess;
+use provender_packages::context::{MirrorAccess, RunContext};
 use provender_packages::report::{Action, ModuleOutcome, PackageOutcome, Summary};
 use provender_protocols::signature::Verdict;
 use provender_settings::Requester;
 
-use crate::adopt::PreviewScope;
 use crate::catalog::{Provenance, ProviderRelease};
-use crate::{
-    Catalog, CatalogId, Entry, EntryContents, EntryOrigin, MirrorContext, Status, existing_mirror,
-};
+use crate::store::adopt::PreviewScope;
+use crate::{Catalog, CatalogId, Entry, EntryContents, EntryOrigin, Status, existing_mirror};
 
 /// The entries that `mirror list` or `mirror prune` reports.
 #[derive(Debug, Default, Serialize, JsonSchema)]
@@ -86,7 +84,7 @@ pub struct ListRequest<'a> {
 /// Fails if no mirror is named or configured, it cannot be listed, or it is not a mirror. The errors of
 /// single catalogs are in the listing.
 pub async fn list(
-    context: &MirrorContext<'_>,
+    context: &RunContext<'_>,
     request: &ListRequest<'_>,
 ) -> Result<Listing, Diagnostic> {
     let location = context.required_mirror(request.mirror, MirrorAccess::Read, "--mirror")?;

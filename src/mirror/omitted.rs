@@ -5,6 +5,7 @@ use std::fmt;
 
 use schemars::JsonSchema;
 use serde::{Serialize, Serializer};
+use serde_json::json;
 
 use provender_foundation::address::{ModuleAddr, PackageId, PackagePattern, Platform};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ErrorScope, Hint};
@@ -38,7 +39,8 @@ pub struct PackageName {
 }
 
 /// A known reason for which a package is absent.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "snake_case")]
 pub enum OmissionReason {
     Denied,
     HeldBack,
@@ -104,7 +106,8 @@ struct OmissionRow<'r> {
     /// `denied`, `held_back`, `pruned`, `deleted`, `filtered`, `unrunnable`, `unpublished`,
     /// `blocked`, `built_in`, `unknown`, `no_release`, `direct`, `twin`, `invalid`, `local`,
     /// `superseded`, `not_exported` or `missing`. Only the last two fail the command.
-    reason: &'static str,
+    #[schemars(with = "String")]
+    reason: serde_json::Value,
     #[serde(skip_serializing_if = "Option::is_none")]
     detail: Option<String>,
 }
@@ -265,10 +268,10 @@ impl Serialize for OmittedPackages {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.collect_seq(self.packages.iter().map(|(name, omission)| match omission {
             Omission::Allowed { reason, detail } => {
-                OmissionRow { name, reason: reason.name(), detail: detail.clone() }
+                OmissionRow { name, reason: json!(reason), detail: detail.clone() }
             }
             Omission::Failed(error) => {
-                OmissionRow { name, reason: "missing", detail: Some(error.to_string()) }
+                OmissionRow { name, reason: json!("missing"), detail: Some(error.to_string()) }
             }
         }))
     }
@@ -335,28 +338,5 @@ impl OmissionReason {
 
         let is_about_host = error.chain().any(|cause| cause.scope() == Some(&ErrorScope::Host));
         (error.kind() == ErrorKind::NotFound && !is_about_host).then_some(Self::Unknown)
-    }
-
-    /// The word in JSON output.
-    fn name(self) -> &'static str {
-        match self {
-            Self::Denied => "denied",
-            Self::HeldBack => "held_back",
-            Self::Pruned => "pruned",
-            Self::Deleted => "deleted",
-            Self::Filtered => "filtered",
-            Self::Unrunnable => "unrunnable",
-            Self::Unpublished => "unpublished",
-            Self::Blocked => "blocked",
-            Self::BuiltIn => "built_in",
-            Self::Unknown => "unknown",
-            Self::NoRelease => "no_release",
-            Self::Twin => "twin",
-            Self::Invalid => "invalid",
-            Self::Local => "local",
-            Self::Direct => "direct",
-            Self::NotExported => "not_exported",
-            Self::Superseded => "superseded",
-        }
     }
 }

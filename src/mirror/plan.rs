@@ -6,13 +6,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use provender_foundation::address::{PackageId, parse_packed_name};
 use provender_foundation::hash::Sha256Digest;
 
-use crate::adopt::unread_file;
-use crate::catalog::{Catalog, CatalogId, Entry, EntryId, ProviderRelease, ReservationState};
+use crate::catalog::{ProviderRelease, ReservationState};
 use crate::index::{
     IndexFile, entry_files, is_checksums_file, is_download_response, is_misplaced_index,
     list_files, list_paths,
 };
-use crate::layout::{MirrorPath, PackageFile, UNLISTED_DIR, is_os_metadata, provider_archive};
+use crate::layout::{UNLISTED_DIR, is_os_metadata, provider_archive};
+use crate::{Catalog, CatalogId, Entry, EntryId, MirrorPath, PackageFile};
 
 /// The files in the directories of a catalog.
 pub(crate) type ObservedFiles = BTreeMap<MirrorPath, ObservedFile>;
@@ -69,6 +69,9 @@ pub struct MirrorPlan {
 }
 
 impl IndexScope {
+    /// Compares only the lists of versions by content.
+    pub(crate) const LISTS: Self = Self::Entries(BTreeSet::new());
+
     pub(crate) fn includes(&self, entry: &EntryId) -> bool {
         match self {
             Self::Entries(entries) => entries.contains(entry),
@@ -145,7 +148,7 @@ impl MirrorPlan {
         };
 
         let id = &archive.entry;
-        let is_denied = catalog.get(id).is_some_and(|entry| entry.status().is_denied());
+        let is_denied = catalog.is_denied(id);
         let is_retired = catalog.is_unlisted(id) || catalog.removed(id).is_some();
 
         if is_denied != is_hidden && (is_denied || !is_retired) {
@@ -249,7 +252,7 @@ fn stray_archive(catalog: &CatalogId, path: &MirrorPath) -> Option<(PackageFile,
 
     let (version, platform) = parse_packed_name(name, addr.ty())?;
     let id = PackageId { addr: addr.clone(), version, platform };
-    Some((unread_file(&id, path.clone(), 0), hidden.is_some()))
+    Some((PackageFile::unread(&id, path.clone(), 0), hidden.is_some()))
 }
 
 #[cfg(test)]
@@ -281,7 +284,10 @@ mod tests {
         release.packages.insert("linux_amd64".parse().unwrap(), package);
 
         let mut catalog = Catalog::new("providers/example.com/acme/net".parse().unwrap());
-        catalog.insert_unchecked(Entry::with_status(EntryContents::Provider(release), status));
+        crate::testing::insert(
+            &mut catalog,
+            &Entry::with_status(EntryContents::Provider(release), status),
+        );
         catalog
     }
 
@@ -299,7 +305,7 @@ mod tests {
 
     /// The files of a catalog whose index is written.
     fn indexed(catalog: &Catalog) -> ObservedFiles {
-        let packages = catalog.entries().flat_map(|entry| entry.files(&catalog.id));
+        let packages = catalog.files();
         let listed = catalog.entries().filter(|entry| entry.status().is_listed());
         let index = listed.flat_map(|entry| entry_files(catalog, entry)).chain(list_files(catalog));
         let index = index.map(|file| (file.path, observe(&file.bytes)));

@@ -19,7 +19,8 @@ use provender_protocols::signature::{
     VerifiedChecksums,
 };
 
-use crate::catalog::{Catalog, CatalogId, Checksums, Entry, EntryContents, ProviderRelease};
+use crate::catalog::{Checksums, ProviderRelease};
+use crate::{Catalog, CatalogId, Entry, EntryContents};
 
 /// What to do about a key that has not signed the provider before.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]

@@ -23,22 +23,19 @@ use provender_packages::report::{Action, ModuleOutcome, Summary};
 use provender_project::{NamedRoot, ResolvedCall};
 use provender_settings::{BlockedRelease, PROJECT_FILE_NAME};
 
-use crate::add::unserved::warn_about_unserved_sources;
+use crate::add::applier::PolicyApplier;
+use crate::add::unrecorded::{record_rules_hint, warn_about_unrecorded_rules};
 use crate::add::update::MirrorUpdate;
 use crate::modules::{ModuleMirrorRun, ModuleOptions, OfferedVersions};
-use crate::policy::{PolicyApplier, record_rules_hint, warn_about_unrecorded_rules};
 use crate::providers::{MirrorProviderWriter, mirrored_platforms};
 use crate::requirements::{
-    MirrorRequirements, NameSource, NamedPackages, RequirementOptions, StoredNames, TargetGroup,
-    TargetGroups, suggest_direct, trust_named_hosts,
+    COPY_HINT, MirrorRequirements, NameSource, NamedPackages, RequirementOptions, StoredNames,
+    TargetGroup, TargetGroups, module_hints, suggest_direct, trust_named_hosts,
 };
 use crate::{
-    Destination, LockFileRule, Mirror, MirrorContext, MirrorTargets, OmissionReason,
-    OmittedPackages, PackageName, UpdateMode, UpdateReport,
+    Destination, LockFileRule, Mirror, MirrorTargets, OmissionReason, OmittedPackages, PackageName,
+    UpdateMode, UpdateReport, warn_about_unserved_sources,
 };
-
-const COPY_HINT: &str =
-    "to copy a whole mirror, run `provender mirror copy --from SOURCE --to DEST`";
 
 /// The arguments of `provender mirror`: which packages to add to which mirror. The package source
 /// and the platforms come from the settings of the run.
@@ -66,7 +63,7 @@ struct GroupNeeds<'g> {
 /// Fails if there is nothing to add, a target or the settings are invalid, or the mirror cannot be
 /// opened or read.
 pub async fn add(
-    context: &MirrorContext<'_>,
+    context: &RunContext<'_>,
     request: &AddRequest<'_>,
 ) -> Result<UpdateReport, Diagnostic> {
     let mut targets = request.targets;
@@ -134,7 +131,7 @@ impl AddRequest<'_> {
     /// Mirrors the packages that each group of targets requires. Fails like [`add`].
     pub(crate) async fn add_groups(
         &self,
-        context: &MirrorContext<'_>,
+        context: &RunContext<'_>,
         mirror: &Mirror,
         all: &TargetGroups<'_>,
     ) -> Result<UpdateReport, Diagnostic> {
@@ -391,14 +388,6 @@ fn report_omitted(
     }
 
     update.omitted.merge(omitted);
-}
-
-/// The hints for a module that cannot be fetched while providers come `from` another mirror.
-pub(crate) fn module_hints(from: &MirrorLocation) -> Vec<&'static str> {
-    let mut hints =
-        vec!["`--from` supplies only providers; to leave out modules, pass `--providers-only`"];
-    hints.extend(from.has_file_access().then_some(COPY_HINT));
-    hints
 }
 
 /// Moves the outcomes and errors of modules from `requirements` into `update`, and adds an error

@@ -13,7 +13,7 @@ use provender_protocols::signature::KnownSigners;
 use crate::add::update::MirrorUpdate;
 use crate::providers::{ExistingPackageCheck, ProviderOptions};
 use crate::trust::{NewKeyPolicy, TrustPolicy};
-use crate::{Mirror, MirrorContext, Overwrite, UpdateMode, UpdateReport, open_mirror};
+use crate::{Mirror, Overwrite, UpdateMode, UpdateReport, open_mirror};
 
 /// The mirror that a command adds packages to, and the rules for accepting these packages.
 #[derive(Debug, Clone, Copy)]
@@ -34,7 +34,7 @@ impl Destination<'_> {
     /// Opens the mirror, which may be new.
     ///
     /// Fails if it is also the source of the run.
-    pub(crate) async fn open(&self, context: &MirrorContext<'_>) -> Result<Mirror, Diagnostic> {
+    pub(crate) async fn open(&self, context: &RunContext<'_>) -> Result<Mirror, Diagnostic> {
         // Only a run that reads registries creates the `--keys` file. With another package source,
         // the file must already exist.
         if !reads_registries(context)
@@ -51,7 +51,7 @@ impl Destination<'_> {
     /// Adopts the packages that another program has listed in the mirror, and downloads nothing.
     /// Returns `None` if the run has `--from`, the mirror cannot be opened, or no other program has
     /// ever added to it.
-    pub(crate) async fn only_adopt(&self, context: &MirrorContext<'_>) -> Option<UpdateReport> {
+    pub(crate) async fn only_adopt(&self, context: &RunContext<'_>) -> Option<UpdateReport> {
         if !reads_registries(context) {
             return None;
         }

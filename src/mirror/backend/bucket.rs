@@ -30,16 +30,15 @@ use provender_protocols::bucket::{
 };
 use provender_protocols::http::Client;
 
-use crate::Overwrite;
 use crate::backend::emulated_swap::EmulatedSwap;
 use crate::backend::files::{FileStore, ListedFile, Listing};
 use crate::backend::local::RemoteStagingDir;
 use crate::backend::{
-    ByteStream, DirListing, LocalCopy, MAX_CONCURRENT_REQUESTS, MAX_PACKAGE_LEN, Revision,
+    ByteStream, DirListing, LocalCopy, MAX_CONCURRENT_REQUESTS, MAX_PACKAGE_LEN, Revision, Storage,
 };
 use crate::catalog::MAX_CATALOG_LEN;
 use crate::index::IndexFile;
-use crate::layout::MirrorPath;
+use crate::{MirrorPath, Overwrite};
 
 /// The empty object that tests conditional puts. It stays, so later runs need only one request.
 const PROBE_FILE: &str = ".probe";
@@ -69,7 +68,7 @@ pub(crate) struct BucketStore {
 /// Shows only the location, because the `Debug` output of `object_store` includes credentials.
 impl fmt::Debug for BucketStore {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_tuple("BucketStore").field(&self.location()).finish()
+        f.debug_tuple("BucketStore").field(&self.root_name()).finish()
     }
 }
 
@@ -242,20 +241,84 @@ impl BucketStore {
 }
 
 #[async_trait]
+impl Storage for BucketStore {
+    async fn check(&self) -> Result<(), Diagnostic> {
+        let listed = self.store.list_with_delimiter(Some(&self.location.prefix)).await;
+        let url = PathBuf::from(self.root_name());
+        listed.map_err(|error| store_error(self.location.kind, "list", &url, &error))?;
+        Ok(())
+    }
+
+    async fn list_dir(&self, dir: Option<&MirrorPath>) -> Result<DirListing, Diagnostic> {
+        let prefix = dir.map_or_else(|| Ok(self.location.prefix.clone()), |dir| self.key(dir))?;
+        let listed = self.store.list_with_delimiter(Some(&prefix)).await.map_err(|error| {
+            let url = PathBuf::from(self.root_name()).join(dir.map_or("", MirrorPath::as_str));
+            store_error(self.location.kind, "list", &url, &error)
+        })?;
+
+        let name = |key: &Key| key.filename().unwrap_or_default().to_owned();
+        let dirs = listed.common_prefixes.iter().map(name).collect();
+        let mut listing = DirListing { dirs, ..DirListing::default() };
+
+        for object in &listed.objects {
+            let name = name(&object.location);
+            if DirListing::is_document(&name) {
+                listing.documents.insert(name, object.size);
+            } else {
+                listing.others.push(name);
+            }
+        }
+
+        Ok(listing)
+    }
+
+    async fn delete_files(&self, paths: &[MirrorPath]) -> Result<(), Diagnostic> {
+        let Some(first) = paths.first() else { return Ok(()) };
+
+        let aliases: Vec<_> = paths.iter().filter_map(|path| self.alias(path)).collect();
+        let keys = aliases.iter().chain(paths).map(|path| self.key(path));
+        let keys = keys.collect::<Result<Vec<_>, _>>()?;
+
+        // S3 reports the failures of single keys in a successful response, which `object_store` does
+        // not retry. Deleting the other keys again does no harm.
+        let mut delay = FIRST_DELETE_DELAY;
+        loop {
+            match self.delete_keys(keys.clone()).await {
+                Err(error) if is_transient_for_key(&error) && delay <= MAX_DELETE_DELAY => {
+                    tracing::info!("a deletion has failed in `{}`; trying again", self.location);
+                    tokio::time::sleep(delay).await;
+                    delay *= 2;
+                }
+                result => return result.map_err(|error| self.error("remove", first, error)),
+            }
+        }
+    }
+
+    async fn is_full(&self) -> bool {
+        self.is_full.load(Ordering::Relaxed)
+    }
+
+    async fn allows_concurrent_writers(&self) -> Result<bool, Diagnostic> {
+        self.has_conditional_puts().await
+    }
+
+    fn staging_path(&self, path: &MirrorPath) -> ConfinedPath {
+        self.scratch.staging_path(path)
+    }
+
+    async fn write_marker(&self, path: &MirrorPath, bytes: Vec<u8>) -> Result<(), Diagnostic> {
+        self.write(vec![IndexFile { path: path.clone(), bytes }]).await
+    }
+}
+
+#[async_trait]
 impl FileStore for BucketStore {
-    fn location(&self) -> String {
+    fn root_name(&self) -> String {
         self.location.to_string()
     }
 
     fn root(&self) -> Option<&ConfinedPath> {
         None
-    }
-
-    async fn check(&self) -> Result<(), Diagnostic> {
-        let listed = self.store.list_with_delimiter(Some(&self.location.prefix)).await;
-        let url = PathBuf::from(self.location());
-        listed.map_err(|error| store_error(self.location.kind, "list", &url, &error))?;
-        Ok(())
     }
 
     async fn list(&self, dir: &MirrorPath) -> Result<Listing, Diagnostic> {
@@ -276,29 +339,6 @@ impl FileStore for BucketStore {
                 Some(served) => listing.insert(path, served),
                 None => listing.remove(&path),
             };
-        }
-
-        Ok(listing)
-    }
-
-    async fn list_dir(&self, dir: Option<&MirrorPath>) -> Result<DirListing, Diagnostic> {
-        let prefix = dir.map_or_else(|| Ok(self.location.prefix.clone()), |dir| self.key(dir))?;
-        let listed = self.store.list_with_delimiter(Some(&prefix)).await.map_err(|error| {
-            let url = PathBuf::from(self.location()).join(dir.map_or("", MirrorPath::as_str));
-            store_error(self.location.kind, "list", &url, &error)
-        })?;
-
-        let name = |key: &Key| key.filename().unwrap_or_default().to_owned();
-        let dirs = listed.common_prefixes.iter().map(name).collect();
-        let mut listing = DirListing { dirs, ..DirListing::default() };
-
-        for object in &listed.objects {
-            let name = name(&object.location);
-            if DirListing::is_document(&name) {
-                listing.documents.insert(name, object.size);
-            } else {
-                listing.others.push(name);
-            }
         }
 
         Ok(listing)
@@ -325,12 +365,8 @@ impl FileStore for BucketStore {
         Ok(object.map(|meta| (bytes, self.to_revision(meta.e_tag, meta.version))))
     }
 
-    async fn revision(&self, path: &MirrorPath) -> Result<Option<Revision>, Diagnostic> {
+    async fn file_revision(&self, path: &MirrorPath) -> Result<Option<Revision>, Diagnostic> {
         Ok(self.head(path).await?.map(|meta| self.to_revision(meta.e_tag, meta.version)))
-    }
-
-    async fn allows_concurrent_writers(&self) -> Result<bool, Diagnostic> {
-        self.has_conditional_puts().await
     }
 
     async fn compare_and_swap(
@@ -346,7 +382,7 @@ impl FileStore for BucketStore {
                 let written = result.map_err(|error| self.error("write", path, error))?;
                 Ok(self.to_revision(written.e_tag, written.version))
             };
-            return self.emulated.swap(expected, || self.revision(path), put).await;
+            return self.emulated.swap(expected, || self.file_revision(path), put).await;
         }
 
         let mode = if let Some(Revision(revision)) = expected {
@@ -365,10 +401,6 @@ impl FileStore for BucketStore {
         }
     }
 
-    async fn is_full(&self) -> bool {
-        self.is_full.load(Ordering::Relaxed)
-    }
-
     async fn write(&self, files: Vec<IndexFile>) -> Result<(), Diagnostic> {
         let writes = stream::iter(files).map(|file| self.write_index_file(file));
         writes.buffer_unordered(MAX_CONCURRENT_REQUESTS).try_collect().await
@@ -381,36 +413,10 @@ impl FileStore for BucketStore {
         }
 
         self.write_alias(to).await?;
-        self.remove(std::slice::from_ref(from)).await
+        self.delete_files(std::slice::from_ref(from)).await
     }
 
-    async fn remove(&self, paths: &[MirrorPath]) -> Result<(), Diagnostic> {
-        let Some(first) = paths.first() else { return Ok(()) };
-
-        let aliases: Vec<_> = paths.iter().filter_map(|path| self.alias(path)).collect();
-        let keys = aliases.iter().chain(paths).map(|path| self.key(path));
-        let keys = keys.collect::<Result<Vec<_>, _>>()?;
-
-        // S3 reports the failures of single keys in a successful response, which `object_store` does
-        // not retry. Deleting the other keys again does no harm.
-        let mut delay = FIRST_DELETE_DELAY;
-        loop {
-            match self.delete_keys(keys.clone()).await {
-                Err(error) if is_transient_for_key(&error) && delay <= MAX_DELETE_DELAY => {
-                    tracing::info!("a deletion has failed in `{}`; trying again", self.location);
-                    tokio::time::sleep(delay).await;
-                    delay *= 2;
-                }
-                result => return result.map_err(|error| self.error("remove", first, error)),
-            }
-        }
-    }
-
-    fn staging_path(&self, path: &MirrorPath) -> ConfinedPath {
-        self.scratch.staging_path(path)
-    }
-
-    async fn put(
+    async fn put_file(
         &self,
         path: &MirrorPath,
         content: TempFile,
@@ -435,11 +441,11 @@ impl FileStore for BucketStore {
         Ok(is_stored)
     }
 
-    async fn size(&self, path: &MirrorPath) -> Result<Option<u64>, Diagnostic> {
+    async fn file_size(&self, path: &MirrorPath) -> Result<Option<u64>, Diagnostic> {
         Ok(self.head(self.alias(path).as_ref().unwrap_or(path)).await?.map(|meta| meta.size))
     }
 
-    async fn fetch(&self, path: &MirrorPath) -> Result<LocalCopy, Diagnostic> {
+    async fn fetch_file(&self, path: &MirrorPath) -> Result<LocalCopy, Diagnostic> {
         let mut download = self.scratch.new_download()?;
         let result = self.download(path, MAX_PACKAGE_LEN, &mut download.file).await?;
         result.map_err(|error| self.error("read", path, error))?;
@@ -447,7 +453,11 @@ impl FileStore for BucketStore {
         Ok(download.finish()?)
     }
 
-    async fn open(&self, path: &MirrorPath, range: Range<u64>) -> Result<ByteStream, Diagnostic> {
+    async fn open_file(
+        &self,
+        path: &MirrorPath,
+        range: Range<u64>,
+    ) -> Result<ByteStream, Diagnostic> {
         if range.is_empty() {
             return Ok(stream::empty().boxed());
         }

@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Write};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use async_trait::async_trait;
@@ -19,15 +18,13 @@ use provender_foundation::fs::{
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::task::run_blocking;
 
-use crate::Overwrite;
-use crate::backend::files::{FileBackend, FileStore, ListedFile, Listing};
+use crate::backend::files::{FileStore, ListedFile, Listing};
 use crate::backend::local::stream_opened;
-use crate::backend::{ByteStream, DirListing, LocalCopy, LockAttempt, Revision};
-use crate::catalog::{CatalogId, MAX_CATALOG_LEN};
+use crate::backend::{ByteStream, DirListing, LocalCopy, LockAttempt, Revision, Storage};
+use crate::catalog::MAX_CATALOG_LEN;
 use crate::index::IndexFile;
-use crate::layout::{CATALOGS_DIR, MirrorPath};
-use crate::store::mirror::Mirror;
-use crate::store::read_only::ReadOnlyMirror;
+use crate::layout::CATALOGS_DIR;
+use crate::{CatalogId, MirrorPath, Overwrite};
 
 /// Locked while a catalog is compared and replaced.
 const LOCK_FILE: &str = ".lock";
@@ -49,9 +46,9 @@ const LIST_PAGE_LEN: usize = 256;
 const FILES_PER_THREAD: usize = 8;
 
 #[derive(Debug)]
-pub(super) struct DirectoryStore {
+pub(crate) struct DirectoryStore {
     root: ConfinedPath,
-    /// Only set for a [`ReadOnlyMirror`].
+    /// Only set for reading.
     follows_links: bool,
     /// Lets the tasks of this process queue for the lock file, instead of polling it.
     swap_guard: tokio::sync::Mutex<()>,
@@ -68,30 +65,20 @@ struct ListingPage {
     sizes: Vec<u64>,
 }
 
-impl Mirror {
-    /// The mirror in `dir`, which need not exist. Does not access the disk.
-    pub fn in_directory(dir: impl Into<PathBuf>) -> Self {
-        Self::new(Arc::new(FileBackend { store: DirectoryStore::new(dir.into()) }))
-    }
-}
-
-impl ReadOnlyMirror {
-    /// The mirror in `dir` as a source of packages. Like the tools, it follows symlinks, with which
-    /// build systems present files. A package still has to match the digest in its catalog.
-    pub(crate) fn in_directory(dir: impl Into<PathBuf>) -> Self {
-        let store = DirectoryStore { follows_links: true, ..DirectoryStore::new(dir.into()) };
-        Self::new(Arc::new(FileBackend { store }))
-    }
-}
-
 impl DirectoryStore {
-    pub(super) fn new(dir: PathBuf) -> Self {
+    pub(crate) fn new(dir: PathBuf) -> Self {
         Self {
             root: ConfinedPath::new(dir).inheriting_access(),
             follows_links: false,
             swap_guard: tokio::sync::Mutex::default(),
             cleaned: parking_lot::Mutex::default(),
         }
+    }
+
+    /// The mirror in `dir` as a source of packages. Like the tools, it follows symlinks, with which
+    /// build systems present files. A package still has to match the digest in its catalog.
+    pub(crate) fn following_links(dir: PathBuf) -> Self {
+        Self { follows_links: true, ..Self::new(dir) }
     }
 
     fn writers_lock(&self) -> ConfinedPath {
@@ -121,39 +108,10 @@ impl DirectoryStore {
 }
 
 #[async_trait]
-impl FileStore for DirectoryStore {
-    fn location(&self) -> String {
-        self.root.user_display().to_string()
-    }
-
-    fn root(&self) -> Option<&ConfinedPath> {
-        Some(&self.root)
-    }
-
+impl Storage for DirectoryStore {
     async fn check(&self) -> Result<(), Diagnostic> {
         unless_missing(fs::file_names(self.root.root()))?;
         Ok(())
-    }
-
-    async fn list(&self, dir: &MirrorPath) -> Result<Listing, Diagnostic> {
-        let start = |dir: &ConfinedPath| {
-            let walk = || fs::walk_unsorted(dir.unchecked(), WalkLimits::default());
-            Ok(dir.checked_exists()?.then(walk))
-        };
-        let mut listing = Listing::new();
-        let mut rest = self.with_file(dir, start).await?;
-
-        while let Some(mut walk) = rest {
-            let next = |dir: &ConfinedPath| Ok((next_files(dir.root(), &mut walk)?, walk));
-            let (ListingPage { paths, sizes }, walk) = self.with_file(dir, next).await?;
-
-            rest = (sizes.len() == LIST_PAGE_LEN).then_some(walk);
-            listing.extend(paths.split('\0').zip(sizes).filter_map(|(path, size)| {
-                Some((MirrorPath::new(path)?, ListedFile { size, md5: None }))
-            }));
-        }
-
-        Ok(listing)
     }
 
     async fn list_dir(&self, dir: Option<&MirrorPath>) -> Result<DirListing, Diagnostic> {
@@ -170,60 +128,6 @@ impl FileStore for DirectoryStore {
             } else {
                 Ok(DirListing::default())
             }
-        })
-        .await
-    }
-
-    async fn digests(
-        &self,
-        paths: Vec<MirrorPath>,
-    ) -> Result<BTreeMap<MirrorPath, Sha256Digest>, Diagnostic> {
-        let root = self.root.clone();
-        let digest = move |path: MirrorPath| {
-            let digest = unless_missing(fs::sha256_file(root.join(&path).unchecked()));
-            digest.map(|digest| Some((path, digest?))).transpose()
-        };
-
-        Ok(run_blocking(|| paths.into_iter().filter_map(digest).collect::<Result<_, _>>()).await?)
-    }
-
-    async fn read(&self, path: &MirrorPath) -> Result<Option<(Vec<u8>, Revision)>, Diagnostic> {
-        self.with_file(path, |path| {
-            let Some(revision) = revision(path)? else { return Ok(None) };
-            Ok(Some((fs::read_capped(path.unchecked(), MAX_CATALOG_LEN)?, revision)))
-        })
-        .await
-    }
-
-    /// A server calls this for every request. One `lstat` costs less than a switch to the blocking
-    /// pool; the parents are checked for symlinks when the file is read.
-    async fn revision(&self, path: &MirrorPath) -> Result<Option<Revision>, Diagnostic> {
-        let path = self.root.join(path);
-        match FileFingerprint::read(path.unchecked()) {
-            Ok(fingerprint) => Ok(Some(to_revision(&fingerprint))),
-            Err(_) => Ok(run_blocking(move || revision(&path)).await?),
-        }
-    }
-
-    async fn compare_and_swap(
-        &self,
-        path: &MirrorPath,
-        bytes: Vec<u8>,
-        expected: Option<&Revision>,
-    ) -> Result<Option<Revision>, Diagnostic> {
-        let successor = self.with_file(path, move |path| write_successor(path, &bytes)).await?;
-        let lock = self.root.join(CATALOGS_DIR).join(LOCK_FILE);
-        let expected = expected.cloned();
-
-        let _guard = self.swap_guard.lock().await;
-        self.with_file(path, move |path| {
-            let _lock = FileLock::exclusive(&lock, || announce_wait(&lock))?;
-            if revision(path)? != expected {
-                return Ok(None);
-            }
-
-            successor.persist(path, Durability::Synced)?;
-            revision(path)
         })
         .await
     }
@@ -260,9 +164,108 @@ impl FileStore for DirectoryStore {
             .await
     }
 
+    async fn delete_files(&self, paths: &[MirrorPath]) -> Result<(), Diagnostic> {
+        let paths: Vec<_> = paths.iter().map(|path| self.root.join(path)).collect();
+        Ok(run_blocking(move || paths.iter().try_for_each(remove)).await?)
+    }
+
     async fn is_full(&self) -> bool {
         let dir = self.root.root().to_owned();
         run_blocking(move || fs::is_disk_full(&dir)).await
+    }
+
+    fn staging_path(&self, path: &MirrorPath) -> ConfinedPath {
+        self.root.join(path)
+    }
+
+    async fn allows_concurrent_writers(&self) -> Result<bool, Diagnostic> {
+        Ok(true)
+    }
+}
+
+#[async_trait]
+impl FileStore for DirectoryStore {
+    fn root_name(&self) -> String {
+        self.root.user_display().to_string()
+    }
+
+    fn root(&self) -> Option<&ConfinedPath> {
+        Some(&self.root)
+    }
+
+    async fn list(&self, dir: &MirrorPath) -> Result<Listing, Diagnostic> {
+        let start = |dir: &ConfinedPath| {
+            let walk = || fs::walk_unsorted(dir.unchecked(), WalkLimits::default());
+            Ok(dir.checked_exists()?.then(walk))
+        };
+        let mut listing = Listing::new();
+        let mut rest = self.with_file(dir, start).await?;
+
+        while let Some(mut walk) = rest {
+            let next = |dir: &ConfinedPath| Ok((next_files(dir.root(), &mut walk)?, walk));
+            let (ListingPage { paths, sizes }, walk) = self.with_file(dir, next).await?;
+
+            rest = (sizes.len() == LIST_PAGE_LEN).then_some(walk);
+            listing.extend(paths.split('\0').zip(sizes).filter_map(|(path, size)| {
+                Some((MirrorPath::new(path)?, ListedFile { size, md5: None }))
+            }));
+        }
+
+        Ok(listing)
+    }
+
+    async fn digests(
+        &self,
+        paths: Vec<MirrorPath>,
+    ) -> Result<BTreeMap<MirrorPath, Sha256Digest>, Diagnostic> {
+        let root = self.root.clone();
+        let digest = move |path: MirrorPath| {
+            let digest = unless_missing(fs::sha256_file(root.join(&path).unchecked()));
+            digest.map(|digest| Some((path, digest?))).transpose()
+        };
+
+        Ok(run_blocking(|| paths.into_iter().filter_map(digest).collect::<Result<_, _>>()).await?)
+    }
+
+    async fn read(&self, path: &MirrorPath) -> Result<Option<(Vec<u8>, Revision)>, Diagnostic> {
+        self.with_file(path, |path| {
+            let Some(revision) = revision(path)? else { return Ok(None) };
+            Ok(Some((fs::read_capped(path.unchecked(), MAX_CATALOG_LEN)?, revision)))
+        })
+        .await
+    }
+
+    /// A server calls this for every request. One `lstat` costs less than a switch to the blocking
+    /// pool; the parents are checked for symlinks when the file is read.
+    async fn file_revision(&self, path: &MirrorPath) -> Result<Option<Revision>, Diagnostic> {
+        let path = self.root.join(path);
+        match FileFingerprint::read(path.unchecked()) {
+            Ok(fingerprint) => Ok(Some(to_revision(&fingerprint))),
+            Err(_) => Ok(run_blocking(move || revision(&path)).await?),
+        }
+    }
+
+    async fn compare_and_swap(
+        &self,
+        path: &MirrorPath,
+        bytes: Vec<u8>,
+        expected: Option<&Revision>,
+    ) -> Result<Option<Revision>, Diagnostic> {
+        let successor = self.with_file(path, move |path| write_successor(path, &bytes)).await?;
+        let lock = self.root.join(CATALOGS_DIR).join(LOCK_FILE);
+        let expected = expected.cloned();
+
+        let _guard = self.swap_guard.lock().await;
+        self.with_file(path, move |path| {
+            let _lock = FileLock::exclusive(&lock, || announce_wait(&lock))?;
+            if revision(path)? != expected {
+                return Ok(None);
+            }
+
+            successor.persist(path, Durability::Synced)?;
+            revision(path)
+        })
+        .await
     }
 
     async fn write(&self, files: Vec<IndexFile>) -> Result<(), Diagnostic> {
@@ -292,11 +295,6 @@ impl FileStore for DirectoryStore {
         .await
     }
 
-    async fn remove(&self, paths: &[MirrorPath]) -> Result<(), Diagnostic> {
-        let paths: Vec<_> = paths.iter().map(|path| self.root.join(path)).collect();
-        Ok(run_blocking(move || paths.iter().try_for_each(remove)).await?)
-    }
-
     async fn remove_leftovers(&self, id: &CatalogId) {
         let dirs = id.dirs().into_iter().map(|dir| (self.root.join(dir), MAX_TEMP_DEPTH));
         let catalog_dir = self.root.join(id.path()).parent_dir();
@@ -314,11 +312,7 @@ impl FileStore for DirectoryStore {
         }
     }
 
-    fn staging_path(&self, path: &MirrorPath) -> ConfinedPath {
-        self.root.join(path)
-    }
-
-    async fn put(
+    async fn put_file(
         &self,
         path: &MirrorPath,
         content: TempFile,
@@ -336,7 +330,7 @@ impl FileStore for DirectoryStore {
         .await
     }
 
-    async fn size(&self, path: &MirrorPath) -> Result<Option<u64>, Diagnostic> {
+    async fn file_size(&self, path: &MirrorPath) -> Result<Option<u64>, Diagnostic> {
         self.with_file(path, |path| {
             path.check_no_symlink_parents()?;
             Ok(metadata(path.unchecked())?
@@ -346,11 +340,15 @@ impl FileStore for DirectoryStore {
         .await
     }
 
-    async fn fetch(&self, path: &MirrorPath) -> Result<LocalCopy, Diagnostic> {
+    async fn fetch_file(&self, path: &MirrorPath) -> Result<LocalCopy, Diagnostic> {
         self.with_file(path, local_file).await
     }
 
-    async fn open(&self, path: &MirrorPath, range: Range<u64>) -> Result<ByteStream, Diagnostic> {
+    async fn open_file(
+        &self,
+        path: &MirrorPath,
+        range: Range<u64>,
+    ) -> Result<ByteStream, Diagnostic> {
         // Stay on this thread: a trip to the blocking pool takes longer than sending a small package.
         let copy = local_file(&self.root.join(path))?;
         stream_opened(std::fs::File::open(&*copy), copy, range)
@@ -540,7 +538,7 @@ mod tests {
             let mut content = TempFile::create_beside(&store.staging_path(&path)).unwrap();
             content.write_all(text.as_bytes()).unwrap();
 
-            assert_eq!(store.put(&path, content, overwrite).await.unwrap(), text == stored);
+            assert_eq!(store.put_file(&path, content, overwrite).await.unwrap(), text == stored);
             assert_eq!(std::fs::read_to_string(dir.path().join(&path)).unwrap(), stored);
             assert_eq!(std::fs::read_dir(dir.path()).unwrap().count(), 1);
         }
@@ -558,10 +556,10 @@ mod tests {
         let store = DirectoryStore::new(dir.path().to_owned());
 
         for path in ["dir/secret", "file"].map(|path| MirrorPath::new(path).unwrap()) {
-            assert!(store.fetch(&path).await.is_err() && store.read(&path).await.is_err());
+            assert!(store.fetch_file(&path).await.is_err() && store.read(&path).await.is_err());
 
             _ = store.write(vec![IndexFile { path: path.clone(), bytes: Vec::new() }]).await;
-            _ = store.remove(&[path]).await;
+            _ = store.delete_files(&[path]).await;
             assert_eq!(std::fs::read_to_string(&secret).unwrap(), "text");
         }
     }

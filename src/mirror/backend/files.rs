@@ -1,7 +1,6 @@
 //! A mirror that is made of files: in a directory or a bucket.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
 use std::ops::Range;
 use std::path::Path;
 use std::sync::Arc;
@@ -12,19 +11,20 @@ use jiff::Timestamp;
 use md5::{Digest, Md5};
 
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::fs::{ConfinedPath, FileLock, TempFile};
+use provender_foundation::fs::{ConfinedPath, TempFile};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::task::run_blocking;
 
-use crate::Overwrite;
 use crate::backend::{
-    ByteStream, DirListing, LocalCopy, LockAttempt, MAX_CONCURRENT_REQUESTS, MirrorRead,
-    MirrorWrite, Revision, StoredFile, unpacked,
+    ByteStream, LocalCopy, MAX_CONCURRENT_REQUESTS, MirrorRead, MirrorWrite, Revision, Storage,
+    StoredFile, unpacked,
 };
-use crate::catalog::{Catalog, CatalogId, Entry};
 use crate::index::{IndexFile, entry_files, list_files, list_paths};
-use crate::layout::{MirrorPath, PackageFile, quarantine_path};
-use crate::plan::{IndexScope, MirrorPlan, ObservedFile, ObservedFiles};
+use crate::layout::quarantine_path;
+use crate::plan::{ObservedFile, ObservedFiles};
+use crate::{
+    Catalog, CatalogId, Entry, IndexScope, MirrorPath, MirrorPlan, Overwrite, PackageFile,
+};
 
 /// How many index files are in memory, and open, at once.
 const WRITE_BATCH_LEN: usize = 64;
@@ -42,23 +42,18 @@ pub(super) type Listing = BTreeMap<MirrorPath, ListedFile>;
 
 /// The file operations in which a local directory and a bucket differ.
 ///
-/// [`FileBackend`] builds a mirror on top of this trait, so an implementation only moves bytes.
+/// Each is a [`MirrorWrite`] by the code in this file, so an implementation only moves bytes.
 /// Every write is atomic: readers see a file completely or not at all. The methods without a
 /// comment are documented in [`MirrorRead`] and [`MirrorWrite`].
 #[async_trait]
-pub(crate) trait FileStore: fmt::Debug + Send + Sync {
-    fn location(&self) -> String;
+pub(crate) trait FileStore: Storage {
+    fn root_name(&self) -> String;
 
     /// The directory, if the files are on this machine.
     fn root(&self) -> Option<&ConfinedPath>;
 
-    /// Fails if the top directory exists and cannot be listed.
-    async fn check(&self) -> Result<(), Diagnostic>;
-
     /// All files below `dir`, except temporary ones.
     async fn list(&self, dir: &MirrorPath) -> Result<Listing, Diagnostic>;
-
-    async fn list_dir(&self, dir: Option<&MirrorPath>) -> Result<DirListing, Diagnostic>;
 
     /// The digests of small files. Leaves out files that no longer exist.
     async fn digests(
@@ -70,7 +65,7 @@ pub(crate) trait FileStore: fmt::Debug + Send + Sync {
     /// bytes.
     async fn read(&self, path: &MirrorPath) -> Result<Option<StoredFile>, Diagnostic>;
 
-    async fn revision(&self, path: &MirrorPath) -> Result<Option<Revision>, Diagnostic>;
+    async fn file_revision(&self, path: &MirrorPath) -> Result<Option<Revision>, Diagnostic>;
 
     /// Replaces the file if it has the `expected` revision; see [`MirrorWrite::write_catalog`].
     async fn compare_and_swap(
@@ -80,124 +75,92 @@ pub(crate) trait FileStore: fmt::Debug + Send + Sync {
         expected: Option<&Revision>,
     ) -> Result<Option<Revision>, Diagnostic>;
 
-    async fn lock_for_writing(&self) -> Result<Option<FileLock>, Diagnostic> {
-        Ok(None)
-    }
-
-    async fn exclude_writers(&self) -> Option<FileLock> {
-        None
-    }
-
-    async fn allows_concurrent_writers(&self) -> Result<bool, Diagnostic> {
-        Ok(true)
-    }
-
-    async fn try_lock(&self, _path: &MirrorPath) -> Result<LockAttempt, Diagnostic> {
-        Ok(LockAttempt::Unsupported)
-    }
-
-    async fn write_marker(&self, path: &MirrorPath, bytes: Vec<u8>) -> Result<(), Diagnostic> {
-        self.write(vec![IndexFile { path: path.clone(), bytes }]).await
-    }
-
-    async fn is_full(&self) -> bool;
-
     /// Writes small files, in any order.
     async fn write(&self, files: Vec<IndexFile>) -> Result<(), Diagnostic>;
 
     /// Moves a package, unless another writer has moved it.
     async fn rename(&self, from: &MirrorPath, to: &MirrorPath) -> Result<(), Diagnostic>;
 
-    /// Deletes the files that exist, in any order.
-    async fn remove(&self, paths: &[MirrorPath]) -> Result<(), Diagnostic>;
-
     /// Deletes the temporary files that killed processes left in the directories of a catalog.
     async fn remove_leftovers(&self, _id: &CatalogId) {}
 
-    fn staging_path(&self, path: &MirrorPath) -> ConfinedPath;
-
     /// Stores `content` at `path`. Returns `false` if the file exists and may not be replaced.
-    async fn put(
+    async fn put_file(
         &self,
         path: &MirrorPath,
         content: TempFile,
         overwrite: Overwrite,
     ) -> Result<bool, Diagnostic>;
 
-    async fn size(&self, path: &MirrorPath) -> Result<Option<u64>, Diagnostic>;
+    async fn file_size(&self, path: &MirrorPath) -> Result<Option<u64>, Diagnostic>;
 
-    async fn fetch(&self, path: &MirrorPath) -> Result<LocalCopy, Diagnostic>;
+    async fn fetch_file(&self, path: &MirrorPath) -> Result<LocalCopy, Diagnostic>;
 
-    async fn open(&self, path: &MirrorPath, range: Range<u64>) -> Result<ByteStream, Diagnostic>;
+    async fn open_file(
+        &self,
+        path: &MirrorPath,
+        range: Range<u64>,
+    ) -> Result<ByteStream, Diagnostic>;
 }
 
-/// Implements a mirror's storage on the files of a [`FileStore`].
-#[derive(Debug)]
-pub(crate) struct FileBackend<S> {
-    pub(crate) store: S,
+async fn put_package(
+    store: &impl FileStore,
+    file: &PackageFile,
+    content: TempFile,
+    overwrite: Overwrite,
+) -> Result<bool, Diagnostic> {
+    if let Some(root) = store.root() {
+        unpacked::check_file_names(root, file, &content).await?;
+    }
+
+    store.remove_leftovers(&file.catalog).await;
+    store.put_file(&file.path, content, overwrite).await
 }
 
-impl<S: FileStore> FileBackend<S> {
-    async fn put_package(
-        &self,
-        file: &PackageFile,
-        content: TempFile,
-        overwrite: Overwrite,
-    ) -> Result<bool, Diagnostic> {
-        if let Some(root) = self.store.root() {
-            unpacked::check_file_names(root, file, &content).await?;
+/// Applies the planned moves of listed packages if `is_listed`, and of unlisted ones otherwise.
+async fn move_packages<'p>(
+    store: &impl FileStore,
+    catalog: &Catalog,
+    plan: &'p MirrorPlan,
+    is_listed: bool,
+) -> Result<(), Diagnostic> {
+    let rename = |file: &'p PackageFile| async move {
+        if catalog.is_unlisted(&file.entry) != is_listed {
+            store.rename(&file.other_path(), &file.path).await?;
         }
+        Ok::<_, Diagnostic>(())
+    };
 
-        self.store.remove_leftovers(&file.catalog).await;
-        self.store.put(&file.path, content, overwrite).await
-    }
+    let renames = stream::iter(&plan.moves).map(rename);
+    renames.buffer_unordered(MAX_CONCURRENT_REQUESTS).try_collect::<()>().boxed().await
+}
 
-    /// Applies the planned moves of listed packages if `is_listed`, and of unlisted ones otherwise.
-    async fn move_packages<'p>(
-        &self,
-        catalog: &Catalog,
-        plan: &'p MirrorPlan,
-        is_listed: bool,
-    ) -> Result<(), Diagnostic> {
-        let rename = |file: &'p PackageFile| async move {
-            if catalog.is_unlisted(&file.entry) != is_listed {
-                self.store.rename(&file.other_path(), &file.path).await?;
-            }
-            Ok::<_, Diagnostic>(())
-        };
+async fn write_entry_files(
+    store: &impl FileStore,
+    catalog: &Catalog,
+    plan: &MirrorPlan,
+    paths: &BTreeSet<&MirrorPath>,
+) -> Result<(), Diagnostic> {
+    let ids: BTreeSet<_> = plan.writes.iter().filter_map(|change| change.entry.as_ref()).collect();
+    let entries: Vec<&Entry> = ids.into_iter().filter_map(|id| catalog.get(id)).collect();
 
-        let renames = stream::iter(&plan.moves).map(rename);
-        renames.buffer_unordered(MAX_CONCURRENT_REQUESTS).try_collect::<()>().boxed().await
-    }
-
-    async fn write_entry_files(
-        &self,
-        catalog: &Catalog,
-        plan: &MirrorPlan,
-        paths: &BTreeSet<&MirrorPath>,
-    ) -> Result<(), Diagnostic> {
-        let ids: BTreeSet<_> =
-            plan.writes.iter().filter_map(|change| change.entry.as_ref()).collect();
-        let entries: Vec<&Entry> = ids.into_iter().filter_map(|id| catalog.get(id)).collect();
-
-        let mut batch = Vec::new();
-        for entry in entries {
-            batch.extend(
-                entry_files(catalog, entry).into_iter().filter(|file| paths.contains(&file.path)),
-            );
-            if batch.len() >= WRITE_BATCH_LEN {
-                self.store.write(std::mem::take(&mut batch)).await?;
-            }
+    let mut batch = Vec::new();
+    for entry in entries {
+        batch.extend(
+            entry_files(catalog, entry).into_iter().filter(|file| paths.contains(&file.path)),
+        );
+        if batch.len() >= WRITE_BATCH_LEN {
+            store.write(std::mem::take(&mut batch)).await?;
         }
-
-        self.store.write(batch).await
     }
+
+    store.write(batch).await
 }
 
 #[async_trait]
-impl<S: FileStore> MirrorRead for FileBackend<S> {
+impl<S: FileStore> MirrorRead for S {
     fn location(&self) -> String {
-        self.store.location()
+        self.root_name()
     }
 
     fn display_path(&self, path: &MirrorPath) -> String {
@@ -205,35 +168,31 @@ impl<S: FileStore> MirrorRead for FileBackend<S> {
     }
 
     async fn read_catalog(&self, id: &CatalogId) -> Result<Option<StoredFile>, Diagnostic> {
-        self.store.read(&id.path()).await
+        self.read(&id.path()).await
     }
 
     async fn revision(&self, id: &CatalogId) -> Result<Option<Revision>, Diagnostic> {
-        self.store.revision(&id.path()).await
+        self.file_revision(&id.path()).await
     }
 
     async fn size(&self, file: &PackageFile) -> Result<Option<u64>, Diagnostic> {
-        self.store.size(&file.path).await
+        self.file_size(&file.path).await
     }
 
     async fn fetch(&self, file: &PackageFile) -> Result<LocalCopy, Diagnostic> {
-        self.store.fetch(&file.path).await
+        self.fetch_file(&file.path).await
     }
 }
 
 #[async_trait]
-impl<S: FileStore> MirrorWrite for FileBackend<S> {
+impl<S: FileStore> MirrorWrite for S {
     fn local_dir(&self) -> Option<&Path> {
-        self.store.root().map(ConfinedPath::root)
-    }
-
-    async fn check(&self) -> Result<(), Diagnostic> {
-        self.store.check().await
+        self.root().map(ConfinedPath::root)
     }
 
     async fn catalog_paths(&self) -> Result<BTreeSet<MirrorPath>, Diagnostic> {
         let dir = MirrorPath::catalogs_dir();
-        Ok(self.store.list(&dir).await?.into_keys().collect())
+        Ok(self.list(&dir).await?.into_keys().collect())
     }
 
     /// Lists only the directories that lead to `path`.
@@ -245,7 +204,7 @@ impl<S: FileStore> MirrorWrite for FileBackend<S> {
 
         for part in path.as_str().split('/').skip(1) {
             for dir in std::mem::take(&mut found) {
-                let listing = self.store.list_dir(Some(&dir)).await?;
+                let listing = self.list_dir(Some(&dir)).await?;
                 let names = listing.dirs.iter().chain(listing.documents.keys());
                 let spellings = names.filter(|name| name.eq_ignore_ascii_case(part));
                 found.extend(spellings.map(|name| dir.join(name)));
@@ -255,17 +214,13 @@ impl<S: FileStore> MirrorWrite for FileBackend<S> {
         Ok(found)
     }
 
-    async fn list_dir(&self, dir: Option<&MirrorPath>) -> Result<DirListing, Diagnostic> {
-        self.store.list_dir(dir).await
-    }
-
     async fn list_files(&self, dir: &MirrorPath) -> Result<BTreeMap<MirrorPath, u64>, Diagnostic> {
-        let listing = self.store.list(dir).await?;
+        let listing = self.list(dir).await?;
         Ok(listing.into_iter().map(|(path, file)| (path, file.size)).collect())
     }
 
     async fn read_file(&self, path: &MirrorPath) -> Result<Option<Vec<u8>>, Diagnostic> {
-        Ok(self.store.read(path).await?.map(|(bytes, _)| bytes))
+        Ok(self.read(path).await?.map(|(bytes, _)| bytes))
     }
 
     async fn write_document(
@@ -274,37 +229,9 @@ impl<S: FileStore> MirrorWrite for FileBackend<S> {
         bytes: Vec<u8>,
         expected: Option<&Revision>,
     ) -> Result<Option<Revision>, Diagnostic> {
-        self.store.remove_leftovers(id).await;
+        self.remove_leftovers(id).await;
 
-        self.store.compare_and_swap(&id.path(), bytes, expected).await
-    }
-
-    async fn lock_for_writing(&self) -> Result<Option<FileLock>, Diagnostic> {
-        self.store.lock_for_writing().await
-    }
-
-    async fn exclude_writers(&self) -> Option<FileLock> {
-        self.store.exclude_writers().await
-    }
-
-    async fn allows_concurrent_writers(&self) -> Result<bool, Diagnostic> {
-        self.store.allows_concurrent_writers().await
-    }
-
-    async fn try_lock(&self, path: &MirrorPath) -> Result<LockAttempt, Diagnostic> {
-        self.store.try_lock(path).await
-    }
-
-    async fn write_marker(&self, path: &MirrorPath, bytes: Vec<u8>) -> Result<(), Diagnostic> {
-        self.store.write_marker(path, bytes).await
-    }
-
-    async fn delete_files(&self, paths: &[MirrorPath]) -> Result<(), Diagnostic> {
-        self.store.remove(paths).await
-    }
-
-    async fn is_full(&self) -> bool {
-        self.store.is_full().await
+        self.compare_and_swap(&id.path(), bytes, expected).await
     }
 
     async fn plan(
@@ -314,10 +241,10 @@ impl<S: FileStore> MirrorWrite for FileBackend<S> {
     ) -> Result<MirrorPlan, Diagnostic> {
         let mut listing = Listing::new();
         for dir in catalog.id.dirs() {
-            listing.append(&mut self.store.list(&dir).await?);
+            listing.append(&mut self.list(&dir).await?);
         }
 
-        let digests = self.store.digests(paths_to_read(catalog, check, &listing)).await?;
+        let digests = self.digests(paths_to_read(catalog, check, &listing)).await?;
         let observe = move |(path, ListedFile { size, .. })| {
             let sha256 = digests.get(&path).copied();
             (path, ObservedFile { size, sha256 })
@@ -329,7 +256,7 @@ impl<S: FileStore> MirrorWrite for FileBackend<S> {
         // Plan on this thread, not on the blocking pool, because the allocator keeps freed
         // memory for each thread.
         let mut plan = MirrorPlan::new(catalog, observed);
-        let Some(root) = self.store.root().cloned() else { return Ok(plan) };
+        let Some(root) = self.root().cloned() else { return Ok(plan) };
 
         let catalog = Arc::clone(catalog);
         let check = check.clone();
@@ -348,56 +275,52 @@ impl<S: FileStore> MirrorWrite for FileBackend<S> {
         let paths: BTreeSet<&MirrorPath> = plan.writes.iter().map(|change| &change.path).collect();
 
         // Write packages and their index files before the version lists that refer to them.
-        self.store.remove_leftovers(&catalog.id).await;
-        self.move_packages(catalog, plan, true).await?;
-        if let Some(root) = self.store.root() {
+        self.remove_leftovers(&catalog.id).await;
+        move_packages(self, catalog, plan, true).await?;
+        if let Some(root) = self.root() {
             unpacked::write(root, catalog, &paths).await?;
         }
-        self.write_entry_files(catalog, plan, &paths).await?;
+        write_entry_files(self, catalog, plan, &paths).await?;
 
         let mut lists = list_files(catalog);
         lists.retain(|file| paths.contains(&file.path));
-        self.store.write(lists).await?;
+        self.write(lists).await?;
 
         // Remove version lists before the files that they refer to, so that clients never
         // follow a dead link.
         let list_paths = list_paths(&catalog.id);
         let (lists, others): (Vec<_>, Vec<_>) =
             plan.deletes.iter().cloned().partition(|path| list_paths.contains(path));
-        self.store.remove(&lists).await?;
-        self.store.remove(&others).await?;
+        self.delete_files(&lists).await?;
+        self.delete_files(&others).await?;
 
-        self.move_packages(catalog, plan, false).await
-    }
-
-    fn staging_path(&self, path: &MirrorPath) -> ConfinedPath {
-        self.store.staging_path(path)
+        move_packages(self, catalog, plan, false).await
     }
 
     async fn put(&self, file: &PackageFile, content: TempFile) -> Result<bool, Diagnostic> {
-        self.put_package(file, content, Overwrite::Refuse).await
+        put_package(self, file, content, Overwrite::Refuse).await
     }
 
     /// Overwrites the package, and deletes the file at its other path, which `write_index` would
     /// otherwise move over the new file.
     async fn replace(&self, file: &PackageFile, content: TempFile) -> Result<(), Diagnostic> {
-        self.put_package(file, content, Overwrite::Replace).await?;
+        put_package(self, file, content, Overwrite::Replace).await?;
         self.delete(&file.catalog, &[file.other_path()]).await
     }
 
     async fn open(&self, file: &PackageFile, range: Range<u64>) -> Result<ByteStream, Diagnostic> {
-        self.store.open(&file.path, range).await
+        self.open_file(&file.path, range).await
     }
 
     async fn quarantine(&self, _id: &CatalogId, path: &MirrorPath) -> Result<String, Diagnostic> {
         let target = quarantine_path(path, Timestamp::now());
-        self.store.rename(path, &target).await?;
+        self.rename(path, &target).await?;
         Ok(self.display_path(&target))
     }
 
     async fn delete(&self, id: &CatalogId, paths: &[MirrorPath]) -> Result<(), Diagnostic> {
-        self.store.remove_leftovers(id).await;
-        self.store.remove(paths).await
+        self.remove_leftovers(id).await;
+        self.delete_files(paths).await
     }
 }
 

@@ -18,8 +18,8 @@ use provender_protocols::registry::{mirror_host, require_mirror_success};
 
 use crate::backend::local::RemoteStagingDir;
 use crate::backend::{LocalCopy, MAX_PACKAGE_LEN, MirrorRead, PULL_THROUGH_HEADER, Revision};
-use crate::catalog::{CatalogId, MAX_CATALOG_LEN};
-use crate::layout::{MirrorPath, PackageFile};
+use crate::catalog::MAX_CATALOG_LEN;
+use crate::{CatalogId, MirrorPath, PackageFile};
 
 const MAX_REDIRECTS: usize = 10;
 

@@ -2,22 +2,27 @@
 //! implement [`MirrorWrite`].
 //!
 //! - `files` is a mirror made of files, which a `directory` or a `bucket` stores.
-//! - `http` reads such a mirror from a web server, and `pull_client` asks a pull-through server for
+//! - `http` reads such a mirror from a web server, and `pull` asks a pull-through server for
 //!   missing packages.
 //! - `oci` stores packages and catalogs as artifacts, and has tags instead of index files.
 
 mod bucket;
-mod chunks;
 mod directory;
 mod emulated_swap;
 mod files;
 mod http;
 mod local;
-mod local_copy;
 mod oci;
-mod pull_client;
-mod pull_target;
+mod pull;
 mod unpacked;
+
+pub(crate) use bucket::BucketStore;
+pub(crate) use directory::{DirectoryStore, has_writers_lock};
+pub(crate) use http::HttpBackend;
+pub use local::LocalCopy;
+pub(crate) use oci::OciBackend;
+pub(crate) use pull::PullClient;
+pub use pull::{PULL_PATH, PULL_THROUGH_HEADER, PullTarget};
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -29,22 +34,10 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use futures_util::stream::BoxStream;
 
-pub(crate) use bucket::BucketStore;
-pub(crate) use directory::has_writers_lock;
-pub(crate) use files::FileBackend;
-pub(crate) use http::HttpBackend;
-pub use local_copy::LocalCopy;
-pub(crate) use oci::OciBackend;
-pub(crate) use pull_client::PullClient;
-
-pub use pull_target::{PULL_PATH, PULL_THROUGH_HEADER, PullTarget};
-
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::{ConfinedPath, FileLock, TempFile};
 
-use crate::catalog::{Catalog, CatalogId};
-use crate::layout::{MirrorPath, PackageFile};
-use crate::plan::{IndexScope, MirrorPlan};
+use crate::{Catalog, CatalogId, IndexScope, MirrorPath, MirrorPlan, PackageFile};
 
 /// The maximum size of a package in bytes, as for registries. Without it, a hostile mirror could
 /// fill the disk (promise 8).
@@ -126,22 +119,84 @@ impl DirListing {
     }
 }
 
+/// The operations of a storage that need no catalog. The defaults suit one without files and locks.
+#[async_trait]
+pub trait Storage: fmt::Debug + Send + Sync {
+    /// Tests access to the storage.
+    ///
+    /// Fails if the storage is unreachable or refuses access.
+    async fn check(&self) -> Result<(), Diagnostic>;
+
+    /// The names in `dir`, or in the root. Empty if it does not exist, or the storage has no files.
+    ///
+    /// Fails if the storage cannot be listed.
+    async fn list_dir(&self, _dir: Option<&MirrorPath>) -> Result<DirListing, Diagnostic> {
+        Ok(DirListing::default())
+    }
+
+    /// Takes a shared lock that tells `mirror verify` that a write is in progress, so files may
+    /// differ from their catalog. Any number of writers can hold it. `None` if the storage has no
+    /// locks.
+    ///
+    /// Fails if the lock file cannot be created or locked.
+    async fn lock_for_writing(&self) -> Result<Option<FileLock>, Diagnostic> {
+        Ok(None)
+    }
+
+    /// Waits until no process holds [`Self::lock_for_writing`], and blocks new writers. Writes
+    /// nothing. `None` if the storage has no locks.
+    async fn exclude_writers(&self) -> Option<FileLock> {
+        None
+    }
+
+    /// Takes the lock at `path` unless another process holds it, and creates its file.
+    ///
+    /// Fails if the file cannot be created or locked.
+    async fn try_lock(&self, _path: &MirrorPath) -> Result<LockAttempt, Diagnostic> {
+        Ok(LockAttempt::Unsupported)
+    }
+
+    /// Writes the marker of an upload; see `store/uploads.rs`. Does nothing if the storage has no files.
+    ///
+    /// Fails if the storage cannot be written.
+    async fn write_marker(&self, _path: &MirrorPath, _bytes: Vec<u8>) -> Result<(), Diagnostic> {
+        Ok(())
+    }
+
+    /// Deletes files that belong to no catalog, if they exist. Does nothing if the storage has no files.
+    ///
+    /// Fails if the storage is unreachable or refuses the deletion.
+    async fn delete_files(&self, _paths: &[MirrorPath]) -> Result<(), Diagnostic> {
+        Ok(())
+    }
+
+    /// Whether the storage has no room left. May be slow, so ask only after a write has failed.
+    async fn is_full(&self) -> bool {
+        false
+    }
+
+    /// Whether [`MirrorWrite::write_catalog`] notices writers on other machines.
+    ///
+    /// Fails if the storage is a bucket, and the test write to it fails.
+    async fn allows_concurrent_writers(&self) -> Result<bool, Diagnostic> {
+        Ok(false)
+    }
+
+    /// The local path beside which the temporary file for a package at `path` has to be created.
+    fn staging_path(&self, path: &MirrorPath) -> ConfinedPath;
+}
+
 /// Lists, serves and changes a mirror. Needs direct access to the storage, not just a web server.
 ///
 /// Directories, buckets and OCI registries implement this trait, and [`crate::open_mirror`] picks
 /// the implementation. Each method is a single step. [`crate::Mirror`] combines the steps so that
 /// catalogs and index files stay consistent.
 #[async_trait]
-pub trait MirrorWrite: MirrorRead {
+pub trait MirrorWrite: MirrorRead + Storage {
     /// The directory, if the mirror is on this machine.
     fn local_dir(&self) -> Option<&Path> {
         None
     }
-
-    /// Tests access to the storage.
-    ///
-    /// Fails if the storage is unreachable or refuses access.
-    async fn check(&self) -> Result<(), Diagnostic>;
 
     /// The paths of all files that may be catalogs, also of kinds that this version does not know.
     ///
@@ -168,13 +223,6 @@ pub trait MirrorWrite: MirrorRead {
         let mut paths = self.catalog_paths().await?;
         paths.retain(|other| other.as_str().eq_ignore_ascii_case(path.as_str()));
         Ok(paths)
-    }
-
-    /// The names in `dir`, or in the root. Empty if it does not exist, or the storage has no files.
-    ///
-    /// Fails if the storage cannot be listed.
-    async fn list_dir(&self, _dir: Option<&MirrorPath>) -> Result<DirListing, Diagnostic> {
-        Ok(DirListing::default())
     }
 
     /// All files below `dir`, with their sizes in bytes. A symlink counts as an empty file.
@@ -214,58 +262,10 @@ pub trait MirrorWrite: MirrorRead {
         self.write_document(&catalog.id, catalog.render_checked()?, expected).await
     }
 
-    /// Takes a shared lock that tells `mirror verify` that a write is in progress, so files may
-    /// differ from their catalog. Any number of writers can hold it. `None` if the storage has no
-    /// locks.
-    ///
-    /// Fails if the lock file cannot be created or locked.
-    async fn lock_for_writing(&self) -> Result<Option<FileLock>, Diagnostic> {
-        Ok(None)
-    }
-
-    /// Waits until no process holds [`Self::lock_for_writing`], and blocks new writers. Writes
-    /// nothing. `None` if the storage has no locks.
-    async fn exclude_writers(&self) -> Option<FileLock> {
-        None
-    }
-
-    /// Takes the lock at `path` unless another process holds it, and creates its file.
-    ///
-    /// Fails if the file cannot be created or locked.
-    async fn try_lock(&self, _path: &MirrorPath) -> Result<LockAttempt, Diagnostic> {
-        Ok(LockAttempt::Unsupported)
-    }
-
-    /// Writes the marker of an upload; see `store/uploads.rs`. Does nothing if the storage has no files.
-    ///
-    /// Fails if the storage cannot be written.
-    async fn write_marker(&self, _path: &MirrorPath, _bytes: Vec<u8>) -> Result<(), Diagnostic> {
-        Ok(())
-    }
-
-    /// Deletes files that belong to no catalog, if they exist. Does nothing if the storage has no files.
-    ///
-    /// Fails if the storage is unreachable or refuses the deletion.
-    async fn delete_files(&self, _paths: &[MirrorPath]) -> Result<(), Diagnostic> {
-        Ok(())
-    }
-
     /// Whether only this program stores the files that a plan calls strays, and no client finds them.
     /// They are then uploads that have not been listed yet, and need no markers.
     fn owns_strays(&self) -> bool {
         false
-    }
-
-    /// Whether the storage has no room left. May be slow, so ask only after a write has failed.
-    async fn is_full(&self) -> bool {
-        false
-    }
-
-    /// Whether [`Self::write_catalog`] notices writers on other machines.
-    ///
-    /// Fails if the storage is a bucket, and the test write to it fails.
-    async fn allows_concurrent_writers(&self) -> Result<bool, Diagnostic> {
-        Ok(false)
     }
 
     /// Compares a catalog with the stored files, and plans the changes. Packages are not read.
@@ -287,11 +287,8 @@ pub trait MirrorWrite: MirrorRead {
         plan: &MirrorPlan,
     ) -> Result<(), Diagnostic>;
 
-    /// The local path beside which the temporary file for a package at `path` has to be created.
-    fn staging_path(&self, path: &MirrorPath) -> ConfinedPath;
-
     /// Stores a new package from `content`, a complete temporary file beside its
-    /// [`Self::staging_path`]. Returns `false`, and changes nothing, if another writer has stored
+    /// [`Storage::staging_path`]. Returns `false`, and changes nothing, if another writer has stored
     /// the package first.
     ///
     /// Fails if the storage cannot be written.

@@ -14,9 +14,9 @@ use provender_foundation::fs::{
 };
 use provender_foundation::task::run_cpu_bound;
 
-use crate::catalog::{Catalog, Entry};
-use crate::layout::{MirrorPath, PackageFile, unpacked_provider};
-use crate::plan::{IndexChange, IndexScope, MirrorPlan};
+use crate::layout::unpacked_provider;
+use crate::plan::IndexChange;
+use crate::{Catalog, Entry, IndexScope, MirrorPath, MirrorPlan, PackageFile};
 
 struct UnpackedCopy {
     id: PackageId,

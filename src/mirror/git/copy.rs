@@ -13,7 +13,7 @@ use provender_protocols::git::{
 };
 
 use crate::catalog::Repository;
-use crate::{Catalog, CatalogId, EntryContents, EntryId, PackageFile, ReadOnlyMirror};
+use crate::{Catalog, CatalogId, PackageFile, ReadOnlyMirror};
 
 /// A repository in a temporary directory, with the refs of a catalog. It is deleted when dropped.
 #[derive(Debug)]
@@ -41,22 +41,6 @@ impl RepositoryCopies {
     }
 }
 
-/// The repository that a catalog describes, whatever its status.
-pub fn stored_repository(catalog: &Catalog) -> Option<&Repository> {
-    match catalog.get(&EntryId::Source)?.contents() {
-        EntryContents::Repository(repository) => Some(repository),
-        EntryContents::Provider(_) | EntryContents::Module(_) | EntryContents::Archive(_) => None,
-    }
-}
-
-/// The record of a repository that was pruned, evicted or deleted.
-pub(super) fn removed_repository(catalog: &Catalog) -> Option<&Repository> {
-    match catalog.removed(&EntryId::Source)? {
-        EntryContents::Repository(repository) => Some(repository),
-        EntryContents::Provider(_) | EntryContents::Module(_) | EntryContents::Archive(_) => None,
-    }
-}
-
 /// The full name of the branch that a `source` with `depth` means, if the repository has it.
 pub(super) fn shallow_branch(source: &GitSource) -> Option<String> {
     if source.depth.is_none() || source.commit().is_some() {
@@ -71,10 +55,6 @@ pub(crate) fn local_git(context: &RunContext<'_>) -> Option<GitClient> {
     context.shared.remote.environment.find_program("git").map(|_| context.local_git())
 }
 
-pub(super) fn bundle_files(catalog: &Catalog) -> Vec<PackageFile> {
-    catalog.entries().flat_map(|entry| entry.files(&catalog.id)).collect()
-}
-
 impl RepositoryCopy {
     /// Copies the repository of a catalog.
     ///
@@ -84,7 +64,7 @@ impl RepositoryCopy {
         mirror: &ReadOnlyMirror,
         catalog: &Catalog,
     ) -> Result<Self, Diagnostic> {
-        let sample = stored_repository(catalog).and_then(|stored| stored.refs.values().next());
+        let sample = catalog.repository().and_then(|stored| stored.refs.values().next());
         let mut copy = Self::empty(git, sample).await?;
         copy.update(mirror, catalog).await?;
         Ok(copy)
@@ -102,7 +82,7 @@ impl RepositoryCopy {
         origin: &Refs,
     ) -> Result<bool, Diagnostic> {
         let tips: BTreeSet<CommitId> = origin.objects().map(|(_, object)| object.clone()).collect();
-        let stored = stored_repository(catalog).into_iter().flat_map(|stored| stored.refs.values());
+        let stored = catalog.repository().into_iter().flat_map(|stored| stored.refs.values());
         let others: Vec<&CommitId> = stored.filter(|object| !tips.contains(*object)).collect();
         if others.is_empty() {
             return Ok(true);
@@ -158,10 +138,10 @@ impl RepositoryCopy {
             | GitError::Other(_) => error.into(),
         };
 
-        for file in bundle_files(catalog) {
+        for file in catalog.files().collect::<Vec<_>>() {
             self.add_bundle(mirror, &file).await.map_err(damaged)?;
         }
-        self.set_refs(stored_repository(catalog).unwrap_or(&Repository::default()))?;
+        self.set_refs(catalog.repository().unwrap_or(&Repository::default()))?;
 
         if self.bundles.len() > count || is_first && !self.refs.is_empty() {
             self.repository.check_connectivity().await.map_err(damaged)?;

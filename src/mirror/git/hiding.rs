@@ -6,9 +6,9 @@
 use provender_foundation::hash::CommitId;
 use provender_protocols::git::{BRANCH_PREFIX, GitError, TAG_PREFIX};
 
-use crate::Catalog;
 use crate::catalog::Repository;
-use crate::git::copy::{RepositoryCopy, removed_repository, stored_repository};
+use crate::git::copy::RepositoryCopy;
+use crate::{Catalog, EntryContents, EntryId};
 
 /// The tools take a shorter `ref` for the name of a branch.
 const MIN_COMMIT_LEN: usize = 7;
@@ -100,7 +100,10 @@ pub(crate) fn suspect_refs(catalog: &Catalog, new: &Repository) -> Vec<(String, 
 }
 
 fn earlier_states(catalog: &Catalog) -> Vec<&Repository> {
-    [stored_repository(catalog), removed_repository(catalog)].into_iter().flatten().collect()
+    [catalog.repository(), catalog.removed(&EntryId::Source).and_then(EntryContents::repository)]
+        .into_iter()
+        .flatten()
+        .collect()
 }
 
 fn looks_like_commit(name: &str) -> bool {

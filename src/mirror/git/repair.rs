@@ -8,7 +8,7 @@ use provender_protocols::git::{GitClient, GitError, GitSource};
 use provender_protocols::http::SpecifiedBy;
 
 use crate::catalog::Repository;
-use crate::git::copy::{RepositoryCopy, bundle_files, stored_repository};
+use crate::git::copy::RepositoryCopy;
 use crate::git::update::put_bundle;
 use crate::{Catalog, CatalogSnapshot, Mirror};
 
@@ -19,7 +19,7 @@ pub(crate) async fn repair_repository(
     mirror: &Mirror,
     snapshot: &mut CatalogSnapshot,
 ) -> Result<(), Diagnostic> {
-    let urls = stored_repository(&snapshot.catalog).into_iter().flat_map(|stored| &stored.urls);
+    let urls = snapshot.catalog.repository().into_iter().flat_map(|stored| &stored.urls);
     let source =
         urls.filter_map(|url| GitSource::parse(url).ok()).find(|source| !source.is_local());
     let mut source = source.ok_or_else(|| {
@@ -42,8 +42,8 @@ pub(super) async fn rewrite_bundles(
     source: &GitSource,
 ) -> Result<(), Diagnostic> {
     let id = snapshot.catalog.id.clone();
-    let files = bundle_files(&snapshot.catalog);
-    let Some(mut old) = stored_repository(&snapshot.catalog).cloned() else { return Ok(()) };
+    let files = snapshot.catalog.files().collect::<Vec<_>>();
+    let Some(mut old) = snapshot.catalog.repository().cloned() else { return Ok(()) };
 
     let mut copy = RepositoryCopy::empty(git, old.refs.values().next()).await?;
     git.fetch_objects(&mut copy.repository, source, &shared_objects(git, source, &old).await?)

@@ -12,14 +12,9 @@ use provender_packages::report::PolicyOutcome;
 use provender_protocols::git::{GitClient, GitSource};
 use provender_settings::ReleaseRules;
 
-use crate::git::copy::{RepositoryCopy, stored_repository};
+use crate::git::copy::RepositoryCopy;
 use crate::policy::{HEAD, MirrorRules, denied_tag, short_name, tag_denial};
-use crate::{Catalog, EntryId, ReadOnlyMirror};
-
-/// What the catalog says about the tags of its repository.
-pub(crate) fn stored_tag_statuses(catalog: &Catalog) -> TagStatuses {
-    catalog.get(&EntryId::Source).map(|entry| entry.tags().clone()).unwrap_or_default()
-}
+use crate::{Catalog, ReadOnlyMirror};
 
 /// Drops the outcomes for the moving tags of `catalog` that only stand for another release. They all
 /// stay if the repository cannot be opened.
@@ -29,7 +24,7 @@ pub(crate) async fn retain_releases(
     git: Option<&GitClient>,
     mirror: &ReadOnlyMirror,
 ) {
-    let named = stored_tag_statuses(catalog).moving;
+    let named = catalog.tag_statuses().moving;
     let may_be_alias = |name: &String| has_moving_tag(catalog, name) && !named.contains_key(name);
     let is_needed = outcomes.iter().any(|outcome| may_be_alias(&outcome.version));
     let Some(git) = git.filter(|_| is_needed) else { return };
@@ -50,7 +45,7 @@ pub(crate) async fn retain_releases(
 impl RepositoryCopy {
     /// The statuses in `catalog`, in which each moving tag has that of its release.
     pub(crate) async fn tag_statuses(&self, catalog: &Catalog) -> Result<TagStatuses, Diagnostic> {
-        let stored = stored_tag_statuses(catalog);
+        let stored = catalog.tag_statuses();
         let mut statuses = stored.clone();
         if !has_moving_tag_statuses(catalog) {
             return Ok(statuses);
@@ -75,7 +70,7 @@ impl RepositoryCopy {
     /// Fails if git cannot read or configure the copy.
     pub async fn hide_denied_refs(&self, catalog: &Catalog) -> Result<(), Diagnostic> {
         let denied = self.tag_statuses(catalog).await?.denied;
-        let refs = stored_repository(catalog).into_iter().flat_map(|stored| stored.refs.keys());
+        let refs = catalog.repository().into_iter().flat_map(|stored| stored.refs.keys());
 
         let names = refs.map(String::as_str).chain([HEAD]);
         let hidden = names.filter(|name| denied.contains_key(short_name(name)));
@@ -97,7 +92,8 @@ impl RepositoryCopy {
 
         let reference = source.reference.as_deref().unwrap_or(HEAD);
         let name = reference.split(['~', '^']).next().unwrap_or_default();
-        let is_branch = stored_repository(catalog)
+        let is_branch = catalog
+            .repository()
             .is_some_and(|stored| !source.may_pin_commit() && !stored.has_tag(short_name(name)));
         let tags = match evident_tags(name) {
             Some(tags) => tags,
@@ -112,13 +108,11 @@ impl RepositoryCopy {
 
 /// Whether the repository of `catalog` has a moving tag, and statuses that it may share.
 pub(crate) fn has_moving_tag_statuses(catalog: &Catalog) -> bool {
-    let mut refs = stored_repository(catalog).into_iter().flat_map(|stored| stored.refs.keys());
-    !stored_tag_statuses(catalog).is_empty()
-        && refs.any(|name| has_moving_tag(catalog, short_name(name)))
+    let mut refs = catalog.repository().into_iter().flat_map(|stored| stored.refs.keys());
+    !catalog.tag_statuses().is_empty() && refs.any(|name| has_moving_tag(catalog, short_name(name)))
 }
 
 /// Whether the repository has the tag `name`, and that may stand for another, as `v1` and `stable` do.
 fn has_moving_tag(catalog: &Catalog, name: &str) -> bool {
-    stored_repository(catalog).is_some_and(|stored| stored.has_tag(name))
-        && evident_tags(name).is_none()
+    catalog.repository().is_some_and(|stored| stored.has_tag(name)) && evident_tags(name).is_none()
 }

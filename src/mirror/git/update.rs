@@ -16,12 +16,9 @@ use provender_protocols::git::{
 };
 use provender_settings::ReleaseRules;
 
-use crate::catalog::{Bundle, KEPT_TAG_PREFIX, Repository, replaced_error};
-use crate::git::copy::{
-    RepositoryCopy, bundle_files, removed_repository, shallow_branch, stored_repository,
-};
+use crate::catalog::{Bundle, KEPT_TAG_PREFIX, Repository, replaced_error, source_id};
+use crate::git::copy::{RepositoryCopy, shallow_branch};
 use crate::git::hiding::HidingRef;
-use crate::git::name::source_id;
 use crate::git::repair::rewrite_bundles;
 use crate::policy::check_denied;
 use crate::{
@@ -67,7 +64,7 @@ impl RepositoryWriter<'_> {
             action = Action::Mirrored;
         }
 
-        let stored = stored_repository(&snapshot.catalog).cloned();
+        let stored = snapshot.catalog.repository().cloned();
         let mut found = None;
         if let Some(stored) = &stored {
             let copy = RepositoryCopy::open_in(slot, self.git, self.mirror, &snapshot.catalog);
@@ -150,7 +147,7 @@ impl RepositoryWriter<'_> {
     }
 
     async fn lacks_bundles(&self, snapshot: &CatalogSnapshot) -> Result<bool, Diagnostic> {
-        for file in bundle_files(&snapshot.catalog) {
+        for file in snapshot.catalog.files().collect::<Vec<_>>() {
             if self.mirror.locate(&file).await?.is_none() {
                 return Ok(true);
             }
@@ -217,7 +214,7 @@ impl RepositoryWriter<'_> {
 
         // Reuse a cached list of the origin's refs only if it changes nothing. It may be older than
         // the refs that another writer has stored since.
-        let removed = removed_repository(catalog);
+        let removed = catalog.removed(&EntryId::Source).and_then(EntryContents::repository);
         let plan = |refs: &Refs| RefUpdate::new(old, removed, refs, self.overwrite);
         let origin =
             self.git.list_refs_unless(source, |refs: &Refs| plan(refs).new == *old).await?;
@@ -383,14 +380,18 @@ pub async fn refresh_repository(
         Box::pin(rewrite_bundles(git, mirror, &mut snapshot, source)).await?;
     }
 
-    let stored = stored_repository(&snapshot.catalog).cloned();
+    let stored = snapshot.catalog.repository().cloned();
     let old = stored.unwrap_or_else(|| Repository { source: name, ..Repository::default() });
     // Drop a requested tag or branch from the source, so that a moved tag does not stop the update
     // of other refs.
     let all =
         GitSource { reference: source.commit().map(|commit| commit.to_string()), ..source.clone() };
-    let update =
-        RefUpdate::new(&old, removed_repository(&snapshot.catalog), origin, writer.overwrite);
+    let update = RefUpdate::new(
+        &old,
+        snapshot.catalog.removed(&EntryId::Source).and_then(EntryContents::repository),
+        origin,
+        writer.overwrite,
+    );
 
     // The server reports the moved tags that the mirror still has.
     for tag in &update.moved_tags {

@@ -9,8 +9,7 @@ use std::path::Path;
 use provender_foundation::address::{Getter, ModuleAddr, PackageSubdir, RemoteModule};
 use provender_foundation::archive::{SkippedEntries, check_size, pack_module};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
-use provender_foundation::fs;
-use provender_foundation::fs::ConfinedPath;
+use provender_foundation::fs::{self, ConfinedPath};
 use provender_foundation::hash::PackageIdentity;
 use provender_foundation::secret::redact_known_secrets;
 use provender_foundation::task::run_blocking;
@@ -25,7 +24,6 @@ use provender_protocols::registry::SpecifiedModule;
 
 use crate::catalog::{Archive, ModulePackage, ModuleRelease};
 use crate::git::repair_repository;
-use crate::modules::reader::stored_package;
 use crate::{CatalogId, Entry, EntryContents, EntryId, Mirror, Overwrite, PackageFile, StagedFile};
 
 /// A package that is ready to be stored.
@@ -265,7 +263,7 @@ pub(crate) async fn repair_module(
     let dir = scratch.next_path().await?;
     fs::create_dir_all(&dir)?;
 
-    let stored = stored_package(&catalog, &file.entry);
+    let stored = catalog.module_package(&file.entry);
     let locked = stored.and_then(|(package, _)| package.commit.as_ref()).map(LockedCommit::trusted);
     let downloader = ModuleStager { origins, mirror, catalog: &catalog.id, dir: &dir, locked };
     let download = match (&catalog.id, &file.entry, entry.contents()) {

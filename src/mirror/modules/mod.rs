@@ -18,9 +18,7 @@ mod writer;
 
 pub(crate) use download::{fetch_release, repair_module};
 pub use download::{is_release_unchanged, release_subdir};
-pub(crate) use reader::archive_id;
 pub(crate) use reader::{MirrorModuleReader, unpack_package};
-pub use reader::{stored_package, url_archive_id};
 pub(crate) use run::{MirroredModules, ModuleMirrorRun, OfferedVersions};
 pub use writer::mirror_release;
 

@@ -5,17 +5,14 @@ use std::path::Path;
 use std::sync::Arc;
 
 use tokio::sync::OwnedMutexGuard;
-use url::Url;
 
-use provender_foundation::address::{
-    Getter, RemoteModule, encode_pairs, evident_tags, query_pairs, split_query,
-};
+use provender_foundation::address::{Getter, RemoteModule, evident_tags, query_pairs, split_query};
 use provender_foundation::archive::{ChecksumSource, ModuleChecksum, ModuleFormat, unpack_module};
 use provender_foundation::diagnostic::{
     Diagnostic, ErrorKind, MirrorAddition, ReasonDetail, ReasonKind,
 };
 use provender_foundation::fs::{ConfinedPath, DiskError, open_file};
-use provender_foundation::hash::{CommitId, Sha256Digest};
+use provender_foundation::hash::CommitId;
 use provender_foundation::task::run_blocking;
 use provender_packages::module::{
     ModuleDownload, ModuleDownloadError, ModuleDownloader, TagStatuses, archive_format,
@@ -30,49 +27,10 @@ use provender_protocols::registry::SpecifiedModule;
 use provender_settings::ReleaseRules;
 
 use crate::backend::PullTarget;
-use crate::catalog::ModulePackage;
-use crate::git::{
-    RepositoryCopies, RepositoryCopy, has_moving_tag_statuses, repository_address, source_id,
-    stored_repository, stored_tag_statuses,
-};
+use crate::catalog::{archive_id, repository_address, source_id};
+use crate::git::{RepositoryCopies, RepositoryCopy, has_moving_tag_statuses};
 use crate::policy::check_denied;
-use crate::{
-    Catalog, CatalogId, Entry, EntryContents, EntryId, PackageFile, ReadOnlyMirror, Status,
-};
-
-/// The query keys that do not identify the package: options for the tools, and credentials for S3.
-const IGNORED_KEYS: [&str; 7] = [
-    "archive",
-    "checksum",
-    "filename",
-    "terraform-get",
-    "aws_access_key_id",
-    "aws_access_key_secret",
-    "aws_access_token",
-];
-
-/// The catalog of a source that is not a repository; `None` if its URL is not valid.
-pub(crate) fn archive_id(source: &RemoteModule) -> Option<CatalogId> {
-    url_archive_id(&source.getter(), source.url())
-}
-
-/// The catalog of the package that `getter` fetches from `url`; `None` if the URL is not valid.
-///
-/// The getter counts, since `s3::` may lead to another server than the one in the URL. So does the
-/// user, who may get another package than others do. The password does not count.
-pub fn url_archive_id(getter: &Getter, url: &str) -> Option<CatalogId> {
-    let mut url = Url::parse(url).ok()?;
-    let mut pairs = query_pairs(url.query().unwrap_or_default())?;
-    pairs.retain(|(key, _)| !IGNORED_KEYS.contains(&key.as_str()));
-    pairs.sort_by(|a, b| a.0.cmp(&b.0));
-
-    url.set_query(Some(&*encode_pairs(&pairs)).filter(|query| !query.is_empty()));
-    url.set_password(None).ok()?;
-
-    // The getters `http` and `https` are one.
-    let name = if getter.is_http() { url.to_string() } else { format!("{getter}::{url}") };
-    Some(CatalogId::Archive(Sha256Digest::compute(name.as_bytes())))
-}
+use crate::{Catalog, CatalogId, Entry, EntryId, PackageFile, ReadOnlyMirror, Status};
 
 /// Gets the packages of remote sources from a mirror instead of their servers.
 #[derive(Debug)]
@@ -105,7 +63,8 @@ impl MirrorModuleReader {
         let id = archive_id(source).ok_or_else(source_errors::bad_url)?;
         let catalog = self.mirror.read(&id).await?.catalog;
         self.require_listed(&catalog, &source.redacted().to_string())?;
-        let (package, file) = stored_package(&catalog, &EntryId::Source)
+        let (package, file) = catalog
+            .module_package(&EntryId::Source)
             .ok_or_else(|| self.not_mirrored(&source.redacted().to_string()))?;
 
         unpack_package(&self.mirror, &file, Some(source), dest, &self.downloader).await?;
@@ -119,7 +78,7 @@ impl MirrorModuleReader {
         let catalog = self.read_repository(&id, source).await?;
         self.require_listed(&catalog, &name)?;
 
-        let stored = stored_repository(&catalog);
+        let stored = catalog.repository();
         let mut refs = stored
             .map(|stored| Refs::new(&stored.refs, stored.head.as_deref()))
             .unwrap_or_default();
@@ -139,7 +98,7 @@ impl MirrorModuleReader {
         let (id, _) = source_id(source)?;
         let catalog = self.mirror.read(&id).await?.catalog;
         if !has_moving_tag_statuses(&catalog) {
-            return Ok(stored_tag_statuses(&catalog));
+            return Ok(catalog.tag_statuses());
         }
 
         let mut slot = self.copies.lock(&id).await;
@@ -281,21 +240,6 @@ impl MirrorModuleReader {
             .hint(add_to_mirror_hint(MirrorAddition::new(None, &mirror)))
             .with_reason(ReasonKind::NotMirrored(mirror).with([fact]))
     }
-}
-
-/// The package of a registry version or an archive, and its file.
-pub fn stored_package<'c>(
-    catalog: &'c Catalog,
-    id: &EntryId,
-) -> Option<(&'c ModulePackage, PackageFile)> {
-    let entry = catalog.get(id)?;
-    let package = match entry.contents() {
-        EntryContents::Module(release) => release.package.as_ref()?,
-        EntryContents::Archive(archive) => &archive.package,
-        EntryContents::Provider(_) | EntryContents::Repository(_) => return None,
-    };
-
-    Some((package, entry.files(&catalog.id).pop()?))
 }
 
 /// The digest in the `checksum` of a source. A checksum file is only read from the origin.

@@ -24,7 +24,6 @@ use provender_project::{
 use provender_settings::{BlockedRelease, ReleaseRules};
 
 use crate::modules::packages::{CallLabels, ModulePackages};
-use crate::modules::reader::stored_package;
 use crate::modules::writer::MirrorModuleWriter;
 use crate::modules::{ModuleMirrorRequirement, ModuleOptions};
 use crate::policy::{Subject, refused_releases};
@@ -278,7 +277,7 @@ impl VersionListingMirror for StoredVersions<'_> {
         let is_usable = |entry: &&Entry| self.offered.includes(&catalog, entry);
         let usable = catalog.entries_in_list_order().into_iter().filter(is_usable);
         let versions = usable.filter_map(|entry| match entry.id() {
-            EntryId::Module(version) => stored_package(&catalog, &entry.id()).map(|_| version),
+            EntryId::Module(version) => catalog.module_package(&entry.id()).map(|_| version),
             EntryId::Provider(_) | EntryId::Source => None,
         });
         Ok(versions.collect())

@@ -12,8 +12,7 @@ use provender_configuration::lockfile::LockedModule;
 use provender_foundation::address::{Getter, ModuleAddr, PackageSubdir, Tool};
 use provender_foundation::archive::SkippedEntries;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
-use provender_foundation::fs;
-use provender_foundation::fs::{ConfinedPath, DiskError};
+use provender_foundation::fs::{self, ConfinedPath, DiskError};
 use provender_foundation::hash::{CommitId, PackageIdentity};
 use provender_foundation::task::SingleFlightCache;
 use provender_foundation::version::ModuleVersion;
@@ -26,10 +25,11 @@ use provender_protocols::git::{GitCheckout, GitSource, LockedCommit, source_erro
 use provender_protocols::http::SpecifiedBy;
 use provender_protocols::registry::SpecifiedModule;
 
-use crate::git::{RepositoryCopies, RepositoryWriter, source_id};
+use crate::catalog::{archive_id, source_id};
+use crate::git::{RepositoryCopies, RepositoryWriter};
 use crate::modules::ModuleOptions;
 use crate::modules::download::{ModuleStager, StagedModule};
-use crate::modules::reader::{archive_id, stored_package, unpack_package};
+use crate::modules::reader::unpack_package;
 use crate::policy::check_addition;
 use crate::{
     Catalog, CatalogId, CatalogSnapshot, Entry, EntryContents, EntryId, Mirror, Overwrite, today,
@@ -192,7 +192,7 @@ impl<'w> MirrorModuleWriter<'w> {
         }
 
         // Check this before `put`, after which a restored file would look as if it had been there.
-        let is_kept = match stored_package(catalog, entry) {
+        let is_kept = match catalog.module_package(entry) {
             Some((_, stored)) if !is_new => self.mirror.locate(&stored).await?.is_some(),
             Some(_) | None => false,
         };
@@ -255,7 +255,7 @@ impl<'w> MirrorModuleWriter<'w> {
         catalog: &Catalog,
         entry: &EntryId,
     ) -> Result<Option<StoredPackage>, ModuleInstallError> {
-        let Some((stored, file)) = stored_package(catalog, entry) else { return Ok(None) };
+        let Some((stored, file)) = catalog.module_package(entry) else { return Ok(None) };
         let Some(file) = self.mirror.locate(&file).await? else { return Ok(None) };
 
         let source = match package {

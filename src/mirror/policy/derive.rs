@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use jiff::Timestamp;
+
 use provender_foundation::address::evident_tags;
 use provender_foundation::secret::sanitize_server_text;
 use provender_packages::module::TagStatuses;
@@ -9,7 +11,6 @@ use provender_packages::report::{PolicyDecision, PolicyOutcome};
 use provender_protocols::git::BRANCH_PREFIX;
 use provender_settings::{ReleaseRules, Rule};
 
-use crate::git::{stored_repository, stored_tag_statuses};
 use crate::policy::{HEAD, Subject};
 use crate::{Catalog, Entry, EntryId, RecordedRules, Status};
 
@@ -111,8 +112,8 @@ impl<'r> MirrorRules<'r> {
 
     /// The statuses of the refs of a repository, each judged by its own name.
     pub fn tag_statuses(self, catalog: &Catalog) -> TagStatuses {
-        let stored = stored_tag_statuses(catalog);
-        let Some(repository) = stored_repository(catalog) else { return stored };
+        let stored = catalog.tag_statuses();
+        let Some(repository) = catalog.repository() else { return stored };
 
         // The status of the entry covers a repository that is denied as a whole.
         let whole = &Subject::entry(catalog, &EntryId::Source);
@@ -201,7 +202,7 @@ fn tag_status<'t>(tags: &'t TagStatuses, name: &str) -> (Status, Option<&'t str>
 
 /// Reports the tags for which `new` differs from the catalog.
 fn tag_outcomes(catalog: &Catalog, new: &TagStatuses) -> Vec<PolicyOutcome> {
-    let old = stored_tag_statuses(catalog);
+    let old = catalog.tag_statuses();
     let describe = |tags: &TagStatuses, name: &String| {
         let (status, deprecation) = tag_status(tags, name);
         let described = outcome(catalog, &EntryId::Source, &status, deprecation);
@@ -234,4 +235,35 @@ pub(crate) fn outcome(
 
     let version = id.version().unwrap_or_default();
     PolicyOutcome { address: catalog.name(), decision, description, version }
+}
+
+/// Adds entries without packages for versions that were skipped, and removes those that are no
+/// longer too new. Returns the skipped versions that clients cannot select.
+pub(crate) fn record_skipped(
+    catalog: &mut Catalog,
+    skipped: &[Entry],
+    now: Timestamp,
+) -> Vec<PolicyOutcome> {
+    let expired: Vec<_> = catalog
+        .entries()
+        .filter(|entry| entry.status().is_old_enough(now))
+        .map(Entry::id)
+        .collect();
+    for id in &expired {
+        catalog.allow(id);
+    }
+
+    let mut outcomes = Vec::new();
+    for entry in skipped {
+        let stored = catalog.get(&entry.id()).map(Entry::status);
+        let is_new = stored.is_none_or(|status| matches!(status, Status::HeldBack { .. }));
+        if is_new || stored == Some(entry.status()) {
+            outcomes.push(outcome(catalog, &entry.id(), entry.status(), None));
+        }
+        if is_new {
+            catalog.apply_status(&entry.id(), entry.status().clone());
+        }
+    }
+
+    outcomes
 }

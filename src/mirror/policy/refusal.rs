@@ -7,7 +7,6 @@ use provender_protocols::git::{BRANCH_PREFIX, TAG_PREFIX};
 use provender_settings::{BlockReason, BlockedRelease, IN_THIS_MIRROR, ReleaseRules};
 
 use crate::catalog::ReservationState;
-use crate::git::stored_repository;
 use crate::policy::Subject;
 use crate::{Catalog, Entry, EntryId, Status};
 
@@ -37,7 +36,7 @@ pub(crate) fn stored_denial(catalog: &Catalog, release: &Release) -> Option<Box<
 
 /// Whether `catalog` has a status for `release`. Otherwise only the recorded rules can deny it.
 pub(crate) fn has_status(catalog: &Catalog, release: &Release) -> bool {
-    let (Release::Git(git), Some(stored)) = (release, stored_repository(catalog)) else {
+    let (Release::Git(git), Some(stored)) = (release, catalog.repository()) else {
         return catalog.get(&entry_id(release)).is_some();
     };
 

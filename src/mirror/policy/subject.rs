@@ -5,7 +5,7 @@ use jiff::Timestamp;
 use provender_foundation::address::{GitRelease, Release};
 use provender_settings::{AgeLimit, ReleaseRules, Rule, RuleAction};
 
-use crate::git::{repository_id, stored_repository};
+use crate::catalog::repository_id;
 use crate::{Catalog, CatalogId, Entry, EntryId};
 
 /// What a block decides about: an entry of a catalog, or one ref of its repository.
@@ -100,7 +100,7 @@ impl Subject {
 /// The sources under which the repository of `catalog` was mirrored. Its name is not enough for a
 /// rule, because it lacks the scheme: `ssh.HOST` counts as `HOST` only over ssh.
 fn spellings(catalog: &Catalog) -> Vec<String> {
-    let Some(repository) = stored_repository(catalog) else { return Vec::new() };
+    let Some(repository) = catalog.repository() else { return Vec::new() };
 
     // The source of a transfer could claim the URL of an allowed repository.
     let is_genuine = |url: &&String| repository_id(url).as_ref() == Some(&catalog.id);
@@ -129,7 +129,7 @@ mod tests {
         let entry = json!({ "contents": { "repository": repository } });
 
         let mut catalog = Catalog::new(repository_id(url).unwrap());
-        catalog.insert_unchecked(serde_json::from_value(entry).unwrap());
+        crate::testing::insert(&mut catalog, &serde_json::from_value(entry).unwrap());
         catalog
     }
 

@@ -4,10 +4,10 @@ use provender_foundation::address::{ModuleAddr, Tool};
 use provender_packages::report::PolicyOutcome;
 use provender_settings::{ProjectFile, ReleaseRules};
 
-use super::applier::record_skipped;
+use super::record_skipped;
 use super::{MirrorRules, check_denied};
-use crate::catalog::{ModulePackage, ModuleRelease};
-use crate::git::{repository_id, stored_tag_statuses};
+
+use crate::catalog::{ModulePackage, ModuleRelease, repository_id};
 use crate::{Catalog, CatalogId, Entry, EntryContents, RecordedRules, Status};
 
 const ADDR: &str = "example.test/acme/app/any";
@@ -41,7 +41,7 @@ fn catalog(status: Option<Status>) -> Catalog {
     let addr = ModuleAddr::parse(ADDR, Tool::Tofu).unwrap();
     let mut catalog = Catalog::new(CatalogId::Module(addr));
     if let Some(status) = status {
-        catalog.insert_unchecked(entry(status));
+        crate::testing::insert(&mut catalog, &entry(status));
     }
     catalog
 }
@@ -113,10 +113,10 @@ fn blocks_decide_about_tags_and_take_no_branch_for_a_release() {
         ("deny \"**\" {}\nallow \"git.test/a/b@< 2\" {}", "HEAD v1.5.0 v2.0.0"),
     ] {
         let mut catalog = Catalog::new(repository_id("https://git.test/a/b").unwrap());
-        catalog.insert_unchecked(serde_json::from_value(entry.clone()).unwrap());
+        crate::testing::insert(&mut catalog, &serde_json::from_value(entry.clone()).unwrap());
         record(&mut catalog, text);
 
-        let denied: Vec<_> = stored_tag_statuses(&catalog).denied.into_keys().collect();
+        let denied: Vec<_> = catalog.tag_statuses().denied.into_keys().collect();
         assert_eq!(denied.join(" "), expected, "{text}");
         assert!(record(&mut catalog, text).is_empty(), "{text}");
     }

@@ -229,8 +229,7 @@ impl CatalogBatch {
 /// A batch doubles the packages of a catalog, so all writes together cost twice as much as the
 /// last.
 fn batch_len(catalog: &Catalog) -> usize {
-    let packages: usize = catalog.entries().map(|entry| entry.files(&catalog.id).len()).sum();
-    packages.max(MIN_BATCH_LEN)
+    catalog.files().count().max(MIN_BATCH_LEN)
 }
 
 /// Records today's requests for the entries that exist.
@@ -241,20 +240,7 @@ pub(super) fn record_requests(catalog: &mut Catalog, requests: &RequestedEntries
     }
 }
 
-/// A package in a catalog, with its version.
-pub fn find_package<'c>(
-    catalog: &'c Catalog,
-    id: &PackageId,
-) -> Option<(&'c ProviderRelease, &'c ProviderPackage)> {
-    let release = catalog.get(&EntryId::Provider(id.version.clone()))?.release()?;
-    Some((release, release.packages.get(&id.platform)?))
-}
-
 /// The index files of `entries`.
 fn paths<'c>(catalog: &Catalog, entries: impl Iterator<Item = &'c Entry>) -> BTreeSet<MirrorPath> {
-    let mut paths = BTreeSet::new();
-    for entry in entries {
-        paths.extend(entry_files(catalog, entry).into_iter().map(|file| file.path));
-    }
-    paths
+    entries.flat_map(|entry| entry_files(catalog, entry)).map(|file| file.path).collect()
 }

@@ -1,21 +1,18 @@
 //! Adds provider packages to a mirror.
 //!
 //! - `run` has the steps in their order. Start reading there.
-//! - `keep` decides whether a package that the mirror has can stay as it is.
-//! - `package` verifies and stores one package.
+//! - `package` keeps one package that the mirror has, or verifies and stores it.
 //! - `batch` collects the stored packages of a provider, and writes them to its catalog.
 //! - `locks` compares packages with the lock files that need them.
 //! - `dry_run` reports what a run would download, and finds the sizes.
 
 mod batch;
 mod dry_run;
-mod keep;
 mod locks;
 mod package;
 mod run;
 mod separate;
 
-pub use batch::find_package;
 pub use package::preview_package;
 pub(crate) use run::{MirroredProviders, mirrored_platforms};
 pub(crate) use separate::separate_platforms;

@@ -1,4 +1,4 @@
-//! Verifies one provider package, and stores it unless the mirror has the same bytes.
+//! Decides whether a provider package that the mirror has can stay. Otherwise verifies and stores it.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -11,24 +11,26 @@ use provender_foundation::fs::sha256_file;
 use provender_foundation::hash::{PackageHash, Sha256Digest};
 use provender_foundation::task::run_cpu_bound;
 use provender_packages::provider::verify::{
-    PackageExpectation, UnverifiedPackage, VerifiedPackage, authenticate,
+    PackageExpectation, TrustSource, UnverifiedPackage, VerifiedPackage, authenticate,
 };
 use provender_packages::provider::{
     ExpectedChecksums, PackageLocation, PackageMeta, ReleaseChecksums, SourceError, SourceTrust,
     UnpackMode, VerifiedDownload, WorkerSlot, claim_download_file, today,
 };
-use provender_packages::report::{Action, PackageOutcome, PackageStage};
+use provender_packages::report::{Action, PackageOutcome, PackageStage, WriteMode};
 use provender_protocols::signature::{GpgEnforcement, Verdict};
 
 use crate::backend::LocalCopy;
-use crate::catalog::{AdoptedArchivePath, Checksums, ProviderPackage, VerifiedKey};
+use crate::catalog::{
+    AdoptedArchivePath, Checksums, ProviderPackage, ProviderRelease, VerifiedKey,
+};
 use crate::layout::{provider_archive, stored_archive};
-use crate::providers::batch::{PendingPackage, find_package};
-use crate::providers::run::{FileState, JobResult, PackageJob, ProviderMirrorRun};
+use crate::providers::batch::PendingPackage;
+use crate::providers::run::{FileState, JobResult, PackageJob, ProviderMirrorRun, ProviderState};
 use crate::providers::separate::with_separate_platforms;
 use crate::providers::{ExistingPackageCheck, MirrorProviderWriter};
-use crate::trust::{TrustError, TrustPolicy, verify_release};
-use crate::{Catalog, CatalogId, Entry, EntryId, Overwrite, PackageFile};
+use crate::trust::{NewKeyPolicy, TrustError, TrustPolicy, verify_release};
+use crate::{Catalog, EntryId, Overwrite, PackageFile};
 
 impl ProviderMirrorRun<'_> {
     /// Stores the package that `meta` describes, unless the mirror has it. Writes no catalog.
@@ -92,7 +94,7 @@ impl ProviderMirrorRun<'_> {
     ) -> Result<Option<PendingPackage>, Diagnostic> {
         let MirrorProviderWriter { downloader, options, .. } = self.writer;
         let PackageExpectation::Registry(expected) = meta.expectation() else { return Ok(None) };
-        let Some((_, stored)) = find_package(&job.provider.catalog, &job.id) else {
+        let Some((_, stored)) = job.provider.catalog.package(&job.id) else {
             return Ok(None);
         };
 
@@ -168,7 +170,7 @@ impl ProviderMirrorRun<'_> {
     /// Whether the mirror has the package as its catalog describes it, as far as this run checks.
     pub(super) async fn is_intact(&self, job: &PackageJob) -> bool {
         let PackageJob { provider, id, state, .. } = job;
-        let Some((release, package)) = find_package(&provider.catalog, id) else { return false };
+        let Some((release, package)) = provider.catalog.package(id) else { return false };
         if *state != FileState::Cataloged || !self.is_acceptable(provider, id) {
             return false;
         }
@@ -265,7 +267,7 @@ impl ProviderMirrorRun<'_> {
         };
 
         // The package agrees with the catalog, so a file with other bytes is damaged.
-        let is_repair = find_package(&job.provider.catalog, &job.id).is_some();
+        let is_repair = job.provider.catalog.package(&job.id).is_some();
         let overwrite = if is_repair { Overwrite::Replace } else { options.overwrite };
         mirror.put(&file, content, overwrite).await?;
 
@@ -297,7 +299,7 @@ impl ProviderMirrorRun<'_> {
         addition.package.h1_reported = reported.is_some();
         let addition = self.check(job, meta, addition, h1_directory)?;
 
-        let stored = find_package(&job.provider.catalog, &job.id);
+        let stored = job.provider.catalog.package(&job.id);
         if stored.is_none_or(|(_, stored)| stored.sha256 != digest) {
             self.locked.check_addition(&job.id).await?;
         }
@@ -336,10 +338,8 @@ impl ProviderMirrorRun<'_> {
     /// Fails if it may not, and `--replace` would delete archives that it could have signed.
     fn stays_unsigned(&self, job: &PackageJob, meta: &PackageMeta) -> Result<bool, Diagnostic> {
         let MirrorProviderWriter { downloader, options, trust, .. } = self.writer;
-        let entry = job.provider.catalog.get(&EntryId::Provider(job.id.version.clone()));
-        let (Some(release), Some(sums)) = (entry.and_then(Entry::release), meta.shasums()) else {
-            return Ok(false);
-        };
+        let release = job.provider.catalog.release(&job.id.version);
+        let (Some(release), Some(sums)) = (release, meta.shasums()) else { return Ok(false) };
 
         // An adopted archive may be for a platform that its publisher does not offer.
         let is_own_build = |(platform, package): (&Platform, &ProviderPackage)| {
@@ -418,7 +418,7 @@ pub fn preview_package(
 
     // A separate document cannot list the other archives of an unsigned version. Such a version stays
     // unsigned in the catalog, so only the digest has to agree.
-    let stored = catalog.get(&EntryId::Provider(meta.id.version.clone())).and_then(Entry::release);
+    let stored = catalog.release(&meta.id.version);
     let mut checked = addition.clone();
     if stored.is_some_and(|release| !release.has_checksums())
         && meta.shasums().is_some_and(ReleaseChecksums::may_be_separate)
@@ -439,19 +439,12 @@ fn finished(addition: PendingPackage, action: Action) -> (PackageOutcome, Option
 }
 
 fn foreign_name(job: &PackageJob) -> Option<&AdoptedArchivePath> {
-    find_package(&job.provider.catalog, &job.id)?.1.foreign_name.as_ref()
+    job.provider.catalog.package(&job.id)?.1.foreign_name.as_ref()
 }
 
 fn package_file(job: &PackageJob, sha256: Sha256Digest, size: u64) -> PackageFile {
-    let id = &job.id;
-    PackageFile {
-        catalog: CatalogId::Provider(id.addr.clone()),
-        entry: EntryId::Provider(id.version.clone()),
-        platform: Some(id.platform.clone()),
-        path: stored_archive(id, foreign_name(job)),
-        sha256,
-        size,
-    }
+    let path = stored_archive(&job.id, foreign_name(job));
+    PackageFile { sha256, ..PackageFile::unread(&job.id, path, size) }
 }
 
 fn addition(
@@ -468,16 +461,8 @@ fn addition(
         } else {
             (id.archive_name(), BTreeMap::new())
         };
-    let package = ProviderPackage {
-        filename,
-        foreign_name: None,
-        sha256,
-        size,
-        h1,
-        h1_reported: false,
-        from_directory: false,
-        verdict,
-    };
+    let package =
+        ProviderPackage { filename, verdict, ..ProviderPackage::new(&id, sha256, size, h1) };
 
     let key = meta.shasums().and_then(VerifiedKey::from_checksums);
     let checksums = meta.shasums().map(|sums| Checksums {
@@ -499,5 +484,98 @@ fn addition(
             .map(|sums| sums.separate_platforms.clone())
             .unwrap_or_default(),
         key,
+    }
+}
+
+impl ProviderMirrorRun<'_> {
+    /// Whether a package in the catalog can be kept without asking its source.
+    pub(super) fn is_sufficient(&self, provider: &ProviderState, id: &PackageId) -> bool {
+        let MirrorProviderWriter { source, trust, options, .. } = self.writer;
+
+        // The file of `--keys` takes keys only from the source, never from the catalog.
+        let collects_key = options.collects_keys
+            && (trust.new_keys == NewKeyPolicy::Accept
+                || trust.named.fingerprints(&id.addr).is_empty());
+        let stored = provider.catalog.package(id);
+        let must_ask = options.check == ExistingPackageCheck::Bytes
+            || options.overwrite == Overwrite::Replace
+            || collects_key
+            || stored.is_some_and(|(release, _)| self.locked.has_later_archives(id, release));
+
+        let is_verified = stored.is_some_and(|(release, package)| {
+            (release.has_checksums() && package.verdict != Verdict::Unauthenticated)
+                || source.accepts_cached_verdict(id, &package.verdict, &TrustSource::Mirror)
+        });
+        !must_ask && is_verified && self.is_acceptable(provider, id)
+    }
+
+    /// Whether the catalog's hash, verdict and signer for a package meet the rules of this run.
+    pub(super) fn is_acceptable(&self, provider: &ProviderState, id: &PackageId) -> bool {
+        let Some((release, package)) = provider.catalog.package(id) else { return false };
+        if package.h1_reported && self.locked.needs_h1(id, package.sha256) {
+            return false;
+        }
+
+        let key = release
+            .checksums_for(&id.platform)
+            .and_then(|checksums| provider.catalog.keys().get(checksums.key?));
+        let TrustPolicy { named, enforcement, .. } = self.writer.trust;
+        let is_trusted = if let Some(key) = key {
+            provider.trust.check_key(&id.addr, &key.fingerprint).is_ok()
+        } else {
+            named.fingerprints(&id.addr).is_empty() && !enforcement.applies_to(id.addr.hostname())
+        };
+
+        is_trusted && self.writer.downloader.accepts(&package.verdict)
+    }
+
+    /// The outcome for a package that is already stored. It counts as a change if clients did not
+    /// see its version before.
+    pub(super) fn kept(&self, provider: &ProviderState, id: PackageId) -> PackageOutcome {
+        let stored = provider.catalog.package(&id);
+        if let Some((release, package)) = stored {
+            self.locked.compare(&id, &package.hashes(), release.checksums_for(&id.platform));
+        }
+
+        let entry = EntryId::Provider(id.version.clone());
+        let action = match (provider.restored.contains(&entry), self.writer.options.mode) {
+            (false, _) => Action::Kept,
+            (true, WriteMode::Write) => Action::Mirrored,
+            (true, WriteMode::DryRun) => Action::WouldFetch,
+        };
+
+        let (verdict, size) =
+            stored.map(|(_, package)| (package.verdict.clone(), package.size)).unzip();
+        PackageOutcome::new(id, action, verdict, size)
+    }
+
+    /// Accepts an unindexed package in the mirror in place of a download, as for an unpacked
+    /// in-house provider without a registry. `None` if the mirror has no such package, or its
+    /// provider needs a signature.
+    pub(super) async fn keep_unindexed(
+        &self,
+        job: &PackageJob,
+    ) -> Result<Option<PackageOutcome>, Diagnostic> {
+        let Some(unindexed) = self.unindexed else { return Ok(None) };
+        let is_signed = job.provider.catalog.releases().any(ProviderRelease::has_checksums);
+        if is_signed || !self.accepts_unsigned(job) {
+            return Ok(None);
+        }
+
+        let mirror = self.writer.mirror;
+        let all = unindexed.found.get_or_init(|| mirror.unindexed_packages()).await;
+        let Some(found) = all.iter().find(|package| package.id == job.id) else { return Ok(None) };
+
+        let package = Box::pin(mirror.read_unindexed(found, unindexed.temp_dir)).await?;
+        self.locked.compare(&job.id, &package.hashes(), None);
+        unindexed.kept.lock().insert(job.id.clone());
+
+        let verdict = Some(package.verdict);
+        Ok(Some(PackageOutcome::new(job.id.clone(), Action::Kept, verdict, Some(package.size))))
+    }
+
+    pub(super) fn accepts_unsigned(&self, job: &PackageJob) -> bool {
+        job.provider.trust.check_signer(&job.id.addr, None).is_ok()
+            && self.writer.downloader.accepts(&Verdict::Unauthenticated)
     }
 }

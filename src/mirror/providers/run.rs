@@ -18,23 +18,21 @@ use provender_foundation::task::{contain_panic, run_blocking};
 use provender_foundation::version::Prereleases;
 use provender_packages::provider::{
     CachedProviderFetcher, PlatformChoice, PreparedWork, ProviderRequirement, Resolution,
-    SourceError, VersionChoice, resolve, run_largest_first,
+    RetainedVersions, SourceError, VersionChoice, resolve, run_largest_first,
 };
 use provender_packages::report::{
     Action, MatchedReleases, PackageOutcome, Summary, WriteMode, package_span, provider_span,
 };
 use provender_project::PackageHasher;
 use provender_protocols::signature::KnownSigners;
-use provender_settings::BlockedRelease;
+use provender_settings::{BlockedRelease, KnownProviders, ReleaseRules, Rule};
 
-use crate::adopt::UnindexedPackage;
 use crate::layout::provider_archive;
-use crate::policy::{check_addition, refused_releases, warn_about_typos};
-use crate::providers::batch::{
-    CatalogBatch, PendingPackage, RequestedEntries, find_package, record_requests,
-};
+use crate::policy::{check_addition, refused_releases};
+use crate::providers::batch::{CatalogBatch, PendingPackage, RequestedEntries, record_requests};
 use crate::providers::locks::HashesByVersion;
 use crate::providers::{ExistingPackageCheck, MirrorProviderWriter, ProviderOptions};
+use crate::store::adopt::UnindexedPackage;
 use crate::trust::{TrustPolicy, check_consistency};
 use crate::{
     Catalog, CatalogId, CatalogSnapshot, Entry, EntryId, IndexScope, Mirror, MirrorPath,
@@ -396,7 +394,7 @@ impl<'a> ProviderMirrorRun<'a> {
         let broken: BTreeSet<PackageId> = broken.filter_map(PackageFile::package_id).collect();
         let mut strays: BTreeSet<PackageId> =
             plan.strays.iter().filter_map(|path| archive_at(addr, path)).collect();
-        strays.retain(|id| find_package(&provider.catalog, id).is_none());
+        strays.retain(|id| provider.catalog.package(id).is_none());
 
         let job = |id, state, is_requested| PackageJob {
             provider: Arc::clone(provider),
@@ -409,7 +407,7 @@ impl<'a> ProviderMirrorRun<'a> {
         for id in ids {
             if strays.remove(&id) {
                 jobs.push(job(id, FileState::Stray, true));
-            } else if broken.contains(&id) || find_package(&provider.catalog, &id).is_none() {
+            } else if broken.contains(&id) || provider.catalog.package(&id).is_none() {
                 jobs.push(job(id, FileState::Missing, true));
             } else if self.is_sufficient(provider, &id) {
                 self.report(self.kept(provider, id));
@@ -653,4 +651,45 @@ fn warn_about_port(addr: &ProviderAddr) {
             "`{host}` has a port in its hostname, so the tools can use this mirror for it as a filesystem mirror or through `host` blocks, but not as a network mirror"
         );
     }
+}
+
+/// Warns about `allow` and `deny` blocks that match nothing. `offered` has all versions of the
+/// providers whose registry was queried.
+async fn warn_about_typos(
+    mirror: &Mirror,
+    rules: &ReleaseRules,
+    offered: &RetainedVersions,
+) -> Result<(), Diagnostic> {
+    if rules.blocks().next().is_none() {
+        return Ok(());
+    }
+
+    let mut known = KnownProviders::new();
+    for id in mirror.backend().catalog_ids().await? {
+        let CatalogId::Provider(addr) = &id else { continue };
+
+        // The denial of a misspelled address creates a catalog, which must not hide the typo.
+        let is_named =
+            |rule: &Rule| rule.versions().is_some() && rule.releases.names_provider(addr);
+        let has_only_denials = |snapshot: CatalogSnapshot| snapshot.catalog.has_only_denials();
+        if !rules.blocks().any(is_named)
+            || !mirror.read_intact(&id).await?.is_some_and(has_only_denials)
+        {
+            known.insert(addr.clone(), None);
+        }
+    }
+
+    for (addr, versions) in offered {
+        // Include the stored versions, because the registry may have withdrawn some.
+        let catalog = mirror.read(&CatalogId::Provider(addr.clone())).await?.catalog;
+        let stored = catalog.releases().filter(|release| !release.packages.is_empty());
+        let stored = stored.map(|release| release.version.clone());
+        known.insert(addr.clone(), Some(stored.chain(versions.iter().cloned()).collect()));
+    }
+
+    for typo in rules.likely_typos(&known) {
+        tracing::warn!("{typo}");
+    }
+
+    Ok(())
 }

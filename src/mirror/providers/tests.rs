@@ -161,7 +161,7 @@ impl Fixture {
         let mut cataloged = Vec::new();
         for id in TYPES.map(package) {
             let snapshot = self.mirror.read(&CatalogId::Provider(id.addr.clone())).await.unwrap();
-            cataloged.push(find_package(&snapshot.catalog, &id).is_some());
+            cataloged.push(snapshot.catalog.package(&id).is_some());
         }
         cataloged
     }

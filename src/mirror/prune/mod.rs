@@ -5,7 +5,6 @@
 //! download.
 
 mod needed;
-mod requesters;
 mod retention;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,20 +17,19 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
-use provender_packages::context::MirrorAccess;
+use provender_packages::context::{MirrorAccess, RunContext};
 use provender_packages::report::{Action, WriteMode, pluralize};
 use provender_settings::{PROJECT_FILE_NAME, Requester};
 
-use crate::adopt::PreviewScope;
 use crate::catalog::Removal;
 use crate::index::entry_files;
 use crate::list::{ListedEntry, Listing};
-use crate::prune::needed::PackagesToKeep;
-use crate::prune::requesters::{has_remote, is_module};
+use crate::prune::needed::{PackagesToKeep, has_remote, is_module};
 use crate::prune::retention::{PruneAction, Retention};
+use crate::store::adopt::PreviewScope;
 use crate::{
-    Catalog, CatalogId, CatalogSnapshot, EntryId, IndexScope, Mirror, MirrorContext, MirrorTargets,
-    UpdateMode, existing_mirror,
+    Catalog, CatalogId, CatalogSnapshot, EntryId, IndexScope, Mirror, MirrorTargets, UpdateMode,
+    existing_mirror,
 };
 
 const DEFAULT_UNUSED_FOR: Duration = Duration::from_hours(90 * 24);
@@ -121,7 +119,7 @@ struct PrunePlan {
 /// nothing says what to keep, a requirement is unknown, the user does not confirm, or the mirror
 /// would become empty without `allow_empty`.
 pub async fn prune(
-    context: &MirrorContext<'_>,
+    context: &RunContext<'_>,
     request: &PruneRequest<'_>,
 ) -> Result<PruneReport, Diagnostic> {
     let is_applied = request.mode == UpdateMode::Apply;
@@ -216,7 +214,7 @@ async fn preview(
 }
 
 async fn apply(
-    context: &MirrorContext<'_>,
+    context: &RunContext<'_>,
     mirror: &Mirror,
     mut retention: Retention,
     request: &PruneRequest<'_>,
@@ -383,8 +381,7 @@ async fn prune_catalog(
     mirror.update(&mut snapshot, hide).await?;
 
     if mirror.backend().owns_strays() {
-        let scope = IndexScope::Entries(BTreeSet::new());
-        let plan = mirror.backend().plan(&snapshot.catalog, &scope).await?;
+        let plan = mirror.backend().plan(&snapshot.catalog, &IndexScope::LISTS).await?;
         mirror.backend().delete(id, &plan.strays).await?;
     }
 
@@ -409,7 +406,7 @@ async fn prune_catalog(
 
     // Another writer may have listed an entry again, just before its files were deleted.
     for entry in &expired {
-        if snapshot.catalog.get(&entry.id()).is_some_and(|entry| entry.status().is_listed()) {
+        if snapshot.catalog.is_listed(&entry.id()) {
             mirror.remove_missing(&mut snapshot, &entry.id()).await?;
         }
     }

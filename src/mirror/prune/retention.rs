@@ -7,13 +7,10 @@ use jiff::tz::Offset;
 use jiff::{SignedDuration, Timestamp};
 
 use provender_foundation::version::{Prereleases, Version};
-use provender_packages::provider::{
-    ProviderRequirement, ReleasePolicy, VersionChoice, nearest_versions,
-};
+use provender_packages::provider::{ProviderRequirement, ReleasePolicy};
 
 use crate::policy::Subject;
-use crate::prune::needed::PackagesToKeep;
-use crate::prune::requesters::is_module;
+use crate::prune::needed::{PackagesToKeep, is_module};
 use crate::{Catalog, CatalogId, Entry, EntryId, EntryOrigin, Status};
 
 /// The rules by which `mirror prune` decides which catalog entries to keep.
@@ -187,29 +184,14 @@ impl Retention {
             });
 
             let choice = &requirement.choice;
-            [choose(choice, matching.iter().copied()), choose(choice, old_enough)].concat()
+            let chosen =
+                [choice.choose(matching.iter().copied()), choice.choose(old_enough)].concat();
+            chosen.into_iter().cloned().collect::<Vec<_>>()
         };
 
         let requirements =
             self.needed.providers.iter().filter(|(provider, _)| provider.addr == *addr);
         requirements.flat_map(select).map(EntryId::Provider).collect()
-    }
-}
-
-fn choose<'v>(
-    choice: &VersionChoice,
-    newest_first: impl Iterator<Item = &'v Version>,
-) -> Vec<Version> {
-    match choice {
-        VersionChoice::Exactly(version) => vec![version.clone()],
-        VersionChoice::Newest => newest_first.take(1).cloned().collect(),
-        VersionChoice::Nearest(previous) => {
-            nearest_versions(newest_first, previous).into_iter().take(1).cloned().collect()
-        }
-        VersionChoice::Latest(latest) => {
-            let mut quota = latest.quota();
-            newest_first.filter(|version| quota.try_take(*version)).cloned().collect()
-        }
     }
 }
 
@@ -270,8 +252,8 @@ mod tests {
         });
 
         let mut catalog = Catalog::new(CatalogId::Provider(addr));
-        catalog.insert_unchecked(shown.clone());
-        catalog.insert_unchecked(later);
+        crate::testing::insert(&mut catalog, &shown.clone());
+        crate::testing::insert(&mut catalog, &later);
 
         let retention = Retention {
             needed: PackagesToKeep::default(),

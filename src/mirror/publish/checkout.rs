@@ -10,7 +10,7 @@ use provender_protocols::git::{GitClient, TrackedFile, WorkTree};
 use provender_settings::{find_repository_root, home_dir};
 
 use crate::catalog::ReleaseSource;
-use crate::publish::error::invalid;
+use crate::publish::release::invalid;
 
 /// The repository that contains the published directory.
 pub(super) struct PublishedRepository {

@@ -6,19 +6,18 @@ use std::path::{Path, PathBuf};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ResultExt as _};
-use provender_foundation::fs::{ConfinedPath, TempDir, canonicalize};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ResultExt as _, UserDisplay as _};
+use provender_foundation::fs::{ConfinedPath, DiskError, TempDir, canonicalize};
 use provender_foundation::task::run_blocking;
 use provender_packages::context::{MirrorLocation, RunContext};
 use provender_packages::report::WriteMode;
+use provender_settings::{find_repository_root, home_dir};
 
-use crate::MirrorContext;
 use crate::publish::checkout::PublishedRepository;
 use crate::publish::dist::DistDirectory;
 use crate::publish::id::ADDRESS_HINT;
-use crate::publish::links::check_links;
 use crate::publish::module_files::ModuleSelection;
-use crate::publish::release::ReleaseFiles;
+use crate::publish::release::{ReleaseFiles, invalid};
 use crate::publish::target::PublishTarget;
 use crate::publish::{ExclusionReason, PublishAction, Release, ReleaseId};
 use crate::trust::NewKeyPolicy;
@@ -61,7 +60,7 @@ pub struct PublishReport {
 /// with `Authentication` if the server refuses the token. Also fails if the address is invalid, or
 /// the files or the destination cannot be accessed.
 pub async fn publish(
-    context: &MirrorContext<'_>,
+    context: &RunContext<'_>,
     request: &PublishRequest<'_>,
 ) -> Result<PublishReport, Diagnostic> {
     let id: ReleaseId = request.release.parse()?;
@@ -69,7 +68,7 @@ pub async fn publish(
 }
 
 async fn publish_release(
-    context: &MirrorContext<'_>,
+    context: &RunContext<'_>,
     request: &PublishRequest<'_>,
     id: &ReleaseId,
 ) -> Result<PublishReport, Diagnostic> {
@@ -150,4 +149,29 @@ async fn collect(
     }
 
     Box::pin(selection.pack(context, scratch)).await
+}
+
+/// Fails if a component of `path` is a symlink that is in a repository and leads out of it.
+pub(super) fn check_links(context: &RunContext<'_>, path: &Path) -> Result<(), Diagnostic> {
+    let home = home_dir(context.environment);
+    let mut parent = PathBuf::from(".");
+
+    for component in path.components() {
+        let current = parent.join(component);
+
+        if current.is_symlink()
+            && let Some(repository) = find_repository_root(&parent, home.as_deref())
+        {
+            let target = canonicalize(&current).map_err(DiskError::wrap("read", &current))?;
+            if !target.starts_with(repository) {
+                let link = current.user_display();
+                return Err(invalid(format!("the symlink `{link}` leads out of its repository"))
+                    .hint(format!("if you mean `{}`, use that path", target.user_display())));
+            }
+        }
+
+        parent = current;
+    }
+
+    Ok(())
 }

@@ -11,19 +11,17 @@ use provender_foundation::address::{
 };
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
 use provender_foundation::version::ModuleVersion;
-use provender_packages::context::{MirrorAccess, MirrorLocation};
+use provender_packages::context::{MirrorAccess, MirrorLocation, RunContext};
 use provender_packages::report::WriteMode;
 use provender_settings::ReleaseRules;
 
-use crate::catalog::Removal;
-use crate::git::repository_id;
+use crate::catalog::{Removal, repository_id};
 use crate::layout::{UNLISTED_DIR, unpacked_provider};
 use crate::list::ListedEntry;
 use crate::policy::Subject;
 use crate::publish::id::ADDRESS_HINT;
 use crate::{
-    Catalog, CatalogId, CatalogSnapshot, Confirmation, Entry, EntryId, Mirror, MirrorContext,
-    existing_mirror,
+    Catalog, CatalogId, CatalogSnapshot, Confirmation, Entry, EntryId, Mirror, existing_mirror,
 };
 
 /// Which package `mirror delete` removes, and from which mirror.
@@ -53,7 +51,7 @@ pub struct DeleteReport {
 /// Fails if the address is invalid, the package is neither published nor denied, the user does not
 /// confirm, or the mirror is a web server or cannot be updated.
 pub async fn delete(
-    context: &MirrorContext<'_>,
+    context: &RunContext<'_>,
     request: &DeleteRequest<'_>,
 ) -> Result<DeleteReport, Diagnostic> {
     let location = context.required_mirror(request.mirror, MirrorAccess::Write, "--mirror")?;
@@ -179,7 +177,7 @@ async fn delete_entry(
     delete_strays(mirror, snapshot, id).await?;
 
     let finish = |catalog: &mut Catalog| {
-        if catalog.get(id).is_some_and(|entry| entry.status().is_denied()) {
+        if catalog.is_denied(id) {
             catalog.remove(id, None, Removal::Deleted);
         }
         Ok(())

@@ -14,12 +14,11 @@ use provender_foundation::version::Version;
 use provender_protocols::signature::Shasums;
 
 use crate::catalog::ReleaseSource;
-use crate::publish::error::invalid;
 use crate::publish::id::ADDRESS_HINT;
 use crate::publish::provider_check::{
     EXPORT_HINT, ProviderManifest, archive_platform, listed_archives,
 };
-use crate::publish::release::{ReleaseFiles, ReleaseManifest};
+use crate::publish::release::{ReleaseFiles, ReleaseManifest, invalid};
 
 /// Where the files of one release are. Other files in the directory are ignored.
 pub(super) struct DistDirectory {

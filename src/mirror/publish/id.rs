@@ -53,10 +53,7 @@ impl ReleaseId {
     }
 
     pub(super) fn address(&self) -> String {
-        match self {
-            Self::Module(addr, _) => addr.to_string(),
-            Self::Provider(addr, _) => addr.to_string(),
-        }
+        self.catalog().name()
     }
 
     pub(super) fn version(&self) -> String {
@@ -162,10 +159,7 @@ pub(super) fn check_own_host(host: &Hostname) -> Result<(), Diagnostic> {
 
 impl fmt::Display for ReleaseAddress {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Module(addr) => addr.fmt(f),
-            Self::Provider(addr) => addr.fmt(f),
-        }
+        self.catalog().name().fmt(f)
     }
 }
 

@@ -2,8 +2,7 @@
 //!
 //! **files → [`Release`] → [`CheckedRelease`] → mirror**
 //!
-//! - `module_files` packs a module, whose files `checkout` and `ignore_file` select. `exclusion`
-//!   reports the other files.
+//! - `module_files` packs a module, whose files `checkout` and `ignore_file` select.
 //! - `dist` finds the files of a provider, and `migrate` downloads those of another registry.
 //! - `release` checks them, with `module_check` and `provider_check`. A server repeats this.
 //! - `target` chooses between `store`, which adds the result to a mirror, and `client`, which sends
@@ -14,11 +13,8 @@ mod client;
 mod command;
 mod delete;
 mod dist;
-mod error;
-mod exclusion;
 mod id;
 mod ignore_file;
-mod links;
 mod migrate;
 mod module_check;
 mod module_files;
@@ -30,11 +26,11 @@ pub mod wire;
 
 pub use command::{PublishReport, PublishRequest, publish};
 pub use delete::{DeleteReport, DeleteRequest, delete};
-pub use exclusion::ExclusionReason;
 pub use id::ReleaseId;
 pub use migrate::{
     KeyConfirmation, MigratedMatches, MigratedPackage, MigratedVersion, MigrationReport,
     MigrationRequest, SourceRegistryKey, migrate,
 };
+pub use module_files::ExclusionReason;
 pub use release::{CheckedRelease, Release};
 pub use store::{PublishAction, StoreError};

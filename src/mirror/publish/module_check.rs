@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 use std::io::Read as _;
 use std::path::Path;
 
-use provender_foundation::address::{
-    ModuleSource, PackageSubdir, Tool, contains_git_dir, normalize_file_name,
-};
 use serde::{Deserialize, Serialize};
 
 use provender_configuration::{is_configuration_file, literal_call_sources};
+use provender_foundation::address::{
+    ModuleSource, PackageSubdir, Tool, contains_git_dir, normalize_file_name,
+};
 use provender_foundation::archive::{
     ModuleFormat, ModuleLimits, ZipReader, check_installable, unpack_module,
 };
@@ -24,7 +24,7 @@ use provender_protocols::git::LFS_POINTER_START;
 
 use crate::EntryContents;
 use crate::catalog::{ModulePackage, ModuleRelease};
-use crate::publish::error::invalid;
+use crate::publish::release::invalid;
 
 pub(super) const PARENT_HINT: &str =
     "to pack a parent directory, name the module in it after `//`, as in `modules//vpc`";

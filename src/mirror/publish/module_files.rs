@@ -1,9 +1,11 @@
-//! Selects the files of a module, and packs them.
+//! Selects the files of a module, packs them, and reports those that it leaves out.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
+use schemars::JsonSchema;
+use serde::Serialize;
 use unicode_normalization::UnicodeNormalization as _;
 
 use provender_configuration::is_configuration_file;
@@ -18,14 +20,12 @@ use provender_packages::context::{RunContext, not_a_directory};
 
 use crate::catalog::ReleaseSource;
 use crate::publish::checkout::PublishedRepository;
-use crate::publish::error::invalid;
-use crate::publish::exclusion::{ExclusionReason, name_list, report_left_out};
+use crate::publish::command::check_links;
 use crate::publish::ignore_file::IgnoreFile;
-use crate::publish::links::check_links;
 use crate::publish::module_check::{
     PARENT_HINT, SELECTION_HINT, is_never_published, no_configuration, parse_subdir,
 };
-use crate::publish::release::ReleaseFiles;
+use crate::publish::release::{ReleaseFiles, invalid};
 
 /// Decides which files below a directory are published. Names are relative, with `/`, and in NFC.
 pub(super) struct ModuleSelection {
@@ -333,4 +333,54 @@ fn with_parents(files: &[PathBuf]) -> BTreeSet<String> {
 
 fn to_name(path: &Path) -> String {
     to_slash_string(path).nfc().collect()
+}
+
+/// How many names a message has. JSON output has all of them.
+const MAX_NAMES: usize = 40;
+
+/// Why `publish` leaves a file out of a module package. State files and the tools' local data are
+/// left out without being reported.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum ExclusionReason {
+    /// Git does not track the file.
+    Untracked,
+    /// The file's name suggests that it holds secrets, which every client could read once it is
+    /// published (promise 5).
+    MayHaveSecrets,
+    /// `.terraformignore` matches the file.
+    Ignored,
+}
+
+/// Tells the user which files the package leaves out, and why, before anything is stored. The name
+/// of a directory ends with `/`.
+pub(super) fn report_left_out(context: &RunContext<'_>, files: &BTreeMap<String, ExclusionReason>) {
+    let mut by_reason: BTreeMap<ExclusionReason, Vec<&str>> = BTreeMap::new();
+    for (name, reason) in files {
+        by_reason.entry(*reason).or_default().push(name);
+    }
+
+    for (reason, names) in by_reason {
+        let names = name_list(&names);
+        match reason {
+            ExclusionReason::Untracked => warning!("leaving out what git does not track: {names}")
+                .hint("to publish one, add `--include PATH`")
+                .warn(),
+            ExclusionReason::MayHaveSecrets => {
+                tracing::warn!("leaving out what may have secrets: {names}");
+            }
+            ExclusionReason::Ignored => {
+                context.note(&format!("leaving out what `.terraformignore` names: {names}"));
+            }
+        }
+    }
+}
+
+/// Quotes and joins `names`, and counts those that are too many to read.
+pub(super) fn name_list(names: &[impl AsRef<str>]) -> String {
+    let quote = |name: &str| format!("`{}`", name.escape_debug());
+    let (shown, rest) = names.split_at(names.len().min(MAX_NAMES));
+
+    let shown = shown.iter().map(|name| quote(name.as_ref())).collect::<Vec<_>>().join(", ");
+    if rest.is_empty() { shown } else { format!("{shown} and {} more", rest.len()) }
 }

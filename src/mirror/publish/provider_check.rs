@@ -21,7 +21,7 @@ use crate::EntryContents;
 use crate::catalog::{
     Checksums, ChecksumsLayout, ProviderPackage, ProviderRelease, VerifiedKey, base64_bytes,
 };
-use crate::publish::error::invalid;
+use crate::publish::release::invalid;
 
 pub(super) const EXPORT_HINT: &str = "export the public key with `gpg --armor --export KEY_ID > release.asc`, and pass `--key release.asc`";
 

@@ -8,16 +8,15 @@ use serde::{Deserialize, Serialize};
 
 use provender_foundation::address::PackageSubdir;
 use provender_foundation::archive::PackedFiles;
-use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::{ConfinedPath, TempDir, sha256_file};
 use provender_foundation::task::run_cpu_bound;
 
 use crate::Entry;
 use crate::catalog::{Provenance, ReleaseSource, VerifiedKey};
 use crate::publish::ReleaseId;
-use crate::publish::error::invalid;
-use crate::publish::exclusion::ExclusionReason;
 use crate::publish::module_check::{ModuleManifest, check_module};
+use crate::publish::module_files::ExclusionReason;
 use crate::publish::provider_check::{ProviderManifest, check_provider};
 
 /// The unverified metadata that a publisher sends with the archives of a release.
@@ -119,4 +118,9 @@ impl CheckedRelease {
     pub(super) fn sizes(&self) -> Vec<u64> {
         self.entry.files(&self.files.id.catalog()).iter().map(|file| file.size).collect()
     }
+}
+
+/// The error for an invalid release, with kind `Verification`.
+pub(super) fn invalid(message: impl Into<String>) -> Diagnostic {
+    ErrorKind::Verification.error(message)
 }

@@ -11,7 +11,7 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use crate::policy::{Subject, denied_in_mirror};
 use crate::publish::CheckedRelease;
 use crate::publish::delete::delete_files;
-use crate::publish::error::invalid;
+use crate::publish::release::invalid;
 use crate::trust::{TrustError, TrustPolicy};
 use crate::{
     Catalog, CatalogId, CatalogSnapshot, Entry, Mirror, Overwrite, PackageFile, StagedFile, today,
@@ -243,7 +243,7 @@ async fn spelling_conflict(
 ) -> Result<Option<Diagnostic>, Diagnostic> {
     let Some(known) = mirror.other_spellings(id).await?.pop() else { return Ok(None) };
 
-    let known = Catalog::new(known).name();
+    let known = known.name();
     let error = invalid(format!("the address differs from `{known}` only in case"));
     Ok(Some(error.hint("use that spelling")))
 }

@@ -8,7 +8,7 @@ use crate::publish::client::{UploadClient, upload};
 use crate::publish::store::store_all;
 use crate::publish::{CheckedRelease, PublishAction, StoreError};
 use crate::trust::{NewKeyPolicy, TrustPolicy};
-use crate::{Mirror, MirrorContext, open_mirror};
+use crate::{Mirror, open_mirror};
 
 pub(super) enum PublishTarget {
     /// The server at the host of the address.
@@ -22,7 +22,7 @@ impl PublishTarget {
     /// Opens the mirror at `location`, or prepares an upload if it is `None`. A dry run opens
     /// nothing.
     pub(super) async fn open(
-        context: &MirrorContext<'_>,
+        context: &RunContext<'_>,
         location: Option<&MirrorLocation>,
         mode: WriteMode,
     ) -> Result<Self, Diagnostic> {

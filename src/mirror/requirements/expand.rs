@@ -3,17 +3,18 @@
 use std::collections::BTreeSet;
 
 use parking_lot::Mutex;
+use tokio::sync::OnceCell;
 
 use provender_foundation::address::{Hostname, ModuleAddr, PackagePattern, ProviderAddr, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, shell, warning};
 use provender_foundation::task::WaitGuard;
-use provender_packages::context::{Clients, RunContext};
+use provender_packages::context::{Clients, MirrorAccess, MirrorLocation, RunContext};
 use provender_packages::report::pluralize;
 use provender_protocols::registry::{ListingClient, ListingError, ListingRequest};
 
-use crate::CatalogId;
-use crate::add::command::module_hints;
-use crate::requirements::StoredNames;
+use crate::catalog::ReservationState;
+use crate::store::adopt::MirrorInventory;
+use crate::{CatalogId, Entry, EntryId, Mirror, OpenMirrors};
 
 /// Where a command finds the matches of patterns.
 #[derive(Clone, Copy)]
@@ -323,4 +324,72 @@ fn no_match_hint(pattern: &PackagePattern, written: &PackagePattern) -> String {
 
     let login = shell::literal("provender login").value(host);
     format!("{check}; if the packages are private and you have no token, run {login}")
+}
+
+pub(crate) const COPY_HINT: &str =
+    "to copy a whole mirror, run `provender mirror copy --from SOURCE --to DEST`";
+
+/// The hints for a module that cannot be fetched while providers come `from` another mirror.
+pub(crate) fn module_hints(from: &MirrorLocation) -> Vec<&'static str> {
+    let mut hints =
+        vec!["`--from` supplies only providers; to leave out modules, pass `--providers-only`"];
+    hints.extend(from.has_file_access().then_some(COPY_HINT));
+    hints
+}
+
+/// The addresses and versions in a mirror, for expanding patterns. The mirror is listed on first
+/// use, because not every user has permission to list it.
+pub(crate) struct StoredNames<'a> {
+    context: &'a RunContext<'a>,
+    location: &'a MirrorLocation,
+    listed: OnceCell<(Mirror, MirrorInventory)>,
+}
+
+impl<'a> StoredNames<'a> {
+    pub(crate) fn new(context: &'a RunContext<'a>, location: &'a MirrorLocation) -> Self {
+        Self { context, location, listed: OnceCell::new() }
+    }
+
+    /// Lists all catalog ids, including providers that another program has added.
+    ///
+    /// Fails if any part of the mirror cannot be listed.
+    pub(super) async fn ids(&self) -> Result<Vec<CatalogId>, Diagnostic> {
+        let (_, inventory) = self.listed().await?;
+        Ok(inventory.ids())
+    }
+
+    /// The versions that the mirror knows of a provider or module, whatever their status.
+    pub(super) async fn versions(&self, id: &CatalogId) -> Result<Vec<EntryId>, Diagnostic> {
+        let (mirror, inventory) = self.listed().await?;
+        let snapshot = mirror.read(id).await?;
+        let scan = mirror.scan_fully(inventory, snapshot.clone()).await?;
+        let catalog = scan.map_or(snapshot.catalog, |scan| scan.preview().into());
+
+        let deleted = catalog.reserved_entries(ReservationState::Deleted);
+        Ok(catalog.entries().chain(deleted).map(Entry::id).collect())
+    }
+
+    async fn listed(&self) -> Result<&(Mirror, MirrorInventory), Diagnostic> {
+        self.listed.get_or_try_init(|| Box::pin(self.list())).await
+    }
+
+    async fn list(&self) -> Result<(Mirror, MirrorInventory), Diagnostic> {
+        let Self { context, location, .. } = *self;
+        if !location.has_file_access() {
+            return Err(ErrorKind::Usage
+                .error(format!("`{location}` is a URL, which cannot be listed"))
+                .hint("use the directory or bucket that it serves, or name each package"));
+        }
+
+        let http = context.http_client()?;
+        let mirror = OpenMirrors::for_run(context)
+            .open(location, MirrorAccess::Read, &context.shared.remote, &http)
+            .await?;
+
+        let mut inventory = mirror.inventory().await?;
+        match inventory.unreadable.pop_first() {
+            Some((_, error)) => Err(error),
+            None => Ok((mirror, inventory)),
+        }
+    }
 }

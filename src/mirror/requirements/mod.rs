@@ -5,26 +5,24 @@
 //! - `targets` finds the root modules, lock files and project files, and splits them into groups.
 //!   It also chooses the platforms of each group.
 //! - `named` has the packages of a group that arguments and project files name.
-//! - `expand` finds the matches of their patterns, in a registry or in `stored_names`.
-//! - `roots` adds the required packages of its root modules and lock files, except those in
-//!   `direct`.
+//! - `expand` finds the matches of their patterns, in a registry or in a mirror.
+//! - `roots` adds the required packages of its root modules and lock files, except those that
+//!   the `direct` setting matches.
 //! - `checkouts` gives these targets the names that catalogs record.
 
 mod checkouts;
-mod direct;
 mod expand;
 mod named;
 mod roots;
-mod stored_names;
 mod targets;
 
 pub(crate) use checkouts::Checkouts;
-pub use direct::direct_summary;
-pub(crate) use direct::suggest_direct;
-pub(crate) use expand::{NameSource, PatternMatches, warn_if_only_providers};
+pub(crate) use expand::{
+    COPY_HINT, NameSource, PatternMatches, StoredNames, module_hints, warn_if_only_providers,
+};
 pub(crate) use named::NamedPackages;
-pub use roots::LockFileRule;
-pub(crate) use stored_names::StoredNames;
+pub(crate) use roots::suggest_direct;
+pub use roots::{LockFileRule, direct_summary};
 pub use targets::MirrorTargets;
 pub(crate) use targets::{TargetGroup, TargetGroups};
 

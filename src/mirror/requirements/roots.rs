@@ -1,28 +1,30 @@
-//! Adds the required packages of root modules and lock files to the requirements of a mirror.
+//! Adds the required packages of root modules and lock files to the requirements of a mirror, except
+//! those that the `direct` setting keeps out.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use provender_configuration::lockfile::ProviderLocks;
-use provender_foundation::address::{ModuleRequest, ModuleSource};
+use provender_foundation::address::{ModuleRequest, ModuleSource, ProviderAddr, Tool};
 use provender_foundation::diagnostic::{
-    Diagnostic, ErrorKind, LockGoal, LockSuggestion, Suggestion, UserDisplay, hint, warning,
-    with_causes,
+    Diagnostic, ErrorKind, LockGoal, LockSuggestion, ReasonKind, Suggestion, UserDisplay, hint,
+    warning, with_causes,
 };
 use provender_foundation::fs::to_slash_string;
-use provender_foundation::version::{Prereleases, VersionConstraints};
+use provender_foundation::version::{Prereleases, Version, VersionConstraints};
 use provender_packages::context::RunContext;
 use provender_packages::provider::{
     ProviderRequirement, RequirementKind, VersionChoice, VersionLimit,
 };
+use provender_packages::report::{Summary, pluralize};
 use provender_project::{
     LockFileLocation, LockedVersion, NamedRoot, ParsedLockFile, RequiredPackages, ResolvedCall,
     read_lock_file,
 };
 use provender_protocols::http::SpecifiedBy;
+use provender_settings::ReleaseRules;
 
 use crate::modules::ModuleMirrorRequirement;
-use crate::requirements::direct::is_direct;
 use crate::requirements::{MirrorRequirements, RequirementOptions, RequirementsGap, TargetGroup};
 
 /// How a run treats the lock files of root modules.
@@ -267,4 +269,48 @@ fn stale_error(required_packages: &RequiredPackages) -> Diagnostic {
             Suggestion::lock_newest(),
             ", or ignore the file with `-lock-file=false`"
         ))
+}
+
+/// Whether the `direct` setting keeps a root module's provider out of the mirror. A denied version
+/// fails as usual.
+pub(super) fn is_direct(
+    rules: &ReleaseRules,
+    addr: &ProviderAddr,
+    locked: Option<&Version>,
+) -> bool {
+    rules.direct.has_provider(addr)
+        && locked.is_none_or(|version| rules.check_provider(addr, version).is_ok())
+}
+
+/// The line in which `mirror` and `mirror verify` count the packages that the `direct` setting
+/// excludes.
+pub fn direct_summary(count: usize) -> String {
+    format!("left out {} that `direct` matches", pluralize(count, "package"))
+}
+
+/// Adds a hint about `direct` to the errors of unreachable hosts.
+pub(crate) fn suggest_direct(summary: &mut Summary) {
+    let providers = summary.packages.iter_mut().filter_map(|outcome| outcome.error.as_mut());
+    let modules = summary.modules.iter_mut().filter_map(|outcome| outcome.error.as_mut());
+
+    for error in providers.chain(modules).chain(&mut summary.failures) {
+        if let Some(hint) = direct_hint(error) {
+            *error = error.clone().hint(hint);
+        }
+    }
+}
+
+fn direct_hint(error: &Diagnostic) -> Option<String> {
+    let ReasonKind::Host(host) = &error.reason()?.kind else { return None };
+    let is_public =
+        host == "github.com" || Tool::ALL.into_iter().any(|tool| host == tool.default_host());
+
+    // A host that has sent a status exists here. A proxy's refusal to connect has no such status.
+    let has_responded = error.request_failure().is_some_and(|failure| failure.status.is_some());
+
+    (error.kind() == ErrorKind::Remote && !is_public && !has_responded).then(|| {
+        format!(
+            "if the host exists only inside an air gap, add `direct = [\"{host}/**\"]` to `provender.hcl`"
+        )
+    })
 }

@@ -14,13 +14,13 @@ use provender_packages::provider::{
     AcceptedLayouts, FilesystemMirrorSource, HashTrust, OfflineSource, PackageSource,
 };
 
-use crate::OpenMirrors;
+use crate::backend::DirectoryStore;
 use crate::layout::CATALOGS_DIR;
 use crate::source::{
     ListedArchives, MirrorModules, MirrorReader, MirrorSource, SourceOptions, UncatalogedLookup,
 };
-use crate::store::read_only::ReadOnlyMirror;
 use crate::trust::TrustPolicy;
+use crate::{OpenMirrors, ReadOnlyMirror};
 
 impl MirrorSourceFactory for OpenMirrors {
     fn mirror(
@@ -29,23 +29,65 @@ impl MirrorSourceFactory for OpenMirrors {
         location: &MirrorLocation,
         layouts: AcceptedLayouts,
     ) -> Sources {
-        SourceBuilder { mirrors: self, sources }.mirror(location, layouts)
+        let reader = match location {
+            // What fills another mirror must not come from elsewhere on this machine (promise 6).
+            MirrorLocation::Dir(dir) if layouts == AcceptedLayouts::Any => linked_reader(dir),
+            MirrorLocation::Dir(_)
+            | MirrorLocation::Bucket(_)
+            | MirrorLocation::Oci(_)
+            | MirrorLocation::Http(_) => self.reader(sources, location),
+        };
+        let others: Box<dyn PackageSource> = match location {
+            MirrorLocation::Dir(dir) => return local_mirror(sources, reader, dir.clone(), layouts),
+            MirrorLocation::Bucket(_) => Box::new(self.listed_archives(sources, &reader, location)),
+            MirrorLocation::Oci(registry) => sources.oci_mirror(registry.template()),
+            MirrorLocation::Http(url) => sources.network_mirror(url.clone(), HashTrust::Matching),
+        };
+
+        if sources.network_mode == NetworkMode::Offline {
+            let providers = Box::new(OfflineSource::for_network_mirror(sources.cache_limitation));
+            return Sources { providers, modules: None };
+        }
+
+        let locks_archive_hash = !matches!(location, MirrorLocation::Bucket(_));
+        let options = SourceOptions { layouts, locks_archive_hash, locks_published_hashes: true };
+        Sources {
+            providers: mirror_source(
+                sources,
+                &reader,
+                UncatalogedLookup::IfShared(others),
+                options,
+            ),
+            modules: Some(Arc::new(MirrorModules::new(reader))),
+        }
     }
 
     fn directory(&self, sources: &PackageSources, dir: PathBuf) -> Box<dyn PackageSource> {
-        SourceBuilder { mirrors: self, sources }.directory(dir)
+        let options = SourceOptions {
+            layouts: AcceptedLayouts::Any,
+            locks_archive_hash: false,
+            locks_published_hashes: false,
+        };
+
+        directory_providers(sources, &linked_reader(&dir), dir, options)
     }
 }
 
 impl OpenMirrors {
-    /// Creates a module source for the mirror at `location`. A mirror without catalogs offers no
-    /// modules.
-    pub(crate) fn modules(
+    fn listed_archives(
         &self,
         sources: &PackageSources,
+        reader: &Arc<MirrorReader>,
         location: &MirrorLocation,
-    ) -> Arc<dyn ModuleMirror> {
-        Arc::new(MirrorModules::new(self.reader(sources, location)))
+    ) -> ListedArchives {
+        let location = location.clone();
+        let mirrors = self.clone();
+        let remote = sources.remote.clone();
+        let http = sources.http.clone();
+
+        ListedArchives::new(Arc::clone(reader), async move {
+            mirrors.open(&location, MirrorAccess::Read, &remote, &http).await
+        })
     }
 
     /// Reads the catalogs of the mirror at `location`, each once.
@@ -67,112 +109,48 @@ impl OpenMirrors {
     }
 }
 
-struct SourceBuilder<'a> {
-    mirrors: &'a OpenMirrors,
-    sources: &'a PackageSources,
-}
-
-impl SourceBuilder<'_> {
-    fn mirror(&self, location: &MirrorLocation, layouts: AcceptedLayouts) -> Sources {
-        let reader = match location {
-            // What fills another mirror must not come from elsewhere on this machine (promise 6).
-            MirrorLocation::Dir(dir) if layouts == AcceptedLayouts::Any => linked_reader(dir),
-            MirrorLocation::Dir(_)
-            | MirrorLocation::Bucket(_)
-            | MirrorLocation::Oci(_)
-            | MirrorLocation::Http(_) => self.mirrors.reader(self.sources, location),
-        };
-        let others: Box<dyn PackageSource> = match location {
-            MirrorLocation::Dir(dir) => return self.local_mirror(reader, dir.clone(), layouts),
-            MirrorLocation::Bucket(_) => Box::new(self.listed_archives(&reader, location)),
-            MirrorLocation::Oci(registry) => self.sources.oci_mirror(registry.template()),
-            MirrorLocation::Http(url) => {
-                self.sources.network_mirror(url.clone(), HashTrust::Matching)
-            }
-        };
-
-        if self.sources.network_mode == NetworkMode::Offline {
-            let providers =
-                Box::new(OfflineSource::for_network_mirror(self.sources.cache_limitation));
-            return Sources { providers, modules: None };
-        }
-
-        let locks_archive_hash = !matches!(location, MirrorLocation::Bucket(_));
-        let options = SourceOptions { layouts, locks_archive_hash, locks_published_hashes: true };
-        Sources {
-            providers: self.mirror_source(&reader, UncatalogedLookup::IfShared(others), options),
-            modules: Some(Arc::new(MirrorModules::new(reader))),
-        }
-    }
-
-    fn directory(&self, dir: PathBuf) -> Box<dyn PackageSource> {
-        let options = SourceOptions {
-            layouts: AcceptedLayouts::Any,
-            locks_archive_hash: false,
-            locks_published_hashes: false,
-        };
-
-        self.directory_providers(&linked_reader(&dir), dir, options)
-    }
-
-    fn local_mirror(
-        &self,
-        reader: Arc<MirrorReader>,
-        dir: PathBuf,
-        layouts: AcceptedLayouts,
-    ) -> Sources {
-        // Another program's mirror has no modules. An empty directory is a new mirror of ours.
-        let serves_modules =
-            dir.join(CATALOGS_DIR).is_dir() || file_names(&dir).is_ok_and(|names| names.is_empty());
-
-        let options =
-            SourceOptions { layouts, locks_archive_hash: false, locks_published_hashes: true };
-        Sources {
-            providers: self.directory_providers(&reader, dir, options),
-            modules: serves_modules.then(|| Arc::new(MirrorModules::new(reader)) as Arc<_>),
-        }
-    }
-
-    fn directory_providers(
-        &self,
-        reader: &Arc<MirrorReader>,
-        dir: PathBuf,
-        options: SourceOptions,
-    ) -> Box<dyn PackageSource> {
-        let others = FilesystemMirrorSource::new(dir, options.layouts);
-        self.mirror_source(reader, UncatalogedLookup::Always(Box::new(others)), options)
-    }
-
-    fn mirror_source(
-        &self,
-        reader: &Arc<MirrorReader>,
-        uncataloged: UncatalogedLookup,
-        options: SourceOptions,
-    ) -> Box<dyn PackageSource> {
-        let reader = Arc::clone(reader);
-        let trust = Arc::new(TrustPolicy::for_sources(self.sources));
-
-        Box::new(MirrorSource { reader, uncataloged, trust, options })
-    }
-
-    fn listed_archives(
-        &self,
-        reader: &Arc<MirrorReader>,
-        location: &MirrorLocation,
-    ) -> ListedArchives {
-        let location = location.clone();
-        let mirrors = self.mirrors.clone();
-        let remote = self.sources.remote.clone();
-        let http = self.sources.http.clone();
-
-        ListedArchives::new(Arc::clone(reader), async move {
-            mirrors.open(&location, MirrorAccess::Read, &remote, &http).await
-        })
-    }
-}
-
 /// Reads the mirror in `dir`, and follows its symlinks.
 fn linked_reader(dir: &Path) -> Arc<MirrorReader> {
-    let mirror = ReadOnlyMirror::in_directory(dir);
+    let mirror = ReadOnlyMirror::new(Arc::new(DirectoryStore::following_links(dir.to_owned())));
     Arc::new(MirrorReader::new(dir.user_display().to_string(), async { Ok(mirror) }))
+}
+
+fn local_mirror(
+    sources: &PackageSources,
+    reader: Arc<MirrorReader>,
+    dir: PathBuf,
+    layouts: AcceptedLayouts,
+) -> Sources {
+    // Another program's mirror has no modules. An empty directory is a new mirror of ours.
+    let serves_modules =
+        dir.join(CATALOGS_DIR).is_dir() || file_names(&dir).is_ok_and(|names| names.is_empty());
+
+    let options =
+        SourceOptions { layouts, locks_archive_hash: false, locks_published_hashes: true };
+    Sources {
+        providers: directory_providers(sources, &reader, dir, options),
+        modules: serves_modules.then(|| Arc::new(MirrorModules::new(reader)) as Arc<_>),
+    }
+}
+
+fn directory_providers(
+    sources: &PackageSources,
+    reader: &Arc<MirrorReader>,
+    dir: PathBuf,
+    options: SourceOptions,
+) -> Box<dyn PackageSource> {
+    let others = FilesystemMirrorSource::new(dir, options.layouts);
+    mirror_source(sources, reader, UncatalogedLookup::Always(Box::new(others)), options)
+}
+
+fn mirror_source(
+    sources: &PackageSources,
+    reader: &Arc<MirrorReader>,
+    uncataloged: UncatalogedLookup,
+    options: SourceOptions,
+) -> Box<dyn PackageSource> {
+    let reader = Arc::clone(reader);
+    let trust = Arc::new(TrustPolicy::for_sources(sources));
+
+    Box::new(MirrorSource { reader, uncataloged, trust, options })
 }

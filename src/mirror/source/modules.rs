@@ -22,12 +22,11 @@ use provender_protocols::registry::{AvailableModuleVersions, SpecifiedModule};
 use provender_settings::BlockedRelease;
 
 use crate::backend::PullTarget;
-use crate::catalog::{Catalog, CatalogId, Entry, EntryContents, EntryId, ModulePackage};
-use crate::git::{source_id, stored_tag_statuses};
-use crate::layout::PackageFile;
-use crate::modules::{MirrorModuleReader, archive_id, stored_package, unpack_package};
+use crate::catalog::{ModulePackage, archive_id, source_id};
+use crate::modules::{MirrorModuleReader, unpack_package};
 use crate::policy::{has_status, stored_denial};
 use crate::source::reader::MirrorReader;
+use crate::{Catalog, CatalogId, Entry, EntryContents, EntryId, PackageFile};
 
 /// Reads registry modules, repositories and archives from the catalogs of a mirror.
 #[derive(Debug)]
@@ -73,8 +72,7 @@ impl MirrorModules {
         let catalog = CatalogId::Module(addr.clone());
         let id = EntryId::Module(version.normalized());
         let target = PullTarget::Module(addr.clone(), version.clone());
-        let is_listed =
-            |catalog: &Catalog| catalog.get(&id).is_some_and(|entry| entry.status().is_listed());
+        let is_listed = |catalog: &Catalog| catalog.is_listed(&id);
         let catalog = self.reader.catalog_with(&catalog, &target, is_listed).await?;
 
         if let Some(error) = catalog.get(&id).and_then(|entry| self.unlisted(addr, version, entry))
@@ -82,7 +80,7 @@ impl MirrorModules {
             return Err(error);
         }
 
-        let (package, file) = stored_package(&catalog, &id).ok_or_else(|| {
+        let (package, file) = catalog.module_package(&id).ok_or_else(|| {
             let location = &self.reader.location;
             let error = ErrorKind::NotFound
                 .error(format!("the mirror `{location}` does not have `{addr}` {version}"));
@@ -211,7 +209,7 @@ impl ModuleMirror for MirrorModules {
             return Ok(self.reader.rules().await?.all().any(|list| list.depends_on_tags(&any)));
         }
 
-        Ok(!stored_tag_statuses(&catalog).denied.is_empty())
+        Ok(!catalog.tag_statuses().denied.is_empty())
     }
 
     async fn release_date(

@@ -22,12 +22,12 @@ use provender_protocols::signature::Verdict;
 use provender_settings::{BlockedRelease, ReleaseRules};
 
 use crate::backend::PullTarget;
-use crate::catalog::{Catalog, CatalogId, Entry, EntryId, ProviderRelease};
-use crate::layout::PackageFile;
+use crate::catalog::ProviderRelease;
 use crate::policy::check_denied;
 use crate::source::reader::{MirrorReader, MirroredArchive};
 use crate::source::uncataloged::UncatalogedLookup;
 use crate::trust::{TrustError, TrustPolicy, verify_release};
+use crate::{Catalog, CatalogId, Entry, EntryId, PackageFile};
 
 /// Decides which checksums a [`MirrorSource`] reports for its packages.
 #[derive(Debug, Clone, Copy)]
@@ -78,13 +78,8 @@ impl MirrorSource {
     async fn meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
         let key = EntryId::Provider(id.version.clone());
         let target = PullTarget::Provider(id.clone());
-        let is_listed = |catalog: &Catalog| {
-            let listed = catalog
-                .get(&key)
-                .filter(|entry| entry.status().is_listed())
-                .and_then(Entry::release);
-            listed.is_some_and(|release| release.packages.contains_key(&id.platform))
-        };
+        let is_listed =
+            |catalog: &Catalog| catalog.is_listed(&key) && catalog.package(id).is_some();
         let catalog = CatalogId::Provider(id.addr.clone());
         let catalog = self.reader.catalog_with(&catalog, &target, is_listed).await?;
 
@@ -93,18 +88,15 @@ impl MirrorSource {
             return Err(SourceError::NotFound(self.reader.unlisted(&id.addr, &id.version, status)));
         }
 
-        let files = entry.map(|entry| entry.files(&catalog.id)).unwrap_or_default();
-        let file = files.into_iter().find(|file| file.platform.as_ref() == Some(&id.platform));
-        if let (Some(release), Some(file)) = (entry.and_then(Entry::release), file) {
+        let release = catalog.release(&id.version);
+        if let (Some(release), Some(file)) = (release, catalog.package_file(id)) {
             if let Some(unpacked) = self.unpacked_instead(id, &file).await? {
                 return Ok(unpacked);
             }
             return self.cataloged_meta(id, &catalog, release, file).await;
         }
 
-        let published = entry
-            .and_then(Entry::release)
-            .and_then(|release| release.published_platforms(&id.addr));
+        let published = release.and_then(|release| release.published_platforms(&id.addr));
         let is_published = published.is_some_and(|platforms| platforms.contains(&id.platform));
 
         let response = match self.uncataloged.source(&catalog) {
@@ -231,12 +223,9 @@ fn available_versions(catalog: &Catalog, others: &AvailableVersions) -> Availabl
             let entry = catalog.get(&EntryId::Provider(version.clone()));
             *discovered = entry.and_then(Entry::released);
             *deprecation = entry.and_then(Entry::deprecation_reason);
-            protocols.extend(
-                entry
-                    .and_then(Entry::release)
-                    .into_iter()
-                    .flat_map(|release| release.protocols.clone()),
-            );
+            if let Some(release) = catalog.release(version) {
+                protocols.extend(release.protocols.clone());
+            }
             entry.is_none_or(|entry| entry.status().is_listed())
         },
     );

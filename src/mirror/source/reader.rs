@@ -15,11 +15,10 @@ use provender_foundation::json::JsonError;
 use provender_foundation::task::SingleFlightCache;
 use provender_packages::provider::{StoredArchive, restore_hint};
 
-use crate::RecordedRules;
 use crate::backend::PullTarget;
-use crate::catalog::{Catalog, CatalogId, Entry, EntryId, Status};
-use crate::layout::PackageFile;
-use crate::store::read_only::ReadOnlyMirror;
+use crate::{
+    Catalog, CatalogId, Entry, EntryId, PackageFile, ReadOnlyMirror, RecordedRules, Status,
+};
 
 /// A mirror that is opened on first use, and whose catalogs are read once per run.
 #[derive(Debug)]

@@ -18,11 +18,10 @@ use provender_packages::provider::{
 use provender_protocols::registry::AvailableVersions;
 use provender_protocols::signature::Verdict;
 
-use crate::adopt::{Layout, unread_file};
-use crate::catalog::{Catalog, CatalogId, ProviderRelease};
-use crate::layout::PackageFile;
+use crate::catalog::ProviderRelease;
 use crate::source::reader::{MirrorReader, MirroredArchive};
-use crate::store::mirror::Mirror;
+use crate::store::adopt::Layout;
+use crate::{Catalog, CatalogId, Mirror, PackageFile};
 
 /// How to find packages without a catalog.
 #[derive(Debug)]
@@ -85,15 +84,21 @@ impl ListedArchives {
         let mut archives = Archives::new();
         for package in mirror.find_by_path(addr, &dir).await? {
             if package.layout == Layout::Packed {
-                let file = unread_file(&package.id, package.path.clone(), package.size());
+                let file = PackageFile::unread(&package.id, package.path.clone(), package.size());
                 archives.insert((package.id.version, package.id.platform), file);
             }
         }
 
         Ok(archives)
     }
+}
 
-    async fn versions(&self, addr: &ProviderAddr) -> Result<Arc<AvailableVersions>, SourceError> {
+#[async_trait]
+impl PackageSource for ListedArchives {
+    async fn available_versions(
+        &self,
+        addr: &ProviderAddr,
+    ) -> Result<Arc<AvailableVersions>, SourceError> {
         let archives = self.archives(addr).await?;
         if archives.is_empty() {
             let message = format!("the mirror `{}` does not have `{addr}`", self.reader.location);
@@ -105,7 +110,7 @@ impl ListedArchives {
         Ok(Arc::new(archives.keys().cloned().collect()))
     }
 
-    async fn meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
+    async fn package_meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
         let archives = self.archives(&id.addr).await?;
         let Some(file) = archives.get(&(id.version.clone(), id.platform.clone())).cloned() else {
             let has_version = archives.keys().any(|(version, _)| *version == id.version);
@@ -121,20 +126,6 @@ impl ListedArchives {
             checksums: ExpectedChecksums::Nothing,
             trust: SourceTrust::Trusted,
         })
-    }
-}
-
-#[async_trait]
-impl PackageSource for ListedArchives {
-    async fn available_versions(
-        &self,
-        addr: &ProviderAddr,
-    ) -> Result<Arc<AvailableVersions>, SourceError> {
-        self.versions(addr).await
-    }
-
-    async fn package_meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
-        self.meta(id).await
     }
 
     fn accepts_cached_verdict(&self, _: &PackageId, _: &Verdict, _: &TrustSource) -> bool {

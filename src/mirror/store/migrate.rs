@@ -41,7 +41,7 @@ impl Mirror {
     /// Only warns if it fails, so that a damaged archive does not stop the command's own work.
     async fn migrate(&self, found: Unmigrated) {
         for (id, paths) in found {
-            let name = Catalog::new(id.clone()).name();
+            let name = id.name();
             match Box::pin(self.migrate_catalog(&id, &paths)).await {
                 Ok(false) => {}
                 Ok(true) => {
@@ -64,7 +64,7 @@ impl Mirror {
         for id in self.find_unmigrated().await.into_keys() {
             warning!(
                 "behind a static web server, `terraform` may take the wrong directory of `{}`",
-                Catalog::new(id).name()
+                id.name()
             )
             .hint("`--fix` renames its archives")
             .warn();
@@ -127,7 +127,5 @@ impl Mirror {
 
 /// The packages of `catalog` whose standard paths are among `paths`.
 fn old_files(catalog: &Catalog, paths: &[MirrorPath]) -> Vec<PackageFile> {
-    let standard = catalog.with_standard_names();
-    let files = standard.entries().flat_map(|entry| entry.files(&catalog.id));
-    files.filter(|file| paths.contains(&file.path)).collect()
+    catalog.with_standard_names().files().filter(|file| paths.contains(&file.path)).collect()
 }

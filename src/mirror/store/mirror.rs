@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::ops::Deref;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -17,17 +17,17 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::{DiskError, FileLock, TempFile, copy_hashed_to};
 use provender_foundation::hash::Sha256Digest;
 
-use crate::backend::{MAX_CONCURRENT_REQUESTS, MirrorWrite};
-use crate::catalog::{Catalog, CatalogId, Entry, EntryId, Removal};
-use crate::layout::PackageFile;
-use crate::plan::{IndexScope, MirrorPlan};
+use crate::backend::{DirectoryStore, MAX_CONCURRENT_REQUESTS, MirrorWrite};
+use crate::catalog::Removal;
 use crate::policy::MirrorRules;
-use crate::recorded::RecordedRules;
 use crate::store::dates::EarlierVersions;
 use crate::store::migrate::Unmigrated;
-use crate::store::pulled::{Quota, mark_pulled};
-use crate::store::read_only::{CatalogSnapshot, ReadOnlyMirror};
+use crate::store::serving::mark_pulled;
 use crate::store::uploads::OwnUploads;
+use crate::{
+    Catalog, CatalogId, CatalogSnapshot, Entry, EntryId, IndexScope, MirrorPlan, Overwrite,
+    PackageFile, Quota, ReadOnlyMirror, RecordedRules,
+};
 
 /// How often a catalog update is attempted when it keeps losing the race against other writers.
 pub(crate) const MAX_ATTEMPTS: u32 = 200;
@@ -52,15 +52,6 @@ pub struct Mirror {
     pub(super) unmigrated: Arc<Mutex<Unmigrated>>,
     /// `None` unless this writer dates new versions; see [`Self::dating_new_versions`].
     pub(super) earlier_versions: Option<Arc<EarlierVersions>>,
-}
-
-/// What to do if a package exists with other bytes.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Overwrite {
-    /// Fail with kind `Verification`.
-    Refuse,
-    /// Replace the stored package, for a repair.
-    Replace,
 }
 
 /// A catalog that was stored, but whose index files are not written yet.
@@ -94,6 +85,11 @@ impl Mirror {
             unmigrated: Arc::default(),
             earlier_versions: None,
         }
+    }
+
+    /// The mirror in `dir`, which need not exist. Does not access the disk.
+    pub fn in_directory(dir: impl Into<PathBuf>) -> Self {
+        Self::new(Arc::new(DirectoryStore::new(dir.into())))
     }
 
     /// Returns a handle for a pull-through server: each package must reserve space from `quota`,
@@ -265,7 +261,7 @@ impl Mirror {
         }
 
         for old in catalog.replaced_since(earlier) {
-            let new = catalog.get(&old.entry).and_then(|entry| entry.files(&catalog.id).pop());
+            let new = catalog.files_of(&old.entry).pop();
             if let Some(new) = new.filter(|new| new.is_same_package(&old))
                 && self.locate(&old).await?.is_some()
             {

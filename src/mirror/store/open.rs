@@ -1,57 +1,28 @@
-//! Opens mirrors, each once per run.
+//! Opens mirrors, each once per run, and recognizes them among the directories of a command line.
 
-use std::ops::Deref;
+use std::any::Any;
+use std::path::Path;
+use std::slice;
 use std::sync::Arc;
 
 use tokio::sync::Mutex;
 
+use provender_configuration::has_configuration;
 use provender_foundation::address::Tool;
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, hint};
+use provender_foundation::diagnostic::{
+    Diagnostic, ErrorKind, Suggestion, UserDisplay, hint, shell,
+};
+use provender_foundation::fs::{self, WalkLimits};
 use provender_packages::context::{
-    Console, MirrorAccess, MirrorLocation, RemoteAccess, RunContext, RunOptions, not_a_directory,
+    MirrorAccess, MirrorLocation, RemoteAccess, RunContext, not_a_directory,
 };
 use provender_protocols::bucket::BucketSettings;
 use provender_protocols::credentials::Credentials;
 use provender_protocols::http::Client;
-use provender_settings::Environment;
 
-use crate::backend::{BucketStore, FileBackend, HttpBackend, MirrorWrite, OciBackend};
+use crate::backend::{BucketStore, HttpBackend, MirrorWrite, OciBackend, has_writers_lock};
+use crate::layout::is_os_metadata;
 use crate::{Mirror, ReadOnlyMirror};
-
-/// A [`RunContext`] with the mirrors that its package sources have opened. A command that opens one
-/// of them shares its connection and login.
-pub struct MirrorContext<'e> {
-    run: RunContext<'e>,
-    mirrors: OpenMirrors,
-}
-
-impl<'e> MirrorContext<'e> {
-    /// Resolves the options and reads the project file. Opens no mirror yet.
-    ///
-    /// Fails if the options or settings are invalid; see [`RunContext::new`].
-    pub fn new(
-        options: &RunOptions<'_>,
-        environment: &'e Environment,
-        console: Arc<dyn Console>,
-    ) -> Result<Self, Diagnostic> {
-        let mirrors = OpenMirrors::default();
-        let run = RunContext::new(options, environment, console, Arc::new(mirrors.clone()))?;
-
-        Ok(Self { run, mirrors })
-    }
-
-    pub(crate) fn mirrors(&self) -> &OpenMirrors {
-        &self.mirrors
-    }
-}
-
-impl<'e> Deref for MirrorContext<'e> {
-    type Target = RunContext<'e>;
-
-    fn deref(&self) -> &Self::Target {
-        &self.run
-    }
-}
 
 /// Opens a directory, bucket or OCI mirror, which may be new. Call it before building clients,
 /// since it decides on [`RunContext::temp_dir`].
@@ -59,20 +30,22 @@ impl<'e> Deref for MirrorContext<'e> {
 /// Fails if `location` is a web server, the network settings are invalid, or the storage cannot be
 /// accessed.
 pub async fn open_mirror(
-    context: &MirrorContext<'_>,
+    context: &RunContext<'_>,
     location: &MirrorLocation,
 ) -> Result<Mirror, Diagnostic> {
     open_with_access(context, location, MirrorAccess::Write).await
 }
 
 async fn open_with_access(
-    context: &MirrorContext<'_>,
+    context: &RunContext<'_>,
     location: &MirrorLocation,
     access: MirrorAccess,
 ) -> Result<Mirror, Diagnostic> {
     let MirrorLocation::Dir(dir) = location else {
         let http = context.http_client()?;
-        return context.mirrors.open(location, access, &context.shared.remote, &http).await;
+        return OpenMirrors::for_run(context)
+            .open(location, access, &context.shared.remote, &http)
+            .await;
     };
 
     context.choose_temp_dir_for_mirror(dir)?;
@@ -86,7 +59,7 @@ async fn open_with_access(
 ///
 /// Fails if `location` is a directory that does not exist, or if [`open_mirror`] fails.
 pub async fn existing_mirror(
-    context: &MirrorContext<'_>,
+    context: &RunContext<'_>,
     location: &MirrorLocation,
 ) -> Result<Mirror, Diagnostic> {
     if let MirrorLocation::Dir(dir) = location
@@ -102,14 +75,21 @@ pub async fn existing_mirror(
 /// Identifies an open mirror. The tool is a part of the key, because each tool has its own logins.
 type MirrorKey = (Tool, MirrorLocation);
 
-/// The mirrors that a run has opened. Clones share them.
+/// The mirrors that a run has opened, so that its package sources and its command share each
+/// connection and login. Clones share them.
 #[derive(Clone, Default)]
-pub(crate) struct OpenMirrors {
+pub struct OpenMirrors {
     mirrors: Arc<Mutex<Vec<(MirrorKey, MirrorAccess, Mirror)>>>,
     servers: Arc<Mutex<Vec<(MirrorKey, ReadOnlyMirror)>>>,
 }
 
 impl OpenMirrors {
+    /// The mirrors with which `context` was created.
+    pub(crate) fn for_run(context: &RunContext<'_>) -> Self {
+        let factory: &dyn Any = &*context.shared.mirrors;
+        factory.downcast_ref().cloned().unwrap_or_default()
+    }
+
     /// Opens any mirror for reading. Only a web server gets a token from `credentials`.
     pub(crate) async fn open_read_only(
         &self,
@@ -182,8 +162,7 @@ async fn connect(
         MirrorLocation::Dir(dir) => return Ok(Mirror::in_directory(dir)),
         MirrorLocation::Bucket(bucket) => {
             let settings = BucketSettings::load(bucket.kind, &remote.environment).await?;
-            let store = BucketStore::new(bucket, &settings, http, remote.temp_dir())?;
-            Arc::new(FileBackend { store })
+            Arc::new(BucketStore::new(bucket, &settings, http, remote.temp_dir())?)
         }
         MirrorLocation::Oci(registry) => {
             let client = remote.registry(http).with_writing(access == MirrorAccess::Write);
@@ -197,4 +176,90 @@ async fn connect(
     };
 
     Ok(Mirror::new(backend))
+}
+
+/// Picks the destination of `provender mirror`: the one path among its positional arguments
+/// (`paths`), or else the value of `--to`.
+///
+/// Fails if a path could mean something else: there are several, a mirror is named elsewhere, or it
+/// is neither new, nor empty, nor a mirror.
+pub async fn destination_from_paths<'a>(
+    context: &RunContext<'_>,
+    paths: &[&'a str],
+    to: Option<&'a str>,
+) -> Result<Option<&'a str>, Diagnostic> {
+    let Some(&path) = paths.first() else { return Ok(to) };
+    let dir = context.resolve_path(Path::new(path));
+
+    let reason = if paths.len() > 1 {
+        "there are several paths".to_owned()
+    } else if let Some(mirror) = context.mirror_location(to, MirrorAccess::Read)? {
+        format!("`{mirror}` is already named as the mirror")
+    } else if is_new(&dir) || is_empty(&dir) || is_mirror(&dir).await? {
+        return Ok(Some(path));
+    } else {
+        "it is neither an empty directory nor a mirror".to_owned()
+    };
+
+    let [lock, root, to] = ["--lock", "--root", "--to"].map(|name| shell::option(name, path));
+    let hint = if dir.is_file() {
+        hint!("use {lock} for a lock file, or `--root DIR` for a root module")
+    } else {
+        hint!("use {root} for a root module, or {to} for the mirror")
+    };
+    Err(ErrorKind::Usage.error(format!("`{path}` is not an address, and {reason}")).hint(hint))
+}
+
+/// Detects that the user has passed a mirror to `provender verify` in place of a root module. `fix`
+/// says whether `--fix` was given.
+///
+/// Fails with a usage error that suggests `mirror verify` if there is one.
+pub async fn reject_mirrors_as_roots(
+    context: &RunContext<'_>,
+    fix: bool,
+) -> Result<(), Diagnostic> {
+    let settings = &context.settings;
+    let dirs =
+        if settings.has_many_roots() { &settings.roots[..] } else { slice::from_ref(&context.dir) };
+
+    for dir in dirs {
+        // Ignore errors here, because `verify` itself reports a directory that cannot be read.
+        if matches!(is_mirror(dir).await, Ok(true)) {
+            let dir = dir.user_display().to_string();
+            let verify = Suggestion::VerifyMirror { mirror: dir.clone(), fix };
+
+            return Err(ErrorKind::Usage
+                .error(format!("`{dir}` is a mirror, not a root module"))
+                .hint(hint!("run ").command(verify)));
+        }
+    }
+
+    Ok(())
+}
+
+/// Whether `dir` is a mirror of any program, and not also a root module.
+async fn is_mirror(dir: &Path) -> Result<bool, Diagnostic> {
+    if !dir.is_dir() || has_configuration(dir) {
+        return Ok(false);
+    }
+
+    Ok(has_writers_lock(dir) || Mirror::in_directory(dir).has_packages().await?)
+}
+
+/// Whether `dir` does not exist yet. Also checks the normalized path, because `missing/..` names an
+/// existing directory.
+fn is_new(dir: &Path) -> bool {
+    !dir.exists() && !fs::normalize_path(dir).exists()
+}
+
+/// Whether `dir` has no files, except the operating system's and the temporary ones of a failed
+/// run.
+fn is_empty(dir: &Path) -> bool {
+    fs::walk_unsorted(dir, WalkLimits::default()).all(|entry| {
+        entry.is_ok_and(|entry| {
+            entry.file_type().is_dir()
+                || fs::is_temp_file(entry.path())
+                || is_os_metadata(entry.path())
+        })
+    })
 }

@@ -11,9 +11,9 @@ use provender_foundation::json::JsonError;
 use provender_foundation::task::{run_blocking, run_cpu_bound};
 
 use crate::backend::{HttpBackend, LocalCopy, MirrorRead, MirrorWrite, PullClient, Revision};
-use crate::catalog::{Catalog, CatalogId, UPGRADE_HINT};
-use crate::layout::PackageFile;
-use crate::recorded::RulesCache;
+use crate::catalog::UPGRADE_HINT;
+use crate::store::rules::RulesCache;
+use crate::{Catalog, CatalogId, PackageFile};
 
 /// A catalog as it was read. One that does not exist is empty, and has no revision.
 #[derive(Debug, Clone)]

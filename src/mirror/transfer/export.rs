@@ -11,11 +11,11 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::{ConfinedPath, DiskError};
 use provender_foundation::task::run_blocking;
 
-use crate::adopt::SourceMirror;
 use crate::catalog::transfer::{outgoing, transferred_files};
 use crate::layout::provider_archive;
 use crate::transfer::export_file::ExportWriter;
 use crate::transfer::receipt::Receipt;
+use crate::transfer::source::SourceMirror;
 use crate::{Catalog, OmittedPackages, PackageFile};
 
 /// The result of an export.

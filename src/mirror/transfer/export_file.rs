@@ -20,9 +20,9 @@ use provender_foundation::hash::{Sha256Digest, Sha256Hasher};
 use provender_foundation::json::JsonError;
 
 use crate::catalog::{MAX_CATALOG_LEN, UPGRADE_HINT};
-use crate::recorded::{MAX_RULES_LEN, RecordedRules};
+use crate::policy::MAX_RULES_LEN;
 use crate::transfer::receipt::ReceiptLabel;
-use crate::{Catalog, PackageFile};
+use crate::{Catalog, PackageFile, RecordedRules};
 
 const FORMAT: u32 = 1;
 /// The format of an export with rules, which a release that knows none must not import.

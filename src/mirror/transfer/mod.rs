@@ -1,30 +1,20 @@
 //! Moves the contents of one mirror to another, directly or through a file (`docs/guides/air-gap.md`).
 //!
-//! - `copy` and `air_gap` have the commands.
-//! - `stored` finds the packages that a mirror has, and `receipt` lists them.
+//! - `commands` has the steps of each command.
+//! - `source` has the packages that a mirror can give, and `receipt` lists those that it has.
 //! - `export` writes the packages that a receipt lacks to a file, whose format is in `export_file`.
-//! - `import` verifies such a file, or another mirror, and adds it. `spellings` has the addresses
-//!   that it could confuse.
-//! - `filter` and `unpacked` decide which packages are transferred. What they change at the
-//!   destination is a rule of the catalog, in `catalog/transfer.rs`.
-//! - `diff` finds the packages that the source serves and the destination does not.
+//! - `import` verifies such a file, or another mirror, and adds it. What that changes at the destination
+//!   is a rule of the catalog: [`crate::catalog::transfer`].
 
-mod air_gap;
-mod copy;
-mod diff;
+mod commands;
 mod export;
 mod export_file;
-mod filter;
 mod import;
 mod receipt;
-mod spellings;
-mod stored;
-mod unpacked;
+mod source;
 
-pub use air_gap::{
-    DigestCheck, ExportReport, ExportRequest, ImportRequest, ReceiptReport, ReceiptRequest, export,
-    import, receipt,
+pub use commands::{
+    CopyRequest, DigestCheck, ExportReport, ExportRequest, ImportRequest, ReceiptReport,
+    ReceiptRequest, copy, export, import, receipt,
 };
-pub use copy::{CopyRequest, copy};
-pub(crate) use filter::CopyFilter;
 pub use receipt::Receipt;

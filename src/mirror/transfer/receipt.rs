@@ -1,19 +1,20 @@
-//! A receipt: the packages that a mirror has, so that an export can leave them out.
+//! Which packages exist in a mirror's storage, and the receipt that lists them.
 
 use std::collections::BTreeSet;
 use std::fmt;
+use std::sync::Arc;
 
 use futures_util::{StreamExt, TryStreamExt};
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
+use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::json::JsonError;
 use provender_settings::format_utc_minute;
 
-use crate::transfer::stored::StoredPackages;
-use crate::{Mirror, MirrorPath, PackageFile};
+use crate::{Catalog, EntryId, IndexScope, Mirror, MirrorPath, PackageFile};
 
 const FORMAT: u32 = 1;
 
@@ -54,7 +55,7 @@ impl Receipt {
             let stored = StoredPackages::observe(mirror, &catalog).await?;
 
             let catalog = catalog.with_standard_names();
-            let files = catalog.entries().flat_map(|entry| entry.files(&catalog.id));
+            let files = catalog.files();
             let files = files.filter(|file| stored.has(file));
             let entries: BTreeSet<_> = files.map(|file| ReceiptEntry::new(&file)).collect();
             Ok::<_, Diagnostic>(entries)
@@ -115,6 +116,49 @@ fn full_location(mirror: &Mirror) -> String {
 impl fmt::Display for ReceiptLabel {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "the receipt of `{}` from {}", self.mirror, format_utc_minute(self.created))
+    }
+}
+
+/// The packages of one catalog whose files exist and have the right size.
+pub(super) struct StoredPackages {
+    cataloged: BTreeSet<(EntryId, Option<Platform>, Sha256Digest)>,
+    /// The files beside them that the catalog lacks.
+    strays: BTreeSet<MirrorPath>,
+}
+
+impl StoredPackages {
+    pub(super) async fn observe(
+        mirror: &Mirror,
+        catalog: &Arc<Catalog>,
+    ) -> Result<Self, Diagnostic> {
+        let plan = mirror.backend().plan(catalog, &IndexScope::LISTS).await?;
+        let damaged = plan.damaged.iter().map(|(file, _)| file);
+        let absent: BTreeSet<_> =
+            plan.missing.iter().chain(damaged).map(|file| file.path.clone()).collect();
+
+        let mut stored = BTreeSet::new();
+        for entry in catalog.entries() {
+            for file in entry.files(&catalog.id) {
+                // The plan reports missing packages only for listed entries.
+                let exists = !absent.contains(&file.path)
+                    && (entry.status().is_listed() || mirror.locate(&file).await?.is_some());
+                if exists {
+                    stored.insert((file.entry, file.platform, file.sha256));
+                }
+            }
+        }
+
+        Ok(Self { cataloged: stored, strays: plan.strays.into_iter().collect() })
+    }
+
+    /// Whether the mirror has the package of `file`, under any name and with any status.
+    pub(super) fn has(&self, file: &PackageFile) -> bool {
+        self.cataloged.contains(&(file.entry.clone(), file.platform.clone(), file.sha256))
+    }
+
+    /// Whether a file that the catalog lacks is where `file` belongs. Nobody has read it yet.
+    pub(super) fn has_stray(&self, file: &PackageFile) -> bool {
+        self.strays.contains(&file.path) || self.strays.contains(&file.other_path())
     }
 }
 

@@ -20,16 +20,16 @@ use provender_packages::report::{
 use provender_project::VerifyResults;
 use provender_protocols::signature::{ExpiredKeyPolicy, Signer, Verdict};
 
-use crate::adopt::{archive_path, warn_about_external};
-use crate::catalog::{Catalog, CatalogId, Entry, EntryContents, EntryId, ProviderPackage};
+use crate::catalog::ProviderPackage;
 use crate::git::RepositoryCopy;
 use crate::index::status_warnings;
-use crate::layout::{MirrorPath, PackageFile};
-use crate::plan::MirrorPlan;
+use crate::store::adopt::{ArchiveHashes, archive_path, warn_about_external};
 use crate::trust::{TrustError, TrustPolicy, verify_release};
 use crate::verify::fix::Repair;
-use crate::verify::hashes::ArchiveHashes;
 use crate::verify::run::VerifyMirrorRequest;
+use crate::{
+    Catalog, CatalogId, Entry, EntryContents, EntryId, MirrorPath, MirrorPlan, PackageFile,
+};
 
 /// How often a catalog with problems is verified while a writer keeps changing it.
 const MAX_ATTEMPTS: usize = 3;
@@ -139,8 +139,8 @@ impl<'a> CatalogVerifier<'a> {
     async fn check_refs(&mut self) {
         let catalog = self.catalog;
         let Some(entry) = catalog.get(&EntryId::Source) else { return };
-        let is_repository = matches!(entry.contents(), EntryContents::Repository(_));
-        if !is_repository || !entry.status().is_listed() || !self.failed.is_empty() {
+        if catalog.repository().is_none() || !entry.status().is_listed() || !self.failed.is_empty()
+        {
             return;
         }
 
@@ -363,7 +363,7 @@ fn files_to_read(catalog: &Catalog, plan: &MirrorPlan) -> Vec<PackageFile> {
     let skipped: BTreeSet<_> = plan.missing.iter().chain(damaged).map(|file| &file.path).collect();
     let moved: BTreeSet<_> = plan.moves.iter().map(|file| &file.path).collect();
 
-    let mut files: Vec<_> = catalog.entries().flat_map(|entry| entry.files(&catalog.id)).collect();
+    let mut files: Vec<_> = catalog.files().collect();
     files.retain(|file| !skipped.contains(&file.path));
     for file in files.iter_mut().filter(|file| moved.contains(&file.path)) {
         file.path = file.other_path();
@@ -381,7 +381,7 @@ async fn read_package(
     file: &PackageFile,
 ) -> Result<Option<ArchiveHashes>, Diagnostic> {
     let backend = request.mirror.backend();
-    let is_listed = catalog.get(&file.entry).is_some_and(|entry| entry.status().is_listed());
+    let is_listed = catalog.is_listed(&file.entry);
     if !is_listed && backend.size(file).await?.is_none() {
         return Ok(None);
     }

@@ -8,18 +8,18 @@ use provender_foundation::address::{PackageId, Platform};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, hint, shell, with_causes};
 use provender_foundation::secret::RedactedUrl;
 use provender_foundation::version::Prereleases;
-use provender_packages::context::{FetchRules, MirrorAccess, MirrorLocation};
+use provender_packages::context::{FetchRules, MirrorAccess, MirrorLocation, RunContext};
 use provender_packages::provider::{SignaturePolicy, VersionLimit};
 use provender_packages::report::{FindingKind, FixState, Reporter, VerifyReport, WriteMode};
 use provender_project::{LockFileSet, hashing_jobs};
 
+use crate::add::applier::PolicyApplier;
 use crate::add::update::MirrorUpdate;
-use crate::adopt::MirrorScan;
 use crate::git::local_git;
-use crate::policy::PolicyApplier;
 use crate::providers::{
     ExistingPackageCheck, MirrorProviderWriter, ProviderOptions, mirrored_platforms,
 };
+use crate::store::adopt::MirrorScan;
 use crate::trust::{NewKeyPolicy, TrustPolicy};
 use crate::verify::fix::{MirrorRepairer, Repairs};
 use crate::verify::lock_files::{LockVerifier, verify_mirrored};
@@ -27,8 +27,8 @@ use crate::verify::roots::{CheckedRequirements, CoverageVerifier};
 use crate::verify::run::{VerifyMirrorRequest, verify_mirror};
 use crate::verify::unusable::unrunnable_errors;
 use crate::{
-    AddRequest, Destination, LockFileRule, Mirror, MirrorContext, MirrorTargets, Overwrite,
-    UpdateMode, UpdateReport, direct_summary, existing_mirror,
+    AddRequest, Destination, LockFileRule, Mirror, MirrorTargets, Overwrite, UpdateMode,
+    UpdateReport, direct_summary, existing_mirror,
 };
 
 /// Which mirror `mirror verify` checks, against what, and whether it repairs it.
@@ -55,7 +55,7 @@ pub enum VerifyScope<'a> {
 /// Fails if the settings are invalid or the mirror cannot be opened or listed. Also fails if a
 /// mirror on a web server is to be repaired, or verified as a whole.
 pub async fn verify(
-    context: &MirrorContext<'_>,
+    context: &RunContext<'_>,
     request: &VerifyRequest<'_>,
 ) -> Result<VerifyReport, Diagnostic> {
     let access = if request.fix { MirrorAccess::Write } else { MirrorAccess::Read };
@@ -95,7 +95,7 @@ pub async fn verify(
 /// Records the rules of a named project file, even if nothing needs a repair. Returns the errors of
 /// single catalogs.
 async fn record_rules(
-    context: &MirrorContext<'_>,
+    context: &RunContext<'_>,
     location: &MirrorLocation,
 ) -> Result<Vec<Diagnostic>, Diagnostic> {
     if context.for_mirroring().policy().rules.recordable_blocks().next().is_none() {
@@ -114,7 +114,7 @@ async fn record_rules(
 /// Advises to add missing providers from the user's network mirror, if there is one. `--fix` would
 /// ask their registries, which may be blocked.
 fn suggest_network_mirror(
-    context: &MirrorContext<'_>,
+    context: &RunContext<'_>,
     location: &MirrorLocation,
     report: &mut VerifyReport,
 ) {
@@ -139,7 +139,7 @@ fn suggest_network_mirror(
 }
 
 struct Verifier<'a> {
-    context: &'a MirrorContext<'a>,
+    context: &'a RunContext<'a>,
     trust: Arc<TrustPolicy>,
     fix: bool,
 }
@@ -147,7 +147,7 @@ struct Verifier<'a> {
 impl<'a> Verifier<'a> {
     /// Loads the trust policy. Fails if `keys_file` does not exist.
     fn new(
-        context: &'a MirrorContext<'a>,
+        context: &'a RunContext<'a>,
         keys_file: Option<&Path>,
         fix: bool,
     ) -> Result<Self, Diagnostic> {

@@ -13,15 +13,12 @@ use provender_foundation::hash::PackageHash;
 use provender_foundation::task::run_blocking;
 use provender_packages::module::ModuleResolver;
 
-use crate::catalog::{Catalog, CatalogId, EntryId};
-use crate::layout::{MirrorPath, PackageFile};
 use crate::modules::repair_module;
-use crate::plan::IndexScope;
 use crate::providers::MirrorProviderWriter;
-use crate::store::mirror::Mirror;
 use crate::store::uploads::cataloged_paths;
 use crate::trust::TrustPolicy;
 use crate::verify::catalog::signers;
+use crate::{Catalog, CatalogId, EntryId, IndexScope, Mirror, MirrorPath, PackageFile};
 
 const AIR_GAP_HINT: &str = "in an air gap, import an export that has this package: one made without `--since`, or with a new receipt of this mirror";
 
@@ -136,8 +133,8 @@ impl MirrorRepairer<'_> {
     }
 
     async fn refetch(&self, catalog: &Catalog, repair: &Repair) -> Vec<Diagnostic> {
-        let untrusted = repair.untrusted.iter().filter_map(|id| catalog.get(id));
-        let untrusted: Vec<_> = untrusted.flat_map(|entry| entry.files(&catalog.id)).collect();
+        let untrusted: Vec<_> =
+            repair.untrusted.iter().flat_map(|id| catalog.files_of(id)).collect();
 
         let mut packages = BTreeSet::new();
         let mut errors = Vec::new();

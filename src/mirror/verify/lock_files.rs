@@ -3,6 +3,8 @@
 //!
 //! Packages that are not on this machine's disk are downloaded and then deleted, because a mirror's
 //! index is not signed. Nothing comes from the package cache, which is not what the mirror serves.
+//!
+//! A locked hash must also be in the publisher's signed document, if the catalog has that.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -12,7 +14,7 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 
 use provender_configuration::lockfile::ProviderLock;
-use provender_foundation::address::{PackageId, Platform};
+use provender_foundation::address::{PackageId, Platform, ProviderAddr};
 use provender_foundation::archive::{PackageContents, inspect};
 use provender_foundation::diagnostic::{
     Classify, Diagnostic, ErrorKind, Suggestion, hint, with_causes,
@@ -26,7 +28,8 @@ use provender_packages::provider::{
     ProviderDownloader, SourceError, UnpackMode, WorkerSlot, open_download_file, run_largest_first,
 };
 use provender_packages::report::{
-    CheckedDetails, Finding, FindingKind, PackageOutcome, VerifyReport, package_span,
+    CheckedDetails, Finding, FindingKind, FindingSubject, PackageOutcome, VerifyReport,
+    package_span,
 };
 use provender_project::{
     HashOwners, LockFileSet, PackageLocks, ReleaseVerdict, VerifyResults, comparable_hashes,
@@ -34,10 +37,8 @@ use provender_project::{
 };
 use provender_protocols::signature::Verdict;
 
-use crate::catalog::{CatalogId, EntryId};
-use crate::trust::TrustPolicy;
-use crate::verify::lock_catalogs::compare_with_catalogs;
-use crate::{CatalogSnapshot, Mirror};
+use crate::trust::{TrustPolicy, verify_release};
+use crate::{Catalog, CatalogId, CatalogSnapshot, Mirror};
 
 /// The mirror that lock files are compared with.
 pub(crate) struct LockVerifier<'a> {
@@ -61,11 +62,8 @@ pub(crate) async fn verify_mirrored(
     packages: BTreeMap<PackageId, Vec<Range<usize>>>,
 ) -> VerifyReport {
     let run = LockVerifierRun {
-        source: check.source,
-        mirror: check.mirror,
+        check,
         catalogs: SingleFlightCache::default(),
-        downloader: check.downloader,
-        temp_dir: ConfinedPath::new(&check.temp_dir),
         platforms: packages.keys().map(|id| id.platform.clone()).collect(),
         hashes: SingleFlightCache::default(),
         results: Mutex::default(),
@@ -100,11 +98,8 @@ pub(crate) async fn verify_mirrored(
 }
 
 struct LockVerifierRun<'a> {
-    source: &'a dyn PackageSource,
-    mirror: Option<&'a Mirror>,
+    check: &'a LockVerifier<'a>,
     catalogs: SingleFlightCache<CatalogId, CatalogSnapshot>,
-    downloader: &'a ProviderDownloader<'a>,
-    temp_dir: ConfinedPath,
     platforms: BTreeSet<Platform>,
     hashes: SingleFlightCache<PackageId, HashOutcome>,
     results: Mutex<VerifyResults>,
@@ -145,7 +140,7 @@ impl LockVerifierRun<'_> {
         id: PackageId,
         locks: PackageLocks<'l>,
     ) -> PreparedWork<MirroredPackageToVerify<'l>, ()> {
-        let (kind, reason) = match self.source.package_meta(&id).await {
+        let (kind, reason) = match self.check.source.package_meta(&id).await {
             Ok(_) if self.is_unlisted(&id).await => {
                 (FindingKind::Missing, "the mirror's index does not list the version".to_owned())
             }
@@ -153,7 +148,8 @@ impl LockVerifierRun<'_> {
                 (FindingKind::Missing, "the catalog lists it, but its file is missing".to_owned())
             }
             Ok(meta) => {
-                let size = self.downloader.estimated_size(&meta).max(size_on_disk(&meta.location));
+                let size =
+                    self.check.downloader.estimated_size(&meta).max(size_on_disk(&meta.location));
                 return PreparedWork::Work {
                     size,
                     work: MirroredPackageToVerify { meta: Box::new(meta), locks },
@@ -176,14 +172,14 @@ impl LockVerifierRun<'_> {
 
     /// Whether the list of versions lacks the package, so that the tools do not find it.
     async fn is_unlisted(&self, id: &PackageId) -> bool {
-        let offered = self.source.available_versions(&id.addr).await;
+        let offered = self.check.source.available_versions(&id.addr).await;
         offered
             .is_ok_and(|offered| offered.versions.iter().all(|listed| listed.version != id.version))
     }
 
     /// Whether a catalog lists the package although its file is gone.
     async fn lacks_file(&self, id: &PackageId) -> bool {
-        let Some(mirror) = self.mirror else { return false };
+        let Some(mirror) = self.check.mirror else { return false };
 
         let catalog_id = CatalogId::Provider(id.addr.clone());
         let read = async || mirror.read(&catalog_id).await;
@@ -192,11 +188,7 @@ impl LockVerifierRun<'_> {
             return false;
         };
 
-        let entry = snapshot.catalog.get(&EntryId::Provider(id.version.clone()));
-        let mut files = entry.into_iter().flat_map(|entry| entry.files(&catalog_id));
-        let Some(file) = files.find(|file| file.platform.as_ref() == Some(&id.platform)) else {
-            return false;
-        };
+        let Some(file) = snapshot.catalog.package_file(id) else { return false };
 
         matches!(mirror.backend().size(&file).await, Ok(None))
     }
@@ -256,7 +248,8 @@ impl LockVerifierRun<'_> {
         lock: &ProviderLock,
         slot: &WorkerSlot,
     ) -> Option<BTreeSet<Platform>> {
-        let source = CachedProviderFetcher { source: self.source, downloader: self.downloader };
+        let source =
+            CachedProviderFetcher { source: self.check.source, downloader: self.check.downloader };
         let hash = async |meta: &PackageMeta| match &*self.hashes(meta, slot).await? {
             HashOutcome::Hashes(hashes, _) => Ok(hashes.all()),
             HashOutcome::Invalid(_, reason) => {
@@ -308,11 +301,12 @@ impl LockVerifierRun<'_> {
         meta: &PackageMeta,
         slot: &WorkerSlot,
     ) -> Result<HashOutcome, PackageError> {
-        let dir = TempDir::create_private_in(&self.temp_dir)?;
+        let dir = TempDir::create_private_in(&ConfinedPath::new(&self.check.temp_dir))?;
         let target = dir.path().join("package.zip");
         let file = open_download_file(meta, &target)?;
 
-        let fetching = self.downloader.fetch(meta, &target, file, slot, UnpackMode::HashesOnly);
+        let fetching =
+            self.check.downloader.fetch(meta, &target, file, slot, UnpackMode::HashesOnly);
         let fetched = match fetching.await {
             Ok(fetched) => fetched,
             Err(failure) => return invalid_or_error(failure),
@@ -338,14 +332,14 @@ impl LockVerifierRun<'_> {
 
     fn fail(&self, id: &PackageId, failure: PackageError) {
         let outcome = PackageOutcome::failed("verify", id.clone(), failure);
-        self.downloader.reporter.on_finish(&outcome);
+        self.check.downloader.reporter.on_finish(&outcome);
         self.results.lock().failures.extend(outcome.error);
     }
 
     fn record(&self, id: PackageId, known: CheckedDetails, findings: Vec<Finding>) {
         let action = known.action(findings.first());
         let outcome = PackageOutcome::new(id.clone(), action, known.verdict.clone(), known.size);
-        self.downloader.reporter.on_finish(&outcome);
+        self.check.downloader.reporter.on_finish(&outcome);
 
         let mut results = self.results.lock();
         results.checked.insert(id, known);
@@ -465,3 +459,79 @@ fn never_locked(mismatch: Finding, others: &BTreeSet<Platform>) -> Finding {
 
 const OTHER_FORM_OF_ARCHIVE: &str = "the archive unpacks to the locked directory, but for an archive the tools compare the `h1` hash of \
      its own entries, including directories, or the `zh` hash; neither is locked, so they will reject it";
+
+const UNPUBLISHED_HINT: &str = "if the publisher has added a platform since, `provender mirror` with the same targets fetches the new document; otherwise look for the commit that added the hash, and remove it from the lock file if it was forged";
+
+/// Returns a finding for each locked `zh:` hash that the publisher's signed SHA256SUMS lacks.
+pub(super) async fn compare_with_catalogs(
+    mirror: &Mirror,
+    trust: &TrustPolicy,
+    files: &LockFileSet,
+) -> Result<Vec<Finding>, Diagnostic> {
+    let mut by_provider = BTreeMap::<_, Vec<_>>::new();
+    for file in &files.locks {
+        for (addr, lock) in file.locks.iter().flat_map(|locks| &locks.providers) {
+            by_provider.entry(addr).or_default().push((file, lock));
+        }
+    }
+
+    let mut findings = Vec::new();
+    for (addr, locks) in by_provider {
+        let catalog = mirror.read(&CatalogId::Provider(addr.clone())).await?.catalog;
+        for (file, lock) in locks {
+            let published = signed_hashes(&catalog, lock, trust).unwrap_or_default();
+            findings.extend(
+                unpublished(addr, lock, &published).into_iter().map(|finding| file.label(finding)),
+            );
+        }
+    }
+
+    Ok(findings)
+}
+
+/// The hashes in the signed documents of the locked version, if the mirror has all of them, and their
+/// signatures are valid.
+fn signed_hashes(
+    catalog: &Catalog,
+    lock: &ProviderLock,
+    trust: &TrustPolicy,
+) -> Option<Vec<PackageHash>> {
+    let release = catalog.release(&lock.version).filter(|release| !release.lacks_documents())?;
+
+    // Ignore an invalid signature here, because the check of the packages reports it.
+    let mut hashes = Vec::new();
+    for checksums in verify_release(catalog, release, trust).ok()?.into_values() {
+        checksums.verified.signer()?;
+        hashes.extend(checksums.parsed.package_hashes()?);
+    }
+    Some(hashes)
+}
+
+/// The `zh:` hashes that are not `published`, although others of the same lock are.
+fn unpublished(
+    addr: &ProviderAddr,
+    lock: &ProviderLock,
+    published: &[PackageHash],
+) -> Vec<Finding> {
+    let mut locked = lock.hashes.clone();
+    locked.retain(|hash| hash.scheme() == HashScheme::Zh);
+
+    // If no locked hash is published, the check of the packages reports another build.
+    let owners = HashOwners::from_checksums(addr, &lock.version, published);
+    if !owners.verdict(&locked, None).contradicts_entry()
+        || !locked.iter().any(|hash| published.contains(hash))
+    {
+        return Vec::new();
+    }
+
+    let finding = |hash| {
+        let finding = Finding::new(
+            FindingKind::UnpublishedHash,
+            FindingSubject::version(addr, &lock.version),
+        )
+        .actual(hash)
+        .because("the publisher's signed SHA256SUMS document in the mirror does not contain it");
+        Finding { hint: Some(UNPUBLISHED_HINT.into()), ..finding }
+    };
+    owners.unowned(&locked).into_iter().map(finding).collect()
+}

@@ -1,31 +1,24 @@
 //! `verify` for mirrors.
 //!
 //! - `command` is `mirror verify`.
-//! - `run` verifies a mirror by itself, offline. For each `catalog`, that is the plan, the `hashes`
-//!   of the packages and the signatures. `uncataloged` covers the rest of a directory, and
-//!   `leftovers` finds what interrupted writers have left.
+//! - `run` verifies a mirror by itself, offline. For each `catalog`, that is the plan, the hashes
+//!   of the packages and the signatures. `uncataloged` covers the rest of a directory.
 //! - `damage` verifies one catalog for a server.
 //! - `fix` applies the repairs that `run` has collected.
 //! - `roots` checks the requirements of targets, and `selection` finds the provider packages among
 //!   them. `unusable` finds the packages that may be absent.
-//! - `lock_files` compares lock files with the packages that a mirror serves, and `lock_catalogs`
-//!   with its catalogs.
+//! - `lock_files` compares lock files with the packages that a mirror serves, and with its catalogs.
 
 mod catalog;
 pub(super) mod command;
 mod damage;
 mod fix;
-mod hashes;
-mod leftovers;
-mod lock_catalogs;
 mod lock_files;
 mod roots;
 mod run;
 mod selection;
 mod uncataloged;
 mod unusable;
-
-pub(crate) use hashes::ArchiveHashes;
 
 pub use damage::{CatalogDamage, find_damage};
 pub use run::{VerifyMirrorRequest, verify_mirror};

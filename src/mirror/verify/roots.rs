@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
+use std::sync::Arc;
 
 use provender_configuration::UnresolvedCall;
 use provender_foundation::address::{ModuleSource, PackageId, PackagePattern, Platform};
@@ -23,10 +24,10 @@ use crate::requirements::{
     MirrorRequirements, NameSource, NamedPackages, RequirementOptions, StoredNames, TargetGroup,
     TargetGroups,
 };
-use crate::source::MirrorReader;
+use crate::source::{MirrorModules, MirrorReader};
 use crate::verify::selection::StoredProviderSelector;
 use crate::verify::unusable::{CandidateEntries, exact_version, note_unusable};
-use crate::{CatalogId, EntryId, MirrorContext, MirrorTargets};
+use crate::{CatalogId, EntryId, MirrorTargets, OpenMirrors};
 
 const VERB: &str = "verify";
 
@@ -58,7 +59,7 @@ pub(super) struct CheckedRequirements {
 impl CheckedRequirements {
     /// Finds the required packages, and checks the modules among them. Asks no registry.
     pub(super) async fn find(
-        context: &MirrorContext<'_>,
+        context: &RunContext<'_>,
         check: &CoverageVerifier<'_>,
     ) -> Result<Self, Diagnostic> {
         let mut found = Self::default();
@@ -73,7 +74,7 @@ impl CheckedRequirements {
 
     async fn add_group(
         &mut self,
-        context: &MirrorContext<'_>,
+        context: &RunContext<'_>,
         check: &CoverageVerifier<'_>,
         group: &TargetGroup<'_>,
     ) -> Result<(), Diagnostic> {
@@ -81,7 +82,13 @@ impl CheckedRequirements {
         let fetch_rules = FetchRules::only_from(location);
         let sources = group.context.package_sources(fetch_rules)?;
         let mut clients = group.context.clients(fetch_rules)?;
-        clients.modules.mirror.get_or_insert_with(|| context.mirrors().modules(&sources, location));
+        let reader = &OpenMirrors::for_run(context).reader(&sources, location);
+
+        // A mirror without catalogs offers no modules.
+        clients
+            .modules
+            .mirror
+            .get_or_insert_with(|| Arc::new(MirrorModules::new(Arc::clone(reader))));
 
         let jobs = context.settings.jobs;
         let loader = CachedPackageLoader::new(&clients.modules, None, &context.temp_dir(), jobs);
@@ -92,7 +99,6 @@ impl CheckedRequirements {
             providers_only: targets.providers_only,
             ..RequirementOptions::new(VERB)
         };
-        let reader = &context.mirrors().reader(&sources, location);
         let own = StoredNames::new(context, location);
         let mut named = NamedPackages::new(group, options, NameSource::OwnMirror(&own)).await?;
         self.findings.extend(named.unmatched.iter().map(unmatched_pattern));

@@ -110,22 +110,15 @@ impl StoredProviderSelector<'_> {
             return Ok(None);
         }
 
-        let exact = match choice {
-            VersionChoice::Exactly(version) => Some(version.clone()),
-            VersionChoice::Newest | VersionChoice::Latest(_) | VersionChoice::Nearest(_) => {
-                constraints.exact_version()
-            }
-        };
-        if exact.is_some() {
-            return Ok(exact);
+        if let Some(exact) = choice.choose(&constraints.exact_version()).first() {
+            return Ok(Some(Version::clone(exact)));
         }
 
         let stored = self.source.available_versions(addr).await?;
         let candidates = VersionCandidates::new(self.source, addr, &stored, previous.as_ref());
-        if matches!(choice, VersionChoice::Nearest(_)) {
-            return candidates.select_one(constraints, choice).await.map(Some);
-        }
-        candidates.select_newest(constraints).await.map(Some)
+        let choice =
+            if let VersionChoice::Latest(_) = choice { &VersionChoice::Newest } else { choice };
+        candidates.select_one(constraints, choice).await.map(Some)
     }
 
     async fn is_unusable(&self, required: &ProviderRequirement) -> bool {
@@ -168,8 +161,8 @@ impl StoredProviderSelector<'_> {
         is_only_matched: bool,
     ) -> Result<BTreeSet<Platform>, Diagnostic> {
         let catalog = self.catalog(addr).await;
-        let release = catalog.releases().find(|release| release.version == *version);
-        let published = release.and_then(|release| release.published_platforms(addr));
+        let published =
+            catalog.release(version).and_then(|release| release.published_platforms(addr));
 
         match (choice, published) {
             (PlatformChoice::Listed(listed), Some(published)) => {

@@ -19,8 +19,8 @@ use provender_packages::report::{CheckedDetails, Finding, FindingKind, FindingSu
 use provender_project::VerifyResults;
 use provender_protocols::signature::Verdict;
 
-use crate::adopt::{HashedArchive, Layout, MirrorInventory, MirrorScan, UnindexedPackage};
 use crate::layout::{CATALOGS_DIR, is_os_metadata};
+use crate::store::adopt::{HashedArchive, Layout, MirrorInventory, MirrorScan, UnindexedPackage};
 use crate::verify::fix::Repairs;
 use crate::verify::run::VerifyMirrorRequest;
 use crate::{Catalog, CatalogId, MirrorPath};

@@ -19,9 +19,7 @@ use provender_protocols::git::GitSource;
 use provender_protocols::registry::SpecifiedModule;
 use provender_settings::ReleaseRules;
 
-use crate::catalog::ReservationState;
-use crate::git::source_id;
-use crate::modules::archive_id;
+use crate::catalog::{ReservationState, archive_id, source_id};
 use crate::policy::{MirrorRules, Subject};
 use crate::source::MirrorReader;
 use crate::{

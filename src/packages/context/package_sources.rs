@@ -1,5 +1,6 @@
 //! Builds package sources from the CLI configuration, in the order of its installation methods.
 
+use std::any::Any;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -45,7 +46,7 @@ pub struct Sources {
 
 /// Builds the sources that read mirrors, with the clients and signature rules of `sources`. The
 /// `provender-mirror` crate implements it, because only that crate knows the format of a mirror.
-pub trait MirrorSourceFactory: Send + Sync {
+pub trait MirrorSourceFactory: Any + Send + Sync {
     /// The sources of the mirror at `location`, which is opened on first use.
     fn mirror(
         &self,

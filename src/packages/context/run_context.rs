@@ -66,7 +66,7 @@ pub struct SharedState {
     pub(super) listed_refs: ListedRefs,
     pub(super) temp: Arc<TempLocation>,
     pub remote: RemoteAccess,
-    pub(super) mirrors: Arc<dyn MirrorSourceFactory>,
+    pub mirrors: Arc<dyn MirrorSourceFactory>,
 }
 
 impl<'e> RunContext<'e> {

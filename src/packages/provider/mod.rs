@@ -39,11 +39,9 @@ pub use select::requirement::{ProviderRequirement, RequirementKind, VersionLimit
 pub use select::resolution::{PlatformChoice, Resolution, RetainedVersions, SkipReason, resolve};
 pub(crate) use select::version_selection::with_min_age_hint;
 pub use select::version_selection::{
-    Eligibility, VersionCandidates, VersionChoice, VersionSelection, nearest_versions,
-    select_latest, versions_error,
+    Eligibility, VersionCandidates, VersionChoice, VersionSelection, select_latest, versions_error,
 };
 pub use select::versions::{list_versions, report_registry_warnings};
-pub(crate) use source::AliasSource;
 pub use source::{
     AcceptedLayouts, ChainedSource, DownloadUrl, ExpectedChecksums, FilesystemMirrorSource,
     HashTrust, MirrorUse, NetworkMirrorSource, OfflineSource, OriginPolicy, OriginSource,
@@ -51,4 +49,6 @@ pub use source::{
     SourceError, SourceFilter, SourceTrust, StoredArchive, Supplier, add_to_mirror_hint,
     attribute_to_mirror, find_packages, restore_hint,
 };
-pub(crate) use source::{NetworkMirrorMethods, OciMirrorSource, PolicySource, RoutingSource};
+pub(crate) use source::{
+    AliasSource, NetworkMirrorMethods, OciMirrorSource, PolicySource, RoutingSource,
+};

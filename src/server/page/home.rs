@@ -8,7 +8,6 @@ use futures_util::{StreamExt as _, stream};
 use maud::{Markup, html};
 
 use provender_mirror::catalog::Repository;
-use provender_mirror::git::stored_repository;
 use provender_mirror::{Catalog, CatalogId, Entry, Status};
 use provender_packages::report::pluralize;
 
@@ -16,8 +15,8 @@ use crate::error::RequestError;
 use crate::page::directory::{CatalogKind, MAX_CONCURRENT_READS, NamedCatalog, SearchResults};
 use crate::page::query::{parameter, query_link};
 use crate::page::search::SearchQuery;
-use crate::page::widgets::{self, Pagination, Title};
-use crate::page::{layout, setup, status};
+use crate::page::widgets::{Pagination, Title};
+use crate::page::{layout, setup, status, widgets};
 use crate::settings::{BaseUrl, ClientSetup};
 use crate::state::ServerState;
 
@@ -167,7 +166,7 @@ async fn row(state: &ServerState, named: &NamedCatalog, version: Option<&str>) -
 /// The version or tag that equals `text` but for a leading `v`, with its entry.
 fn find_version<'c>(catalog: &'c Catalog, text: &str) -> Option<(String, &'c Entry)> {
     let is_match = |name: &String| name.trim_start_matches('v') == text.trim_start_matches('v');
-    let tags = stored_repository(catalog).map(Repository::tags).unwrap_or_default();
+    let tags = catalog.repository().map(Repository::tags).unwrap_or_default();
 
     catalog.entries().find_map(|entry| {
         let tags = tags.iter().map(|&(tag, _)| tag.to_owned());

@@ -8,11 +8,11 @@ use std::sync::Arc;
 
 use axum::http::Uri;
 use axum::http::request::Parts;
-use axum::response::{IntoResponse, Response};
+use axum::response::Response;
 use url::Url;
 
 use provender_foundation::address::Getter;
-use provender_mirror::modules::url_archive_id;
+use provender_mirror::catalog::url_archive_id;
 use provender_mirror::{CatalogId, Entry, EntryContents, EntryId};
 
 use crate::error::RequestError;

@@ -7,14 +7,15 @@ use axum::body::{Body, to_bytes};
 use axum::http::StatusCode;
 use axum::http::header::{CACHE_CONTROL, CONTENT_ENCODING, CONTENT_TYPE};
 use axum::http::request::Parts;
-use axum::response::{IntoResponse, Response};
+use axum::response::Response;
 use bytes::Bytes;
 use flate2::read::GzDecoder;
 use futures_util::{Stream, StreamExt as _, stream};
 use tokio::sync::Semaphore;
 
 use provender_foundation::diagnostic::Diagnostic;
-use provender_mirror::git::{RepositoryCopies, RepositoryCopy, repository_id};
+use provender_mirror::catalog::repository_id;
+use provender_mirror::git::{RepositoryCopies, RepositoryCopy};
 use provender_mirror::{Catalog, CatalogId, EntryId};
 use provender_protocols::git::{GitClient, GitSource, WireProtocol};
 

@@ -13,7 +13,6 @@ use provender_foundation::address::ModuleAddr;
 use provender_foundation::version::ModuleVersion;
 use provender_mirror::index::listed_module_version;
 use provender_mirror::layout::module_archive;
-use provender_mirror::modules::stored_package;
 use provender_mirror::{Catalog, CatalogId, Entry, EntryContents, EntryId, Status};
 
 use crate::catalogs::DocumentKey;
@@ -61,7 +60,7 @@ pub(crate) async fn get(
         ModuleRoute::Location(version) => {
             let entry = listed_entry(catalog, &EntryId::Module(version.clone()))?;
             let (package, _) =
-                stored_package(catalog, &entry.id()).ok_or_else(RequestError::not_found)?;
+                catalog.module_package(&entry.id()).ok_or_else(RequestError::not_found)?;
 
             let path = module_archive(&catalog.id, version);
             Ok(Reply::ModuleLocation(urls.module(&path, package.subdir.as_deref())))
@@ -82,7 +81,7 @@ pub(crate) async fn send_version(
     let entry = EntryId::Module(version.clone());
 
     // The archive may be stored under another name than it is served with.
-    let stored = stored_package(catalog, &entry).map(|(_, file)| file.path);
+    let stored = catalog.module_package(&entry).map(|(_, file)| file.path);
     let path = stored.unwrap_or_else(|| module_archive(&catalog.id, version));
 
     send_listed(state, catalog, &entry, &path, request).await

@@ -9,7 +9,6 @@ use provender_foundation::address::{PackageId, ProviderAddr};
 use provender_foundation::version::Version;
 use provender_mirror::catalog::ProviderRelease;
 use provender_mirror::layout::provider_archive;
-use provender_mirror::providers::find_package;
 use provender_mirror::{Catalog, CatalogId, EntryContents, EntryId, index};
 use provender_protocols::registry::PackageResponse;
 
@@ -132,7 +131,7 @@ pub(crate) fn package_response(
 ) -> Result<PackageResponse, RequestError> {
     let release = listed_release(catalog, &id.version)?;
     let package = release.checksummed().find(|(platform, _)| **platform == id.platform);
-    let (_, package) = package.ok_or_else(|| match find_package(catalog, id) {
+    let (_, package) = package.ok_or_else(|| match catalog.package(id) {
         Some(_) => RequestError::unsigned(),
         None => RequestError::not_found(),
     })?;

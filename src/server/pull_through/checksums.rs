@@ -10,7 +10,6 @@ use provender_foundation::address::PackageId;
 use provender_foundation::hash::Sha256Digest;
 use provender_mirror::Catalog;
 use provender_mirror::catalog::Checksums;
-use provender_mirror::providers::find_package;
 use provender_protocols::registry::PackageResponse;
 
 use crate::error::RequestError;
@@ -58,7 +57,7 @@ pub(super) fn has_digest(catalog: &Catalog, id: &PackageId, named: Option<Sha256
 }
 
 pub(super) fn find_checksums<'c>(catalog: &'c Catalog, id: &PackageId) -> Option<&'c Checksums> {
-    let (release, _) = find_package(catalog, id)?;
+    let (release, _) = catalog.package(id)?;
     release.checksums_for(&id.platform)
 }
 

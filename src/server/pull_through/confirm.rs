@@ -6,8 +6,7 @@ use std::sync::Arc;
 use provender_foundation::address::{PackageId, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, with_causes};
 use provender_mirror::catalog::ProviderRelease;
-use provender_mirror::modules::{is_release_unchanged, stored_package};
-
+use provender_mirror::modules::is_release_unchanged;
 use provender_mirror::{Catalog, CatalogId, Entry, EntryContents, EntryId};
 use provender_packages::report::SilentReporter;
 
@@ -61,7 +60,7 @@ async fn ask_upstream(
     }
 
     let (CatalogId::Module(addr), EntryId::Module(version), Some((package, _))) =
-        (&catalog.id, entry, stored_package(catalog, entry))
+        (&catalog.id, entry, catalog.module_package(entry))
     else {
         return Ok(false);
     };

@@ -11,7 +11,7 @@ use provender_foundation::address::{Hostname, encode_pairs};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
 use provender_foundation::hash::CommitId;
 use provender_mirror::catalog::Repository;
-use provender_mirror::git::{RepositoryCopy, refresh_repository, stored_repository};
+use provender_mirror::git::{RepositoryCopy, refresh_repository};
 use provender_mirror::{Catalog, CatalogId, Entry, EntryId, Status};
 use provender_protocols::git::{GitSource, Refs};
 use provender_protocols::http::SpecifiedBy;
@@ -65,8 +65,7 @@ pub(crate) async fn prepare(
     }
 
     let catalog = state.catalog_or_empty(&parse_repository(address)?).await?;
-    if let Some(reference) =
-        stored_repository(&catalog).and_then(|stored| unknown_reference(body, stored))
+    if let Some(reference) = catalog.repository().and_then(|stored| unknown_reference(body, stored))
     {
         // Ignore a failure, because git itself tells the client which ref or object is missing.
         let _logged = update(state, address, Some(reference)).await;
@@ -168,7 +167,7 @@ fn stored_origin(
     catalog: &Arc<Catalog>,
 ) -> Option<(UpstreamMonitor, GitSource)> {
     let upstream = state.pull_through.as_ref()?;
-    let stored = stored_repository(catalog)?;
+    let stored = catalog.repository()?;
     let host = parse_host(&stored.source)?;
     if state.policy.current().releases.check_source(&stored.source).is_err() {
         return None;
@@ -268,7 +267,7 @@ async fn list_refs(
     });
     let result = monitor.watch_package(RequestKind::List, monitor.watch_host(request)).await;
 
-    let Some(stored) = stored_repository(&monitor.catalog) else { return result };
+    let Some(stored) = monitor.catalog.repository() else { return result };
     match &result {
         Ok(Some(origin)) => {
             let moved_tags = moved_tags(stored, origin);

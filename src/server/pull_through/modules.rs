@@ -17,7 +17,7 @@ use provender_foundation::address::ModuleAddr;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::version::ModuleVersion;
 use provender_mirror::layout::module_archive;
-use provender_mirror::modules::{mirror_release, release_subdir, stored_package};
+use provender_mirror::modules::{mirror_release, release_subdir};
 use provender_mirror::{Catalog, CatalogId, Entry, EntryId};
 use provender_packages::module::{ModuleDownloadError, ModuleResolver};
 
@@ -115,7 +115,7 @@ impl<'m> UpstreamModule<'m> {
         let id = EntryId::Module(version.clone());
         let is_listed = self.catalog.get(&id).is_some_and(|entry| entry.status().is_listed());
 
-        is_listed && stored_package(&self.catalog, &id).is_some()
+        is_listed && self.catalog.module_package(&id).is_some()
     }
 
     /// Responds with the help of the upstream.

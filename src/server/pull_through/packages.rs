@@ -14,7 +14,7 @@ use axum::body::Body;
 use axum::http::StatusCode;
 use axum::http::header::{CONTENT_LENGTH, CONTENT_TYPE};
 use axum::http::request::Parts;
-use axum::response::{AppendHeaders, IntoResponse, Response};
+use axum::response::{AppendHeaders, Response};
 use bytes::Bytes;
 use futures_util::stream;
 use parking_lot::Mutex;
@@ -25,7 +25,7 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::task::run_blocking;
 use provender_mirror::EntryId;
 use provender_mirror::layout::provider_archive;
-use provender_mirror::providers::{MirrorProviderWriter, ProviderOptions, find_package};
+use provender_mirror::providers::{MirrorProviderWriter, ProviderOptions};
 use provender_packages::report::{PackageOutcome, PackageStage, Reporter};
 use provender_protocols::http::MAX_BUFFERED_BYTES;
 
@@ -162,7 +162,7 @@ async fn download(
 
     let origins = provider.pull.origins(id.addr.hostname());
     let rules = state.policy.current();
-    if find_package(&provider.catalog, id).is_none() {
+    if provider.catalog.package(id).is_none() {
         // The source caches this metadata, so the run below does not request it again.
         let meta = origins.source.package_meta(id).await.map_err(|error| report(error.into()))?;
         provider.verify(&meta)?;

@@ -12,11 +12,11 @@ use provender_foundation::address::{PackageId, Platform, ProviderAddr, Tool};
 use provender_foundation::diagnostic::{Classify as _, Diagnostic, Hint, shell};
 use provender_foundation::hash::PackageHash;
 use provender_foundation::version::Version;
-use provender_mirror::index::FileUrls as _;
+use provender_mirror::index::{self, FileUrls as _};
 use provender_mirror::layout::provider_archive;
-use provender_mirror::providers::{find_package, preview_package};
+use provender_mirror::providers::preview_package;
 use provender_mirror::trust::TrustError;
-use provender_mirror::{Catalog, CatalogId, Entry, EntryId, index};
+use provender_mirror::{Catalog, CatalogId, Entry, EntryId};
 use provender_packages::provider::{ExpectedChecksums, PackageMeta, ReleaseChecksums};
 use provender_protocols::registry::{
     ArchiveEntry, AvailableVersions, PackageResponse, VersionDocument,
@@ -31,11 +31,11 @@ use crate::pull_through::cache::ResponseCache;
 use crate::pull_through::checksums::{find_checksums, has_digest};
 use crate::pull_through::health::RequestKind;
 use crate::pull_through::monitor::UpstreamMonitor;
-use crate::pull_through::packages::{self, PullProgress};
+use crate::pull_through::packages::PullProgress;
 use crate::pull_through::provider_lists::RecentLists;
 use crate::pull_through::tasks::SharedTasks;
 use crate::pull_through::version_lists::VersionLists;
-use crate::pull_through::{PullThrough, upstream_error, upstream_timeout};
+use crate::pull_through::{PullThrough, packages, upstream_error, upstream_timeout};
 use crate::routing::routes::{ChecksumsRoute, ProviderRoute};
 use crate::state::ServerState;
 
@@ -144,7 +144,7 @@ impl<'a> Provider<'a> {
     }
 
     fn has_checksums(&self, id: &PackageId) -> bool {
-        let Some((release, _)) = find_package(&self.catalog, id) else { return false };
+        let Some((release, _)) = self.catalog.package(id) else { return false };
 
         self.is_listed(&id.version)
             && release.checksummed().any(|(platform, _)| *platform == id.platform)
@@ -154,12 +154,14 @@ impl<'a> Provider<'a> {
     /// which `tofu` writes to lock files (facts/providers 3.11).
     fn lacks_reported(&self, id: &PackageId) -> bool {
         is_from_opentofu(self.addr)
-            && find_package(&self.catalog, id)
+            && self
+                .catalog
+                .package(id)
                 .is_none_or(|(release, _)| release.reported_with(&id.platform).is_none())
     }
 
     fn has_package(&self, id: &PackageId) -> bool {
-        self.is_listed(&id.version) && find_package(&self.catalog, id).is_some()
+        self.is_listed(&id.version) && self.catalog.package(id).is_some()
     }
 
     fn is_listed(&self, version: &Version) -> bool {

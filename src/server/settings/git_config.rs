@@ -2,8 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use provender_mirror::catalog::Repository;
-use provender_mirror::git::{repository_host, url_prefix};
+use provender_mirror::catalog::{Repository, repository_host, url_prefix};
 
 use crate::settings::BaseUrl;
 

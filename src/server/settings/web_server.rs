@@ -7,8 +7,8 @@ use serde::Serialize;
 
 use provender_foundation::address::Hostname;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
-use provender_mirror::{MirrorContext, existing_mirror};
-use provender_packages::context::MirrorAccess;
+use provender_mirror::existing_mirror;
+use provender_packages::context::{MirrorAccess, RunContext};
 
 use crate::settings::{BaseUrl, ClientSettings};
 
@@ -53,7 +53,7 @@ pub struct SettingsReport {
 /// Fails if no mirror is named or configured, it cannot be read, or an included host is not one of
 /// its registries.
 pub async fn mirror_settings(
-    context: &MirrorContext<'_>,
+    context: &RunContext<'_>,
     request: &SettingsRequest<'_>,
 ) -> Result<SettingsReport, Diagnostic> {
     let location = context.required_mirror(request.mirror, MirrorAccess::Read, "--mirror")?;

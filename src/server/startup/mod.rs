@@ -7,14 +7,14 @@ mod exposure;
 mod options;
 mod request;
 
-use std::path::{Path, PathBuf};
-
 pub use access::AccessOptions;
 pub(crate) use access::random_secret;
 pub use request::{PullThroughRequest, ServeRequest};
 
+use std::path::{Path, PathBuf};
+
 use provender_foundation::diagnostic::Diagnostic;
-use provender_mirror::MirrorContext;
+use provender_packages::context::RunContext;
 
 use crate::connection::listener::Server;
 use crate::settings::{BaseUrl, ClientSetup};
@@ -39,7 +39,7 @@ pub struct StartupReport {
 /// Fails if the mirror, a file or the address cannot be used, or if the server would expose tokens
 /// or private packages. `on_start` is then not called.
 pub async fn serve(
-    context: &MirrorContext<'_>,
+    context: &RunContext<'_>,
     request: ServeRequest,
     stop: impl Future<Output = ()>,
     on_start: &dyn Fn(&StartupReport),

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_mirror::trust::TrustPolicy;
-use provender_mirror::{Mirror, MirrorContext, existing_mirror, open_mirror};
+use provender_mirror::{Mirror, existing_mirror, open_mirror};
 use provender_packages::context::{MirrorAccess, MirrorLocation, RunContext};
 use provender_protocols::git::GitClient;
 use provender_protocols::signature::SignerFiles;
@@ -27,7 +27,7 @@ const DEFAULT_LIST_TTL: Duration = Duration::from_mins(5);
 
 /// Opens the mirror, and reads the files that `request` names.
 pub(super) async fn resolve_options(
-    context: &MirrorContext<'_>,
+    context: &RunContext<'_>,
     request: ServeRequest,
 ) -> Result<(Mirror, ServerOptions), Diagnostic> {
     let access = load_access(context, request.access.clone())?;
@@ -70,7 +70,7 @@ pub(super) async fn resolve_options(
 
 /// Opens the mirror, and returns it with the pull-through options if the server pulls.
 async fn open_served_mirror(
-    context: &MirrorContext<'_>,
+    context: &RunContext<'_>,
     request: &ServeRequest,
     accepts_uploads: bool,
 ) -> Result<(Mirror, Option<PullThroughOptions>), Diagnostic> {

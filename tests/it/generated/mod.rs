@@ -9,6 +9,7 @@ mod committed;
 mod directory;
 mod docs;
 mod inputs;
+mod layers;
 mod manual;
 mod pre_commit;
 mod quoting;

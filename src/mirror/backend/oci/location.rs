@@ -4,7 +4,7 @@ use provender_foundation::address::{OciNameError, OciRepository};
 use provender_foundation::hash::Sha256Digest;
 use provender_protocols::oci::OciMirrorLocation;
 
-use crate::catalog::CatalogId;
+use crate::CatalogId;
 
 /// The OCI repository for the packages of a catalog. If the address is not a valid repository name,
 /// for example because of upper-case letters, its digest is used instead.

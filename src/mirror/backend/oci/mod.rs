@@ -36,10 +36,8 @@ use crate::backend::local::{RemoteStagingDir, stream_file};
 use crate::backend::oci::pushes::OwnPushes;
 use crate::backend::oci::repository::{Repository, try_map};
 use crate::backend::oci::tags::{catalog_tag, is_catalog_tag, package_manifest, package_tag};
-use crate::backend::{ByteStream, LocalCopy, MirrorRead, MirrorWrite, Revision};
-use crate::catalog::{Catalog, CatalogId};
-use crate::layout::{MirrorPath, PackageFile};
-use crate::plan::{IndexScope, MirrorPlan};
+use crate::backend::{ByteStream, LocalCopy, MirrorRead, MirrorWrite, Revision, Storage};
+use crate::{Catalog, CatalogId, IndexScope, MirrorPath, MirrorPlan, PackageFile};
 
 /// The tag of the list of the newest catalogs' tags.
 const RECENT_TAG: &str = "recent";
@@ -196,12 +194,19 @@ impl MirrorRead for OciBackend {
 }
 
 #[async_trait]
-impl MirrorWrite for OciBackend {
+impl Storage for OciBackend {
     async fn check(&self) -> Result<(), Diagnostic> {
         self.catalogs().tags().await?;
         Ok(())
     }
 
+    fn staging_path(&self, path: &MirrorPath) -> ConfinedPath {
+        self.scratch.staging_path(path)
+    }
+}
+
+#[async_trait]
+impl MirrorWrite for OciBackend {
     async fn catalog_paths(&self) -> Result<BTreeSet<MirrorPath>, Diagnostic> {
         let mut tags = self.catalogs().tags().await?;
         tags.extend(self.catalogs().read_json::<Vec<String>>(RECENT_TAG).await?);
@@ -247,10 +252,6 @@ impl MirrorWrite for OciBackend {
         plan: &MirrorPlan,
     ) -> Result<(), Diagnostic> {
         plan::write_index(&self.packages(&catalog.id).await?, catalog, plan).await
-    }
-
-    fn staging_path(&self, path: &MirrorPath) -> ConfinedPath {
-        self.scratch.staging_path(path)
     }
 
     async fn put(&self, file: &PackageFile, content: TempFile) -> Result<bool, Diagnostic> {

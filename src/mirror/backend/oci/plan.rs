@@ -13,9 +13,9 @@ use crate::backend::oci::repository::{Repository, try_map};
 use crate::backend::oci::tags::{
     PACKAGE_PREFIX, PUSHED_TAG, PushedTags, package_tag, pushed_tags, version_tag, version_tags,
 };
-use crate::catalog::{Catalog, ReservationState};
-use crate::layout::{MirrorPath, PackageFile};
-use crate::plan::{IndexChange, IndexScope, MirrorPlan, ObservedFile};
+use crate::catalog::ReservationState;
+use crate::plan::{IndexChange, ObservedFile};
+use crate::{Catalog, IndexScope, MirrorPath, MirrorPlan, PackageFile};
 
 pub(super) async fn plan(
     repository: &Repository<'_>,

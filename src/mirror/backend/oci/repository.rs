@@ -15,11 +15,11 @@ use provender_protocols::oci::{
     ArtifactType, Descriptor, EMPTY_CONFIG, OciClient, OciError, OciManifest, PulledManifest,
 };
 
+use crate::PackageFile;
 use crate::backend::MAX_CONCURRENT_REQUESTS;
 use crate::backend::oci::pushes::{OwnPushes, TagId};
 use crate::backend::oci::tags::PACKAGE_PREFIX;
 use crate::catalog::MAX_CATALOG_LEN;
-use crate::layout::PackageFile;
 
 /// The most parts that GitLab allows in a repository's name, for a project in a top-level group.
 const GITLAB_MAX_DEPTH: usize = 4;

@@ -6,9 +6,8 @@ use provender_foundation::address::version_to_tag;
 use provender_foundation::hash::Sha256Digest;
 use provender_protocols::oci::{ArtifactType, Descriptor, OciManifest};
 
-use crate::catalog::{Catalog, CatalogId, Entry, EntryId};
-use crate::layout::{MirrorPath, PackageFile, UNLISTED_DIR};
-use crate::plan::MirrorPlan;
+use crate::layout::UNLISTED_DIR;
+use crate::{Catalog, CatalogId, Entry, EntryId, MirrorPath, MirrorPlan, PackageFile};
 
 /// The prefix of the tags of package files, which keeps clients from mistaking these tags for
 /// versions.

@@ -9,6 +9,7 @@ use serde::Serialize;
 
 use provender_foundation::address::{PackagePattern, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
+use provender_packages::context::RunContext;
 use provender_packages::report::{WriteMode, pluralize};
 
 use crate::publish::id::{ReleaseAddress, check_own_host};
@@ -17,7 +18,7 @@ use crate::publish::migrate::{
     KeyConfirmation, MigratedPackage, Migration, MigrationRequest, MigrationRun, SourceRegistryKey,
 };
 use crate::requirements::{PatternMatches, warn_if_only_providers};
-use crate::{MatchCount, MirrorContext, OmissionReason, OmittedPackages};
+use crate::{MatchCount, OmissionReason, OmittedPackages};
 
 /// If the target fails for this many packages in a row, the rest of their namespace is not tried.
 /// A token may still publish to other namespaces.
@@ -60,7 +61,7 @@ impl MigratedMatches {
 }
 
 pub(super) async fn move_matches(
-    context: &MirrorContext<'_>,
+    context: &RunContext<'_>,
     request: &MigrationRequest<'_>,
 ) -> Result<MigratedMatches, Diagnostic> {
     let (to, from) = parse_patterns(request)?;

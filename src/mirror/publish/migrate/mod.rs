@@ -30,13 +30,12 @@ use provender_packages::context::{
 use provender_packages::report::{WriteMode, deny_hint, is_broken_release, pluralize};
 
 use crate::catalog::ReleaseSource;
-use crate::publish::error::invalid;
 use crate::publish::id::ReleaseAddress;
 use crate::publish::migrate::batches::PreparedVersion;
-use crate::publish::release::ReleaseFiles;
+use crate::publish::release::{ReleaseFiles, invalid};
 use crate::publish::target::PublishTarget;
 use crate::publish::{PublishAction, Release, ReleaseId};
-use crate::{MirrorContext, OmissionReason, OmittedPackages, PackageName};
+use crate::{OmissionReason, OmittedPackages, PackageName};
 
 /// The most versions that are downloaded at once. Each takes disk space.
 const MAX_JOBS: usize = 8;
@@ -179,7 +178,7 @@ struct Migration<'a> {
 /// Fails if an address is invalid, the destination cannot be opened, the versions of a named
 /// package cannot be listed, or a key is not accepted.
 pub async fn migrate(
-    context: &MirrorContext<'_>,
+    context: &RunContext<'_>,
     request: &MigrationRequest<'_>,
 ) -> Result<MigrationReport, Diagnostic> {
     if PackagePattern::looks_like(request.address) || PackagePattern::looks_like(request.from) {
@@ -227,7 +226,7 @@ impl MigrationRequest<'_> {
 
 impl<'a> MigrationRun<'a> {
     async fn open(
-        context: &'a MirrorContext<'a>,
+        context: &'a RunContext<'a>,
         request: &MigrationRequest<'_>,
         former_host: &Hostname,
     ) -> Result<Self, Diagnostic> {

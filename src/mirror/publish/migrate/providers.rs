@@ -18,11 +18,10 @@ use provender_protocols::registry::AvailableVersion;
 use crate::catalog::{ReleaseSource, VerifiedKey};
 use crate::providers::separate_platforms;
 use crate::publish::ReleaseId;
-use crate::publish::error::invalid;
 use crate::publish::migrate::batches::PreparedVersion;
 use crate::publish::migrate::{KeyConfirmation, MigratedPackage, Migration, SourceRegistryKey};
 use crate::publish::provider_check::{ProviderManifest, listed_archives};
-use crate::publish::release::{ReleaseFiles, ReleaseManifest};
+use crate::publish::release::{ReleaseFiles, ReleaseManifest, invalid};
 use crate::publish::target::PublishTarget;
 use crate::{Catalog, Entry, OmissionReason};
 

@@ -4,7 +4,7 @@
 //! releases, `packages` stores their files, and `summary` reports the result.
 
 mod packages;
-mod plan;
+pub(super) mod plan;
 mod signatures;
 mod summary;
 
@@ -15,8 +15,7 @@ use futures_util::{StreamExt, stream};
 use jiff::Timestamp;
 use tokio::sync::Semaphore;
 
-use provender_foundation::diagnostic::Hint;
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint};
 use provender_foundation::fs::ConfinedPath;
 use provender_foundation::task::run_blocking;
 use provender_packages::provider::SignaturePolicy;
@@ -25,22 +24,18 @@ use provender_protocols::git::GitClient;
 use provender_settings::ReleaseRules;
 
 use crate::add::update::MirrorUpdate;
-use crate::adopt::SourceMirror;
-use crate::catalog::REPLACE_HINT;
-use crate::catalog::VerifiedKey;
 use crate::catalog::transfer::{add_entry, add_records};
+use crate::catalog::{REPLACE_HINT, VerifiedKey};
 use crate::policy::MirrorRules;
-use crate::providers::find_package;
-use crate::recorded::RecordedRules;
-use crate::transfer::diff::TransferDiff;
 use crate::transfer::export_file::ExportFile;
-use crate::transfer::filter::CopyFilter;
-use crate::transfer::spellings::Spellings;
-use crate::transfer::stored::StoredPackages;
+use crate::transfer::import::plan::Spellings;
+use crate::transfer::import::summary::TransferDiff;
+use crate::transfer::receipt::StoredPackages;
+use crate::transfer::source::{CopyFilter, SourceMirror};
 use crate::trust::{NewKeyPolicy, TrustPolicy};
 use crate::{
     Catalog, CatalogId, CatalogSnapshot, Entry, EntryId, Mirror, OmittedPackages, Overwrite,
-    PackageFile, Status,
+    PackageFile, RecordedRules, Status,
 };
 
 const TRANSFER_REPLACE_HINT: &str =
@@ -150,7 +145,7 @@ impl Importer<'_> {
 
             match stored.catalog.get(&EntryId::Provider(id.version.clone())).map(Entry::status) {
                 Some(denied @ Status::Denied { .. }) => update.omitted.omit_for_status(&id, denied),
-                _ if find_package(&stored.catalog, &id).is_some() => {}
+                _ if stored.catalog.package(&id).is_some() => {}
                 Some(_) | None => update.omitted.fail(&id, error),
             }
         }

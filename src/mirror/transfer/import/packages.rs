@@ -12,11 +12,11 @@ use provender_foundation::fs::{ConfinedPath, TempFile, copy_hashed_to};
 use provender_foundation::task::{run_blocking, run_cpu_bound};
 use provender_protocols::git::GitClient;
 
-use crate::adopt::SourceMirror;
 use crate::catalog::{ProviderPackage, Repository, replaced_error};
-use crate::git::{RepositoryCopy, stored_repository, suspect_refs};
+use crate::git::{RepositoryCopy, suspect_refs};
 use crate::transfer::export_file::ExportFile;
 use crate::transfer::import::{CatalogImport, ImportPass, Importer};
+use crate::transfer::source::SourceMirror;
 use crate::{Catalog, EntryContents, EntryId, Overwrite, PackageFile};
 
 const DAMAGED_SOURCE_HINT: &str = "the other mirror is damaged or was changed; after finding the cause, its operator can run `provender mirror verify --mirror MIRROR --fix`";
@@ -79,23 +79,22 @@ impl Importer<'_> {
 
         // Replace a package that the catalog already has: it is damaged, or `merge` has accepted
         // the change.
-        let stored =
-            addition.snapshot.catalog.get(&file.entry).map(|entry| entry.files(&file.catalog));
-        if stored.iter().flatten().any(|old| old.path == file.path || old.path == file.other_path())
-        {
-            return self.mirror.put(file, content, Overwrite::Replace).await;
-        }
-
-        self.mirror.put(file, content, self.overwrite).await
+        let stored = addition.snapshot.catalog.files_of(&file.entry);
+        let is_repair = stored.iter().any(|old| file.is_at(&old.path));
+        self.mirror
+            .put(file, content, if is_repair { Overwrite::Replace } else { self.overwrite })
+            .await
     }
 
     /// Opens a repository that the transfer changes, with its new bundles. Leaves it out if a ref lacks
     /// its objects, which would break the stored tags, too, or if a new ref would hide one of them.
     pub(super) async fn check_repository(&self, addition: &mut CatalogImport) {
         let id = EntryId::Source;
-        let Some(planned) = stored_repository(&addition.merged) else { return };
-        let is_unchanged = stored_repository(&addition.snapshot.catalog)
-            .is_some_and(|stored| stored.refs == planned.refs && stored.bundles == planned.bundles);
+        let Some(planned) = addition.merged.repository() else { return };
+        let is_unchanged =
+            addition.snapshot.catalog.repository().is_some_and(|stored| {
+                stored.refs == planned.refs && stored.bundles == planned.bundles
+            });
         if is_unchanged || addition.merged.is_unlisted(&id) || addition.incoming.get(&id).is_none()
         {
             return;
@@ -132,7 +131,7 @@ impl Importer<'_> {
     /// For a repository that cannot be opened: fails its entry if a new ref may hide a stored one.
     fn refuse_suspect_refs(&self, addition: &mut CatalogImport, hint: Hint) {
         if self.overwrite == Overwrite::Refuse
-            && let Some(planned) = stored_repository(&addition.merged)
+            && let Some(planned) = addition.merged.repository()
             && let Some((name, _)) = suspect_refs(&addition.snapshot.catalog, planned).pop()
         {
             let message = format!("cannot tell whether its new ref `{name}` hides a stored one");
@@ -147,7 +146,7 @@ impl Importer<'_> {
         git: &GitClient,
         addition: &CatalogImport,
     ) -> Result<Repository, Diagnostic> {
-        let mut new = stored_repository(&addition.incoming).cloned().unwrap_or_default();
+        let mut new = addition.incoming.repository().cloned().unwrap_or_default();
 
         let copy =
             RepositoryCopy::open(git, self.mirror, &addition.merged).await.map_err(|error| {

@@ -1,20 +1,24 @@
 //! Decides what a transfer changes in one catalog. Stores no package.
+//!
+//! A package made from a directory never takes the place of an archive. Registries ignore case, so the
+//! module addresses that differ only in case count together.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use jiff::Timestamp;
+use parking_lot::Mutex;
 
-use provender_foundation::diagnostic::{Diagnostic, shell, warning};
+use provender_foundation::address::PackageId;
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, shell, warning};
 use provender_packages::report::{PolicyDecision, PolicyOutcome, Summary, WriteMode};
 
 use crate::catalog::transfer::{add_entry, outgoing, transferred_files};
 use crate::catalog::{ReservationState, VersionReservation};
 use crate::policy::Subject;
 use crate::transfer::import::{CatalogImport, ImportPass, Importer};
-use crate::transfer::stored::StoredPackages;
-use crate::transfer::unpacked::keep_archives;
-use crate::{Catalog, CatalogSnapshot, Entry, EntryId, Overwrite, Status};
+use crate::transfer::receipt::StoredPackages;
+use crate::{Catalog, CatalogId, CatalogSnapshot, Entry, EntryId, Mirror, Overwrite, Status};
 
 impl Importer<'_> {
     pub(super) async fn plan(
@@ -129,7 +133,7 @@ impl Importer<'_> {
         merged: &Catalog,
         entry: &Entry,
     ) -> Result<(), Diagnostic> {
-        let is_denied = merged.get(&entry.id()).is_some_and(|stored| stored.status().is_denied())
+        let is_denied = merged.is_denied(&entry.id())
             || Subject::entry(merged, &entry.id()).denial(self.rules).is_some();
         if self.overwrite == Overwrite::Replace || is_denied {
             return Ok(());
@@ -244,4 +248,120 @@ fn deletion_warning(catalog: &Catalog, id: &EntryId, destination: &str) -> Diagn
 
     warning!("`{release}` is deleted in the source mirror, but `{destination}` still has it")
         .hint(format!("to delete it there, run {delete}"))
+}
+
+/// Removes from `incoming` the packages that were made from unpacked directories, if `stored` has a
+/// real archive or the publisher's checksums for them. Returns an error for each package whose
+/// files differ from the stored release.
+pub(super) fn keep_archives(incoming: &mut Catalog, stored: &Catalog) -> Vec<Diagnostic> {
+    let has_unpacked = |entry: &&Entry| {
+        let mut packages =
+            entry.release().into_iter().flat_map(|release| release.packages.values());
+        packages.any(|package| package.from_directory)
+    };
+
+    let source = incoming.clone();
+    let mut errors = Vec::new();
+    for entry in source.entries().filter(has_unpacked) {
+        let Some(existing) = stored.get(&entry.id()) else { continue };
+        if !entry.status().is_listed() || existing.status().is_denied() {
+            continue;
+        }
+
+        for file in entry.files(&source.id) {
+            let Some(id) = file.package_id() else { continue };
+            let Some(result) = displaced(&source, existing, &id) else { continue };
+
+            errors.extend(result.err());
+            incoming.leave_out_package(&file);
+        }
+    }
+
+    errors
+}
+
+/// Decides whether a package made from an unpacked directory must yield to the `existing` release.
+/// Returns `None` to transfer it, `Ok` to skip it as identical, and an error if it conflicts.
+fn displaced(source: &Catalog, existing: &Entry, id: &PackageId) -> Option<Result<(), Diagnostic>> {
+    let (_, new) = source.package(id).filter(|(_, package)| package.from_directory)?;
+    let release = existing.release()?;
+
+    match release.packages.get(&id.platform) {
+        Some(old) if old.sha256 == new.sha256 => None,
+        Some(old) if old.h1 == new.h1 => {
+            if !existing.status().is_listed() {
+                tracing::warn!(
+                    "leaving out the unpacked {id}, whose archive is {}",
+                    existing.status()
+                );
+            }
+            Some(Ok(()))
+        }
+        Some(old) if old.from_directory => None,
+        None if !release.has_checksums() && !release.external.contains_key(&id.platform) => None,
+        Some(_) | None => Some(Err(ErrorKind::Verification
+            .error(format!("the unpacked {id} differs from the release that the mirror has"))
+            .hint("in the other mirror, give it its own version number, or move it away"))),
+    }
+}
+
+pub(crate) struct Spellings {
+    /// The destination's module catalogs before the transfer, by their folded names.
+    stored: BTreeMap<String, Vec<CatalogId>>,
+    /// The first spelling under which the transfer has brought own releases.
+    published: Mutex<BTreeMap<String, CatalogId>>,
+}
+
+impl Spellings {
+    /// Fails if the catalogs of `mirror` cannot be listed.
+    pub(crate) async fn list(mirror: &Mirror) -> Result<Self, Diagnostic> {
+        let mut stored = BTreeMap::<_, Vec<_>>::new();
+        for id in mirror.backend().catalog_ids().await? {
+            if matches!(id, CatalogId::Module(_)) {
+                stored.entry(id.folded_name()).or_default().push(id);
+            }
+        }
+
+        Ok(Self { stored, published: Mutex::default() })
+    }
+
+    /// Reads the destination's catalogs for the other spellings of `incoming`.
+    ///
+    /// Fails with kind `Verification` if own releases would be ambiguous. `publish` refuses a second
+    /// spelling, so no honest source has one.
+    pub(super) async fn read_others(
+        &self,
+        mirror: &Mirror,
+        incoming: &Catalog,
+    ) -> Result<Vec<Arc<Catalog>>, Diagnostic> {
+        let id = &incoming.id;
+        let name = id.folded_name();
+        let stored = self.stored.get(&name).map_or(&[][..], Vec::as_slice);
+
+        let mut others = Vec::new();
+        for other in stored.iter().filter(|other| *other != id) {
+            others.extend(mirror.read_intact(other).await?.map(|snapshot| snapshot.catalog));
+        }
+        if stored.contains(id) || !id.may_have_own_releases() || !matches!(id, CatalogId::Module(_))
+        {
+            return Ok(others);
+        }
+
+        let mut first =
+            others.iter().find(|other| other.has_own_releases()).map(|other| other.id.clone());
+        if first.is_none() && incoming.has_own_releases() {
+            first = Some(self.published.lock().entry(name).or_insert_with(|| id.clone()).clone());
+        }
+
+        match first {
+            Some(first) if first != *id && !incoming.has_only_denials() => Err(ErrorKind::Verification
+                .error(format!(
+                    "cannot mirror `{}`, because it differs from the published `{}` only in case",
+                    incoming.name(),
+                    first.name()
+                ))
+                .hint("ask the operator of the other mirror to remove one of them")),
+            Some(_) | None => Ok(others),
+        }
+    }
 }

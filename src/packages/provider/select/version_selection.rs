@@ -24,22 +24,42 @@ pub enum VersionChoice {
     Latest(LatestVersions),
     /// This version, whatever else is available.
     Exactly(Version),
-    /// The newest of the [`nearest_versions`] to the one that is locked for the other tool.
+    /// The version that is locked for the other tool, or else the newest with its major version, or else
+    /// the newest.
     Nearest(Version),
 }
 
-/// The versions among `matching` that may follow `previous`: that version itself, or else those with
-/// its major version, or else all. They keep their order.
-pub fn nearest_versions<'v>(
-    matching: impl IntoIterator<Item = &'v Version>,
-    previous: &Version,
-) -> Vec<&'v Version> {
-    let distance = |version: &Version| (version.major() != previous.major(), version != previous);
+impl VersionChoice {
+    /// The versions among `matching` that may be chosen, in their order, and how many of them.
+    fn candidates<'v>(
+        &'v self,
+        matching: impl IntoIterator<Item = &'v Version>,
+    ) -> (Vec<&'v Version>, LatestVersions) {
+        let mut matching = Vec::from_iter(matching);
+        match self {
+            Self::Newest => {}
+            Self::Latest(latest) => return (matching, *latest),
+            Self::Exactly(version) => matching = vec![version],
+            Self::Nearest(previous) => {
+                let distance =
+                    |version: &Version| (version.major() != previous.major(), version != previous);
+                let least = matching.iter().map(|version| distance(version)).min();
+                matching.retain(|version| Some(distance(version)) == least);
+            }
+        }
+        (matching, LatestVersions::ONE)
+    }
 
-    let mut nearest = Vec::from_iter(matching);
-    let least = nearest.iter().map(|version| distance(version)).min();
-    nearest.retain(|version| Some(distance(version)) == least);
-    nearest
+    /// Chooses among versions that are all eligible, and sorted from newest to oldest.
+    pub fn choose<'v>(
+        &'v self,
+        eligible: impl IntoIterator<Item = &'v Version>,
+    ) -> Vec<&'v Version> {
+        let (mut chosen, latest) = self.candidates(eligible);
+        let mut quota = latest.quota();
+        chosen.retain(|version| quota.try_take(*version));
+        chosen
+    }
 }
 
 /// The versions of a provider that a source has.
@@ -248,28 +268,23 @@ impl<'a> VersionCandidates<'a> {
         let newest_first = self.available.versions.iter().rev().map(|entry| &entry.version);
         let matching = constraints.matching(newest_first, prereleases);
 
-        let mut selection = match choice {
-            VersionChoice::Newest if *kind == RequirementKind::Matched => {
-                let check = async |version| self.check_one_of_many(version).await;
-                select_latest(matching, LatestVersions::ONE, check).await?
-            }
-            VersionChoice::Newest => {
-                let check = async |version| self.admit(version).await;
-                select_latest(matching, LatestVersions::ONE, check).await?
-            }
-            VersionChoice::Latest(latest) => {
-                let check = async |version| self.check_one_of_many(version).await;
-                select_latest(matching, *latest, check).await?
-            }
+        let is_one_of_many = match choice {
+            VersionChoice::Exactly(version) => return self.select_exactly(version).await,
+            VersionChoice::Newest => *kind == RequirementKind::Matched,
+            VersionChoice::Latest(_) => true,
             VersionChoice::Nearest(previous) => {
                 // Only an upgrade replaces a locked version that is denied.
                 self.policy.rules.check_provider(self.addr, previous)?;
-
-                let check = async |version| self.admit(version).await;
-                let nearest = nearest_versions(matching, previous);
-                select_latest(nearest, LatestVersions::ONE, check).await?
+                false
             }
-            VersionChoice::Exactly(version) => return self.select_exactly(version).await,
+        };
+
+        let (candidates, latest) = choice.candidates(matching);
+        let mut selection = if is_one_of_many {
+            select_latest(candidates, latest, async |version| self.check_one_of_many(version).await)
+                .await?
+        } else {
+            select_latest(candidates, latest, async |version| self.admit(version).await).await?
         };
 
         if *kind != RequirementKind::Required && selection.has_only_unusable() {
@@ -483,6 +498,24 @@ mod tests {
             versions.iter().map(|v| format!(r#"{{"version":"{v}"}}"#)).collect();
         AvailableVersions::parse(format!(r#"{{"versions":[{}]}}"#, entries.join(",")).as_bytes())
             .unwrap()
+    }
+
+    #[test]
+    fn choice_takes_its_versions_among_the_eligible_ones() {
+        let version = |text: &str| text.parse::<Version>().unwrap();
+        let eligible = ["3.0.0", "2.1.0", "2.0.0"].map(version);
+
+        for (choice, expected) in [
+            (VersionChoice::Newest, "3.0.0"),
+            (VersionChoice::Latest(LatestVersions::ALL), "3.0.0 2.1.0 2.0.0"),
+            (VersionChoice::Exactly(version("1.0.0")), "1.0.0"),
+            (VersionChoice::Nearest(version("2.0.0")), "2.0.0"),
+            (VersionChoice::Nearest(version("2.0.1")), "2.1.0"),
+            (VersionChoice::Nearest(version("1.0.0")), "3.0.0"),
+        ] {
+            let chosen: Vec<_> = choice.choose(&eligible).iter().map(ToString::to_string).collect();
+            assert_eq!(chosen.join(" "), expected, "{choice:?}");
+        }
     }
 
     #[test]

@@ -14,14 +14,13 @@ mod raw_html;
 mod sections;
 mod submodules;
 
+pub(crate) use cache::DocumentationCache;
+pub(crate) use submodules::SubmoduleIndex;
+
 use std::sync::Arc;
 
 use maud::{Markup, html};
 
-pub(crate) use cache::DocumentationCache;
-pub(crate) use submodules::SubmoduleIndex;
-
-use provender_mirror::modules::stored_package;
 use provender_mirror::{Catalog, CatalogId, Entry};
 
 use crate::state::ServerState;
@@ -47,7 +46,7 @@ pub(super) async fn render(
 ) -> Option<Markup> {
     let id = entry.id();
     let is_offered = matches!(catalog.id, CatalogId::Module(_)) && entry.status().is_listed();
-    let (package, file) = match stored_package(catalog, &id) {
+    let (package, file) = match catalog.module_package(&id) {
         Some(stored) if is_offered => stored,
         // The page says why a version is not offered, whichever submodule a link names.
         Some(_) | None => {

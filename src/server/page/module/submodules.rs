@@ -10,7 +10,6 @@ use parking_lot::Mutex;
 use provender_foundation::diagnostic::{Diagnostic, with_causes};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::task::run_blocking;
-use provender_mirror::modules::stored_package;
 use provender_mirror::{CatalogId, PackageFile};
 
 use crate::page::module::cache::MAX_PACKAGE_BYTES;
@@ -100,7 +99,7 @@ async fn latest_package(state: &ServerState, id: &CatalogId) -> Option<(PackageF
     let cached = state.catalogs.get(id).await.ok()?;
     let entry =
         latest(&newest_first(&cached.catalog)).filter(|entry| entry.status().is_listed())?;
-    let (package, file) = stored_package(&cached.catalog, &entry.id())?;
+    let (package, file) = cached.catalog.module_package(&entry.id())?;
 
     (file.size <= MAX_PACKAGE_BYTES).then(|| (file, package.subdir.clone().unwrap_or_default()))
 }

@@ -1,0 +1,143 @@
+//! The file with a mirror's recorded rules.
+//!
+//! It has the name of a catalog, which gives it the compare-and-swap of every kind of storage.
+
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
+use provender_foundation::json::JsonError;
+use provender_settings::ReleaseRules;
+
+use crate::backend::Revision;
+use crate::catalog::UPGRADE_HINT;
+use crate::policy::MAX_RULES_LEN;
+use crate::store::mirror::{MAX_ATTEMPTS, backoff};
+use crate::{CatalogId, Mirror, ReadOnlyMirror, RecordedRules};
+
+/// The rules that a mirror's handle has last read; `None` before the first read.
+#[derive(Debug, Default)]
+pub(crate) struct RulesCache(Mutex<Option<RulesSnapshot>>);
+
+#[derive(Debug, Clone, Default)]
+struct RulesSnapshot {
+    rules: Arc<RecordedRules>,
+    revision: Option<Revision>,
+}
+
+impl ReadOnlyMirror {
+    /// The rules that the mirror has now. While they do not change, the result is the same `Arc`.
+    ///
+    /// Fails if the storage cannot be read, or the rules are damaged or need a newer version of this
+    /// program.
+    pub async fn recorded_rules(&self) -> Result<Arc<RecordedRules>, Diagnostic> {
+        Ok(self.read_rules().await?.rules)
+    }
+
+    /// Like [`Self::recorded_rules`], but makes no request if they were read before.
+    pub(crate) async fn known_rules(&self) -> Result<Arc<RecordedRules>, Diagnostic> {
+        let known = self.rules.0.lock().clone();
+        match known {
+            Some(known) => Ok(known.rules),
+            None => self.recorded_rules().await,
+        }
+    }
+
+    async fn read_rules(&self) -> Result<RulesSnapshot, Diagnostic> {
+        let known = self.rules.0.lock().clone();
+        if let Some(known) = known
+            && self.backend().revision(&CatalogId::RULES).await? == known.revision
+        {
+            return Ok(known);
+        }
+
+        let mut snapshot = RulesSnapshot::default();
+        if let Some((bytes, revision)) = self.backend().read_catalog(&CatalogId::RULES).await? {
+            let rules = RecordedRules::parse(&bytes).map_err(|error| self.unreadable(&error))?;
+            snapshot = RulesSnapshot { rules: Arc::new(rules), revision: Some(revision) };
+        }
+
+        *self.rules.0.lock() = Some(snapshot.clone());
+        Ok(snapshot)
+    }
+
+    fn unreadable(&self, cause: &JsonError) -> Diagnostic {
+        let path = self.rules_path();
+        if let JsonError::FormatVersion { .. } = cause {
+            let error = format!("the rules in `{path}` need a newer version of `provender`");
+            return ErrorKind::Local.error(error).hint(UPGRADE_HINT);
+        }
+
+        ErrorKind::Local
+            .error(format!("cannot read the mirror's rules in `{path}`"))
+            .caused_by(cause)
+            .hint("restore the file from a backup, or delete it and record your rules again")
+            .hint(format!("if a newer version has written it, {UPGRADE_HINT}"))
+    }
+
+    fn rules_path(&self) -> String {
+        self.backend().display_path(&CatalogId::RULES.path())
+    }
+}
+
+impl Mirror {
+    /// The rules after [`Self::record_rules`]. Writes nothing.
+    pub(crate) async fn planned_rules(
+        &self,
+        source: &RecordedRules,
+        named: &ReleaseRules,
+    ) -> Result<RecordedRules, Diagnostic> {
+        self.updated(&*self.known_rules().await?, source, named)
+    }
+
+    /// Adds the rules of the `source` of a transfer, and the blocks of the `named` file. Changes no
+    /// catalog.
+    ///
+    /// Fails like [`ReadOnlyMirror::recorded_rules`], and if the storage cannot be written.
+    pub(crate) async fn record_rules(
+        &self,
+        source: &RecordedRules,
+        named: &ReleaseRules,
+    ) -> Result<(), Diagnostic> {
+        for attempt in 0..MAX_ATTEMPTS {
+            let stored = self.read_rules().await?;
+            let rules = self.updated(&stored.rules, source, named)?;
+            if rules == *stored.rules {
+                return Ok(());
+            }
+
+            let expected = stored.revision.as_ref();
+            let revision =
+                self.backend().write_document(&CatalogId::RULES, rules.render(), expected).await?;
+            if revision.is_some() {
+                *self.rules.0.lock() = Some(RulesSnapshot { rules: Arc::new(rules), revision });
+                return Ok(());
+            }
+
+            tokio::time::sleep(backoff(attempt)).await;
+        }
+
+        let error = format!("other processes keep changing `{}`", self.rules_path());
+        Err(ErrorKind::Local.error(error).hint("run the command again"))
+    }
+
+    fn updated(
+        &self,
+        stored: &RecordedRules,
+        source: &RecordedRules,
+        named: &ReleaseRules,
+    ) -> Result<RecordedRules, Diagnostic> {
+        let failure = || {
+            ErrorKind::Local.error(format!("cannot record the rules in `{}`", self.rules_path()))
+        };
+
+        let rules = stored.updated(source, named).map_err(|error| failure().caused_by(&error))?;
+        if rules.render().len() as u64 > MAX_RULES_LEN {
+            return Err(failure().hint(format!(
+                "they would exceed {MAX_RULES_LEN} bytes; delete that file, and record only the blocks that you still need"
+            )));
+        }
+        Ok(rules)
+    }
+}
