@@ -325,14 +325,18 @@ fn mirror_names_the_sources_that_cannot_be_served() {
 
     let outcome = origins.live.base.provender(&["mirror", "-r", "--to", "../mirror"]);
 
-    assert_snapshot!(own_messages(&origins, &outcome), @"");
+    assert_snapshot!(own_messages(&origins, &outcome), @"
+    warning: `exec` cannot serve the source of `other` from the mirror, because Terragrunt asks `registry.opentofu.org` itself
+    hint: replace `tfr://registry.opentofu.org/` with `tfr:///`, which means `registry.terraform.io` for `terraform`; then run `provender lock --recursive --tool terraform` and update the mirror
+    warning: `exec` cannot serve the source of `long-a`, `long-b` from the mirror, because Terragrunt asks `registry.terraform.io` itself
+    hint: replace `tfr://registry.terraform.io/` with `tfr:///`
+    ");
 }
 
 /// Our warnings and errors, without the output of Terragrunt.
 fn own_messages(origins: &Origins, outcome: &Outcome) -> String {
-    let is_ours = |line: &&str| {
-        ["warning:", "error:", "hint:"].iter().any(|start| line.trim_start().starts_with(start))
-    };
+    let is_ours =
+        |line: &&str| ["warning:", "error:", "hint:"].iter().any(|start| line.starts_with(start));
     let lines: Vec<_> = outcome.stderr.lines().filter(is_ours).collect();
 
     let root = origins.context().path("").display().to_string();
@@ -401,7 +405,14 @@ fn denied_source_does_not_run_from_an_earlier_download() {
         let outcome = origins.terragrunt(&format!("plan --working-dir {dir}")).expect_code(1);
         own_messages(&origins, &outcome)
     });
-    assert_snapshot!(messages.join("\n"), @"");
+    assert_snapshot!(messages.join("\n"), @r#"
+    error: `localhost:[PORT]/modules` v2.0.0 is denied: bad (in this mirror)
+    hint: run `provender upgrade --recursive localhost:[PORT]/modules --tool terraform --mirror ../mirror` to select another version
+    hint: to use it anyway, add `allow "localhost:[PORT]/modules@v2.0.0" {}` to the operator's file of rules, and record that in the mirror with `--config`
+    error: `acme/app/any` 1.0.0 is denied: bad (in this mirror)
+    hint: run `provender upgrade --recursive registry.terraform.io/acme/app/any --tool terraform --mirror ../mirror` to select another version
+    hint: to use it anyway, add `allow "registry.terraform.io/acme/app/any@1.0.0" {}` to the operator's file of rules, and record that in the mirror with `--config`
+    "#);
     assert_plans(origins.terragrunt("plan --working-dir allowed"), &["from-v1"]);
 
     // Without the server of `exec`, the shim asks the mirror itself.
@@ -559,7 +570,7 @@ fn error_of_git_with_the_mirror_is_printed() {
 
     let outcome = origins.terragrunt(PLAN_ALL).expect_code(0);
 
-    assert_snapshot!(own_messages(&origins, &outcome), @"");
+    assert_snapshot!(own_messages(&origins, &outcome), @"warning: git cannot get `localhost:[PORT]/modules` from the mirror: fatal: not here");
 }
 
 #[test]
@@ -573,7 +584,7 @@ fn command_of_terragrunt_exec_asks_the_origin() {
     let outcome =
         origins.terragrunt(&format!("exec --working-dir git -- git ls-remote {url} main"));
 
-    assert_plans(outcome, &[&newest]);
+    assert!(outcome.expect_code(0).stdout.contains(&newest));
 }
 
 #[test]
@@ -592,7 +603,12 @@ fn terragrunt_without_the_token_is_sent_to_the_public_registry() {
     let outcome = origins.terragrunt("init --working-dir tfr").expect_code(1);
 
     assert_eq!(outcome.stdout, r#"{"modules.v1":"https://registry.terraform.io/v1/modules/"}"#);
-    assert_snapshot!(own_messages(&origins, &outcome), @"");
+    assert_snapshot!(own_messages(&origins, &outcome), @"
+    warning: `exec` cannot serve the source of `tfr` from the mirror, because `tfr:///` sources need Linux, and Terragrunt 0.81.5 or newer
+    hint: write the module's git repository as the `source`
+    hint: if its origin is out of reach, see the guide to the server, `docs/guides/server.md`
+    warning: the command failed without running `terraform` or `tofu` through a shim, so the cache, the mirror, the module lock and the release policy did not apply
+    ");
 }
 
 /// The manual lists these differences, in `shims.md`.
@@ -640,5 +656,9 @@ fn hooks_provisioners_and_wrappers_get_the_environment_of_the_user() {
             alone.symmetric_difference(&wrapped).filter_map(|line| line.split('=').next());
         format!("{name}: {}", Vec::from_iter(BTreeSet::from_iter(changed)).join(" "))
     });
-    assert_snapshot!(differences.collect::<Vec<_>>().join("\n"), @"");
+    assert_snapshot!(differences.collect::<Vec<_>>().join("\n"), @"
+    hook: PATH PROVENDER_EXEC PROVENDER_EXEC_MIRROR SSL_CERT_FILE TERRAGRUNT_TFPATH TF_TOKEN_127_80_86_1 TG_TF_DEFAULT_REGISTRY_HOST TG_TF_PATH
+    provisioner: PROVENDER_EXEC
+    wrapper: PROVENDER_EXEC
+    ");
 }

@@ -25,12 +25,8 @@ fn compare(wrap: impl Fn(&mut RealToolFixture, &str, &str) -> bool) {
     let tools =
         [terraform::all().into_iter().rfind(|tool| tool.name == "terraform"), terraform::tofu()];
     for tool in tools.into_iter().flatten() {
-        let release = |version| {
-            portable_provider("acme/null")
-                .version(version)
-                .archive(&current_platform(), archive.clone())
-        };
-        let registry = TestRegistry::new([release("1.0.0"), release("2.0.0")]);
+        let null = portable_provider("acme/null").archive(&current_platform(), archive.clone());
+        let registry = TestRegistry::new([null.version("1.0.0").version("2.0.0")]);
         let mut fixture = RealToolFixture::with_tool(&tool, &registry);
 
         let source = format!("{HOST}/acme/null");

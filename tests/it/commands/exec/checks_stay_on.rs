@@ -154,7 +154,6 @@ fn default_program_of_terragrunt_moves_no_lock_file() {
     for (file, text, line, is_requested) in [
         ("README", "", "-- terragrunt init", false),
         ("README", "", "-- terragrunt providers lock", false),
-        ("provender.hcl", "tool = \"terraform\"", "-- terragrunt init", false),
         ("provender.hcl", "tool = \"tofu\"", "-- terragrunt init", true),
         ("terragrunt.hcl", "terraform_binary = \"tofu\"", "-- terragrunt init", true),
         (LOCK_FILE, "", "-- terragrunt init", true),

@@ -62,5 +62,12 @@ fn dependency_with_another_program_does_not_run_the_projects_tool() {
 
     let outcome = run_line(&fixture, "exec -- terragrunt plan --working-dir a");
 
-    assert_snapshot!(outcome.expect_code(exit_code::TOOL_ERROR), @"");
+    assert_snapshot!(outcome.expect_code(exit_code::TOOL_ERROR), @"
+    code: 1
+    --- stdout
+    --- stderr
+    error: the project's tool is `terraform`, but the unit `.` may set another `terraform_binary`
+
+    hint: run Terragrunt for that unit alone, or set `TG_TF_PATH` to the tool for all units
+    ");
 }
