@@ -8,6 +8,7 @@ use parking_lot::Mutex;
 
 use provender_configuration::{
     ClassifiedDirectory, DiscoveredRootModule, RootModule, ToolChoice, UnitEnvironment,
+    has_configuration,
 };
 use provender_foundation::address::{
     DirPattern, Hostname, ModuleRequest, Platform, ProviderRequest, Tool,
@@ -121,7 +122,9 @@ impl<'e> RunContext<'e> {
 
     /// Shows the progress of a run until it is dropped.
     pub fn reporter(&self) -> Box<dyn Reporter> {
-        let has_several_roots = self.settings.is_recursive || self.settings.roots.len() > 1;
+        let Settings { is_recursive, roots, .. } = &*self.settings;
+        let has_several_roots =
+            *is_recursive || roots.len() > 1 || roots.iter().any(|dir| !has_configuration(dir));
         self.console.reporter(self.tool, has_several_roots)
     }
 

@@ -223,7 +223,8 @@ impl Ord for Release {
 
 impl fmt::Display for Release {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match (self.name.parse::<CommitId>(), self.tag()) {
+        let tag = self.tag().map(ToString::to_string).or_else(|| self.judged_as.first().cloned());
+        match (self.name.parse::<CommitId>(), tag) {
             (Ok(commit), Some(tag)) => write!(f, "{tag}@{}", commit.short()),
             (Ok(commit), None) => f.write_str(commit.short()),
             (Err(_), _) => f.write_str(&self.name),

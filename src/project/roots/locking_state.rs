@@ -167,12 +167,16 @@ impl<'r> LockingState<'r> {
         self.resolved.required().inherited_lock(&id.addr).filter(|lock| lock.version == id.version)
     }
 
+    fn adopted_lock(&self, id: &PackageId) -> Option<&Arc<ProviderLock>> {
+        let lock = self.adopted.get(&id.addr).filter(|lock| lock.version == id.version);
+        lock.filter(|_| self.existing_lock(id).is_none())
+    }
+
     /// The hashes that the package has to match, whether they are locked, adopted or inherited.
     /// Empty for a new version.
     pub(crate) fn existing_hashes(&self, id: &PackageId) -> &[PackageHash] {
-        let adopted = self.adopted.get(&id.addr).filter(|lock| lock.version == id.version);
         self.existing_lock(id)
-            .or(adopted)
+            .or(self.adopted_lock(id))
             .or(self.inherited_lock(id))
             .map_or(&[], |lock| &lock.hashes)
     }
@@ -187,6 +191,8 @@ impl<'r> LockingState<'r> {
 
     /// The rules by which `command` changes the entry of package `id`.
     pub(crate) fn hash_rules(&self, command: HashCommand, id: &PackageId) -> HashRules<'_> {
+        // A new entry cannot leave out a package that matches no hash, so that needs a verdict.
+        let command = if self.adopted_lock(id).is_some() { HashCommand::Lock } else { command };
         HashRules { tool: self.tool(), command, locked: self.existing_hashes(id) }
     }
 

@@ -9,7 +9,6 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint, Suggestion, 
 use provender_foundation::hash::{PackageHash, PackageIdentity};
 use provender_project::{CallPackage, ResolvedRoot};
 
-use crate::candidates::choice::UpgradeChoice;
 use crate::candidates::conflicts::UpgradedCalls;
 use crate::candidates::dependency::DependencyId;
 use crate::candidates::planner::{UpgradePlan, UpgradePlanner};
@@ -52,7 +51,13 @@ impl UpgradePlan<'_> {
         resolved: &ResolvedRoot,
     ) -> Option<(Option<DependencyId>, Diagnostic)> {
         let partner = self.partner?;
-        let moved = self.choices.values().filter(|choice| is_moved_by_promotion(choice));
+
+        // Only a call with a lock entry has something to stay at.
+        let moved = self.choices.values().filter(|it| {
+            it.dependency.is_promoted()
+                && it.dependency.locked.is_some()
+                && it.new_release().is_some()
+        });
         let moved = UpgradedCalls(moved.filter_map(|it| it.dependency.id.key().cloned()).collect());
 
         resolved.calls().iter().find_map(|(key, called)| {
@@ -110,13 +115,6 @@ impl UpgradePlanner<'_> {
         }
         true
     }
-}
-
-/// Whether the promotion moves a call that could also stay, which one that it adds cannot.
-fn is_moved_by_promotion(choice: &UpgradeChoice) -> bool {
-    let dependency = &choice.dependency;
-    let can_stay = dependency.is_own || dependency.locked.is_some();
-    dependency.is_promoted() && can_stay && choice.new_release().is_some()
 }
 
 /// Compares what both entries can show. A mirror packs the repository of a registry module, and the

@@ -1,5 +1,6 @@
 //! `upgrade --from`.
 
+use provender_test_support::archive::{archive_file, zip};
 use provender_test_support::fixtures::basic::{Fixture, required_providers};
 use provender_test_support::fixtures::names::{
     DNS, HOST, LINUX, LOCK_FILE, MACOS, MODULE_LOCK, NET,
@@ -165,6 +166,40 @@ fn rebuilt_provider_stays_whatever_platforms_the_partner_has_locked() {
     }
 }
 
+#[test]
+fn mirror_without_checksums_serves_a_promotion_unless_its_package_has_changed() {
+    let fixture = Fixture::with_providers([ProviderSpec::new("acme/net")]);
+    let publish = |version: &str, platform: &str, text: &str| {
+        let path = fixture.cx.work_dir().join(format!("plain/{NET}"));
+        let file = archive_file("terraform-provider-net", &format!("{version} {platform} {text}"));
+        std::fs::create_dir_all(&path).unwrap();
+        let name = format!("terraform-provider-net_{version}_{platform}.zip");
+        std::fs::write(path.join(name), zip(&[file])).unwrap();
+    };
+    for (version, platform) in [("1.0.0", LINUX), ("1.1.0", LINUX), ("1.1.0", MACOS)] {
+        publish(version, platform, "");
+    }
+    let lock_at = |dir, version, platform| {
+        fixture.root_in(dir, [("acme/net", version)]);
+        let _ = std::fs::remove_file(fixture.cx.work_dir().join(dir).join(LOCK_FILE));
+        fixture
+            .run(["lock", "--root", dir, "--mirror", "plain", "--platform", platform])
+            .expect_code(0);
+    };
+
+    lock_at("dev", "1.1.0", MACOS);
+    lock_at("prod", "1.0.0", LINUX);
+    promote_afresh(&fixture, &["--mirror", "plain"]).expect_code(0);
+    assert!(locks_version(&fixture, "prod", "1.1.0"));
+
+    lock_at("dev", "1.1.0", LINUX);
+    lock_at("prod", "1.0.0", LINUX);
+    publish("1.1.0", LINUX, "rebuilt");
+    promote_afresh(&fixture, &["--mirror", "plain"]).expect_code(exit_code::VERIFICATION);
+    assert_eq!(fixture.cx.read("prod/main.tf"), required_providers([("acme/net", "1.0.0")]));
+    assert!(locks_version(&fixture, "prod", "1.0.0"));
+}
+
 /// `dev` has `far` 1.1.0, which adds `near` and `acme/net`, both at 1.1.0. Newer ones exist.
 fn with_added_packages() -> Fixture {
     let fixture = with_module("");
@@ -216,7 +251,8 @@ fn module_stays_if_it_or_a_package_that_it_adds_was_replaced() {
 
         assert_eq!(fixture.cx.read("prod/main.tf"), constrained_module_call("\"1.0.0\""));
         assert_eq!(fixture.cx.read(&format!("prod/{MODULE_LOCK}")), locked, "{replaced}");
-        assert!(!fixture.cx.work_dir().join(format!("prod/{LOCK_FILE}")).exists(), "{replaced}");
+        let providers = std::fs::read_to_string(fixture.cx.work_dir().join("prod").join(LOCK_FILE));
+        assert!(!providers.unwrap_or_default().contains(NET), "{replaced}");
     }
 }
 
