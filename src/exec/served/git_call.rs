@@ -6,7 +6,7 @@
 
 use std::path::Path;
 
-use super::route::WantedRefs;
+use super::WantedRefs;
 
 /// The options of Terragrunt's calls that have their value in the next argument.
 const OPTIONS_WITH_VALUE: [&str; 4] = ["--depth", "--filter", "--branch", "-b"];

@@ -16,10 +16,9 @@ use provender_foundation::process::{replace_with, user_command};
 use provender_protocols::git::quote;
 use provender_settings::{Environment, environment};
 
-use super::ServedMirror;
 use super::git_call::{DownloadStep, GitDir, GitDownload};
 use super::log::{DownloadOutcome, repository_name};
-use super::route::{Question, Route};
+use super::{Question, Route, ServedMirror};
 use crate::files::ToolSearchPath;
 use crate::invocation::as_text;
 use crate::program::file_name;

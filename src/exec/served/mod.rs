@@ -1,19 +1,18 @@
 //! Terragrunt downloads the sources of units and stacks itself, and cannot read a mirror. So `exec`
 //! serves the mirror to it for the time of one call. This folder has the client's side of that.
 //!
-//! - [`ServedMirror`] tells Terragrunt and the shims where the server is.
+//! - [`ServedMirror`] tells Terragrunt and the shims where the server is, and asks it for a [`Route`].
 //! - `git_call` recognizes Terragrunt's downloads among the calls of git, and `git_shim` runs them.
-//! - `route` asks the server where a source comes from, and whether the mirror denies it.
 //! - `log` records where each source has come from.
 
 mod git_call;
 mod git_shim;
 mod log;
-mod route;
 
 use std::ffi::OsString;
+use std::io::{self, Write as _};
 use std::iter;
-use std::net::SocketAddr;
+use std::net::{Shutdown, SocketAddr, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -33,7 +32,6 @@ use crate::program::file_name;
 
 pub use git_shim::{GIT_CALL_HEADER, run_git};
 pub use log::{DownloadLog, DownloadOutcome, module_name, repository_name};
-pub use route::{Question, Route, WantedRefs};
 
 /// The server of one call of Terragrunt. It has no `Debug`, because of its token.
 #[derive(Clone, Deserialize, Serialize)]
@@ -52,6 +50,38 @@ pub struct ServedMirror {
     pub registry_host: Option<String>,
     /// The bearer token, which keeps out the other users of this machine.
     pub token: String,
+}
+
+/// What a shim asks the server. It has no `Debug`, because an address may have a password.
+#[derive(Deserialize, Serialize)]
+pub enum Question {
+    /// Where does git get `refs` for `dir`? `url` is as Terragrunt has given it to git.
+    Download { url: String, refs: WantedRefs, dir: PathBuf },
+    /// Does the mirror deny this source, which a unit has downloaded?
+    Keep { source: String, version: Option<String>, commit: Option<String> },
+}
+
+/// What a git command tells about the ref of its source.
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize)]
+pub enum WantedRefs {
+    /// A branch, a tag or a commit.
+    One(String),
+    /// The default branch, or a ref that a later command names.
+    Unnamed,
+    /// All refs, among which Terragrunt then looks for a commit.
+    All,
+}
+
+/// Where a source comes from.
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize)]
+pub enum Route {
+    Mirror,
+    /// The mirror has the source, but perhaps not the commit that the run needs.
+    OriginFirst,
+    /// The mirror lacks the source or is down, or `direct` matches.
+    Origin,
+    /// From nowhere, for this reason.
+    Denied(String),
 }
 
 impl ServedMirror {
@@ -79,6 +109,16 @@ impl ServedMirror {
         } else if policy.is_mirror_unreachable() {
             let _has_ended = std::fs::write(marker, "");
         }
+    }
+
+    /// Sends the token with `question` as JSON, on a connection of its own. Blocks the thread.
+    ///
+    /// Fails if the run has ended, or the server does not understand `question`.
+    pub(super) fn ask(&self, question: &Question) -> io::Result<Route> {
+        let mut socket = TcpStream::connect(self.route_address)?;
+        socket.write_all(&serde_json::to_vec(&(&self.token, question))?)?;
+        socket.shutdown(Shutdown::Write)?;
+        Ok(serde_json::from_reader(socket)?)
     }
 
     pub fn log(&self) -> DownloadLog {

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use tokio::sync::OwnedMutexGuard;
 
-use provender_foundation::address::ModuleAddr;
+use provender_foundation::address::{ModuleAddr, Release};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::version::ModuleVersion;
 use provender_packages::context::{FetchRules, MirrorLocation, RunContext};
@@ -40,6 +40,12 @@ impl MirrorDownloads {
     /// The versions and statuses of registry modules.
     pub fn modules(&self) -> &dyn ModuleMirror {
         &*self.modules
+    }
+
+    /// Whether a recorded rule names tags of the repository, which the mirror need not have.
+    pub async fn has_rule_for_tags(&self, source: &GitSource) -> Result<bool, Diagnostic> {
+        let any = Release::repository(&source.url);
+        Ok(self.modules.reader.rules().await?.all().any(|list| list.depends_on_tags(&any)))
     }
 
     /// The zip archive of a version, compared with its digest.

@@ -34,6 +34,7 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::{ConfinedPath, TempDir};
 use provender_mirror::MirrorDownloads;
 use provender_packages::context::{FetchRules, MirrorLocation, RunContext, SourceKind};
+use provender_packages::module::UncatalogedModules;
 use provender_settings::environment;
 
 use crate::error::RequestError;
@@ -41,6 +42,7 @@ use crate::routing::request::header_text;
 use crate::startup::random_secret;
 use listener::Listeners;
 use repositories::{Copies, Decisions};
+use supply::Verdicts;
 use units::UnitSources;
 
 /// The path below which git finds a repository by its whole address.
@@ -110,7 +112,7 @@ impl<'s> SourceServer<'s> {
             units: RefCell::default(),
             decisions: Decisions::default(),
             copies: RefCell::default(),
-            turn: Mutex::default(),
+            verdicts: Mutex::default(),
             has_client_without_token: Cell::new(false),
             errors: RefCell::default(),
             misses: RefCell::default(),
@@ -146,8 +148,8 @@ struct SourceState<'s> {
     units: RefCell<UnitSources>,
     decisions: Decisions,
     copies: RefCell<Copies>,
-    /// Held while the mirror is asked about a source, so that only one waits for a mirror that is down.
-    turn: Mutex<()>,
+    /// Locked while the mirror is asked, so that only one source waits for a mirror that is down.
+    verdicts: Mutex<Verdicts>,
     /// Whether Terragrunt is too old for the registry.
     has_client_without_token: Cell<bool>,
     /// The errors of the downloads that have failed for good.
@@ -193,6 +195,7 @@ impl SourceState<'_> {
             // The shims apply the project's rules, since each unit may have its own.
             let mut downloads = MirrorDownloads::new(context, location)?;
             downloads.resolver.policy = Arc::default();
+            downloads.resolver.uncataloged = UncatalogedModules::FetchFromOrigin;
             Ok(downloads)
         });
         downloads.as_ref().map_err(Clone::clone)

@@ -1,17 +1,20 @@
 //! Decides whether the mirror supplies a source, for repositories and registry modules alike.
 
+use std::collections::HashMap;
+
 use axum::http::StatusCode;
 
 use provender_configuration::UnresolvedCall;
 use provender_exec::Route;
-use provender_foundation::address::{CallKey, ModuleSource, Release, Tool};
+use provender_foundation::address::{CallKey, GitRelease, ModuleSource, Release, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ReasonKind, with_causes};
 use provender_foundation::hash::CommitId;
 use provender_foundation::version::ModuleVersion;
 use provender_mirror::MirrorDownloads;
 use provender_packages::gate::Purpose;
-use provender_packages::module::{CatalogSource, ModuleResolver};
+use provender_packages::module::{CatalogSource, tags_of_commit};
 use provender_packages::provider::ReleaseDate;
+use provender_protocols::git::GitSource;
 
 use super::SourceState;
 use crate::error::RequestError;
@@ -26,6 +29,10 @@ pub(super) enum Refusal {
     NotAsked,
 }
 
+/// The denial, if any, of each source, version and commit that the gate has judged in this run.
+#[derive(Default)]
+pub(super) struct Verdicts(HashMap<String, Option<Diagnostic>>);
+
 impl SourceState<'_> {
     /// Calls `read`, unless `source` bypasses the mirror, is denied, or the mirror is down.
     pub(super) async fn supply<T>(
@@ -39,7 +46,7 @@ impl SourceState<'_> {
         let resolver = &downloads.resolver;
         let policy = &resolver.policy;
 
-        let turn = self.turn.lock().await;
+        let mut verdicts = self.verdicts.lock().await;
         self.server.served.share_outage(policy);
         if resolver.direct.has_call(source) || policy.is_mirror_unreachable() {
             return Err(Refusal::NotAsked);
@@ -59,15 +66,11 @@ impl SourceState<'_> {
             && git.reference.is_none()
         {
             // A clone may name its ref only afterwards, so this stands for the whole repository.
-            let release = Release::repository(&git.url);
-            let denial = downloads.modules().denial(catalog, &release);
-            let date = async { Ok(ReleaseDate::Undated) };
-            let admission = policy.admit(release.clone(), Purpose::Keep, denial, date).await;
-            admission.map_err(classify)?.err().map(Diagnostic::from)
+            find_release_denial(downloads, git, Release::repository(&git.url)).await
         } else {
-            find_denial(resolver, source.clone(), version, None).await
+            verdicts.find(downloads, source, version, None).await
         };
-        drop(turn);
+        drop(verdicts);
 
         match denial {
             Some(denial) => Err(Refusal::Denied(denial)),
@@ -85,16 +88,16 @@ impl SourceState<'_> {
         let source = ModuleSource::parse(source, Tool::default()).ok()?;
         let version: Option<ModuleVersion> = version.map(str::parse).transpose().ok()?;
         let commit: Option<CommitId> = commit.map(str::parse).transpose().ok()?;
-        let resolver = &self.downloads().ok()?.resolver;
+        let downloads = self.downloads().ok()?;
+        let policy = &downloads.resolver.policy;
 
-        let _turn = self.turn.lock().await;
-        self.server.served.share_outage(&resolver.policy);
-        let denial = find_denial(resolver, source, version.as_ref(), commit.as_ref()).await;
-        self.server.served.share_outage(&resolver.policy);
-        Some(
-            denial
-                .map_or(Route::Mirror, |denial| self.route_without_mirror(Refusal::Denied(denial))),
-        )
+        let mut verdicts = self.verdicts.lock().await;
+        self.server.served.share_outage(policy);
+        let denial = verdicts.find(downloads, &source, version.as_ref(), commit.as_ref()).await;
+        self.server.served.share_outage(policy);
+
+        let Some(denial) = denial else { return Some(Route::Mirror) };
+        Some(self.route_without_mirror(Refusal::Denied(denial)))
     }
 
     /// Keeps the reason for the end of the run, and returns the answer for a shim.
@@ -120,19 +123,75 @@ impl SourceState<'_> {
     }
 }
 
-/// The reason if the gate refuses this release.
-async fn find_denial(
-    resolver: &ModuleResolver,
-    source: ModuleSource,
-    version: Option<&ModuleVersion>,
+impl Verdicts {
+    /// The reason if the gate refuses the release of `source`.
+    async fn find(
+        &mut self,
+        downloads: &MirrorDownloads,
+        source: &ModuleSource,
+        version: Option<&ModuleVersion>,
+        commit: Option<&CommitId>,
+    ) -> Option<Diagnostic> {
+        let key = format!("{} {version:?} {commit:?}", source.id());
+        if let Some(known) = self.0.get(&key) {
+            return known.clone();
+        }
+
+        let mut call = UnresolvedCall::from_command_line(0, source.clone(), None);
+        call.key = CallKey::unit_source();
+
+        // Only the minimum age can make the gate fail, and that does not apply.
+        let denial =
+            match downloads.resolver.admit_call(&call, version, commit, Purpose::Keep).await {
+                Ok(Some(Err(denied))) => Some(Diagnostic::from(denied)),
+                _ => Box::pin(find_denied_tag_at_origin(downloads, source, commit)).await,
+            };
+        self.0.insert(key, denial.clone());
+        denial
+    }
+}
+
+/// A commit or a moving tag that the mirror lacks comes from its origin. Only that knows whether it
+/// is a release that the mirror's rules deny.
+async fn find_denied_tag_at_origin(
+    downloads: &MirrorDownloads,
+    source: &ModuleSource,
     commit: Option<&CommitId>,
 ) -> Option<Diagnostic> {
-    let mut call = UnresolvedCall::from_command_line(0, source, None);
-    call.key = CallKey::unit_source();
+    let resolver = &downloads.resolver;
+    let ModuleSource::Remote(module) = source else { return None };
+    let open = GitRelease::from_remote(module).filter(|release| release.tags.is_none())?;
+    let git = GitSource::parse(module.url()).ok().filter(|git| !git.is_local())?;
 
-    // Only the minimum age can make this fail, and that does not apply.
-    let admission = resolver.admit_call(&call, version, commit, Purpose::Keep).await.ok()??;
-    admission.err().map(Diagnostic::from)
+    if resolver.direct.has_call(source)
+        || resolver.policy.is_mirror_unreachable()
+        || !downloads.has_rule_for_tags(&git).await.ok()?
+        || downloads.repository(&git).await.is_ok()
+    {
+        return None;
+    }
+
+    let refs = resolver.downloader.git.list_refs(&git).await.ok()?;
+    for tag in tags_of_commit(&refs, &open.reference?, commit, &[]) {
+        let denial = find_release_denial(downloads, &git, Release::tag(&git.url, &tag)).await;
+        if denial.is_some() {
+            return denial;
+        }
+    }
+    None
+}
+
+/// Asks the gate about a `release` of the repository `git`, whose tags need no search.
+async fn find_release_denial(
+    downloads: &MirrorDownloads,
+    git: &GitSource,
+    release: Release,
+) -> Option<Diagnostic> {
+    let denial = downloads.modules().denial(CatalogSource::Repository(git), &release);
+    let date = async { Ok(ReleaseDate::Undated) };
+    let admission =
+        downloads.resolver.policy.admit(release.clone(), Purpose::Keep, denial, date).await;
+    admission.ok()?.err().map(Diagnostic::from)
 }
 
 fn classify(error: Diagnostic) -> Refusal {

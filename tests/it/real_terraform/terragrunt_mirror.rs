@@ -423,6 +423,27 @@ fn denied_source_does_not_run_from_an_earlier_download() {
 }
 
 #[test]
+fn release_that_the_mirror_lacks_is_denied_under_each_of_its_names() {
+    let Some(origins) = Origins::new() else { return };
+    origins.write_unit("old", &origins.git_source("v1"), "");
+    origins.lock_and_mirror(&[]);
+    deny_in_mirror(&origins, &[&format!("{}/modules@>= 3.0.0", origins.git_host.host())]);
+
+    let allowed = origins.modules.commit([("app/main.tf", &module("from-v2"))], "v2.0.0");
+    let denied = origins.modules.commit([("app/main.tf", &module("denied"))], "v3.0.0");
+    git(&origins.modules.bare, &["tag", "v3", "v3.0.0"]);
+
+    for reference in ["v3.0.0", "v3", &denied] {
+        origins.write_unit("new", &origins.git_source(reference), "");
+        let outcome = origins.terragrunt("plan --working-dir new").expect_code(1);
+        assert!(own_messages(&origins, &outcome).contains("v3.0.0 is denied: bad"), "{outcome}");
+    }
+
+    origins.write_unit("new", &origins.git_source(&allowed), "");
+    assert_plans(origins.terragrunt("plan --working-dir new"), &["from-v2"]);
+}
+
+#[test]
 fn more_units_with_the_same_sources_take_no_more_requests() {
     let Some(origins) = Origins::new() else { return };
     let write_units = |name: &str| {
