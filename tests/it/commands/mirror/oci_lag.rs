@@ -126,6 +126,7 @@ fn tofu_gets_the_allowed_versions_if_a_deleted_digest_keeps_its_tags() {
 #[test]
 fn denial_fails_if_every_deletion_is_ignored() {
     let fixture = LagFixture::new(OciLag::KeepsAllTags);
+    fixture.add(Writer::Mirror, "1.1.0");
     fixture.add(Writer::Mirror, "1.2.0");
 
     fixture.deny(Writer::Mirror).expect_failure(exit_code::REMOTE, "but keeps the tag");

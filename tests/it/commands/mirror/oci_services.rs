@@ -107,7 +107,15 @@ fn names_that_are_too_deep_for_gitlab_lead_to_the_flat_template() {
 fn refused_artifact_type_names_the_setting_of_gitlab() {
     let (fixture, oci) = start(OciProfile::GitLabWithFixedTypes);
 
-    insta::assert_snapshot!(publish(&fixture, &oci.url(FLAT), "1.0.0"), @"");
+    insta::assert_snapshot!(publish(&fixture, &oci.url(FLAT), "1.0.0"), @"
+    code: 13
+    --- stdout
+    --- stderr
+    error: cannot publish `registry.example.test/acme/vpc/aws` 1.0.0
+      caused by: the registry refuses a manifest with an `artifactType`: manifest invalid: unknown media type: application/vnd.provender.file (MANIFEST_INVALID)
+
+    hint: a mirror needs a registry that accepts any artifact type, which gitlab.com does not; in a self-managed GitLab, set `REGISTRY_FF_DYNAMIC_MEDIA_TYPES=true` for the registry
+    ");
 }
 
 #[test]
