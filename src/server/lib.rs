@@ -29,7 +29,6 @@ mod catalogs;
 mod connection;
 mod error;
 mod monitoring;
-mod options;
 mod page;
 mod policy;
 mod protocol;
@@ -43,7 +42,7 @@ mod startup;
 mod state;
 mod upload;
 
-pub use connection::tls::TlsFiles;
+pub use connection::TlsFiles;
 pub use monitoring::access_log::{ACCESS_LOG_TARGET, LogFormat};
 pub use settings::{BaseUrl, SettingsKind, SettingsReport, SettingsRequest, mirror_settings};
 pub use sign_in::{RequiredClaim, SignInOptions};

@@ -1,10 +1,14 @@
-//! [`ServerState`]: the state that all requests share.
+//! [`ServerState`]: the state that all requests share, and the [`ServerOptions`] from which it is
+//! made.
 
+use std::net::SocketAddr;
 use std::sync::Arc;
+use std::time::Duration;
 
 use rustls::ServerConfig;
 
 use provender_mirror::{Catalog, CatalogId, Mirror};
+use provender_protocols::git::GitClient;
 
 use crate::access::ReloadableAccess;
 use crate::access::host_check::HostPolicy;
@@ -17,12 +21,11 @@ use crate::monitoring::damage::DamageCheck;
 use crate::monitoring::metrics::Metrics;
 use crate::monitoring::notices::OperatorNotices;
 use crate::monitoring::readiness::Readiness;
-use crate::options::ServerOptions;
 use crate::page::{CatalogDirectory, DocumentationCache, SubmoduleIndex};
 use crate::policy::ReloadablePolicy;
 use crate::protocol::discovery::Namespaces;
 use crate::protocol::git::Repositories;
-use crate::pull_through::PullThrough;
+use crate::pull_through::{PullThrough, PullThroughOptions};
 use crate::reload::Reloadable;
 use crate::settings::BaseUrl;
 use crate::upload::PublishingOptions;
@@ -111,4 +114,25 @@ impl ServerState {
         }
         self.catalogs.get_or_empty(id).await
     }
+}
+
+/// The configuration of a server.
+#[derive(Debug)]
+pub(crate) struct ServerOptions {
+    pub(crate) access: ReloadableAccess,
+    pub(crate) host_check: HostPolicy,
+    pub(crate) activity: ActivityRecorder,
+    pub(crate) policy: ReloadablePolicy,
+    pub(crate) access_log: Option<LogFormat>,
+    /// Where clients reach the proxy in front of the server.
+    pub(crate) public_url: Option<BaseUrl>,
+    /// `None` if the server serves only the packages that are already in its mirror.
+    pub(crate) pull_through: Option<PullThroughOptions>,
+    pub(crate) publishing: PublishingOptions,
+    pub(crate) listen: SocketAddr,
+    pub(crate) tls: Option<Reloadable<ServerConfig>>,
+    /// How long a client may take for the handshake or the headers, or pause in a body.
+    pub(crate) timeout: Duration,
+    /// Runs git on the server's temporary clones of mirrored repositories.
+    pub(crate) git: GitClient,
 }

@@ -9,7 +9,7 @@ use clap::{ArgMatches, Args, Error, ValueEnum};
 use provender_foundation::address::Tool;
 use provender_settings::RunStart;
 
-use crate::args::format::{FORMAT, format_parser};
+use crate::args::output::{FORMAT, format_parser};
 use crate::args::shared::SharedArgs;
 use crate::output::Format;
 

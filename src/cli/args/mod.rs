@@ -1,25 +1,18 @@
 //! Arguments that several commands share.
 //!
-//! `global` has the options of all commands. `shared` and `format` have the options for
-//! downloads and further formats, which a command declares by an attribute. The other modules are
-//! groups that commands flatten into their own arguments, which are in `cli::commands`.
+//! `global` has the options of all commands. `shared` and `output` have the options for downloads and
+//! further formats, which a command declares by an attribute. The structs of `roots`, `shared` and
+//! `output` are groups that commands flatten into their own arguments, which are in `cli::commands`.
 
-mod format;
 mod global;
-mod keys;
-mod mirror;
-mod preview;
+mod output;
 mod roots;
 mod shared;
-mod size;
-mod variables;
 
-pub(crate) use format::{no_report, third_format};
 pub(crate) use global::{ColorChoice, GlobalArgs, ToolName};
-pub(crate) use keys::KeyArgs;
-pub(crate) use mirror::{MirrorArg, MirrorOperand, SourceArgs};
-pub(crate) use preview::PreviewArgs;
-pub(crate) use roots::{RootModuleArgs, is_path, mark_directories, parse_root_path};
-pub(crate) use shared::{SharedArgGroup, SharedArgs, shared_options};
-pub(crate) use size::{parse_positive, parse_size};
-pub(crate) use variables::VariableArgs;
+pub(crate) use output::{PreviewArgs, no_report, third_format};
+pub(crate) use roots::{RootModuleArgs, VariableArgs, is_path, mark_directories, parse_root_path};
+pub(crate) use shared::{
+    KeyArgs, MirrorArg, MirrorOperand, SharedArgGroup, SharedArgs, SourceArgs, parse_positive,
+    parse_size, shared_options,
+};

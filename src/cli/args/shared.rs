@@ -1,17 +1,19 @@
-//! Options for downloads and the package cache. A command has only the options that affect it.
+//! Options for downloads, mirrors, signing keys and the package cache. A command has only the options
+//! that affect it.
 
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use std::sync::LazyLock;
 use std::time::Duration;
 
-use clap::{Arg, ArgMatches, Args, Command};
+use clap::builder::NonEmptyStringValueParser;
+use clap::{Arg, ArgMatches, Args, Command, ValueEnum};
 
 use provender_packages::cache::LinkMode;
+use provender_packages::context::SourceArg;
 use provender_protocols::http::AllowedHost;
+use provender_protocols::signature::ExpiredKeyPolicy;
 use provender_settings::parse_duration;
-
-use crate::args::size::parse_positive;
 
 /// The options for downloads and the package cache. Each command accepts only some of these
 /// options; the other fields have their default values.
@@ -160,4 +162,140 @@ fn values<T: Clone + Send + Sync + 'static>(matches: &ArgMatches, id: &str) -> V
     }
 
     matches.get_many(id).unwrap_or_default().cloned().collect()
+}
+
+// The options of commands that read packages. A mirror replaces registries and all other sources.
+#[derive(Debug, Clone, Default, Args)]
+pub(crate) struct SourceArgs {
+    /// Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror`
+    /// in the project file]
+    ///
+    /// LOCATION is a directory, a bucket such as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or
+    /// an https URL. The sources in the project file's `direct` bypass the mirror.
+    #[arg(long, value_name = "LOCATION", value_parser = NonEmptyStringValueParser::new())]
+    #[arg(hide_short_help = true)]
+    pub(crate) mirror: Option<String>,
+
+    /// Ignore a configured mirror (or `PROVENDER_NO_MIRROR=1`)
+    #[arg(long, conflicts_with = "mirror", hide_short_help = true)]
+    pub(crate) no_mirror: bool,
+}
+
+impl SourceArgs {
+    pub(crate) fn source(&self) -> SourceArg<'_> {
+        SourceArg::new(self.mirror.as_deref(), self.no_mirror)
+    }
+}
+
+// The `--mirror` option of commands that work on the mirror itself.
+#[derive(Debug, Clone, Default, Args)]
+pub(crate) struct MirrorArg {
+    /// The mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]
+    ///
+    /// LOCATION is a directory, a bucket such as `s3://BUCKET/PREFIX`, or `oci://REGISTRY/PREFIX`.
+    #[arg(long, value_name = "LOCATION", value_parser = NonEmptyStringValueParser::new())]
+    #[arg(hide_short_help = true)]
+    pub(crate) mirror: Option<String>,
+}
+
+// The mirror's location as a positional argument or as `--mirror`, for commands that take no other
+// positional argument.
+#[derive(Debug, Clone, Default, Args)]
+#[command(mut_arg("mirror", |arg| arg.help("Same as LOCATION").long_help(None)))]
+pub(crate) struct MirrorOperand {
+    /// The mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]
+    ///
+    /// A directory, a bucket such as `s3://BUCKET/PREFIX`, or `oci://REGISTRY/PREFIX`.
+    #[arg(value_name = "LOCATION", value_parser = NonEmptyStringValueParser::new(), conflicts_with = "mirror")]
+    location: Option<String>,
+
+    #[command(flatten)]
+    option: MirrorArg,
+}
+
+impl MirrorOperand {
+    pub(crate) fn location(&self) -> Option<&str> {
+        self.location.as_deref().or(self.option.mirror.as_deref())
+    }
+}
+
+#[derive(Debug, Clone, Copy, Default, Args)]
+pub(crate) struct KeyArgs {
+    /// How to treat signatures made by expired keys [default: same as the tool]
+    ///
+    /// `terraform` accepts them. `tofu` accepts them with a warning, or rejects them if
+    /// `OPENTOFU_ENFORCE_GPG_EXPIRATION=true` is set.
+    #[arg(long, value_name = "WHAT", hide_short_help = true)]
+    pub(crate) expired_keys: Option<ExpiredKeysPolicy>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub(crate) enum ExpiredKeysPolicy {
+    /// Accept the signatures
+    Accept,
+    /// Accept the signatures with a warning
+    Warn,
+    /// Reject the signatures
+    Reject,
+}
+
+impl KeyArgs {
+    /// The user's choice; `None` for the tool's default.
+    pub(crate) fn policy(self) -> Option<ExpiredKeyPolicy> {
+        self.expired_keys.map(|choice| match choice {
+            ExpiredKeysPolicy::Accept => ExpiredKeyPolicy::Accept,
+            ExpiredKeysPolicy::Warn => ExpiredKeyPolicy::Warn,
+            ExpiredKeysPolicy::Reject => ExpiredKeyPolicy::Reject,
+        })
+    }
+}
+
+/// Parses `17B`, `500M` or `5 GiB`. Units are powers of 1024, with or without `iB` or `B`. Only `0`
+/// needs no unit.
+pub(crate) fn parse_size(text: &str) -> Result<u64, String> {
+    if text == "0" {
+        return Ok(0);
+    }
+
+    let invalid = || "expected a whole number with a unit, e.g. `500MiB` or `5GiB`".to_owned();
+    let digits = text.trim_end_matches(|c: char| c.is_ascii_alphabetic());
+    let factor: u64 = match text[digits.len()..].to_ascii_uppercase().as_str() {
+        "B" => 1,
+        "K" | "KB" | "KI" | "KIB" => 1 << 10,
+        "M" | "MB" | "MI" | "MIB" => 1 << 20,
+        "G" | "GB" | "GI" | "GIB" => 1 << 30,
+        "T" | "TB" | "TI" | "TIB" => 1 << 40,
+        _ => return Err(invalid()),
+    };
+
+    let number: u64 = digits.trim().parse().map_err(|_| invalid())?;
+    number.checked_mul(factor).ok_or_else(invalid)
+}
+
+/// Parses a count that must be at least 1, for clap.
+pub(crate) fn parse_positive(text: &str) -> Result<NonZeroUsize, String> {
+    text.parse().map_err(|_| "expected a whole number of at least 1".to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn sizes_need_a_unit() {
+        for (text, size) in [
+            ("0", 0),
+            ("17B", 17),
+            ("1k", 1 << 10),
+            ("500MB", 500 << 20),
+            ("5 GiB", 5 << 30),
+            ("2T", 2 << 40),
+        ] {
+            assert_eq!(parse_size(text), Ok(size), "{text}");
+        }
+
+        for text in ["", "1024", "5i", "GiB", "-1", "1.5G", "5X", "99999999999T", "1 000"] {
+            assert!(parse_size(text).is_err(), "{text}");
+        }
+    }
 }

@@ -6,27 +6,22 @@
 //! - `provider`: [`ProviderAddr`], patterns, and `ADDRESS@CONSTRAINT` arguments.
 //! - `module`: [`ModuleSource`], with registry addresses, remote sources and their shorthands.
 //! - `package_pattern`: [`PackagePattern`], which stands for many packages of one registry.
-//! - `package_id`: [`PackageId`]. `archive_name` decides which file names belong to it.
+//! - `package_id`: [`PackageId`], and which file names belong to it.
 //! - `hostname`, `platform`, `oci_repository`: the other parts of a package's location.
 //! - `release`: [`Release`], the one identity of a release of any kind.
 //! - `repository_name`: [`RepositoryName`], which all spellings of a repository's address share.
 //! - `source_path`: [`SourcePath`], the one reading of a source's path for all rules.
 //! - `tool`: [`Tool`], which selects the rules of Terraform or OpenTofu.
 
-mod archive_name;
-mod dir_pattern;
 mod git_name;
-mod glob;
 mod go_url;
 mod hostname;
-mod idn;
 mod module;
 mod oci_repository;
 mod organisation;
 mod package_id;
 mod package_pattern;
 mod path_pattern;
-mod per_tool;
 mod platform;
 mod provider;
 mod release;
@@ -34,7 +29,6 @@ mod repository_name;
 mod source_path;
 mod tool;
 
-pub use dir_pattern::DirPattern;
 pub use git_name::{commit_prefix, contains_git_dir, normalize_file_name};
 pub use go_url::{
     encode_pairs, escape_component, escape_query, query_pairs, sort_query, split_query, unescape,
@@ -53,8 +47,7 @@ pub use oci_repository::{
 pub use organisation::Organisation;
 pub use package_id::{PackageId, parse_packed_name};
 pub use package_pattern::{PackagePattern, PatternRequest};
-pub use path_pattern::PathPattern;
-pub use per_tool::PerTool;
+pub use path_pattern::{DirPattern, PathPattern};
 pub use platform::Platform;
 pub use provider::{
     ProviderAddr, ProviderAddrError, ProviderPattern, ProviderPatternError, ProviderRequest,
@@ -63,4 +56,4 @@ pub use provider::{
 pub use release::{GitRelease, Release, SourceAddr, evident_tags, release_tags};
 pub use repository_name::{CanonicalName, RepositoryName};
 pub use source_path::SourcePath;
-pub use tool::Tool;
+pub use tool::{PerTool, Tool};

@@ -22,7 +22,7 @@ use crate::diagnostic::{Classification, Classify, ErrorKind, UserDisplay};
 use crate::fs::{DiskError, ReadBuffer, SafePath, WalkLimits, open_file, real_path, walk};
 use crate::hash::{PackageHash, Sha256Digest, Sha256Hasher};
 
-use crate::archive::error::ArchiveError;
+use crate::archive::ArchiveError;
 use crate::archive::zip_extract::DiscardSink;
 use crate::archive::zip_reader::{MAX_ENTRIES, MAX_UNPACKED_SIZE, ZipEntry, ZipReader};
 

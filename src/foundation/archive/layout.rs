@@ -19,7 +19,7 @@ use unicode_normalization::UnicodeNormalization as _;
 use crate::fs::{SafePath, UnsafePathReason};
 use crate::hash::{PackageHash, Sha256Digest};
 
-use crate::archive::error::ArchiveError;
+use crate::archive::ArchiveError;
 use crate::archive::h1::hash_lines;
 use crate::archive::zip_reader::{MAX_ENTRIES, ZipEntry, ZipReader, display_name};
 

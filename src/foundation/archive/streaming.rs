@@ -16,8 +16,8 @@ use std::path::PathBuf;
 use bytes::Bytes;
 use parking_lot::Mutex;
 
+use crate::archive::ArchiveError;
 use crate::archive::archive_bytes::{ArchiveBytes, DownloadState};
-use crate::archive::error::ArchiveError;
 use crate::archive::unpack::{PackageContents, inspect_archive, unpack_archive, write_error};
 use crate::archive::zip_reader::ZipReader;
 use crate::fs::{self, ConfinedPath, TempDir};

@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 use flate2::Crc;
 use tempfile::TempDir;
 
+use crate::archive::ArchiveError;
 use crate::archive::archive_bytes::DownloadState;
-use crate::archive::error::ArchiveError;
 use crate::archive::h1::{hash_directory, hash_zip};
 use crate::archive::streaming::{StreamedContents, StreamingArchive};
 use crate::archive::unpack::{PackageContents, inspect, unpack};

@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 use crate::fs::{ConfinedPath, DiskError, create_new_file};
 use crate::hash::{PackageHash, Sha256Digest};
 
-use crate::archive::error::ArchiveError;
+use crate::archive::ArchiveError;
 use crate::archive::h1::{hash_directory, hash_entries};
 use crate::archive::layout::{ItemKind, LayoutItem, PackageLayout};
 use crate::archive::zip_extract::{DiscardSink, EntrySink};

@@ -11,8 +11,8 @@ use zip::CompressionMethod;
 use crate::fs::{AlignedReader, ReadBuffer};
 use crate::hash::Sha256Digest;
 
+use crate::archive::ArchiveError;
 use crate::archive::content_writer::ContentWriter;
-use crate::archive::error::ArchiveError;
 use crate::archive::zip_reader::{ZipEntry, ZipReader};
 
 /// The size of the extraction buffer: large enough to make system calls cheap, small enough to fit

@@ -31,8 +31,8 @@ use zip::{CompressionMethod, HasZipMetadata as _};
 use crate::fs::SafePath;
 
 use crate::archive::archive_bytes::ArchiveBytes;
-use crate::archive::error::{ArchiveError, ZipAmbiguity};
 use crate::archive::zip_records::{CentralHeader, DeclaredDirectory, EndRecordError};
+use crate::archive::{ArchiveError, ZipAmbiguity};
 
 const TYPE_MASK: u32 = 0o170_000;
 const DIRECTORY: u32 = 0o040_000;

@@ -16,8 +16,8 @@ use zip::unstable::format::blocks::{
     Zip32CentralDirectoryEnd, Zip64CentralDirectoryEndLocator, ZipCentralEntryBlock,
 };
 
+use crate::archive::ZipAmbiguity;
 use crate::archive::archive_bytes::ArchiveBytes;
-use crate::archive::error::ZipAmbiguity;
 use crate::archive::zip_reader::display_name;
 
 const END_SIGNATURE: &[u8] = b"PK\x05\x06";

@@ -4,18 +4,15 @@
 //! and its causes. An error has a type of its own only if a caller matches on it; that type
 //! implements [`Classify`].
 //!
-//! `value` has [`Diagnostic`], `error_kind` has [`ErrorKind`], `hint` has the `hint!` macro, and
+//! `value` has [`Diagnostic`], `classify` has [`ErrorKind`], `hint` has the `hint!` macro, and
 //! `source_text` finds the line of a file that an error shows. `user_path` shortens paths.
-//! `suggestion` has the commands in hints, and `reason` says which errors have one cause.
-//! [`shell`] quotes the values in every command and option that a message shows. `warning`
-//! logs a diagnostic that fails nothing.
+//! `suggestion` has the commands in hints, and `causes` says which errors have one cause. [`shell`]
+//! quotes the values in every command and option that a message shows. `warning` logs a diagnostic
+//! that fails nothing.
 
 mod causes;
 mod classify;
-mod error_kind;
 mod hint;
-mod problems;
-mod reason;
 pub mod shell;
 mod source_text;
 mod suggestion;
@@ -23,12 +20,11 @@ mod user_path;
 mod value;
 mod warning;
 
-pub use causes::with_causes;
-pub use classify::{Classification, Classify};
-pub use error_kind::ErrorKind;
+pub use causes::{
+    Problem, Problems, Reason, ReasonDetail, ReasonKind, RequestFailure, with_causes,
+};
+pub use classify::{Classification, Classify, ErrorKind};
 pub use hint::{Hint, Suggestions, hint};
-pub use problems::{Problem, Problems};
-pub use reason::{Reason, ReasonDetail, ReasonKind, RequestFailure};
 pub use shell::ShellWords;
 pub use source_text::{Position, Snippet, SourceText};
 pub use suggestion::{LockGoal, LockSuggestion, MirrorAddition, Suggestion, UpgradeTarget};

@@ -6,10 +6,9 @@ use std::fmt;
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::diagnostic::error_kind::ErrorKind;
+use crate::diagnostic::causes::{Problem, Problems, Reason, ReasonKind, RequestFailure};
+use crate::diagnostic::classify::ErrorKind;
 use crate::diagnostic::hint::Hint;
-use crate::diagnostic::problems::{Problem, Problems};
-use crate::diagnostic::reason::{Reason, ReasonKind, RequestFailure};
 use crate::diagnostic::source_text::Snippet;
 use crate::diagnostic::user_path::UserDisplay;
 

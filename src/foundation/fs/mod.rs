@@ -3,7 +3,7 @@
 //! - `path` confines access. Write through a [`ConfinedPath`], and read untrusted directories
 //!   through a [`ReadRoot`].
 //! - `atomic` writes files beside their target, and renames them.
-//! - `tree` walks, copies, hashes and removes directories.
+//! - `file` reads, hashes and copies one file. `tree` walks, copies, hashes and removes directories.
 //! - `lock` has the locks between processes.
 //! - `system` has the code that differs between operating systems.
 //!
@@ -27,48 +27,47 @@
 //! | a pipe with the name of a temporary file blocks the clean-up | `remove_stale_temps` opens only regular files and directories |
 
 mod atomic;
-mod copy;
-mod digest;
 mod error;
+mod file;
 mod lock;
 mod path;
-mod read;
-mod read_buffer;
 mod system;
 mod tree;
 
-pub use atomic::fill::{create_staging_dir, fill_dir, is_empty_or_missing};
-pub use atomic::link::link_dir;
 pub use atomic::move_into_place::{
     Durability, is_incomplete, move_entries, move_into_place, sync_file,
 };
 pub use atomic::partial::{parse_partial_name, partial_name};
 pub use atomic::stale::{remove_stale_temps, remove_stale_temps_below, try_remove_stale_temps};
-pub use atomic::temp::TempFile;
-pub use atomic::temp_name::{is_temp_file, is_temp_name};
-pub use atomic::write::{write_all_atomically, write_atomically, write_atomically_private};
-pub use copy::{copy_hashed_to, copy_into};
-pub use digest::{sha256_file, sha256_path_text};
+pub use atomic::temp::{TempFile, is_temp_file, is_temp_name};
+pub use atomic::{
+    create_staging_dir, fill_dir, is_empty_or_missing, link_dir, write_all_atomically,
+    write_atomically, write_atomically_private,
+};
 pub(crate) use error::io_error_hint;
 pub use error::{DiskError, RemoteIoError};
-pub use lock::fcntl::FcntlLock;
-pub use lock::file::{FileLock, cancel_lock_waits};
-pub use path::case::is_case_insensitive;
+pub(crate) use file::AlignedReader;
+pub use file::{
+    ReadBuffer, copy_hashed_to, copy_into, modified_time, open_file, read_capped, sha256_file,
+    sha256_path_text,
+};
+pub use lock::{FcntlLock, FileLock, cancel_lock_waits};
 pub use path::confined::ConfinedPath;
-pub use path::normalize::{normalize_path, relative_path};
 pub use path::read_root::{LinkedFile, ReadRoot, ReadRootError};
-pub use path::resolved::{ResolvedPath, real_path, resolve_links, to_slash_string};
+pub use path::resolved::{
+    ResolvedPath, is_case_insensitive, normalize_path, real_path, relative_path, resolve_links,
+    to_slash_string,
+};
 pub use path::safe::{SafePath, UnsafePathReason};
-pub use read::{modified_time, open_file, read_capped};
-pub(crate) use read_buffer::AlignedReader;
-pub use read_buffer::ReadBuffer;
-pub use system::executable::{create_new_file, is_executable, make_executable};
-pub use system::link_program::link_program;
-pub use system::private_dir::{create_private_dir_all, is_world_writable};
-pub use system::space::{is_disk_full, is_mount_point};
-pub use system::{available_space, canonicalize, has_same_owner, read_cached};
+pub use system::permissions::{
+    create_new_file, create_private_dir_all, is_executable, is_world_writable, make_executable,
+};
+pub use system::{
+    available_space, canonicalize, has_same_owner, is_disk_full, is_mount_point, link_program,
+    read_cached,
+};
 pub(crate) use system::{is_owner_executable, name_to_bytes, read_at};
-pub use tree::copy::{CopyMethod, CopyOptions, copy_tree, copy_tree_hashed};
+pub use tree::copy::{CopyMethod, CopyOptions, break_hard_links, copy_tree, copy_tree_hashed};
 pub use tree::digest::{TreeDigest, hash_tree};
 pub use tree::directory::{TempDir, create_dir_all, remove_dir_all};
 pub use tree::fingerprint::{
@@ -76,9 +75,7 @@ pub use tree::fingerprint::{
     fingerprint_files, fingerprint_paths, fingerprint_tree, list_dirs_recursively,
     restore_fingerprints, touch, wait_for_clock_tick,
 };
-pub use tree::list::{file_names, sorted_entries};
 pub(crate) use tree::modes::set_permission_bits;
 pub use tree::modes::{FileModes, set_default_modes};
 pub use tree::repeated_copy::RepeatedCopy;
-pub use tree::unshare::break_hard_links;
-pub use tree::walk::{DirWalk, WalkLimits, walk, walk_unsorted};
+pub use tree::walk::{DirWalk, WalkLimits, file_names, sorted_entries, walk, walk_unsorted};

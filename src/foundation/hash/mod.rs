@@ -6,13 +6,9 @@
 //! `module/hash.rs`; `fs` computes the digests of files.
 
 mod digest;
-mod hasher;
-mod module_hash;
 mod package_hash;
 mod package_identity;
 
-pub use digest::Sha256Digest;
-pub use hasher::Sha256Hasher;
-pub use module_hash::ModuleHash;
-pub use package_hash::{HashScheme, PackageHash};
+pub use digest::{Sha256Digest, Sha256Hasher};
+pub use package_hash::{HashScheme, ModuleHash, PackageHash};
 pub use package_identity::{CommitId, CommitIdError, PackageIdentity};

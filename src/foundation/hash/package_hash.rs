@@ -1,4 +1,5 @@
-//! Package hashes as written in lock files and mirror indexes (facts/providers 4.1 to 4.3).
+//! The hashes of providers and modules, as written in lock files and mirror indexes (facts/providers
+//! 4.1 to 4.3).
 
 use std::fmt;
 use std::str::FromStr;
@@ -112,6 +113,34 @@ impl Classify for PackageHashError {
         let hint = digest
             .map(|digest| format!("write the hash of an archive as `{}`", PackageHash::zh(digest)));
         ErrorKind::Local.hints(hint)
+    }
+}
+
+// The hash of a module package, as a value. `archive::hash_module` computes it.
+
+/// The `h1:` hashes of a package's files. The tools omit hidden files when they copy a package to
+/// use it a second time (facts/modules 3.3), so an installed copy may only match the first hash.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ModuleHash {
+    /// The hash of all files that are not hidden.
+    pub visible: PackageHash,
+    /// The hash of all files except those of git. Equal to `visible` if no file is hidden.
+    pub all: PackageHash,
+}
+
+impl ModuleHash {
+    /// Whether `copy` has the same files, or only lacks the hidden ones.
+    pub fn matches_copy(&self, copy: &Self) -> bool {
+        copy == self || (copy.visible == self.visible && copy.all == copy.visible)
+    }
+
+    /// The hashes in which two packages differ, for messages.
+    pub fn differing_hashes<'h>(&'h self, other: &'h Self) -> (&'h PackageHash, &'h PackageHash) {
+        if self.visible == other.visible {
+            (&self.all, &other.all)
+        } else {
+            (&self.visible, &other.visible)
+        }
     }
 }
 

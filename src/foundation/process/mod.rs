@@ -3,7 +3,6 @@
 //!
 //! The callers choose the program, its arguments and its environment.
 
-mod detach;
 mod foreground;
 #[cfg(unix)]
 mod signals;
@@ -16,11 +15,11 @@ use std::io;
 use parking_lot::Mutex;
 use tokio::process::{Child, Command};
 
-pub use detach::{run_if_detaching, without_terminal};
 pub use foreground::{has_foreground_command, run_and_exit};
 pub use terminal::{
     SavedTerminal, TerminalGuard, acquire_terminal, has_controlling_terminal, is_in_foreground,
-    is_terminal_shared, restore_terminal, save_terminal, share_terminal, write_to_terminal,
+    is_terminal_shared, restore_terminal, run_if_detaching, save_terminal, share_terminal,
+    without_terminal, write_to_terminal,
 };
 
 use crate::diagnostic::{Diagnostic, ErrorKind};

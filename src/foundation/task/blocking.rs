@@ -1,10 +1,16 @@
-//! Runs file I/O and CPU-bound work on Tokio's blocking pool.
+//! Runs work on other threads: file I/O and hashing on Tokio's blocking pool, and parsing on all
+//! cores, with a stack that is large enough for its recursion.
 
 use std::any::Any;
+use std::cell::Cell;
+use std::io;
+use std::panic::resume_unwind;
 use std::sync::LazyLock;
-use std::thread::available_parallelism;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::thread::{self, Scope, ScopedJoinHandle, available_parallelism};
 
 use futures_util::{Stream, StreamExt, stream};
+use parking_lot::Mutex;
 use tokio::runtime::Handle;
 use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio::task::spawn_blocking;
@@ -102,4 +108,118 @@ where
     let _permit = CPU_PERMITS.acquire().await;
     let _waiting = WaitGuard::new("reading packages");
     run_blocking(work).await
+}
+
+/// The size of a large stack. The HCL reader allows `MAX_DEPTH` levels of nesting, and evaluation
+/// recurses as deep. In an unoptimised build, this exceeds the default thread stack of 2 MiB.
+const STACK_BYTES: usize = 32 << 20;
+
+thread_local! {
+/// Whether this thread was started with a stack of `STACK_BYTES`.
+    static HAS_LARGE_STACK: Cell<bool> = const { Cell::new(false) };
+}
+
+/// Runs `work` on a thread with a large stack and waits for it. Uses the current thread if its
+/// stack is large enough. Panics are propagated.
+///
+/// Fails if the thread cannot be started.
+pub fn with_large_stack<T: Send>(work: impl FnOnce() -> T + Send) -> io::Result<T> {
+    if HAS_LARGE_STACK.get() {
+        return Ok(work());
+    }
+
+    let mut result = None;
+    run_on_new_thread(Box::new(|| result = Some(work())))?;
+    Ok(result.unwrap_or_else(|| unreachable!("the thread has run `work`")))
+}
+
+/// Runs `work` on a new thread with a large stack, and waits for it. It is not generic, so that the
+/// code that starts a thread is compiled once for all callers.
+fn run_on_new_thread(work: Box<dyn FnOnce() + Send + '_>) -> io::Result<()> {
+    thread::scope(|scope| {
+        let worker = spawn_with_large_stack(scope, work)?;
+        worker.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic));
+        Ok(())
+    })
+}
+
+/// Lets all calls of [`with_large_stack`] in `work` share one thread. If the thread cannot be
+/// started, `work` runs on the current thread, and those calls report the error.
+pub fn share_large_stack<T: Send>(mut work: impl FnMut() -> T + Send) -> T {
+    with_large_stack(&mut work).unwrap_or_else(|_| work())
+}
+
+/// Starts a thread with a stack that is large enough for [`with_large_stack`].
+fn spawn_with_large_stack<'scope, T: Send + 'scope>(
+    scope: &'scope Scope<'scope, '_>,
+    work: impl FnOnce() -> T + Send + 'scope,
+) -> io::Result<ScopedJoinHandle<'scope, T>> {
+    let builder = thread::Builder::new().stack_size(STACK_BYTES);
+    let span = Span::current();
+
+    builder.spawn_scoped(scope, move || {
+        HAS_LARGE_STACK.set(true);
+        span.in_scope(work)
+    })
+}
+
+/// The number of items that justify another thread. Starting a thread costs about as much as
+/// reading one small module.
+const MIN_ITEMS_PER_THREAD: usize = 4;
+
+/// Runs `work` on all items, on large stacks, and returns the results in order. Uses fewer threads
+/// if the system cannot start more. Blocks the thread.
+pub fn parallel_map<T: Sync, R: Send>(items: &[T], work: impl Fn(&T) -> R + Sync) -> Vec<R> {
+    let results: Vec<Mutex<Option<R>>> = items.iter().map(|_| Mutex::new(None)).collect();
+    for_each_index(items.len(), &|index| *results[index].lock() = Some(work(&items[index])));
+
+    results.into_iter().filter_map(Mutex::into_inner).collect()
+}
+
+/// Calls `work` once for each index below `count`. Not generic, so that it is compiled once.
+fn for_each_index(count: usize, work: &(dyn Fn(usize) + Sync)) {
+    let next = AtomicUsize::new(0);
+    let take_items = || {
+        loop {
+            let index = next.fetch_add(1, Ordering::Relaxed);
+            if index >= count {
+                break;
+            }
+            work(index);
+        }
+    };
+
+    let threads = core_count().min(count / MIN_ITEMS_PER_THREAD);
+    thread::scope(|scope| {
+        let others: Vec<_> =
+            (1..threads).flat_map(|_| spawn_with_large_stack(scope, take_items)).collect();
+
+        share_large_stack(take_items);
+        for other in others {
+            other.join().unwrap_or_else(|panic| resume_unwind(panic));
+        }
+    });
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn nested_calls_reuse_the_large_stack_thread() {
+        let own = thread::current().id();
+        let id = || thread::current().id();
+        let (outer, inner) = with_large_stack(|| (id(), with_large_stack(id).unwrap())).unwrap();
+
+        assert!(outer == inner && outer != own);
+        assert!(with_large_stack(id).unwrap() != own);
+    }
+
+    #[test]
+    fn results_keep_the_order_of_the_items() {
+        for count in [0, 1, 10_000] {
+            let items: Vec<usize> = (0..count).collect();
+            assert_eq!(parallel_map(&items, |item| *item), items);
+        }
+    }
 }

@@ -8,9 +8,8 @@ use semver::{BuildMetadata, Prerelease};
 
 use crate::diagnostic::{Classification, Classify, ErrorKind};
 use crate::serde_string::{deserialize_from_string, serialize_as_string};
-use crate::version::precedence::compare_prereleases;
 use crate::version::scan;
-use crate::version::scan::ScanError;
+use crate::version::scan::{ScanError, compare_prereleases};
 
 /// A provider version: a semantic version that is parsed and ordered as in the tools.
 ///

@@ -9,11 +9,9 @@ use serde::{Serialize, Serializer};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_protocols::signature::Verdict;
 
-use crate::report::action::Action;
 use crate::report::finding::Finding;
 use crate::report::module_outcome::ModuleOutcome;
-use crate::report::outcome::{PackageOutcome, Summary};
-use crate::report::policy_outcome::PolicyOutcome;
+use crate::report::outcome::{Action, PackageOutcome, PolicyOutcome, Summary};
 use crate::report::verification::VerifyReport;
 
 /// The packages of one or more summaries, and their totals.

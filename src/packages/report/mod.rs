@@ -1,40 +1,76 @@
 //! The progress and the results of a run, independent of how they are displayed.
 //!
-//! `reporter` receives progress events, and `spans` labels log lines. `outcome` and
-//! `module_outcome` hold the result for each package. `finding` and `verification` hold the results
-//! of `verify`. `document` serializes them all, and `format` words counts and sizes. `revision`
-//! names the version of a module from git.
+//! `reporter` receives progress events, and labels log lines. `outcome` and `module_outcome` hold the
+//! result for each package. `finding` and `verification` hold the results of `verify`. `document`
+//! serializes them all, and `format` words counts, sizes and revisions.
 
-mod action;
 mod document;
 mod finding;
 mod format;
 mod module_outcome;
 mod outcome;
-mod policy_outcome;
 mod reasons;
 mod reporter;
-mod revision;
-mod spans;
 mod verification;
-mod write_mode;
 
-pub use action::Action;
+use provender_configuration::RootModule;
+
 pub use document::{ErrorRow, PackageRow, SummaryDocument, Totals};
 pub use finding::{Finding, FindingKind, FindingSubject, Fixability, ModuleSubject};
-pub use format::{format_bytes, format_names, pluralize};
+pub use format::{
+    compared_revisions, format_bytes, format_names, git_ref, git_revision, pluralize,
+};
 pub use module_outcome::ModuleOutcome;
 pub use outcome::{
-    MatchedReleases, PackageOutcome, Releases, Summary, deny_hint, is_broken_release, package_error,
+    Action, MatchedReleases, PackageOutcome, PolicyDecision, PolicyOutcome, Releases, Summary,
+    deny_hint, is_broken_release, package_error,
 };
-pub use policy_outcome::{PolicyDecision, PolicyOutcome};
 pub(crate) use reasons::{attribute_to_host, attribute_to_registry};
 pub use reasons::{
     call_fact, module_fact, outdated_lock_error, replacement_fact, update_locks_hint,
 };
-pub use reporter::{PackageStage, Reporter, SilentReporter, WarningMode};
-pub use revision::{compared_revisions, git_ref, git_revision};
-pub(crate) use spans::module_span;
-pub use spans::{labelled_span, package_span, provider_span, release_span};
+pub(crate) use reporter::module_span;
+pub use reporter::{
+    PackageStage, Reporter, SilentReporter, WarningMode, labelled_span, package_span,
+    provider_span, release_span,
+};
 pub use verification::{CheckedDetails, CheckedPackage, FixState, VerifiedAgainst, VerifyReport};
-pub use write_mode::{Destination, WriteMode};
+
+/// Whether a command writes its changes or only reports them.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum WriteMode {
+    Write,
+    /// The command only reports its changes, as with `--dry-run` and `--check`.
+    DryRun,
+}
+
+impl WriteMode {
+    /// The verb in "cannot VERB ..." for a command that would `action`.
+    pub fn verb(self, action: &'static str) -> &'static str {
+        match self {
+            Self::Write => action,
+            Self::DryRun => "check",
+        }
+    }
+}
+
+/// Where `install` puts the packages of a root module.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Destination {
+    DataDir,
+    /// A dry run, which compares the packages with the data directory.
+    Preview,
+    /// The package cache. Another program installs a Terragrunt unit or a stack later, and never
+    /// uses its data directory.
+    Cache,
+}
+
+impl Destination {
+    pub fn new(root: &RootModule, write_mode: WriteMode) -> Self {
+        match write_mode {
+            _ if root.is_unit_or_stack() => Self::Cache,
+            WriteMode::Write => Self::DataDir,
+            WriteMode::DryRun => Self::Preview,
+        }
+    }
+}

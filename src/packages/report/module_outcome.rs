@@ -9,9 +9,9 @@ use provender_foundation::version::ModuleVersion;
 use provender_protocols::git::parse_pinned_commit;
 
 use crate::module::ModuleJob;
-use crate::report::action::Action;
 use crate::report::finding::{FindingSubject, ModuleSubject};
-use crate::report::revision::{compared_revisions, git_revision};
+use crate::report::format::{compared_revisions, git_revision};
+use crate::report::outcome::Action;
 
 /// The result for a call of a module that is not local, or for a module package.
 #[derive(Debug)]

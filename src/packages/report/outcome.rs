@@ -1,19 +1,18 @@
-//! The results of a run: for each package, and for the run as a whole.
+//! The results of a run: for each package, for the rules of a mirror, and for the run as a whole.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
+
+use schemars::JsonSchema;
 
 use provender_foundation::address::{PackageId, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::version::Version;
 use provender_protocols::signature::Verdict;
 use provender_settings::PROJECT_FILE_NAME;
-use schemars::JsonSchema;
 
-use crate::report::action::Action;
 use crate::report::document::SummaryDocument;
 use crate::report::module_outcome::ModuleOutcome;
-use crate::report::policy_outcome::PolicyOutcome;
 use crate::report::reasons::attribute_to_registry;
 
 /// Versions of providers.
@@ -265,5 +264,92 @@ impl Summary {
     /// The error kind of the most serious failure; `None` if there was no failure.
     pub fn error_kind(&self) -> Option<ErrorKind> {
         ErrorKind::most_severe(self.errors().map(Diagnostic::kind))
+    }
+}
+
+/// What was done with a package, or would be done.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, JsonSchema)]
+#[schemars(rename_all = "snake_case")]
+pub enum Action {
+    /// Downloaded, verified and placed in an install directory.
+    Installed,
+    /// Would be installed without a download (`--dry-run`).
+    WouldInstall,
+    /// Downloaded, verified and placed in a mirror.
+    Mirrored,
+    /// Hashes were added to a lock file.
+    Locked,
+    /// Hashes would be added to a lock file (`--dry-run`).
+    WouldLock,
+    /// The package was already present and intact.
+    Kept,
+    /// Would be downloaded (`--dry-run`).
+    WouldFetch,
+    /// The provider has no package for this platform, or `verify` has no hash to compare it with.
+    Skipped,
+    /// Deleted from the package cache, or removed from a module lock.
+    Removed,
+    /// Would be deleted from the package cache, or removed from a module lock (`--dry-run`).
+    WouldRemove,
+    /// Verified without findings.
+    Verified,
+    /// The package has failed. Its error or its findings say why.
+    Failed,
+}
+
+impl Action {
+    /// The word in JSON output.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Installed => "installed",
+            Self::WouldInstall => "would_install",
+            Self::Mirrored => "mirrored",
+            Self::Locked => "locked",
+            Self::WouldLock => "would_lock",
+            Self::Kept => "kept",
+            Self::WouldFetch => "would_fetch",
+            Self::Skipped => "skipped",
+            Self::Removed => "removed",
+            Self::WouldRemove => "would_remove",
+            Self::Verified => "verified",
+            Self::Failed => "failed",
+        }
+    }
+}
+
+/// A version that a mirror denies, holds back, deprecates, allows again or reserves. None of these
+/// is a failure.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub struct PolicyOutcome {
+    /// The address of a provider or a registry module.
+    pub address: String,
+    pub decision: PolicyDecision,
+    /// Completes "version 1.2.3 is …", e.g. `denied: deletes buckets`.
+    pub description: String,
+    pub version: String,
+}
+
+/// What the rules of a project file decided for a version in a mirror.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum PolicyDecision {
+    Denied,
+    HeldBack,
+    Deprecated,
+    /// The version is allowed again, after it was denied or deprecated.
+    Allowed,
+    /// The version number is taken, because a release was published under it in another mirror.
+    Reserved,
+}
+
+impl PolicyDecision {
+    /// The word in JSON output.
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Self::Denied => "denied",
+            Self::HeldBack => "held_back",
+            Self::Deprecated => "deprecated",
+            Self::Allowed => "allowed",
+            Self::Reserved => "reserved",
+        }
     }
 }

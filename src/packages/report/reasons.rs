@@ -6,7 +6,7 @@ use provender_foundation::diagnostic::{
 };
 use provender_foundation::version::ModuleVersion;
 
-use crate::report::revision::git_revision;
+use crate::report::format::git_revision;
 
 /// The error for a lock file that `lock` would change. `facts` repeat `message` without the names
 /// of calls, so that the errors of several root modules can be merged.

@@ -10,11 +10,10 @@ use provender_foundation::version::Version;
 use provender_protocols::signature::Verdict;
 use schemars::JsonSchema;
 
-use crate::report::action::Action;
 use crate::report::document::VerifyDocument;
 use crate::report::finding::{Finding, FindingKind, Fixability};
 use crate::report::format::pluralize;
-use crate::report::outcome::{PackageOutcome, Summary};
+use crate::report::outcome::{Action, PackageOutcome, Summary};
 use crate::report::reasons::{module_fact, outdated_lock_error, update_locks_hint};
 
 /// The checked packages and the findings of one `verify` run.

@@ -27,7 +27,6 @@ mod google_credentials;
 mod google_login;
 mod location;
 mod object_address;
-mod object_listing;
 mod object_reader;
 mod transfer;
 

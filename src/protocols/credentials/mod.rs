@@ -1,10 +1,10 @@
 //! Finds and stores the tokens of hosts (facts/login 4).
 //!
 //! - `lookup`: [`Credentials`] finds the token for a host (facts/login 4.5).
-//! - `paths`: where the file and the helpers of a tool are.
+//! - [`CredentialsPaths`]: where the file and the helpers of a tool are.
 //! - `token_storage`: chooses where `login` stores a token.
-//! - `token_variable`, `file`, `helper`, `keyring`: `TF_TOKEN_*` variables,
-//!   `credentials.tfrc.json`, credentials helpers and the operating system's keyring.
+//! - `file`, `helper`, `keyring`: `credentials.tfrc.json`, credentials helpers and the operating
+//!   system's keyring.
 //!
 //! `login` obtains tokens; `http` and `registry` send them. Tokens are
 //! [`Secret`](provender_foundation::secret::Secret)s and never appear in messages.
@@ -17,11 +17,16 @@
 mod file;
 mod helper;
 pub mod keyring;
-mod keyring_hosts;
 mod lookup;
-mod paths;
 mod token_storage;
-mod token_variable;
+
+use std::path::PathBuf;
+
+use provender_foundation::address::Tool;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_settings::{
+    CliConfig, Environment, UntrustedDirs, credentials_file, helper_dirs, home_dir,
+};
 
 pub(crate) use file::EditOutcome;
 pub use file::{CredentialsFile, CredentialsFileError, CredentialsResponse};
@@ -30,10 +35,53 @@ pub use file::{CredentialsFile, CredentialsFileError, CredentialsResponse};
 pub(crate) use helper::write_executable;
 pub use helper::{CredentialsHelper, HELPER_NAME, HELPER_PROGRAM};
 pub(crate) use helper::{HelperOutput, error_message, install_helper, run_helper};
-pub use keyring::KeyringError;
-pub use keyring_hosts::KeyringHosts;
+pub use keyring::{KeyringError, KeyringHosts};
 pub(crate) use lookup::usable_token;
-pub use lookup::{Credentials, CredentialsSource};
-pub use paths::CredentialsPaths;
+pub use lookup::{Credentials, CredentialsSource, token_variable_name};
 pub use token_storage::TokenStorage;
-pub use token_variable::token_variable_name;
+
+/// Where the credentials file and the credentials helpers of a tool are.
+pub struct CredentialsPaths {
+    pub(crate) file: Option<PathBuf>,
+    helper_dirs: Vec<PathBuf>,
+}
+
+impl CredentialsPaths {
+    /// Finds the paths that `tool` uses. Helper directories inside the `checkout` are left out.
+    pub fn new(tool: Tool, environment: &Environment, checkout: &UntrustedDirs) -> Self {
+        let home = home_dir(environment);
+
+        Self {
+            file: credentials_file(tool, environment, home.as_deref()),
+            // A helper is a program, so it must not come from the repository.
+            helper_dirs: helper_dirs(tool, environment, home.as_deref())
+                .into_iter()
+                .filter(|dir| !checkout.contains(dir))
+                .collect(),
+        }
+    }
+
+    /// Creates the token lookup, which tries variables, files and the helper in this order. Logs a
+    /// warning if the configured helper is not installed.
+    pub fn credentials(&self, environment: &Environment, config: &CliConfig) -> Credentials {
+        let mut credentials = Credentials::new(environment, config);
+        credentials.login_file.clone_from(&self.file);
+
+        match self.helper(config) {
+            Some(Ok(helper)) => credentials = credentials.with_helper(helper),
+            Some(Err(error)) => tracing::warn!("ignoring the credentials helper: {error}"),
+            None => {}
+        }
+        credentials
+    }
+
+    /// The helper of `config`. If it has several, returns the first by name; the configuration
+    /// reader has already warned.
+    pub(crate) fn helper(
+        &self,
+        config: &CliConfig,
+    ) -> Option<Result<CredentialsHelper, Diagnostic>> {
+        let setting = config.helpers.values().next()?;
+        Some(CredentialsHelper::find(setting, &self.helper_dirs))
+    }
+}

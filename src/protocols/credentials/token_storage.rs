@@ -9,7 +9,7 @@ use provender_foundation::secret::Secret;
 use provender_foundation::task::run_blocking;
 use provender_settings::CliConfig;
 
-use crate::credentials::file::{EditOutcome, edit};
+use crate::credentials::file::{self, EditOutcome};
 use crate::credentials::helper::CredentialsHelper;
 use crate::credentials::keyring;
 
@@ -34,7 +34,7 @@ impl TokenStorage {
     ) -> Result<Self, Diagnostic> {
         let loaded = file.filter(|file| config.files.iter().any(|loaded_file| loaded_file == file));
         if let Some(file) = loaded
-            && edit::read(file).is_ok_and(|content| content.contains(host))
+            && file::read(file).is_ok_and(|content| content.contains(host))
         {
             return Ok(Self::File(file.to_owned()));
         }
@@ -79,7 +79,7 @@ impl TokenStorage {
     /// the token would be lost, and the tools could not use it either.
     pub(crate) async fn check_writable(&self, host: &Hostname) -> Result<(), Diagnostic> {
         match self {
-            Self::File(path) => edit::check_writable(path),
+            Self::File(path) => file::check_writable(path),
             Self::Helper(_) => self.get(host).await.map(drop),
         }
     }
@@ -87,7 +87,7 @@ impl TokenStorage {
     /// The token that this storage has for `host`, regardless of variables and other files.
     pub(crate) async fn get(&self, host: &Hostname) -> Result<Option<Secret>, Diagnostic> {
         match self {
-            Self::File(path) => Ok(edit::read(path)?.token(host)),
+            Self::File(path) => Ok(file::read(path)?.token(host)),
             Self::Helper(helper) => match helper.get(host).await? {
                 // Our helper reports "no token" even if the keyring is unavailable. Read the
                 // keyring directly, to get an error in that case.
@@ -106,7 +106,7 @@ impl TokenStorage {
         token: &Secret,
     ) -> Result<EditOutcome, Diagnostic> {
         match self {
-            Self::File(path) => edit::store(path, host, token).await,
+            Self::File(path) => file::store(path, host, token).await,
             Self::Helper(helper) => {
                 helper.store(host, token).await?;
                 Ok(changed_outcome())
@@ -117,7 +117,7 @@ impl TokenStorage {
     /// Removes the token for `host`. A helper does not report whether there was one.
     pub(crate) async fn forget(&self, host: &Hostname) -> Result<EditOutcome, Diagnostic> {
         match self {
-            Self::File(path) => edit::forget(path, host).await,
+            Self::File(path) => file::forget(path, host).await,
             Self::Helper(helper) => {
                 helper.forget(host).await?;
                 Ok(changed_outcome())

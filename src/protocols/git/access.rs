@@ -20,7 +20,7 @@ use provender_foundation::task::WaitGuard;
 use crate::git::client::{GitClient, UrlRewrites};
 use crate::git::command::{CommandKind, GitInput};
 use crate::git::error::GitError;
-use crate::git::first_login::FirstLogin;
+use crate::git::prompt::FirstLogin;
 use crate::git::remote::{
     FOREIGN_URL_MARKER, GitCredentials, GitRemote, NO_CREDENTIAL_HELPERS, is_http,
 };

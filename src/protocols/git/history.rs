@@ -15,8 +15,7 @@ use provender_foundation::hash::CommitId;
 use crate::git::client::GitClient;
 use crate::git::command::{CommandKind, GitInput};
 use crate::git::error::GitError;
-use crate::git::git_dir::is_dir;
-use crate::git::local_repository::share_dir;
+use crate::git::local_repository::{is_dir, share_dir};
 use crate::git::work_tree::{WorkTree, copy_if_present};
 
 /// The files and directories with refs that all worktrees share (gitrepository-layout(5)).

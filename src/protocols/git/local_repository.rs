@@ -8,11 +8,11 @@ use std::path::{Path, PathBuf};
 
 use provender_foundation::address::unescape;
 use provender_foundation::diagnostic::ErrorKind;
-use provender_foundation::fs;
-use provender_foundation::fs::{ConfinedPath, CopyOptions, DiskError, Durability, to_slash_string};
+use provender_foundation::fs::{
+    self, ConfinedPath, CopyOptions, DiskError, Durability, to_slash_string,
+};
 
 use crate::git::error::GitError;
-use crate::git::git_dir::{bare_config, is_dir, is_file};
 use crate::git::source::GitSource;
 
 /// The maximum size of `packed-refs` and the other files that are read whole.
@@ -178,4 +178,43 @@ pub(super) fn read_path_file(file: &Path, prefix: &str) -> Option<PathBuf> {
     let text = fs::read_capped(file, MAX_REF_FILE_SIZE).ok()?;
     let path = str::from_utf8(&text).ok()?.strip_prefix(prefix)?;
     Some(file.parent()?.join(path.trim_end()))
+}
+
+/// The content of the file `config` of a bare repository.
+fn bare_config(is_sha256: bool) -> &'static str {
+    if is_sha256 {
+        "[core]\n\trepositoryformatversion = 1\n\tbare = true\n[extensions]\n\tobjectformat = sha256\n"
+    } else {
+        "[core]\n\trepositoryformatversion = 0\n\tbare = true\n"
+    }
+}
+
+/// The sorted names of the packs in `dir`, which may be missing.
+pub(crate) fn pack_names(dir: &Path) -> Result<Vec<String>, DiskError> {
+    if !is_dir(dir) {
+        return Ok(Vec::new());
+    }
+
+    let mut names = fs::file_names(dir)?;
+    names.retain(|name| is_pack(name));
+    names.sort_unstable();
+    Ok(names)
+}
+
+/// Whether a file name is `pack-HEX.pack`.
+fn is_pack(name: &str) -> bool {
+    let digits = name.strip_prefix("pack-").and_then(|name| name.strip_suffix(".pack"));
+    digits.is_some_and(|digits| {
+        !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_hexdigit())
+    })
+}
+
+/// Like `Path::is_dir`, but `false` for a symlink.
+pub(crate) fn is_dir(path: &Path) -> bool {
+    path.symlink_metadata().is_ok_and(|found| found.is_dir())
+}
+
+/// Like `Path::is_file`, but `false` for a symlink.
+pub(crate) fn is_file(path: &Path) -> bool {
+    path.symlink_metadata().is_ok_and(|found| found.is_file())
 }

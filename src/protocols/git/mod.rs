@@ -8,15 +8,15 @@
 //! - `source` parses and validates a `git::` URL.
 //! - `checkout` has `GitClient::fetch_module`, which writes a repository and its `submodules`.
 //! - `repository` clones and resolves refs; `refs` holds branches and tags as values.
-//! - `listing` asks a server for its branches and tags, once in a run.
-//! - `tag_dates` fetches tags to learn their dates.
+//! - `listing` asks a server for its branches and tags, once in a run, and fetches tags to learn
+//!   their dates.
 //! - `expected_tags` fetches the candidates of an upgrade together.
 //! - `locked_commit` selects the locked commit of a branch that has moved.
 //! - `bundle` fills a private repository from bundles and from its origin, and writes bundles.
 //! - `access` decides which credentials and settings git gets, and follows redirects.
 //! - `client` prepares a private workspace, and `command` runs git in it.
-//! - `prompt` tells a prompt from a silent server, and `trace` finds out which login git has sent.
-//! - `first_login` keeps an askpass program from asking once for each repository.
+//! - `prompt` tells a prompt from a silent server, and lets one fetch ask for a host's login. `trace`
+//!   finds out which login git has sent.
 //! - `upload_pack` serves a private repository to a git client.
 //! - `work_tree` reads the state of a checkout, and `ignore` finds the files that git ignores
 //!   there. `history` reads its commits.
@@ -28,14 +28,10 @@
 mod access;
 mod bundle;
 mod checkout;
-mod checkout_job;
 mod client;
 mod command;
 mod error;
 mod expected_tags;
-mod first_login;
-mod git_dir;
-mod head;
 mod history;
 mod ignore;
 mod lfs;
@@ -52,29 +48,24 @@ mod source;
 pub mod source_errors;
 mod stderr;
 mod submodules;
-mod tag_dates;
 mod trace;
-mod trace_file;
 mod upload_pack;
 mod user_config;
 mod work_tree;
 
-pub use checkout::{FinishedCheckout, GitCheckout};
-pub use checkout_job::CheckoutJob;
+pub use checkout::{CheckoutJob, FinishedCheckout, GitCheckout};
 pub use client::{GitClient, LfsPointers, UrlRewrites};
 pub use command::GitWorkspace;
 pub use error::GitError;
 pub use expected_tags::ExpectedTags;
-pub use head::checked_out_commit;
 pub use history::{BlobId, CommittedFile, History};
 pub use ignore::IgnoredFile;
 pub use lfs::LFS_POINTER_START;
 pub use line_ends::LineEndConversion;
-pub use listing::ListedRefs;
+pub use listing::{ListedRefs, TagDates};
 pub use refs::{BRANCH_PREFIX, Head, Refs, TAG_PREFIX, is_branch_or_tag};
 pub use repository::{CommitLookup, GitRepository, no_such_ref_error};
 pub use source::{CommitScope, GitSource, LockedCommit, parse_pinned_commit};
-pub use tag_dates::TagDates;
 pub use upload_pack::WireProtocol;
 pub use user_config::{quote, secrets_in_address};
-pub use work_tree::{TrackedFile, WorkTree};
+pub use work_tree::{TrackedFile, WorkTree, checked_out_commit};

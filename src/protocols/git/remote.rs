@@ -35,7 +35,7 @@ pub(crate) struct GitRemote {
     /// The repository address to pass to git. It can contain a password.
     pub(crate) address: Secret,
     pub(crate) credentials: GitCredentials,
-    /// Whether the user's askpass program is turned off for now; see `first_login`.
+    /// Whether the user's askpass program is turned off for now; see `prompt`.
     pub(crate) defers_askpass: bool,
     /// Further settings, in the syntax of a configuration file. They can contain passwords.
     pub(crate) config: Secret,

@@ -6,11 +6,11 @@ use provender_foundation::hash::CommitId;
 use provender_foundation::task::run_blocking;
 
 use crate::git::access::FetchAttempts;
-use crate::git::checkout_job::CheckoutJob;
+use crate::git::checkout::CheckoutJob;
 use crate::git::client::GitClient;
 use crate::git::command::{CommandKind, GitInput, GitWorkspace};
 use crate::git::error::GitError;
-use crate::git::git_dir::pack_names;
+use crate::git::local_repository::pack_names;
 use crate::git::refs::{DEFAULT_BRANCH_ALIASES, Head, parse_head};
 use crate::git::remote::GitRemote;
 use crate::git::source::{GitSource, LockedCommit};

@@ -7,7 +7,7 @@
 use provender_foundation::address::commit_prefix;
 use provender_foundation::hash::CommitId;
 
-use crate::git::checkout_job::CheckoutJob;
+use crate::git::checkout::CheckoutJob;
 use crate::git::client::GitClient;
 use crate::git::error::GitError;
 use crate::git::refs::{Head, TAG_PREFIX, is_branch_or_tag};

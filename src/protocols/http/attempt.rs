@@ -15,13 +15,12 @@ use provender_foundation::task::WaitGuard;
 use crate::http::access::{SpecifiedBy, host_and_port};
 use crate::http::basic_auth::{url_secrets, without_userinfo};
 use crate::http::client::{Client, Pool};
-use crate::http::encoding::GzipDecoder;
 use crate::http::error::HttpError;
 use crate::http::origin;
 use crate::http::request_body::RequestBody;
-use crate::http::response::header_str;
+use crate::http::response::{GzipDecoder, header_str};
 use crate::http::response_details::{ResponseDetails, SentAuthentication, starts_like_web_page};
-use crate::http::retry::policy::{is_transient_status, parse_retry_after};
+use crate::http::retry::{is_transient_status, parse_retry_after};
 use crate::http::transport_error::{TransportError, TransportErrorKind};
 
 pub(crate) struct OutgoingRequest<'a> {

@@ -10,8 +10,8 @@ use provender_foundation::secret::Secret;
 
 use crate::http::access::{AccessLevel, SpecifiedBy, host_and_port};
 use crate::http::client::Client;
-use crate::http::loopback::is_https_or_loopback;
 use crate::http::options::BasicCredentials;
+use crate::http::origin::is_https_or_loopback;
 use crate::http::response_details::SentAuthentication;
 
 pub(crate) fn has_userinfo(url: &Url) -> bool {

@@ -23,7 +23,7 @@ use crate::http::private_network::{
 };
 use crate::http::proxy::ProxyUrl;
 use crate::http::retry::rate_limiter::{HostRateLimiters, RateLimiter};
-use crate::http::tls::config::{LazyTlsConfigs, TlsConfigs};
+use crate::http::tls::{LazyTlsConfigs, TlsConfigs};
 use crate::http::transport_error::TransportError;
 
 /// Limits the memory of downloads. Each download takes one permit. A range download takes several

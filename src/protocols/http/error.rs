@@ -13,10 +13,10 @@ use provender_foundation::fs::DiskError;
 use provender_foundation::secret::RedactedUrl;
 
 use crate::http::access::host_and_port;
-use crate::http::download::renewal::may_be_expired;
+use crate::http::download::may_be_expired;
 use crate::http::private_network::is_metadata_url;
 use crate::http::response_details::{RequestedResource, ResponseDetails};
-use crate::http::retry::policy::is_permanent_status;
+use crate::http::retry::is_permanent_status;
 use crate::http::transport_error::{TransportError, TransportErrorKind};
 
 /// A failed request, or invalid client settings. All URLs in it are redacted.

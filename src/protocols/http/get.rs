@@ -1,9 +1,10 @@
-//! Gets documents: small responses, read into memory.
+//! Gets documents, which are small responses that are read into memory, or only the head of a
+//! response.
 
 use std::time::Duration;
 
 use reqwest::Method;
-use reqwest::header::{ACCEPT, ACCEPT_ENCODING, HeaderMap, HeaderName, HeaderValue};
+use reqwest::header::{ACCEPT, ACCEPT_ENCODING, HeaderMap, HeaderName, HeaderValue, RANGE};
 use url::Url;
 
 use provender_foundation::secret::{RedactedUrl, Secret};
@@ -14,11 +15,10 @@ use crate::http::attempt::{
 use crate::http::basic_auth::url_secrets;
 use crate::http::client::{AttemptTimeouts, Client};
 use crate::http::error::HttpError;
-use crate::http::refusal_reason::{refusal_reason, sent_secrets};
 use crate::http::request_body::RequestBody;
 use crate::http::response::{Response, header_pairs, header_str};
-use crate::http::retry::attempts::Attempts;
-use crate::http::retry::policy::{RetryPolicy, is_transient_status};
+use crate::http::response_details::{refusal_reason, sent_secrets};
+use crate::http::retry::{Attempts, RetryPolicy, is_transient_status};
 use crate::http::transport_error::{TransportError, TransportErrorKind};
 
 /// How much of an error response is read. The body is only used in messages, so the rest is not
@@ -311,4 +311,52 @@ pub(crate) fn ends_with_connection(response: &reqwest::Response) -> bool {
     response.version() <= reqwest::Version::HTTP_11
         && response.content_length().is_none()
         && !response.headers().contains_key("transfer-encoding")
+}
+
+impl Client {
+    /// The size of the package at `url`, if its server announces it. Uses the same credentials as a
+    /// download, and does not retry.
+    ///
+    /// Fails if the URL or a redirect is not allowed, or no response arrives. An error status gives
+    /// `None`.
+    pub async fn content_length(
+        &self,
+        url: &Url,
+        bearer: Option<&Secret>,
+        max_redirects: usize,
+    ) -> Result<Option<u64>, HttpError> {
+        let headers =
+            self.probe(Method::HEAD, url, HeaderMap::new(), bearer, max_redirects).await?;
+        Ok(headers.and_then(|headers| header_str(&headers, "content-length")?.parse().ok()))
+    }
+
+    /// Whether the package at `url` can be downloaded. Requests its first byte, because a signed URL may
+    /// refuse HEAD.
+    ///
+    /// Fails like [`Self::content_length`].
+    pub async fn has_package(&self, url: &Url, max_redirects: usize) -> Result<bool, HttpError> {
+        let headers = HeaderMap::from_iter([(RANGE, HeaderValue::from_static("bytes=0-0"))]);
+        Ok(self.probe(Method::GET, url, headers, None, max_redirects).await?.is_some())
+    }
+
+    /// The headers of the response, whose body is not read; `None` for an error status.
+    async fn probe(
+        &self,
+        method: Method,
+        url: &Url,
+        headers: HeaderMap,
+        bearer: Option<&Secret>,
+        max_redirects: usize,
+    ) -> Result<Option<HeaderMap>, HttpError> {
+        let url = self.url_with_credentials(url);
+        let _permit = Attempts::new(self, &url, RetryPolicy::none()).acquire_permit().await;
+
+        let outgoing = OutgoingRequest::get(&url, headers, bearer, max_redirects);
+        let outgoing = OutgoingRequest { method, ..outgoing };
+        let pending = send_following_redirects(self, self.package_pool(), &outgoing);
+        let stream = with_timeout(self.request_timeout(), &url, pending).await;
+        let response = stream.map_err(|error| error.into_error(1))?.response;
+
+        Ok(response.status().is_success().then(|| response.headers().clone()))
+    }
 }

@@ -8,7 +8,7 @@ use provender_foundation::secret::Secret;
 
 use crate::http::access::AccessRules;
 use crate::http::proxy::Proxies;
-use crate::http::tls::trust_store::TrustStore;
+use crate::http::tls::TrustStore;
 
 /// A client certificate and its private key.
 #[derive(Debug, Clone, PartialEq, Eq)]

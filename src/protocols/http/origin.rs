@@ -1,6 +1,7 @@
-//! Compares origins, which decide where a token may be sent, and checks redirects.
+//! Compares origins, which decide where a token may be sent, and checks redirects. An origin on this
+//! machine needs neither TLS nor a proxy.
 
-use url::Url;
+use url::{Host, Url};
 
 use provender_foundation::secret::RedactedUrl;
 
@@ -70,6 +71,22 @@ pub(crate) fn redirect_target(base: &Url, location: &[u8]) -> Result<Url, HttpEr
         return Ok(target);
     }
     Err(HttpError::InsecureRedirect { from: RedactedUrl::new(base), to: RedactedUrl::new(&target) })
+}
+
+/// Whether data sent to `url` stays secret: it uses https or leads to this machine.
+pub fn is_https_or_loopback(url: &Url) -> bool {
+    url.scheme() == "https" || is_loopback(url)
+}
+
+/// Whether the host of `url` is a loopback address or exactly `localhost`. Unlike the check for
+/// private networks, this does not count `*.localhost`, which may resolve to another machine.
+pub fn is_loopback(url: &Url) -> bool {
+    match url.host() {
+        Some(Host::Domain(name)) => name == "localhost",
+        Some(Host::Ipv4(address)) => address.is_loopback(),
+        Some(Host::Ipv6(address)) => address.is_loopback(),
+        None => false,
+    }
 }
 
 #[cfg(test)]
@@ -148,6 +165,21 @@ mod tests {
         for location in [&b"https://"[..], b"http://[", b"\xff"] {
             let error = redirect_target(&url("http://example.com/"), location);
             assert!(matches!(error, Err(HttpError::BadRedirect { .. })), "{location:?}");
+        }
+    }
+
+    #[test]
+    fn only_https_and_loopback_urls_are_secure() {
+        for (text, expected) in [
+            ("https://example.com", true),
+            ("http://example.com", false),
+            ("http://localhost:1", true),
+            ("http://127.9.9.9", true),
+            ("http://[::1]:80", true),
+            ("http://localhost.example.com", false),
+            ("http://10.0.0.1", false),
+        ] {
+            assert_eq!(is_https_or_loopback(&text.parse().unwrap()), expected, "{text}");
         }
     }
 }

@@ -13,7 +13,7 @@ use provender_settings::Environment;
 
 use crate::http::{Client, host_and_port};
 use crate::login::callback::{CallbackListener, CallbackServer, PendingCallback};
-use crate::login::dialog::LoginDialog;
+use crate::login::flow::LoginDialog;
 use crate::login::method::manual_token_hint;
 use crate::login::oauth::{
     AuthorizationRequest, Callback, OAuthState, PkceVerifier, TokenResponse,

@@ -1,10 +1,12 @@
 //! `login`: gets a token for a host and stores it where the tools find it (facts/login 2, 4.7).
 
+use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
 use schemars::JsonSchema;
+use tokio::sync::mpsc;
 use url::Url;
 
 use provender_foundation::address::Hostname;
@@ -18,9 +20,7 @@ use crate::credentials::{EditOutcome, TokenStorage, token_variable_name};
 use crate::login::auth_session::AuthSession;
 use crate::login::authorization_code::{BrowserLogin, BrowserMode, authorize, exchange_code};
 use crate::login::callback::ResultPage;
-use crate::login::confirm_hosts::confirm_hosts;
-use crate::login::confirmed_hosts::ConfirmedHosts;
-use crate::login::dialog::LoginDialog;
+use crate::login::confirm_hosts::{ConfirmedHosts, confirm_hosts};
 use crate::login::json::LoginDocument;
 use crate::login::method::{LoginMethod, TFE_V2, discovery_error, select_login_method};
 use crate::login::oauth::TokenResponse;
@@ -291,4 +291,49 @@ fn warn_about_shadowing(
             shadowed.user_display()
         );
     }
+}
+
+/// Prints messages and asks questions. Questions block, so each runs on its own thread.
+pub trait LoginDialog: Send + Sync {
+    /// Prints a status message at the default verbosity.
+    fn note(&self, text: &str);
+    /// Prints a URL to open, alone on its line so that people and scripts can copy it. It is shown
+    /// in any case.
+    fn show_url(&self, url: &Url);
+    /// Whether a person answers the questions, not a script.
+    fn is_interactive(&self) -> bool;
+    /// Asks for a line that is shown while it is typed.
+    ///
+    /// Fails if the input cannot be read, or ends before a line.
+    fn prompt(&self, question: &str) -> io::Result<String>;
+    /// Asks for a line that must not be shown.
+    ///
+    /// Fails if the input cannot be read, or ends before a line.
+    fn prompt_secret(&self, question: &str) -> io::Result<Secret>;
+    /// Like [`Self::prompt_secret`], but reads to the end of an input that is not a terminal.
+    fn read_secret(&self, question: &str) -> io::Result<Secret>;
+    /// The lines of standard input from now on. The channel closes at the end of the input.
+    fn stdin_lines(&self) -> mpsc::Receiver<Secret>;
+}
+
+/// Runs a question on its own thread. If the command is interrupted, nothing waits for that thread.
+pub(crate) async fn spawn_prompt<T: Send + 'static>(
+    dialog: &Arc<dyn LoginDialog>,
+    question: impl FnOnce(&dyn LoginDialog) -> io::Result<T> + Send + 'static,
+) -> io::Result<T> {
+    let dialog = Arc::clone(dialog);
+    let (sender, receiver) = tokio::sync::oneshot::channel();
+    std::thread::spawn(move || {
+        // Fails if the command was interrupted and no longer waits for the answer.
+        let _ = sender.send(question(dialog.as_ref()));
+    });
+    receiver.await.unwrap_or_else(|_| Err(io::ErrorKind::UnexpectedEof.into()))
+}
+
+/// The error for a prompt that failed or that the user interrupted.
+pub(crate) fn input_error(error: &io::Error) -> Diagnostic {
+    if error.kind() == io::ErrorKind::Interrupted {
+        return ErrorKind::Interrupted.error("interrupted");
+    }
+    ErrorKind::Local.error("cannot read the input").caused_by(error)
 }

@@ -15,7 +15,7 @@ use provender_settings::Environment;
 use crate::credentials::usable_token;
 use crate::http::{Client, DocumentRequest};
 use crate::login::authorization_code::BrowserMode;
-use crate::login::dialog::{LoginDialog, input_error, spawn_prompt};
+use crate::login::flow::{LoginDialog, input_error, spawn_prompt};
 use crate::login::oauth::{TokenResponse, password_form, request_token};
 use crate::login::open_browser::Browser;
 use crate::registry::LoginService;

@@ -10,17 +10,13 @@
 //! OCI registries are in the `oci` module.
 
 mod api_client;
-mod blocked;
-mod deprecation;
 mod discovery;
 mod listing;
 mod modules;
 mod network_mirror;
 mod providers;
-mod published_at;
-mod specified_module;
+mod release;
 
-pub use deprecation::Deprecation;
 pub use discovery::{
     DiscoveryClient, Grant, LoginService, LoginServiceError, ServiceId, ServiceUrlError, Services,
 };
@@ -29,7 +25,7 @@ pub use listing::{
 };
 pub use modules::{
     AvailableModuleVersions, DirectArchive, ModuleDownloadResponse, ModuleLocation,
-    ModuleRegistryClient,
+    ModuleRegistryClient, SpecifiedModule,
 };
 pub use network_mirror::{
     ArchiveEntry, MirrorIndex, NetworkMirrorClient, VersionDocument, mirror_host,
@@ -40,5 +36,4 @@ pub use providers::{
     PackageResponse, ProviderRegistryClient, ProviderRegistryError, RegistryPackageMeta,
     ReportedPackage, SigningKeys, VersionsResponse, is_supported_protocol,
 };
-pub use published_at::ReleaseResponse;
-pub use specified_module::SpecifiedModule;
+pub use release::{Deprecation, ReleaseResponse};

@@ -28,14 +28,15 @@ use std::time::{Duration, SystemTime};
 use pgp::packet::{Packet, PacketParser, Signature, SignatureType, SignatureVersion};
 use pgp::types::Tag;
 
-use crate::signature::certificate::{ComponentKey, InvalidKeyReason, ValidSigningKey};
+use crate::signature::SigningKey;
+use crate::signature::certificate::{
+    ComponentKey, InvalidKeyReason, MAX_STEPS, ValidSigningKey, WorkLimit,
+};
 use crate::signature::error::SignatureError;
 use crate::signature::packet::{
     Validity, created_at, find_unknown_critical, is_accepted_digest, issuer_ids, signature_validity,
 };
 use crate::signature::parse_keys::{Certificate, KeyParseError, parse_certificates};
-use crate::signature::verdict::SigningKey;
-use crate::signature::work_limit::{MAX_STEPS, WorkLimit};
 
 const MAX_SIGNATURE_SIZE: usize = 1 << 20;
 const MAX_SIGNATURES: usize = 64;

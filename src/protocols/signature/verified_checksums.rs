@@ -10,7 +10,7 @@ use provender_foundation::address::{Hostname, Tool};
 
 use crate::signature::error::SignatureError;
 use crate::signature::openpgp::{Signer, verify_detached};
-use crate::signature::verdict::{SigningKey, Verdict};
+use crate::signature::{SigningKey, Verdict};
 
 /// Whether a registry may omit the signing keys.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

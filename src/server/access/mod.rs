@@ -6,11 +6,8 @@
 //! Replicas with the same token accept each other's URLs, and removing a token revokes its URLs.
 //! For a signed-in user, the key belongs to their name and the signing secret.
 
-mod grant;
 pub(super) mod host_check;
-mod identity;
 mod live;
-mod scope;
 mod signed_url;
 mod token;
 
@@ -18,12 +15,8 @@ use axum::http::request::Parts;
 use axum::http::{Method, StatusCode};
 use jiff::Timestamp;
 
-pub(super) use identity::Identity;
-pub(crate) use live::{AccessSources, ReloadableAccess};
-pub(super) use signed_url::UrlSigner;
-pub(crate) use token::{Token, TokenFile, TokenLine};
-
 use provender_foundation::address::Hostname;
+use provender_foundation::secret::Secret;
 
 use crate::access::signed_url::Signature;
 use crate::error::RequestError;
@@ -32,6 +25,10 @@ use crate::routing::routes::Route;
 use crate::settings::is_public_registry;
 use crate::sign_in::session::sessions;
 use crate::sign_in::{JwtError, SignIn, TokenPurpose, User};
+
+pub(crate) use live::{AccessSources, ReloadableAccess};
+pub(super) use signed_url::UrlSigner;
+pub(crate) use token::{Token, TokenFile, TokenLine};
 
 const EXPIRED_LOGIN: &str =
     "your login has expired; log in again, and download your settings again if they have tokens";
@@ -155,5 +152,40 @@ impl AccessControl {
 
         let now = Timestamp::now().as_second();
         if signature.has_expired(now) { Err("this URL has expired") } else { Ok(()) }
+    }
+}
+
+/// A client that has sent a valid token, or a token derived from a valid one.
+pub(crate) enum Identity<'a> {
+    /// A client with a token from the token file.
+    Token(&'a Token),
+    User(User<'a>),
+}
+
+impl Identity<'_> {
+    /// The client's entry in the token file; `None` for a signed-in user. Only such an entry can
+    /// allow publishing, so signing in never lets a user upload a release (promise 9).
+    pub(crate) fn file_token(&self) -> Option<&Token> {
+        match self {
+            Self::Token(token) => Some(token),
+            Self::User(_) => None,
+        }
+    }
+
+    /// The token to send to the server itself.
+    pub(crate) fn secret(&self) -> Secret {
+        match self {
+            Self::Token(token) => token.secret().clone(),
+            Self::User(user) => user.token(TokenPurpose::Read),
+        }
+    }
+
+    /// The token that a client stores for the registry `host`. It grants access only to the
+    /// packages of that registry.
+    pub(crate) fn for_host(&self, host: &Hostname) -> Secret {
+        match self {
+            Self::Token(token) => token.for_host(host),
+            Self::User(user) => user.token(TokenPurpose::Registry(host)),
+        }
     }
 }

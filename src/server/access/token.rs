@@ -1,4 +1,5 @@
-//! [`Token`]: a client's access token, and the file that lists the valid tokens.
+//! [`Token`]: a client's access token, what it may read and publish, and the file that lists the
+//! valid tokens.
 
 use axum::http::{HeaderMap, header};
 use base64::Engine as _;
@@ -8,10 +9,11 @@ use ring::hmac;
 use sha2::{Digest as _, Sha256};
 use subtle::ConstantTimeEq as _;
 
+use provender_foundation::address::Hostname;
 use provender_foundation::secret::Secret;
 use provender_foundation::text;
 
-use crate::access::grant::parse_grant;
+use crate::access::AccessControl;
 use crate::routing::request::header_text;
 
 /// Tokens must be long, because a signed URL lets an attacker guess its token offline.
@@ -179,6 +181,79 @@ fn offered_token(header: &str) -> Option<Secret> {
     String::from_utf8_lossy(&login).split_once(':').map(|(_, password)| Secret::new(password))
 }
 
+// The namespaces to which a token may publish. A token without a grant can only read, so an
+// ordinary client cannot plant a release (promise 9).
+
+/// Parses the text after a token in the token file: nothing, or `publish=NAMESPACE,…`. Returns the
+/// namespaces, or `None` if the text is invalid.
+fn parse_grant(text: &str) -> Option<Vec<String>> {
+    if text.is_empty() {
+        return Some(Vec::new());
+    }
+
+    let names = text.strip_prefix("publish=")?.split(',');
+    names.map(str::trim).map(parse_namespace).collect()
+}
+
+fn parse_namespace(name: &str) -> Option<String> {
+    let is_plain = name.chars().all(|c| c.is_alphanumeric() || "-_".contains(c));
+    (is_plain && !name.is_empty()).then(|| name.to_lowercase())
+}
+
+impl Token {
+    pub(crate) fn may_publish(&self, namespace: &str) -> bool {
+        self.namespaces.contains(&namespace.to_lowercase())
+    }
+}
+
+impl AccessControl {
+    pub(crate) fn accepts_uploads(&self) -> bool {
+        self.tokens.iter().any(|token| !token.namespaces.is_empty())
+    }
+
+    /// Whether any token may publish to `namespace`.
+    pub(crate) fn grants(&self, namespace: &str) -> bool {
+        self.tokens.iter().any(|token| token.may_publish(namespace))
+    }
+}
+
+// Derived tokens, which grant access only to the packages of one registry. A client may send such
+// a token to the real registry, which must not learn the full token (promise 5).
+//
+// The server stores no derived tokens. Every replica accepts them until the token from which they
+// were derived is removed.
+
+impl Token {
+    /// Derives the token that a client stores for the registry `host`. The result does not reveal
+    /// this token.
+    pub(crate) fn for_host(&self, host: &Hostname) -> Secret {
+        let key = hmac::Key::new(hmac::HMAC_SHA256, self.secret().expose().as_bytes());
+        let tag = hmac::sign(&key, format!("packages of {}", host.for_comparison()).as_bytes());
+
+        Secret::new(format!("provender-{}", URL_SAFE_NO_PAD.encode(tag)))
+    }
+}
+
+impl AccessControl {
+    /// Finds the token that equals `offered`, or from which `offered` was derived for `registry`.
+    pub(crate) fn find_token(
+        &self,
+        offered: &Secret,
+        registry: Option<&Hostname>,
+    ) -> Option<&Token> {
+        let offered: [u8; 32] = Sha256::digest(offered.expose()).into();
+        if let Some(token) = self.tokens.iter().find(|token| token.has_digest(&offered)) {
+            return Some(token);
+        }
+
+        let registry = registry?;
+        self.tokens.iter().find(|token| {
+            let expected: [u8; 32] = Sha256::digest(token.for_host(registry).expose()).into();
+            expected.ct_eq(&offered).into()
+        })
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -208,6 +283,24 @@ mod tests {
 
             assert_eq!(file.lines.len(), tokens, "{text}");
             assert_eq!(file.error, invalid_line.map(TokenFileError::InvalidLine), "{text}");
+        }
+    }
+
+    #[test]
+    fn grant_lists_plain_namespaces() {
+        for (text, expected) in [
+            ("", Some("")),
+            ("publish=Acme, team_b", Some("acme team_b")),
+            ("publish=", None),
+            ("publish=*", None),
+            ("publish=acme/vpc", None),
+            ("acme", None),
+        ] {
+            assert_eq!(
+                parse_grant(text).map(|names| names.join(" ")).as_deref(),
+                expected,
+                "{text}"
+            );
         }
     }
 }

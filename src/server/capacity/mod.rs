@@ -3,13 +3,12 @@
 //! The size is the sum of the packages in all catalogs, so servers that share a mirror agree on it.
 //!
 //! - `pull` wraps every pull, and reserves space once a package is verified.
-//! - `decision` selects the entries to evict. `eviction` collects its input and applies its result.
-//! - `in_use` tracks the entries that are being sent or pulled.
+//! - `decision` selects the entries to evict. `eviction` collects its input, such as the entries in
+//!   use, and applies its result.
 //! - `maintenance` finishes interrupted work, and applies the limit between pulls.
 
 mod decision;
 mod eviction;
-mod in_use;
 mod maintenance;
 mod pull;
 
@@ -31,7 +30,7 @@ pub(super) use pull::Pull;
 use provender_foundation::diagnostic::{Diagnostic, with_causes};
 use provender_mirror::{Catalog, CatalogId, Entry, EntryId, MirrorPath};
 
-use crate::capacity::in_use::{EntryKey, UseCounts, UseGuard};
+use crate::capacity::eviction::{EntryKey, UseCounts, UseGuard};
 use crate::state::ServerState;
 
 /// How long a measured size is shown, unless this server changes the mirror.

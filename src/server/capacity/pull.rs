@@ -12,8 +12,7 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_mirror::{CatalogId, EntryId, Mirror, MirrorPath, PackageFile, Quota};
 
 use crate::capacity::InsufficientSpace;
-use crate::capacity::eviction::{SpaceRequest, free_space};
-use crate::capacity::in_use::{EntryKey, UseGuard};
+use crate::capacity::eviction::{EntryKey, SpaceRequest, UseGuard, free_space};
 use crate::error::RequestError;
 use crate::state::ServerState;
 

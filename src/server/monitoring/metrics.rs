@@ -1,11 +1,16 @@
-//! Metrics for Prometheus. No label comes from a request, so clients cannot add series.
+//! Metrics for Prometheus, and the measurement of each request for them and for the access log. No
+//! label comes from a request, so clients cannot add series.
 
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
-use axum::http::header::{ACCEPT_RANGES, CONTENT_TYPE};
-use axum::http::{Method, StatusCode};
+use axum::body::{Body, HttpBody as _};
+use axum::extract::Request;
+use axum::http::header::{ACCEPT_RANGES, CONTENT_TYPE, X_CONTENT_TYPE_OPTIONS};
+use axum::http::{HeaderValue, Method, StatusCode};
 use axum::response::{IntoResponse, Response};
+use bytes::Bytes;
+use http_body_util::BodyExt as _;
 use prometheus::core::Collector;
 use prometheus::{
     Histogram, HistogramOpts, HistogramVec, IntCounter, IntCounterVec, IntGauge, Opts, Registry,
@@ -14,6 +19,8 @@ use prometheus::{
 use serde::Serialize;
 
 use crate::capacity::StorageUsage;
+use crate::monitoring::access_log::LogEntry;
+use crate::state::ServerState;
 
 /// The histogram buckets for request durations in seconds, from a cached list to the download of a
 /// large provider.
@@ -54,7 +61,7 @@ pub(crate) fn mark_miss(mut response: Response) -> Response {
 impl CacheResult {
     /// Classifies a download as a hit or a miss; `None` for other responses. `Accept-Ranges` marks
     /// a hit, because only stored packages have that header.
-    pub(crate) fn from_response(method: &Method, path: &str, response: &Response) -> Option<Self> {
+    fn from_response(method: &Method, path: &str, response: &Response) -> Option<Self> {
         if method != Method::GET {
             return None;
         }
@@ -90,7 +97,7 @@ impl Metrics {
         histogram.observe(duration.as_secs_f64());
     }
 
-    pub(crate) fn sent_bytes(&self, bytes: u64) {
+    fn sent_bytes(&self, bytes: u64) {
         self.0.sent_bytes.inc_by(bytes);
     }
 
@@ -164,4 +171,75 @@ fn register<C: Collector + Clone + 'static>(
     let metric = metric.expect("the name is valid");
     registry.register(Box::new(metric.clone())).expect("the name is unique");
     metric
+}
+
+pub(crate) async fn around_request<F: Future<Output = Response>>(
+    state: &ServerState,
+    mut request: Request,
+    handler: impl FnOnce(Request) -> F,
+) -> Response {
+    let began = Instant::now();
+    if let Some(url) = &state.public_url {
+        request.extensions_mut().insert(url.clone());
+    }
+
+    let method = request.method().clone();
+    let uri = request.uri().clone();
+    let log = state.access_log.map(|format| LogEntry::new(format, &mut request));
+
+    let mut response = handler(request).await;
+    response.headers_mut().insert(X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
+
+    let status = response.status();
+    let cache = CacheResult::from_response(&method, uri.path(), &response);
+    state.metrics.response(status, cache);
+
+    let transfer =
+        ResponseMeter { metrics: state.metrics.clone(), began, log, status, cache, bytes: 0 };
+    if method == Method::HEAD {
+        // Hyper sends no body, and states a length only if it has one (facts/serving 2.4).
+        return response;
+    }
+    response.map(|body| transfer.measure(body))
+}
+
+/// A response that is being sent. It is logged when dropped, also if the client has hung up.
+struct ResponseMeter {
+    metrics: Metrics,
+    began: Instant,
+    log: Option<LogEntry>,
+    status: StatusCode,
+    cache: Option<CacheResult>,
+    bytes: u64,
+}
+
+impl ResponseMeter {
+    fn measure(mut self, body: Body) -> Body {
+        // A body of known size is in memory, and wrapping it would lose its `Content-Length`.
+        if let Some(len) = body.size_hint().exact() {
+            self.add(len);
+            return body;
+        }
+
+        Body::new(body.map_frame(move |frame| {
+            self.add(frame.data_ref().map_or(0, Bytes::len) as u64);
+            frame
+        }))
+    }
+
+    fn add(&mut self, bytes: u64) {
+        self.bytes += bytes;
+        self.metrics.sent_bytes(bytes);
+    }
+}
+
+impl Drop for ResponseMeter {
+    fn drop(&mut self) {
+        let duration = self.began.elapsed();
+        self.metrics.duration(duration, self.cache);
+
+        if let Some(log) = &self.log {
+            log.write(self.status, self.cache, self.bytes, duration);
+        }
+    }
 }

@@ -1,11 +1,10 @@
 //! What the operator sees of a running server.
 //!
-//! `middleware` runs `metrics` and `access_log` for every request. `notices` logs and keeps the
-//! problems with packages, each with its remedy. `damage` finds those of stored files.
+//! `metrics` measures every request, also for the `access_log`. `notices` logs and keeps the problems
+//! with packages, each with its remedy. `damage` finds those of stored files.
 
 pub(super) mod access_log;
 pub(super) mod damage;
 pub(super) mod metrics;
-pub(super) mod middleware;
 pub(super) mod notices;
 pub(super) mod readiness;

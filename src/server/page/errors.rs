@@ -1,6 +1,7 @@
-//! The pages for a request that has failed.
+//! The pages for a request that has failed, or whose visitor is not signed in.
 
 use axum::http::StatusCode;
+use axum::http::header::WWW_AUTHENTICATE;
 use axum::http::request::Parts;
 use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
@@ -8,6 +9,7 @@ use maud::{Markup, html};
 use crate::error::RequestError;
 use crate::page::layout;
 use crate::page::widgets::sentence;
+use crate::routing::routes::SignInRoute;
 use crate::settings::BaseUrl;
 
 /// Shows an error to a browser, which other clients get as plain text.
@@ -42,4 +44,48 @@ fn render(request: &Parts, status: StatusCode, title: &str, details: &Markup) ->
         }
     };
     (status, layout::page_below(&root, request, title, &content)).into_response()
+}
+
+// The pages for a visitor who is not signed in. They show nothing of the mirror.
+
+/// Says why the visitor has no session. `reason` is in lower case without a final period, and `link` starts a new
+/// login.
+pub(crate) fn signed_out(
+    request: &Parts,
+    status: StatusCode,
+    reason: &str,
+    link: &str,
+) -> Response {
+    let content = html! {
+        div.wrap.narrow.empty {
+            h1 { "You are not signed in" }
+            p { (sentence(reason)) }
+            p { a href=(link) { "Sign in again" } }
+        }
+    };
+
+    (status, layout::public_page(request, "Not signed in", &content)).into_response()
+}
+
+/// Asks for a token. `next` is the path of the page to show afterwards, and `problem` says what was
+/// wrong with the last attempt.
+pub(crate) fn token_form(request: &Parts, next: &str, problem: Option<&str>) -> Response {
+    let action = layout::root_link(request) + &SignInRoute::Session.path();
+    let content = html! {
+        form.wrap.empty.sign-in method="post" action=(action) {
+            h1 { "Sign in" }
+            p { "This server needs a token, which you get from its operator." }
+            input type="hidden" name="next" value=(next);
+            label for="token" { "Token" }
+            input #token type="password" name="token" autocomplete="current-password" required autofocus;
+            @if let Some(problem) = problem { p.notice.bad role="alert" { (problem) } }
+            button { "Sign in" }
+            p { "For " code { "git" } " and " code { "curl" } ", the token is the password, with any user name." }
+        }
+    };
+
+    // A 401 needs a challenge. With `Basic`, a browser would hide the page behind its own dialog.
+    let challenge = [(WWW_AUTHENTICATE, "Bearer realm=\"provender\"")];
+    let page = layout::public_page(request, "Sign in", &content);
+    (StatusCode::UNAUTHORIZED, challenge, page).into_response()
 }

@@ -13,9 +13,8 @@ use provender_packages::report::pluralize;
 
 use crate::error::RequestError;
 use crate::page::directory::{CatalogKind, MAX_CONCURRENT_READS, NamedCatalog, SearchResults};
-use crate::page::query::{parameter, query_link};
 use crate::page::search::SearchQuery;
-use crate::page::widgets::{Pagination, Title};
+use crate::page::widgets::{Pagination, Title, parameter, query_link};
 use crate::page::{layout, setup, status, widgets};
 use crate::settings::{BaseUrl, ClientSetup};
 use crate::state::ServerState;

@@ -5,7 +5,7 @@ use axum::http::request::Parts;
 use axum::response::{Html, IntoResponse, Response};
 use maud::{DOCTYPE, Markup, html};
 
-use crate::page::query::parameter;
+use crate::page::widgets::parameter;
 use crate::routing::routes::SignInRoute;
 use crate::sign_in::session::has_session;
 

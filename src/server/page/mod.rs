@@ -7,8 +7,7 @@
 //! - `package` shows one catalog, with the block from `usage`. `setup` shows the client settings.
 //! - `module` adds the README, inputs and outputs from the package of a registry module.
 //! - `status` shows the size, the upstreams and what needs attention.
-//! - `signed_out` asks for a token, or says why a visitor is not signed in. `errors` shows other
-//!   failures.
+//! - `errors` shows a failure, asks for a token, or says why a visitor is not signed in.
 //! - `layout` is the frame of every page, and `widgets` the parts that pages share.
 
 mod directory;
@@ -17,10 +16,8 @@ mod home;
 mod layout;
 mod module;
 mod package;
-mod query;
 mod search;
 mod setup;
-mod signed_out;
 mod status;
 mod usage;
 mod widgets;
@@ -32,9 +29,8 @@ use axum::http::request::Parts;
 use axum::response::{IntoResponse, Response};
 
 pub(super) use directory::CatalogDirectory;
-pub(super) use errors::error;
+pub(super) use errors::{error, signed_out, token_form};
 pub(super) use module::{DocumentationCache, SubmoduleIndex};
-pub(super) use signed_out::{signed_out, token_form};
 
 use crate::error::RequestError;
 use crate::routing::request::{accepts_html, base_url};

@@ -18,9 +18,8 @@ use provender_settings::{Rule, RuleAction, format_utc_minute};
 
 use crate::error::RequestError;
 use crate::page::directory::CatalogKind;
-use crate::page::query::{parameter, query_link};
 use crate::page::usage::{AddressHost, address_host};
-use crate::page::widgets::{self, Pagination, Title};
+use crate::page::widgets::{self, Pagination, Title, parameter, query_link};
 use crate::page::{errors, layout, module, status, usage};
 use crate::policy::ReloadablePolicy;
 use crate::protocol::discovery::find_catalog;

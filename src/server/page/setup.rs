@@ -8,8 +8,7 @@ use maud::{Markup, html};
 
 use crate::error::RequestError;
 use crate::page::layout;
-use crate::page::query::parameter;
-use crate::page::widgets::{code_block, prose};
+use crate::page::widgets::{code_block, parameter, prose};
 use crate::routing::request::base_url;
 use crate::settings::{CLI_CONFIG_PATH, ClientSettings, ClientSetup, SetupStep};
 use crate::state::ServerState;

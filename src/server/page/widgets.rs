@@ -1,7 +1,9 @@
-//! The parts that several pages have.
+//! The parts that several pages have, and the query strings of their links.
 
+use axum::http::request::Parts;
 use jiff::Timestamp;
 use maud::{Markup, html};
+use url::form_urlencoded;
 
 use provender_mirror::{Catalog, CatalogId, Entry, EntryContents, EntryId, Status};
 use provender_packages::report::{format_bytes, pluralize};
@@ -9,7 +11,7 @@ use provender_protocols::signature::Verdict;
 use provender_settings::format_utc_minute;
 
 use crate::page::directory::CatalogKind;
-use crate::page::query::query_link;
+use crate::routing::request::query_parameter;
 
 /// How many rows of a long list a page has.
 const PAGE_LEN: usize = 50;
@@ -192,4 +194,20 @@ impl<'a, T> Pagination<'a, T> {
             }
         }
     }
+}
+
+/// How many characters of a query parameter are used. The rest is ignored.
+const MAX_PARAMETER_LEN: usize = 200;
+
+/// The value of a query parameter; empty if there is none.
+pub(super) fn parameter(request: &Parts, name: &str) -> String {
+    let value = query_parameter(request, name).unwrap_or_default();
+    value.trim().chars().take(MAX_PARAMETER_LEN).collect()
+}
+
+/// A link to the current page with these parameters. Empty ones are left out.
+pub(super) fn query_link(parameters: &[(&str, &str)]) -> String {
+    let parameters = parameters.iter().filter(|(_, value)| !value.is_empty());
+    let query = form_urlencoded::Serializer::new(String::new()).extend_pairs(parameters).finish();
+    format!("?{query}")
 }

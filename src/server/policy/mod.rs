@@ -5,11 +5,10 @@
 //! that is stored in the mirror stays, while a denial in the project file ends when its block is
 //! removed.
 //!
-//! - `files` reads the rules, and `rules` applies them to one version.
+//! - `rules` reads the rules, and applies them to one version.
 //! - `dates` finds out when upstream versions were released.
 
 mod dates;
-mod files;
 mod rules;
 
 use std::num::NonZeroUsize;
@@ -21,7 +20,7 @@ use lru::LruCache;
 use parking_lot::Mutex;
 use tokio::task::JoinSet;
 
-pub(crate) use files::PolicyFiles;
+pub(crate) use rules::PolicyFiles;
 pub(super) use rules::{Rules, provider_release};
 
 use provender_foundation::diagnostic::{Diagnostic, with_causes};

@@ -1,6 +1,9 @@
-//! [`Rules`]: decides the status of a version from the project file and the key lists.
+//! [`Rules`]: reads the project file and the key lists, and decides the status of a version from
+//! them.
 
+use std::path::PathBuf;
 use std::sync::Arc;
+use std::time::Duration;
 
 use jiff::Timestamp;
 
@@ -9,7 +12,8 @@ use provender_mirror::catalog::ProviderRelease;
 use provender_mirror::policy::{MirrorRules, Subject};
 use provender_mirror::trust::TrustPolicy;
 use provender_mirror::{Catalog, CatalogId, Entry, EntryContents, EntryId, RecordedRules, Status};
-use provender_settings::ReleaseRules;
+use provender_protocols::signature::{KnownSignersFile, SignerFiles};
+use provender_settings::{LoadedProjectFile, ProjectSettings, ReleaseRules};
 
 /// A snapshot of the project file's rules, of the mirror's, and of the key lists.
 #[derive(Debug, Clone)]
@@ -91,6 +95,50 @@ impl Rules {
 pub(crate) fn provider_release(entry: &Entry) -> Option<&ProviderRelease> {
     let EntryContents::Provider(release) = entry.contents() else { return None };
     Some(release)
+}
+
+/// The project files, key files and options from which a server's rules are built.
+#[derive(Debug)]
+pub(crate) struct PolicyFiles {
+    /// The nested project files, from the outermost to the innermost.
+    pub(crate) project_files: Vec<PathBuf>,
+    /// Whether a project file existed at startup. If not, missing files are skipped, and are read
+    /// once they are created.
+    pub(crate) has_project_file: bool,
+    /// The user's home directory.
+    pub(crate) home: Option<PathBuf>,
+    /// Overrides `min_age` in the project file.
+    pub(crate) min_age: Option<Duration>,
+    pub(crate) signers: SignerFiles,
+    /// The trust settings. Each read replaces their key lists with the contents of `signers`.
+    pub(crate) trust: TrustPolicy,
+}
+
+impl PolicyFiles {
+    pub(super) fn paths(&self) -> Vec<PathBuf> {
+        let lists = self.signers.revoked.iter().chain(&self.signers.named);
+        lists.map(|list| list.path().to_owned()).chain(self.project_files.clone()).collect()
+    }
+
+    /// Reads all files, with blocking I/O.
+    pub(super) fn read(&self) -> Result<Rules, Diagnostic> {
+        let mut project = ProjectSettings::default();
+        for path in &self.project_files {
+            if self.has_project_file || path.exists() {
+                project.push(LoadedProjectFile::read(path.clone(), self.home.as_deref())?);
+            }
+        }
+        let releases = project.rules(self.min_age, &project);
+
+        let named = self.signers.named.as_ref().map(KnownSignersFile::read_existing).transpose()?;
+        let trust = TrustPolicy {
+            revoked: self.signers.read_revoked()?,
+            named: named.unwrap_or_default(),
+            ..self.trust.clone()
+        };
+
+        Ok(Rules { releases, recorded: Arc::default(), trust })
+    }
 }
 
 #[cfg(test)]

@@ -18,8 +18,7 @@ use provender_mirror::{CatalogId, Entry, EntryContents, EntryId};
 use crate::error::RequestError;
 use crate::protocol::download::send_package;
 use crate::protocol::files::listed_entry;
-use crate::protocol::reply::MODULE_LOCATION;
-use crate::protocol::urls::Urls;
+use crate::protocol::reply::{MODULE_LOCATION, Urls};
 use crate::routing::request::requested_origin;
 use crate::state::ServerState;
 

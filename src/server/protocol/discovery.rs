@@ -21,8 +21,7 @@ use provender_mirror::CatalogId;
 
 use crate::catalogs::CachedCatalog;
 use crate::error::RequestError;
-use crate::protocol::reply::{Reply, to_json};
-use crate::protocol::urls::Urls;
+use crate::protocol::reply::{Reply, Urls, to_json};
 use crate::protocol::{modules, providers};
 use crate::routing::request::requested_origin;
 use crate::routing::routes::{DEFAULT_HOST, Route, Service, UnqualifiedRoute, parse_host};

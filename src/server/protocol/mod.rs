@@ -1,7 +1,7 @@
 //! The handlers for the protocols of the tools and of git.
 //!
-//! `reply` has the responses of the registry protocols, and `urls` makes the URLs in them.
-//! `download` streams a package.
+//! `reply` has the responses of the registry protocols, and makes the URLs in them. `download`
+//! streams a package.
 
 pub(super) mod archives;
 pub(super) mod discovery;
@@ -12,4 +12,3 @@ pub(super) mod listing;
 pub(super) mod modules;
 pub(super) mod providers;
 pub(super) mod reply;
-pub(super) mod urls;

@@ -14,7 +14,7 @@ use provender_protocols::registry::PackageResponse;
 
 use crate::error::RequestError;
 use crate::protocol::providers::package_response;
-use crate::protocol::urls::Urls;
+use crate::protocol::reply::Urls;
 use crate::pull_through::cache::ResponseCache;
 
 /// The SHA256SUMS documents and signatures to which recent responses have linked, by package and

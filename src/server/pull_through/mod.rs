@@ -8,9 +8,10 @@
 //! - `monitor` records the outages and changes of upstreams, in `health` and in the catalogs.
 //! - `version_lists` asks registries for versions, and `checksums` keeps signed documents together.
 //! - `providers` and `provider_lists` speak the provider protocols.
-//! - `packages` downloads a provider package, and sends it to clients while it arrives.
+//! - `packages` downloads a provider package, and sends it to clients while it arrives. It also
+//!   replaces deleted packages.
 //! - `modules` speaks the module registry protocol, and `git` fetches repositories.
-//! - `pull` is for `provender` as a client, and `lost` replaces deleted packages.
+//! - `pull` is for `provender` as a client.
 //! - `adoptions` records the provider packages that another program has stored.
 
 mod adoptions;
@@ -19,16 +20,13 @@ mod checksums;
 mod confirm;
 pub(super) mod git;
 mod health;
-mod lost;
 pub(super) mod modules;
 mod monitor;
-pub(super) mod origin_factory;
-mod origins;
+pub(super) mod origins;
 mod packages;
 mod provider_lists;
 pub(super) mod providers;
 pub(super) mod pull;
-mod services;
 mod tasks;
 mod upstreams;
 mod version_lists;
@@ -39,8 +37,8 @@ use axum::http::StatusCode;
 
 pub(super) use confirm::confirm_offered;
 pub(super) use health::UpstreamState;
-pub(super) use lost::pull_again;
 pub(crate) use origins::{OriginClients, OriginFactory};
+pub(super) use packages::pull_again;
 pub(super) use tasks::SharedTasks;
 pub(crate) use upstreams::Upstreams;
 

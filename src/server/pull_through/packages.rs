@@ -23,9 +23,9 @@ use tokio::sync::watch;
 use provender_foundation::address::PackageId;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::task::run_blocking;
-use provender_mirror::EntryId;
 use provender_mirror::layout::provider_archive;
 use provender_mirror::providers::{MirrorProviderWriter, ProviderOptions};
+use provender_mirror::{CatalogId, EntryId, PackageFile};
 use provender_packages::report::{PackageOutcome, PackageStage, Reporter};
 use provender_protocols::http::MAX_BUFFERED_BYTES;
 
@@ -33,6 +33,8 @@ use crate::capacity::Pull;
 use crate::error::RequestError;
 use crate::monitoring::metrics::mark_miss;
 use crate::protocol::files::send_listed;
+use crate::pull_through::git;
+use crate::pull_through::modules::UpstreamModule;
 use crate::pull_through::providers::Provider;
 use crate::pull_through::tasks::wait_for;
 use crate::state::ServerState;
@@ -332,6 +334,37 @@ impl Reporter for ProgressSender {
     fn note(&self, text: &str) {
         tracing::info!("{text}");
     }
+}
+
+/// Pulls a missing package, which has to match its catalog. Does nothing unless its host is an
+/// upstream, so that clients cannot make the server contact other hosts (promise 9). A repository
+/// gets a new bundle, which may have another name.
+pub(crate) async fn pull_again(
+    state: &Arc<ServerState>,
+    file: &PackageFile,
+) -> Result<(), RequestError> {
+    let catalog = state.catalog_or_empty(&file.catalog).await?;
+    if catalog.get(&file.entry).is_some() {
+        tracing::warn!("`{}` is missing from the mirror", file.path);
+    }
+
+    if let Some(id) = file.package_id()
+        && let Some(provider) = Provider::new(state, &id.addr, &catalog).await
+    {
+        return store(&provider, &id).await;
+    }
+
+    if let (CatalogId::Module(addr), EntryId::Module(version)) = (&file.catalog, &file.entry)
+        && let Some(module) = UpstreamModule::new(state, addr, &catalog).await
+    {
+        return module.download(version.clone()).await;
+    }
+
+    if matches!(file.catalog, CatalogId::Repository(_)) {
+        git::update(state, &catalog.name(), None).await?;
+    }
+
+    Ok(())
 }
 
 #[cfg(test)]

@@ -25,8 +25,7 @@ use provender_protocols::registry::{
 use crate::error::RequestError;
 use crate::policy::provider_release;
 use crate::protocol::providers::checksums;
-use crate::protocol::reply::{Reply, to_json};
-use crate::protocol::urls::Urls;
+use crate::protocol::reply::{Reply, Urls, to_json};
 use crate::pull_through::cache::ResponseCache;
 use crate::pull_through::checksums::{find_checksums, has_digest};
 use crate::pull_through::health::RequestKind;

@@ -13,8 +13,8 @@ use provender_foundation::task::contain_panic;
 
 use crate::access::{AccessControl, Identity, host_check};
 use crate::error::RequestError;
-use crate::monitoring::middleware::around_request;
-use crate::protocol::urls::Urls;
+use crate::monitoring::metrics::around_request;
+use crate::protocol::reply::Urls;
 use crate::protocol::{archives, discovery, files, git, listing, modules, providers};
 use crate::pull_through::pull;
 use crate::routing::request::{accepts_html, base_url};

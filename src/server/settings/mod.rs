@@ -2,16 +2,14 @@
 //! from.
 //!
 //! - `cli_config` is the file for the tools, and `git_config` the optional one for git.
-//! - `credentials` adds a client's tokens to both files, and `serve` serves them.
+//! - `serve` serves both files, with a client's tokens.
 //! - `instructions` has the commands that install them.
-//! - `web_server` has the settings for a mirror behind another server, such as `nginx`.
+//! - `web_server` has the settings for a mirror behind another server, such as nginx.
 
 mod base_url;
 mod cli_config;
-mod credentials;
 mod git_config;
 mod instructions;
-mod nginx;
 pub(super) mod serve;
 mod web_server;
 

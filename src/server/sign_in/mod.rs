@@ -9,9 +9,9 @@
 //! 3. The code is redeemed with the client secret and the PKCE verifier. A tool sends its verifier
 //!    to `token`, and a browser has one in a cookie.
 //!
-//! `tool` and `browser` have the handlers. `issuer` talks to the issuer, and `claims` decides who
-//! may sign in. `user` and `jwt` make the tokens. `session` has a browser's cookie, which a token
-//! of the token file can get, too.
+//! `tool` and `browser` have the handlers. `issuer` talks to the issuer, and `claims` decides who may
+//! sign in. `jwt` makes the tokens of a [`User`]. `session` has a browser's cookie, which a token of
+//! the token file can get, too.
 //!
 //! Specifications:
 //!
@@ -24,7 +24,6 @@ mod issuer;
 mod jwt;
 pub(super) mod session;
 mod tool;
-mod user;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -34,13 +33,8 @@ use axum::http::StatusCode;
 use axum::http::header::CACHE_CONTROL;
 use axum::http::request::Parts;
 use axum::response::{IntoResponse, Redirect, Response};
+use ring::hmac;
 use serde::{Deserialize, Serialize};
-
-pub use claims::RequiredClaim;
-pub(super) use issuer::Issuer;
-pub(super) use jwt::{JwtError, Keys, TokenPurpose};
-pub(super) use tool::login_service;
-pub(super) use user::User;
 
 use provender_foundation::diagnostic::{Diagnostic, with_causes};
 use provender_foundation::secret::Secret;
@@ -53,7 +47,13 @@ use crate::routing::request::{base_url, query_parameter};
 use crate::routing::routes::SignInRoute;
 use crate::settings::BaseUrl;
 use crate::sign_in::issuer::Grant;
+use crate::sign_in::jwt::expiry;
 use crate::state::ServerState;
+
+pub use claims::RequiredClaim;
+pub(super) use issuer::Issuer;
+pub(super) use jwt::{JwtError, Keys, TokenPurpose};
+pub(super) use tool::login_service;
 
 /// How long a user may take on the issuer's pages.
 const LOGIN_TIMEOUT: Duration = Duration::from_mins(30);
@@ -204,4 +204,46 @@ fn issuer_code(request: &Parts) -> Result<String, SignInError> {
 
     query_parameter(request, "code")
         .ok_or_else(|| SignInError("the issuer sent no code".to_owned()))
+}
+
+/// A signed-in user, who may read but not publish.
+pub(crate) struct User<'a> {
+    subject: Subject,
+    /// The end of the login, in seconds since 1970.
+    expires: u64,
+    keys: &'a Keys,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Subject {
+    sub: String,
+}
+
+impl<'a> User<'a> {
+    fn new(keys: &'a Keys, name: String, lifetime: Duration) -> Self {
+        Self { subject: Subject { sub: name }, expires: expiry(lifetime), keys }
+    }
+
+    pub(crate) fn from_token(
+        keys: &'a Keys,
+        purpose: TokenPurpose<'_>,
+        token: &str,
+    ) -> Result<Self, JwtError> {
+        let payload = keys.verify(purpose, token)?;
+        Ok(Self { subject: payload.content, expires: payload.exp, keys })
+    }
+
+    /// The name of the user in the logs.
+    pub(crate) fn name(&self) -> &str {
+        &self.subject.sub
+    }
+
+    /// Issues a token that expires with the login, so that deriving tokens never extends a login.
+    pub(crate) fn token(&self, purpose: TokenPurpose<'_>) -> Secret {
+        self.keys.sign(purpose, self.expires, &self.subject)
+    }
+
+    pub(crate) fn url_key(&self) -> hmac::Key {
+        self.keys.url_key(self.name())
+    }
 }

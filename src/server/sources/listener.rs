@@ -27,8 +27,7 @@ use provender_exec::{Question, Route};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::{self, ConfinedPath, Durability};
 
-use crate::connection::listener::{ACCEPT_BACKOFF, http_builder};
-use crate::connection::tls::server_config;
+use crate::connection::{ACCEPT_BACKOFF, http_builder, server_config};
 
 /// Terragrunt sends a token to every port of its host. So the registry has a loopback address of its
 /// own, and servers on `127.0.0.1` neither get that token nor lose theirs.

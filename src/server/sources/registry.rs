@@ -27,8 +27,7 @@ use provender_protocols::registry::{ModuleLocation, ModuleRegistryClient};
 use super::supply::Refusal;
 use super::{SourceState, check_secret};
 use crate::error::RequestError;
-use crate::protocol::reply::{Reply, to_json};
-use crate::protocol::urls::Urls;
+use crate::protocol::reply::{Reply, Urls, to_json};
 use crate::routing::routes::{DEFAULT_HOST, ModuleRoute, Route, Service, UnqualifiedRoute};
 
 const CHUNK_LEN: usize = 64 << 10;

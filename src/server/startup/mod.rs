@@ -1,22 +1,20 @@
-//! Starts a server. `options` resolves the `request` with its `access` options, `exposure` refuses
-//! unsafe settings, and `checks` warns about settings that will not work.
+//! Starts a server. `options` resolves the request with its `access` options. `checks` refuses unsafe
+//! settings, and warns about those that will not work.
 
 mod access;
 mod checks;
-mod exposure;
 mod options;
-mod request;
 
 pub use access::AccessOptions;
 pub(crate) use access::random_secret;
-pub use request::{PullThroughRequest, ServeRequest};
+pub use options::{PullThroughRequest, ServeRequest};
 
 use std::path::{Path, PathBuf};
 
 use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::context::RunContext;
 
-use crate::connection::listener::Server;
+use crate::connection::Server;
 use crate::settings::{BaseUrl, ClientSetup};
 use crate::startup::checks::{check_own_hosts, check_pulling, check_serving};
 use crate::startup::options::resolve_options;

@@ -1,8 +1,10 @@
-//! Turns a request into the mirror and the options of a server.
+//! Turns the arguments of `provender serve` into the mirror and the options of a server.
 
-use std::path::Path;
+use std::net::SocketAddr;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use provender_foundation::address::Hostname;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_mirror::trust::TrustPolicy;
 use provender_mirror::{Mirror, existing_mirror, open_mirror};
@@ -12,15 +14,15 @@ use provender_protocols::signature::SignerFiles;
 use provender_settings::{PROJECT_FILE_NAME, home_dir, user_data_dir};
 
 use crate::activity::{ActivityMode, ActivityRecorder};
-use crate::connection::tls::TlsFiles;
-use crate::options::ServerOptions;
+use crate::connection::TlsFiles;
+use crate::monitoring::access_log::LogFormat;
 use crate::policy::{PolicyFiles, ReloadablePolicy};
-use crate::pull_through::origin_factory::{open_origin_factory, origin_factory};
+use crate::pull_through::origins::{open_origin_factory, origin_factory};
 use crate::pull_through::{PullThroughOptions, Upstreams};
-use crate::startup::access::load_access;
-use crate::startup::checks::warn_about_unused_options;
-use crate::startup::exposure::check_exposure;
-use crate::startup::request::ServeRequest;
+use crate::settings::BaseUrl;
+use crate::startup::access::{AccessOptions, load_access};
+use crate::startup::checks::{check_exposure, warn_about_unused_options};
+use crate::state::ServerOptions;
 use crate::upload::PublishingOptions;
 
 const DEFAULT_LIST_TTL: Duration = Duration::from_mins(5);
@@ -152,5 +154,45 @@ fn activity_mode(context: &RunContext<'_>, mirror: Option<&str>, pulls: bool) ->
         ActivityMode::Record
     } else {
         ActivityMode::ReadOnly
+    }
+}
+
+/// The arguments of `serve`.
+pub struct ServeRequest {
+    /// The mirror's location as the user wrote it; `None` for the configured or default mirror.
+    pub mirror: Option<String>,
+    pub listen: SocketAddr,
+    pub tls: Option<TlsFiles>,
+    /// Where clients reach the proxy in front of the server.
+    pub public_url: Option<BaseUrl>,
+    pub access: AccessOptions,
+    pub access_log: Option<LogFormat>,
+    /// The file with the signing keys of providers, relative to `--chdir`.
+    pub keys: Option<PathBuf>,
+    /// The largest release that a client may publish, in bytes.
+    pub max_upload_size: u64,
+    pub has_public_fallback: bool,
+    pub pull: PullThroughRequest,
+    /// The environment variables that look like options, but are misspelt or empty.
+    pub unused_variables: Vec<String>,
+}
+
+/// The options for pull-through.
+pub struct PullThroughRequest {
+    /// Whether `--pull-through` is given.
+    pub is_explicit: bool,
+    /// The hosts that `--upstream` names.
+    pub upstreams: Vec<Hostname>,
+    pub has_default_upstreams: bool,
+    pub list_ttl: Option<Duration>,
+    /// The limit for the total size of the mirror's packages, in bytes.
+    pub max_size: Option<u64>,
+}
+
+impl PullThroughRequest {
+    /// Whether the options turn on pull-through. The default mirror in the user's data directory
+    /// gets pull-through without any option.
+    fn is_enabled(&self) -> bool {
+        self.is_explicit || !self.upstreams.is_empty()
     }
 }

@@ -10,7 +10,7 @@
 //! are refused.
 
 use crate::address::go_url;
-use crate::address::module::source_error::ModuleSourceError;
+use crate::address::module::ModuleSourceError;
 use crate::address::tool::Tool;
 
 const GITHUB_FORM: &str = "`github.com/OWNER/REPOSITORY`";

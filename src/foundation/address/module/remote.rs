@@ -9,12 +9,9 @@ use std::fmt;
 use url::Url;
 
 use crate::address::RepositoryName;
-use crate::address::go_url;
-use crate::address::go_url::query_pairs;
-use crate::address::module::package_subdir::PackageSubdir;
-use crate::address::module::source_error::ModuleSourceError;
-use crate::address::module::subdir::SplitSource;
-use crate::address::module::{Getter, detect, subdir};
+use crate::address::go_url::{self, query_pairs};
+use crate::address::module::subdir::{self, PackageSubdir, SplitSource};
+use crate::address::module::{ModuleSourceError, detect};
 use crate::address::tool::Tool;
 use crate::secret::{Redacted, redact_url};
 
@@ -246,6 +243,59 @@ fn expand_shorthand(package: &str, tool: Tool) -> Result<String, ModuleSourceErr
         Some(getter) => format!("{getter}::{}", detected.url),
         None => detected.url,
     })
+}
+
+/// The prefix of a source before `::`, or else the scheme of its URL (facts/modules 1.4).
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Getter {
+    Http,
+    Https,
+    Git,
+    Hg,
+    S3,
+    Gcs,
+    /// An OCI registry. Only OpenTofu has this getter.
+    Oci,
+    File,
+    /// A getter that neither tool has. The names are case-sensitive, so `GIT` is unknown, too.
+    Unknown(String),
+}
+
+impl Getter {
+    const KNOWN: [Self; 8] =
+        [Self::Http, Self::Https, Self::Git, Self::Hg, Self::S3, Self::Gcs, Self::Oci, Self::File];
+
+    /// The getter with this case-sensitive name, or else [`Self::Unknown`].
+    pub fn from_name(name: &str) -> Self {
+        let known = Self::KNOWN.into_iter().find(|getter| getter.name() == name);
+        known.unwrap_or_else(|| Self::Unknown(name.to_owned()))
+    }
+
+    /// The name as written before `::`, e.g. `git`.
+    pub fn name(&self) -> &str {
+        match self {
+            Self::Http => "http",
+            Self::Https => "https",
+            Self::Git => "git",
+            Self::Hg => "hg",
+            Self::S3 => "s3",
+            Self::Gcs => "gcs",
+            Self::Oci => "oci",
+            Self::File => "file",
+            Self::Unknown(name) => name,
+        }
+    }
+
+    /// Whether the getter is `http` or `https`. Git over HTTP does not count.
+    pub fn is_http(&self) -> bool {
+        matches!(self, Self::Http | Self::Https)
+    }
+}
+
+impl fmt::Display for Getter {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.name())
+    }
 }
 
 #[cfg(test)]

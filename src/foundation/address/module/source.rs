@@ -6,12 +6,10 @@
 use std::fmt;
 
 use crate::address::hostname::Hostname;
-use crate::address::module::package_subdir::{OutsidePackageError, PackageSubdir};
+use crate::address::module::ModuleSourceError;
 use crate::address::module::registry::ModuleAddr;
 use crate::address::module::remote::RemoteModule;
-use crate::address::module::source_error::ModuleSourceError;
-use crate::address::module::subdir;
-use crate::address::module::subdir::clean_path;
+use crate::address::module::subdir::{self, OutsidePackageError, PackageSubdir, clean_path};
 use crate::address::tool::Tool;
 use crate::secret::Redacted;
 
@@ -189,6 +187,20 @@ impl fmt::Display for ModuleSource {
 fn normalize_local_path(text: &str) -> String {
     let clean = clean_path(&text.replace('\\', "/"));
     if clean.starts_with("../") { clean } else { format!("./{clean}") }
+}
+
+/// Who wrote the source of a module call. This decides whether the source may name local paths and
+/// use the user's credentials. With either, a third party's module could get private code copied
+/// into a mirror (promises 5 and 6).
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum SourceAuthor {
+    /// The user, in a module on this machine's disk. Only such a source may name a local path.
+    FirstParty,
+    /// A package that the user has named calls a source in its own organisation. The download may
+    /// use the user's credentials.
+    Organisation,
+    /// The source is in any other downloaded package, and is not trusted.
+    ThirdParty,
 }
 
 #[cfg(test)]

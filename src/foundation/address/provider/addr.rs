@@ -10,8 +10,9 @@ use std::str::FromStr;
 use std::sync::Arc;
 
 use crate::address::hostname::Hostname;
-use crate::address::provider::error::ProviderAddrError;
-use crate::address::provider::part::{normalize_type, parse_host, parse_namespace, parse_type};
+use crate::address::provider::{
+    ProviderAddrError, normalize_type, parse_host, parse_namespace, parse_type,
+};
 use crate::address::tool::Tool;
 use crate::serde_string::{deserialize_from_string, serialize_as_string};
 

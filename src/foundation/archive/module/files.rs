@@ -14,10 +14,9 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use crate::address::{contains_git_dir, normalize_file_name};
-use crate::archive::module::limits::ModuleLimits;
 use crate::archive::module::pack::FileFilter;
 use crate::diagnostic::{Classification, Classify, ErrorKind, UserDisplay};
-use crate::fs::{DiskError, WalkLimits, walk};
+use crate::fs::{DiskError, SafePath, WalkLimits, walk};
 
 /// The directory with git's own files, which are not part of the module and differ between equal
 /// clones.
@@ -170,6 +169,30 @@ impl RepositoryMarkers {
     /// A directory that git may take for a repository, or for the parent directory of one.
     fn find_repository(&self) -> Option<PathBuf> {
         self.head.intersection(&self.refs).chain(&self.git).next().cloned()
+    }
+}
+
+// The size limits of a module package, which keep an archive bomb from filling the disk
+// (promise 8).
+
+/// Limits for unpacking a module archive.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct ModuleLimits {
+    /// The total size of all files, and of a decompressed stream.
+    pub bytes: u64,
+    /// The maximum number of files and directories.
+    pub entries: usize,
+}
+
+impl ModuleLimits {
+    /// The maximum number of components in a path.
+    pub const MAX_DEPTH: usize = SafePath::MAX_DEPTH;
+}
+
+impl Default for ModuleLimits {
+    /// 2 GiB and 100,000 entries. Real modules have a few hundred kilobytes.
+    fn default() -> Self {
+        Self { bytes: 2 << 30, entries: 100_000 }
     }
 }
 

@@ -32,8 +32,7 @@ use crate::hash::{ModuleHash, PackageHash, PackageIdentity, Sha256Digest};
 use crate::hcl::MAX_CONFIG_BYTES;
 
 use crate::archive::h1::{DirectoryHashError, digest_lines, hash_lines, read_file, relative_name};
-use crate::archive::module::files::{ModuleFiles, ModuleFilesError};
-use crate::archive::module::limits::ModuleLimits;
+use crate::archive::module::files::{ModuleFiles, ModuleFilesError, ModuleLimits};
 use crate::archive::module::line_endings::TextHasher;
 use crate::archive::module::pack::{FileFilter, PackedFile, PackedFiles};
 

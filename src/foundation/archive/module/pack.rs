@@ -19,8 +19,7 @@ use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, DateTime, System, ZIP64_BYTES_THR, ZipWriter};
 
 use crate::address::contains_git_dir;
-use crate::archive::module::files::GIT_DIR_NAME;
-use crate::archive::module::limits::ModuleLimits;
+use crate::archive::module::files::{GIT_DIR_NAME, ModuleLimits};
 use crate::diagnostic::{Diagnostic, ErrorKind};
 use crate::fs::{ConfinedPath, DiskError, SafePath, open_file};
 
@@ -383,8 +382,7 @@ fn validate_name(name: &str, path: &Path) -> Result<(), Diagnostic> {
 #[cfg(unix)]
 mod tests {
     use super::*;
-    use crate::archive::module::format::ModuleFormat;
-    use crate::archive::module::unpack::unpack_module;
+    use crate::archive::module::unpack::{ModuleFormat, unpack_module};
     use std::fs;
     use std::os::unix::fs::{PermissionsExt, symlink};
 

@@ -11,8 +11,8 @@ use flate2::bufread::MultiGzDecoder;
 use lzma_rust2::XzReader;
 use tar::{Archive, Entry, Header};
 
-use crate::archive::module::error::ModuleArchiveError;
-use crate::archive::module::format::ModuleFormat;
+use crate::archive::module::ModuleArchiveError;
+use crate::archive::module::unpack::ModuleFormat;
 use crate::archive::module::writer::ModuleWriter;
 use crate::archive::zip_reader::display_name;
 use crate::fs::open_file;

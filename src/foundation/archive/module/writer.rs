@@ -6,9 +6,8 @@ use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
 
 use crate::address::contains_git_dir;
-use crate::archive::module::error::ModuleArchiveError;
-use crate::archive::module::files::GIT_DIR_NAME;
-use crate::archive::module::limits::ModuleLimits;
+use crate::archive::module::ModuleArchiveError;
+use crate::archive::module::files::{GIT_DIR_NAME, ModuleLimits};
 use crate::archive::zip_reader::display_name;
 use crate::fs::{ConfinedPath, SafePath, UnsafePathReason, create_new_file, set_permission_bits};
 

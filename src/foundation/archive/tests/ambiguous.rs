@@ -1,7 +1,7 @@
 //! Archives from which the tools could unpack other files, and their harmless neighbours.
 
 use super::{RawEntry, TestArchive, build_zip, entry, plugin};
-use crate::archive::error::{ArchiveError, ZipAmbiguity};
+use crate::archive::{ArchiveError, ZipAmbiguity};
 
 // The offsets of fields, counted back from the end of an archive without a comment.
 const END: usize = 22;

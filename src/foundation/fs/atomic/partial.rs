@@ -7,17 +7,16 @@
 use std::fs::{File, OpenOptions, TryLockError};
 use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use tempfile::{NamedTempFile, TempPath};
 
-use crate::fs::atomic::partial_guard::PartialFileGuard;
-use crate::fs::atomic::temp::TempFile;
-use crate::fs::atomic::temp_name::{PART_SUFFIX, TEMP_PREFIX};
+use crate::fs::atomic::temp::{PART_SUFFIX, TEMP_PREFIX, TempFile};
 use crate::fs::error::DiskError;
 use crate::fs::path::confined::ConfinedPath;
-use crate::fs::path::normalize::parent_or_current_dir;
+use crate::fs::path::resolved::parent_or_current_dir;
 use crate::fs::system;
-use crate::fs::system::types::ReadableBy;
+use crate::fs::system::ReadableBy;
 use crate::hash::Sha256Digest;
 
 /// The name of a partial download whose complete file has this digest.
@@ -127,14 +126,62 @@ fn reopen(path: &Path) -> io::Result<Option<File>> {
     }
 }
 
-#[cfg(test)]
-#[cfg(unix)]
+/// A partial download is only kept if the complete file has at least this size. Smaller files are
+/// quick to download again.
+const MIN_RESUMABLE_SIZE: u64 = 1 << 20;
+
+/// Decides what happens to a partial download that is dropped before it is moved into place.
+#[derive(Debug)]
+pub(crate) struct PartialFileGuard {
+    path: PathBuf,
+    should_keep: bool,
+    /// The size of the complete file, as far as it is known.
+    total_size: AtomicU64,
+}
+
+impl PartialFileGuard {
+    /// A file that `has_content` was kept by an earlier run, so it counts as large enough to keep.
+    pub(crate) fn new(path: PathBuf, has_content: bool) -> Self {
+        let total_size = AtomicU64::new(if has_content { MIN_RESUMABLE_SIZE } else { 0 });
+        Self { path, should_keep: true, total_size }
+    }
+
+    pub(crate) fn discard(&mut self) {
+        self.should_keep = false;
+    }
+
+    pub(crate) fn set_total_size(&self, total_size: u64) {
+        self.total_size.store(total_size, Ordering::Relaxed);
+    }
+
+    /// Call this after the file was renamed. Then there is nothing to remove.
+    pub(crate) fn disarm(mut self) {
+        self.path = PathBuf::new();
+    }
+}
+
+impl Drop for PartialFileGuard {
+    fn drop(&mut self) {
+        if self.path.as_os_str().is_empty() {
+            return;
+        }
+
+        let size = self.path.symlink_metadata().map_or(0, |metadata| metadata.len());
+        let total_size = self.total_size.load(Ordering::Relaxed).max(size);
+        if self.should_keep && size > 0 && total_size >= MIN_RESUMABLE_SIZE {
+            tracing::info!("keeping `{}` for the next run", self.path.display());
+        } else if let Err(error) = std::fs::remove_file(&self.path) {
+            tracing::info!("cannot remove `{}`: {error}", self.path.display());
+        }
+    }
+}
+
+#[cfg(all(test, unix))]
 mod tests {
     use std::fs;
     use std::io::Write;
 
     use super::*;
-    use crate::fs::atomic::partial_guard::MIN_RESUMABLE_SIZE;
 
     const DIGEST: Sha256Digest = Sha256Digest([7; 32]);
 

@@ -5,13 +5,13 @@ use std::io;
 use std::path::Path;
 use std::time::Duration;
 
-use crate::fs::atomic::temp_name::{PART_SUFFIX, TEMP_PREFIX, TEMP_SUFFIX};
+use crate::fs::atomic::temp::{PART_SUFFIX, TEMP_PREFIX, TEMP_SUFFIX};
 use crate::fs::error::DiskError;
-use crate::fs::lock::file::FileLock;
+use crate::fs::lock::FileLock;
 use crate::fs::path::confined::ConfinedPath;
 use crate::fs::system;
 use crate::fs::tree::directory::{TempDir, remove_dir_all};
-use crate::fs::tree::list::file_names;
+use crate::fs::tree::walk::file_names;
 
 /// Partial downloads are kept for this long.
 const PARTIAL_MAX_AGE: Duration = Duration::from_hours(7 * 24);

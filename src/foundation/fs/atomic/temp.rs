@@ -8,14 +8,13 @@ use tempfile::NamedTempFile;
 use tokio::task::spawn_blocking;
 
 use crate::fs::atomic::move_into_place::{Durability, move_into_place, sync_dir, sync_file};
-use crate::fs::atomic::partial_guard::PartialFileGuard;
-use crate::fs::atomic::temp_name::temp_builder;
+use crate::fs::atomic::partial::PartialFileGuard;
 use crate::fs::error::DiskError;
-use crate::fs::lock::file::InUseMarker;
+use crate::fs::lock::InUseMarker;
 use crate::fs::path::confined::ConfinedPath;
-use crate::fs::path::normalize::parent_or_current_dir;
+use crate::fs::path::resolved::parent_or_current_dir;
 use crate::fs::system;
-use crate::fs::system::types::ReadableBy;
+use crate::fs::system::ReadableBy;
 use crate::fs::tree::directory::TempDir;
 
 /// A file that is being written. Dropping it removes it; `TempFile::persist` moves it into place.
@@ -183,10 +182,42 @@ impl Write for TempFile {
     }
 }
 
+/// The prefix of all temporary files and directories. `terraform` and `tofu` ignore such names.
+pub(crate) const TEMP_PREFIX: &str = ".provender-";
+
+/// The suffix of temporary files, which distinguishes them from our other hidden files.
+pub(crate) const TEMP_SUFFIX: &str = ".tmp";
+
+/// The suffix of partial downloads.
+pub(crate) const PART_SUFFIX: &str = ".part";
+
+/// The naming scheme of temporary files and directories.
+pub(crate) fn temp_builder() -> tempfile::Builder<'static, 'static> {
+    let mut builder = tempfile::Builder::new();
+    builder.prefix(TEMP_PREFIX).suffix(TEMP_SUFFIX).rand_bytes(10);
+    builder
+}
+
+/// Whether a path is one of our temporary files or partial downloads. The name alone is not enough,
+/// since a directory with such a name could hide files.
+pub fn is_temp_file(path: &Path) -> bool {
+    is_temp_name(&path.file_name().unwrap_or_default().to_string_lossy())
+        && path.symlink_metadata().is_ok_and(|metadata| metadata.is_file())
+}
+
+/// Whether `name` follows the naming scheme of temporary files or partial downloads.
+pub fn is_temp_name(name: &str) -> bool {
+    let Some(rest) = name.strip_prefix(TEMP_PREFIX) else {
+        return false;
+    };
+
+    let stem = rest.strip_suffix(PART_SUFFIX).or_else(|| rest.strip_suffix(TEMP_SUFFIX));
+    stem.is_some_and(|stem| stem.chars().all(|c| c.is_ascii_alphanumeric()))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::fs::atomic::temp_name::{TEMP_PREFIX, TEMP_SUFFIX, is_temp_file};
 
     #[test]
     fn persist_replaces_the_target_and_leaves_nothing_else() {

@@ -14,7 +14,7 @@ use std::path::{Component, Display, Path, PathBuf};
 use crate::diagnostic::{UserDisplay, UserPath};
 use crate::fs::error::{DiskError, SymlinkInPathError};
 use crate::fs::system;
-use crate::fs::system::types::Access;
+use crate::fs::system::Access;
 
 /// A path that starts with a trusted directory, which the user specified or this program owns. The
 /// path of that directory may contain links; links below it are not followed. The last component

@@ -1,11 +1,9 @@
 //! Paths that stay inside their directory (promise 2).
 //!
 //! `safe` checks names from outside, `confined` confines writes, and `read_root` confines reads.
-//! `normalize`, `resolved` and `case` decide whether two paths are the same.
+//! `resolved` decides whether two paths are the same.
 
-pub(super) mod case;
 pub(super) mod confined;
-pub(super) mod normalize;
 pub(super) mod read_root;
 pub(super) mod resolved;
 pub(super) mod safe;

@@ -8,8 +8,8 @@ use std::sync::Arc;
 use serde_json::Value;
 
 use crate::diagnostic::UserDisplay;
+use crate::fs::file::{read, read_without_links};
 use crate::fs::path::resolved::ResolvedPath;
-use crate::fs::read::{read, read_without_links};
 use crate::fs::system::canonicalize;
 
 /// The directory that an untrusted configuration may read: its downloaded package, or the user's

@@ -1,4 +1,4 @@
-//! Resolves symlinks, and records the paths that the result depends on.
+//! Which file a path means: by its symlinks, by the case of its letters, or lexically.
 //!
 //! A check only holds if the tools find the same file later. Attacks and defences:
 //! - *A link through `/proc/self/cwd`*, which resolves differently in each process: refused.
@@ -10,6 +10,9 @@ use std::io;
 use std::path::{Component, Path, PathBuf};
 
 use crate::fs::system::{canonicalize, canonicalize_without_links};
+use crate::fs::tree::walk::file_names;
+
+pub use crate::diagnostic::normalize_path;
 
 /// The maximum number of components in all symlink targets of one path.
 const MAX_STEPS: usize = 1000;
@@ -156,6 +159,46 @@ pub fn to_slash_string(path: &Path) -> String {
     path.to_string_lossy().replace(std::path::MAIN_SEPARATOR, "/")
 }
 
+/// Whether the file system of `dir` treats names that differ only in case as the same. Writes
+/// nothing: it looks up the directory, or its nearest parent whose name has letters, with the case
+/// swapped.
+pub fn is_case_insensitive(dir: &Path) -> bool {
+    let Ok(real) = crate::fs::canonicalize(dir) else {
+        return false;
+    };
+
+    let mut names = real.ancestors().filter_map(|dir| {
+        let name = dir.file_name()?.to_str()?;
+        let parent = dir.parent()?;
+        let swapped: String = name.chars().map(swap_case).collect();
+        (swapped != name).then_some((parent, swapped))
+    });
+
+    names.next().is_some_and(|(parent, swapped)| {
+        // If a directory with exactly that name exists, it is a different one.
+        parent.join(&swapped).exists()
+            && !file_names(parent).is_ok_and(|names| names.contains(&swapped))
+    })
+}
+
+fn swap_case(c: char) -> char {
+    if c.is_ascii_uppercase() { c.to_ascii_lowercase() } else { c.to_ascii_uppercase() }
+}
+
+/// The path that leads from the directory `from` to `to`. Both must be absolute and normalised.
+pub fn relative_path(from: &Path, to: &Path) -> PathBuf {
+    normalize_path(&pathdiff::diff_paths(to, from).unwrap_or_else(|| to.to_owned()))
+}
+
+/// The directory that contains `path`.
+pub(crate) fn parent_or_current_dir(path: &Path) -> &Path {
+    match path.parent() {
+        Some(parent) if parent.as_os_str().is_empty() => Path::new("."),
+        Some(parent) => parent,
+        None => path,
+    }
+}
+
 #[cfg(all(test, unix))]
 mod tests {
     use std::os::unix::fs::symlink;
@@ -233,5 +276,19 @@ mod tests {
 
         assert!(resolve_links(&base, "loop").is_err());
         assert!(resolve_links(&base, "nope").is_err());
+    }
+}
+
+#[cfg(all(test, target_os = "linux"))]
+mod case_tests {
+    use super::*;
+
+    #[test]
+    fn directories_that_differ_in_case_are_distinct() {
+        let dir = tempfile::tempdir().unwrap();
+        for name in ["Here", "hERE"] {
+            std::fs::create_dir(dir.path().join(name)).unwrap();
+            assert!(!is_case_insensitive(&dir.path().join(name)));
+        }
     }
 }

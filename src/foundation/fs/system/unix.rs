@@ -11,7 +11,7 @@ use std::os::unix::fs::{
 use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use crate::fs::system::types::{Access, FileIdentity, ReadableBy};
+use crate::fs::system::{Access, FileIdentity, ReadableBy};
 
 /// Sets the permissions of an existing file, without the special bits.
 pub(crate) fn change_mode(path: &Path, mode: u32) -> io::Result<()> {

@@ -18,7 +18,7 @@ use std::io;
 use std::os::windows::fs::{FileExt, MetadataExt, OpenOptionsExt, symlink_file};
 use std::path::{Component, Path, PathBuf, Prefix};
 
-use crate::fs::system::types::{Access, FileIdentity, ReadableBy};
+use crate::fs::system::{Access, FileIdentity, ReadableBy};
 
 const FILE_SHARE_READ: u32 = 1;
 const FILE_SHARE_DELETE: u32 = 4;

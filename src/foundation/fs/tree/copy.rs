@@ -1,4 +1,4 @@
-//! Copying a directory with everything in it.
+//! Copying a directory with everything in it, and replacing the hard links of such a copy.
 
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
@@ -6,13 +6,15 @@ use std::{fmt, fs, io};
 
 use walkdir::DirEntry;
 
-use crate::fs::copy::copy_file;
+use crate::fs::atomic::move_into_place::rename;
 use crate::fs::error::{
     DiskError, SymlinkInPathError, not_regular_file_error, unsupported_file_type_error,
 };
+use crate::fs::file::copy_file;
 use crate::fs::path::confined::ConfinedPath;
 use crate::fs::system;
 use crate::fs::tree::digest::{TreeDigest, TreeHasher};
+use crate::fs::tree::directory::TempDir;
 use crate::fs::tree::modes::set_permission_bits;
 use crate::fs::tree::walk::{WalkLimits, metadata, walk};
 
@@ -238,6 +240,44 @@ fn resolve_file_within(root: &Path, link: &Path) -> io::Result<PathBuf> {
     if real.is_file() { Ok(real) } else { Err(not_regular_file_error()) }
 }
 
+/// Replaces each file below `dir` that has several names with a clone or a copy, atomically. A
+/// program that runs from such a file is not disturbed.
+///
+/// Follows no symlink, and skips `.git`, where git links files that never change.
+///
+/// Fails if the tree cannot be listed, the parent of `dir` is not writable, or a file cannot be
+/// copied or replaced.
+pub fn break_hard_links(dir: &ConfinedPath) -> Result<(), DiskError> {
+    if !dir.exists_without_links() {
+        return Ok(());
+    }
+
+    let mut linked = Vec::new();
+    let mut entries = walk(dir.unchecked(), WalkLimits::default());
+    while let Some(entry) = entries.next().transpose()? {
+        if entry.file_name() == ".git" {
+            entries.exclude(&entry);
+        } else if entry.file_type().is_file() && system::has_hard_links(&metadata(&entry)?) {
+            linked.push(entry.into_path());
+        }
+    }
+
+    if linked.is_empty() {
+        return Ok(());
+    }
+
+    let staged = TempDir::create_beside(dir)?;
+    let copy = staged.path().unchecked().join("file");
+    for file in &linked {
+        if !system::reflink(file, &copy).map_err(DiskError::wrap("copy", file))? {
+            copy_file(file, &copy)?;
+        }
+        rename(&copy, file).map_err(DiskError::wrap("replace", file))?;
+    }
+
+    Ok(())
+}
+
 #[cfg(all(test, unix))]
 mod tests {
     use std::os::unix::fs::{MetadataExt, PermissionsExt, symlink};
@@ -335,7 +375,7 @@ mod tests {
 
         copy_tree(&from, &ConfinedPath::new(&to), CopyOptions::VISIBLE).unwrap();
 
-        let mut names: Vec<String> = crate::fs::tree::list::file_names(&to).unwrap();
+        let mut names: Vec<String> = crate::fs::tree::walk::file_names(&to).unwrap();
         names.sort();
         assert_eq!(names, ["broken", "d", "l"]);
         assert_eq!(fs::read_link(to.join("l")).unwrap(), Path::new("d/x.sh"));

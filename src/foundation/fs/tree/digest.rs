@@ -11,12 +11,10 @@ use serde::{Deserialize, Serialize};
 use sha2::Digest;
 use walkdir::DirEntry;
 
-use crate::fs::digest::MAX_PACKAGE_SIZE;
 use crate::fs::error::{DiskError, unsupported_file_type_error};
-use crate::fs::read::open_file;
-use crate::fs::read_buffer::ReadBuffer;
+use crate::fs::file::{MAX_PACKAGE_SIZE, ReadBuffer, open_file};
 use crate::fs::system;
-use crate::fs::system::executable::create_new_file;
+use crate::fs::system::permissions::create_new_file;
 use crate::fs::tree::walk::{WalkLimits, metadata, walk};
 use crate::hash::{Sha256Digest, Sha256Hasher};
 

@@ -4,13 +4,12 @@ use std::fs::{self, File};
 use std::io;
 use std::path::Path;
 
-use crate::fs::atomic::move_into_place::{Durability, move_into_place};
-use crate::fs::atomic::retry::retry_while_blocked;
-use crate::fs::atomic::temp_name::temp_builder;
+use crate::fs::atomic::move_into_place::{Durability, move_into_place, retry_while_blocked};
+use crate::fs::atomic::temp::temp_builder;
 use crate::fs::error::DiskError;
-use crate::fs::lock::file::{FileLock, InUseMarker};
+use crate::fs::lock::{FileLock, InUseMarker};
 use crate::fs::path::confined::ConfinedPath;
-use crate::fs::path::normalize::parent_or_current_dir;
+use crate::fs::path::resolved::parent_or_current_dir;
 use crate::fs::system;
 
 /// Creates `path` and its missing parents.

@@ -14,7 +14,7 @@ use crate::fs::error::{DiskError, not_regular_file_error};
 use crate::fs::path::confined::ConfinedPath;
 use crate::fs::path::resolved::to_slash_string;
 use crate::fs::system;
-use crate::fs::system::types::FileIdentity;
+use crate::fs::system::FileIdentity;
 use crate::fs::tree::walk::{WalkLimits, walk};
 use crate::hash::Sha256Digest;
 

@@ -7,8 +7,6 @@ pub(super) mod copy;
 pub(super) mod digest;
 pub(super) mod directory;
 pub(super) mod fingerprint;
-pub(super) mod list;
 pub(super) mod modes;
 pub(super) mod repeated_copy;
-pub(super) mod unshare;
 pub(super) mod walk;

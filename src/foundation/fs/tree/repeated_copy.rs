@@ -12,7 +12,7 @@ use crate::fs::error::DiskError;
 use crate::fs::path::confined::ConfinedPath;
 use crate::fs::tree::copy::{CopyOptions, copy_tree, is_hidden};
 use crate::fs::tree::walk::{WalkLimits, metadata, walk};
-use crate::fs::{read, system};
+use crate::fs::{file, system};
 
 /// The maximum size of one tree in memory, and of all that a process keeps.
 const MAX_TREE_BYTES: u64 = 4 << 20;
@@ -69,7 +69,7 @@ impl KeptTree {
                 if std::mem::take(&mut may_share_blocks) && can_share_blocks(entry.path(), to) {
                     return None;
                 }
-                content = read::read(entry.path(), metadata.len()).ok()?;
+                content = file::read(entry.path(), metadata.len()).ok()?;
             }
             tree.entries.push((entry.relative_path().to_owned(), metadata, content));
         }

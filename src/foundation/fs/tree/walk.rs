@@ -1,6 +1,6 @@
-//! The recursive walk over a directory.
+//! Listing a directory, and the recursive walk over it.
 
-use std::fs::Metadata;
+use std::fs::{self, Metadata};
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -115,8 +115,36 @@ pub(crate) fn metadata(entry: &DirEntry) -> Result<Metadata, DiskError> {
     entry.path().symlink_metadata().map_err(DiskError::wrap("access", entry.path()))
 }
 
-#[cfg(test)]
-#[cfg(unix)]
+/// The names of the entries in `dir`, in any order. Names that are not Unicode are skipped.
+///
+/// Fails if `dir` is missing or cannot be listed.
+pub fn file_names(dir: &Path) -> Result<Vec<String>, DiskError> {
+    let read_error = || DiskError::wrap("read the directory", dir);
+    let mut names = Vec::new();
+    for entry in fs::read_dir(dir).map_err(read_error())? {
+        let name = entry.map_err(read_error())?.file_name();
+        names.extend(name.into_string());
+    }
+    Ok(names)
+}
+
+/// The names and paths of all entries in `dir`, sorted. A name that is not Unicode has replacement
+/// characters, so that it is reported as unknown instead of overlooked.
+///
+/// Fails if `dir` is missing or cannot be listed.
+pub fn sorted_entries(dir: &Path) -> Result<Vec<(String, PathBuf)>, DiskError> {
+    let read_error = || DiskError::wrap("read the directory", dir);
+    let mut entries = Vec::new();
+    for entry in fs::read_dir(dir).map_err(read_error())? {
+        let entry = entry.map_err(read_error())?;
+        entries.push((entry.file_name().to_string_lossy().into_owned(), entry.path()));
+    }
+
+    entries.sort_unstable();
+    Ok(entries)
+}
+
+#[cfg(all(test, unix))]
 mod tests {
     use std::fs;
     use std::os::unix::fs::symlink;
@@ -188,5 +216,20 @@ mod tests {
         fs::remove_dir_all(root.path().join("a")).unwrap();
 
         assert_eq!(entries.flatten().count(), 2);
+    }
+}
+
+#[cfg(test)]
+mod list_tests {
+    use super::*;
+
+    #[test]
+    fn lists_names_and_reports_a_missing_directory() {
+        let root = tempfile::tempdir().unwrap();
+        fs::write(root.path().join("a"), "").unwrap();
+        assert_eq!(file_names(root.path()).unwrap(), ["a"]);
+
+        let missing = root.path().join("none");
+        assert_eq!(file_names(&missing).unwrap_err().path, missing);
     }
 }

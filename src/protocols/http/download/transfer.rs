@@ -16,14 +16,14 @@ use crate::http::attempt::{
 use crate::http::client::Client;
 use crate::http::download::hashing_writer::HashingWriter;
 use crate::http::download::ranges::{RangeDownload, RangeSource};
-use crate::http::download::request::{DownloadProgress, DownloadRequest, DownloadedFile};
 use crate::http::download::resume::{ContentRange, Validator, request_from_offset};
 use crate::http::download::speed_monitor::SpeedMonitor;
+use crate::http::download::{DownloadProgress, DownloadRequest, DownloadedFile};
 use crate::http::error::HttpError;
 use crate::http::get::{MAX_ERROR_BODY_SIZE, OverflowPolicy, ends_with_connection, read_response};
-use crate::http::refusal_reason::{refusal_reason, sent_secrets};
 use crate::http::response::header_str;
-use crate::http::retry::attempts::Attempts;
+use crate::http::response_details::{refusal_reason, sent_secrets};
+use crate::http::retry::Attempts;
 use crate::http::retry::rate_limiter::Permit;
 use crate::http::transport_error::TransportError;
 

@@ -10,9 +10,7 @@ use provender_foundation::fs::{ConfinedPath, TempFile};
 use provender_foundation::hash::Sha256Digest;
 
 use crate::http::client::Client;
-use crate::http::download::request::{
-    DownloadProgress, DownloadRequest, DownloadedFile, NoProgress,
-};
+use crate::http::download::{DownloadProgress, DownloadRequest, DownloadedFile, NoProgress};
 use crate::http::error::HttpError;
 use crate::http::options::ClientOptions;
 use crate::http::tests::server::{ScriptedResponse, Server, client, fast_retries, gzip, options};

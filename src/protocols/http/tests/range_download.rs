@@ -11,9 +11,7 @@ use provender_foundation::hash::Sha256Digest;
 
 use crate::http::client::Client;
 use crate::http::download::ranges::{RANGE_SIZE, RangeSource};
-use crate::http::download::request::{
-    DownloadProgress, DownloadRequest, DownloadedFile, NoProgress,
-};
+use crate::http::download::{DownloadProgress, DownloadRequest, DownloadedFile, NoProgress};
 use crate::http::error::HttpError;
 use crate::http::options::ClientOptions;
 use crate::http::tests::server::{ScriptedResponse, Server, fast_retries, options};

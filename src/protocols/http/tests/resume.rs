@@ -7,7 +7,7 @@ use sha2::{Digest, Sha256};
 use provender_foundation::fs::{ConfinedPath, TempFile};
 use provender_foundation::hash::Sha256Digest;
 
-use crate::http::download::request::{DownloadRequest, DownloadedFile, NoProgress};
+use crate::http::download::{DownloadRequest, DownloadedFile, NoProgress};
 use crate::http::error::HttpError;
 use crate::http::tests::server::{ScriptedResponse, Server, client, fast_retries};
 

@@ -13,7 +13,7 @@ use url::Url;
 
 use crate::http::client::Client;
 use crate::http::options::ClientOptions;
-use crate::http::retry::policy::RetryPolicy;
+use crate::http::retry::RetryPolicy;
 
 /// The response to one request. The connection is closed afterwards.
 pub(super) struct ScriptedResponse {

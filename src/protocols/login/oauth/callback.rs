@@ -19,9 +19,8 @@ use url::{Url, form_urlencoded};
 use provender_foundation::secret::Secret;
 
 use crate::http::is_loopback;
-use crate::login::oauth::authorization::CALLBACK_PATH;
-use crate::login::oauth::error_response::OAuthErrorResponse;
-use crate::login::oauth::pkce::encode_random_bytes;
+use crate::login::oauth::OAuthErrorResponse;
+use crate::login::oauth::authorization::{CALLBACK_PATH, encode_random_bytes};
 
 /// The state of one login: 256 random bits that only its callback knows.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -17,7 +17,7 @@ use provender_foundation::json;
 use provender_foundation::secret::RedactedUrl;
 
 use crate::http::is_https_or_loopback;
-use crate::registry::discovery::service_url::{ServiceUrlError, resolve_service_url};
+use crate::registry::discovery::services::{ServiceUrlError, resolve_service_url};
 
 /// Lower ports are reserved for system services.
 const MIN_PORT: u16 = 1024;

@@ -7,15 +7,11 @@
 //! <https://developer.hashicorp.com/terraform/internals/remote-service-discovery>
 
 mod client;
-mod host_block_json;
 mod login_service;
-mod media_type;
-mod service_url;
 mod services;
 
 pub use client::DiscoveryClient;
+pub(crate) use client::parse_media_type;
 pub use login_service::{Grant, LoginService, LoginServiceError};
-pub(crate) use media_type::parse_media_type;
-pub use service_url::ServiceUrlError;
 pub(crate) use services::RegistryKind;
-pub use services::{ServiceId, Services};
+pub use services::{ServiceId, ServiceUrlError, Services};

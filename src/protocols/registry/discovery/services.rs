@@ -2,18 +2,18 @@
 
 use std::collections::BTreeMap;
 
-use serde_json::Value;
+use serde_json::{Map, Number, Value};
 use url::Url;
 
 use provender_foundation::address::Hostname;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
-use provender_foundation::json;
-use provender_foundation::json::JsonError;
+use provender_foundation::json::{self, JsonError};
 use provender_foundation::secret::{RedactedUrl, excerpt};
+use provender_settings::ServiceValue;
+use provender_settings::hcl1::{Body, Value as Setting, ValueKind};
 
 use crate::http::{is_https_or_loopback, is_safe_reference, upgrade_reference};
 use crate::registry::discovery::login_service::{LoginService, LoginServiceError};
-use crate::registry::discovery::service_url::resolve_service_url;
 
 /// The id of the login service, the only service whose value is an object instead of a URL.
 pub(crate) const LOGIN_SERVICE: &str = "login.v1";
@@ -232,6 +232,102 @@ fn redact(value: &str) -> String {
         Ok(url) => RedactedUrl::new(&url).to_string(),
         Err(_) => excerpt(value, 200),
     }
+}
+
+// Resolves the URL of a service (facts/providers 1.13, facts/login 1).
+//
+// The values come from discovery documents and may be hostile. Schemes other than http and https,
+// user information that would become an `Authorization` header, and malformed relative references
+// are refused.
+
+/// Why a value in a discovery document is not a usable URL.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[error("{}", self.reason())]
+pub enum ServiceUrlError {
+    NotAUrl,
+    Scheme,
+    UserInformation,
+}
+
+impl ServiceUrlError {
+    /// The reason, for use after a colon.
+    pub(crate) fn reason(self) -> &'static str {
+        match self {
+            Self::NotAUrl => "it is not a URL",
+            Self::Scheme => "its scheme is neither `https` nor `http`",
+            Self::UserInformation => "it contains a user name or password",
+        }
+    }
+}
+
+/// Resolves `value` against `base`, the final URL of the discovery document. The fragment is
+/// removed.
+pub(crate) fn resolve_service_url(base: &Url, value: &str) -> Result<Url, ServiceUrlError> {
+    if has_colon_without_scheme(value) {
+        return Err(ServiceUrlError::NotAUrl);
+    }
+
+    let mut url = base.join(value).map_err(|_| ServiceUrlError::NotAUrl)?;
+    if !matches!(url.scheme(), "http" | "https") {
+        return Err(ServiceUrlError::Scheme);
+    }
+    if !url.username().is_empty() || url.password().is_some() {
+        return Err(ServiceUrlError::UserInformation);
+    }
+
+    url.set_fragment(None);
+    Ok(url)
+}
+
+/// Whether the first segment of `value` has a colon that does not end a scheme. RFC 3986, section
+/// 4.2, does not allow such relative references, but the URL parser reads them as paths.
+fn has_colon_without_scheme(value: &str) -> bool {
+    let first = value.split(['/', '?', '#']).next().unwrap_or_default();
+    let Some((scheme, _)) = first.split_once(':') else {
+        return false;
+    };
+
+    let is_scheme = scheme.starts_with(|c: char| c.is_ascii_alphabetic())
+        && scheme.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '+' | '-' | '.'));
+    !is_scheme
+}
+
+/// The value of a service. A list with one object is converted to that object, since the JSON form
+/// of the CLI configuration writes blocks like this (facts/login 1).
+pub(crate) fn service_to_json(value: &ServiceValue) -> Value {
+    match value {
+        ServiceValue::Url(text) => Value::String(text.clone()),
+        ServiceValue::Other(setting) => match setting.kind.as_list() {
+            Some([only]) => to_json(only),
+            Some(_) | None => to_json(setting),
+        },
+    }
+}
+
+fn to_json(setting: &Setting) -> Value {
+    match &setting.kind {
+        ValueKind::Null => Value::Null,
+        ValueKind::Bool(flag) => Value::Bool(*flag),
+        ValueKind::Number(text) => to_json_number(text),
+        ValueKind::String(text) => Value::String(text.clone()),
+        ValueKind::List(values) => Value::Array(values.iter().map(to_json).collect()),
+        ValueKind::Object(body) => Value::Object(to_json_object(body)),
+    }
+}
+
+/// Converts an HCL body to a JSON object. If members have the same name, the last one wins.
+fn to_json_object(body: &Body) -> Map<String, Value> {
+    let members = body.items.iter().filter_map(|item| {
+        let key = item.keys.first()?;
+        Some((key.text.clone(), to_json(&item.value)))
+    });
+    members.collect()
+}
+
+/// Converts an HCL number. If JSON does not allow its spelling, it becomes a string.
+fn to_json_number(text: &str) -> Value {
+    let parsed: Result<Number, _> = text.parse();
+    parsed.map_or_else(|_| Value::String(text.to_owned()), Value::Number)
 }
 
 #[cfg(test)]

@@ -8,7 +8,7 @@ use serde::Deserialize;
 use provender_foundation::address::{Hostname, ModuleAddr, ProviderAddr, Tool};
 use provender_foundation::secret::{excerpt, sanitize_server_text};
 
-use crate::registry::listing::page::ListingEntry;
+use crate::registry::listing::paged::ListingEntry;
 
 /// The providers or modules of a host, or of one of its namespaces.
 #[derive(Debug, Clone, PartialEq, Eq)]

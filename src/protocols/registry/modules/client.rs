@@ -1,7 +1,7 @@
 //! The module registry protocol, version 1 (facts/modules 2).
 //!
-//! Hostile input: responses from any registry that an address names. Their size is limited, and
-//! `response` checks their types. Attacks and defences:
+//! Hostile input: responses from any registry that an address names. Their size is limited, and their
+//! types are checked. Attacks and defences:
 //! - *A location on the local disk* (`file:`, also after `git::`), which `terraform` and `tofu`
 //!   accept: refused.
 //! - *A location that is a local path or refers to another registry*: refused, as in `terraform`
@@ -31,10 +31,9 @@ use crate::http::{
 };
 use crate::registry::api_client::{ApiClient, ApiRequest, ApiResponse};
 use crate::registry::discovery::{DiscoveryClient, RegistryKind};
-use crate::registry::modules::response::{AvailableModuleVersions, ModuleDownloadResponse};
+use crate::registry::modules::{AvailableModuleVersions, ModuleDownloadResponse, SpecifiedModule};
 use crate::registry::providers::protocol_violation;
-use crate::registry::published_at::MissingDatePolicy;
-use crate::registry::specified_module::SpecifiedModule;
+use crate::registry::release::MissingDatePolicy;
 
 /// The size limit for a `versions` response. Real ones have a few hundred kilobytes, including the
 /// readme texts.

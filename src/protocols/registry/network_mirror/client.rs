@@ -2,8 +2,8 @@
 //!
 //! Hostile input: the responses of a mirror that the user configured, possibly changed by someone
 //! on the network path.
-//! - Documents are capped and must have a JSON content type. `index` and `version` check their
-//!   types; a null archive is an error.
+//! - Documents are capped and must have a JSON content type. Their types are checked; a null archive
+//!   is an error.
 //! - The token of the mirror's host is sent only with the two JSON calls. It is dropped when a
 //!   redirect changes scheme, host or port (`http`).
 //! - An archive's URL may point to any host (facts/providers 8.6), but not to a file. Plain http,
@@ -30,8 +30,7 @@ use crate::http::{
     upgrade_reference,
 };
 use crate::registry::discovery::parse_media_type;
-use crate::registry::network_mirror::index::MirrorIndex;
-use crate::registry::network_mirror::version::{ArchiveEntry, VersionDocument};
+use crate::registry::network_mirror::{ArchiveEntry, MirrorIndex, VersionDocument};
 use crate::registry::providers::ProviderRegistryError;
 
 /// The size limit for `index.json`. 10,000 versions take about 200 KiB.

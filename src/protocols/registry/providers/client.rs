@@ -22,14 +22,12 @@ use provender_foundation::version::Version;
 use crate::http::{Client, DocumentRequest, RetryPolicy, upgrade_reference};
 use crate::registry::api_client::{ApiClient, ApiRequest, ApiResponse};
 use crate::registry::discovery::{DiscoveryClient, RegistryKind};
-use crate::registry::providers::error::{ProviderRegistryError, protocol_violation};
-use crate::registry::providers::plugin_protocol::{
-    SUPPORTED_PROTOCOLS, is_supported, newest_supported,
-};
 use crate::registry::providers::response::{
-    AvailableVersion, AvailableVersions, PackageResponse, ReportedPackage,
+    AvailableVersion, AvailableVersions, PackageResponse, ReportedPackage, SUPPORTED_PROTOCOLS,
+    is_supported, newest_supported,
 };
-use crate::registry::published_at::MissingDatePolicy;
+use crate::registry::providers::{ProviderRegistryError, protocol_violation};
+use crate::registry::release::MissingDatePolicy;
 use crate::signature::{Shasums, SigningKey};
 
 /// The size limit for a `versions` response. Real ones stay below 1 MiB; 10,000 releases for ten

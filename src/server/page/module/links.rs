@@ -6,7 +6,7 @@ use percent_encoding::percent_decode_str;
 use url::Url;
 
 use crate::page::module::contents::README_NAMES;
-use crate::page::query::query_link;
+use crate::page::widgets::query_link;
 
 /// Resolves the links of a README, given its directory in the module.
 pub(super) struct ReadmeLinks<'a> {

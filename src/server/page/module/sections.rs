@@ -11,8 +11,7 @@ use provender_configuration::{DeclaredValue, ModuleInterface};
 use crate::page::module::contents::{ModuleContents, Readme};
 use crate::page::module::links::ReadmeLinks;
 use crate::page::module::markdown;
-use crate::page::query::query_link;
-use crate::page::widgets::prose;
+use crate::page::widgets::{prose, query_link};
 
 /// The size limit for the HTML of one section, which is copied into each response.
 const MAX_SECTION_BYTES: usize = 2 << 20;
