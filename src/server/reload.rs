@@ -1,15 +1,16 @@
 //! [`Reloadable`]: settings that are reloaded when their files change, such as the certificate.
 
 use std::fmt;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
 use futures_util::stream::{self, BoxStream, StreamExt as _};
 use parking_lot::{Mutex, RwLock};
 use tokio::task::JoinSet;
 
 use provender_foundation::diagnostic::{Diagnostic, with_causes};
+use provender_foundation::fs::{FileFingerprint, canonicalize};
 use provender_foundation::task::run_blocking;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
@@ -39,7 +40,7 @@ pub(crate) struct Fallback<T> {
 }
 
 struct LastRead {
-    files: Vec<Option<FileState>>,
+    files: Vec<Option<FileFingerprint>>,
     is_valid: bool,
 }
 
@@ -130,7 +131,7 @@ impl<T: Send + Sync + 'static> Reloadable<T> {
 
 impl<T> ReloadState<T> {
     /// Reads the value again, with blocking I/O. `files` is the current metadata of its files.
-    fn reload(&self, files: Vec<Option<FileState>>) -> ReloadOutcome {
+    fn reload(&self, files: Vec<Option<FileFingerprint>>) -> ReloadOutcome {
         let result = (self.read)();
         let is_changed = self.last_read.lock().files != files;
         *self.last_read.lock() = LastRead { files, is_valid: result.is_ok() };
@@ -188,34 +189,9 @@ impl<T> fmt::Debug for Reloadable<T> {
     }
 }
 
-/// The metadata that changes with a file's content.
-#[derive(Debug, Clone, PartialEq, Eq)]
-struct FileState {
-    len: u64,
-    modified: SystemTime,
-    /// The inode and its `ctime`. Some tools give all files the same modification time.
-    #[cfg(unix)]
-    inode: (u64, i64, i64),
-}
-
-impl FileState {
-    /// `None` unless `path` leads to a file. Follows symlinks, which certbot and Kubernetes swap.
-    fn read(path: &Path) -> Option<Self> {
-        #[cfg(unix)]
-        use std::os::unix::fs::MetadataExt as _;
-
-        let metadata = path.metadata().ok().filter(std::fs::Metadata::is_file)?;
-        Some(Self {
-            len: metadata.len(),
-            modified: metadata.modified().ok()?,
-            #[cfg(unix)]
-            inode: (metadata.ino(), metadata.ctime(), metadata.ctime_nsec()),
-        })
-    }
-}
-
-fn file_states(paths: &[PathBuf]) -> Vec<Option<FileState>> {
-    paths.iter().map(|path| FileState::read(path)).collect()
+/// Follows symlinks, which certbot and Kubernetes swap. `None` for a path that leads to no file.
+fn file_states(paths: &[PathBuf]) -> Vec<Option<FileFingerprint>> {
+    paths.iter().map(|path| FileFingerprint::read(&canonicalize(path).ok()?).ok()).collect()
 }
 
 /// Yields for each SIGHUP after this call.

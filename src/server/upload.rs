@@ -28,7 +28,6 @@ use crate::error::RequestError;
 use crate::protocol::discovery::is_publishing;
 use crate::protocol::reply::{Reply, to_json};
 use crate::routing::routes::parse_host;
-use crate::settings::is_public_registry;
 use crate::state::ServerState;
 
 /// The settings for releases that clients upload with `provender publish`.
@@ -68,7 +67,7 @@ impl ServerState {
 
     /// Whether [`Self::is_origin_of`] holds for every catalog of `host`.
     pub(super) async fn is_origin_of_host(&self, host: &Hostname) -> Result<bool, RequestError> {
-        Ok(!is_public_registry(host) && self.is_own_name(host) && is_publishing(self).await?)
+        Ok(!host.is_public_registry() && self.is_own_name(host) && is_publishing(self).await?)
     }
 }
 

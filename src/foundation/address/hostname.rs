@@ -18,6 +18,7 @@ use std::sync::Arc;
 use idna::uts46::{AsciiDenyList, DnsLength, Hyphens, Uts46};
 use url::Url;
 
+use crate::address::Tool;
 use crate::diagnostic::{Classification, Classify, ErrorKind};
 use crate::serde_string::serialize_as_string;
 
@@ -51,6 +52,11 @@ pub struct Hostname {
 }
 
 impl Hostname {
+    /// Whether this is the default registry of Terraform or of OpenTofu.
+    pub fn is_public_registry(&self) -> bool {
+        Tool::ALL.map(Tool::default_host).contains(&self.for_comparison())
+    }
+
     /// Whether the first part of an address is a host, and not a namespace (`docs/concepts/projects.md`).
     pub fn looks_like(part: &str) -> bool {
         part.contains(['.', ':']) || part == "localhost"

@@ -160,11 +160,9 @@ fn is_valid_identifiers(text: &str) -> bool {
 
 /// The order of prereleases. An empty text is a release, which is highest.
 fn compare_prereleases(one: &str, other: &str) -> Ordering {
-    match (one.is_empty(), other.is_empty()) {
-        (true, true) => return Ordering::Equal,
-        (true, false) => return Ordering::Greater,
-        (false, true) => return Ordering::Less,
-        (false, false) => {}
+    // A release follows its prereleases.
+    if one.is_empty() || other.is_empty() {
+        return one.is_empty().cmp(&other.is_empty());
     }
 
     let left_parts: Vec<&str> = one.split('.').collect();

@@ -55,12 +55,6 @@ impl Serialize for Summary {
     }
 }
 
-impl Serialize for Action {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.serialize_str(self.name())
-    }
-}
-
 /// The counts and the size in the JSON form of a summary.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct Totals {

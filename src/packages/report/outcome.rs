@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 
 use schemars::JsonSchema;
+use serde::Serialize;
 
 use provender_foundation::address::{PackageId, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
@@ -268,8 +269,8 @@ impl Summary {
 }
 
 /// What was done with a package, or would be done.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, JsonSchema)]
-#[schemars(rename_all = "snake_case")]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
 pub enum Action {
     /// Downloaded, verified and placed in an install directory.
     Installed,
@@ -295,26 +296,6 @@ pub enum Action {
     Verified,
     /// The package has failed. Its error or its findings say why.
     Failed,
-}
-
-impl Action {
-    /// The word in JSON output.
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Installed => "installed",
-            Self::WouldInstall => "would_install",
-            Self::Mirrored => "mirrored",
-            Self::Locked => "locked",
-            Self::WouldLock => "would_lock",
-            Self::Kept => "kept",
-            Self::WouldFetch => "would_fetch",
-            Self::Skipped => "skipped",
-            Self::Removed => "removed",
-            Self::WouldRemove => "would_remove",
-            Self::Verified => "verified",
-            Self::Failed => "failed",
-        }
-    }
 }
 
 /// A version that a mirror denies, holds back, deprecates, allows again or reserves. None of these

@@ -151,22 +151,18 @@ pub fn transfer_error(
     file: &Path,
     error: TransferError,
 ) -> DiskError {
+    let remote_error = |error: &TransferError, classification| {
+        let cause = RemoteIoError { message: error.to_string(), classification };
+        DiskError::wrap(action, location)(io::Error::other(cause))
+    };
+
     match error {
         TransferError::Store(error) => store_error(kind, action, location, &error),
         TransferError::Disk(error) => DiskError::wrap(action, file)(error),
         TransferError::Stalled | TransferError::TooSlow => {
-            let classification = ErrorKind::Remote.hint("try again later");
-            let error = RemoteIoError { message: error.to_string(), classification };
-            DiskError::wrap(action, location)(io::Error::other(error))
+            remote_error(&error, ErrorKind::Remote.hint("try again later"))
         }
-        TransferError::TooLarge { .. } => {
-            let message = error.to_string();
-            let classification = ErrorKind::Verification.into();
-            DiskError::wrap(action, location)(io::Error::other(RemoteIoError {
-                message,
-                classification,
-            }))
-        }
+        TransferError::TooLarge { .. } => remote_error(&error, ErrorKind::Verification.into()),
     }
 }
 

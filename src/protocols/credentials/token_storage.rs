@@ -20,6 +20,9 @@ pub enum TokenStorage {
     Helper(CredentialsHelper),
 }
 
+/// A helper does not say whether it has changed anything.
+const CHANGED: EditOutcome = EditOutcome { changed: true, unreadable_reason: None };
+
 impl TokenStorage {
     /// Chooses the storage for the token of `host`, as the tools do: the credentials file if it has
     /// the host, otherwise the helper if one is configured, otherwise the credentials file. A
@@ -107,10 +110,7 @@ impl TokenStorage {
     ) -> Result<EditOutcome, Diagnostic> {
         match self {
             Self::File(path) => file::store(path, host, token).await,
-            Self::Helper(helper) => {
-                helper.store(host, token).await?;
-                Ok(changed_outcome())
-            }
+            Self::Helper(helper) => helper.store(host, token).await.map(|()| CHANGED),
         }
     }
 
@@ -118,16 +118,9 @@ impl TokenStorage {
     pub(crate) async fn forget(&self, host: &Hostname) -> Result<EditOutcome, Diagnostic> {
         match self {
             Self::File(path) => file::forget(path, host).await,
-            Self::Helper(helper) => {
-                helper.forget(host).await?;
-                Ok(changed_outcome())
-            }
+            Self::Helper(helper) => helper.forget(host).await.map(|()| CHANGED),
         }
     }
-}
-
-fn changed_outcome() -> EditOutcome {
-    EditOutcome { changed: true, ..EditOutcome::default() }
 }
 
 impl fmt::Display for TokenStorage {

@@ -21,7 +21,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{Semaphore, mpsc, oneshot};
 use tokio::task::JoinSet;
 
-use provender_foundation::diagnostic::{Classification, Classify, ErrorKind};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 
 use crate::login::oauth::{CALLBACK_PATH, Callback, OAuthState, random_bytes};
 
@@ -35,26 +35,9 @@ pub(crate) struct CallbackListener {
     sockets: Vec<TcpListener>,
 }
 
-#[derive(Debug, thiserror::Error)]
-#[error("cannot listen on any port from {} to {}", ports.start(), ports.end())]
-pub(crate) struct ListenError {
-    pub(crate) ports: RangeInclusive<u16>,
-    /// The error for the last port that was tried.
-    pub(crate) source: io::Error,
-}
-
-impl Classify for ListenError {
-    fn classify(&self) -> Classification {
-        ErrorKind::Local.hints([
-            "stop other logins in progress, or the program that uses the port",
-            "or pass a token on standard input with `--token-stdin`",
-        ])
-    }
-}
-
 impl CallbackListener {
     /// Takes a random port of the range, or else the next free one.
-    pub(crate) async fn bind(ports: RangeInclusive<u16>) -> Result<Self, ListenError> {
+    pub(crate) async fn bind(ports: RangeInclusive<u16>) -> Result<Self, Diagnostic> {
         let count = u32::from(*ports.end()) - u32::from(*ports.start()) + 1;
         // If there are no random bytes, start with the first port. The port number is not secret.
         let random = random_bytes().map_or(0, u32::from_ne_bytes);
@@ -71,15 +54,15 @@ impl CallbackListener {
             }
         }
 
-        Err(ListenError { ports, source: last_error })
+        Err(ErrorKind::Local
+            .error(format!("cannot listen on any port from {} to {}", ports.start(), ports.end()))
+            .caused_by(&last_error)
+            .hint("stop other logins in progress, or the program that uses the port")
+            .hint("or pass a token on standard input with `--token-stdin`"))
     }
 
     pub(crate) fn port(&self) -> u16 {
         self.port
-    }
-
-    fn into_sockets(self) -> Vec<TcpListener> {
-        self.sockets
     }
 }
 
@@ -147,7 +130,7 @@ impl CallbackServer {
         });
 
         let mut tasks = JoinSet::new();
-        for socket in listener.into_sockets() {
+        for socket in listener.sockets {
             tasks.spawn(accept(socket, Arc::clone(&state)));
         }
 
@@ -281,7 +264,7 @@ impl CallbackState {
 }
 
 fn html_response(page: &ResultPage) -> Response<Full<Bytes>> {
-    let status = if page.is_success() { StatusCode::OK } else { StatusCode::BAD_REQUEST };
+    let status = if page.is_success { StatusCode::OK } else { StatusCode::BAD_REQUEST };
     build_response(status, "text/html; charset=utf-8", page.to_html())
 }
 
@@ -331,10 +314,6 @@ impl ResultPage {
         Self { title: "Not logged in".to_owned(), text: text.into(), is_success: false }
     }
 
-    pub(crate) fn is_success(&self) -> bool {
-        self.is_success
-    }
-
     fn to_html(&self) -> String {
         let title = self.title.render().0;
         let text = self.text.render().0;
@@ -377,7 +356,8 @@ mod tests {
         assert_eq!(listener.port(), port + 1);
 
         let error = CallbackListener::bind(port..=port + 1).await.unwrap_err();
-        assert_eq!(error.ports, port..=port + 1);
+        let expected = format!("cannot listen on any port from {port} to {}", port + 1);
+        assert_eq!(error.to_string(), expected);
 
         let last = CallbackListener::bind(port + 2..=port + 2).await.unwrap();
         assert_eq!(last.port(), port + 2);

@@ -128,9 +128,6 @@ fn detach(command: &mut Command) {
     std::os::windows::process::CommandExt::creation_flags(command, flags);
 }
 
-#[cfg(not(any(unix, windows)))]
-fn detach(_command: &mut Command) {}
-
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -3,7 +3,7 @@
 use serde::Deserialize;
 use url::Url;
 
-use provender_foundation::address::{OciNameError, OciRepository};
+use provender_foundation::address::OciRepository;
 use provender_foundation::diagnostic::{
     Classification, Classify, Diagnostic, ErrorKind, Hint, hint, shell,
 };
@@ -117,12 +117,6 @@ impl OciError {
     /// The error for a repository whose listing exceeds a limit.
     pub(crate) fn too_many_tags(repository: &OciRepository) -> Self {
         ErrorKind::Remote.error(format!("`{repository}` has too many tags")).into()
-    }
-}
-
-impl From<OciNameError> for OciError {
-    fn from(error: OciNameError) -> Self {
-        Self::Other(error.into())
     }
 }
 

@@ -8,7 +8,7 @@ use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
 use url::Url;
 
-use provender_foundation::address::{Hostname, Tool};
+use provender_foundation::address::Hostname;
 use provender_foundation::diagnostic::{
     Diagnostic, ErrorKind, ErrorScope, Hint, ReasonKind, ResultExt, hint,
 };
@@ -76,6 +76,26 @@ fn join_service_url(service: &Url, path: &str) -> Url {
 }
 
 impl ApiClient {
+    pub(super) fn new(
+        http: Client,
+        discovery: Arc<DiscoveryClient>,
+        retry: RetryPolicy,
+        kind: RegistryKind,
+    ) -> Self {
+        Self { http, discovery, retry, kind, alternative: None }
+    }
+
+    /// Like [`Self::send`], for a request without a query.
+    pub(super) async fn get_path(
+        &self,
+        host: &Hostname,
+        path: String,
+        description: String,
+        max_size: u64,
+    ) -> Result<ApiResponse, Diagnostic> {
+        self.send(ApiRequest { host, path, query: None, description, max_size }).await
+    }
+
     /// Sends a `GET` request with the host's token. The caller checks the status.
     pub(crate) fn send<'a>(
         &'a self,
@@ -338,7 +358,7 @@ pub(super) fn reject_public_refusal(
     host: &Hostname,
     response: &Response,
 ) -> Result<(), Diagnostic> {
-    if response.status != 403 || !is_public_registry(host) {
+    if response.status != 403 || !host.is_public_registry() {
         return Ok(());
     }
 
@@ -347,10 +367,6 @@ pub(super) fn reject_public_refusal(
         .hint(response.details.web_page_hint())
         .with_request_failure(response.details.request_failure())
         .with_scope(ErrorScope::Host))
-}
-
-pub(super) fn is_public_registry(host: &Hostname) -> bool {
-    Tool::ALL.map(Tool::default_host).contains(&host.for_comparison())
 }
 
 /// The error for a known registry that lacks even its discovery document.

@@ -8,7 +8,7 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::json;
 use provender_foundation::secret::sanitize_server_text;
 
-use crate::registry::api_client::{ApiClient, ApiRequest};
+use crate::registry::api_client::ApiClient;
 
 /// A registry's reason for advising against a version. Terraform and OpenTofu do not read it.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -68,9 +68,7 @@ impl ApiClient {
         }
 
         let description = format!("the publication date of {release}");
-        let request =
-            ApiRequest { host, path, query: None, description, max_size: MAX_RESPONSE_SIZE };
-        let response = self.send(request).await?;
+        let response = self.get_path(host, path, description, MAX_RESPONSE_SIZE).await?;
         let time = json::from_first_value(&response.response.body)
             .map(|document: ReleaseResponse| document.published_at);
 

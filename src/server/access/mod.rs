@@ -22,7 +22,6 @@ use crate::access::signed_url::Signature;
 use crate::error::RequestError;
 use crate::monitoring::access_log::{record_token, record_user};
 use crate::routing::routes::Route;
-use crate::settings::is_public_registry;
 use crate::sign_in::session::sessions;
 use crate::sign_in::{JwtError, SignIn, TokenPurpose, User};
 
@@ -55,7 +54,7 @@ impl AccessControl {
 
     /// Whether the packages of this registry are exempt from tokens.
     pub(crate) fn is_open(&self, registry: &Hostname) -> bool {
-        self.opens_public_packages && is_public_registry(registry)
+        self.opens_public_packages && registry.is_public_registry()
     }
 
     /// Fails with 401 unless a request has a token or a signed URL, or needs neither. Returns the

@@ -55,7 +55,6 @@ use crate::pull_through::git::GitUpstream;
 use crate::pull_through::health::{RequestKind, UpstreamHealth};
 use crate::pull_through::modules::ModuleUpstream;
 use crate::pull_through::providers::ProviderUpstream;
-use crate::settings::is_public_registry;
 
 /// The settings of pull-through.
 #[derive(Debug)]
@@ -114,7 +113,7 @@ impl PullThrough {
 
     fn origin_factory(&self, host: &Hostname) -> &OriginFactory {
         match &self.open_origins {
-            Some(open) if is_public_registry(host) => open,
+            Some(open) if host.is_public_registry() => open,
             Some(_) | None => &self.origins,
         }
     }
@@ -131,13 +130,10 @@ impl PullThrough {
 
     /// Whether the package's host is down, or a recent request for its list or files has failed.
     pub(super) fn is_upstream_down(&self, catalog: &Catalog) -> bool {
-        let is_host_down = match &catalog.id {
-            CatalogId::Provider(addr) => self.health.is_down(addr.hostname()),
-            CatalogId::Module(addr) => self.health.is_down(addr.hostname()),
-            CatalogId::Repository(_) => {
-                git::parse_host(&catalog.name()).is_some_and(|host| self.health.is_down(&host))
-            }
-            CatalogId::Archive(_) => false,
+        let is_host_down = if matches!(catalog.id, CatalogId::Repository(_)) {
+            git::parse_host(&catalog.name()).is_some_and(|host| self.health.is_down(&host))
+        } else {
+            catalog.id.registry().is_some_and(|host| self.health.is_down(host))
         };
 
         is_host_down

@@ -26,7 +26,7 @@ use provender_foundation::task::run_blocking;
 use provender_mirror::layout::provider_archive;
 use provender_mirror::providers::{MirrorProviderWriter, ProviderOptions};
 use provender_mirror::{CatalogId, EntryId, PackageFile};
-use provender_packages::report::{PackageOutcome, PackageStage, Reporter};
+use provender_packages::report::Reporter;
 use provender_protocols::http::MAX_BUFFERED_BYTES;
 
 use crate::capacity::Pull;
@@ -324,12 +324,6 @@ impl Reporter for ProgressSender {
             };
         });
     }
-
-    fn on_plan(&self, _: usize) {}
-
-    fn on_stage(&self, _: &PackageId, _: PackageStage) {}
-
-    fn on_finish(&self, _: &PackageOutcome) {}
 
     fn note(&self, text: &str) {
         tracing::info!("{text}");

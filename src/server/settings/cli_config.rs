@@ -13,7 +13,7 @@ use provender_settings::CliConfig;
 use crate::access::{AccessControl, Identity};
 use crate::monitoring::damage::CATALOG_REMEDY;
 use crate::routing::routes::Service;
-use crate::settings::{BaseUrl, ClientSettings, HostKind, is_public_registry};
+use crate::settings::{BaseUrl, ClientSettings, HostKind};
 
 impl ClientSettings {
     /// A file for `~/.terraform.d`. With `host` blocks the tools verify signatures, and `providers
@@ -122,7 +122,7 @@ impl ClientSettings {
     /// Renders the `credentials` blocks for a mirror that needs no token. Without them, the tools
     /// would send a private registry's token to the mirror that stands in for it (promise 5).
     pub(crate) fn placeholder_credentials(&self, url: &BaseUrl) -> String {
-        let private = self.redirected_hosts(url).filter(|host| !is_public_registry(host));
+        let private = self.redirected_hosts(url).filter(|host| !host.is_public_registry());
         let blocks: String =
             private.map(|host| credentials_block(host, &Secret::new(PLACEHOLDER))).collect();
         if blocks.is_empty() {

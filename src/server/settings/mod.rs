@@ -22,7 +22,7 @@ pub(crate) use instructions::ClientSetup;
 pub(super) use instructions::SetupStep;
 pub use web_server::{SettingsKind, SettingsReport, SettingsRequest, mirror_settings};
 
-use provender_foundation::address::{Hostname, ProviderAddr, Tool};
+use provender_foundation::address::{Hostname, ProviderAddr};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_mirror::catalog::{ModuleRelease, ProviderRelease};
 use provender_mirror::{Catalog, CatalogId, EntryContents, Mirror, MirrorPath, index};
@@ -91,7 +91,7 @@ impl ClientSettings {
 
     fn add_registry(&mut self, host: &Hostname, catalog: &Catalog) {
         let kind = self.registries.entry(host.clone()).or_insert(HostKind::Registry);
-        if catalog.host_has_other_services && !is_public_registry(host) {
+        if catalog.host_has_other_services && !host.is_public_registry() {
             *kind = HostKind::OtherServices;
         }
     }
@@ -130,10 +130,6 @@ impl ClientSettings {
     pub(super) fn git_config(&self, url: &BaseUrl) -> String {
         self.git.render(url)
     }
-}
-
-pub(super) fn is_public_registry(host: &Hostname) -> bool {
-    Tool::ALL.map(Tool::default_host).contains(&host.for_comparison())
 }
 
 fn is_signed(release: &ProviderRelease) -> bool {

@@ -14,7 +14,7 @@ use provender_protocols::registry::{ServiceId, Services, mirror_host};
 use crate::access::Identity;
 use crate::error::RequestError;
 use crate::routing::routes::parse_host;
-use crate::settings::{BaseUrl, ClientSettings, HostKind, is_public_registry};
+use crate::settings::{BaseUrl, ClientSettings, HostKind};
 use crate::state::ServerState;
 
 /// Serves the CLI configuration. The query parameter `include=HOST` may be repeated.
@@ -94,7 +94,7 @@ impl ClientSettings {
 
         for host in pull.upstreams.registries() {
             let kind =
-                if is_public_registry(host) { HostKind::Registry } else { HostKind::Unknown };
+                if host.is_public_registry() { HostKind::Registry } else { HostKind::Unknown };
             settings.registries.entry(host.clone()).or_insert(kind);
         }
         for host in pull.upstreams.git_hosts() {
@@ -110,7 +110,7 @@ impl ClientSettings {
         let Some(pull) = &state.pull_through else { return };
 
         let mut hosts: Vec<&Hostname> = pull.upstreams.registries().iter().collect();
-        hosts.retain(|host| !is_public_registry(host));
+        hosts.retain(|host| !host.is_public_registry());
         let requests: Vec<_> = hosts.iter().map(|host| pull.services(host)).collect();
         let responses = join_all(requests).await;
 

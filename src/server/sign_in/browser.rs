@@ -9,7 +9,6 @@ use axum::http::request::Parts;
 use axum::response::{AppendHeaders, IntoResponse, Redirect, Response};
 use url::form_urlencoded;
 
-use provender_foundation::diagnostic::Diagnostic;
 use provender_protocols::login::PkceVerifier;
 use provender_protocols::login::oauth::random_bytes;
 
@@ -78,7 +77,7 @@ pub(super) async fn start(
     request: &Parts,
 ) -> Result<Response, RequestError> {
     let next = page_url(base, &query_parameter(request, "next").unwrap_or_default());
-    let verifier = PkceVerifier::from_random(random_bytes().map_err(Diagnostic::from)?);
+    let verifier = PkceVerifier::from_random(random_bytes()?);
     let login = PendingLogin {
         callback: SignInRoute::Callback.url(base),
         challenge: verifier.challenge(),

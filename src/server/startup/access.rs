@@ -3,14 +3,13 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use ring::rand::SystemRandom;
-
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay as _};
 use provender_foundation::fs::read_capped;
 use provender_foundation::secret::Secret;
 use provender_foundation::text;
 use provender_packages::context::RunContext;
 use provender_protocols::http::is_https_or_loopback;
+use provender_protocols::login::oauth::random_bytes;
 use provender_settings::environment::{
     PROVENDER_SERVE_OIDC_CLIENT_SECRET, PROVENDER_SERVE_SIGNING_SECRET,
 };
@@ -152,8 +151,7 @@ fn load_signing_secret(
 }
 
 pub(crate) fn random_secret() -> Vec<u8> {
-    let random = ring::rand::generate::<[u8; MIN_SIGNING_SECRET_LEN]>(&SystemRandom::new());
-    random.expect("the system has random numbers").expose().into()
+    random_bytes::<MIN_SIGNING_SECRET_LEN>().expect("the system has random numbers").into()
 }
 
 fn load_client_secret(source: SecretSource) -> Result<Reloadable<Secret>, Diagnostic> {

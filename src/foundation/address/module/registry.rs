@@ -61,14 +61,6 @@ impl ModuleAddr {
         Self { namespace: namespace.to_owned(), name: name.to_owned(), ..self.clone() }
     }
 
-    /// The address as users of `tool` write it, without the default host.
-    pub fn for_display(&self, tool: Tool) -> String {
-        if self.hostname.for_display() == tool.default_host() {
-            return format!("{}/{}/{}", self.namespace, self.name, self.target_system);
-        }
-        self.to_string()
-    }
-
     /// Whether an address looks like that of a module and not of a provider: it has four parts, or
     /// three of which the first is not a host name (`docs/concepts/projects.md`).
     pub fn looks_like(text: &str) -> bool {
@@ -84,22 +76,14 @@ impl ModuleAddr {
     ///
     /// If several parts are invalid, the host is reported first, then the others in order.
     pub fn parse(text: &str, tool: Tool) -> Result<Self, ModuleSourceError> {
-        let parts: Vec<&str> = text.split('/').collect();
-        let (host, [namespace, name, system]) = match parts[..] {
-            [namespace, name, system] => (tool.default_host(), [namespace, name, system]),
-            [host, namespace, name, system] => (host, [namespace, name, system]),
-            _ => return Err(ModuleSourceError::WrongPartCount(text.to_owned())),
-        };
+        let [host, namespace, name, system] = split_parts(text, tool)?;
 
         let hostname = parse_registry_host(text, host)?;
         if !is_valid_name(namespace) {
             return Err(namespace_error(text, namespace));
         }
         if !is_valid_name(name) {
-            return Err(ModuleSourceError::InvalidName {
-                text: text.to_owned(),
-                name: name.to_owned(),
-            });
+            return Err(name_error(text, name));
         }
         if !is_valid_target_system(system) {
             return Err(target_system_error(text, system));
@@ -112,6 +96,19 @@ impl ModuleAddr {
             target_system: system.to_owned(),
         })
     }
+}
+
+/// The host, namespace, name and target system of an address.
+fn split_parts(text: &str, tool: Tool) -> Result<[&str; 4], ModuleSourceError> {
+    match text.split('/').collect::<Vec<_>>()[..] {
+        [namespace, name, system] => Ok([tool.default_host(), namespace, name, system]),
+        [host, namespace, name, system] => Ok([host, namespace, name, system]),
+        _ => Err(ModuleSourceError::WrongPartCount(text.to_owned())),
+    }
+}
+
+fn name_error(text: &str, name: &str) -> ModuleSourceError {
+    ModuleSourceError::InvalidName { text: text.to_owned(), name: name.to_owned() }
 }
 
 fn parse_registry_host(text: &str, host: &str) -> Result<Hostname, ModuleSourceError> {
@@ -241,15 +238,8 @@ pub struct ModulePattern {
 impl ModulePattern {
     /// Parses `[HOST/]NAMESPACE/NAME/SYSTEM`. The host defaults to the default one of `tool`.
     pub fn parse(text: &str, tool: Tool) -> Result<Self, ModuleSourceError> {
-        let parts: Vec<&str> = text.split('/').collect();
-        let (host, [namespace, name, system]) = match parts[..] {
-            [namespace, name, system] => (tool.default_host(), [namespace, name, system]),
-            [host, namespace, name, system] => (host, [namespace, name, system]),
-            _ => return Err(ModuleSourceError::WrongPartCount(text.to_owned())),
-        };
+        let [host, namespace, name, system] = split_parts(text, tool)?;
 
-        let name_error =
-            || ModuleSourceError::InvalidName { text: text.to_owned(), name: name.to_owned() };
         Ok(Self {
             host: match host {
                 WILDCARD => PatternPart::Any,
@@ -257,7 +247,7 @@ impl ModulePattern {
             },
             namespace: parse_part(namespace, is_valid_name)
                 .ok_or_else(|| namespace_error(text, namespace))?,
-            name: parse_part(name, is_valid_name).ok_or_else(name_error)?,
+            name: parse_part(name, is_valid_name).ok_or_else(|| name_error(text, name))?,
             target_system: parse_part(system, is_valid_target_system)
                 .ok_or_else(|| target_system_error(text, system))?,
         })
@@ -330,13 +320,6 @@ mod tests {
         for text in ["a/../b", "../a/b", "a/b/..", "example.com/../b/c", "a/b\\c/d", "a/b/c%2f"] {
             assert!(ModuleAddr::parse(text, Tool::Terraform).is_err(), "{text}");
         }
-    }
-
-    #[test]
-    fn the_default_host_is_left_out_for_its_tool() {
-        let addr = ModuleAddr::parse("a/b/c", Tool::Tofu).unwrap();
-        assert_eq!(addr.for_display(Tool::Tofu), "a/b/c");
-        assert_eq!(addr.for_display(Tool::Terraform), "registry.opentofu.org/a/b/c");
     }
 
     #[test]

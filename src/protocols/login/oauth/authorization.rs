@@ -6,7 +6,7 @@ use sha2::{Digest, Sha256};
 use url::Url;
 use url::form_urlencoded::Serializer;
 
-use provender_foundation::diagnostic::{Classification, Classify, ErrorKind};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::secret::Secret;
 
 /// The path of the callback. Identity providers have registered exactly this path.
@@ -109,20 +109,13 @@ pub fn encode_random_bytes(bytes: [u8; 32]) -> String {
     URL_SAFE_NO_PAD.encode(bytes)
 }
 
-/// The operating system's random number generator failed.
-#[derive(Debug, thiserror::Error)]
-#[error("cannot get random bytes from the operating system")]
-pub struct RandomError(#[source] getrandom::Error);
-
-impl Classify for RandomError {
-    fn classify(&self) -> Classification {
-        ErrorKind::Local.into()
-    }
-}
-
 /// Bytes from the operating system's generator, suitable for secrets.
-pub fn random_bytes<const N: usize>() -> Result<[u8; N], RandomError> {
+pub fn random_bytes<const N: usize>() -> Result<[u8; N], Diagnostic> {
     let mut bytes = [0; N];
-    getrandom::fill(&mut bytes).map_err(RandomError)?;
+    getrandom::fill(&mut bytes).map_err(|cause| {
+        ErrorKind::Local
+            .error("cannot get random bytes from the operating system")
+            .caused_by(&cause)
+    })?;
     Ok(bytes)
 }

@@ -21,9 +21,7 @@ use crate::http::{
     Client, DocumentRequest, RequestedResource, Response, RetryPolicy, SpecifiedBy,
     TransportErrorKind, allow_host_hint, is_https_or_loopback,
 };
-use crate::registry::api_client::{
-    blocked_error, is_public_registry, reject_firewall_response, reject_public_refusal,
-};
+use crate::registry::api_client::{blocked_error, reject_firewall_response, reject_public_refusal};
 use crate::registry::discovery::services::{
     LOGIN_SERVICE, ServiceId, Services, bad_discovery, service_to_json,
 };
@@ -191,7 +189,7 @@ impl DiscoveryClient {
         http.get(&request).await.map_err(|error| {
             // The public registries have TLS, so there the response comes from a firewall.
             let is_plain = error.transport_kind() == Some(TransportErrorKind::NotTls)
-                && !is_public_registry(host);
+                && !host.is_public_registry();
 
             Diagnostic::from(error)
                 .context(format!("cannot discover the services of `{host}`"))
@@ -230,7 +228,7 @@ fn parse_response(
 
     match response.status {
         200 => {}
-        404 if is_public_registry(host) => return Err(blocked_error(host)),
+        404 if host.is_public_registry() => return Err(blocked_error(host)),
         404 => return Ok(Services::new(host.clone(), base, BTreeMap::new())),
         status => {
             let message = format!(
@@ -259,7 +257,7 @@ fn parse_response(
         response.reject_web_page()?;
     }
 
-    require_json(response, &url)?;
+    check_json_type(response).map_err(|problem| bad_document(&url, &problem))?;
     Services::parse(host.clone(), base, &response.body)
         .map_err(|cause| bad_document(&url, "is malformed").caused_by(&cause))
 }
@@ -272,7 +270,7 @@ fn bad_document(url: &RedactedUrl, problem: &str) -> Diagnostic {
 
 /// Fails unless `Content-Type` is well-formed and has the media type `application/json`
 /// (facts/providers 1.8).
-fn require_json(response: &Response, url: &RedactedUrl) -> Result<(), Diagnostic> {
+pub(crate) fn check_json_type(response: &Response) -> Result<(), String> {
     let declared = response.content_type.as_deref();
     let media_type = declared.and_then(parse_media_type).unwrap_or_default();
     if media_type.eq_ignore_ascii_case("application/json") {
@@ -280,14 +278,14 @@ fn require_json(response: &Response, url: &RedactedUrl) -> Result<(), Diagnostic
     }
 
     let got = declared.map_or_else(|| "none".to_owned(), |value| format!("`{value}`"));
-    Err(bad_document(url, &format!("must have content type `application/json`, got {got}")))
+    Err(format!("must have content type `application/json`, got {got}"))
 }
 
 // The media type of a `Content-Type` header, parsed as strictly as in `terraform` and `tofu`
 // (facts/providers 1.8).
 
 /// The media type in `value` without its parameters; `None` if the header is malformed.
-pub(crate) fn parse_media_type(value: &str) -> Option<&str> {
+fn parse_media_type(value: &str) -> Option<&str> {
     let (media_type, parameters) = value.split_once(';').unwrap_or((value, ""));
     is_parameter_list(parameters).then(|| media_type.trim())
 }

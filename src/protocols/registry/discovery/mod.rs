@@ -11,7 +11,7 @@ mod login_service;
 mod services;
 
 pub use client::DiscoveryClient;
-pub(crate) use client::parse_media_type;
+pub(crate) use client::check_json_type;
 pub use login_service::{Grant, LoginService, LoginServiceError};
 pub(crate) use services::RegistryKind;
 pub use services::{ServiceId, ServiceUrlError, Services};

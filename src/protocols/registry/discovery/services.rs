@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use serde_json::{Map, Number, Value};
+use serde_json::Value;
 use url::Url;
 
 use provender_foundation::address::Hostname;
@@ -10,7 +10,7 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::json::{self, JsonError};
 use provender_foundation::secret::{RedactedUrl, excerpt};
 use provender_settings::ServiceValue;
-use provender_settings::hcl1::{Body, Value as Setting, ValueKind};
+use provender_settings::hcl1::{Value as Setting, ValueKind};
 
 use crate::http::{is_https_or_loopback, is_safe_reference, upgrade_reference};
 use crate::registry::discovery::login_service::{LoginService, LoginServiceError};
@@ -35,13 +35,13 @@ impl ServiceId {
     }
 
     /// The key in the discovery document.
-    pub(crate) fn as_str(self) -> &'static str {
+    fn as_str(self) -> &'static str {
         self.0
     }
 
-    /// The name with its dot, to find other versions of the same service.
-    fn name_with_dot(self) -> &'static str {
-        self.0.split_inclusive('.').next().unwrap_or(self.0)
+    /// The id without its version.
+    fn name(self) -> &'static str {
+        self.0.split('.').next().unwrap_or(self.0)
     }
 }
 
@@ -165,7 +165,7 @@ impl Services {
     }
 
     fn resolve(&self, service: ServiceId, value: &str) -> Result<Url, Diagnostic> {
-        let url_error = |reason| {
+        let url_error = |reason: &str| {
             let host = &self.host;
             let value = redact(value);
             let id = service.as_str();
@@ -181,7 +181,8 @@ impl Services {
         let host_url = self.host.url("/");
         let value = if is_announced { &upgrade_reference(&host_url, value) } else { value };
 
-        let url = resolve_service_url(&self.base, value).map_err(|bad| url_error(bad.reason()))?;
+        let url =
+            resolve_service_url(&self.base, value).map_err(|bad| url_error(&bad.to_string()))?;
         if is_announced && !is_https_or_loopback(&url) && !is_safe_reference(&host_url, &url) {
             return Err(url_error("it leads from https to an unencrypted connection"));
         }
@@ -190,12 +191,7 @@ impl Services {
     }
 
     fn not_offered_error(&self, service: ServiceId) -> Diagnostic {
-        let other_versions: Vec<String> = self
-            .values
-            .keys()
-            .filter(|key| key.starts_with(service.name_with_dot()))
-            .cloned()
-            .collect();
+        let other_versions = self.service_versions(service.name());
 
         let host = &self.host;
         let id = service.as_str();
@@ -242,22 +238,13 @@ fn redact(value: &str) -> String {
 
 /// Why a value in a discovery document is not a usable URL.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("{}", self.reason())]
 pub enum ServiceUrlError {
+    #[error("it is not a URL")]
     NotAUrl,
+    #[error("its scheme is neither `https` nor `http`")]
     Scheme,
+    #[error("it contains a user name or password")]
     UserInformation,
-}
-
-impl ServiceUrlError {
-    /// The reason, for use after a colon.
-    pub(crate) fn reason(self) -> &'static str {
-        match self {
-            Self::NotAUrl => "it is not a URL",
-            Self::Scheme => "its scheme is neither `https` nor `http`",
-            Self::UserInformation => "it contains a user name or password",
-        }
-    }
 }
 
 /// Resolves `value` against `base`, the final URL of the discovery document. The fragment is
@@ -308,26 +295,16 @@ fn to_json(setting: &Setting) -> Value {
     match &setting.kind {
         ValueKind::Null => Value::Null,
         ValueKind::Bool(flag) => Value::Bool(*flag),
-        ValueKind::Number(text) => to_json_number(text),
+        ValueKind::Number(text) => text.parse().map_or_else(|_| text.clone().into(), Value::Number),
         ValueKind::String(text) => Value::String(text.clone()),
         ValueKind::List(values) => Value::Array(values.iter().map(to_json).collect()),
-        ValueKind::Object(body) => Value::Object(to_json_object(body)),
+        ValueKind::Object(body) => {
+            let items = body.items.iter();
+            items
+                .filter_map(|item| Some((item.keys.first()?.text.clone(), to_json(&item.value))))
+                .collect()
+        }
     }
-}
-
-/// Converts an HCL body to a JSON object. If members have the same name, the last one wins.
-fn to_json_object(body: &Body) -> Map<String, Value> {
-    let members = body.items.iter().filter_map(|item| {
-        let key = item.keys.first()?;
-        Some((key.text.clone(), to_json(&item.value)))
-    });
-    members.collect()
-}
-
-/// Converts an HCL number. If JSON does not allow its spelling, it becomes a string.
-fn to_json_number(text: &str) -> Value {
-    let parsed: Result<Number, _> = text.parse();
-    parsed.map_or_else(|_| Value::String(text.to_owned()), Value::Number)
 }
 
 #[cfg(test)]

@@ -12,7 +12,6 @@ mod names;
 mod paged;
 
 use std::collections::BTreeSet;
-use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -20,7 +19,7 @@ use serde::Deserialize;
 use url::Url;
 
 use provender_foundation::address::{Hostname, ModuleAddr, ProviderAddr, Tool};
-use provender_foundation::diagnostic::{Classification, Classify, Diagnostic, ErrorKind};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::json::{self, JsonError, null_as_default};
 use provender_foundation::task::SingleFlightCache;
 
@@ -43,12 +42,6 @@ pub struct ListingRequest<'a> {
     pub on_progress: &'a (dyn Fn(usize) + Sync),
 }
 
-impl fmt::Debug for ListingRequest<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}/{}", self.host, self.namespace.unwrap_or("*"))
-    }
-}
-
 /// Why a registry's providers or modules cannot be listed completely.
 #[derive(Debug, Clone, thiserror::Error)]
 pub enum ListingError {
@@ -58,14 +51,6 @@ pub enum ListingError {
     /// The host may have such packages, but it has no listing, or the listing failed.
     #[error(transparent)]
     Failed(#[from] Diagnostic),
-}
-
-impl Classify for ListingError {
-    fn classify(&self) -> Classification {
-        match self {
-            Self::NotOffered(error) | Self::Failed(error) => error.classify(),
-        }
-    }
 }
 
 /// Lists the packages of origin registries.
@@ -80,13 +65,7 @@ pub struct ListingClient {
 impl ListingClient {
     /// Creates a client that finds registries with `discovery`.
     pub fn new(http: &Client, discovery: &Arc<DiscoveryClient>, retry: RetryPolicy) -> Self {
-        let api = |kind| ApiClient {
-            http: http.clone(),
-            discovery: Arc::clone(discovery),
-            retry,
-            kind,
-            alternative: None,
-        };
+        let api = |kind| ApiClient::new(http.clone(), Arc::clone(discovery), retry, kind);
 
         Self {
             providers: api(RegistryKind::Providers),

@@ -29,7 +29,7 @@ use crate::http::{
     Client, Response, RetryPolicy, SpecifiedBy, is_safe_reference, is_same_origin,
     upgrade_reference,
 };
-use crate::registry::api_client::{ApiClient, ApiRequest, ApiResponse};
+use crate::registry::api_client::ApiClient;
 use crate::registry::discovery::{DiscoveryClient, RegistryKind};
 use crate::registry::modules::{AvailableModuleVersions, ModuleDownloadResponse, SpecifiedModule};
 use crate::registry::providers::protocol_violation;
@@ -109,13 +109,7 @@ impl ModuleRegistryClient {
         retry: RetryPolicy,
     ) -> Self {
         Self {
-            api: ApiClient {
-                http,
-                discovery: discovery.into(),
-                retry,
-                kind: RegistryKind::Modules,
-                alternative: None,
-            },
+            api: ApiClient::new(http, discovery.into(), retry, RegistryKind::Modules),
             versions: SingleFlightCache::default(),
             locations: SingleFlightCache::default(),
             publication_dates: SingleFlightCache::default(),
@@ -196,7 +190,9 @@ impl ModuleRegistryClient {
         addr: &ModuleAddr,
     ) -> Result<AvailableModuleVersions, Diagnostic> {
         let description = format!("the versions of module `{addr}`");
-        let response = self.get(addr, "versions", description, MAX_VERSIONS_SIZE).await?;
+        let path = module_path(addr, "versions");
+        let response =
+            self.api.get_path(addr.hostname(), path, description, MAX_VERSIONS_SIZE).await?;
         if response.is_not_found() {
             let host = addr.hostname();
             let url = response.url();
@@ -231,8 +227,7 @@ impl ModuleRegistryClient {
         addr: &ModuleAddr,
         version: &ModuleVersion,
     ) -> Result<Option<Timestamp>, Diagnostic> {
-        let path =
-            format!("{}/{}/{}/{version}", addr.namespace(), addr.name(), addr.target_system());
+        let path = module_path(addr, &version.to_string());
         let release = format!("module `{addr}` {version}");
         let published = self
             .api
@@ -250,8 +245,11 @@ impl ModuleRegistryClient {
         tool: Tool,
     ) -> Result<ModuleLocation, Diagnostic> {
         let description = format!("the location of module `{addr}` {version}");
-        let path = format!("{version}/download");
-        let response = self.get(addr, &path, description, MAX_DOWNLOAD_RESPONSE_SIZE).await?;
+        let path = module_path(addr, &format!("{version}/download"));
+        let response = self
+            .api
+            .get_path(addr.hostname(), path, description, MAX_DOWNLOAD_RESPONSE_SIZE)
+            .await?;
         if response.is_not_found() {
             let message = format!("the registry has no package of module `{addr}` {version}");
             return Err(ErrorKind::NotFound.error(message).hint(hint!(
@@ -314,26 +312,6 @@ impl ModuleRegistryClient {
 
         self.api.discovery.token(addr.hostname(), location).await
     }
-
-    /// Makes a call for `addr`; `path` is the part after the module's name.
-    async fn get(
-        &self,
-        addr: &ModuleAddr,
-        path: &str,
-        description: String,
-        max_size: u64,
-    ) -> Result<ApiResponse, Diagnostic> {
-        let namespace = addr.namespace();
-        let name = addr.name();
-        let request = ApiRequest {
-            host: addr.hostname(),
-            path: format!("{namespace}/{name}/{}/{path}", addr.target_system()),
-            query: None,
-            description,
-            max_size,
-        };
-        self.api.send(request).await
-    }
 }
 
 /// The error for a `download` response that has a location neither in its header nor in its body.
@@ -353,6 +331,11 @@ fn warn_unparsable_versions(addr: &ModuleAddr, versions: &AvailableModuleVersion
         let text = excerpt(text, 60).replace(char::is_control, "");
         tracing::warn!("skipped an invalid version of module `{addr}`: `{text}`");
     }
+}
+
+/// The path of `rest` below a module, relative to the service's URL.
+fn module_path(addr: &ModuleAddr, rest: &str) -> String {
+    format!("{}/{}/{}/{rest}", addr.namespace(), addr.name(), addr.target_system())
 }
 
 /// Reads the location from the header, or from the body of a 200 response. If both have one,

@@ -29,7 +29,7 @@ use crate::http::{
     Client, DocumentRequest, RequestedResource, Response, RetryPolicy, is_safe_reference,
     upgrade_reference,
 };
-use crate::registry::discovery::parse_media_type;
+use crate::registry::discovery::check_json_type;
 use crate::registry::network_mirror::{ArchiveEntry, MirrorIndex, VersionDocument};
 use crate::registry::providers::ProviderRegistryError;
 
@@ -151,7 +151,7 @@ impl NetworkMirrorClient {
             )));
         }
 
-        let response = require_json_success(response, &description, &self.credentials)?;
+        require_json_success(&response, &description, &self.credentials)?;
         Ok(MirrorIndex::parse(&response.body)
             .map_err(|source| malformed_error(&response, &description, &source))?)
     }
@@ -170,7 +170,7 @@ impl NetworkMirrorClient {
             return Err(self.not_found_error(id, &response.final_url).await);
         }
 
-        let response = require_json_success(response, &description, &self.credentials)?;
+        require_json_success(&response, &description, &self.credentials)?;
         let document = VersionDocument::parse(&response.body);
         let document =
             document.map_err(|source| malformed_error(&response, &description, &source))?;
@@ -279,28 +279,18 @@ pub fn require_mirror_success(
 }
 
 fn require_json_success(
-    response: Response,
+    response: &Response,
     description: &str,
     credentials: &Credentials,
-) -> Result<Response, Diagnostic> {
-    require_mirror_success(&response, description, credentials)?;
+) -> Result<(), Diagnostic> {
+    require_mirror_success(response, description, credentials)?;
 
-    let url = RedactedUrl::new(&response.final_url);
-    let declared = response.content_type.as_deref();
-    let is_json = declared
-        .and_then(parse_media_type)
-        .is_some_and(|media_type| media_type.eq_ignore_ascii_case("application/json"));
-    if is_json {
-        return Ok(response);
-    }
-
-    let got = declared.map_or_else(|| "none".to_owned(), |value| format!("`{value}`"));
-    let message = format!(
-        "the network mirror's response from `{url}` must have content type `application/json`, got {got}"
-    );
-    Err(ErrorKind::Remote.error(message).hint(
-        "the mirror's web server must send `Content-Type: application/json` for its `.json` files",
-    ))
+    check_json_type(response).map_err(|problem| {
+        let url = RedactedUrl::new(&response.final_url);
+        ErrorKind::Remote.error(format!("the network mirror's response from `{url}` {problem}")).hint(
+            "the mirror's web server must send `Content-Type: application/json` for its `.json` files",
+        )
+    })
 }
 
 fn not_found(description: &str, url: &Url) -> Diagnostic {

@@ -20,7 +20,7 @@ use provender_foundation::task::SingleFlightCache;
 use provender_foundation::version::Version;
 
 use crate::http::{Client, DocumentRequest, RetryPolicy, upgrade_reference};
-use crate::registry::api_client::{ApiClient, ApiRequest, ApiResponse};
+use crate::registry::api_client::{ApiClient, ApiResponse};
 use crate::registry::discovery::{DiscoveryClient, RegistryKind};
 use crate::registry::providers::response::{
     AvailableVersion, AvailableVersions, PackageResponse, ReportedPackage, SUPPORTED_PROTOCOLS,
@@ -81,13 +81,7 @@ impl ProviderRegistryClient {
         retry: RetryPolicy,
     ) -> Self {
         Self {
-            api: ApiClient {
-                http,
-                discovery: discovery.into(),
-                retry,
-                kind: RegistryKind::Providers,
-                alternative: None,
-            },
+            api: ApiClient::new(http, discovery.into(), retry, RegistryKind::Providers),
             versions: SingleFlightCache::default(),
         }
     }
@@ -131,7 +125,10 @@ impl ProviderRegistryClient {
             id.platform.arch()
         );
 
-        let response = self.get(&id.addr, path, description, MAX_PACKAGE_RESPONSE_SIZE).await?;
+        let response = self
+            .api
+            .get_path(id.addr.hostname(), path, description, MAX_PACKAGE_RESPONSE_SIZE)
+            .await?;
         let parsed = PackageResponse::parse(&response.response.body);
 
         // For a platform that they lack, Terrakube sends nulls, a bucket 403, and others 400. These
@@ -210,7 +207,8 @@ impl ProviderRegistryClient {
     ) -> Result<AvailableVersions, ProviderRegistryError> {
         let description = format!("the versions of `{addr}`");
         let path = format!("{}/{}/versions", addr.namespace(), addr.ty());
-        let response = self.get(addr, path, description, MAX_VERSIONS_SIZE).await?;
+        let response =
+            self.api.get_path(addr.hostname(), path, description, MAX_VERSIONS_SIZE).await?;
         if response.is_not_found() {
             return Err(no_such_provider(addr, &response));
         }
@@ -225,18 +223,6 @@ impl ProviderRegistryClient {
             return Err(no_such_provider(addr, &response));
         }
         Ok(versions)
-    }
-
-    async fn get(
-        &self,
-        addr: &ProviderAddr,
-        path: String,
-        description: String,
-        max_size: u64,
-    ) -> Result<ApiResponse, Diagnostic> {
-        let request =
-            ApiRequest { host: addr.hostname(), path, query: None, description, max_size };
-        self.api.send(request).await
     }
 
     async fn check_protocols(
