@@ -13,6 +13,7 @@ use parking_lot::Mutex;
 use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::{Diagnostic, with_causes};
 use provender_foundation::version::Version;
+use provender_mirror::backend::Revision;
 use provender_mirror::{Catalog, CatalogId, CatalogSnapshot, Entry, EntryId, Mirror};
 
 use crate::error::RequestError;
@@ -34,13 +35,20 @@ pub(super) struct CatalogCache {
     mirror: Mirror,
     policy: ReloadablePolicy,
     notices: OperatorNotices,
-    slots: Mutex<HashMap<CatalogId, Arc<tokio::sync::Mutex<CatalogSlot>>>>,
+    slots: Mutex<HashMap<CatalogId, Arc<CatalogSlot>>>,
 }
 
 #[derive(Debug)]
 struct CatalogSlot {
+    /// The result of the last check.
+    cached: Mutex<Arc<CachedCatalog>>,
+    /// Held during a check.
+    stored: tokio::sync::Mutex<StoredCatalog>,
+}
+
+#[derive(Debug)]
+struct StoredCatalog {
     snapshot: CatalogSnapshot,
-    cached: Arc<CachedCatalog>,
     /// When the server last began to check whether the stored catalog has changed.
     checked: Instant,
 }
@@ -51,6 +59,7 @@ pub(super) struct CachedCatalog {
     pub(super) catalog: Arc<Catalog>,
     /// The entry that clients used most recently, according to the stored catalog.
     pub(super) last_used: Option<EntryId>,
+    revision: Option<Revision>,
     with_policy: CatalogWithPolicy,
     documents: Mutex<LruCache<DocumentKey, Bytes>>,
 }
@@ -77,24 +86,40 @@ impl CatalogCache {
         let known = self.slots.lock().get(id).cloned();
         let slot = match known {
             Some(slot) => slot,
-            None => self.load(id).await?.ok_or_else(RequestError::not_found)?,
+            None => Box::pin(self.load(id)).await?.ok_or_else(RequestError::not_found)?,
         };
 
-        let mut slot = slot.lock().await;
-        if slot.checked < requested_at {
-            self.refresh(&mut slot).await;
+        // In a directory, a check of its own costs a request less than waiting for another's.
+        let backend = self.mirror.backend();
+        if backend.local_dir().is_some() {
+            let cached = Arc::clone(&slot.cached.lock());
+            if let Ok(revision @ Some(_)) = backend.revision(id).await
+                && revision == cached.revision
+                && self.policy.is_current(&cached.with_policy)
+            {
+                return Ok(cached);
+            }
         }
 
-        if slot.snapshot.revision.is_none() {
+        let mut stored = slot.stored.lock().await;
+        if stored.checked < requested_at {
+            Box::pin(self.refresh(&mut stored)).await;
+        }
+
+        if stored.snapshot.revision.is_none() {
             self.slots.lock().remove(id);
             return Err(RequestError::not_found());
         }
 
-        if !self.policy.is_current(&slot.cached.with_policy) {
-            slot.cached = self.accept(&slot.snapshot);
+        let mut cached = Arc::clone(&slot.cached.lock());
+        if cached.revision != stored.snapshot.revision
+            || !self.policy.is_current(&cached.with_policy)
+        {
+            cached = self.accept(&stored.snapshot);
+            *slot.cached.lock() = Arc::clone(&cached);
         }
 
-        Ok(Arc::clone(&slot.cached))
+        Ok(cached)
     }
 
     /// Like [`Self::get`], but returns an empty catalog if the mirror has none.
@@ -104,16 +129,13 @@ impl CatalogCache {
     ) -> Result<Arc<CachedCatalog>, RequestError> {
         match self.get(id).await {
             Err(error) if error.is_unknown_path() => {
-                Ok(CachedCatalog::new(&Arc::new(Catalog::new(id.clone())), &self.policy))
+                Ok(CachedCatalog::new(&Arc::new(Catalog::new(id.clone())), None, &self.policy))
             }
             result => result,
         }
     }
 
-    async fn load(
-        &self,
-        id: &CatalogId,
-    ) -> Result<Option<Arc<tokio::sync::Mutex<CatalogSlot>>>, Diagnostic> {
+    async fn load(&self, id: &CatalogId) -> Result<Option<Arc<CatalogSlot>>, Diagnostic> {
         let checked = Instant::now();
         let snapshot = self.mirror.read(id).await.inspect_err(|_| self.notices.suspect(id, []))?;
         if snapshot.revision.is_none() {
@@ -121,45 +143,48 @@ impl CatalogCache {
         }
 
         self.policy.refresh_recorded(&self.mirror).await;
-        let slot = CatalogSlot { cached: self.accept(&snapshot), snapshot, checked };
+        let cached = self.accept(&snapshot).into();
+        let slot = CatalogSlot { cached, stored: StoredCatalog { snapshot, checked }.into() };
         let mut slots = self.slots.lock();
-        let slot = slots.entry(id.clone()).or_insert_with(|| Arc::new(slot.into()));
+        let slot = slots.entry(id.clone()).or_insert_with(|| Arc::new(slot));
 
         Ok(Some(Arc::clone(slot)))
     }
 
     /// Applies the policy to a new revision, and updates the operator's notices.
     fn accept(&self, snapshot: &CatalogSnapshot) -> Arc<CachedCatalog> {
-        let cached = CachedCatalog::new(&snapshot.catalog, &self.policy);
+        let cached = CachedCatalog::new(&snapshot.catalog, snapshot.revision.clone(), &self.policy);
         self.notices.observe(&cached.catalog);
         cached
     }
 
-    async fn refresh(&self, slot: &mut CatalogSlot) {
+    async fn refresh(&self, stored: &mut StoredCatalog) {
         let began = Instant::now();
-        match self.mirror.refresh(&mut slot.snapshot).await {
-            Ok(true) => {
-                self.policy.refresh_recorded(&self.mirror).await;
-                slot.cached = self.accept(&slot.snapshot);
-            }
+        match self.mirror.refresh(&mut stored.snapshot).await {
+            Ok(true) => self.policy.refresh_recorded(&self.mirror).await,
             Ok(false) => {}
             Err(error) => {
                 tracing::warn!("serving the last good catalog: {}", with_causes(&error));
-                self.notices.suspect(&slot.snapshot.catalog.id, []);
+                self.notices.suspect(&stored.snapshot.catalog.id, []);
             }
         }
-        slot.checked = began;
+        stored.checked = began;
     }
 }
 
 impl CachedCatalog {
-    fn new(stored: &Arc<Catalog>, policy: &ReloadablePolicy) -> Arc<Self> {
+    fn new(
+        stored: &Arc<Catalog>,
+        revision: Option<Revision>,
+        policy: &ReloadablePolicy,
+    ) -> Arc<Self> {
         let with_policy = policy.apply(stored);
         let last_used = stored.entries().max_by_key(|entry| entry.used()).map(Entry::id);
 
         Arc::new(Self {
             catalog: Arc::clone(&with_policy.catalog),
             last_used,
+            revision,
             with_policy,
             documents: Mutex::new(LruCache::sparse(MAX_DOCUMENTS)),
         })

@@ -11,7 +11,7 @@ use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
-use axum::body::Body;
+use axum::body::{Body, HttpBody as _};
 use hyper::Request;
 use hyper::body::Incoming;
 use hyper::server::conn::http1;
@@ -172,7 +172,13 @@ impl HttpService {
         let origin = Connection { peer: peer.to_canonical(), is_encrypted: self.tls.is_some() };
         let Self { state, timeout, .. } = self;
         let service = service_fn(move |request: Request<Incoming>| {
-            let mut request = request.map(|body| Body::new(TimeoutBody::new(timeout, body)));
+            let mut request = request.map(|body| {
+                if body.is_end_stream() {
+                    Body::empty()
+                } else {
+                    Body::new(TimeoutBody::new(timeout, body))
+                }
+            });
             request.extensions_mut().insert(origin);
 
             let state = Arc::clone(&state);

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use rustls::ServerConfig;
 
+use provender_foundation::address::Hostname;
 use provender_mirror::{Catalog, CatalogId, Mirror};
 use provender_protocols::git::GitClient;
 
@@ -27,6 +28,7 @@ use crate::protocol::discovery::Namespaces;
 use crate::protocol::git::Repositories;
 use crate::pull_through::{PullThrough, PullThroughOptions};
 use crate::reload::Reloadable;
+use crate::routing::routes::parse_host;
 use crate::settings::BaseUrl;
 use crate::upload::PublishingOptions;
 
@@ -51,6 +53,8 @@ pub(super) struct ServerState {
     pub(super) policy: ReloadablePolicy,
     pub(super) access_log: Option<LogFormat>,
     pub(super) public_url: Option<BaseUrl>,
+    /// The host of `public_url`, as addresses have it.
+    pub(super) public_host: Option<Hostname>,
     /// The port on which the server listens.
     pub(super) port: u16,
     pub(super) publishing: PublishingOptions,
@@ -82,6 +86,10 @@ impl ServerState {
             activity: options.activity,
             policy: options.policy,
             access_log: options.access_log,
+            public_host: options
+                .public_url
+                .as_ref()
+                .and_then(|url| parse_host(url.as_url().authority())),
             public_url: options.public_url,
             port,
             publishing: options.publishing,

@@ -27,7 +27,6 @@ use crate::access::Token;
 use crate::error::RequestError;
 use crate::protocol::discovery::is_publishing;
 use crate::protocol::reply::{Reply, to_json};
-use crate::routing::routes::parse_host;
 use crate::state::ServerState;
 
 /// The settings for releases that clients upload with `provender publish`.
@@ -50,8 +49,8 @@ impl ServerState {
     /// registry (promise 9).
     fn is_own_name(&self, host: &Hostname) -> bool {
         match &self.public_url {
-            Some(url) => parse_host(url.as_url().authority()).as_ref() == Some(host),
-            None => is_loopback(&host.url("/")) && host.port().unwrap_or(443) == self.port,
+            Some(_) => self.public_host.as_ref() == Some(host),
+            None => host.port().unwrap_or(443) == self.port && is_loopback(&host.url("/")),
         }
     }
 

@@ -17,12 +17,14 @@ use crate::monitoring::metrics::around_request;
 use crate::protocol::reply::Urls;
 use crate::protocol::{archives, discovery, files, git, listing, modules, providers};
 use crate::pull_through::pull;
-use crate::routing::request::{accepts_html, base_url};
+use crate::routing::request::{RecentlyParsed, accepts_html, base_url};
 use crate::routing::routes::Route;
 use crate::settings::{self, BaseUrl};
 use crate::sign_in::{self, browser};
 use crate::state::ServerState;
 use crate::{page, upload};
+
+const MAX_REMEMBERED_PATH_LEN: usize = 256;
 
 /// Responds to a request. These are plain calls, since a router with a layer for each step slows
 /// down small responses.
@@ -38,6 +40,7 @@ async fn respond(state: &Arc<ServerState>, request: Request) -> Result<Response,
     let (mut request, body) = request.into_parts();
     let original = request.uri.clone();
     let route = parse_route(state.public_url.as_ref(), &mut request);
+    let route = route.as_deref();
 
     let access = state.access.current();
     if !state.host_check.accepts(&request, state.public_url.as_ref()) {
@@ -45,11 +48,10 @@ async fn respond(state: &Arc<ServerState>, request: Request) -> Result<Response,
         // which might need no token.
         access.admit(None, &request)?;
 
-        let route = route.as_ref().ok();
-        return Box::pin(host_check::get_foreign(state, route, &original, &request)).await;
+        return Box::pin(host_check::get_foreign(state, route.ok(), &original, &request)).await;
     }
 
-    let result = respond_as_own_host(state, &access, &route, &original, &request, body).await;
+    let result = respond_as_own_host(state, &access, route, &original, &request, body).await;
     let is_for_page = matches!(route, Ok(Route::Page(_)) | Err(_)) && request.method == Method::GET;
     match result {
         Err(error) if is_for_page && accepts_html(&request) => Ok(page::error(&request, &error)),
@@ -60,12 +62,12 @@ async fn respond(state: &Arc<ServerState>, request: Request) -> Result<Response,
 async fn respond_as_own_host(
     state: &Arc<ServerState>,
     access: &AccessControl,
-    route: &Result<Route, RequestError>,
+    route: Result<&Route, &RequestError>,
     original: &Uri,
     request: &Parts,
     body: Body,
 ) -> Result<Response, RequestError> {
-    let identity = match (access.admit(route.as_ref().ok(), request), route) {
+    let identity = match (access.admit(route.ok(), request), route) {
         (Ok(identity), _) => identity,
         (Err(error), Ok(route)) => {
             return browser::ask_to_sign_in(access, route, request).ok_or(error);
@@ -166,18 +168,35 @@ async fn dispatch(
 ///
 /// The prefix may equal the start of a route, as `/modules` does. So it counts as a prefix only if
 /// a route follows it.
-fn parse_route(public_url: Option<&BaseUrl>, request: &mut Parts) -> Result<Route, RequestError> {
+fn parse_route(
+    public_url: Option<&BaseUrl>,
+    request: &mut Parts,
+) -> Result<Arc<Route>, RequestError> {
     let Some(stripped) = public_url.and_then(|url| strip_prefix(url, &request.uri)) else {
-        return Route::parse(&request.method, &request.uri);
+        return find_route(&request.method, &request.uri);
     };
 
-    match Route::parse(&request.method, &stripped) {
+    match find_route(&request.method, &stripped) {
         Ok(route) => {
             request.uri = stripped;
             Ok(route)
         }
-        Err(error) => Route::parse(&request.method, &request.uri).or(Err(error)),
+        Err(error) => find_route(&request.method, &request.uri).or(Err(error)),
     }
+}
+
+fn find_route(method: &Method, uri: &Uri) -> Result<Arc<Route>, RequestError> {
+    thread_local! {
+        static ROUTES: RecentlyParsed<Arc<Route>> = RecentlyParsed::new();
+    }
+
+    let parse = || Route::parse(method, uri).map(Arc::new);
+    // Only then does the route depend on the path alone.
+    if method == Method::GET && uri.query().is_none() && uri.path().len() <= MAX_REMEMBERED_PATH_LEN
+    {
+        return ROUTES.with(|routes| routes.get(uri.path(), parse));
+    }
+    parse()
 }
 
 fn strip_prefix(public_url: &BaseUrl, uri: &Uri) -> Option<Uri> {

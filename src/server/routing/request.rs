@@ -1,9 +1,12 @@
 //! The parts of a request that handlers use, parsed once.
 
+use std::cell::RefCell;
 use std::net::IpAddr;
+use std::num::NonZeroUsize;
 
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, StatusCode, header};
+use lru::LruCache;
 use percent_encoding::percent_decode_str;
 use url::form_urlencoded;
 
@@ -24,6 +27,29 @@ const MAX_HOST_LEN: usize = 260;
 pub(crate) struct Connection {
     pub(crate) peer: IpAddr,
     pub(crate) is_encrypted: bool,
+}
+
+/// The latest successful results of a pure parser. Clients repeat the same few hosts and paths, and
+/// parsing those is most of the work for a stored document. Each thread has its own, which needs no lock.
+pub(super) struct RecentlyParsed<T>(RefCell<LruCache<String, T>>);
+
+impl<T: Clone> RecentlyParsed<T> {
+    const MAX_ENTRIES: NonZeroUsize = NonZeroUsize::new(256).unwrap();
+
+    pub(super) fn new() -> Self {
+        Self(RefCell::new(LruCache::sparse(Self::MAX_ENTRIES)))
+    }
+
+    /// The result of `parse`, which must depend only on `text`.
+    pub(super) fn get<E>(&self, text: &str, parse: impl FnOnce() -> Result<T, E>) -> Result<T, E> {
+        if let Some(known) = self.0.borrow_mut().get(text) {
+            return Ok(known.clone());
+        }
+
+        let parsed = parse()?;
+        self.0.borrow_mut().put(text.to_owned(), parsed.clone());
+        Ok(parsed)
+    }
 }
 
 /// Decodes the path of a URL. A final `/` is ignored.
@@ -76,20 +102,45 @@ pub(crate) fn base_url(request: &Parts) -> Result<BaseUrl, RequestError> {
 
 /// The scheme and host that the request names.
 pub(crate) fn requested_origin(request: &Parts) -> Result<BaseUrl, RequestError> {
+    thread_local! {
+        static HTTP: RecentlyParsed<BaseUrl> = RecentlyParsed::new();
+        static HTTPS: RecentlyParsed<BaseUrl> = RecentlyParsed::new();
+    }
+
     let is_https =
         request.extensions.get::<Connection>().is_some_and(|connection| connection.is_encrypted)
             || header_text(&request.headers, "x-forwarded-proto") == Some("https");
-    let scheme = if is_https { "https" } else { "http" };
+    let (scheme, origins) = if is_https { ("https", &HTTPS) } else { ("http", &HTTP) };
 
     let host = header_text(&request.headers, header::HOST)
         .filter(|host| host.len() <= MAX_HOST_LEN && !host.contains(['/', '\\']));
-    let url = host.and_then(|host| format!("{scheme}://{host}/").parse().ok());
+    let url = host.and_then(|host| {
+        origins.with(|origins| origins.get(host, || format!("{scheme}://{host}/").parse())).ok()
+    });
     url.ok_or_else(|| RequestError::bad_request("the header `Host` is missing or invalid"))
 }
 
 #[cfg(test)]
 mod tests {
+    use axum::http::Request;
+
     use super::*;
+
+    #[test]
+    fn remembered_origin_has_the_scheme_and_host_of_each_request() {
+        for (host, scheme) in
+            [("a.test", "http"), ("a.test", "https"), ("b.test", "http")].repeat(2)
+        {
+            let request =
+                Request::builder().header("host", host).header("x-forwarded-proto", scheme);
+            let (request, ()) = request.body(()).unwrap().into_parts();
+
+            assert_eq!(
+                requested_origin(&request).unwrap().to_string(),
+                format!("{scheme}://{host}/")
+            );
+        }
+    }
 
     #[test]
     fn only_plain_paths_are_decoded() {

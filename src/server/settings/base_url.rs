@@ -3,6 +3,7 @@
 use std::fmt;
 use std::net::SocketAddr;
 use std::str::FromStr;
+use std::sync::Arc;
 
 use url::Url;
 
@@ -11,7 +12,7 @@ use provender_foundation::diagnostic::{ShellWords, shell};
 /// An `http` or `https` URL that ends with `/`. It needs no escaping in the quoted strings of HCL,
 /// git and nginx.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub struct BaseUrl(Url);
+pub struct BaseUrl(Arc<Url>);
 
 /// A text that is not a [`BaseUrl`].
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -58,7 +59,7 @@ impl FromStr for BaseUrl {
             matches!(url.scheme(), "http" | "https") && url.as_str().chars().all(is_plain)
         };
 
-        url.ok().filter(is_valid).map(Self).ok_or(BaseUrlError)
+        url.ok().filter(is_valid).map(|url| Self(url.into())).ok_or(BaseUrlError)
     }
 }
 
