@@ -5,7 +5,7 @@ use std::str::FromStr;
 
 use sha2::digest::consts::U32;
 use sha2::digest::{FixedOutput, HashMarker, Output, OutputSizeUser, Update};
-use sha2::{Digest, Sha256};
+use sha2::Sha256;
 
 use crate::diagnostic::{Classification, Classify, ErrorKind};
 use crate::serde_string::{deserialize_from_string, serialize_as_string};
@@ -18,7 +18,7 @@ pub struct Sha256Digest(pub [u8; 32]);
 impl Sha256Digest {
     /// Hashes `bytes`.
     pub fn compute(bytes: &[u8]) -> Self {
-        Self(Sha256Hasher::digest(bytes).into())
+        Self(<Sha256Hasher as sha2::Digest>::digest(bytes).into())
     }
 }
 

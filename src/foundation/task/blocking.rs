@@ -73,7 +73,7 @@ fn start_erased(
 }
 
 /// The number of cores that this process may use. Asks the system once, since that reads files.
-pub(crate) fn core_count() -> usize {
+fn core_count() -> usize {
     static COUNT: LazyLock<usize> = LazyLock::new(|| available_parallelism().map_or(1, Into::into));
     *COUNT
 }

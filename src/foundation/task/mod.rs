@@ -17,7 +17,7 @@ use futures_util::{FutureExt, TryFutureExt};
 
 use crate::diagnostic::{Diagnostic, ErrorKind};
 
-pub(crate) use blocking::{CpuPermit, core_count};
+pub(crate) use blocking::CpuPermit;
 pub use blocking::{
     parallel_map, read_ahead, run_blocking, run_cpu_bound, share_large_stack, with_large_stack,
 };
