@@ -111,7 +111,7 @@ impl OutputSizeUser for Sha256Hasher {
 impl Update for Sha256Hasher {
     fn update(&mut self, bytes: &[u8]) {
         match &mut self.0 {
-            Sha256Impl::Sha2(hasher) => hasher.update(bytes),
+            Sha256Impl::Sha2(hasher) => Update::update(hasher, bytes),
             Sha256Impl::Ring(context) => context.update(bytes),
         }
     }
@@ -120,7 +120,7 @@ impl Update for Sha256Hasher {
 impl FixedOutput for Sha256Hasher {
     fn finalize_into(self, digest: &mut Output<Self>) {
         match self.0 {
-            Sha256Impl::Sha2(hasher) => hasher.finalize_into(digest),
+            Sha256Impl::Sha2(hasher) => FixedOutput::finalize_into(hasher, digest),
             Sha256Impl::Ring(context) => digest.copy_from_slice(context.finish().as_ref()),
         }
     }
