@@ -152,8 +152,17 @@ impl<'a> PendingInstall<'a> {
     }
 
     /// Takes the selected versions, and skips the optional providers that have none.
-    pub(super) fn with_selection(self, selection: SelectedProviders) -> Self {
+    ///
+    /// Fails like `lock` if a private override file would change a locked version.
+    pub(super) fn with_selection(self, selection: SelectedProviders) -> Result<Self, Diagnostic> {
         let mut state = self.state.with_selection(selection);
+        if self.options.lock_update == LockUpdate::LikeLock
+            && self.options.lock_mode != LockMode::Locked
+            && self.destination != Destination::Cache
+            && let Some(error) = state.resolved.private_provider_error(|_| false)
+        {
+            return Err(error);
+        }
 
         for (addr, version) in state.resolved.providers() {
             if let Err(error) = version
@@ -164,7 +173,7 @@ impl<'a> PendingInstall<'a> {
             }
         }
 
-        Self { state, ..self }
+        Ok(Self { state, ..self })
     }
 
     /// Records that the pending package `id` has failed. That fails the root module, unless the

@@ -145,7 +145,7 @@ async fn select_versions(
     let mut selections = select_providers(readable.collect(), jobs).await.into_iter();
 
     let mut next = || selections.next().expect("each readable root module has one");
-    installs.into_iter().map(|install| Ok(install?.with_selection(next()))).collect()
+    installs.into_iter().map(|install| install?.with_selection(next())).collect()
 }
 
 /// Registers the package of each selected version as pending in its root modules.

@@ -100,32 +100,49 @@ impl ResolvedRoot {
         diff.keep_overridden_calls(self, |_| {});
         diff.modules
             .retain(|(key, change)| !matches!(change, ModuleChange::Add(_)) && !is_named(key));
-        diff.providers.retain(|(addr, change)| {
-            matches!(change, ProviderChange::Rejected { .. } | ProviderChange::Move { .. })
-                && !is_named_provider(addr)
-                && !overrides.calls.keys().any(is_named)
-        });
 
         // A run that names only providers leaves the module lock alone.
         let locks_modules =
-            !named_modules.is_empty() || !self.constraints().keys().any(is_named_provider);
+            !named_modules.is_empty() || !self.constraints().keys().any(&is_named_provider);
         let module = diff.modules.iter().filter(|_| locks_modules).find_map(|(key, _)| {
             let (call, file) = overrides.calls.iter().find(|(call, _)| is_in_call(key, call))?;
-            (!is_named(call)).then(|| (ModuleSelector::Call(call.to_string()).to_string(), &**file))
+            (!is_named(call))
+                .then(|| change_error(ModuleSelector::Call(call.to_string()).to_string(), file))
         });
-        let mut providers = diff.providers.iter();
-        let provider = || {
-            providers.find_map(|(addr, _)| Some((addr.to_string(), overrides.of_provider(addr)?)))
-        };
-        let (name, file) = module.or_else(provider)?;
 
-        let file = file.user_display();
-        let error = ErrorKind::Difference.error(format!(
-            "the lock entry of `{name}` would change with `{file}`, which other checkouts may lack"
-        ));
-        let upgrade = hint!("to change the entry all the same, run ", Suggestion::relock(name));
-        Some(error.hint("if the file is only yours, delete it before you lock").hint(upgrade))
+        let has_named_call = overrides.calls.keys().any(is_named);
+        module.or_else(|| {
+            self.private_provider_error(|addr| has_named_call || is_named_provider(addr))
+        })
     }
+
+    /// Like [`Self::private_change_error`], for a run that leaves the module lock alone.
+    pub(crate) fn private_provider_error(
+        &self,
+        is_named: impl Fn(&ProviderAddr) -> bool,
+    ) -> Option<Diagnostic> {
+        let overrides = &self.private_overrides;
+        if overrides.calls.is_empty() && overrides.providers.is_empty() {
+            return None;
+        }
+
+        let diff = LockDiff::new(self, super::UnusedEntries::Ignore);
+        diff.providers.iter().find_map(|(addr, change)| {
+            let is_new_version =
+                matches!(change, ProviderChange::Rejected { .. } | ProviderChange::Move { .. });
+            let file = overrides.of_provider(addr).filter(|_| is_new_version && !is_named(addr))?;
+            Some(change_error(addr.to_string(), file))
+        })
+    }
+}
+
+fn change_error(name: String, file: &Path) -> Diagnostic {
+    let file = file.user_display();
+    let error = ErrorKind::Difference.error(format!(
+        "the lock entry of `{name}` would change with `{file}`, which other checkouts may lack"
+    ));
+    let upgrade = hint!("to change the entry all the same, run ", Suggestion::relock(name));
+    error.hint("if the file is only yours, delete it before you lock").hint(upgrade)
 }
 
 /// Whether `file` is an override file that git ignores beside a committed lock file, or git cannot

@@ -69,8 +69,10 @@ fn local_copy_neither_raises_nor_removes_a_provider() {
     }
 
     fixture.base.root_in("dev_copy", [("acme/net", ">= 2.0")]);
-    run_line(&fixture.base, "lock").expect_failure(exit_code::DIFFERENCE, IGNORED);
-    assert_eq!(locks(&fixture), before);
+    for command in ["lock", "install", "install --upgrade"] {
+        run_line(&fixture.base, command).expect_failure(exit_code::DIFFERENCE, IGNORED);
+        assert_eq!(locks(&fixture), before, "{command}");
+    }
 
     run_line(&fixture.base, &format!("lock --upgrade {HOST}/acme/net")).expect_code(0);
     run_line(&fixture.base, "install").expect_code(0);
