@@ -105,7 +105,7 @@ fn generate(rng: &mut StdRng, kind: char, depth: usize) -> String {
 
 /// The string that `expression` gives in the source of a unit, if it is known.
 fn our_value(context: &TestContext, expression: &str) -> Option<String> {
-    let source = format!("https://example.test/m.zip?value=${{{expression}}}");
+    let source = format!("https://example.test/value=${{{expression}}}");
     let text = format!("locals {{{LOCALS}}}\nterraform {{\n  source = \"{source}\"\n}}\n");
     let file = context.write("ours/terragrunt.hcl", text);
 

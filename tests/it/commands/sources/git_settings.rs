@@ -366,7 +366,8 @@ fn lock_file_of_a_converted_module_is_that_of_every_machine() {
         fixture.base.cx.write("a/.provender.lock.hcl", "");
         fixture.install("a", []).expect_code(0);
         fixture.base.uninstall_in("a");
-        for command in ["install --locked", "verify", "lock --check", "mirror --to ../mirror"] {
+        let mirror = "mirror --to ../mirror --allow-host localhost";
+        for command in ["install --locked", "verify", "lock --check", mirror] {
             fixture.base.cx.run(["-C", "a"].into_iter().chain(command.split(' '))).expect_code(0);
         }
 

@@ -170,6 +170,7 @@ fn ssh_prompts_come_one_at_a_time() {
 #[test]
 fn tags_of_one_repository_are_fetched_together() {
     let mut fixture = ModuleFixture::new();
+    fixture.serve_smart_http();
     let repository = fixture.repository("net");
     let tags = ["v1", "v2", "v3"];
     for tag in tags {
