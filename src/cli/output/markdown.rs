@@ -14,7 +14,7 @@ use provender_project::{
     ChangeDetails, ChangeKind, ContentChange, DependencyAddr, Release, VersionChange,
     VersionChanges,
 };
-use provender_upgrade::UpgradeCandidates;
+use provender_upgrade::{UpgradeCandidates, UpgradeGoal};
 
 use crate::output::abbreviation::{abbreviate, is_verbose};
 use crate::output::lines::Lines;
@@ -88,20 +88,25 @@ pub(super) fn candidates_table(groups: &[Vec<&UpgradeCandidates>]) -> Lines {
     table(&header, rows)
 }
 
-/// A list of the releases that an upgrade has not taken, with a line for each reason. The reasons
-/// quote registries and modules, so they are code spans, too.
+/// A list of the releases that an upgrade has not taken, with a line for each reason. A reason
+/// that may quote a registry or a module is a code span, too.
 pub(super) fn held_back_list(rows: &[UpgradeCandidates]) -> Vec<String> {
-    let mut groups = BTreeMap::<_, (&str, BTreeSet<String>)>::new();
+    let mut groups = BTreeMap::<_, (String, BTreeSet<String>)>::new();
     for row in rows {
-        let held =
-            row.held_back.iter().map(|it| (&it.release, it.blocker.cause(), it.blocker.reason()));
-        let is_major = row.major.is_some() && !row.goal.is_named();
-        let major = is_major.then_some((&row.major, "", "it is a new major version"));
+        let held = row.held_back.iter().map(|held| {
+            (&held.release, held.blocker.cause(), code(&held.blocker.reason().replace('`', "")))
+        });
+        let beyond_goal = if row.goal == UpgradeGoal::Patch {
+            (row.newest > row.compatible).then_some((&row.newest, "it is not a patch release"))
+        } else {
+            let is_major = row.major.is_some() && !row.goal.is_named();
+            is_major.then_some((&row.major, "it is a new major version"))
+        };
+        let beyond_goal = beyond_goal.map(|(release, reason)| (release, reason, reason.to_owned()));
 
-        for (release, cause, reason) in held.chain(major) {
-            let group =
-                groups.entry((&row.package, release, cause)).or_insert((reason, BTreeSet::new()));
-            group.1.extend(row.root.clone());
+        for (release, cause, reason) in beyond_goal.into_iter().chain(held) {
+            let group = groups.entry((&row.package, release, cause));
+            group.or_insert((reason, BTreeSet::new())).1.extend(row.root.clone());
         }
     }
 
@@ -109,7 +114,7 @@ pub(super) fn held_back_list(rows: &[UpgradeCandidates]) -> Vec<String> {
         let mut words = vec![code(&package.to_string())];
         words.extend(release.as_ref().map(release_code));
         words.extend((!roots.is_empty()).then(|| format!("in {}", roots_cell(&roots))));
-        format!("- {}: {}", words.join(" "), code(&reason.replace('`', "")))
+        format!("- {}: {reason}", words.join(" "))
     });
     lines.collect()
 }

@@ -4,6 +4,7 @@
 //! the arguments of `upgrade`, and these are planned once more, so that the command is known to work.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::iter::repeat;
 
 use tracing::instrument::WithSubscriber as _;
 use tracing::subscriber::NoSubscriber;
@@ -13,10 +14,11 @@ use provender_foundation::diagnostic::{Diagnostic, Hint, Suggestion, hint};
 use provender_foundation::fs;
 use provender_foundation::version::ModuleVersion;
 use provender_packages::context::{FetchRules, RunContext};
-use provender_packages::provider::ProviderDownloader;
+use provender_packages::provider::{MirrorUse, ProviderDownloader};
 use provender_packages::report::{SilentReporter, format_names};
 use provender_project::{
-    ConfiguredRoot, ModuleSelector, Release, ReleaseKind, SearchMode, SelectedRoots, UnlockedUnits,
+    ConfiguredRoot, DependencyAddr, ModuleSelector, Release, ReleaseKind, SearchMode,
+    SelectedRoots, UnlockedUnits,
 };
 
 use crate::candidates::choice::{UpgradeBlocker, UpgradeChoice};
@@ -167,16 +169,21 @@ async fn command_hint(
     targets: Targets,
 ) -> Option<Hint> {
     let mut majors = BTreeSet::new();
-    let mut goes_back = false;
+    let mut goes_back_in_mirror = false;
     let mut allows_downgrade = false;
-    for (choice, new) in scope.iter().flat_map(|plan| moves(plan)) {
+    for (root, (choice, new)) in scope.iter().flat_map(|plan| repeat(plan.root).zip(moves(plan))) {
         let denied = choice.dependency.denied_release();
         let Some(old) = denied.or(choice.dependency.current.as_ref()) else { continue };
 
         let is_major = new.has_version() && !new.version.is_compatible_with(&old.version);
         majors.extend(is_major.then(|| choice.dependency.package.to_string()));
-        goes_back |= !new.is_newer_than(Some(old));
-        allows_downgrade |= denied.is_none() && !new.is_newer_than(Some(old));
+        if !new.is_newer_than(Some(old)) {
+            allows_downgrade |= denied.is_none();
+            goes_back_in_mirror |= context.installs_from_mirror();
+            if let DependencyAddr::Provider(addr) = &choice.dependency.package {
+                goes_back_in_mirror |= root.source.mirror_use(addr).await != MirrorUse::Never;
+            }
+        }
     }
 
     let leeway = if allows_downgrade { Leeway::Downgrade } else { Leeway::None };
@@ -210,9 +217,13 @@ async fn command_hint(
         let names = format_names(majors);
         hint = hint.and(format!("only another major version of {names} is left"));
     }
-    if goes_back && context.installs_from_mirror() {
-        hint =
-            hint.and("this goes back to an older release, and `--no-mirror` may find a newer one");
+    if goes_back_in_mirror {
+        let newer = if context.installs_from_mirror() {
+            "`--no-mirror` may find a newer one"
+        } else {
+            "your mirror may lack a newer one"
+        };
+        hint = hint.and(format!("this goes back to an older release, and {newer}"));
     }
     Some(hint)
 }

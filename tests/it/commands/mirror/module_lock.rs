@@ -243,3 +243,16 @@ fn verify_names_a_mirrored_module_that_differs_from_the_lock() {
         assert!(outcome.stdout.contains(message), "{message}\n{outcome}");
     }
 }
+
+#[test]
+fn tag_that_the_mirror_lacks_is_listed_with_its_repository() {
+    let fixture = registry_with_app_module();
+    let url = tagged_repository(&fixture, "net", &[("main.tf", "")]);
+    locked(&fixture, &call("net", &format!("{url}?ref=v1")));
+    mirror(&fixture, &[]).expect_code(0);
+
+    fixture.cx.write("root/main.tf", call("net", &format!("{url}?ref=v2.0.0")));
+    let outcome = fixture.cx.run(["lock", "--root", "root", "--mirror", "mirror", "--no-cache"]);
+
+    outcome.expect_failure(exit_code::NOT_FOUND, "/net?ref=v2.0.0`");
+}

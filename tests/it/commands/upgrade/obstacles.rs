@@ -364,9 +364,12 @@ fn one_reason_has_one_warning_with_all_its_packages() {
 #[test]
 fn pull_request_lists_what_is_held_back_only_beside_a_change() {
     let fixture = with_module(">= 2.0").locking_only_linux();
-    fixture.registry.publish(&net_with_minor_versions().version("2.0.0"));
     let text = required_providers([("acme/net", "1.0.0")]) + &constrained_module_call("\"1.0.0\"");
     fixture.cx.write("main.tf", text);
+
+    fixture.registry.publish(&net_with_minor_versions().version("1.0.1").version("2.0.0"));
+    let patch = fixture.run(["upgrade", "--format", "markdown", "--patch", "--dry-run"]).stdout;
+    assert!(patch.contains("far/any` `1.1.0`: it is not a patch release"), "{patch}");
 
     assert_snapshot!(fixture.run(["upgrade", "--format", "markdown"]).stdout, @"");
     assert_eq!(fixture.run(["upgrade", "--format", "markdown"]).expect_code(0).stdout, "");
