@@ -91,7 +91,7 @@ impl Subject {
     }
 
     /// The last `allow` or `deny` block that matches. A denial of any spelling counts.
-    pub(super) fn rule<'r>(&self, rules: &'r ReleaseRules) -> Option<&'r Rule> {
+    pub(crate) fn rule<'r>(&self, rules: &'r ReleaseRules) -> Option<&'r Rule> {
         let matching = self.names.iter().filter_map(|name| rules.mirror_rule(name));
         matching.max_by_key(|rule| rule.action == RuleAction::Deny)
     }

@@ -9,7 +9,6 @@ use provender_foundation::fs::file_names;
 use provender_packages::context::{
     MirrorAccess, MirrorLocation, MirrorSourceFactory, NetworkMode, PackageSources, Sources,
 };
-use provender_packages::module::ModuleMirror;
 use provender_packages::provider::{
     AcceptedLayouts, FilesystemMirrorSource, HashTrust, OfflineSource, PackageSource,
 };
