@@ -3,9 +3,9 @@
 use std::fmt::{self, Write};
 use std::str::FromStr;
 
+use sha2::Sha256;
 use sha2::digest::consts::U32;
 use sha2::digest::{FixedOutput, HashMarker, Output, OutputSizeUser, Update};
-use sha2::Sha256;
 
 use crate::diagnostic::{Classification, Classify, ErrorKind};
 use crate::serde_string::{deserialize_from_string, serialize_as_string};
