@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use axum::http::Uri;
 use axum::http::request::Parts;
-use axum::response::Response;
+use axum::response::{IntoResponse as _, Response};
 use url::Url;
 
 use provender_foundation::address::Getter;

@@ -14,7 +14,7 @@ use axum::body::Body;
 use axum::http::StatusCode;
 use axum::http::header::{CONTENT_LENGTH, CONTENT_TYPE};
 use axum::http::request::Parts;
-use axum::response::{AppendHeaders, Response};
+use axum::response::{AppendHeaders, IntoResponse as _, Response};
 use bytes::Bytes;
 use futures_util::stream;
 use parking_lot::Mutex;
