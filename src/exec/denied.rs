@@ -218,7 +218,8 @@ pub(super) async fn admit_unit_source(
 
     let mut asks_mirror =
         mode == ShimCheck::Full && context.installs_from_mirror() && !rules.direct.has_call(source);
-    if !rules.can_deny() && !asks_mirror {
+    let checks_age = mode == ShimCheck::Full && locked.is_none() && rules.can_hold_back();
+    if !rules.can_deny() && !asks_mirror && !checks_age {
         return Ok(());
     }
 
@@ -251,6 +252,11 @@ pub(super) async fn admit_unit_source(
     admit_module(&resolver, &call, version.as_ref(), commit.as_ref(), purpose).await?;
 
     let ModuleSource::Remote(module) = &call.source else { return Ok(()) };
+    if checks_age {
+        // Without a lock entry, Terragrunt has selected the release behind a moving tag.
+        let online = resolver_for(context, true)?;
+        admit_module(&online, &call, None, commit.as_ref(), Purpose::Select).await?;
+    }
     check_other_readings(module, rules, context.environment)
 }
 

@@ -123,7 +123,8 @@ impl ModuleResolver {
             let Some((mirror, source)) = mirror else { return Ok(None) };
             mirror.denial(source, &release).await
         };
-        let date = self.moving_tag_date(git.as_ref(), &release, commit);
+        let known = if purpose == Purpose::Add { commit } else { None };
+        let date = self.moving_tag_date(git.as_ref(), &release, known);
         Box::pin(self.policy.admit(release.clone(), purpose, denial, date)).await
     }
 

@@ -337,3 +337,19 @@ fn rules_hold_for_other_spellings_of_a_tag() {
         Matrix::new(Source::Call(Name::Query(query))).check_denials();
     }
 }
+
+#[test]
+fn moving_tag_of_a_unit_waits_for_the_minimum_age_unless_it_is_locked() {
+    let matrix = Matrix::new(Source::Unit(Name::Query("?ref=v1")));
+    let Some(plan) = matrix.runs("").into_iter().nth(1) else { return };
+    let cx = &matrix.modules.base.cx;
+    cx.write("provender.hcl", "min_age = \"7d\"");
+    matrix.run(&plan).expect_code(0);
+
+    for dir in ["old", "new"] {
+        std::fs::remove_file(cx.work_dir().join(dir).join(".provender.lock.hcl")).unwrap();
+    }
+    let outcome = matrix.run(&plan);
+    assert!(outcome.code != 0 && outcome.stderr.contains("v1.1.0 is held back"), "{outcome}");
+    matrix.run(&plan.replace("-C new", "-C old")).expect_code(0);
+}
