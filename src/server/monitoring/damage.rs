@@ -27,6 +27,8 @@ pub(crate) const CATALOG_REMEDY: &str = "restore the file that `provender mirror
     if nothing was published under this address, moving it away and mirroring its packages again also works";
 const REPAIR_REMEDY: &str =
     "run `provender mirror verify MIRROR --fix`; the server's log names the file";
+const PUBLISH_REMEDY: &str =
+    "run `provender mirror verify MIRROR --fix`, then publish the same content again";
 
 /// How long a page waits for a check, before it shows what is known.
 const PAGE_TIMEOUT: Duration = Duration::from_secs(3);
@@ -45,6 +47,8 @@ pub(crate) struct DamageCheck {
     times: watch::Sender<CheckTimes>,
     /// Held during a check, so that an older result never replaces a newer one.
     guard: Arc<tokio::sync::Mutex<()>>,
+    /// The providers that had files but no catalog in the last check.
+    uncataloged: Mutex<Vec<Notice>>,
     /// The packages of a remote mirror that were served, and so are read once.
     served: Mutex<HashSet<Sha256Digest>>,
     /// Held while one of them is read.
@@ -66,6 +70,7 @@ impl DamageCheck {
             started: Instant::now(),
             times: watch::Sender::default(),
             guard: Arc::default(),
+            uncataloged: Mutex::default(),
             served: Mutex::default(),
             reader: tokio::sync::Mutex::default(),
         }
@@ -151,6 +156,19 @@ impl ServerState {
         is_right
     }
 
+    /// The notices about providers that have files, and still no catalog.
+    pub(crate) async fn uncataloged(&self) -> Vec<Notice> {
+        let known = self.damage.uncataloged.lock().clone();
+
+        let mut notices = Vec::new();
+        for notice in known {
+            if self.catalogs.get(&notice.catalog).await.is_err() {
+                notices.push(notice);
+            }
+        }
+        notices
+    }
+
     /// Whether the mirror's recorded rules can be read.
     pub(crate) async fn has_readable_rules(&self) -> bool {
         self.log_failure(self.mirror.recorded_rules().await.map(drop))
@@ -160,10 +178,17 @@ impl ServerState {
         let now = Timestamp::now();
         self.has_readable_rules().await;
 
-        for id in self.mirror.backend().catalog_ids().await? {
+        let ids = BTreeSet::from_iter(self.mirror.backend().catalog_ids().await?);
+        for id in &ids {
             let began = Instant::now();
-            self.check_catalog(&id, &Arc::clone(&self.damage.guard).lock_owned().await).await;
+            self.check_catalog(id, &Arc::clone(&self.damage.guard).lock_owned().await).await;
             sleep(began.elapsed().min(PAGE_TIMEOUT) * 2).await;
+        }
+
+        // With pull-through, the next request adopts such a provider.
+        if self.pull_through.is_none() {
+            let found = Box::pin(self.mirror.providers_without_catalog(&ids)).await?;
+            *self.damage.uncataloged.lock() = found.iter().map(uncataloged_notice).collect();
         }
 
         self.damage.times.send_modify(|times| times.files = Some(now));
@@ -247,7 +272,13 @@ impl ServerState {
             let subject = version
                 .map_or_else(|| catalog.name(), |version| format!("{} {version}", catalog.name()));
             let path = format!("`{}`", finding.path.clone().unwrap_or_default().display());
-            notices.push((notice(&catalog.id, subject, problem, REPAIR_REMEDY), path));
+            // No registry has an own release, so `--fix` cannot download it.
+            let is_published = finding.kind != FindingKind::WrongIndex
+                && catalog.entries().any(|entry| {
+                    entry.is_published() && entry.id().version() == finding.subject.version_text()
+                });
+            let remedy = if is_published { PUBLISH_REMEDY } else { REPAIR_REMEDY };
+            notices.push((notice(&catalog.id, subject, problem, remedy), path));
         }
 
         for error in damage.failures {
@@ -269,6 +300,12 @@ impl ServerState {
 fn notice(id: &CatalogId, subject: String, problem: &str, remedy: &str) -> Notice {
     let (problem, remedy) = (problem.to_owned(), remedy.to_owned());
     Notice { catalog: id.clone(), subject, problem, remedy, since: Timestamp::now() }
+}
+
+fn uncataloged_notice(id: &CatalogId) -> Notice {
+    let problem = "its packages are stored, but it has no catalog, so clients cannot install it";
+    let remedy = "restore its catalog from a backup, or run `provender mirror --to MIRROR` to adopt the packages";
+    notice(id, catalog_name(id), problem, remedy)
 }
 
 /// The name of a catalog that cannot be read.

@@ -11,6 +11,7 @@ use provender_mirror::catalog::Repository;
 use provender_mirror::{Catalog, CatalogId, Entry, Status};
 use provender_packages::report::pluralize;
 
+use crate::catalogs::CachedCatalog;
 use crate::error::RequestError;
 use crate::page::directory::{CatalogKind, MAX_CONCURRENT_READS, NamedCatalog, SearchResults};
 use crate::page::search::SearchQuery;
@@ -40,15 +41,22 @@ pub(super) async fn render(
     let found: Vec<_> = all.iter().filter(is_shown).collect();
     let page = Pagination::new(&found, &parameter(request, "page"));
     let search = SearchQuery::parse(&query);
-    let rows: Vec<_> = page.rows.iter().map(|named| row(state, named, search.version())).collect();
-    let rows: Vec<_> = stream::iter(rows).buffered(MAX_CONCURRENT_READS).collect().await;
+    let reads: Vec<_> = page.rows.iter().map(|named| state.catalogs.get(&named.id)).collect();
+    let catalogs: Vec<_> = stream::iter(reads).buffered(MAX_CONCURRENT_READS).collect().await;
 
-    // The rows come first, since reading their catalogs may find damage.
+    // Reading the catalogs may name suspects for the overview, whose check then decides the rows' badges.
     let overview = if query.is_empty() {
         status::overview(state, &all).await
     } else {
         html! {}
     };
+
+    let rows: Vec<_> = page
+        .rows
+        .iter()
+        .zip(&catalogs)
+        .map(|(named, cached)| row(state, named, cached.as_deref().ok(), search.version()))
+        .collect();
 
     let content = html! {
         @if query.is_empty() { (introduction(state, url)) }
@@ -130,15 +138,16 @@ fn nothing_found(state: &ServerState, query: &str) -> Markup {
 }
 
 /// One result. If the search names a `version`, the row shows that instead of the latest.
-async fn row(state: &ServerState, named: &NamedCatalog, version: Option<&str>) -> Markup {
+fn row(
+    state: &ServerState,
+    named: &NamedCatalog,
+    cached: Option<&CachedCatalog>,
+    version: Option<&str>,
+) -> Markup {
     let NamedCatalog { id, name, submodules } = named;
     let title = Title::new(id, name);
-    let cached = state.catalogs.get(id).await;
-    let found = cached
-        .as_ref()
-        .ok()
-        .zip(version)
-        .and_then(|(cached, version)| find_version(&cached.catalog, version));
+    let found =
+        cached.zip(version).and_then(|(cached, version)| find_version(&cached.catalog, version));
     let query = found.as_ref().map(|(version, _)| query_link(&[("version", version)]));
 
     html! {
@@ -149,14 +158,14 @@ async fn row(state: &ServerState, named: &NamedCatalog, version: Option<&str>) -
                 p { (CatalogKind::new(id).name()) " · " bdi { (title.host) } }
                 @if !submodules.is_empty() { (submodule_links(id, submodules)) }
             }
-            @match (&cached, &found, version) {
-                (Err(_), _, _) => div.badges { span.badge.bad { "unreadable" } },
-                (Ok(_), Some((version, entry)), _) => {
+            @match (cached, &found, version) {
+                (None, _, _) => div.badges { span.badge.bad { "unreadable" } },
+                (Some(_), Some((version, entry)), _) => {
                     @if entry.id().version().is_some() { div.badges { (widgets::status_badge(entry.status())) } }
                     div.latest { strong { bdi { (version) } } }
                 },
-                (Ok(_), None, Some(version)) => div.latest { p { "no version " bdi { (version) } } },
-                (Ok(cached), None, None) => (summary(state, &cached.catalog)),
+                (Some(_), None, Some(version)) => div.latest { p { "no version " bdi { (version) } } },
+                (Some(cached), None, None) => (summary(state, &cached.catalog)),
             }
         }
     }

@@ -37,7 +37,7 @@ pub(super) async fn overview(state: &Arc<ServerState>, stored: &[NamedCatalog]) 
             "restore the file that the server's log names from a backup, or delete it and run `provender mirror --config FILE`",
         ));
     }
-    for notice in state.notices.all() {
+    for notice in state.uncataloged().await.into_iter().chain(state.notices.all()) {
         let has_page = stored.iter().any(|named| named.id == notice.catalog);
         let link = has_page.then(|| format!("-/{}", notice.catalog));
         problems.push(package_problem(&notice, link));

@@ -96,6 +96,27 @@ impl Mirror {
         snapshots.try_any(|snapshot| ready(snapshot.catalog.entries().any(matches))).await
     }
 
+    /// The providers whose index files list packages, but that have no catalog among `known`: it is
+    /// lost, or another program has added them.
+    ///
+    /// Fails if the mirror's directories cannot be listed, or a new catalog cannot be read.
+    pub async fn providers_without_catalog(
+        &self,
+        known: &BTreeSet<CatalogId>,
+    ) -> Result<Vec<CatalogId>, Diagnostic> {
+        let mut ids = self.find_provider_dirs().await?.ids();
+        ids.retain(|id| !known.contains(id));
+
+        let mut found = Vec::new();
+        for id in ids {
+            let snapshot = self.read(&id).await?;
+            if matches!(self.scan(snapshot).await, Ok(Some(scan)) if scan.has_packages()) {
+                found.push(id);
+            }
+        }
+        Ok(found)
+    }
+
     /// Warns about each provider with packages that only its index files list, for a server that
     /// does not adopt them.
     pub async fn warn_about_unadopted(&self) {

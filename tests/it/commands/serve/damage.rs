@@ -63,7 +63,21 @@ fn package_of_the_right_size_is_listed_until_it_is_repaired() {
     wait_for_home(&server, &[ATTENTION, "acme/net 1.0.0", "checksum"], &[]);
 
     run_line(&fixture, "mirror verify mirror --fix").expect_code(0);
-    wait_for_home(&server, &[], &[ATTENTION]);
+    assert_has(&wait_for_home(&server, &[], &[ATTENTION]), &[], &["needs attention"]);
+}
+
+#[test]
+fn provider_without_its_catalog_is_listed_until_that_is_restored() {
+    let (fixture, _) = with_package();
+    let catalog = fixture.cx.work_dir().join(format!("mirror/catalogs/providers/{NET}.json"));
+    let backup = fs::read(&catalog).unwrap();
+    fs::remove_file(&catalog).unwrap();
+
+    let server = MirrorServer::start(&fixture.cx, "mirror");
+    wait_for_home(&server, &[ATTENTION, "acme/net", "has no catalog"], &[]);
+
+    fs::write(&catalog, backup).unwrap();
+    assert_has(&server.home_page(), &[], &[ATTENTION]);
 }
 
 #[test]
