@@ -77,7 +77,8 @@ impl RepositoryCopy {
         Ok(self.workspace().hide_refs(hidden.map(str::to_owned))?)
     }
 
-    /// Fails if `catalog` denies the release that `source` names, unless `rules` allow it.
+    /// Fails if `catalog` denies the release that `source` names, unless `rules` allow it. A moving
+    /// tag is judged at its locked commit.
     pub(crate) async fn check_tag(
         &self,
         catalog: &Catalog,
@@ -95,10 +96,11 @@ impl RepositoryCopy {
         let is_branch = catalog
             .repository()
             .is_some_and(|stored| !source.may_pin_commit() && !stored.has_tag(short_name(name)));
+        let locked = source.locked.as_ref().map(|locked| &locked.id);
         let tags = match evident_tags(name) {
             Some(tags) => tags,
             None if is_branch => Vec::new(),
-            None => tags_of_commit(&self.repository.peeled_tags().await?, name, None, &[]),
+            None => tags_of_commit(&self.repository.peeled_tags().await?, name, locked, &[]),
         };
 
         let release = GitRelease::at(&source.url, name, tags);

@@ -7,6 +7,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
+use provender_foundation::address::evident_tags;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, warning};
 use provender_foundation::hash::CommitId;
 use provender_packages::report::{Action, WriteMode};
@@ -20,7 +21,7 @@ use crate::catalog::{Bundle, KEPT_TAG_PREFIX, Repository, replaced_error, source
 use crate::git::copy::{RepositoryCopy, shallow_branch};
 use crate::git::hiding::HidingRef;
 use crate::git::repair::rewrite_bundles;
-use crate::policy::check_denied;
+use crate::policy::{HEAD, check_denied};
 use crate::{
     Catalog, CatalogId, CatalogSnapshot, Entry, EntryContents, EntryId, Mirror, Overwrite,
     StagedFile, today,
@@ -66,13 +67,20 @@ impl RepositoryWriter<'_> {
 
         let stored = snapshot.catalog.repository().cloned();
         let mut found = None;
+        let mut is_checked = false;
         if let Some(stored) = &stored {
             let copy = RepositoryCopy::open_in(slot, self.git, self.mirror, &snapshot.catalog);
             let copy = copy.await?;
-            if !job.is_submodule() {
-                copy.check_tag(&snapshot.catalog, source, self.rules).await?;
-            }
             found = find_stored_commit(copy, source, stored).await?;
+
+            // A tag that is about to move must not be refused for the release that it leaves.
+            let may_move = evident_tags(source.reference.as_deref().unwrap_or(HEAD)).is_none()
+                && (self.overwrite == Overwrite::Replace
+                    || locked.is_some_and(|locked| found.as_ref() != Some(locked)));
+            if !job.is_submodule() && !may_move {
+                copy.check_tag(&snapshot.catalog, source, self.rules).await?;
+                is_checked = true;
+            }
         }
 
         if self.mode == WriteMode::DryRun {
@@ -85,6 +93,9 @@ impl RepositoryWriter<'_> {
             };
             let is_current = self.is_final(source, &stored, &commit, locked)
                 || !self.has_changes(source, &snapshot.catalog, &stored, copy).await?;
+            if is_current && !is_checked && !job.is_submodule() {
+                copy.check_tag(&snapshot.catalog, source, self.rules).await?;
+            }
             return Ok(is_current.then_some((commit, action)));
         }
 
@@ -109,11 +120,11 @@ impl RepositoryWriter<'_> {
         if new != old || snapshot.catalog.is_unlisted(&EntryId::Source) {
             action = Action::Mirrored;
         }
-        let has_new_refs = new.refs != old.refs;
+        is_checked &= new.refs == old.refs;
         self.store_refs(&mut snapshot, source, &old, new, slot).await?;
 
         // Only now is it known which release a new commit or a new moving tag is.
-        if let Some(copy) = slot.as_ref().filter(|_| has_new_refs && !job.is_submodule()) {
+        if let Some(copy) = slot.as_ref().filter(|_| !is_checked && !job.is_submodule()) {
             copy.check_tag(&snapshot.catalog, source, self.rules).await?;
         }
         Ok(Some((commit, action)))

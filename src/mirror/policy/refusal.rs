@@ -42,9 +42,9 @@ pub(crate) fn has_status(catalog: &Catalog, release: &Release) -> bool {
 
     // A commit without a tag has the status of `HEAD`.
     let name = short_name(git.reference.as_deref().unwrap_or(HEAD));
-    name == HEAD
-        || commit_prefix(name).is_some()
-        || stored.refs.keys().any(|full| short_name(full) == name)
+    let has_ref = |name: &str| stored.refs.keys().any(|full| short_name(full) == name);
+    (name == HEAD || commit_prefix(name).is_some() || has_ref(name))
+        && git.tags.iter().flatten().all(|tag| has_ref(tag))
 }
 
 fn entry_id(release: &Release) -> EntryId {

@@ -37,6 +37,7 @@ pub async fn verify_mirror(
 
     let mut results = VerifyResults::default();
     let mut repairs = Repairs::default();
+    results.failures.extend(request.mirror.recorded_rules().await.err());
 
     let permits = Semaphore::new(request.jobs);
     let mut modules = Vec::new();

@@ -210,6 +210,9 @@ fn damaged_rules_stop_every_writer() {
     fixture.cx.write(&format!("mirror/catalogs/archives/{}.json", "0".repeat(64)), "{");
 
     add(&fixture, "mirror", NET).expect_failure(exit_code::LOCAL, "cannot read the mirror's rules");
+    fixture
+        .run(["mirror", "verify", "mirror"])
+        .expect_failure(exit_code::LOCAL, "cannot read the mirror's rules");
     assert_visible(&fixture, &["1.0.0"]);
 }
 

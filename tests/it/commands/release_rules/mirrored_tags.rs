@@ -4,7 +4,7 @@ use provender_test_support::fixtures::module_server::ModuleFixture;
 use provender_test_support::repository::{Repository, git};
 use provender_test_support::{Outcome, exit_code};
 
-use super::tags::{deny, vpc};
+use super::tags::{deny, release, vpc};
 
 /// A mirror of `acme/vpc`, in which the annotated tag `v1` points to v1.2.0, and the branch `v1.1`
 /// to v1.1.0. The root module `old` needs v1.0.0. Also returns the commit of v1.2.0.
@@ -52,6 +52,22 @@ fn denial_reaches_every_name_of_a_release_also_when_it_is_installed() {
         }
         modules.base.mirror(["--root", "v1"]).expect_failure(exit_code::NOT_FOUND, "backdoor");
     }
+}
+
+#[test]
+fn moving_tag_leaves_a_denied_release_with_replace() {
+    let (modules, repository, _) = mirrored();
+    record(&modules, "v1.2.0");
+
+    release(&repository, "v1.2.1", None);
+    git(&repository.work, &["tag", "--force", "v1", "v1.2.1"]);
+    repository.publish();
+    modules.root("v1", [("vpc", &repository.source("?ref=v1"))]);
+
+    modules.base.mirror(["--root", "v1"]).expect_failure(exit_code::NOT_FOUND, "backdoor");
+    modules.base.mirror(["--root", "v1", "--replace"]).expect_code(0);
+    install(&modules, &repository, "v1").expect_code(0);
+    install(&modules, &repository, "v1.2.0").expect_failure(exit_code::NOT_FOUND, "backdoor");
 }
 
 #[test]
