@@ -29,7 +29,6 @@ mod root_module;
 mod scan;
 mod stack_catalogs;
 mod state;
-mod state_address_mode;
 mod terragrunt;
 mod tfvars;
 mod tool_choice;

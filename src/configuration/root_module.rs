@@ -12,7 +12,7 @@ use provender_settings::{Environment, environment, find_repository_root, home_di
 use crate::eval::{FileAccess, InputValue, ModuleInputs, ValueRestriction};
 use crate::init_args::{VariableArg, backend_args, clean_test_dir, test_dir};
 use crate::lockfile::LockFiles;
-use crate::state_address_mode::StateAddressMode;
+use crate::state::StateAddressMode;
 use crate::terragrunt::UnitEnvironment;
 use crate::tfvars::{load_auto_tfvars, load_var_file};
 use crate::tool_choice::{ToolChoice, ToolChoiceOrigin};

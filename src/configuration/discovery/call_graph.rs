@@ -11,9 +11,8 @@ use std::path::{Path, PathBuf};
 
 use provender_foundation::address::clean_path;
 
-use crate::discovery::candidate::CandidateDir;
+use crate::discovery::candidate::{CandidateDir, snippet_dirs};
 use crate::discovery::classification::{DirectoryRole, RootModuleReason};
-use crate::discovery::snippets::snippet_dirs;
 use crate::scan::LocalCalls;
 use crate::terragrunt::GENERATED_UNITS_DIR;
 

@@ -31,12 +31,10 @@ mod error;
 mod git_status;
 mod hidden;
 mod roles;
-mod snippets;
 mod stacks;
 mod templates;
 #[cfg(test)]
 mod tests;
-mod tools;
 mod walk;
 
 pub use candidate::DiscoveredRootModule;

@@ -1,6 +1,7 @@
 //! The last step of the search, which reads the directories and gives each its role.
 
 use std::collections::BTreeMap;
+use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
 use provender_foundation::address::Tool;
@@ -9,18 +10,17 @@ use provender_foundation::task::parallel_map;
 use crate::discovery::call_graph::CallGraph;
 use crate::discovery::candidate::{CandidateDir, UnitReferences};
 use crate::discovery::classification::RootModuleReason;
-use crate::discovery::entries::DirEntries;
+use crate::discovery::entries::{DirEntries, is_skipped_as_hidden};
 use crate::discovery::error::SkippedDirectory;
 use crate::discovery::git_status::{dirs_with_leftover_locks, ignored_files};
 use crate::discovery::templates::StackTemplates;
-use crate::discovery::tools::choose_tools;
 use crate::discovery::walk::{DiscoveryWalk, QueuedDir, display_name};
 use crate::discovery::{
     ClassifiedDirectory, DirectoryRole, DiscoveredRootModule, DiscoveredRootModules,
 };
 use crate::scan::LocalCalls;
 use crate::terragrunt::Unit;
-use crate::tool_choice::ToolChoice;
+use crate::tool_choice::{ToolChoice, ToolChoiceOrigin};
 
 impl DiscoveryWalk<'_> {
     pub(super) fn finish(mut self) -> DiscoveredRootModules {
@@ -229,5 +229,36 @@ fn terragrunt_role(
         Some(stack) if !candidate.runs_in_place() => DirectoryRole::Template(stack.clone()),
         Some(_) | None if candidate.is_empty_unit => DirectoryRole::EmptyUnit,
         Some(_) | None => role,
+    }
+}
+
+/// Chooses the tool of each root module. If all root modules with tool hints agree on a tool, the
+/// root modules without hints use it too.
+pub(super) fn choose_tools(roots: &mut [DiscoveredRootModule]) {
+    let detect = |root: &DiscoveredRootModule| {
+        if root.tool.is_named() {
+            Some(root.tool.clone())
+        } else {
+            ToolChoice::detect_in_repository(&root.dir)
+        }
+    };
+    let detected = parallel_map(roots, detect);
+
+    // Ignore tools that project files have selected, since such a file does not apply to sibling
+    // directories. Ignore hidden root modules, too, which may be retired, as in `.archive`.
+    let is_visible = |root: &DiscoveredRootModule| {
+        root.name == "." || !root.name.split('/').map(OsStr::new).any(is_skipped_as_hidden)
+    };
+    let visible = roots.iter().zip(&detected).filter(|(root, _)| is_visible(root));
+    let mut known = visible
+        .filter_map(|(_, tool)| tool.as_ref())
+        .filter(|tool| tool.chosen_by == ToolChoiceOrigin::Hints);
+    let common = known.next().filter(|first| known.all(|other| other.tool == first.tool));
+    let cause = "the other root modules".into();
+    let common = common.map(|first| ToolChoice { cause, ..first.clone() });
+
+    for (root, detected) in roots.iter_mut().zip(detected) {
+        let detected = detected.or_else(|| common.clone());
+        root.tool = detected.unwrap_or_else(|| root.tool.without_hints_in(&root.dir));
     }
 }

@@ -23,9 +23,8 @@ use crate::eval::cost_limit::{CostLimit, STEP_COST};
 use crate::eval::error::{EvalError, INEXACT_RESULT};
 use crate::eval::file_access::FileAccess;
 use crate::eval::functions;
-use crate::eval::text_builder::TextBuilder;
 use crate::eval::types::Type;
-use crate::eval::unknown::{Unknown, for_each_alternative};
+use crate::eval::unknown::{TextBuilder, Unknown, for_each_alternative};
 use crate::eval::value::{EvalResult, MAX_VALUE_BYTES, ObjectMap, SequenceKind, Value};
 
 /// The maximum depth of expressions and chains of locals.

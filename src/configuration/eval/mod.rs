@@ -18,7 +18,6 @@ mod parse_tfvars;
 mod scope;
 #[cfg(test)]
 mod tests;
-mod text_builder;
 mod type_parser;
 mod types;
 mod unknown;

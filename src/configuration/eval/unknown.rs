@@ -4,9 +4,14 @@
 //! failure only surfaces where something needs the missing part. The tools have no such values in
 //! module sources, so the expressions of a module never create one.
 
+use std::mem;
+
 use crate::eval::cost_limit::{CostLimit, STEP_COST};
 use crate::eval::error::EvalError;
-use crate::eval::value::{EvalResult, MappingKind, ObjectMap, SharedValue, Value, ValueSize};
+use crate::eval::evaluator::expect_string;
+use crate::eval::value::{
+    EvalResult, MAX_VALUE_BYTES, MappingKind, ObjectMap, SharedValue, Value, ValueSize,
+};
 
 /// The maximum number of alternatives that are followed. Each unknown condition doubles them.
 const MAX_ALTERNATIVES: usize = 64;
@@ -287,4 +292,43 @@ pub(super) fn for_each_alternative(
         }
     }
     Ok(Unknown::OneOf { reason: reason.clone(), values }.into())
+}
+
+#[derive(Default)]
+pub(super) struct TextBuilder {
+    /// The parts up to the last unknown one.
+    parts: Vec<Value>,
+    /// The text after them.
+    tail: String,
+}
+
+impl TextBuilder {
+    pub(super) fn push_str(&mut self, text: &str, limit: &CostLimit) -> Result<(), EvalError> {
+        limit.charge(text.len() + 1)?;
+        if self.tail.len() + text.len() > MAX_VALUE_BYTES {
+            return Err(EvalError::TooLarge);
+        }
+
+        self.tail.push_str(text);
+        Ok(())
+    }
+
+    /// Appends an unknown value, or one that converts to a string.
+    pub(super) fn push(&mut self, value: Value, limit: &CostLimit) -> Result<(), EvalError> {
+        if value.as_unknown().is_none() {
+            return self.push_str(&expect_string(&value)?, limit);
+        }
+
+        self.parts.extend([mem::take(&mut self.tail).into(), value]);
+        Ok(())
+    }
+
+    pub(super) fn finish(mut self) -> Value {
+        if self.parts.is_empty() {
+            return self.tail.into();
+        }
+
+        self.parts.push(self.tail.into());
+        Unknown::Text(self.parts).into()
+    }
 }

@@ -29,7 +29,6 @@ mod ancestor;
 mod graph;
 mod instance;
 mod reader;
-mod ready_module;
 #[cfg(test)]
 mod tests;
 mod unit;
@@ -52,10 +51,9 @@ use provender_foundation::version::{ModuleConstraints, ModuleVersion, VersionCon
 use crate::eval::{AccessedPaths, FileAccess, ModuleInputs, ValueRestriction};
 use crate::lockfile::ProviderLocks;
 use crate::module_call_error::{ModuleCallError, ModuleCallErrorKind};
-use crate::module_walk::ancestor::Ancestor;
+use crate::module_walk::ancestor::{Ancestor, ModuleToVisit};
 use crate::module_walk::instance::{CallArguments, ModuleInstance};
 use crate::module_walk::reader::{ModuleReader, ModuleToRead};
-use crate::module_walk::ready_module::ModuleToVisit;
 use crate::module_walk::unit::WalkedUnit;
 use crate::root_module::RootModule;
 use crate::scan::{

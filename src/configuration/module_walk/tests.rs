@@ -1,6 +1,6 @@
 //! Module trees, including hostile ones.
 
-use crate::module_walk::ready_module::MAX_DEPTH;
+use crate::module_walk::ancestor::MAX_DEPTH;
 use crate::module_walk::*;
 
 fn write(dir: &std::path::Path, files: &[(&str, &str)]) {

@@ -1,4 +1,5 @@
-//! The declarations of all files of a module, with override files applied.
+//! The declarations of all files of a module, with override files applied, and those of its test files
+//! and of a Terraform Stack (facts/modules 5.1, 5.2).
 
 use std::collections::BTreeMap;
 
@@ -8,7 +9,7 @@ use provender_foundation::diagnostic::Location;
 use crate::eval::{ExpressionText, Variable};
 use crate::scan::declaration::{DeclarationDecoder, Import, ProviderBlock, Resource};
 use crate::scan::module_call::ModuleBlock;
-use crate::scan::problem::escape_for_message;
+use crate::scan::problem::{ConfigProblems, escape_for_message};
 use crate::scan::required_providers;
 use crate::scan::required_providers::ProviderEntry;
 use crate::scan::state_location::StateLocation;
@@ -226,4 +227,58 @@ fn resource_blocks(content: &Content) -> impl Iterator<Item = &Block> {
 
 fn resource_key(block: &Block) -> ResourceKey {
     (block.kind, block.labels[0].clone(), block.labels[1].clone())
+}
+
+/// The modules and providers that a test file adds to its module.
+#[derive(Debug, Default)]
+pub(super) struct TestFile {
+    /// The modules of its `run` blocks.
+    pub(super) calls: Vec<ModuleBlock>,
+    /// Empty for Terraform, which does not read providers from tests.
+    pub(super) providers: Vec<ProviderBlock>,
+}
+
+impl TestFile {
+    /// Reads the content of the file `name`.
+    pub(super) fn new(name: &str, content: &Content, tool: Tool) -> Self {
+        let calls_in_run = |run: &'_ Block| -> Vec<ModuleBlock> {
+            run.content
+                .blocks("module")
+                .map(|module| ModuleBlock::from_run_block(run, module, name))
+                .collect()
+        };
+        let providers = match tool {
+            Tool::Terraform => Vec::new(),
+            Tool::Tofu => content.blocks("provider").map(ProviderBlock::new).collect(),
+        };
+
+        Self { calls: content.blocks("run").flat_map(calls_in_run).collect(), providers }
+    }
+}
+
+/// The declarations of a Terraform Stack. Components and embedded stacks count as module calls.
+#[derive(Debug, Default)]
+pub(super) struct Stack {
+    pub(super) providers: Vec<ProviderEntry>,
+    pub(super) calls: Vec<ModuleBlock>,
+    /// The number of `removed` blocks, which have a source but no name.
+    removed: usize,
+}
+
+impl Stack {
+    pub(super) fn add_file(&mut self, file: &Content, tool: Tool, problems: &mut ConfigProblems) {
+        for block in file.blocks("required_providers") {
+            self.providers.extend(required_providers::read(block, tool, problems).into_values());
+        }
+
+        for block in file.blocks("component").chain(file.blocks("stack")) {
+            self.calls.push(ModuleBlock::new(block));
+        }
+
+        for block in file.blocks("removed") {
+            self.removed += 1;
+            let labels = vec![format!("removed-{}", self.removed)];
+            self.calls.push(ModuleBlock::new(&Block { labels, ..block.clone() }));
+        }
+    }
 }

@@ -21,7 +21,6 @@ mod file_names;
 mod functions;
 mod generate;
 mod hooks;
-mod originals;
 mod scope;
 mod source;
 mod stack;
@@ -38,12 +37,11 @@ pub use file_names::{GENERATED_UNITS_DIR, STACK_MANIFEST_FILE};
 pub(crate) use file_names::{STACK_FILE, unit_file};
 pub(crate) use generate::IfExists;
 pub use hooks::HookScope;
-pub use originals::TemplateOriginals;
 pub use source::UnitSource;
 pub use stack::{
     STACK_LOCKS_DIR, generating_stacks, has_stack_file, stack_generation, stack_lock_dir,
 };
 pub(crate) use stack::{Stack, Template, unused_lock_dirs};
-pub use template::GenerationStatus;
+pub use template::{GenerationStatus, TemplateOriginals};
 pub use unit::Unit;
 pub use unresolved::UnresolvedUnitPart;

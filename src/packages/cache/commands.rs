@@ -7,14 +7,14 @@ use serde::{Serialize, Serializer};
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 
-use crate::cache::contents::CacheContents;
-use crate::cache::gc::{CacheGcOutcome, CacheGcRequest, collect_cache_garbage};
+use crate::cache::error::CacheError;
 use crate::cache::modules::CachedModule;
-use crate::cache::packages::PackageCache;
-use crate::cache::verify::{CacheFinding, CacheVerification, verify_cache};
-use crate::report::{Action, Summary, WriteMode, pluralize};
+use crate::cache::packages::{CachedProvider, PackageCache};
+use crate::cache::verify::CacheFinding;
+use crate::report::{Action, ModuleOutcome, PackageOutcome, Summary, WriteMode, pluralize};
 
 /// The cache that a command works on.
+#[derive(Clone)]
 pub struct CacheDir {
     pub dir: PathBuf,
     /// The opened cache; `None` if nothing has been cached yet.
@@ -105,55 +105,16 @@ impl CacheDir {
     ///
     /// Fails if the cache's directories cannot be read.
     pub fn list(&self) -> Result<CacheListing, Diagnostic> {
-        let contents = match &self.packages {
-            Some(packages) => packages.contents()?,
-            None => CacheContents::default(),
-        };
-
+        let contents = self.contents()?;
         let summary = contents.to_summary(Action::Kept);
         Ok(CacheListing { cache: self.totals(&contents), summary, contents })
     }
 
-    /// Hashes `jobs` entries at once, and deletes the damaged ones.
-    ///
-    /// Fails if the cache cannot be read, or an entry cannot be locked or deleted. Damaged entries
-    /// are findings in the report, not errors.
-    pub async fn verify(&self, jobs: usize) -> Result<CacheVerifyReport, Diagnostic> {
-        let verified = match &self.packages {
-            Some(packages) => verify_cache(packages, jobs).await?,
-            None => CacheVerification { contents: CacheContents::default(), findings: Vec::new() },
-        };
-
-        Ok(CacheVerifyReport {
-            cache: self.totals(&verified.contents),
-            failure: verified.failure(),
-            findings: verified.findings,
-        })
+    pub(super) fn contents(&self) -> Result<CacheContents, CacheError> {
+        self.packages.as_ref().map_or_else(|| Ok(CacheContents::default()), PackageCache::contents)
     }
 
-    /// Deletes the entries that `request` selects, or only reports them in a dry run.
-    ///
-    /// Fails if the cache cannot be read, or its files cannot be deleted.
-    pub async fn collect_garbage(
-        &self,
-        request: CacheGcRequest,
-    ) -> Result<CacheGcReport, Diagnostic> {
-        let outcome = match &self.packages {
-            Some(packages) => collect_cache_garbage(packages, request).await?,
-            None => CacheGcOutcome::default(),
-        };
-
-        Ok(CacheGcReport {
-            cache: self.totals(&outcome.kept),
-            summary: outcome.summary,
-            redundant_bytes: outcome.redundant_bytes,
-            removed: outcome.removed,
-            write_mode: request.write_mode,
-            failure: None,
-        })
-    }
-
-    fn totals(&self, contents: &CacheContents) -> CacheTotals {
+    pub(super) fn totals(&self, contents: &CacheContents) -> CacheTotals {
         let CacheContents { archives, modules } = contents;
 
         CacheTotals {
@@ -194,5 +155,43 @@ impl CacheGcReport {
             self.failure = Some(ErrorKind::Difference.error(message).hint("run without `--check`"));
         }
         self
+    }
+}
+
+/// Entries of the cache, with their sizes and times of last use.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct CacheContents {
+    /// Provider archives and their files, by digest.
+    pub archives: Vec<CachedProvider>,
+    /// Module packages, by source and identity.
+    pub modules: Vec<CachedModule>,
+}
+
+impl PackageCache {
+    /// Lists all entries without reading their files. Blocks the thread.
+    pub(crate) fn contents(&self) -> Result<CacheContents, CacheError> {
+        Ok(CacheContents { archives: self.list_archives()?, modules: self.modules().list()? })
+    }
+}
+
+impl CacheContents {
+    /// Lists every package and module with the same `action`.
+    pub(crate) fn to_summary(&self, action: Action) -> Summary {
+        let packages = self.archives.iter().flat_map(|archive| {
+            let packages = archive.packages.iter().cloned();
+            packages.map(move |(id, verdict)| {
+                PackageOutcome::new(id, action, Some(verdict), Some(archive.bytes()))
+            })
+        });
+        let modules = self.modules.iter();
+        let modules = modules.map(|module| ModuleOutcome::new("", &module.source, None, action));
+
+        let mut summary = Summary {
+            packages: packages.collect(),
+            modules: modules.collect(),
+            ..Summary::default()
+        };
+        summary.sort();
+        summary
     }
 }

@@ -1,18 +1,26 @@
 //! `cache gc`: deletes entries that have not been used for a long time, or that exceed the cache's
 //! size limit, and compacts the others. Every run that adds to the cache also deletes the entries
 //! over the limit.
+//!
+//! Compacting deletes either the archive or the unpacked files of a provider, since later runs need at
+//! most one of them. A trusted cache keeps the unpacked files if it has them, and otherwise the
+//! archive. Of a package that was only locked for another platform, it keeps the hashes. An untrusted
+//! cache keeps the archive, since the signed checksums cover nothing else.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, SystemTime};
 
+use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::hash::Sha256Digest;
 use provender_foundation::task::run_blocking;
 
-use crate::cache::contents::CacheContents;
+use crate::cache::commands::{CacheContents, CacheDir, CacheGcReport};
 use crate::cache::error::CacheError;
 use crate::cache::modules::CachedModule;
 use crate::cache::packages::{CachedProvider, PackageCache};
-use crate::report::{Action, Summary, WriteMode};
+use crate::cache::unpacked::UnpackedFiles;
+use crate::report::{Action, WriteMode};
 
 /// The size limit of the cache in bytes: enough for several months of providers.
 const DEFAULT_MAX_BYTES: u64 = 20 << 30;
@@ -31,17 +39,6 @@ pub struct CacheGcRequest {
     /// The time that `unused_for` is counted from.
     pub now: SystemTime,
     pub write_mode: WriteMode,
-}
-
-/// The entries that `cache gc` removed, or would remove in a dry run, and those that stay.
-#[derive(Debug, Default)]
-pub(crate) struct CacheGcOutcome {
-    /// The deleted packages, for reports.
-    pub(crate) summary: Summary,
-    pub(crate) removed: CacheContents,
-    pub(crate) kept: CacheContents,
-    /// The size of the deleted files that `summary` does not list.
-    pub(crate) redundant_bytes: u64,
 }
 
 enum GcCandidate {
@@ -111,38 +108,57 @@ pub(crate) async fn trim_cache(cache: PackageCache) -> Result<(), CacheError> {
     run_blocking(move || {
         cache.remove_stale_temps()?;
         if cache.has_grown() {
-            evict(&cache, cache.contents()?, &request)?;
+            evict(&cache, &mut cache.contents()?, &request)?;
         }
         Ok(())
     })
     .await
 }
 
-/// Deletes entries, and leftovers of killed processes. Entries that another process is using stay.
-pub(crate) async fn collect_cache_garbage(
-    cache: &PackageCache,
-    request: CacheGcRequest,
-) -> Result<CacheGcOutcome, Diagnostic> {
-    let cache = cache.clone();
-    let work = move || {
-        // Compact first, so that more packages fit into the size limit.
-        let mut contents = cache.contents()?;
-        let compacted_bytes = compact_all(&cache, &mut contents.archives, request.write_mode)?;
-        keep_hashes_of_used_versions(&mut contents.archives);
-        let mut outcome = evict(&cache, contents, &request)?;
+impl CacheDir {
+    /// Deletes the entries that `request` selects, and leftovers of killed processes, or only reports
+    /// the entries in a dry run. Those that another process is using stay.
+    ///
+    /// Fails if the cache cannot be read, or an entry cannot be deleted.
+    pub async fn collect_garbage(
+        &self,
+        request: CacheGcRequest,
+    ) -> Result<CacheGcReport, Diagnostic> {
+        let dir = self.clone();
+        Ok(run_blocking(move || dir.compact_and_evict(&request)).await?)
+    }
 
-        let unnamed = outcome.removed.archives.iter().filter(|entry| entry.packages.is_empty());
-        outcome.redundant_bytes = compacted_bytes + unnamed.map(CachedProvider::bytes).sum::<u64>();
+    fn compact_and_evict(&self, request: &CacheGcRequest) -> Result<CacheGcReport, CacheError> {
+        let write_mode = request.write_mode;
+        let mut kept = self.contents()?;
+        let mut removed = CacheContents::default();
+        let mut compacted_bytes = 0;
 
-        if request.write_mode == WriteMode::Write {
-            cache.remove_stale_files()?;
-            cache.modules().remove_stale_files()?;
+        if let Some(cache) = &self.packages {
+            // Compact first, so that more packages fit into the size limit.
+            compacted_bytes = compact_all(cache, &mut kept.archives, write_mode)?;
+            keep_hashes_of_used_versions(&mut kept.archives);
+            removed = evict(cache, &mut kept, request)?;
+
+            if write_mode == WriteMode::Write {
+                cache.remove_stale_files()?;
+                cache.modules().remove_stale_files()?;
+            }
         }
 
-        outcome.summary = summarize(&outcome.removed, request.write_mode);
-        Ok(outcome)
-    };
-    run_blocking(work).await
+        let unnamed = removed.archives.iter().filter(|entry| entry.packages.is_empty());
+        Ok(CacheGcReport {
+            cache: self.totals(&kept),
+            summary: removed.to_summary(match write_mode {
+                WriteMode::Write => Action::Removed,
+                WriteMode::DryRun => Action::WouldRemove,
+            }),
+            redundant_bytes: compacted_bytes + unnamed.map(CachedProvider::bytes).sum::<u64>(),
+            removed,
+            write_mode,
+            failure: None,
+        })
+    }
 }
 
 /// Compacts the entry of each provider, and returns the number of freed bytes.
@@ -180,20 +196,21 @@ fn keep_hashes_of_used_versions(providers: &mut [CachedProvider]) {
     }
 }
 
+/// Deletes the entries that `request` selects, and moves them from `contents` to the result.
 fn evict(
     cache: &PackageCache,
-    contents: CacheContents,
+    contents: &mut CacheContents,
     request: &CacheGcRequest,
-) -> Result<CacheGcOutcome, CacheError> {
-    let archives = contents.archives.into_iter().map(GcCandidate::Archive);
-    let modules = contents.modules.into_iter().map(GcCandidate::Module);
+) -> Result<CacheContents, CacheError> {
+    let archives = contents.archives.drain(..).map(GcCandidate::Archive);
+    let modules = contents.modules.drain(..).map(GcCandidate::Module);
     let mut entries: Vec<GcCandidate> = archives.chain(modules).collect();
     // Entries of the same age stay in order.
     entries.sort_by_key(GcCandidate::last_used);
 
     let mut bytes: u64 = entries.iter().map(GcCandidate::bytes).sum();
     let mut module_bytes: u64 = entries.iter().map(GcCandidate::module_bytes).sum();
-    let mut outcome = CacheGcOutcome::default();
+    let mut removed = CacheContents::default();
     for entry in entries {
         let is_old = request.unused_for.is_some_and(|limit| {
             let age = request.now.duration_since(entry.last_used());
@@ -206,21 +223,71 @@ fn evict(
         if (is_old || is_over_limit) && entry.remove(cache, request.write_mode)? {
             bytes -= entry.bytes();
             module_bytes -= entry.module_bytes();
-            entry.add_to(&mut outcome.removed);
+            entry.add_to(&mut removed);
         } else {
-            entry.add_to(&mut outcome.kept);
+            entry.add_to(contents);
         }
     }
 
-    Ok(outcome)
+    Ok(removed)
 }
 
-fn summarize(removed: &CacheContents, write_mode: WriteMode) -> Summary {
-    let action = match write_mode {
-        WriteMode::Write => Action::Removed,
-        WriteMode::DryRun => Action::WouldRemove,
-    };
-    removed.to_summary(action)
+/// A form in which an entry holds its provider.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum StorageForm {
+    Archive,
+    Files,
+}
+
+impl PackageCache {
+    /// Deletes the redundant part of `provider`, and updates its sizes. Skips an entry that another
+    /// process is using. Blocks the thread.
+    pub(crate) fn compact(
+        &self,
+        provider: &mut CachedProvider,
+        write_mode: WriteMode,
+    ) -> Result<(), CacheError> {
+        let digest = provider.digest;
+        let entry = match write_mode {
+            WriteMode::Write => self.try_lock_for_removal(digest)?,
+            WriteMode::DryRun => None,
+        };
+        if write_mode == WriteMode::Write && entry.is_none() {
+            return Ok(());
+        }
+
+        match self.redundant_part(digest) {
+            Some(StorageForm::Archive) => {
+                entry.map_or(Ok(()), |entry| entry.remove_archive())?;
+                provider.archive_bytes = 0;
+            }
+            Some(StorageForm::Files) => {
+                entry.map_or(Ok(()), |entry| entry.remove_files())?;
+                provider.unpacked_bytes = 0;
+            }
+            None => {}
+        }
+
+        Ok(())
+    }
+
+    fn redundant_part(&self, digest: Sha256Digest) -> Option<StorageForm> {
+        let Some(record) = self.trusted_record(digest) else { return Some(StorageForm::Files) };
+        if !self.has_archive(digest) {
+            return None;
+        }
+
+        let has_hashes = record.packages().all(|id| record.contents_for(id).is_some());
+        let has_files = UnpackedFiles::new(self, &record).is_some_and(|files| files.is_unchanged());
+        let needs_files =
+            record.was_installed || record.packages().any(|id| id.platform == Platform::current());
+
+        Some(if has_hashes && (has_files || !needs_files) {
+            StorageForm::Archive
+        } else {
+            StorageForm::Files
+        })
+    }
 }
 
 #[cfg(test)]
@@ -256,10 +323,10 @@ mod tests {
         for (max_size, max_module_size, removed) in
             [(None, None, 0), (Some(12), Some(12), 0), (None, Some(9), 1), (Some(4), Some(9), 2)]
         {
-            let outcome =
-                evict(&cache, cache.contents().unwrap(), &request(max_size, max_module_size))
+            let evicted =
+                evict(&cache, &mut cache.contents().unwrap(), &request(max_size, max_module_size))
                     .unwrap();
-            assert_eq!(outcome.removed.modules.len(), removed);
+            assert_eq!(evicted.modules.len(), removed);
         }
     }
 }

@@ -1,50 +1,41 @@
 //! The package cache: providers and modules by content, shared by all projects of a user.
 //!
 //! - `packages` has `PackageCache` and its trust rules; `layout` lists its files.
-//! - `lifecycle` inserts entries of all kinds, and marks them as used; `kept` marks those that
-//!   stay installed.
+//! - `lifecycle` inserts entries of all kinds, and marks them as used.
 //! - Providers: `entry` reads and changes one archive under a lock, `record` is its JSON record,
-//!   `unpacked` checks its files, `queries` looks up hashes and signatures, and `link_mode` says
-//!   how files are installed.
+//!   `unpacked` checks its files, and `link_mode` says how files are installed.
 //! - Modules: `modules` stores their files, `module_sources` maps sources to them, and
 //!   `module_releases` maps registry versions to sources.
-//! - `limitation` explains why a cache cannot serve `--offline`.
 //! - `dir_hashes` caches the `h1:` hashes of installed directories, and `tool_versions` the output
 //!   of the tools' `version`.
-//! - `commands` has the `cache` commands, which use `contents`, `compact`, `gc` and `verify`.
+//! - `commands` has the `cache` commands, which use `gc` and `verify`.
 
 mod commands;
-mod compact;
-mod contents;
 mod dir_hashes;
 mod entry;
 mod error;
 mod gc;
-mod kept;
 mod layout;
 mod lifecycle;
-mod limitation;
 mod link_mode;
 mod module_releases;
 mod module_sources;
 mod modules;
 mod packages;
-mod queries;
 mod record;
 mod tool_versions;
 mod unpacked;
 mod verify;
 
 pub use commands::{
-    CacheDir, CacheGcReport, CacheListing, CacheLocation, CacheTotals, CacheVerifyReport,
+    CacheContents, CacheDir, CacheGcReport, CacheListing, CacheLocation, CacheTotals,
+    CacheVerifyReport,
 };
-pub use contents::CacheContents;
 pub(crate) use dir_hashes::fingerprint_new_dir;
 pub use entry::{CacheEntry, CachedPackage, NeededContent};
-pub use error::CacheError;
+pub use error::{CacheError, CacheLimitation};
 pub use gc::CacheGcRequest;
 pub(crate) use gc::trim_cache;
-pub use limitation::CacheLimitation;
 pub use link_mode::LinkMode;
 pub use module_releases::ModuleReleaseIndex;
 pub(crate) use module_releases::{CachedRelease, ReleaseScope};

@@ -34,11 +34,9 @@ use provender_foundation::version::Version;
 use provender_protocols::signature::{GpgEnforcement, RevokedKeys, Verdict};
 
 use crate::cache::dir_hashes::DirHashCache;
-use crate::cache::error::CacheError;
-use crate::cache::kept::PackagesInUse;
+use crate::cache::error::{CacheError, CacheLimitation};
 use crate::cache::layout::{CacheLayout, parse_digest};
-use crate::cache::lifecycle::read_json;
-use crate::cache::limitation::CacheLimitation;
+use crate::cache::lifecycle::{PackagesInUse, read_json};
 use crate::cache::record::CacheRecord;
 
 /// Backup programs skip directories that contain this file.

@@ -9,12 +9,13 @@ use provender_foundation::address::PackageId;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::task::run_blocking;
 
-use crate::cache::contents::CacheContents;
+use crate::cache::commands::{CacheDir, CacheVerifyReport};
 use crate::cache::dir_hashes::DirHashCache;
 use crate::cache::entry::CacheCorruption;
 use crate::cache::error::CacheError;
 use crate::cache::modules::{CachedModule, ModuleCache};
 use crate::cache::packages::{CachedProvider, PackageCache};
+use crate::report::pluralize;
 
 /// A problem in the cache, and the packages that it affects.
 #[derive(Debug, Clone, PartialEq, Eq, JsonSchema)]
@@ -68,54 +69,49 @@ impl Serialize for CacheFinding {
     }
 }
 
-/// The result of `verify_cache`. The damaged entries are already deleted.
-#[derive(Debug)]
-pub(crate) struct CacheVerification {
-    /// Everything that was in the cache.
-    pub(crate) contents: CacheContents,
-    /// The problems of archives, sorted by digest, then those of modules.
-    pub(crate) findings: Vec<CacheFinding>,
-}
+impl CacheDir {
+    /// Hashes `jobs` entries at once, and deletes the damaged ones.
+    ///
+    /// Fails if the cache cannot be read. Damaged entries are findings in the report, not errors.
+    pub async fn verify(&self, jobs: usize) -> Result<CacheVerifyReport, Diagnostic> {
+        let dir = self.clone();
+        let contents = run_blocking(move || dir.contents()).await?;
 
-impl CacheVerification {
-    /// The error for the findings: a verification failure if any hash differs, a difference if
-    /// files are only missing, and `None` without findings.
-    pub(crate) fn failure(&self) -> Option<Diagnostic> {
-        let has_mismatch = self.findings.iter().any(|finding| finding.corruption.actual.is_some());
-        let error_kind = if has_mismatch { ErrorKind::Verification } else { ErrorKind::Difference };
-        let problems = match self.findings.len() {
-            0 => return None,
-            1 => "1 problem".to_owned(),
-            count => format!("{count} problems"),
-        };
+        let mut findings = Vec::new();
+        if let Some(cache) = &self.packages {
+            let archives = contents.archives.iter().cloned().map(|archive| {
+                let cache = cache.clone();
+                run_blocking(move || verify_archive(&cache, archive)).boxed()
+            });
+            let modules = contents.modules.iter().cloned().map(|module| {
+                let cache = cache.modules();
+                run_blocking(move || verify_module(&cache, module)).boxed()
+            });
 
-        let hint = "no action is needed: damaged entries were removed and will be restored when they are next needed";
-        Some(error_kind.error(format!("the package cache has {problems}")).hint(hint))
+            let checked: Vec<_> =
+                stream::iter(archives.chain(modules)).buffered(jobs).collect().await;
+            for found in checked {
+                findings.extend(found?);
+            }
+        }
+
+        Ok(CacheVerifyReport {
+            cache: self.totals(&contents),
+            failure: failure(&findings),
+            findings,
+        })
     }
 }
 
-/// Reads everything in the cache, `jobs` entries at once, and deletes damaged entries.
-pub(crate) async fn verify_cache(
-    cache: &PackageCache,
-    jobs: usize,
-) -> Result<CacheVerification, Diagnostic> {
-    let cache_handle = cache.clone();
-    let contents = run_blocking(move || cache_handle.contents()).await?;
+/// The error for `findings`: a verification failure if any hash differs, and a difference if files
+/// are only missing.
+fn failure(findings: &[CacheFinding]) -> Option<Diagnostic> {
+    let has_mismatch = findings.iter().any(|finding| finding.corruption.actual.is_some());
+    let error_kind = if has_mismatch { ErrorKind::Verification } else { ErrorKind::Difference };
 
-    let archives = contents.archives.iter().cloned().map(|archive| {
-        let cache = cache.clone();
-        run_blocking(move || verify_archive(&cache, archive)).boxed()
-    });
-    let modules = contents.modules.iter().cloned().map(|module| {
-        let cache = cache.modules();
-        run_blocking(move || verify_module(&cache, module)).boxed()
-    });
-
-    let checks = stream::iter(archives.chain(modules));
-    let checked: Vec<_> = checks.buffered(jobs).collect().await;
-    let findings = checked.into_iter().collect::<Result<Vec<_>, _>>()?;
-
-    Ok(CacheVerification { contents, findings: findings.into_iter().flatten().collect() })
+    let message = format!("the package cache has {}", pluralize(findings.len(), "problem"));
+    let hint = "no action is needed: damaged entries were removed and will be restored when they are next needed";
+    (!findings.is_empty()).then(|| error_kind.error(message).hint(hint))
 }
 
 /// Deletes the damaged cache files of `packages`, whose installed files were found damaged. The

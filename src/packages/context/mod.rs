@@ -5,7 +5,7 @@
 //! state of the run to make a [`RunContext`]. `clients` has the one constructor of package sources.
 //! `fetch_rules` selects the kind of source, and `package_sources` builds that source.
 //!
-//! `http`, `credentials`, `signing` and `cache` build the parts that clients share. `mirror_choice`
+//! `http`, `signing` and `cache` build the parts that clients share. `mirror_choice`
 //! finds the mirror of a command, and `temp_dir` the directory for large temporary files.
 //! `project_search` finds the project files.
 //!
@@ -14,8 +14,6 @@
 
 mod cache;
 mod clients;
-mod console;
-mod credentials;
 mod fetch_rules;
 mod http;
 mod mirror_choice;
@@ -24,25 +22,21 @@ mod options;
 mod overrides;
 mod package_sources;
 mod project_search;
-mod reattach;
 mod remote_access;
-mod review;
 mod run_context;
 mod settings;
 mod signing;
 mod temp_dir;
 
 pub use clients::Clients;
-pub use console::Console;
 pub use fetch_rules::{FetchRules, IgnoredSettings, SentCredentials, SourceChoice, SourceKind};
 pub use mirror_choice::{MirrorAccess, resolve_mirror};
 pub use mirror_location::MirrorLocation;
 pub use options::{Recursion, RunOptions, SourceArg, not_a_directory};
-pub use overrides::DevOverride;
+pub use overrides::{DevOverride, ReattachProviders};
 pub(crate) use package_sources::is_same_dir;
 pub use package_sources::{MirrorSourceFactory, PackageSources, Sources};
 pub use project_search::discover_project_files;
-pub use reattach::ReattachProviders;
 pub use remote_access::RemoteAccess;
-pub use run_context::RunContext;
+pub use run_context::{Console, RunContext};
 pub use settings::{NetworkMode, parse_platforms};

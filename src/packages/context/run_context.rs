@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
 use parking_lot::Mutex;
+use url::Url;
 
 use provender_configuration::{
     ClassifiedDirectory, DiscoveredRootModule, RootModule, ToolChoice, UnitEnvironment,
@@ -20,7 +21,6 @@ use provender_protocols::signature::RevokedKeys;
 use provender_settings::{CliConfig, Environment, ProjectSettings, environment, home_dir};
 
 use crate::context::cache::RunCache;
-use crate::context::console::Console;
 use crate::context::mirror_location::MirrorLocation;
 use crate::context::options::{RunOptions, not_a_directory};
 use crate::context::package_sources::MirrorSourceFactory;
@@ -388,4 +388,30 @@ impl<'e> RunContext<'e> {
         .hint(format!("set `{variable}` to a writable directory outside the mirror"))
         .warn();
     }
+}
+
+/// Shows notes and progress. Warnings go through `tracing`.
+pub trait Console: Send + Sync {
+    /// Shows a message at normal verbosity.
+    fn note(&self, text: &str);
+
+    /// Shows a note that suggests a command.
+    fn suggest(&self, note: &Hint);
+
+    /// Shows the progress of one step until the reporter is dropped.
+    fn reporter(&self, tool: Tool, is_recursive: bool) -> Box<dyn Reporter>;
+
+    /// Names the tool whose default host messages may leave out; `None` if the run has several.
+    fn set_only_tool(&self, tool: Option<Tool>);
+
+    /// Says how many root modules the run has, so that a hint for all of them need not name each.
+    fn set_root_count(&self, count: usize);
+
+    /// Names the root modules that the search has only assumed to be such, so that an error in one
+    /// can say how to skip it.
+    fn set_assumed_roots(&self, names: Vec<String>);
+
+    /// Says that the run reads from this `network_mirror` of the CLI configuration, so that hints
+    /// neither send modules there nor need the registry.
+    fn set_network_mirror(&self, url: &Url);
 }

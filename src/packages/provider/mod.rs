@@ -22,8 +22,9 @@ pub use error::PackageError;
 pub use explain::{
     ExplainRequest, ExplainedHost, ExplainedMethod, SourceExplanation, explain, explain_host,
 };
-pub use fetch::cache_access::{tolerate_cache_error, warn_cache_unusable};
-pub use fetch::cached_fetcher::{CachedProviderFetcher, FetchedProviderPackage};
+pub use fetch::cached_fetcher::{
+    CachedProviderFetcher, FetchedProviderPackage, tolerate_cache_error, warn_cache_unusable,
+};
 pub use fetch::downloader::{
     PackageSizes, ProviderDownloader, SignaturePolicy, VerifiedDownload, claim_download_file,
     open_download_file,

@@ -11,7 +11,7 @@ use provender_foundation::fs;
 use crate::cli_config::env_expansion::expand;
 use crate::cli_config::file_settings::{FileSettings, decode_settings};
 use crate::cli_config::installation::ProviderInstallation;
-use crate::cli_config::oci_settings::OciSettings;
+use crate::cli_config::oci_reader::OciSettings;
 use crate::cli_config::paths::{CliConfigSearch, OsFamily, list_tfrc_files};
 use crate::cli_config::setting::{
     CredentialsEntry, HelperSetting, HostServices, UnsupportedSetting,

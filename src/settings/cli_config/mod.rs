@@ -15,20 +15,18 @@ mod decode;
 mod env_expansion;
 mod file_settings;
 mod installation;
-mod installation_problem;
 mod installation_reader;
 mod load;
 mod oci_reader;
-mod oci_settings;
 mod paths;
 mod setting;
 mod tool_dirs;
 mod warning;
 
 pub use installation::{InstallationMethod, InstallationMethodKind, ProviderInstallation};
-pub use installation_problem::InstallationProblem;
+pub use installation_reader::InstallationProblem;
 pub use load::CliConfig;
-pub use oci_settings::{OciAuthMethod, OciSettings, is_safe_helper_name};
+pub use oci_reader::{OciAuthMethod, OciSettings, is_safe_helper_name};
 pub use setting::{
     CredentialsEntry, HelperSetting, HostServices, ServiceValue, SettingLocation, TofuSetting,
 };

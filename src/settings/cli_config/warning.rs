@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use provender_foundation::diagnostic::{Position, UserDisplay};
 
 use crate::cli_config::arguments::IgnoredSetting;
-use crate::cli_config::installation_problem::InstallationProblem;
+use crate::cli_config::installation_reader::InstallationProblem;
 
 /// A problem with its location. Never contains a token.
 #[derive(Debug, Clone, PartialEq, Eq)]

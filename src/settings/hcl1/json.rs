@@ -5,9 +5,8 @@
 //! The tools also read what comes before a missing comma or the end of a truncated file. That is an
 //! error here, because the rest of the file is lost.
 
-use crate::hcl1::lexer::{Dialect, Token};
+use crate::hcl1::lexer::{Dialect, SyntaxError, Token};
 use crate::hcl1::parser::Parser;
-use crate::hcl1::syntax_error::SyntaxError;
 use crate::hcl1::tree::{Body, Item, Key, Value, ValueKind};
 
 /// Reads a text whose first non-blank character is `{`. Text after the closing brace is ignored.

@@ -1,10 +1,9 @@
-//! The tokens of HCL 1 and its JSON syntax.
+//! The tokens of HCL 1 and its JSON syntax, and syntax errors.
 
 use provender_foundation::diagnostic::{Position, SourceText};
 
 use crate::hcl1::escape::{EscapeError, unescape};
 use crate::hcl1::heredoc;
-use crate::hcl1::syntax_error::SyntaxError;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Token {
@@ -273,6 +272,29 @@ fn is_number(text: &str, dialect: Dialect) -> bool {
     }
 
     hex_digits(unsigned).is_some() || unsigned.parse::<f64>().is_ok()
+}
+
+/// The first syntax error in a text.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("{message}")]
+pub struct SyntaxError {
+    /// Where parsing stopped.
+    pub position: Position,
+    /// A lower-case phrase without any values from the file, because they may be tokens.
+    pub message: String,
+    /// Whether the tools may read the text, or a part of it, in spite of this error.
+    pub(crate) is_tolerated_by_tools: bool,
+}
+
+impl SyntaxError {
+    pub(super) fn new(position: Position, message: impl Into<String>) -> Self {
+        Self { position, message: message.into(), is_tolerated_by_tools: false }
+    }
+
+    /// The same error, for a mistake that the tools do not refuse (facts/login 6.4).
+    pub(super) fn tolerated_by_tools(self) -> Self {
+        Self { is_tolerated_by_tools: true, ..self }
+    }
 }
 
 #[cfg(test)]

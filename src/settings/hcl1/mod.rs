@@ -21,7 +21,6 @@ mod heredoc;
 mod json;
 mod lexer;
 mod parser;
-mod syntax_error;
 #[cfg(test)]
 mod tests;
 mod tree;
@@ -32,8 +31,8 @@ pub use tree::{Body, Item, Key, Value, ValueKind};
 use provender_foundation::diagnostic::Position;
 use provender_foundation::text::{EncodingError, decode_utf8};
 
+use crate::hcl1::lexer::SyntaxError;
 use crate::hcl1::parser::Parser;
-use crate::hcl1::syntax_error::SyntaxError;
 
 /// The maximum size of a text in bytes. Real files have a few hundred.
 pub(crate) const MAX_BYTES: u64 = 4 << 20;

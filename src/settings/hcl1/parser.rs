@@ -2,8 +2,7 @@
 
 use provender_foundation::diagnostic::Position;
 
-use crate::hcl1::lexer::{Dialect, Lexer, Token};
-use crate::hcl1::syntax_error::SyntaxError;
+use crate::hcl1::lexer::{Dialect, Lexer, SyntaxError, Token};
 use crate::hcl1::tree::{Body, Item, Key, Value, ValueKind};
 
 /// The maximum nesting of objects and lists.

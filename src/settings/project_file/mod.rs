@@ -4,11 +4,9 @@
 //! [`ProjectFile`]. `release_rules` applies its `allow` and `deny` blocks, and `age_rules` its
 //! `min_age` and `not_after`. `nested` combines the files of a directory and its parents.
 //! `label` reads what a block names, and `rule` matches it with a release.
-//! `direct` matches the sources that bypass a mirror.
 
 mod age_rules;
 mod blocked_release;
-mod direct;
 mod file;
 mod find;
 mod label;
@@ -26,13 +24,12 @@ mod suggestion;
 
 pub use age_rules::AgeLimit;
 pub use blocked_release::{BlockReason, BlockedRelease, IN_THIS_MIRROR, format_utc_minute};
-pub use direct::DirectSources;
 pub use file::{PROJECT_FILE_NAME, ProjectFile};
 pub use find::{ProjectFiles, RunStart};
 pub use loaded::LoadedProjectFile;
 pub use nested::ProjectSettings;
 pub use partly_known_source::PartlyKnownSource;
 pub use recorded::RuleScope;
-pub use release_pattern::KnownProviders;
+pub use release_pattern::{DirectSources, KnownProviders};
 pub use release_rules::ReleaseRules;
 pub use rule::{Rule, RuleAction};

@@ -26,10 +26,9 @@ use provender_foundation::version::{LatestVersions, ModuleConstraints, VersionGr
 
 use crate::duration::parse_duration;
 use crate::project_file::age_rules::AgeOverride;
-use crate::project_file::direct::DirectSources;
 use crate::project_file::file::{MirrorEntry, ProjectFile};
 use crate::project_file::label::{Label, read_label, read_releases};
-use crate::project_file::release_pattern::ReleasePattern;
+use crate::project_file::release_pattern::{DirectSources, ReleasePattern};
 use crate::project_file::release_rules::ReleaseRules;
 use crate::project_file::rule::{Rule, RuleAction};
 use crate::project_file::suggestion::unknown_name_message;

@@ -12,9 +12,8 @@ use provender_foundation::version::{ModuleVersion, Version};
 
 use crate::project_file::age_rules::{AgeLimit, AgeRules};
 use crate::project_file::blocked_release::{BlockReason, BlockedRelease, MissingHost, Remedy};
-use crate::project_file::direct::DirectSources;
 use crate::project_file::partly_known_source::may_be_denied;
-use crate::project_file::release_pattern::{KnownProviders, ReleasePattern};
+use crate::project_file::release_pattern::{DirectSources, KnownProviders, ReleasePattern};
 use crate::project_file::rule::{Rule, RuleAction};
 use crate::project_file::source_pattern::SourcePattern;
 

@@ -19,7 +19,7 @@ use provender_protocols::signature::{ExpiredKeyPolicy, GpgEnforcement, Verdict};
 
 use crate::cache::{CacheError, PackageCache};
 use crate::provider::error::PackageError;
-use crate::provider::fetch::cache_access::{lock_entry, tolerate_cache_error};
+use crate::provider::fetch::cached_fetcher::{lock_entry, tolerate_cache_error};
 use crate::provider::fetch::scheduler::WorkerSlot;
 use crate::provider::fetch::streaming_unpack::{StreamingUnpack, UnpackMode};
 use crate::provider::source::{PackageLocation, PackageMeta, SourceError};

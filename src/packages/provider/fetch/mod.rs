@@ -3,7 +3,6 @@
 //! `downloader` downloads and verifies a package, `cached_fetcher` adds the package cache, and
 //! `scheduler` runs many at once.
 
-pub(super) mod cache_access;
 pub(super) mod cached_fetcher;
 pub(super) mod downloader;
 pub(super) mod scheduler;

@@ -120,128 +120,6 @@ impl SourceChain {
             |source: &ChainedSource| matches!(source.filter, SourceFilter::NotInLocalMirrors(_));
         self.sources.iter().any(is_registry) && !matching.iter().any(|source| is_registry(source))
     }
-
-    async fn find_mirror_use(&self, addr: &ProviderAddr) -> MirrorUse {
-        let mut has_registry = false;
-        let mut has_mirror = false;
-        for source in self.matching_sources(addr).await.unwrap_or_default() {
-            match &source.filter {
-                // The registry matches only if no implied mirror has the provider.
-                SourceFilter::NotInLocalMirrors(_) => return MirrorUse::Never,
-                SourceFilter::Patterns(method) if method.kind == InstallationMethodKind::Direct => {
-                    has_registry = true;
-                }
-                SourceFilter::Patterns(_) | SourceFilter::All | SourceFilter::PluginDir => {
-                    has_mirror = true;
-                }
-            }
-        }
-
-        match (has_mirror, has_registry) {
-            (false, _) => MirrorUse::Never,
-            (true, true) => MirrorUse::BesideRegistry,
-            (true, false) => MirrorUse::InsteadOfRegistry,
-        }
-    }
-
-    async fn versions(&self, addr: &ProviderAddr) -> Result<Arc<AvailableVersions>, SourceError> {
-        let matching = self.matching_sources(addr).await?;
-        let hides_registry = self.hides_registry(&matching);
-
-        let mut merged = MergedVersions::default();
-        let mut not_found = Vec::new();
-        for source in &matching {
-            match source.source.available_versions(addr).await {
-                // The usual case is a single registry, whose response need not be copied.
-                Ok(available) if matching.len() == 1 && !hides_registry => {
-                    return Ok(available);
-                }
-                Ok(available) => {
-                    merged.add(&available);
-                    if hides_registry {
-                        merged.diagnostics.shadowed_by.push(source.name.clone());
-                    }
-                }
-                Err(error) if error.is_not_found() => not_found.push(error),
-                Err(error) => return Err(error),
-            }
-        }
-
-        if merged.versions.is_empty() {
-            return Err(provider_not_found(addr, &matching, not_found));
-        }
-        Ok(Arc::new(merged.into_available()))
-    }
-
-    /// The latest date that a source knows, because any of them may have the package.
-    async fn latest_release_date(
-        &self,
-        addr: &ProviderAddr,
-        version: &Version,
-    ) -> Result<Option<Timestamp>, SourceError> {
-        let mut latest = None;
-        for source in self.matching_sources(addr).await? {
-            if source.offers(addr, version).await? {
-                latest = latest.max(source.source.release_date(addr, version).await?);
-            }
-        }
-
-        Ok(latest)
-    }
-
-    /// The denial of a mirror, unless another source offers the version.
-    async fn find_denial(
-        &self,
-        addr: &ProviderAddr,
-        version: &Version,
-    ) -> Result<Option<Box<BlockedRelease>>, SourceError> {
-        if self.find_mirror_use(addr).await != MirrorUse::InsteadOfRegistry {
-            return Ok(None);
-        }
-
-        let mut denial = None;
-        let mut others = Vec::new();
-        for source in self.matching_sources(addr).await? {
-            match source.source.denial_reason(addr, version).await? {
-                Some(denied) => denial = Some(denied),
-                None => others.push(source),
-            }
-        }
-
-        for source in others {
-            if denial.is_some() && source.offers(addr, version).await? {
-                return Ok(None);
-            }
-        }
-        Ok(denial)
-    }
-
-    async fn find_meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
-        let matching = self.matching_sources(&id.addr).await?;
-
-        let mut not_found: Vec<SourceError> = Vec::new();
-        for source in &matching {
-            match source.source.package_meta(id).await {
-                Ok(meta) => {
-                    let stop = not_found.iter().position(SourceError::is_fatal_for_terraform);
-                    if let Some(stop) = stop {
-                        warn_unreachable_method(id, matching[stop]);
-                    }
-
-                    tracing::info!("{id} comes from {}", source.name);
-                    let trust = source.trust;
-                    return Ok(PackageMeta { trust, ..meta });
-                }
-                Err(error) if error.is_not_found() => {
-                    tracing::info!("{} does not have {id}: {error}", source.name);
-                    not_found.push(error);
-                }
-                Err(error) => return Err(error),
-            }
-        }
-
-        Err(package_not_found(id, &matching, not_found))
-    }
 }
 
 impl SourceFilter {
@@ -414,31 +292,125 @@ impl PackageSource for SourceChain {
         &self,
         addr: &ProviderAddr,
     ) -> Result<Arc<AvailableVersions>, SourceError> {
-        self.versions(addr).await
+        let matching = self.matching_sources(addr).await?;
+        let hides_registry = self.hides_registry(&matching);
+
+        let mut merged = MergedVersions::default();
+        let mut not_found = Vec::new();
+        for source in &matching {
+            match source.source.available_versions(addr).await {
+                // The usual case is a single registry, whose response need not be copied.
+                Ok(available) if matching.len() == 1 && !hides_registry => {
+                    return Ok(available);
+                }
+                Ok(available) => {
+                    merged.add(&available);
+                    if hides_registry {
+                        merged.diagnostics.shadowed_by.push(source.name.clone());
+                    }
+                }
+                Err(error) if error.is_not_found() => not_found.push(error),
+                Err(error) => return Err(error),
+            }
+        }
+
+        if merged.versions.is_empty() {
+            return Err(provider_not_found(addr, &matching, not_found));
+        }
+        Ok(Arc::new(merged.into_available()))
     }
 
     async fn package_meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
-        self.find_meta(id).await
+        let matching = self.matching_sources(&id.addr).await?;
+
+        let mut not_found: Vec<SourceError> = Vec::new();
+        for source in &matching {
+            match source.source.package_meta(id).await {
+                Ok(meta) => {
+                    let stop = not_found.iter().position(SourceError::is_fatal_for_terraform);
+                    if let Some(stop) = stop {
+                        warn_unreachable_method(id, matching[stop]);
+                    }
+
+                    tracing::info!("{id} comes from {}", source.name);
+                    let trust = source.trust;
+                    return Ok(PackageMeta { trust, ..meta });
+                }
+                Err(error) if error.is_not_found() => {
+                    tracing::info!("{} does not have {id}: {error}", source.name);
+                    not_found.push(error);
+                }
+                Err(error) => return Err(error),
+            }
+        }
+
+        Err(package_not_found(id, &matching, not_found))
     }
 
+    /// The latest date that a source knows, because any of them may have the package.
     async fn release_date(
         &self,
         addr: &ProviderAddr,
         version: &Version,
     ) -> Result<Option<Timestamp>, SourceError> {
-        self.latest_release_date(addr, version).await
+        let mut latest = None;
+        for source in self.matching_sources(addr).await? {
+            if source.offers(addr, version).await? {
+                latest = latest.max(source.source.release_date(addr, version).await?);
+            }
+        }
+
+        Ok(latest)
     }
 
+    /// The denial of a mirror, unless another source offers the version.
     async fn denial_reason(
         &self,
         addr: &ProviderAddr,
         version: &Version,
     ) -> Result<Option<Box<BlockedRelease>>, SourceError> {
-        self.find_denial(addr, version).await
+        if self.mirror_use(addr).await != MirrorUse::InsteadOfRegistry {
+            return Ok(None);
+        }
+
+        let mut denial = None;
+        let mut others = Vec::new();
+        for source in self.matching_sources(addr).await? {
+            match source.source.denial_reason(addr, version).await? {
+                Some(denied) => denial = Some(denied),
+                None => others.push(source),
+            }
+        }
+
+        for source in others {
+            if denial.is_some() && source.offers(addr, version).await? {
+                return Ok(None);
+            }
+        }
+        Ok(denial)
     }
 
     async fn mirror_use(&self, addr: &ProviderAddr) -> MirrorUse {
-        self.find_mirror_use(addr).await
+        let mut has_registry = false;
+        let mut has_mirror = false;
+        for source in self.matching_sources(addr).await.unwrap_or_default() {
+            match &source.filter {
+                // The registry matches only if no implied mirror has the provider.
+                SourceFilter::NotInLocalMirrors(_) => return MirrorUse::Never,
+                SourceFilter::Patterns(method) if method.kind == InstallationMethodKind::Direct => {
+                    has_registry = true;
+                }
+                SourceFilter::Patterns(_) | SourceFilter::All | SourceFilter::PluginDir => {
+                    has_mirror = true;
+                }
+            }
+        }
+
+        match (has_mirror, has_registry) {
+            (false, _) => MirrorUse::Never,
+            (true, true) => MirrorUse::BesideRegistry,
+            (true, false) => MirrorUse::InsteadOfRegistry,
+        }
     }
 
     /// Accepts a cached verdict if any source that may serve the provider accepts it. Implied local

@@ -66,55 +66,6 @@ impl FilesystemMirrorSource {
         Ok(run_blocking(move || find_packages(&root, &addr)).await?)
     }
 
-    async fn versions(&self, addr: &ProviderAddr) -> Result<Arc<AvailableVersions>, SourceError> {
-        let packages = self.packages(addr).await?;
-        if packages.is_empty() {
-            let message =
-                format!("the directory `{}` does not have `{addr}`", self.root.user_display());
-            let layout = "packages are expected at `HOST/NAMESPACE/TYPE/terraform-provider-TYPE_VERSION_OS_ARCH.zip` or `HOST/NAMESPACE/TYPE/VERSION/OS_ARCH/`";
-
-            let error = ErrorKind::NotFound.error(message);
-            let error = attribute_to_mirror(error, &self.root.user_display(), addr, "");
-            return Err(SourceError::NotFound(error.hint(layout)));
-        }
-
-        Ok(Arc::new(
-            packages.into_iter().map(|package| (package.version, package.platform)).collect(),
-        ))
-    }
-
-    async fn meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
-        let packages = self.packages(&id.addr).await?;
-        let is_requested = |package: &&LocalPackage| {
-            package.version == id.version && package.platform == id.platform
-        };
-        let layouts: Vec<LocalLayout> =
-            packages.iter().filter(is_requested).map(|package| package.layout.clone()).collect();
-
-        let Some(first) = layouts.first() else {
-            let has_version = packages.iter().any(|package| package.version == id.version);
-            return Err(SourceError::not_mirrored(id, &self.root.user_display(), has_version));
-        };
-
-        let location = match self.layouts {
-            AcceptedLayouts::Any => package_location(first),
-            AcceptedLayouts::Archives => {
-                let archive = layouts.iter().find_map(|layout| find_archive(layout, id));
-                let archive = archive.ok_or_else(|| SourceError::only_unpacked(id, &self.root))?;
-                PackageLocation::Archive(self.resolve_within_root(id, &archive)?)
-            }
-        };
-
-        Ok(PackageMeta {
-            id: id.clone(),
-            size: None,
-            location,
-            protocols: Vec::new(),
-            checksums: ExpectedChecksums::Nothing,
-            trust: SourceTrust::Trusted,
-        })
-    }
-
     /// Resolves symlinks in the archive's path, and fails if they leave the mirror. An untrusted
     /// mirror could otherwise expose local files.
     fn resolve_within_root(&self, id: &PackageId, archive: &Path) -> Result<PathBuf, SourceError> {
@@ -152,11 +103,52 @@ impl PackageSource for FilesystemMirrorSource {
         &self,
         addr: &ProviderAddr,
     ) -> Result<Arc<AvailableVersions>, SourceError> {
-        self.versions(addr).await
+        let packages = self.packages(addr).await?;
+        if packages.is_empty() {
+            let message =
+                format!("the directory `{}` does not have `{addr}`", self.root.user_display());
+            let layout = "packages are expected at `HOST/NAMESPACE/TYPE/terraform-provider-TYPE_VERSION_OS_ARCH.zip` or `HOST/NAMESPACE/TYPE/VERSION/OS_ARCH/`";
+
+            let error = ErrorKind::NotFound.error(message);
+            let error = attribute_to_mirror(error, &self.root.user_display(), addr, "");
+            return Err(SourceError::NotFound(error.hint(layout)));
+        }
+
+        Ok(Arc::new(
+            packages.into_iter().map(|package| (package.version, package.platform)).collect(),
+        ))
     }
 
     async fn package_meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
-        self.meta(id).await
+        let packages = self.packages(&id.addr).await?;
+        let is_requested = |package: &&LocalPackage| {
+            package.version == id.version && package.platform == id.platform
+        };
+        let layouts: Vec<LocalLayout> =
+            packages.iter().filter(is_requested).map(|package| package.layout.clone()).collect();
+
+        let Some(first) = layouts.first() else {
+            let has_version = packages.iter().any(|package| package.version == id.version);
+            return Err(SourceError::not_mirrored(id, &self.root.user_display(), has_version));
+        };
+
+        let location = match self.layouts {
+            AcceptedLayouts::Any => package_location(first),
+            AcceptedLayouts::Archives => {
+                let archive = layouts.iter().find_map(|layout| find_archive(layout, id));
+                let archive = archive.ok_or_else(|| SourceError::only_unpacked(id, &self.root))?;
+                PackageLocation::Archive(self.resolve_within_root(id, &archive)?)
+            }
+        };
+
+        Ok(PackageMeta {
+            id: id.clone(),
+            size: None,
+            location,
+            protocols: Vec::new(),
+            checksums: ExpectedChecksums::Nothing,
+            trust: SourceTrust::Trusted,
+        })
     }
 
     /// A filesystem mirror publishes no checksums, so any cached verdict is at least as good.

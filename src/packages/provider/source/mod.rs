@@ -3,11 +3,10 @@
 //! `package_source` defines the `PackageSource` trait, and `package_meta` its result. `origin`,
 //! `network_mirror`, `oci_mirror` and `filesystem_mirror` implement it. `chain` combines sources as
 //! `provider_installation` does, `policy_source` adds the release policy, and `offline` replaces a
-//! remote source under `--offline`. `alias_source` resolves `localterraform.com`.
-//! `routing_source` applies the `direct` setting.
+//! remote source under `--offline`. `routing_source` applies the `direct` setting, and resolves
+//! `localterraform.com`.
 //! Mirrors with catalogs are read by `mirror::source`.
 
-mod alias_source;
 mod chain;
 mod error;
 mod filesystem_mirror;
@@ -19,10 +18,8 @@ mod origin;
 mod package_meta;
 mod package_source;
 mod policy_source;
-mod release_checksums;
 mod routing_source;
 
-pub(crate) use alias_source::AliasSource;
 pub use chain::{ChainedSource, SourceChain, SourceFilter};
 pub use error::{SourceError, add_to_mirror_hint, attribute_to_mirror, restore_hint};
 pub use filesystem_mirror::{AcceptedLayouts, FilesystemMirrorSource};
@@ -32,10 +29,9 @@ pub(crate) use oci_mirror::OciMirrorSource;
 pub use offline::OfflineSource;
 pub use origin::{OriginPolicy, OriginSource};
 pub use package_meta::{
-    DownloadUrl, ExpectedChecksums, HashTrust, PackageLocation, PackageMeta, SourceTrust,
-    StoredArchive, Supplier,
+    DownloadUrl, ExpectedChecksums, HashTrust, PackageLocation, PackageMeta, ReleaseChecksums,
+    SourceTrust, StoredArchive, Supplier,
 };
 pub use package_source::{MirrorUse, PackageSource, ReleaseDate};
 pub(crate) use policy_source::PolicySource;
-pub use release_checksums::ReleaseChecksums;
-pub(crate) use routing_source::{NetworkMirrorMethods, RoutingSource};
+pub(crate) use routing_source::{AliasSource, NetworkMirrorMethods, RoutingSource};

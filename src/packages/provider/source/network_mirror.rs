@@ -46,19 +46,33 @@ impl NetworkMirrorSource {
     pub(crate) fn with_catalogs(self, catalogs: Box<dyn PackageSource>) -> Self {
         Self { catalogs: Some(catalogs), ..self }
     }
+}
 
-    async fn versions(&self, addr: &ProviderAddr) -> Result<Arc<AvailableVersions>, SourceError> {
+/// Asks a network mirror again for an archive that it has listed.
+#[derive(Debug)]
+struct MirrorUrlRenewal {
+    client: Arc<NetworkMirrorClient>,
+    id: PackageId,
+    hashes: Vec<PackageHash>,
+}
+
+#[async_trait]
+impl UrlRenewal for MirrorUrlRenewal {
+    async fn renew(&self) -> Result<Url, Diagnostic> {
+        self.client.renew_archive_url(&self.id, &self.hashes).await
+    }
+}
+
+#[async_trait]
+impl PackageSource for NetworkMirrorSource {
+    async fn available_versions(
+        &self,
+        addr: &ProviderAddr,
+    ) -> Result<Arc<AvailableVersions>, SourceError> {
         let index = self.client.index(addr).await?;
-        let entry = |version| AvailableVersion {
-            version,
-            protocols: Vec::new(),
-            platforms: Vec::new(),
-            discovered: None,
-            deprecation: None,
-        };
 
         Ok(Arc::new(AvailableVersions {
-            versions: index.versions.iter().cloned().map(entry).collect(),
+            versions: index.versions.iter().cloned().map(AvailableVersion::new).collect(),
             unparsable: index.unparsable.iter().take(MAX_REPORTED_VERSIONS).cloned().collect(),
             unparsable_count: index.unparsable.len(),
             mirror: Some("the network mirror".to_owned()),
@@ -66,7 +80,7 @@ impl NetworkMirrorSource {
         }))
     }
 
-    async fn meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
+    async fn package_meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
         let package = self.client.package(id).await?;
         let digest = single_zh_digest(&package.hashes);
         let renewal = Arc::new(MirrorUrlRenewal {
@@ -94,35 +108,6 @@ impl NetworkMirrorSource {
             },
             trust: SourceTrust::Trusted,
         })
-    }
-}
-
-/// Asks a network mirror again for an archive that it has listed.
-#[derive(Debug)]
-struct MirrorUrlRenewal {
-    client: Arc<NetworkMirrorClient>,
-    id: PackageId,
-    hashes: Vec<PackageHash>,
-}
-
-#[async_trait]
-impl UrlRenewal for MirrorUrlRenewal {
-    async fn renew(&self) -> Result<Url, Diagnostic> {
-        self.client.renew_archive_url(&self.id, &self.hashes).await
-    }
-}
-
-#[async_trait]
-impl PackageSource for NetworkMirrorSource {
-    async fn available_versions(
-        &self,
-        addr: &ProviderAddr,
-    ) -> Result<Arc<AvailableVersions>, SourceError> {
-        self.versions(addr).await
-    }
-
-    async fn package_meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
-        self.meta(id).await
     }
 
     async fn release_date(

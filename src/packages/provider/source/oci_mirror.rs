@@ -61,15 +61,8 @@ impl OciMirrorSource {
         }
         versions.sort();
 
-        let entry = |version| AvailableVersion {
-            version,
-            protocols: Vec::new(),
-            platforms: Vec::new(),
-            discovered: None,
-            deprecation: None,
-        };
         Ok(AvailableVersions {
-            versions: versions.into_iter().map(entry).collect(),
+            versions: versions.into_iter().map(AvailableVersion::new).collect(),
             mirror: Some("the OCI mirror".to_owned()),
             ..AvailableVersions::default()
         })
@@ -103,34 +96,6 @@ impl OciMirrorSource {
             (Some(_), Some(_)) => Err(not_a_package(repository, id).into()),
             (None, _) => Err(SourceError::NoPlatform(not_found())),
         }
-    }
-
-    async fn meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
-        let repository =
-            self.template.repository(&id.addr).map_err(|error| invalid_name(&error))?;
-        let target = self.find_target(&repository, id).await?;
-
-        let image = self.client.pull_manifest_by_digest(&repository, target.digest).await;
-        let image = image.map_err(Diagnostic::from)?.and_then(|pulled| pulled.manifest);
-        let package = image.as_ref().and_then(OciManifest::package);
-        let &Descriptor { digest, size, .. } =
-            package.ok_or_else(|| not_a_package(&repository, id))?;
-
-        let blob = Blob { client: self.client.clone(), repository, digest, size };
-        Ok(PackageMeta {
-            id: id.clone(),
-            location: PackageLocation::Stored(Arc::new(blob)),
-            protocols: Vec::new(),
-            size: Some(size),
-            // `tofu` locks the digest of the layer.
-            checksums: ExpectedChecksums::Mirror {
-                hashes: vec![PackageHash::zh(digest)],
-                digest: Some(digest),
-                trust: HashTrust::Matching,
-                platforms: BTreeMap::new(),
-            },
-            trust: SourceTrust::Trusted,
-        })
     }
 }
 
@@ -172,7 +137,31 @@ impl PackageSource for OciMirrorSource {
     }
 
     async fn package_meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
-        self.meta(id).await
+        let repository =
+            self.template.repository(&id.addr).map_err(|error| invalid_name(&error))?;
+        let target = self.find_target(&repository, id).await?;
+
+        let image = self.client.pull_manifest_by_digest(&repository, target.digest).await;
+        let image = image.map_err(Diagnostic::from)?.and_then(|pulled| pulled.manifest);
+        let package = image.as_ref().and_then(OciManifest::package);
+        let &Descriptor { digest, size, .. } =
+            package.ok_or_else(|| not_a_package(&repository, id))?;
+
+        let blob = Blob { client: self.client.clone(), repository, digest, size };
+        Ok(PackageMeta {
+            id: id.clone(),
+            location: PackageLocation::Stored(Arc::new(blob)),
+            protocols: Vec::new(),
+            size: Some(size),
+            // `tofu` locks the digest of the layer.
+            checksums: ExpectedChecksums::Mirror {
+                hashes: vec![PackageHash::zh(digest)],
+                digest: Some(digest),
+                trust: HashTrust::Matching,
+                platforms: BTreeMap::new(),
+            },
+            trust: SourceTrust::Trusted,
+        })
     }
 
     /// A repository has no signatures, so any cached verdict is at least as good.

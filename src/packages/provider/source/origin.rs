@@ -26,10 +26,9 @@ use provender_protocols::signature::{
 
 use crate::provider::source::error::SourceError;
 use crate::provider::source::package_meta::{
-    DownloadUrl, ExpectedChecksums, PackageLocation, PackageMeta, SourceTrust,
+    DownloadUrl, ExpectedChecksums, PackageLocation, PackageMeta, ReleaseChecksums, SourceTrust,
 };
 use crate::provider::source::package_source::{MirrorUse, PackageSource};
-use crate::provider::source::release_checksums::ReleaseChecksums;
 use crate::provider::verify::TrustSource;
 
 /// The cache key of a verified SHA256SUMS document: its URL, its signature's URL, and the signing

@@ -1,6 +1,6 @@
 //! Package metadata: where a source has a package, and the checksums to verify it against.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -16,9 +16,8 @@ use provender_foundation::hash::{HashScheme, PackageHash, Sha256Digest};
 use provender_foundation::secret::RedactedUrl;
 use provender_protocols::http::UrlRenewal;
 use provender_protocols::registry::ReportedPackage;
-use provender_protocols::signature::ShasumsError;
+use provender_protocols::signature::{Shasums, ShasumsError, SigningKey, VerifiedChecksums};
 
-use crate::provider::source::release_checksums::ReleaseChecksums;
 use crate::provider::verify::{
     PackageExpectation, PublishedHashes, RegistryExpectation, ReportedEntry, SignerIdentity,
     TrustSource, unix_seconds,
@@ -335,4 +334,30 @@ pub(crate) fn single_zh_digest(hashes: &[PackageHash]) -> Option<Sha256Digest> {
 
     let first = digests.next()?;
     digests.all(|other| other == first).then_some(first)
+}
+
+/// A SHA256SUMS document that was checked once for all platforms of a version.
+#[derive(Debug, Clone)]
+pub struct ReleaseChecksums {
+    /// The document with its verified signature.
+    pub verified: VerifiedChecksums,
+    /// The parsed lines of the document.
+    pub parsed: Shasums,
+    /// The signature as received.
+    pub signature: Vec<u8>,
+    /// The keys that the registry lists.
+    pub signing_keys: Vec<SigningKey>,
+    /// Whether the registry says that the release came from `provender publish`.
+    pub is_own_release: bool,
+    /// All platforms of the release, if the source knows that each has its own document. Only a
+    /// mirror's catalog says so. Nobody has signed this list.
+    pub separate_platforms: BTreeSet<Platform>,
+}
+
+impl ReleaseChecksums {
+    /// Whether the document is signed and lists one file, as those of a publisher who signs each
+    /// platform separately. A release for only one platform has such a document, too.
+    pub fn may_be_separate(&self) -> bool {
+        self.verified.signer().is_some() && self.parsed.has_single_file()
+    }
 }

@@ -66,15 +66,21 @@ pub trait PackageSource: Send + Sync + fmt::Debug {
     /// [`SourceError::is_not_found`]), or its metadata is invalid or not authentic.
     async fn package_meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError>;
 
+    /// For a wrapper: the source that answers the other queries about `addr`, and the address there.
+    fn wrapped(&self, _addr: &ProviderAddr) -> Option<(&dyn PackageSource, ProviderAddr)> {
+        None
+    }
+
     /// When a version was released; `None` if that is not known here.
     ///
     /// Fails if the source cannot be queried, or its response is invalid.
     async fn release_date(
         &self,
-        _addr: &ProviderAddr,
-        _version: &Version,
+        addr: &ProviderAddr,
+        version: &Version,
     ) -> Result<Option<Timestamp>, SourceError> {
-        Ok(None)
+        let Some((source, addr)) = self.wrapped(addr) else { return Ok(None) };
+        source.release_date(&addr, version).await
     }
 
     /// Asks a public registry for the date that [`Self::release_date`] does not know.
@@ -97,10 +103,11 @@ pub trait PackageSource: Send + Sync + fmt::Debug {
     /// Fails if the source cannot be queried, or its response is invalid.
     async fn denial_reason(
         &self,
-        _addr: &ProviderAddr,
-        _version: &Version,
+        addr: &ProviderAddr,
+        version: &Version,
     ) -> Result<Option<Box<BlockedRelease>>, SourceError> {
-        Ok(None)
+        let Some((source, addr)) = self.wrapped(addr) else { return Ok(None) };
+        source.denial_reason(&addr, version).await
     }
 
     /// Whether this source could have given package `id` this verdict, backed by this
@@ -111,11 +118,16 @@ pub trait PackageSource: Send + Sync + fmt::Debug {
         id: &PackageId,
         verdict: &Verdict,
         trust_source: &TrustSource,
-    ) -> bool;
+    ) -> bool {
+        self.wrapped(&id.addr).is_some_and(|(source, addr)| {
+            source.accepts_cached_verdict(&PackageId { addr, ..id.clone() }, verdict, trust_source)
+        })
+    }
 
     /// Whether `addr` comes from a mirror. Sends no request.
-    async fn mirror_use(&self, _addr: &ProviderAddr) -> MirrorUse {
-        MirrorUse::Always
+    async fn mirror_use(&self, addr: &ProviderAddr) -> MirrorUse {
+        let Some((source, addr)) = self.wrapped(addr) else { return MirrorUse::Always };
+        source.mirror_use(&addr).await
     }
 
     /// The rules for which releases may be selected; by default, all.

@@ -8,21 +8,17 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
-use jiff::Timestamp;
 
 use provender_foundation::address::{PackageId, ProviderAddr, Tool};
 use provender_foundation::diagnostic::with_causes;
 use provender_foundation::task::SingleFlightCache;
 use provender_foundation::version::Version;
 use provender_protocols::registry::AvailableVersions;
-use provender_protocols::signature::Verdict;
-use provender_settings::BlockedRelease;
 
 use crate::provider::select::release_policy::ReleasePolicy;
 use crate::provider::source::error::SourceError;
 use crate::provider::source::package_meta::PackageMeta;
 use crate::provider::source::package_source::{MirrorUse, PackageSource, ReleaseDate};
-use crate::provider::verify::TrustSource;
 
 /// How long to wait for a registry behind a mirror, since the firewall of an air gap may drop packets.
 const REGISTRY_TIMEOUT: Duration = Duration::from_secs(5);
@@ -79,12 +75,8 @@ impl PackageSource for PolicySource {
         self.policy.check_package(&meta, &[]).map(|()| meta)
     }
 
-    async fn release_date(
-        &self,
-        addr: &ProviderAddr,
-        version: &Version,
-    ) -> Result<Option<Timestamp>, SourceError> {
-        self.source.release_date(addr, version).await
+    fn wrapped(&self, addr: &ProviderAddr) -> Option<(&dyn PackageSource, ProviderAddr)> {
+        Some((&*self.source, addr.clone()))
     }
 
     async fn registry_date(&self, addr: &ProviderAddr, version: &Version) -> ReleaseDate {
@@ -119,27 +111,6 @@ impl PackageSource for PolicySource {
         let listing = tokio::time::timeout(REGISTRY_TIMEOUT, listing).await.ok()?;
         let is_listed = matches!(&*listing, Ok(available) if available.get(version).is_some());
         is_listed.then_some(&*self.registries)
-    }
-
-    async fn denial_reason(
-        &self,
-        addr: &ProviderAddr,
-        version: &Version,
-    ) -> Result<Option<Box<BlockedRelease>>, SourceError> {
-        self.source.denial_reason(addr, version).await
-    }
-
-    fn accepts_cached_verdict(
-        &self,
-        id: &PackageId,
-        verdict: &Verdict,
-        trust_source: &TrustSource,
-    ) -> bool {
-        self.source.accepts_cached_verdict(id, verdict, trust_source)
-    }
-
-    async fn mirror_use(&self, addr: &ProviderAddr) -> MirrorUse {
-        self.source.mirror_use(addr).await
     }
 
     fn policy(&self) -> &ReleasePolicy {

@@ -1,20 +1,17 @@
-//! Routes each provider to the mirror or, if the user's settings exempt it, to its usual source.
+//! Decides which source gets a query, and under which name: the mirror or, if the user's settings
+//! exempt the provider, its usual source; and the real host in place of `localterraform.com`.
 
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use jiff::Timestamp;
 
 use provender_foundation::address::{Hostname, PackageId, ProviderAddr};
-use provender_foundation::version::Version;
 use provender_protocols::registry::AvailableVersions;
-use provender_protocols::signature::Verdict;
-use provender_settings::{BlockedRelease, DirectSources, InstallationMethod};
+use provender_settings::{DirectSources, InstallationMethod};
 
 use crate::provider::source::error::SourceError;
 use crate::provider::source::package_meta::PackageMeta;
-use crate::provider::source::package_source::{MirrorUse, PackageSource};
-use crate::provider::verify::TrustSource;
+use crate::provider::source::package_source::PackageSource;
 
 /// Asks exactly one of two sources for each provider. Neither is a fallback for the other.
 #[derive(Debug)]
@@ -68,32 +65,52 @@ impl PackageSource for RoutingSource {
         self.route(&id.addr).package_meta(id).await
     }
 
-    async fn release_date(
+    fn wrapped(&self, addr: &ProviderAddr) -> Option<(&dyn PackageSource, ProviderAddr)> {
+        Some((self.route(addr), addr.clone()))
+    }
+}
+
+/// Wraps a source, and replaces `localterraform.com` with the backend's host in each query. Lock
+/// files and install directories keep the alias, as with the tools (facts/providers 1.17).
+#[derive(Debug)]
+pub(crate) struct AliasSource {
+    source: Box<dyn PackageSource>,
+    backend_host: Hostname,
+}
+
+impl AliasSource {
+    /// Wraps `source`, or returns it unchanged if there is no `backend_host`.
+    pub(crate) fn wrap(
+        source: Box<dyn PackageSource>,
+        backend_host: Option<&Hostname>,
+    ) -> Box<dyn PackageSource> {
+        match backend_host {
+            Some(host) => Box::new(Self { source, backend_host: host.clone() }),
+            None => source,
+        }
+    }
+
+    fn real_addr(&self, addr: &ProviderAddr) -> ProviderAddr {
+        addr.resolve_alias(Some(&self.backend_host))
+    }
+}
+
+#[async_trait]
+impl PackageSource for AliasSource {
+    async fn available_versions(
         &self,
         addr: &ProviderAddr,
-        version: &Version,
-    ) -> Result<Option<Timestamp>, SourceError> {
-        self.route(addr).release_date(addr, version).await
+    ) -> Result<Arc<AvailableVersions>, SourceError> {
+        self.source.available_versions(&self.real_addr(addr)).await
     }
 
-    async fn denial_reason(
-        &self,
-        addr: &ProviderAddr,
-        version: &Version,
-    ) -> Result<Option<Box<BlockedRelease>>, SourceError> {
-        self.route(addr).denial_reason(addr, version).await
+    async fn package_meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
+        let real_id = PackageId { addr: self.real_addr(&id.addr), ..id.clone() };
+        let meta = self.source.package_meta(&real_id).await?;
+        Ok(PackageMeta { id: id.clone(), ..meta })
     }
 
-    fn accepts_cached_verdict(
-        &self,
-        id: &PackageId,
-        verdict: &Verdict,
-        trust_source: &TrustSource,
-    ) -> bool {
-        self.route(&id.addr).accepts_cached_verdict(id, verdict, trust_source)
-    }
-
-    async fn mirror_use(&self, addr: &ProviderAddr) -> MirrorUse {
-        self.route(addr).mirror_use(addr).await
+    fn wrapped(&self, addr: &ProviderAddr) -> Option<(&dyn PackageSource, ProviderAddr)> {
+        Some((&*self.source, self.real_addr(addr)))
     }
 }

@@ -83,6 +83,17 @@ pub struct AvailableVersion {
 }
 
 impl AvailableVersion {
+    /// A version of which nothing else is known.
+    pub fn new(version: Version) -> Self {
+        Self {
+            version,
+            protocols: Vec::new(),
+            platforms: Vec::new(),
+            discovered: None,
+            deprecation: None,
+        }
+    }
+
     /// Whether this version lists only plugin protocols that neither `terraform` nor `tofu`
     /// supports.
     pub fn is_unsupported(&self) -> bool {
@@ -126,13 +137,8 @@ impl FromIterator<(Version, Platform)> for AvailableVersions {
             }
         }
 
-        let entry = |(version, platforms)| AvailableVersion {
-            version,
-            platforms,
-            protocols: Vec::new(),
-            discovered: None,
-            deprecation: None,
-        };
+        let entry =
+            |(version, platforms)| AvailableVersion { platforms, ..AvailableVersion::new(version) };
         Self { versions: versions.into_iter().map(entry).collect(), ..Self::default() }
     }
 }
