@@ -66,9 +66,7 @@ fn local_with_another_use_stays_and_the_warning_names_that() {
     hint: give the version a local of its own, or edit it by hand
     warning: `acme/far/any` 1.1.0 is held back: cannot edit `locals.tf:2`, because `tags.tf.json:1` also uses `local.v`
     hint: give the version a local of its own, or edit it by hand
-    warning: `acme/far/any` 1.1.0 is held back: cannot edit `locals.tf:2`, because another package also uses `local.v`
-    hint: give the version a local of its own, or edit it by hand
-    warning: `acme/near/any` 1.1.0 is held back: cannot edit `locals.tf:2`, because another package also uses `local.v`
+    warning: `acme/far/any` 1.1.0, `acme/near/any` 1.1.0 are held back: cannot edit `locals.tf:2`, because another package also uses `local.v`
     hint: give the version a local of its own, or edit it by hand
     warning: `acme/far/any` 1.1.0 is held back: cannot edit `locals.tf:3`, because the file is generated
     hint: edit its template and generate it, then run this command again

@@ -328,8 +328,8 @@ fn json_is_edited_but_computed_and_outside_versions_are_reported() {
     fixture.root_in("outside", [("acme/net", "~> 1.1.0")]);
 
     assert_snapshot!(run_upgrade(&fixture, &["-C", "repo", "--tool", "tofu"]).expect_code(0).stderr, @"
-    warning: `registry.example.test/acme/far/any` 1.1.0 is held back: cannot edit `repo/main.tf:3`, because it is not a plain string
     warning: `registry.example.test/acme/net` 1.2.0 is held back: cannot edit `outside/main.tf:3`, because it is not a file of the repository
+    warning: `registry.example.test/acme/far/any` 1.1.0 is held back: cannot edit `repo/main.tf:3`, because it is not a plain string
     ");
 
     assert_eq!(fixture.cx.read("repo/versions.tf.json"), json("~> 1.1.0"));
