@@ -6,7 +6,7 @@ use std::rc::Rc;
 use provender_foundation::address::{CallKey, ModuleSource, ProviderAddr, Tool};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::version::{
-    ModuleConstraints, ModuleVersion, PrereleaseSyntax, Prereleases, VersionConstraints,
+    ModuleConstraints, ModuleVersion, PrereleaseSyntax, Prereleases, VersionConstraints, VersionTag,
 };
 use provender_packages::module::{GitModule, prerelease_syntax};
 use provender_project::{DependencyAddr, Release, ReleaseKind};
@@ -159,6 +159,8 @@ pub(crate) struct Dependency {
     pub(super) blocked: Option<UpgradeBlocker>,
     /// `Ok` if the goal is what the partner of `--from` has locked, or else why it is not.
     pub(super) promotion: Option<Result<(), String>>,
+    /// The tags that the partner has for this module.
+    pub(super) tested_tags: Vec<VersionTag>,
 }
 
 /// The newest releases that the release policy allows.
@@ -224,6 +226,7 @@ impl Dependency {
             error: None,
             blocked: None,
             promotion: None,
+            tested_tags: Vec::new(),
         }
     }
 

@@ -351,12 +351,25 @@ impl UpgradeChoice {
     /// that the user named cannot be chosen.
     pub(super) fn error(&self) -> Option<Diagnostic> {
         let dependency = &self.dependency;
-        if dependency.error.is_some() || !self.misses_goal() {
+
+        // A promotion that was given up has its own error.
+        let is_given_up = dependency.is_promoted()
+            && dependency.blocked.is_none()
+            && self.rejections.rest.is_some();
+        if dependency.error.is_some() || is_given_up || !self.misses_goal() {
             return dependency.error.clone();
         }
 
         let package = &dependency.package;
         Some(match (&dependency.goal, dependency.releases_in_goal().next(), &dependency.denial) {
+            (UpgradeGoal::Exactly(version), None, _) if dependency.is_promoted() => {
+                let message = format!(
+                    "the tested version {version} of `{package}` is denied, or its source lacks it"
+                );
+                ErrorKind::NotFound
+                    .error(message)
+                    .hint("if a mirror is behind, update it; otherwise upgrade the partner first")
+            }
             (UpgradeGoal::Exactly(version), None, _) => ErrorKind::NotFound
                 .error(format!("`{package}` has no usable version {version}"))
                 .hint("name a version that is published, and that no `deny` block matches"),

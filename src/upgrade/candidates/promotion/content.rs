@@ -72,9 +72,7 @@ impl UpgradePlan<'_> {
 
             let is_new = resolved.locks().module(key) != Some(entry);
             let cause = moved.responsible_for(key).filter(|_| is_new);
-            let has_goal = dependency.is_promoted()
-                && choice.release.is_some()
-                && choice.held_back().is_none();
+            let has_goal = dependency.is_promoted() && !choice.misses_goal();
             if cause.is_none() && !has_goal {
                 return None;
             }
@@ -94,7 +92,13 @@ impl UpgradePlan<'_> {
 
             let cause = cause.map(|key| DependencyId::Call(key.clone()));
             let named = &self.choices[cause.as_ref().unwrap_or(&dependency.id)];
-            let hint = untested_hint(name, named.dependency.id.key()?.address());
+            let address = named.dependency.id.key()?.address();
+            let hint = if is_new {
+                untested_hint(name, address)
+            } else {
+                let relock = hint!("to lock what it has now, run ", Suggestion::relock(address));
+                hint!("find out why the release has changed").and(relock)
+            };
             Some((cause, self.in_root(ErrorKind::Verification.error(message).hint(hint))))
         })
     }

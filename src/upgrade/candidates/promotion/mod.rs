@@ -73,7 +73,7 @@ impl PromotionSource {
         if paths.iter().all(Option::is_none) {
             return Err(ErrorKind::NotFound
                 .error(format!("no root module has a partner below `{name}`"))
-                .hint("pass the stage to `--root`; partners have the same path below both"));
+                .hint("name two directories of one level, such as `--from qa/eu --root prod/eu`"));
         }
         Ok(Self { name, partners, paths })
     }

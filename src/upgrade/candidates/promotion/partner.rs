@@ -6,6 +6,7 @@ use provender_configuration::RootModule;
 use provender_configuration::lockfile::{LockedModule, ModuleLock, ProviderLocks};
 use provender_foundation::address::{CallKey, GitRelease, ModuleSource, commit_prefix};
 use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::version::VersionTag;
 use provender_packages::module::read_module_lock;
 use provender_packages::report::format_names;
 use provender_project::{DependencyAddr, Release, names_release, read_locks_leniently};
@@ -167,6 +168,7 @@ impl Partner {
 
         // Commits have no order, so only the newest one is known not to be a step back.
         let own = dependency.source.as_ref().and_then(moving_ref);
+        let is_moving = own.is_some();
         if own.zip(moving_ref(&call.source)).is_some_and(|(own, other)| own.has_same_pin(&other)) {
             let has_commit = dependency
                 .locked
@@ -179,7 +181,8 @@ impl Partner {
         }
 
         // If the repository lacks the version, that fails later, like one that the user names.
-        let has_tags = dependency.releases.iter().any(|listed| listed.tag().is_some());
+        let has_tags =
+            !is_moving && dependency.releases.iter().any(|listed| listed.tag().is_some());
         let tag = listed(&|listed| listed.is_tag_at(&release.name))
             .or_else(|| (has_tags && names_release(&release.name)).then(|| release.clone()))
             .or_else(|| listed(&|listed| listed.is_tag_at(&commit.name)));
@@ -230,6 +233,10 @@ impl UpgradePlan<'_> {
         let is_added = !self.before.dependencies.is_empty()
             && !self.before.dependencies.contains_key(&dependency.id)
             && dependency.locked.is_none();
+        let calls = self.partner.map(|partner| partner.calls_of(dependency)).unwrap_or_default();
+        let tags = calls.iter().filter_map(|call| VersionTag::parse(&call.release()?.name));
+        dependency.tested_tags = tags.collect();
+
         let is_promoted = |partner: &Partner| {
             is_named(dependency)
                 || (partner.has_package(dependency) && (dependency.is_selected() || is_added))

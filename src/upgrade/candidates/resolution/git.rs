@@ -65,7 +65,20 @@ impl<'g> GitReleases<'g> {
     /// Adds the tags that are like the written one. Returns `false` if the source names no tag.
     fn add_series(&self, dependency: &mut Dependency) -> bool {
         for (tag, constraint) in &self.git.tags {
-            let series = tag.matching(&self.refs.tag_names()).into_iter().filter_map(|tag| {
+            // Of two spellings of a version, a promotion needs the one that was tested.
+            let mut names = self.refs.tag_names();
+            for tested in &dependency.tested_tags {
+                let is_twin = |other: VersionTag| {
+                    other.version() == tested.version() && other.letter() != tested.letter()
+                };
+                if self.refs.tag_commit(tested.name()).is_some() {
+                    names.retain(|name| {
+                        name == tag.name() || !VersionTag::parse(name).is_some_and(is_twin)
+                    });
+                }
+            }
+
+            let series = tag.matching(&names).into_iter().filter_map(|tag| {
                 let (name, commit) = (tag.to_string(), self.refs.tag_commit(&tag.to_string())?);
                 Some(self.judge(Release::from_tag(tag, commit.clone()), &name, &commit))
             });

@@ -290,3 +290,30 @@ fn moving_ref_is_followed_only_to_the_tested_commit() {
         assert!(locks("prod", &second), "{reference}");
     }
 }
+
+#[cfg(unix)]
+#[test]
+fn other_commit_is_no_alarm_unless_a_release_has_changed() {
+    use provender_test_support::fixtures::module_server::ModuleFixture;
+    use provender_test_support::repository::git;
+
+    for (dev, prod, code, expected) in [
+        ("1.1.0", "v1.0.0", 0, "?ref=1.1.0"),
+        ("v1.1.0", "v1", 0, "?ref=v1\""),
+        ("v1.2.0", "v1.0.0", exit_code::NOT_FOUND, "?ref=v1.0.0"),
+    ] {
+        let modules = ModuleFixture::new();
+        let repository = modules.repository("net");
+        for tag in ["v1", "v1.0.0", "1.1.0", "v1.1.0", "v1.2.0"] {
+            repository.commit([("main.tf", &format!("# {tag}"))], tag);
+        }
+        modules.root("dev", [("a", &repository.source(&format!("?ref={dev}")))]);
+        modules.root("prod", [("a", &repository.source(&format!("?ref={prod}")))]);
+        lock(&modules.base);
+        git(&repository.bare, &["tag", "--delete", "v1.2.0"]);
+        git(&repository.bare, &["update-server-info"]);
+
+        promote(&modules.base, &[]).expect_code(code);
+        assert!(modules.base.cx.read("prod/main.tf").contains(expected), "{dev} and {prod}");
+    }
+}

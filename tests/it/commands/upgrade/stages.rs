@@ -66,7 +66,7 @@ fn promotion_without_any_partner_fails() {
     --- stderr
     error: no root module has a partner below `qa`
 
-    hint: pass the stage to `--root`; partners have the same path below both
+    hint: name two directories of one level, such as `--from qa/eu --root prod/eu`
     ");
 }
 
