@@ -358,7 +358,10 @@ fn one_reason_has_one_warning_with_all_its_packages() {
         fixture.cx.write(&format!("{root}/main.tf"), call("shared", "../shared"));
     }
 
-    assert_snapshot!(fixture.run(["upgrade", "--root", "dev"]).stderr, @"");
+    assert_snapshot!(fixture.run(["upgrade", "--root", "dev"]).stderr, @"
+    warning: `registry.example.test/acme/a/any` 1.1.0, `registry.example.test/acme/b/any` 1.1.0 are held back in dev: `shared/a.tf` is also used by the root module `prod` (likewise in 1 more file; `-v` names all)
+    hint: repeat the command with `--recursive` at the top of the repository
+    ");
 }
 
 #[test]
@@ -371,6 +374,15 @@ fn pull_request_lists_what_is_held_back_only_beside_a_change() {
     let patch = fixture.run(["upgrade", "--format", "markdown", "--patch", "--dry-run"]).stdout;
     assert!(patch.contains("far/any` `1.1.0`: it is not a patch release"), "{patch}");
 
-    assert_snapshot!(fixture.run(["upgrade", "--format", "markdown"]).stdout, @"");
+    assert_snapshot!(fixture.run(["upgrade", "--format", "markdown"]).stdout, @"
+    | Package | Old | New | Age | Signer | Root modules |
+    |---|---|---|---|---|---|
+    | `registry.example.test/acme/net` | `1.0.0` | `1.2.0` | 0 days |  | `.` |
+
+    Held back:
+
+    - `registry.example.test/acme/net` `2.0.0`: it is a new major version
+    - `registry.example.test/acme/far/any` `1.1.0`: `it requires registry.example.test/acme/net >= 2.0.0, which needs --major`
+    ");
     assert_eq!(fixture.run(["upgrade", "--format", "markdown"]).expect_code(0).stdout, "");
 }
