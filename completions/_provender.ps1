@@ -65,8 +65,8 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
         'provender;install' {
             [CompletionResult]::new('--dir', '--dir', [CompletionResultType]::ParameterName, 'Target directory; required with addresses')
             [CompletionResult]::new('--platform', '--platform', [CompletionResultType]::ParameterName, 'Platform to install, e.g. `linux_amd64` [default: the current one]')
-            [CompletionResult]::new('--root', '--root', [CompletionResultType]::ParameterName, 'Use the root module in DIR; repeatable')
-            [CompletionResult]::new('--exclude', '--exclude', [CompletionResultType]::ParameterName, 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable')
+            [CompletionResult]::new('--root', '--root', [CompletionResultType]::ParameterName, 'Use the root module in DIR, or if it is none, all below it; repeatable')
+            [CompletionResult]::new('--exclude', '--exclude', [CompletionResultType]::ParameterName, 'In a search, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable')
             [CompletionResult]::new('--mirror', '--mirror', [CompletionResultType]::ParameterName, 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]')
             [CompletionResult]::new('--expired-keys', '--expired-keys', [CompletionResultType]::ParameterName, 'How to treat signatures made by expired keys [default: same as the tool]')
             [CompletionResult]::new('--var', '--var', [CompletionResultType]::ParameterName, 'Set a variable that is used in module sources; repeatable')
@@ -114,8 +114,8 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
             [CompletionResult]::new('--platform', '--platform', [CompletionResultType]::ParameterName, 'Platforms, e.g. `linux_amd64,darwin_arm64`; repeatable [default: those of the project file, or else the current one]')
             [CompletionResult]::new('--test-directory', '--test-directory', [CompletionResultType]::ParameterName, 'Directory with the tests of each root module, like `-test-directory` of `init` [default: `tests`]')
             [CompletionResult]::new('--oci-mirror', '--oci-mirror', [CompletionResultType]::ParameterName, 'The `-oci-mirror` of `providers lock`')
-            [CompletionResult]::new('--root', '--root', [CompletionResultType]::ParameterName, 'Use the root module in DIR; repeatable')
-            [CompletionResult]::new('--exclude', '--exclude', [CompletionResultType]::ParameterName, 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable')
+            [CompletionResult]::new('--root', '--root', [CompletionResultType]::ParameterName, 'Use the root module in DIR, or if it is none, all below it; repeatable')
+            [CompletionResult]::new('--exclude', '--exclude', [CompletionResultType]::ParameterName, 'In a search, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable')
             [CompletionResult]::new('--mirror', '--mirror', [CompletionResultType]::ParameterName, 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]')
             [CompletionResult]::new('--expired-keys', '--expired-keys', [CompletionResultType]::ParameterName, 'How to treat signatures made by expired keys [default: same as the tool]')
             [CompletionResult]::new('--var', '--var', [CompletionResultType]::ParameterName, 'Set a variable that is used in module sources; repeatable')
@@ -521,8 +521,8 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
         }
         'provender;verify' {
             [CompletionResult]::new('--lock', '--lock', [CompletionResultType]::ParameterName, 'With `--registry`, verify this lock file instead of a root module''s; takes several files')
-            [CompletionResult]::new('--root', '--root', [CompletionResultType]::ParameterName, 'Use the root module in DIR; repeatable')
-            [CompletionResult]::new('--exclude', '--exclude', [CompletionResultType]::ParameterName, 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable')
+            [CompletionResult]::new('--root', '--root', [CompletionResultType]::ParameterName, 'Use the root module in DIR, or if it is none, all below it; repeatable')
+            [CompletionResult]::new('--exclude', '--exclude', [CompletionResultType]::ParameterName, 'In a search, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable')
             [CompletionResult]::new('--platform', '--platform', [CompletionResultType]::ParameterName, 'Platforms, e.g. `linux_amd64,darwin_arm64`; repeatable [default: the current one, or for `--registry` those of the project file]')
             [CompletionResult]::new('--mirror', '--mirror', [CompletionResultType]::ParameterName, 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]')
             [CompletionResult]::new('--expired-keys', '--expired-keys', [CompletionResultType]::ParameterName, 'How to treat signatures made by expired keys [default: same as the tool]')
@@ -715,8 +715,8 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
         }
         'provender;outdated' {
             [CompletionResult]::new('--platform', '--platform', [CompletionResultType]::ParameterName, 'Platforms that a new version needs, e.g. `linux_amd64,darwin_arm64`; repeatable [default: as for `lock`]')
-            [CompletionResult]::new('--root', '--root', [CompletionResultType]::ParameterName, 'Use the root module in DIR; repeatable')
-            [CompletionResult]::new('--exclude', '--exclude', [CompletionResultType]::ParameterName, 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable')
+            [CompletionResult]::new('--root', '--root', [CompletionResultType]::ParameterName, 'Use the root module in DIR, or if it is none, all below it; repeatable')
+            [CompletionResult]::new('--exclude', '--exclude', [CompletionResultType]::ParameterName, 'In a search, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable')
             [CompletionResult]::new('--mirror', '--mirror', [CompletionResultType]::ParameterName, 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]')
             [CompletionResult]::new('--var', '--var', [CompletionResultType]::ParameterName, 'Set a variable that is used in module sources; repeatable')
             [CompletionResult]::new('--var-file', '--var-file', [CompletionResultType]::ParameterName, 'File with values of variables, like `terraform.tfvars`; repeatable')
@@ -756,10 +756,10 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
         }
         'provender;upgrade' {
             [CompletionResult]::new('--except', '--except', [CompletionResultType]::ParameterName, 'Keep the version of this provider, module, repository or call; repeatable')
-            [CompletionResult]::new('--from', '--from', [CompletionResultType]::ParameterName, 'Take the versions that the root module in DIR has locked; a newer version stays')
+            [CompletionResult]::new('--from', '--from', [CompletionResultType]::ParameterName, 'Take what the root module in DIR has locked, or those below DIR; a newer version stays')
             [CompletionResult]::new('--platform', '--platform', [CompletionResultType]::ParameterName, 'Platforms to lock, e.g. `linux_amd64,darwin_arm64`; repeatable [default: as for `lock`]')
-            [CompletionResult]::new('--root', '--root', [CompletionResultType]::ParameterName, 'Use the root module in DIR; repeatable')
-            [CompletionResult]::new('--exclude', '--exclude', [CompletionResultType]::ParameterName, 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable')
+            [CompletionResult]::new('--root', '--root', [CompletionResultType]::ParameterName, 'Use the root module in DIR, or if it is none, all below it; repeatable')
+            [CompletionResult]::new('--exclude', '--exclude', [CompletionResultType]::ParameterName, 'In a search, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable')
             [CompletionResult]::new('--mirror', '--mirror', [CompletionResultType]::ParameterName, 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]')
             [CompletionResult]::new('--expired-keys', '--expired-keys', [CompletionResultType]::ParameterName, 'How to treat signatures made by expired keys [default: same as the tool]')
             [CompletionResult]::new('--var', '--var', [CompletionResultType]::ParameterName, 'Set a variable that is used in module sources; repeatable')
@@ -780,6 +780,8 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
             [CompletionResult]::new('--tool', '--tool', [CompletionResultType]::ParameterName, 'Tool to act for')
             [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)')
             [CompletionResult]::new('--major', '--major', [CompletionResultType]::ParameterName, 'Also take new major versions, or minor ones below 1.0, and raise upper bounds')
+            [CompletionResult]::new('--patch', '--patch', [CompletionResultType]::ParameterName, 'Take only patch releases, such as 5.1.2 after 5.1.0')
+            [CompletionResult]::new('--allow-downgrade', '--allow-downgrade', [CompletionResultType]::ParameterName, 'Also lower the packages that stand in the way of a named version, as little as possible')
             [CompletionResult]::new('-r', '-r', [CompletionResultType]::ParameterName, 'Use all root modules in this directory and below')
             [CompletionResult]::new('--recursive', '--recursive', [CompletionResultType]::ParameterName, 'Use all root modules in this directory and below')
             [CompletionResult]::new('--no-recursive', '--no-recursive', [CompletionResultType]::ParameterName, 'Use only the root module in `--chdir`, even if the project file has `recursive = true`')
@@ -821,8 +823,8 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
             [CompletionResult]::new('-i', '-i', [CompletionResultType]::ParameterName, 'Show the modules that require and constrain this package')
             [CompletionResult]::new('--invert', '--invert', [CompletionResultType]::ParameterName, 'Show the modules that require and constrain this package')
             [CompletionResult]::new('--depth', '--depth', [CompletionResultType]::ParameterName, 'Show only this many levels below the root module, or with `--invert` above the package')
-            [CompletionResult]::new('--root', '--root', [CompletionResultType]::ParameterName, 'Use the root module in DIR; repeatable')
-            [CompletionResult]::new('--exclude', '--exclude', [CompletionResultType]::ParameterName, 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable')
+            [CompletionResult]::new('--root', '--root', [CompletionResultType]::ParameterName, 'Use the root module in DIR, or if it is none, all below it; repeatable')
+            [CompletionResult]::new('--exclude', '--exclude', [CompletionResultType]::ParameterName, 'In a search, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable')
             [CompletionResult]::new('--mirror', '--mirror', [CompletionResultType]::ParameterName, 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]')
             [CompletionResult]::new('--var', '--var', [CompletionResultType]::ParameterName, 'Set a variable that is used in module sources; repeatable')
             [CompletionResult]::new('--var-file', '--var-file', [CompletionResultType]::ParameterName, 'File with values of variables, like `terraform.tfvars`; repeatable')
@@ -858,8 +860,8 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
             break
         }
         'provender;list' {
-            [CompletionResult]::new('--root', '--root', [CompletionResultType]::ParameterName, 'Use the root module in DIR; repeatable')
-            [CompletionResult]::new('--exclude', '--exclude', [CompletionResultType]::ParameterName, 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable')
+            [CompletionResult]::new('--root', '--root', [CompletionResultType]::ParameterName, 'Use the root module in DIR, or if it is none, all below it; repeatable')
+            [CompletionResult]::new('--exclude', '--exclude', [CompletionResultType]::ParameterName, 'In a search, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable')
             [CompletionResult]::new('--mirror', '--mirror', [CompletionResultType]::ParameterName, 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]')
             [CompletionResult]::new('--var', '--var', [CompletionResultType]::ParameterName, 'Set a variable that is used in module sources; repeatable')
             [CompletionResult]::new('--var-file', '--var-file', [CompletionResultType]::ParameterName, 'File with values of variables, like `terraform.tfvars`; repeatable')

@@ -61,8 +61,8 @@ set edit:completion:arg-completer[provender] = {|@words|
         &'provender;install'= {
             cand --dir 'Target directory; required with addresses'
             cand --platform 'Platform to install, e.g. `linux_amd64` [default: the current one]'
-            cand --root 'Use the root module in DIR; repeatable'
-            cand --exclude 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable'
+            cand --root 'Use the root module in DIR, or if it is none, all below it; repeatable'
+            cand --exclude 'In a search, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable'
             cand --mirror 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]'
             cand --expired-keys 'How to treat signatures made by expired keys [default: same as the tool]'
             cand --var 'Set a variable that is used in module sources; repeatable'
@@ -109,8 +109,8 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --platform 'Platforms, e.g. `linux_amd64,darwin_arm64`; repeatable [default: those of the project file, or else the current one]'
             cand --test-directory 'Directory with the tests of each root module, like `-test-directory` of `init` [default: `tests`]'
             cand --oci-mirror 'The `-oci-mirror` of `providers lock`'
-            cand --root 'Use the root module in DIR; repeatable'
-            cand --exclude 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable'
+            cand --root 'Use the root module in DIR, or if it is none, all below it; repeatable'
+            cand --exclude 'In a search, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable'
             cand --mirror 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]'
             cand --expired-keys 'How to treat signatures made by expired keys [default: same as the tool]'
             cand --var 'Set a variable that is used in module sources; repeatable'
@@ -504,8 +504,8 @@ set edit:completion:arg-completer[provender] = {|@words|
         }
         &'provender;verify'= {
             cand --lock 'With `--registry`, verify this lock file instead of a root module''s; takes several files'
-            cand --root 'Use the root module in DIR; repeatable'
-            cand --exclude 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable'
+            cand --root 'Use the root module in DIR, or if it is none, all below it; repeatable'
+            cand --exclude 'In a search, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable'
             cand --platform 'Platforms, e.g. `linux_amd64,darwin_arm64`; repeatable [default: the current one, or for `--registry` those of the project file]'
             cand --mirror 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]'
             cand --expired-keys 'How to treat signatures made by expired keys [default: same as the tool]'
@@ -693,8 +693,8 @@ set edit:completion:arg-completer[provender] = {|@words|
         }
         &'provender;outdated'= {
             cand --platform 'Platforms that a new version needs, e.g. `linux_amd64,darwin_arm64`; repeatable [default: as for `lock`]'
-            cand --root 'Use the root module in DIR; repeatable'
-            cand --exclude 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable'
+            cand --root 'Use the root module in DIR, or if it is none, all below it; repeatable'
+            cand --exclude 'In a search, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable'
             cand --mirror 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]'
             cand --var 'Set a variable that is used in module sources; repeatable'
             cand --var-file 'File with values of variables, like `terraform.tfvars`; repeatable'
@@ -733,10 +733,10 @@ set edit:completion:arg-completer[provender] = {|@words|
         }
         &'provender;upgrade'= {
             cand --except 'Keep the version of this provider, module, repository or call; repeatable'
-            cand --from 'Take the versions that the root module in DIR has locked; a newer version stays'
+            cand --from 'Take what the root module in DIR has locked, or those below DIR; a newer version stays'
             cand --platform 'Platforms to lock, e.g. `linux_amd64,darwin_arm64`; repeatable [default: as for `lock`]'
-            cand --root 'Use the root module in DIR; repeatable'
-            cand --exclude 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable'
+            cand --root 'Use the root module in DIR, or if it is none, all below it; repeatable'
+            cand --exclude 'In a search, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable'
             cand --mirror 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]'
             cand --expired-keys 'How to treat signatures made by expired keys [default: same as the tool]'
             cand --var 'Set a variable that is used in module sources; repeatable'
@@ -757,6 +757,8 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --tool 'Tool to act for'
             cand --color 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)'
             cand --major 'Also take new major versions, or minor ones below 1.0, and raise upper bounds'
+            cand --patch 'Take only patch releases, such as 5.1.2 after 5.1.0'
+            cand --allow-downgrade 'Also lower the packages that stand in the way of a named version, as little as possible'
             cand -r 'Use all root modules in this directory and below'
             cand --recursive 'Use all root modules in this directory and below'
             cand --no-recursive 'Use only the root module in `--chdir`, even if the project file has `recursive = true`'
@@ -796,8 +798,8 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand -i 'Show the modules that require and constrain this package'
             cand --invert 'Show the modules that require and constrain this package'
             cand --depth 'Show only this many levels below the root module, or with `--invert` above the package'
-            cand --root 'Use the root module in DIR; repeatable'
-            cand --exclude 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable'
+            cand --root 'Use the root module in DIR, or if it is none, all below it; repeatable'
+            cand --exclude 'In a search, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable'
             cand --mirror 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]'
             cand --var 'Set a variable that is used in module sources; repeatable'
             cand --var-file 'File with values of variables, like `terraform.tfvars`; repeatable'
@@ -832,8 +834,8 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --help 'Print help (see more with ''--help'')'
         }
         &'provender;list'= {
-            cand --root 'Use the root module in DIR; repeatable'
-            cand --exclude 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable'
+            cand --root 'Use the root module in DIR, or if it is none, all below it; repeatable'
+            cand --exclude 'In a search, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable'
             cand --mirror 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]'
             cand --var 'Set a variable that is used in module sources; repeatable'
             cand --var-file 'File with values of variables, like `terraform.tfvars`; repeatable'

@@ -65,8 +65,8 @@ complete -c provender -n "__fish_provender_needs_command" -f -a "man" -d 'Print 
 complete -c provender -n "__fish_provender_needs_command" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c provender -n "__fish_provender_using_subcommand install" -l dir -d 'Target directory; required with addresses' -r -f -a "(__fish_complete_directories)"
 complete -c provender -n "__fish_provender_using_subcommand install" -l platform -d 'Platform to install, e.g. `linux_amd64` [default: the current one]' -r
-complete -c provender -n "__fish_provender_using_subcommand install" -l root -d 'Use the root module in DIR; repeatable' -r -f -a "(__fish_complete_directories)"
-complete -c provender -n "__fish_provender_using_subcommand install" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand install" -l root -d 'Use the root module in DIR, or if it is none, all below it; repeatable' -r -f -a "(__fish_complete_directories)"
+complete -c provender -n "__fish_provender_using_subcommand install" -l exclude -d 'In a search, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand install" -l mirror -d 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r -f -a "(__fish_complete_directories)"
 complete -c provender -n "__fish_provender_using_subcommand install" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept the signatures'
 warn\t'Accept the signatures with a warning'
@@ -112,8 +112,8 @@ complete -c provender -n "__fish_provender_using_subcommand install" -s h -l hel
 complete -c provender -n "__fish_provender_using_subcommand lock" -l platform -d 'Platforms, e.g. `linux_amd64,darwin_arm64`; repeatable [default: those of the project file, or else the current one]' -r
 complete -c provender -n "__fish_provender_using_subcommand lock" -l test-directory -d 'Directory with the tests of each root module, like `-test-directory` of `init` [default: `tests`]' -r -f -a "(__fish_complete_directories)"
 complete -c provender -n "__fish_provender_using_subcommand lock" -l oci-mirror -d 'The `-oci-mirror` of `providers lock`' -r
-complete -c provender -n "__fish_provender_using_subcommand lock" -l root -d 'Use the root module in DIR; repeatable' -r -f -a "(__fish_complete_directories)"
-complete -c provender -n "__fish_provender_using_subcommand lock" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand lock" -l root -d 'Use the root module in DIR, or if it is none, all below it; repeatable' -r -f -a "(__fish_complete_directories)"
+complete -c provender -n "__fish_provender_using_subcommand lock" -l exclude -d 'In a search, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand lock" -l mirror -d 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r -f -a "(__fish_complete_directories)"
 complete -c provender -n "__fish_provender_using_subcommand lock" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept the signatures'
 warn\t'Accept the signatures with a warning'
@@ -490,8 +490,8 @@ complete -c provender -n "__fish_provender_using_subcommand login" -l json -d 'S
 complete -c provender -n "__fish_provender_using_subcommand login" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand login" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand verify" -l lock -d 'With `--registry`, verify this lock file instead of a root module\'s; takes several files' -r -F
-complete -c provender -n "__fish_provender_using_subcommand verify" -l root -d 'Use the root module in DIR; repeatable' -r -f -a "(__fish_complete_directories)"
-complete -c provender -n "__fish_provender_using_subcommand verify" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand verify" -l root -d 'Use the root module in DIR, or if it is none, all below it; repeatable' -r -f -a "(__fish_complete_directories)"
+complete -c provender -n "__fish_provender_using_subcommand verify" -l exclude -d 'In a search, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand verify" -l platform -d 'Platforms, e.g. `linux_amd64,darwin_arm64`; repeatable [default: the current one, or for `--registry` those of the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand verify" -l mirror -d 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r -f -a "(__fish_complete_directories)"
 complete -c provender -n "__fish_provender_using_subcommand verify" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept the signatures'
@@ -676,8 +676,8 @@ complete -c provender -n "__fish_provender_using_subcommand publish" -l json -d 
 complete -c provender -n "__fish_provender_using_subcommand publish" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand publish" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l platform -d 'Platforms that a new version needs, e.g. `linux_amd64,darwin_arm64`; repeatable [default: as for `lock`]' -r
-complete -c provender -n "__fish_provender_using_subcommand outdated" -l root -d 'Use the root module in DIR; repeatable' -r -f -a "(__fish_complete_directories)"
-complete -c provender -n "__fish_provender_using_subcommand outdated" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand outdated" -l root -d 'Use the root module in DIR, or if it is none, all below it; repeatable' -r -f -a "(__fish_complete_directories)"
+complete -c provender -n "__fish_provender_using_subcommand outdated" -l exclude -d 'In a search, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l mirror -d 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r -f -a "(__fish_complete_directories)"
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
@@ -714,10 +714,10 @@ complete -c provender -n "__fish_provender_using_subcommand outdated" -l json -d
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand outdated" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l except -d 'Keep the version of this provider, module, repository or call; repeatable' -r
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l from -d 'Take the versions that the root module in DIR has locked; a newer version stays' -r -f -a "(__fish_complete_directories)"
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l from -d 'Take what the root module in DIR has locked, or those below DIR; a newer version stays' -r -f -a "(__fish_complete_directories)"
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l platform -d 'Platforms to lock, e.g. `linux_amd64,darwin_arm64`; repeatable [default: as for `lock`]' -r
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l root -d 'Use the root module in DIR; repeatable' -r -f -a "(__fish_complete_directories)"
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l root -d 'Use the root module in DIR, or if it is none, all below it; repeatable' -r -f -a "(__fish_complete_directories)"
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l exclude -d 'In a search, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l mirror -d 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r -f -a "(__fish_complete_directories)"
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept the signatures'
 warn\t'Accept the signatures with a warning'
@@ -744,6 +744,8 @@ complete -c provender -n "__fish_provender_using_subcommand upgrade" -l color -d
 always\t'Always'
 never\t'Never'"
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l major -d 'Also take new major versions, or minor ones below 1.0, and raise upper bounds'
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l patch -d 'Take only patch releases, such as 5.1.2 after 5.1.0'
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l allow-downgrade -d 'Also lower the packages that stand in the way of a named version, as little as possible'
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -s r -l recursive -d 'Use all root modules in this directory and below'
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l no-recursive -d 'Use only the root module in `--chdir`, even if the project file has `recursive = true`'
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l no-mirror -d 'Ignore a configured mirror (or `PROVENDER_NO_MIRROR=1`)'
@@ -776,8 +778,8 @@ complete -c provender -n "__fish_provender_using_subcommand diff" -l no-progress
 complete -c provender -n "__fish_provender_using_subcommand diff" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand tree" -s i -l invert -d 'Show the modules that require and constrain this package' -r
 complete -c provender -n "__fish_provender_using_subcommand tree" -l depth -d 'Show only this many levels below the root module, or with `--invert` above the package' -r
-complete -c provender -n "__fish_provender_using_subcommand tree" -l root -d 'Use the root module in DIR; repeatable' -r -f -a "(__fish_complete_directories)"
-complete -c provender -n "__fish_provender_using_subcommand tree" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand tree" -l root -d 'Use the root module in DIR, or if it is none, all below it; repeatable' -r -f -a "(__fish_complete_directories)"
+complete -c provender -n "__fish_provender_using_subcommand tree" -l exclude -d 'In a search, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand tree" -l mirror -d 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r -f -a "(__fish_complete_directories)"
 complete -c provender -n "__fish_provender_using_subcommand tree" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand tree" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
@@ -810,8 +812,8 @@ complete -c provender -n "__fish_provender_using_subcommand tree" -s v -l verbos
 complete -c provender -n "__fish_provender_using_subcommand tree" -l json -d 'Short for `--format json`'
 complete -c provender -n "__fish_provender_using_subcommand tree" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand tree" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c provender -n "__fish_provender_using_subcommand list" -l root -d 'Use the root module in DIR; repeatable' -r -f -a "(__fish_complete_directories)"
-complete -c provender -n "__fish_provender_using_subcommand list" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand list" -l root -d 'Use the root module in DIR, or if it is none, all below it; repeatable' -r -f -a "(__fish_complete_directories)"
+complete -c provender -n "__fish_provender_using_subcommand list" -l exclude -d 'In a search, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand list" -l mirror -d 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r -f -a "(__fish_complete_directories)"
 complete -c provender -n "__fish_provender_using_subcommand list" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand list" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
