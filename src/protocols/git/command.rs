@@ -27,6 +27,7 @@ use provender_foundation::process::{
 };
 use provender_foundation::secret::{Secret, redact_url};
 use provender_foundation::task::{WaitGuard, run_blocking};
+use provender_settings::environment::PROVENDER_EXEC_MIRROR;
 
 use crate::git::error::GitError;
 use crate::git::prompt::{PROMPT_TIMEOUT, PromptMonitor};
@@ -357,6 +358,8 @@ impl GitWorkspace {
             .env("GIT_NO_LAZY_FETCH", "1")
             .env("GIT_NO_REPLACE_OBJECTS", "1")
             .env("GIT_DEFAULT_REF_FORMAT", "files")
+            // Under Terragrunt, the shim for git would otherwise answer from the mirror.
+            .env_remove(PROVENDER_EXEC_MIRROR)
             // These variables make git print request headers, which may contain secrets.
             .env_remove("GIT_CURL_VERBOSE")
             .env_remove("GIT_TRACE_CURL")
