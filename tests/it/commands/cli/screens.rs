@@ -108,10 +108,12 @@ fn tables_keep_their_columns_at_80_characters() {
 
     // Sizes depend on the versions of git and of the compressor.
     let size = Regex::new(r"[\d.]+ (Ki)?B +|size +").unwrap();
+    let port = Regex::new(r"localhost:\d+").unwrap();
     let mut screens = String::new();
     for line in ["list", "list -r", "outdated", "outdated -r", "mirror list mirror"] {
         let shown = screen_of_line(&modules.base, line, 80);
         assert!(shown.lines().all(|row| row.chars().count() <= 80), "{shown}");
+        let shown = port.replace_all(&shown, "localhost:[PORT]");
         screens.extend(["$ ", line, "\n", &size.replace_all(&shown, "[SIZE]  ")]);
     }
 
@@ -139,9 +141,11 @@ fn tables_keep_their_columns_at_80_characters() {
     …-central-platform-team//network   v1.0.0   v1.0.0   v1.12.0     v1.12.0  1
     0 of 1 provider and 2 of 2 modules can be upgraded, 0 within the constraints
     $ mirror list mirror
-    address                      version          platforms    [SIZE]  verified as
-    ….example.test/acme/net      1.0.0            2 platforms  [SIZE]  signed
-    …-the-central-platform-team  v1.12.0, v1.0.0  -            [SIZE]  -
+    address  version          platforms    [SIZE]  verified as
+    registry.example.test/acme/net
+             1.0.0            2 platforms  [SIZE]  signed
+    localhost:[PORT]/terraform-modules-of-the-central-platform-team
+             v1.12.0, v1.0.0  -            [SIZE]  -
     ");
 }
 

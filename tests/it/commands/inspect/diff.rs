@@ -493,7 +493,7 @@ fn invalid_lock_file_fails_and_the_others_are_compared() {
     --- stdout
     | Package | Old | New | Root modules |
     |---|---|---|---|
-    | `hashicorp/aws` | `5.0.0` | `5.1.0` | `b` |
+    | `hashicorp/aws` | `5.0.0` | `5.1.0` ([release](https://registry.terraform.io/providers/hashicorp/aws/5.1.0)) | `b` |
 
     **not compared:** 1 lock file that cannot be read
     --- stderr
