@@ -59,12 +59,22 @@ fn recursive_search_starts_at_the_dot() {
 }
 
 #[test]
+fn path_that_is_no_root_module_means_those_below_it() {
+    let fixture = three_roots();
+
+    run_line(&fixture, "lock ./envs").expect_code(0);
+
+    assert_eq!(locked_roots(&fixture), [true, true, false]);
+    run_line(&fixture, "verify --registry ./envs").expect_code(0);
+}
+
+#[test]
 fn argument_that_names_no_root_module_is_refused() {
     let fixture = three_roots();
 
     for command in ["install", "lock", "verify"] {
         for (arguments, code, text) in [
-            ("-r ./envs", exit_code::USAGE, "`--chdir ./envs`"),
+            ("-r ./envs", exit_code::USAGE, "`--root ./envs`"),
             ("./other ./missing", exit_code::LOCAL, "missing` is not a directory"),
             ("./other/main.tf", exit_code::LOCAL, "main.tf` is not a directory"),
         ] {
@@ -76,7 +86,7 @@ fn argument_that_names_no_root_module_is_refused() {
         ("install other --locked", "`--root other`"),
         ("lock other", "`--root other`"),
         ("verify other", "has a slash"),
-        ("tree -r ./envs", "`--chdir ./envs`"),
+        ("tree -r ./envs", "`--root ./envs`"),
         ("lock ./other acme/net --prune", "`--prune` cannot be used with addresses"),
         ("lock acme/net --modules-only", "`--modules-only` cannot be used with addresses"),
         ("install acme/net --dir out --check", "cannot be used with"),
@@ -84,14 +94,6 @@ fn argument_that_names_no_root_module_is_refused() {
         assert_refused(&fixture, line, exit_code::USAGE, text);
     }
 
-    assert_refused(&fixture, "verify .", exit_code::LOCAL, "add `--recursive`");
-    assert_refused(
-        &fixture,
-        "verify --registry ./envs",
-        exit_code::LOCAL,
-        "`--chdir envs --recursive`",
-    );
-    assert_refused(&fixture, "lock ./envs", exit_code::LOCAL, "`--chdir envs --recursive`");
     assert_refused(&fixture, "install ./other --dir out", exit_code::USAGE, "cannot be used with");
     assert_refused(&fixture, &format!("install ./other {NET}"), exit_code::USAGE, "`--dir DIR`");
 }
