@@ -131,13 +131,16 @@ fn source_of_a_unit_that_is_neither_computed_nor_locked_is_a_gap() {
     fixture.cx.write(&format!("unit/{LOCK_FILE}"), fixture.cx.read(LOCK_FILE));
     fixture.cx.write("unit/terragrunt.hcl", "terraform {\n  source = get_env(\"SOURCE\")\n}\n");
 
-    for command in ["mirror --to mirror", "mirror verify mirror", "mirror prune mirror --yes"] {
+    for command in ["mirror --to mirror", "mirror verify mirror"] {
         let outcome = run_line(&fixture, &format!("{command} --root unit"))
             .expect_code(exit_code::DIFFERENCE);
         assert!(outcome.stderr.contains("hint: add `--allow-env SOURCE`"), "{outcome}");
 
         run_line(&fixture, &format!("{command} --root unit --providers-only")).expect_code(0);
     }
+
+    let pruned = run_line(&fixture, "mirror prune mirror --yes --root unit").expect_code(0);
+    assert!(pruned.stderr.contains("keeping all modules"), "{pruned}");
 }
 
 #[test]
