@@ -189,7 +189,7 @@ mod tests {
         fs::write(&target, "").unwrap();
         symlink(target, root.join(NET).join(id.archive_name())).unwrap();
 
-        FilesystemMirrorSource::new(root, AcceptedLayouts::Archives).meta(&id).await
+        FilesystemMirrorSource::new(root, AcceptedLayouts::Archives).package_meta(&id).await
     }
 
     #[tokio::test]

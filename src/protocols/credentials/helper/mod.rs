@@ -154,7 +154,8 @@ pub(crate) fn error_message(bytes: &[u8], token: Option<&Secret>) -> String {
     sanitize_server_text(&text)
 }
 
-#[cfg(all(test, unix))]
+#[cfg(test)]
+#[cfg(unix)]
 mod tests {
     use tempfile::TempDir;
 

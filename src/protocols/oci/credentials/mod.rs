@@ -317,7 +317,8 @@ mod tests {
     }
 }
 
-#[cfg(all(test, unix))]
+#[cfg(test)]
+#[cfg(unix)]
 mod lookup_tests {
     use std::path::Path;
 
