@@ -57,8 +57,8 @@ struct PackageChange {
 struct ChangeLocations {
     /// The platforms in each root module, by its name. A module has no platforms.
     roots: BTreeMap<Option<String>, BTreeSet<Platform>>,
-    /// The key of each call, which is empty if the run has several root modules.
-    calls: Vec<String>,
+    /// The key of each call, which is empty if the run has several root modules, and its action.
+    calls: Vec<(String, Action)>,
 }
 
 impl PackageChanges {
@@ -113,7 +113,10 @@ impl PackageChanges {
                     && (!is_recursive || (other.version == name && other.previous.is_none()))
             });
             for (_, ChangeLocations { calls, .. }) in installed {
-                if let Some(index) = calls.iter().position(|other| *other == call) {
+                let is_same = |(other, action): &(String, Action)| {
+                    *other == call && matches!(action, Action::Installed | Action::WouldInstall)
+                };
+                if let Some(index) = calls.iter().position(is_same) {
                     calls.swap_remove(index);
                 }
             }
@@ -134,7 +137,7 @@ impl PackageChanges {
         };
 
         let locations = self.0.entry(change).or_default();
-        locations.calls.push(call);
+        locations.calls.push((call, outcome.action));
         locations.roots.entry(outcome.root.clone()).or_default();
     }
 
@@ -149,7 +152,7 @@ impl PackageChanges {
 impl ChangeLocations {
     /// The key of the call, if the package has only one, and the run has one root module.
     fn only_call(&self) -> Option<&str> {
-        let [key] = self.calls.as_slice() else { return None };
+        let [(key, _)] = self.calls.as_slice() else { return None };
         (!key.is_empty()).then_some(key)
     }
 }

@@ -82,9 +82,9 @@ fn pinned_commit_is_judged_by_the_tag_that_it_has() {
         let has_reason = outcome.stderr.contains("v1.1.0 is denied: backdoor");
         assert_eq!((outcome.code != 0, has_reason), (is_denied, is_denied), "{outcome}");
 
-        // `upgrade` moves a pin only if the comment names its tag.
+        // `upgrade` moves a full commit id, unless the comment names another tag.
         let has_command = outcome.stderr.contains("provender upgrade");
-        assert_eq!(has_command, is_denied && comment == "# v1.1.0", "{outcome}");
+        assert_eq!(has_command, reference == denied && comment != "# v1.2.0", "{outcome}");
     }
 }
 
