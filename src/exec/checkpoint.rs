@@ -7,9 +7,10 @@
 use std::fs::Permissions;
 use std::io;
 use std::path::{Path, PathBuf};
+use std::time::SystemTime;
 
-use provender_configuration::RootModule;
 use provender_configuration::lockfile::{LOCK_FILE_NAME, ModuleLock};
+use provender_configuration::{RootModule, has_configuration};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::{self, ConfinedPath, DiskError, Durability};
 use provender_foundation::hcl::MAX_HCL_BYTES;
@@ -45,9 +46,40 @@ pub struct InstallCheckpoint {
     /// Whether packages that the tool has not added are checked, too. True for `init` under `deny`
     /// rules.
     pub(super) checks_kept_packages: bool,
+    /// When a wrapper starts that installs modules; `None` for the tool's own binary.
+    pub(super) wrapper_start: Option<SystemTime>,
 }
 
 impl InstallCheckpoint {
+    /// Turns to the data directory that a wrapper has given the tool, so that the modules there are
+    /// checked. The tool writes `modules.json` in every run. Finds a directory up to two levels below
+    /// the root module. Blocks the thread.
+    pub fn follow_wrapper(&mut self) {
+        let (Some(start), Some(before)) = (self.wrapper_start, &mut self.selections) else {
+            return;
+        };
+        let is_used = |data_dir: &ConfinedPath| {
+            let manifest = data_dir.unchecked().join("modules/modules.json").metadata();
+            manifest.and_then(|file| file.modified()).is_ok_and(|time| time >= start)
+        };
+        if before.modules.is_empty() || is_used(&self.root.data_dir) {
+            return;
+        }
+
+        // A directory with configuration is another root module, which may run at the same time.
+        let below = |dir: &ConfinedPath| -> Vec<ConfinedPath> {
+            let names = fs::file_names(dir.unchecked()).unwrap_or_default();
+            let dirs = names.iter().map(|name| dir.join(name));
+            dirs.filter(|dir| !has_configuration(dir.unchecked())).collect()
+        };
+        let children = below(&ConfinedPath::new(&self.root.dir));
+        let mut candidates = children.iter().cloned().chain(children.iter().flat_map(below));
+        if let Some(data_dir) = candidates.find(is_used) {
+            self.root.data_dir = data_dir;
+            before.modules.clear();
+        }
+    }
+
     /// Prepares the check of the packages that the tool has selected; `None` if no check is needed.
     /// Blocks the thread.
     pub fn audit(&self) -> Option<PostRunAudit<'_>> {

@@ -14,6 +14,7 @@ mod tool_args;
 use std::ffi::OsString;
 use std::path::Path;
 use std::sync::OnceLock;
+use std::time::SystemTime;
 
 use provender_configuration::lockfile::{LOCK_FILE_NAME, LockOwner, ModuleLock, ProviderLocks};
 use provender_configuration::{RootModule, ToolChoice, find_backend_host};
@@ -316,6 +317,9 @@ impl<'a> CallInstaller<'a> {
 
         let has_rules = self.module_lock.is_some() || self.context.policy().rules.can_block();
         let is_init = self.call.command == ToolCommand::Init;
+        let is_wrapped = has_rules
+            && (is_init || self.call.command == ToolCommand::Get)
+            && self.program.real_file().is_none();
 
         let checkpoint = InstallCheckpoint {
             root: self.root.clone(),
@@ -330,6 +334,7 @@ impl<'a> CallInstaller<'a> {
                 StateUse::Skipped
             },
             checks_kept_packages: is_init && self.context.policy().rules.can_deny(),
+            wrapper_start: is_wrapped.then(SystemTime::now),
         };
         let is_needed = checkpoint.written.is_some() || has_rules;
         run.checkpoint = is_needed.then(|| Box::new(checkpoint));

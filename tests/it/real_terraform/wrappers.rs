@@ -7,6 +7,7 @@ use provender_test_support::fixtures::names::{HOST, REAL_PROVIDERS};
 use provender_test_support::fixtures::real_tool::{
     RealToolFixture, configuration, current_platform, portable_provider, real_archive,
 };
+use provender_test_support::repository::Repository;
 use provender_test_support::{TestRegistry, programs, symlink, terraform};
 
 /// What a wrapper sets, and the version of `acme/null` that `init` then selects.
@@ -72,6 +73,34 @@ fn script_leaves_the_providers_to_the_tool() {
         programs::write_executable(&context.path(&format!("bin/{}", tool.name)), &script);
         false
     });
+}
+
+#[test]
+fn modules_in_the_data_directory_of_a_wrapper_must_be_the_locked_ones() {
+    let registry = TestRegistry::new([]);
+    let Some(RealToolFixture { context, tool }) = RealToolFixture::with_registry(&registry) else {
+        return;
+    };
+    let script =
+        format!("#!/bin/sh\nTF_DATA_DIR=.data/dev exec '{}' \"$@\"\n", tool.program.display());
+    programs::write_executable(&context.path("bin/terraform"), &script);
+
+    let bare = context.path("module.git");
+    let url = format!("file://{}", bare.display());
+    let module = Repository::create(context.path("module"), bare, &url);
+    module.commit([("main.tf", "# locked\n")], "v1");
+    let source = module.source("?ref=main");
+    context.write("main.tf", format!("module \"a\" {{\n  source = \"{source}\"\n}}\n"));
+    context.run(["lock", "--tool", "terraform"]).expect_code(0);
+
+    context.run(["exec", "terraform", "init"]).expect_code(0);
+    context.run(["exec", "terraform", "plan"]).expect_code(0);
+
+    module.commit([("main.tf", "# moved\n")], "v2");
+    fs::remove_dir_all(context.work_dir().join(".data")).unwrap();
+    let outcome = context.run(["exec", "terraform", "init"]).expect_code(1);
+    assert!(outcome.stderr.contains("it is not the locked"), "{outcome}");
+    context.run(["exec", "terraform", "plan"]).expect_code(1);
 }
 
 #[test]
