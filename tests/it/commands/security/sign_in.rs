@@ -51,7 +51,7 @@ fn each_token_works_only_for_its_purpose() {
             get_with_token(&server, "settings/gitconfig", token),
             get_with_token(&server, &format!("{NET}/versions"), token),
             get_with_token(&server, "other.example/acme/net/versions", token),
-            server.send("GET /", &[&format!("{}={token}", session.split('=').next().unwrap())]),
+            server.send("GET /", &[&format!("{}={token}", session.rsplit_once('=').unwrap().0)]),
             server.get(&format!("-/login/callback?code=a&state={token}")),
             redeem(&server, token, VERIFIER),
         ];
