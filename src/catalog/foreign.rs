@@ -162,6 +162,7 @@ impl Catalog {
     }
 
     /// A copy without external archives, and without the listed versions that have nothing else.
+    #[must_use]
     pub fn without_external(&self) -> Self {
         let mut catalog = self.clone();
         for entry in self.entries().filter(|entry| entry.has_external()) {

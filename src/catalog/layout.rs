@@ -73,11 +73,13 @@ impl MirrorPath {
 
     /// Appends `relative` without validating it. Pass only parsed values, such as versions and
     /// platforms, which cannot leave the directory.
+    #[must_use]
     pub fn join(&self, relative: impl fmt::Display) -> Self {
         Self(format!("{self}/{relative}"))
     }
 
     /// The file `name` in the same directory. Like [`Self::join`], it does not validate `name`.
+    #[must_use]
     pub fn with_file_name(&self, name: &str) -> Self {
         let dir_len = self.0.rfind('/').map_or(0, |slash| slash + 1);
         Self(format!("{}{name}", &self.0[..dir_len]))

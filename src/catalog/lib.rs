@@ -398,6 +398,7 @@ impl Catalog {
     }
 
     /// A copy of this catalog that is reduced to the entry `id`, and has no keys.
+    #[must_use]
     pub fn only(&self, id: &EntryId) -> Self {
         let pair = |entry: &Arc<Entry>| (id.clone(), Arc::clone(entry));
 

@@ -84,6 +84,7 @@ impl ReleaseSource {
 
     /// Removes credentials, and drops names that are too long or have unusual characters, because
     /// the uploading client is not trusted.
+    #[must_use]
     pub fn sanitized(self) -> Self {
         let repository = self.repository.map(|name| format!("https://{name}"));
 

@@ -374,7 +374,7 @@ impl<'a> PackagePage<'a> {
             CatalogId::Provider(addr) => rule.releases.names_provider(addr),
             CatalogId::Module(addr) => rule.releases.names_module(addr),
             CatalogId::Repository(_) | CatalogId::Archive(_) => {
-                Subject::entry(&self.catalog, &EntryId::Source).is_named_by(rule)
+                Subject::entry(self.catalog, &EntryId::Source).is_named_by(rule)
             }
         };
         let current = self.policy.current();

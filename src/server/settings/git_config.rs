@@ -121,9 +121,11 @@ mod tests {
             ("https:b.test/acme/vpc.git", None),
             ("file:///acme/vpc.git", None),
         ] {
-            let mut repository = Repository::default();
-            repository.source = "a.test/acme/vpc".to_owned();
-            repository.urls.extend([url.to_owned()]);
+            let repository = Repository {
+                source: "a.test/acme/vpc".to_owned(),
+                urls: [url.to_owned()].into(),
+                ..Repository::default()
+            };
 
             let mut rules = GitRules::default();
             rules.add_repository(&repository);

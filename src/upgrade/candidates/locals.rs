@@ -108,7 +108,7 @@ impl ConfigFiles {
     ) -> Result<Vec<DependencyAddr>, String> {
         let scopes =
             scopes.iter().filter(|scope| scope.iter().any(|file| file.path == local.span.file));
-        let scopes = Vec::from_iter(scopes);
+        let scopes: Vec<_> = scopes.collect();
         if scopes.is_empty() {
             return Ok(Vec::new());
         }

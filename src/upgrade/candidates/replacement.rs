@@ -75,7 +75,9 @@ async fn search(
     loop {
         let mut roots = found.with_sources(context, UnlockedUnits::Skipped).await;
         if trust == ConfigTrust::Unreviewed {
-            roots.iter_mut().for_each(|root| root.module.restrict_for_review());
+            for root in &mut roots {
+                root.module.restrict_for_review();
+            }
         }
 
         let downloader = found.downloader(&SilentReporter, cache.as_ref());

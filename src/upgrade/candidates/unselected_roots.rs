@@ -149,25 +149,20 @@ impl<'r> ProtectedFiles<'r> {
         run: &[ConfiguredRoot<'_>],
     ) {
         let others = self.others.get_or_init(self.find_other_roots).roots.iter();
-        let others = others.filter(|other| other.hint.is_some()).map(|it| (&it.module, Some(it)));
+        let others =
+            others.filter(|other| other.hint.is_some()).map(|other| (&other.module, Some(other)));
         let mut roots = run.iter().map(|root| (&root.module, None)).chain(others);
 
         let find_blocker = |(root, outside): (&RootModule, Option<&UnselectedRoot>)| {
             let scopes = self.scopes.entry(root.dir.clone()).or_insert_with(|| files.scopes(root));
             let user = match files.local_packages(root, scopes, local) {
                 Err(place) => place,
-                Ok(packages) => match packages.iter().find(|it| !is_same_package(it, package)) {
-                    Some(_) => "another package".to_owned(),
-                    None => {
-                        let outside = outside.filter(|_| !packages.is_empty())?;
-                        return Some(shared_file_blocker(
-                            &outside.name,
-                            root,
-                            &local.span.file,
-                            outside.hint,
-                        ));
-                    }
-                },
+                Ok(packages) if packages.iter().all(|used| is_same_package(used, package)) => {
+                    let outside = if packages.is_empty() { None } else { outside }?;
+                    let file = &local.span.file;
+                    return Some(shared_file_blocker(&outside.name, root, file, outside.hint));
+                }
+                Ok(_) => "another package".to_owned(),
             };
 
             let cause = format!("{user} also uses `local.{}`", local.path.join(".").escape_debug());

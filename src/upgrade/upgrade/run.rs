@@ -101,7 +101,7 @@ async fn upgrade_roots(
         let Some(locks) = prepared else { continue };
 
         let files = planner.edited_files();
-        if !writes || write_upgrade(&files, &Vec::from_iter(locks.values())).await? {
+        if !writes || write_upgrade(&files, &locks.values().collect::<Vec<_>>()).await? {
             break (locks, files);
         }
         for (index, lock) in locks.into_iter().filter(|(_, lock)| lock.state.has_errors()) {

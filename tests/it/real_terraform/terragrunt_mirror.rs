@@ -675,7 +675,7 @@ fn hooks_provisioners_and_wrappers_get_the_environment_of_the_user() {
     let differences = alone.iter().zip(read(&origins)).map(|((name, alone), (_, wrapped))| {
         let changed =
             alone.symmetric_difference(&wrapped).filter_map(|line| line.split('=').next());
-        format!("{name}: {}", Vec::from_iter(BTreeSet::from_iter(changed)).join(" "))
+        format!("{name}: {}", Vec::from_iter(changed.collect::<BTreeSet<_>>()).join(" "))
     });
     assert_snapshot!(differences.collect::<Vec<_>>().join("\n"), @"
     hook: PATH PROVENDER_EXEC PROVENDER_EXEC_MIRROR SSL_CERT_FILE TERRAGRUNT_TFPATH TF_TOKEN_127_80_86_1 TG_TF_DEFAULT_REGISTRY_HOST TG_TF_PATH

@@ -98,7 +98,7 @@ fn new_major_versions(rows: &[UpgradeCandidates]) -> Vec<String> {
 
 /// The changed versions and constraints, and the edited files.
 fn result_lines(report: &UpgradeReport) -> Vec<String> {
-    let mut lines = Vec::from_iter(report.changes.0.iter().map(change_line));
+    let mut lines: Vec<_> = report.changes.0.iter().map(change_line).collect();
     if lines.is_empty() {
         lines.push("no version changes".to_owned());
     }

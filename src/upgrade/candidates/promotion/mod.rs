@@ -67,7 +67,7 @@ impl PromotionSource {
         stages.retain(|dir| targets.iter().all(|target| target.module.dir != *dir));
         stages.extend(settings.is_recursive.then(|| context.dir.clone()));
 
-        let known = Vec::from_iter(partners.keys().map(PathBuf::as_path));
+        let known: Vec<_> = partners.keys().map(PathBuf::as_path).collect();
         let paths = targets.iter().map(|target| find_partner(&target.module.dir, &stages, &known));
         let paths: Vec<_> = paths.collect();
         if paths.iter().all(Option::is_none) {

@@ -238,7 +238,7 @@ fn module_stays_if_it_or_a_package_that_it_adds_was_replaced() {
         match replaced {
             "far" => publish_module_releases(&fixture, "far", &[("1.0.0", ""), ("1.1.0", "# new")]),
             "near" => {
-                publish_module_releases(&fixture, "near", &[("1.1.0", "# new"), ("2.0.0", "")])
+                publish_module_releases(&fixture, "near", &[("1.1.0", "# new"), ("2.0.0", "")]);
             }
             _ => {
                 let net = ProviderSpec::new("acme/net").version("1.2.0").version("1.1.0");

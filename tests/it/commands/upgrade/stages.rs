@@ -51,7 +51,7 @@ fn partners_are_found_however_the_root_modules_are_selected() {
         ("--from qa/db --root prod", &["prod/db", "prod/web", "prod/eu/db"]),
     ] {
         let fixture = with_two_stages();
-        run_upgrade(&fixture, &Vec::from_iter(line.split(' '))).expect_code(0);
+        run_upgrade(&fixture, &line.split(' ').collect::<Vec<_>>()).expect_code(0);
         assert_eq!(promoted(&fixture), expected, "{line}");
     }
 }
@@ -86,7 +86,10 @@ fn directory_stands_for_those_below_it_unless_it_is_a_root_module() {
     run_lock(&fixture, &["--root", "prod", "--root", "app", "--root", "units"]).expect_code(0);
 
     let is_locked = |dir: &&str| fixture.cx.work_dir().join(format!("{dir}/{LOCK_FILE}")).exists();
-    assert_eq!(Vec::from_iter(dirs.into_iter().filter(is_locked)), ["prod/db", "app", "units/db"]);
+    assert_eq!(
+        dirs.into_iter().filter(is_locked).collect::<Vec<_>>(),
+        ["prod/db", "app", "units/db"]
+    );
 }
 
 #[test]
