@@ -1,6 +1,7 @@
 //! Runs the user's command as a child process that behaves as if it had replaced this one.
 
 use std::io;
+use std::path::Path;
 use std::process::{Command, ExitStatus};
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -46,8 +47,17 @@ pub fn run_and_exit(
 
 /// The error for a command that cannot be started.
 pub(super) fn start_error(command: &Command, error: &io::Error) -> Diagnostic {
-    let message = format!("cannot run `{}`", command.get_program().user_display());
-    ErrorKind::Local.error(message).caused_by(error)
+    let program = Path::new(command.get_program());
+    let hint = (error.kind() == io::ErrorKind::NotFound).then(|| {
+        if program.components().count() == 1 {
+            "check the spelling of the command, and that its directory is on `PATH`"
+        } else {
+            "check the path; for a script, also check the program in its first line"
+        }
+    });
+
+    let message = format!("cannot run `{}`", program.user_display());
+    ErrorKind::Local.error(message).caused_by(error).with_hints(hint)
 }
 
 #[cfg(unix)]

@@ -14,7 +14,7 @@ use provender_foundation::diagnostic::{
 };
 use provender_foundation::fs::{self, WalkLimits};
 use provender_packages::context::{
-    MirrorAccess, MirrorLocation, RemoteAccess, RunContext, not_a_directory,
+    MirrorAccess, MirrorLocation, RemoteAccess, RunContext, missing_mirror,
 };
 use provender_protocols::bucket::BucketSettings;
 use provender_protocols::credentials::Credentials;
@@ -65,8 +65,7 @@ pub async fn existing_mirror(
     if let MirrorLocation::Dir(dir) = location
         && !dir.is_dir()
     {
-        let hint = hint!("check the path; `provender mirror` creates it with the first package");
-        return Err(not_a_directory(dir).hint(hint));
+        return Err(missing_mirror(dir));
     }
 
     open_with_access(context, location, MirrorAccess::Read).await

@@ -18,8 +18,7 @@ use provender_settings::{CliConfig, environment, home_dir, netrc_passwords};
 
 use crate::cache::{CacheLimitation, PackageCache};
 use crate::context::fetch_rules::{FetchRules, IgnoredSettings, SentCredentials, SourceKind};
-use crate::context::mirror_location::MirrorLocation;
-use crate::context::options::not_a_directory;
+use crate::context::mirror_location::{MirrorLocation, missing_mirror};
 use crate::context::overrides::{DevOverride, dev_overrides};
 use crate::context::package_sources::{PackageSources, Sources};
 use crate::context::run_context::RunContext;
@@ -238,7 +237,7 @@ impl RunContext<'_> {
             && !rules.allows_missing_mirror
             && !dir.is_dir()
         {
-            return Err(not_a_directory(dir));
+            return Err(missing_mirror(dir));
         }
 
         let tool = self.tool;

@@ -73,6 +73,13 @@ impl fmt::Display for MirrorLocation {
     }
 }
 
+/// The error for a mirror whose directory does not exist.
+pub fn missing_mirror(dir: &Path) -> Diagnostic {
+    ErrorKind::Local
+        .error(format!("the mirror `{}` is not a directory", dir.user_display()))
+        .hint("check the path; `provender mirror` creates it with the first package")
+}
+
 fn parse_oci_url(text: &str) -> Result<OciMirrorLocation, Diagnostic> {
     text.parse().map_err(|error: OciNameError| {
         let hint =

@@ -1,5 +1,7 @@
 //! Checks a package against its hashes in the lock file (facts/providers 3.12).
 
+use std::collections::BTreeSet;
+
 use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::{ErrorKind, LockSuggestion, hint};
 use provender_foundation::hash::{HashScheme, PackageHash};
@@ -65,20 +67,31 @@ impl<'l> LockedHashes<'l> {
             return Ok(());
         }
 
+        // Checksums cover every platform, but only an archive can match them.
+        let is_archive = actual.iter().any(|hash| hash.scheme() == HashScheme::Zh);
+        let may_lack_platform = !(is_archive && has_checksums(locked));
+
         let actual = format_hashes(actual.iter());
         let locked = format_hashes(locked.iter().filter(|hash| hash.scheme() != HashScheme::Other));
+        tracing::info!("the package for `{platform}` has {actual}; the lock file has {locked}");
 
-        let message =
-            format!("the package's hashes are {actual}, but the lock file allows {locked}");
-        let replaced = hint!(
-            "if the publisher replaced the package, find out why before you delete its entry from the lock file"
-        );
-        let hint = replaced.and(hint!(
-            "if only other platforms are locked, add this one with ",
-            LockSuggestion::default().platform(platform)
-        ));
-        Err(PackageError::LockMismatch(error_kind.error(message).hint(hint)))
+        let error = error_kind.error("the package matches no hash in `.terraform.lock.hcl`");
+        Err(PackageError::LockMismatch(if may_lack_platform {
+            let add_platform = LockSuggestion::default().platform(platform);
+            error
+                .hint(hint!("if the file was written on another platform, run ", add_platform))
+                .hint("otherwise the package has changed; do not use it")
+        } else {
+            error.hint("the package has changed since it was locked; do not use it")
+        }))
     }
+}
+
+/// Whether a lock entry is taken to have the publisher's checksums, which cover every platform. A
+/// single `zh:` hash does not show that, because `tofu init` writes one behind a network mirror.
+pub fn has_checksums(locked: &[PackageHash]) -> bool {
+    let checksums = locked.iter().filter(|hash| hash.scheme() == HashScheme::Zh);
+    checksums.collect::<BTreeSet<_>>().len() > 1
 }
 
 fn format_hashes<'h>(hashes: impl Iterator<Item = &'h PackageHash>) -> String {

@@ -34,7 +34,7 @@ pub use fetch::signer_files::{add_signers, today};
 pub use fetch::streaming_unpack::UnpackMode;
 pub use install::plugin_cache::{PluginCache, PluginCacheLock, StagedEntry, UnlockedEntryPolicy};
 pub use install::providers_dir::{HardLinks, HardlinkPool, ProvidersDir, StagedPackage};
-pub use locked_hashes::{LockMode, LockedHashes};
+pub use locked_hashes::{LockMode, LockedHashes, has_checksums};
 pub use select::release_policy::ReleasePolicy;
 pub use select::requirement::{ProviderRequirement, RequirementKind, VersionLimit};
 pub use select::resolution::{PlatformChoice, Resolution, RetainedVersions, SkipReason, resolve};

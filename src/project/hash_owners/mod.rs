@@ -15,6 +15,7 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::version::Version;
 
+pub use provender_packages::provider::has_checksums;
 pub(crate) use search::check_metadata;
 pub use verdict::ReleaseVerdict;
 
@@ -283,13 +284,6 @@ impl HashOwners {
     fn candidate(&mut self, platform: &Platform) -> &mut CandidatePackage {
         self.packages.entry(platform.clone()).or_default()
     }
-}
-
-/// Whether a lock entry is taken to have the publisher's checksums, which cover every platform. A
-/// single `zh:` hash does not show that, because `tofu init` writes one behind a network mirror.
-pub fn has_checksums(locked: &[PackageHash]) -> bool {
-    let checksums = locked.iter().filter(|hash| hash.scheme() == HashScheme::Zh);
-    checksums.collect::<BTreeSet<_>>().len() > 1
 }
 
 /// Whether `hash` can match a package: it is well-formed, and has a scheme that the tools know.

@@ -143,9 +143,13 @@ impl TransportError {
 
     /// Converts an error of the HTTP library.
     pub(crate) fn from_reqwest(error: &reqwest::Error) -> Self {
+        // The system's message for a refused connection only repeats our description.
+        let kind = classify(error);
+        let has_detail = kind != TransportErrorKind::ConnectionRefused;
+
         Self {
-            kind: classify(error),
-            detail: innermost_detail(error),
+            kind,
+            detail: innermost_detail(error).filter(|_| has_detail),
             is_unexpected_eof: is_unexpected_eof(error),
             proxy: None,
         }

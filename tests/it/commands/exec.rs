@@ -53,7 +53,7 @@ fn other_commands_reach_the_tool_with_their_exit_code_and_signal() {
         exec(&fixture, "no-such-program")
             .expect_code(exit_code::LOCAL)
             .stderr
-            .contains("cannot run")
+            .contains("hint: check the spelling of the command")
     );
 }
 

@@ -474,7 +474,7 @@ fn package_that_exec_has_refused_stays_refused_without_it() {
         context.write("provender.hcl", rules);
         context
             .write(&format!("{dir}/terragrunt.hcl"), unit(&registry.url("/module.zip//app"), ""));
-        live.exec(dir, command).expect_failure(exit_code::TOOL_ERROR, "the lock file allows");
+        live.exec(dir, command).expect_failure(exit_code::TOOL_ERROR, "matches no hash");
 
         let alone =
             context.run_program(&live.terragrunt, ["run", "--working-dir", dir, "--", "init"]);

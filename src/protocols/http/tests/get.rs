@@ -201,8 +201,7 @@ async fn refused_connection_says_so_without_repeating_the_url() {
 
     let cause = std::error::Error::source(&error).unwrap();
     assert_eq!(cause.to_string(), "the connection was refused");
-    let detail = cause.source().unwrap().to_string();
-    assert!(!detail.contains("http") && detail.contains("refused"), "{detail}");
+    assert!(cause.source().is_none());
     assert_eq!(error.kind(), ErrorKind::Remote);
 }
 

@@ -191,9 +191,7 @@ impl DiscoveryClient {
             let is_plain = error.transport_kind() == Some(TransportErrorKind::NotTls)
                 && !host.is_public_registry();
 
-            Diagnostic::from(error)
-                .context(format!("cannot discover the services of `{host}`"))
-                .with_hints(is_plain.then(|| host_block_hint(host)))
+            Diagnostic::from(error).with_hints(is_plain.then(|| host_block_hint(host)))
         })
     }
 }

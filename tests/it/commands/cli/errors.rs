@@ -26,10 +26,8 @@ fn refused_connection_is_reported() {
     --- stderr
     error: cannot find the versions of `localhost:[PORT]/acme/net`
       caused by: cannot find the provider registry of `localhost:[PORT]`
-      caused by: cannot discover the services of `localhost:[PORT]`
       caused by: no complete response from `https://localhost:[PORT]/.well-known/terraform.json` after 2 attempts
       caused by: the connection was refused
-      caused by: Connection refused (os error [ERRNO])
 
     hint: check the host and port, and `HTTPS_PROXY` if you need a proxy
     ");

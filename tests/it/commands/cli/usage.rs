@@ -203,10 +203,16 @@ fn missing_mirror_gets_a_hint() {
     code: 1
     --- stdout
     --- stderr
-    error: `nowhere` is not a directory
+    error: the mirror `nowhere` is not a directory
 
     hint: check the path; `provender mirror` creates it with the first package
     ");
+
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "")]);
+    fixture
+        .install(["--mirror", "nowhere"])
+        .expect_failure(exit_code::LOCAL, "hint: check the path");
 }
 
 #[test]

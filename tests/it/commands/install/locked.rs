@@ -37,14 +37,37 @@ fn package_that_matches_no_locked_hash_is_refused() {
     1 failure
     --- stderr
     error: cannot install `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
-      caused by: the package's hashes are `[ZH]`, `[H1]`, but the lock file allows `h1:AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=`
+      caused by: the package matches no hash in `.terraform.lock.hcl`
 
-    hint: if the publisher replaced the package, find out why before you delete its entry from the lock file; if only other platforms are locked, add this one with `provender lock --platform linux_amd64`
+    hint: if the file was written on another platform, run `provender lock --platform linux_amd64`
+    hint: otherwise the package has changed; do not use it
     ");
+
+    let hashes = format!("has `[ZH]`, `[H1]`; the lock file has `{WRONG}`");
+    fixture.install(["-v"]).expect_failure(exit_code::VERIFICATION, &hashes);
 
     assert_eq!(fixture.lock_file(), Some(lock_with_hash(WRONG)));
     let files = fixture.names(".terraform/providers");
     assert!(files.iter().all(|name| name.ends_with('/')), "{files:?}");
+}
+
+#[test]
+fn entry_with_checksums_is_not_said_to_lack_the_platform() {
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "1.0.0")]);
+    let checksums = format!("zh:{}\", \"zh:{}", "a".repeat(64), "b".repeat(64));
+    fixture.cx.write(".terraform.lock.hcl", lock_with_hash(&checksums));
+
+    assert_snapshot!(fixture.install([]), @"
+    code: 10
+    --- stdout
+    1 failure
+    --- stderr
+    error: cannot install `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
+      caused by: the package matches no hash in `.terraform.lock.hcl`
+
+    hint: the package has changed since it was locked; do not use it
+    ");
 }
 
 #[test]
@@ -53,7 +76,7 @@ fn package_that_matches_no_locked_hash_is_a_difference_under_locked() {
     fixture.root([("acme/net", "1.0.0")]);
     fixture.cx.write(".terraform.lock.hcl", lock_with_hash(WRONG));
 
-    fixture.install(["--locked"]).expect_failure(exit_code::DIFFERENCE, "but the lock file allows");
+    fixture.install(["--locked"]).expect_failure(exit_code::DIFFERENCE, "matches no hash");
     assert_eq!(fixture.lock_file(), Some(lock_with_hash(WRONG)));
 }
 
@@ -63,9 +86,7 @@ fn hashes_of_unknown_schemes_are_enforced_only_under_locked() {
     fixture.root([("acme/net", "1.0.0")]);
     fixture.cx.write(".terraform.lock.hcl", lock_with_hash("h9:abc"));
 
-    fixture
-        .install(["--locked"])
-        .expect_failure(exit_code::DIFFERENCE, "the lock file allows none");
+    fixture.install(["--locked"]).expect_failure(exit_code::DIFFERENCE, "matches no hash");
     fixture.install([]).expect_code(0);
     assert!(fixture.lock_file().unwrap().contains("h9:abc"));
 }

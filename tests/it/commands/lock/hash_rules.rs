@@ -108,7 +108,7 @@ fn unpacked_package_does_not_match_an_entry_with_only_checksums() {
         .write(&format!("mirror/{HOST}/acme/net/1.0.0/{LINUX}/terraform-provider-net"), "other");
     fixture.methods(&fixture.filesystem_mirror(""));
 
-    fixture.install([]).expect_failure(exit_code::VERIFICATION, "but the lock file allows");
+    fixture.install([]).expect_failure(exit_code::VERIFICATION, "matches no hash");
 
     assert_eq!(fixture.cx.read(LOCK), before);
 }

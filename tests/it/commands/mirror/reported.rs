@@ -112,7 +112,7 @@ fn reported_hash_does_not_stand_for_the_package() {
     write_entry(&fixture, "a", FORGED);
     fixture
         .install_in("a", ["--mirror", "../mirror"])
-        .expect_failure(exit_code::VERIFICATION, "but the lock file allows");
+        .expect_failure(exit_code::VERIFICATION, "matches no hash");
 
     fixture
         .run(["mirror", TOFU_NET, "--platform", LINUX, "--from", "mirror", "--to", "named"])

@@ -130,9 +130,7 @@ fn cache_does_not_supply_the_provider_of_another_host() {
     fixture.install(["--root", "b"]).expect_code(0);
 
     fixture.cx.write("a/.terraform.lock.hcl", fixture.cx.read("b/.terraform.lock.hcl"));
-    fixture
-        .install(["--root", "a"])
-        .expect_failure(exit_code::VERIFICATION, "but the lock file allows");
+    fixture.install(["--root", "a"]).expect_failure(exit_code::VERIFICATION, "matches no hash");
 
     fixture.uninstall_in("b");
     fixture.install(["--root", "b", "--offline"]).expect_code(0);

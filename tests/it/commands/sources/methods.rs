@@ -75,7 +75,7 @@ fn changed_files_of_an_unpacked_package_do_not_match_the_lock_file() {
     fixture.uninstall_in(".");
 
     let outcome = fixture.install([]).expect_code(exit_code::VERIFICATION);
-    assert!(outcome.stderr.contains("the lock file allows"), "{outcome}");
+    assert!(outcome.stderr.contains("matches no hash"), "{outcome}");
     assert_eq!(fixture.lock_file(), lock);
 }
 

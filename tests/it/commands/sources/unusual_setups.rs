@@ -100,7 +100,7 @@ fn directory_that_replaces_a_mirrored_archive_is_installed_if_it_is_the_locked_o
     fs::write(unpacked.join(EXECUTABLE), "other").unwrap();
     fixture
         .install(["--mirror", "mirror", "--no-cache", "--locked"])
-        .expect_failure(exit_code::DIFFERENCE, "but the lock file allows");
+        .expect_failure(exit_code::DIFFERENCE, "matches no hash");
 }
 
 #[test]

@@ -335,7 +335,7 @@ fn install_refuses_a_package_that_the_lock_file_of_a_unit_rejects() {
         .cx
         .write(LOCK, fixture.lock_block("acme/net", "1.0.0", "").replace("\"1.0.0\"", "\"1.1.0\""));
 
-    run(&fixture, &["install"]).expect_failure(exit_code::VERIFICATION, "but the lock file allows");
+    run(&fixture, &["install"]).expect_failure(exit_code::VERIFICATION, "matches no hash");
 }
 
 #[test]
