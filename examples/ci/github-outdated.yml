@@ -1,5 +1,5 @@
 # Fails each Monday if the constraints allow a newer version, or if a locked branch has moved.
-# Set the variables PROVENDER_GIT and PROVENDER_REV, as in docs/guides/ci.md.
+# Set the variables PROVENDER_GIT and PROVENDER_REV, as in docs/guides/ci.md. That page also has the step for private git modules.
 on:
   schedule:
     - cron: "0 6 * * 1"
@@ -9,8 +9,8 @@ jobs:
     env:
       PROVENDER_TOOL: terraform
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/cache@v4
+      - uses: actions/checkout@v7
+      - uses: actions/cache@v5
         id: binary
         with:
           path: ~/.cargo/bin/provender

@@ -1,5 +1,5 @@
 # Opens a pull request with upgrades each Monday. To change only the lock files, use `lock --upgrade` in place of `upgrade`.
-# Set the variables PROVENDER_GIT and PROVENDER_REV, as in docs/guides/ci.md.
+# Set the variables PROVENDER_GIT and PROVENDER_REV, as in docs/guides/ci.md. That page also has the step for private git modules.
 #
 # In the repository's settings, allow Actions to create pull requests. Also give the last action the `token` of a GitHub App,
 # because a pull request that is opened with the job's own token does not start your checks.
@@ -15,8 +15,8 @@ jobs:
     env:
       PROVENDER_TOOL: terraform
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/cache@v4
+      - uses: actions/checkout@v7
+      - uses: actions/cache@v5
         id: binary
         with:
           path: ~/.cargo/bin/provender
@@ -26,7 +26,7 @@ jobs:
       - run: provender upgrade --recursive --format markdown > "$RUNNER_TEMP/summary.md"
       # `upgrade` creates no module lock, which a new root module may still lack.
       - run: provender lock --recursive
-      - uses: peter-evans/create-pull-request@v7
+      - uses: peter-evans/create-pull-request@v8
         with:
           branch: provender-upgrade
           title: Upgrade providers and modules

@@ -2,7 +2,10 @@
 
 use serde_json::Value;
 
-use provender_test_support::exit_code;
+use provender_test_support::module::call;
+use provender_test_support::repository::{create_tagged, smart_http_reply};
+use provender_test_support::server::Transport;
+use provender_test_support::{Reply, TestServer, exit_code};
 
 use super::example::{self, PROD, default_tool};
 use super::job::{TOP, follow_hints};
@@ -22,6 +25,7 @@ fn commands_work_in_order() {
     check_a_missing_platform(&mut page, &laptop.fresh_clone());
     deploy(&mut page, "GitHub Actions", &laptop, TOP);
     deploy(&mut page, "GitLab CI", &laptop, TOP);
+    install_a_private_module(&mut page, &laptop.fresh_clone());
     laptop.follow_all(&page.section("Renovate and Dependabot"));
     laptop.follow_all(&page.section("pre-commit"));
     deploy(&mut page, "Hosted runners", &laptop, PROD);
@@ -51,6 +55,31 @@ fn check_a_missing_platform(page: &mut Page, laptop: &Machine<'_>) {
     let [check] = page.steps("Check lock files");
     follow_hints(laptop, &laptop.try_follow(&check).expect_code(exit_code::DIFFERENCE));
     laptop.follow(&check);
+}
+
+/// The source is written for ssh, and the server speaks only http.
+fn install_a_private_module(page: &mut Page, runner: &Machine<'_>) {
+    let repositories = runner.context.path("repositories");
+    create_tagged(&repositories.join("acme/dns"), &[("main.tf", "")]);
+
+    let server = TestServer::builder().transport(Transport::Plain).start();
+    server.intercept(move |request| {
+        // `x-access-token:secret`
+        if request.header("authorization") == Some("Basic eC1hY2Nlc3MtdG9rZW46c2VjcmV0") {
+            Some(smart_http_reply(&repositories, request))
+        } else {
+            Some(Reply::status(401).header("WWW-Authenticate", "Basic realm=\"git\""))
+        }
+    });
+
+    let [settings] = page.steps("Private git modules");
+    let script = settings.commands.join("\n").replace("https://github.com", &server.numeric_url());
+    runner.run(&script.replace("github.com", "git.example.test"));
+    runner.context.write("dns/main.tf", call("dns", "git::git@git.example.test:acme/dns?ref=v1"));
+
+    let lock = "provender lock --root dns";
+    runner.try_run(&format!("MODULES_TOKEN=wrong {lock}")).expect_code(exit_code::AUTHENTICATION);
+    runner.run(&format!("export MODULES_TOKEN=secret && {lock} && provender check --root dns"));
 }
 
 fn check_both_tools(page: &mut Page, laptop: &Machine<'_>) {
