@@ -123,7 +123,7 @@ impl<'a> AirGapFixture<'a> {
         let archive = zip(&[program]);
         let server = &self.outside.network.registry;
 
-        let [call, _, _, _] = self.page.files();
+        let [_, call, _, _] = self.page.files();
         let call = call.replace("https://releases.hashicorp.com", &server.url("/releases"));
         let call = call.replace("DIGEST", &archive_digest(&archive));
         self.outside.context.write("tools/main.tf", call);
@@ -178,7 +178,7 @@ impl<'a> AirGapFixture<'a> {
     fn deny_upgrade_and_prune(&mut self) {
         self.outside.network.publish_new_releases();
         let [upgrade, upgrade_constraints] = self.page.steps("Move to newer versions");
-        let [_, denial, _, _] = self.page.files();
+        let [denial, _, _, _] = self.page.files();
         let denial = denial.replace("3.7.2", "3.6.3");
         let [record, lock] = self.page.steps("Deny a version");
         self.record_denial(&record, &denial, "3.6.3");
@@ -233,11 +233,11 @@ fn commands_work_in_order() {
         let mut fixture = AirGapFixture::new(&network, &tool);
 
         fixture.use_mirror();
-        fixture.carry_the_tool();
         fixture.deny_upgrade_and_prune();
         fixture.inside.follow_all(&fixture.page.section("Back up the mirror"));
         fixture.repair();
 
+        fixture.carry_the_tool();
         let [first, later, for_one_site] = fixture.page.steps("Use a one-way link");
         fixture.use_one_way_link(&first, &later);
         fixture.supply_a_site_on_small_media(&for_one_site);

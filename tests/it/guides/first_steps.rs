@@ -5,6 +5,11 @@ use super::machine::Machine;
 use super::network::Network;
 use super::page::{FIRST_STEPS, Page};
 
+/// The change that the third step shows.
+const ADDED_PLATFORM: &str = "
+~ hashicorp/random 3.6.3 (new hashes; darwin_arm64)
+";
+
 #[test]
 fn commands_work_in_order() {
     for tool in both_tools() {
@@ -20,7 +25,7 @@ fn commands_work_in_order() {
         laptop.assert_installed(".", "random", "3.6.3");
 
         let [lock, check] = page.steps("3. Lock the platforms of your team");
-        laptop.follow(&lock);
+        assert_eq!(laptop.try_follow(&lock).expect_code(0).stderr.trim(), ADDED_PLATFORM.trim());
         laptop.follow(&check);
 
         network.publish_new_releases();

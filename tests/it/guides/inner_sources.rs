@@ -23,7 +23,7 @@ fn commands_work_in_order() {
     let Some(tool) = default_tool() else { return };
     let network = Network::start();
     let mut page = Page::read(AIR_GAP);
-    let [_, denial, direct, packages] = page.files();
+    let [denial, _, direct, packages] = page.files();
     let record = page.main_recipe("Deny a version");
     page.skip_to(FIRST_SECTION);
     let fixture = with_inner_module(&network, &tool, &direct);

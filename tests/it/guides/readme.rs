@@ -17,13 +17,13 @@ fn commands_work_in_order() {
         example::write_module(&laptop, ".");
         laptop.context.write(".gitignore", ".terraform/\n");
         laptop.commit();
-        laptop.fresh_clone().follow_all(&page.section(INTRODUCTION));
-        laptop.fresh_clone().follow_all(&page.section("Limits"));
 
-        let [install, init, others] = page.steps("Use it");
+        let [install, init] = page.steps(INTRODUCTION);
         laptop.follow(&install);
         laptop.follow_without_downloads(&init);
-        laptop.follow(&others);
+        laptop.fresh_clone().follow_all(&page.section("Limits"));
+
+        laptop.follow_all(&page.section("Use it"));
         assert!(laptop.has(".provender.lock.hcl") && laptop.has("mirror/catalogs"));
 
         let monorepo = example::unlocked(&network, &tool);
