@@ -132,12 +132,15 @@ pub(crate) enum Command {
     Install(InstallArgs),
     /// Lock providers, for several platforms at once, and modules
     ///
-    /// Providers: writes `.terraform.lock.hcl` for the root module in `--chdir`, as the tool's
-    /// `providers lock` does, but with more `h1:` hashes than `tofu` 1.11. Locked versions are
-    /// kept, and hashes are added but never removed. A version that no longer fits is raised,
-    /// within its major version if possible. Packages come from the same sources as for `install`,
-    /// or from their registries with `--no-mirror`. Each package is downloaded once, into the
-    /// package cache. If a version is published for only some of the platforms, the others are
+    /// Writes `.terraform.lock.hcl` for the providers of the root module in `--chdir`, and
+    /// `.provender.lock.hcl` for its modules. Locked versions are kept unless you pass `--upgrade`,
+    /// or they no longer fit the configuration. Commit both files.
+    ///
+    /// Providers: writes the lock file as the tool's `providers lock` does, but with more `h1:`
+    /// hashes than `tofu` 1.11. Hashes are added but never removed. A version that no longer fits is
+    /// raised, within its major version if possible. Packages come from the same sources as for
+    /// `install`, or from their registries with `--no-mirror`. Each package is downloaded once, into
+    /// the package cache. If a version is published for only some of the platforms, the others are
     /// skipped with a warning.
     ///
     /// Modules, unless you name providers: records every module that is not local in
@@ -151,46 +154,6 @@ pub(crate) enum Command {
     #[command(short_help_adds = &["check", "mirror", "chdir", "tool", "min-age", "json"])]
     #[command(example = "lock --recursive --platform linux_amd64,darwin_arm64")]
     Lock(LockArgs),
-    /// Add providers and modules to a mirror
-    ///
-    /// The directory works as a filesystem mirror, and as a network mirror when a web server serves
-    /// it. It also keeps the checksums and signatures, so that every package can be verified again
-    /// without the registry. Packages that are already there and intact are not downloaded again.
-    ///
-    /// Select packages with addresses, with `--root` or `--recursive`, and with `--lock`. You
-    /// can combine them. Without any of these, mirrors the packages that the project file names,
-    /// and that all root modules in `--chdir` and below require. Without a project file, mirrors
-    /// the root module in `--chdir`.
-    ///
-    /// The mirror records `deny`, `allow` and `deprecate` blocks for all its clients only if
-    /// `--config` or `PROVENDER_CONFIG` names the project file. That file may have nothing but
-    /// rules. The rules of other project files only select the packages that this run adds.
-    #[command(args = shared_options(SharedArgGroup::DOWNLOAD))]
-    #[command(short_help_adds = &["check", "chdir", "tool"])]
-    #[command(example = "mirror hashicorp/aws --to DIR")]
-    #[command(example = "mirror 'hashicorp/*' --latest 3 --to DIR")]
-    #[command(example = "mirror --recursive --to DIR --platform linux_amd64")]
-    Mirror(Box<MirrorArgs>),
-    /// Log in to a registry, also for `terraform` and `tofu`
-    ///
-    /// Logs in with the browser if the host supports it (`login.v1`). Otherwise, asks you to create
-    /// a token on the host's web page and paste it. The token is stored by the credentials helper
-    /// if one is configured, or else in `credentials.tfrc.json`. Asks for confirmation only if
-    /// the login uses another host, such as an identity provider, and remembers your answer.
-    #[command(args = shared_options(&[SharedArgGroup::Tls]))]
-    #[command(short_help_adds = &["tool"])]
-    #[command(example = "login app.terraform.io")]
-    Login(LoginArgs),
-    /// Verify lock files and installed packages
-    ///
-    /// Without `--registry`, compares the lock file in `--chdir` with the providers
-    /// in `.terraform/providers`, and the module lock, if there is one, with `.terraform/modules`.
-    /// Lists every problem with its kind, and the actual and expected values. Changes nothing
-    /// without `--fix`. For a mirror, use `provender mirror verify`.
-    #[command(args = shared_options(SharedArgGroup::INSTALL))]
-    #[command(short_help_adds = &["chdir", "tool", "verbose", "json"])]
-    #[command(example = "verify --recursive --registry")]
-    Verify(VerifyArgs),
     /// Check the lock files of a pull request
     ///
     /// Fails wherever `lock --check`, `verify --registry` or `install --locked` would, in all root
@@ -207,6 +170,20 @@ pub(crate) enum Command {
     #[command(short_help_adds = &["mirror", "chdir", "tool", "json"])]
     #[command(example = "check --exclude examples")]
     Check(CheckArgs),
+    /// Upgrade the versions in the configuration, and lock them
+    ///
+    /// Edits the `version` of providers and modules, tags and commit pins in `?ref=`, and the
+    /// sources of Terragrunt units, and follows locked branches. Each constraint keeps its style,
+    /// and nothing else in a file changes. Takes the versions that `outdated` shows as compatible,
+    /// unless you pass `--major` or name a version. If one dependency cannot be upgraded, the
+    /// others still are.
+    ///
+    /// A path such as `.` or `./envs/prod` is short for `--root`.
+    #[command(arg = third_format(Format::Markdown), args = shared_options(SharedArgGroup::DOWNLOAD))]
+    #[command(short_help_adds = &["check", "chdir", "tool", "min-age"])]
+    #[command(example = "upgrade --recursive --dry-run")]
+    #[command(example = "upgrade --from envs/dev --root envs/prod")]
+    Upgrade(UpgradeArgs),
     /// Run a command whose `terraform init` uses `provender`
     ///
     /// Puts shims for `terraform` and `tofu` first on `PATH`, so it works with Terragrunt, Atmos,
@@ -227,34 +204,26 @@ pub(crate) enum Command {
     #[command(short_help_adds = &["mirror", "chdir", "offline", "verbose"])]
     #[command(example = "exec -- terragrunt run --all plan")]
     Exec(ExecArgs),
-    /// Serve a mirror to unmodified `terraform`, `tofu` and `git`
+    /// Add providers and modules to a mirror
     ///
-    /// Speaks the provider registry, module registry and network mirror protocols, and git's smart
-    /// protocol. Prints how to set up a client. Shows changes of the mirror without a restart. With
-    /// pull-through, stores the packages that clients request. Ctrl-C or SIGTERM lets running
-    /// downloads finish. The certificate, the tokens and the rules are reloaded when their files
-    /// change, and on SIGHUP.
+    /// The directory works as a filesystem mirror, and as a network mirror when a web server serves
+    /// it. It also keeps the checksums and signatures, so that every package can be verified again
+    /// without the registry. Packages that are already there and intact are not downloaded again.
     ///
-    /// Every option has a variable, such as `PROVENDER_SERVE_TOKEN_FILE` for `--token-file`. Set a
-    /// flag to `true` or `false`, and separate repeated values by commas.
-    #[command(args = no_report(), args = shared_options(&[SharedArgGroup::Tls, SharedArgGroup::MinAge, SharedArgGroup::Filenames, SharedArgGroup::Hosts]))]
-    #[command(example = "serve mirror --pull-through")]
-    Serve(Box<ServeArgs>),
-    /// Publish your own module or provider
+    /// Select packages with addresses, with `--root` or `--recursive`, and with `--lock`. You
+    /// can combine them. Without any of these, mirrors the packages that the project file names,
+    /// and that all root modules in `--chdir` and below require. Without a project file, mirrors
+    /// the root module in `--chdir`.
     ///
-    /// Uploads the release to the `provender serve` at the host of the address, with your token for
-    /// that host. A published version never changes: the same content succeeds again, and other
-    /// content fails.
-    ///
-    /// A module has the files that git tracks, or all files outside a repository, except for the
-    /// files in `.terraformignore`. Omitted files are listed, except for state and `.terraform`. A
-    /// provider needs its archives, SHA256SUMS and the signature, as goreleaser leaves them in
-    /// `dist`.
-    #[command(args = shared_options(&[SharedArgGroup::Tls, SharedArgGroup::Jobs, SharedArgGroup::Hosts]))]
-    #[command(short_help_adds = &["json"])]
-    #[command(example = "publish tf.example.com/acme/vpc/aws@1.4.0 modules/vpc")]
-    #[command(example = "publish tf.example.com/acme/net@2.0.0 dist --key release.asc")]
-    Publish(PublishArgs),
+    /// The mirror records `deny`, `allow` and `deprecate` blocks for all its clients only if
+    /// `--config` or `PROVENDER_CONFIG` names the project file. That file may have nothing but
+    /// rules. The rules of other project files only select the packages that this run adds.
+    #[command(args = shared_options(SharedArgGroup::DOWNLOAD))]
+    #[command(short_help_adds = &["check", "chdir", "tool"])]
+    #[command(example = "mirror hashicorp/aws --to DIR")]
+    #[command(example = "mirror 'hashicorp/*' --latest 3 --to DIR")]
+    #[command(example = "mirror --recursive --to DIR --platform linux_amd64")]
+    Mirror(Box<MirrorArgs>),
     /// Show which providers and modules have newer versions
     ///
     /// Prints a row for each provider and module that has a newer version: the current version, the
@@ -267,20 +236,6 @@ pub(crate) enum Command {
     #[command(short_help_adds = &["mirror", "chdir", "tool", "min-age", "json"])]
     #[command(example = "outdated --recursive")]
     Outdated(OutdatedArgs),
-    /// Upgrade the versions in the configuration, and lock them
-    ///
-    /// Edits the `version` of providers and modules, tags and commit pins in `?ref=`, and the
-    /// sources of Terragrunt units, and follows locked branches. Each constraint keeps its style,
-    /// and nothing else in a file changes. Takes the versions that `outdated` shows as compatible,
-    /// unless you pass `--major` or name a version. If one dependency cannot be upgraded, the
-    /// others still are.
-    ///
-    /// A path such as `.` or `./envs/prod` is short for `--root`.
-    #[command(arg = third_format(Format::Markdown), args = shared_options(SharedArgGroup::DOWNLOAD))]
-    #[command(short_help_adds = &["check", "chdir", "tool", "min-age"])]
-    #[command(example = "upgrade --recursive --dry-run")]
-    #[command(example = "upgrade --from envs/dev --root envs/prod")]
-    Upgrade(UpgradeArgs),
     /// Show which locked packages differ between git revisions
     ///
     /// Compares the lock files in `--chdir` and below, and prints one line for each package, with
@@ -317,6 +272,65 @@ pub(crate) enum Command {
     #[command(short_help_adds = &["chdir", "tool", "verbose"])]
     #[command(example = "list --recursive")]
     List(ListArgs),
+    /// Verify lock files and installed packages
+    ///
+    /// Without `--registry`, compares the lock file in `--chdir` with the providers
+    /// in `.terraform/providers`, and the module lock, if there is one, with `.terraform/modules`.
+    /// Lists every problem with its kind, and the actual and expected values. Changes nothing
+    /// without `--fix`. For a mirror, use `provender mirror verify`.
+    #[command(args = shared_options(SharedArgGroup::INSTALL))]
+    #[command(short_help_adds = &["chdir", "tool", "verbose", "json"])]
+    #[command(example = "verify --recursive --registry")]
+    Verify(VerifyArgs),
+    /// Serve a mirror to unmodified `terraform`, `tofu` and `git`
+    ///
+    /// Speaks the provider registry, module registry and network mirror protocols, and git's smart
+    /// protocol. Prints how to set up a client. Shows changes of the mirror without a restart. With
+    /// pull-through, stores the packages that clients request. Ctrl-C or SIGTERM lets running
+    /// downloads finish. The certificate, the tokens and the rules are reloaded when their files
+    /// change, and on SIGHUP.
+    ///
+    /// Every option has a variable, such as `PROVENDER_SERVE_TOKEN_FILE` for `--token-file`. Set a
+    /// flag to `true` or `false`, and separate repeated values by commas.
+    #[command(args = no_report(), args = shared_options(&[SharedArgGroup::Tls, SharedArgGroup::MinAge, SharedArgGroup::Filenames, SharedArgGroup::Hosts]))]
+    #[command(example = "serve mirror --pull-through")]
+    Serve(Box<ServeArgs>),
+    /// Publish your own module or provider
+    ///
+    /// Uploads the release to the `provender serve` at the host of the address, with your token for
+    /// that host. A published version never changes: the same content succeeds again, and other
+    /// content fails.
+    ///
+    /// A module has the files that git tracks, or all files outside a repository, except for the
+    /// files in `.terraformignore`. Omitted files are listed, except for state and `.terraform`. A
+    /// provider needs its archives, SHA256SUMS and the signature, as goreleaser leaves them in
+    /// `dist`.
+    #[command(args = shared_options(&[SharedArgGroup::Tls, SharedArgGroup::Jobs, SharedArgGroup::Hosts]))]
+    #[command(short_help_adds = &["json"])]
+    #[command(example = "publish tf.example.com/acme/vpc/aws@1.4.0 modules/vpc")]
+    #[command(example = "publish tf.example.com/acme/net@2.0.0 dist --key release.asc")]
+    Publish(PublishArgs),
+    /// Log in to a registry, also for `terraform` and `tofu`
+    ///
+    /// Logs in with the browser if the host supports it (`login.v1`). Otherwise, asks you to create
+    /// a token on the host's web page and paste it. The token is stored by the credentials helper
+    /// if one is configured, or else in `credentials.tfrc.json`. Asks for confirmation only if
+    /// the login uses another host, such as an identity provider, and remembers your answer.
+    #[command(args = shared_options(&[SharedArgGroup::Tls]))]
+    #[command(short_help_adds = &["tool"])]
+    #[command(example = "login app.terraform.io")]
+    Login(LoginArgs),
+    /// Remove the stored token of a host
+    ///
+    /// Removes the token from where `login` stores it, and reports any other source that still
+    /// provides one. The token itself stays valid on the server.
+    #[command(short_help_adds = &["tool"])]
+    #[command(example = "logout app.terraform.io")]
+    Logout(LogoutArgs),
+    /// Manage credentials: `status`, `token`, `install-helper`
+    #[command(short_help_adds = &["tool"])]
+    #[command(example = "auth status")]
+    Auth(AuthArgs),
     /// List the available versions of a provider, module or repository
     ///
     /// Prints one line per version, newest first, with plugin protocols and platforms. With a
@@ -343,17 +357,6 @@ pub(crate) enum Command {
     #[command(short_help_adds = &["json"])]
     #[command(example = "cache gc --unused-for 30d")]
     Cache(CacheArgs),
-    /// Remove the stored token of a host
-    ///
-    /// Removes the token from where `login` stores it, and reports any other source that still
-    /// provides one. The token itself stays valid on the server.
-    #[command(short_help_adds = &["tool"])]
-    #[command(example = "logout app.terraform.io")]
-    Logout(LogoutArgs),
-    /// Manage credentials: `status`, `token`, `install-helper`
-    #[command(short_help_adds = &["tool"])]
-    #[command(example = "auth status")]
-    Auth(AuthArgs),
     /// Print the completion script for a shell
     #[command(hide = true)]
     #[command(args = no_report())]

@@ -1,23 +1,24 @@
-//! The layout of the help: commands under headings, and for `-h` only the common options and an
-//! example. `--help` and the manual pages have all options.
+//! The layout of the help. `-h` has the common options and an example. `--help` has every option,
+//! but only the first paragraph of each text, so that it stays within 100 lines. The manual pages
+//! and the reference have the other paragraphs.
 //!
 //! An option stays out of `-h` with `hide_short_help = true`. If commands share an option and only
 //! some show it, it is hidden, and those commands use [`HelpAttributes::short_help_adds`].
 
 use std::sync::LazyLock;
 
-use clap::{Arg, Args as _, Command, CommandFactory as _};
+use clap::builder::StyledStr;
+use clap::{Arg, Args as _, Command};
 
 use crate::args::GlobalArgs;
-use crate::definition::Cli;
 use crate::manual::ADDRESS_HELP;
 
 /// The headings in the program's own help, with their commands.
 const GROUPS: [(&str, &[&str]); 4] = [
-    ("Main commands", &["install", "lock", "mirror", "login", "verify"]),
-    ("Root modules", &["check", "outdated", "upgrade", "diff", "tree", "list", "exec"]),
+    ("Main commands", &["install", "lock", "check", "upgrade", "exec", "mirror"]),
+    ("Root modules", &["outdated", "diff", "tree", "list", "verify"]),
     ("Mirrors", &["mirror ...", "serve", "publish"]),
-    ("Registries and cache", &["logout", "auth", "versions", "explain", "cache"]),
+    ("Registries and cache", &["login", "logout", "auth", "versions", "explain", "cache"]),
 ];
 
 /// The options that mean the same in every command that has them.
@@ -74,17 +75,12 @@ fn with_global_options(mut command: Command) -> Command {
     command
 }
 
-/// The definition of the command line, with the commands grouped under headings and a short `-h`.
-pub fn command_with_help() -> Command {
-    let mut command = Cli::command();
+/// Lays out `-h` and `--help` of `program` and all its commands.
+pub fn with_help(mut program: Command) -> Command {
     // Building adds `--version`. Afterwards, subcommands do not inherit changes to global options.
-    command.build();
+    program.build();
 
-    let command = lay_out(group_commands(command));
-    let examples = command.get_after_help().cloned().unwrap_or_default();
-    command
-        .short_help_adds(&["chdir", "tool", "offline"])
-        .after_long_help(format!("{ADDRESS_HELP}\n\n{}", examples.ansi()))
+    lay_out(group_commands(program).short_help_adds(&["chdir", "tool", "offline"]))
 }
 
 /// Writes the list of commands under several headings, since clap supports only one.
@@ -125,24 +121,55 @@ fn describe(program: &Command, name: &str) -> String {
     }
 }
 
-/// Puts a heading above the examples and shortens the options, also in all subcommands.
+/// Replaces both help texts of `command` and its subcommands by rendered ones, because clap's own
+/// layout for `--help` takes three lines for each option.
 fn lay_out(mut command: Command) -> Command {
+    if command.get_name() == "help" {
+        return command;
+    }
+
     if let Some(examples) = command.get_after_help().map(ToString::to_string) {
         let header = *command.get_styles().get_header();
         let heading = if examples.lines().count() == 1 { "Example" } else { "Examples" };
         command = command.after_help(format!("{header}{heading}:{header:#}\n{examples}"));
     }
 
-    command.mut_args(shorten_option).mut_subcommands(lay_out)
+    let short = command.clone().mut_args(without_default_note).render_help();
+    let long = long_help(command.clone());
+
+    // The texts are wrapped already.
+    let command = command.term_width(0).help_template("{before-help}");
+    command.before_help(short).before_long_help(long).mut_subcommands(lay_out)
 }
 
-/// Removes hand-written `[default: …]` notes from `-h`. `--help` keeps them.
-fn shorten_option(arg: Arg) -> Arg {
+/// Removes a hand-written `[default: …]` note, which only `--help` shows.
+fn without_default_note(arg: Arg) -> Arg {
     let help = arg.get_help().map(ToString::to_string).unwrap_or_default();
-    let Some((short, _)) = help.split_once(" [default: ") else {
-        return arg;
-    };
+    match help.split_once(" [default: ") {
+        Some((short, _)) => arg.help(short.to_owned()),
+        None => arg,
+    }
+}
 
-    let long = arg.get_long_help().map_or_else(|| help.clone(), ToString::to_string);
-    arg.help(short.to_owned()).long_help(long)
+/// The text of `--help`, in the layout of `-h`.
+fn long_help(command: Command) -> StyledStr {
+    // Only subcommands have a display name, and hidden ones have no page of their own.
+    let name = command.get_display_name();
+    let page = name.filter(|_| !command.is_hide_set()).unwrap_or("provender");
+
+    let mut closing = Vec::from_iter(name.is_none().then(|| ADDRESS_HELP.to_owned()));
+    closing.extend(command.get_after_help().map(|examples| examples.ansi().to_string()));
+    closing.push(format!("The details are in `man {page}`, and in `docs/reference/commands.md`."));
+
+    let about = first_paragraphs(command.get_long_about().or(command.get_about()), 2);
+    let show = |arg: Arg| {
+        let help = first_paragraphs(arg.get_long_help().or(arg.get_help()), 1);
+        arg.help(help).hide_short_help(false)
+    };
+    command.about(about).after_help(closing.join("\n\n")).mut_args(show).render_help()
+}
+
+fn first_paragraphs(text: Option<&StyledStr>, count: usize) -> String {
+    let text = text.map(ToString::to_string).unwrap_or_default();
+    text.split("\n\n").take(count).collect::<Vec<_>>().join("\n\n")
 }

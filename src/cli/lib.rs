@@ -37,6 +37,6 @@ pub use compatibility::translate_args;
 pub use definition::Cli;
 pub use embedded::serve_embedded;
 pub use exit_codes::{exit_code, exit_code_meaning};
-pub use help::command_with_help;
+pub use help::with_help;
 pub use manual::{Section, sections};
 pub use run::run;

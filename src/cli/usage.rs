@@ -13,7 +13,7 @@ use provender_foundation::secret::register_path_tokens;
 use crate::commands::has_hcp_token;
 use crate::definition::{Cli, innermost_command};
 use crate::exit_codes::exit_code;
-use crate::help::command_with_help;
+use crate::help::with_help;
 use crate::output::{Format, is_safe_line};
 use crate::runtime::{finish, plain_printer};
 use crate::usage_hints::usage_hint;
@@ -22,7 +22,7 @@ use crate::usage_hints::usage_hint;
 /// unchanged, unless that could break the layout, the format is JSON or there is a better hint.
 pub(super) fn report_usage(args: &[OsString], error: clap::Error) -> process::ExitCode {
     // The help layout is built only here, so that valid command lines do not pay for it.
-    let parsed = command_with_help().try_get_matches_from(args);
+    let parsed = with_help(Cli::command()).try_get_matches_from(args);
     let mut error = parsed.err().unwrap_or(error);
     if is_help_or_version(&error) {
         return print_clap_message(&error);

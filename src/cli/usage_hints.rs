@@ -3,28 +3,19 @@
 
 use std::ffi::OsString;
 
-use clap::{Command, CommandFactory};
+use clap::{Command, CommandFactory, value_parser};
 
+use provender_foundation::address::PackagePattern;
 use provender_foundation::diagnostic::{Hint, ShellWords, hint, shell};
 
-use crate::commands::mirror_address_hint;
+use crate::commands::parse_address;
 use crate::compatibility::{arg_to_string, command_index, is_passed};
 use crate::definition::{Cli, innermost_command};
 
-/// The commands of the tools that have no counterpart here.
-const TOOL_COMMANDS: [&str; 11] = [
-    "apply",
-    "console",
-    "destroy",
-    "fmt",
-    "graph",
-    "output",
-    "plan",
-    "refresh",
-    "state",
-    "test",
-    "workspace",
-];
+/// How many wrong, missing or exchanged letters make a word a mistyped subcommand.
+const MAX_TYPOS: usize = 2;
+
+const RULES_PAGE: &str = "`docs/concepts/release-rules.md`";
 
 /// The hint for `args`, if there is a better one than clap's. `rejected` is the argument that clap's
 /// error names, and may be empty.
@@ -43,7 +34,7 @@ pub(crate) fn usage_hint(rejected: &str, args: &[OsString]) -> Option<Hint> {
 
     option_hint(command, rejected, args)
         .or_else(|| single_hyphen_hint(command, args))
-        .or_else(|| mirror_address_hint(args).map(Hint::from))
+        .or_else(|| mirror_operand_hint(args))
 }
 
 /// The innermost subcommand of `command` that the first of `words` name.
@@ -95,7 +86,24 @@ fn command_hint(name: &str, args: &[OsString]) -> Option<Hint> {
         "info" => "to see the versions of a package, run `provender versions ADDRESS`",
         "run" => "to run a command with the locked packages, use `provender exec -- COMMAND`",
         "whoami" => "to see your token for each host, run `provender auth status`",
-        _ if TOOL_COMMANDS.contains(&name) => {
+        "promote" => {
+            "to take the versions of another root module, run `provender upgrade --from DIR --root DIR`"
+        }
+        "deny" | "allow" | "deprecate" => {
+            return Some(hint!("`{name}` is a block in `provender.hcl`; see {RULES_PAGE}"));
+        }
+        "doctor" => {
+            "run `provender verify` for the installed packages, `provender explain ADDRESS` for the source of a provider, or `provender auth status` for your tokens"
+        }
+        "audit" => "to compare the lock files with the published packages, run `provender check`",
+        "sbom" => "to print an SBOM, run `provender list --format cyclonedx`",
+        "vendor" => "to keep the packages in a directory, run `provender mirror --to DIR`",
+        "downgrade" | "rollback" => {
+            "to go back to an older version, run `provender upgrade ADDRESS@VERSION`"
+        }
+        // The commands of the tools that have no counterpart here.
+        "apply" | "console" | "destroy" | "fmt" | "graph" | "output" | "plan" | "refresh"
+        | "state" | "test" | "workspace" => {
             return Some(hint!("to run the tool with the locked packages, use {exec}"));
         }
         _ => return None,
@@ -105,6 +113,9 @@ fn command_hint(name: &str, args: &[OsString]) -> Option<Hint> {
 
 /// The hint for a rejected `option` that `command` lacks, but other commands or programs have.
 fn option_hint(command: &Command, option: &str, args: &[OsString]) -> Option<Hint> {
+    // Clap names a missing or invalid operand by its placeholder, such as `<FILE>`.
+    let is_extra_operand = option.starts_with(|first: char| !"-<[".contains(first));
+
     let text = match (command.get_name(), option) {
         (_, "--version" | "-V") | ("upgrade", "--to") => {
             return match versioned_address(option, args) {
@@ -114,7 +125,10 @@ fn option_hint(command: &Command, option: &str, args: &[OsString]) -> Option<Hin
             };
         }
         (_, "--frozen" | "--frozen-lockfile") | ("lock", "--locked") => {
-            "to fail if a lock file would change, use `install --locked` or `lock --check`"
+            "to install only what is locked, use `install --locked`; to fail if a lock file would change, use `lock --check`"
+        }
+        ("upgrade", "--minor") => {
+            "`upgrade` takes new minor versions by default; `--patch` takes fewer, and `--major` more"
         }
         ("exec", "-r" | "--recursive") => {
             "`exec` runs its command only once; to install all root modules, run `provender install --recursive`"
@@ -126,8 +140,14 @@ fn option_hint(command: &Command, option: &str, args: &[OsString]) -> Option<Hin
             "name the file without an option: `provender mirror export FILE --mirror LOCATION`"
         }
         ("install", "--to") => "name the directory for addresses with `--dir DIR`",
+        ("export", _) if is_extra_operand => {
+            "name the mirror with an option: `provender mirror export FILE --mirror LOCATION`"
+        }
         (_, "--from" | "--to") if has_option(command, "mirror") && !has_option(command, "to") => {
             "name the mirror with `--mirror LOCATION`"
+        }
+        ("import" | "receipt" | "delete", _) if is_extra_operand => {
+            "this command takes one argument; name the mirror with `--mirror LOCATION`"
         }
         (_, _) => return None,
     };
@@ -187,13 +207,48 @@ fn tool_option_hint(command: &Command, name: &str) -> Option<&'static str> {
     Some(match name {
         "no-color" => "use `--color never`",
         "lockfile" if has_option(command, "locked") => {
-            "to fail if the lock file would change, use `--locked`"
+            "to install only what is locked, use `--locked`"
         }
         "test-directory" | "plugin-dir" | "backend-config" if reads_root_modules => {
             "put this option of `init` into the variable `TF_CLI_ARGS_init`, which the tools read, too"
         }
         _ => return None,
     })
+}
+
+/// The hint for a `mirror` command line with a word that is neither a subcommand nor an address.
+fn mirror_operand_hint(args: &[OsString]) -> Option<Hint> {
+    // Parse again to find the invalid operand. Clap reports unknown options first, so its error may
+    // not name the operand.
+    let mut parser = Cli::command().ignore_errors(true).mut_subcommand("mirror", |mirror| {
+        mirror.mut_arg("operands", |arg| arg.value_parser(value_parser!(String)))
+    });
+    let matches = parser.try_get_matches_from_mut(args).ok()?;
+
+    let mut words = matches.subcommand_matches("mirror")?.get_many::<String>("operands")?;
+    let word = words.find(|word| parse_address(word).is_err())?;
+    if let Some(hint) = PackagePattern::hint_for_prefix(word) {
+        return Some(hint.into());
+    }
+
+    let subcommands: Vec<&str> =
+        parser.find_subcommand("mirror")?.get_subcommands().map(Command::get_name).collect();
+    let closest =
+        subcommands.iter().map(|name| (strsim::damerau_levenshtein(word, name), name)).min();
+
+    Some(Hint::from(match closest {
+        Some((0, name)) => format!("write `{name}` directly after `mirror`, before all options"),
+        Some((1..=MAX_TYPOS, name)) => {
+            format!("did you mean {}?", shell::literal("mirror").value(name))
+        }
+        _ if matches!(word.as_str(), "deny" | "allow" | "deprecate") => format!(
+            "`{word}` is a block in a project file, which `provender mirror --config FILE` records; see {RULES_PAGE}"
+        ),
+        Some(_) | None => format!(
+            "write an address such as `hashicorp/aws`, a directory as `--to DIR` or `--root DIR`, or one of the subcommands `{}`",
+            subcommands.join("`, `")
+        ),
+    }))
 }
 
 fn has_option(command: &Command, name: &str) -> bool {

@@ -20,14 +20,14 @@ use provender_settings::parse_duration;
 #[derive(Debug, Clone, Default, Args)]
 #[command(next_help_heading = "Download and cache options")]
 pub(crate) struct SharedArgs {
-    /// Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)
+    /// Only choose releases at least this old, e.g. `7d` or `12h`
     ///
     /// Replaces `min_age` of the project file, but not that of its `provider` and `module` blocks.
-    /// Versions in lock files may have any age.
+    /// Versions in lock files may have any age. You can also set `PROVENDER_MIN_AGE`.
     #[arg(long, value_name = "DURATION", value_parser = parse_duration, hide_short_help = true)]
     pub(crate) min_age: Option<Duration>,
 
-    /// Number of packages to download or check at the same time [default: 24]
+    /// Packages to download or check at the same time [default: 24]
     #[arg(short, long, value_name = "N", value_parser = parse_positive, hide_short_help = true)]
     pub(crate) jobs: Option<NonZeroUsize>,
 
@@ -48,13 +48,13 @@ pub(crate) struct SharedArgs {
     #[arg(long, value_name = "MODE", hide_short_help = true)]
     pub(crate) link_mode: Option<LinkMode>,
 
-    /// Trust these CA certificates in addition to the system's; repeatable
+    /// Trust these CA certificates besides the system's; repeatable
     ///
     /// To replace the system's certificates, set `SSL_CERT_FILE` and `SSL_CERT_DIR`.
     #[arg(long, value_name = "PEM", hide_short_help = true)]
     pub(crate) ca_file: Vec<PathBuf>,
 
-    /// Client certificate for servers that ask for one; needs `--client-key`
+    /// Certificate for servers that ask for one; needs `--client-key`
     #[arg(long, value_name = "PEM", requires = "client_key", hide_short_help = true)]
     pub(crate) client_cert: Option<PathBuf>,
 
@@ -71,11 +71,11 @@ pub(crate) struct SharedArgs {
     #[arg(long, value_name = "HOST[/PATH]", hide_short_help = true)]
     pub(crate) allow_host: Vec<AllowedHost>,
 
-    /// Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)
+    /// Accept archives with unusual file names
     ///
     /// The signed SHA256SUMS document lists archives by name. By default, a name must show the
     /// type, version and platform of the package, so that a registry cannot pass off an old release
-    /// as a new version.
+    /// as a new version. You can also set `PROVENDER_TRUST_FILENAMES=1`.
     #[arg(long, hide_short_help = true)]
     pub(crate) trust_filenames: bool,
 }

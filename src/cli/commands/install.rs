@@ -50,11 +50,14 @@ pub(crate) struct InstallArgs {
     #[arg(long, conflicts_with = "locked")]
     pub(crate) upgrade: bool,
 
-    /// Fail if the lock file would change (exit code 11)
+    /// Install only what is locked, or fail (exit code 11); write no lock file
     ///
     /// Fails if a provider or its version would change, or if none of its locked hashes matches.
     /// Also fails if a module call is missing from the module lock, which `lock` writes. Modules
     /// that differ from the module lock are always refused (exit code 10).
+    ///
+    /// A locked checksum is enough. So this passes if the `h1:` hash of this platform is missing,
+    /// which a plain `install` would add. `check` and `lock --check` report missing hashes.
     #[arg(long)]
     pub(crate) locked: bool,
 

@@ -40,7 +40,7 @@ pub(crate) use login::{LoginArgs, has_hcp_token};
 pub(crate) use logout::LogoutArgs;
 pub(crate) use man::ManArgs;
 pub use man::{man_pages, visible_subcommands};
-pub(crate) use mirror::{MirrorArgs, mirror_address_hint};
+pub(crate) use mirror::{MirrorArgs, parse_address};
 pub(crate) use outdated::OutdatedArgs;
 pub(crate) use publish::PublishArgs;
 pub(crate) use serve::ServeArgs;

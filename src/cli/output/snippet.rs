@@ -71,6 +71,9 @@ pub(super) fn render(snippet: Option<&Snippet>, message: &str) -> Vec<String> {
         return Vec::new();
     };
 
+    // The label of a conflict marker is git's, such as `HEAD`.
+    let is_conflict = line.starts_with("<<<<<<< ") || line.starts_with(">>>>>>> ");
+
     let mut text = String::new();
     let mut marker = None;
     let mut filter = SnippetRedactor { message, previous: "", shows_strings: false };
@@ -78,7 +81,7 @@ pub(super) fn render(snippet: Option<&Snippet>, message: &str) -> Vec<String> {
     let mut end = 0;
     while !rest.is_empty() {
         let token;
-        (token, rest) = rest.split_at(token_len(rest));
+        (token, rest) = rest.split_at(if is_conflict { rest.len() } else { token_len(rest) });
 
         let start = text.len();
         text.push_str(&filter.mask(token, rest));
@@ -191,10 +194,11 @@ impl<'t> SnippetRedactor<'t> {
         // `user:password`.
         let is_value =
             self.shows_strings && self.previous == "=" && ["", "}"].contains(&rest.trim());
-        let is_block = self.previous.is_empty() && (BLOCKS.contains(&word) || rest.trim() == "{");
+        let is_block =
+            self.previous.is_empty() && (self.means_any(word, &BLOCKS) || rest.trim() == "{");
         let is_argument = self.may_begin_item() && is_assignment(rest);
         self.shows_strings = (is_block && rest.trim_start().starts_with('"'))
-            || (is_argument && ARGUMENTS.contains(&word));
+            || (is_argument && self.means_any(word, &ARGUMENTS));
 
         let is_code = KEYWORDS.contains(&word)
             || REFERENCES.iter().any(|start| word.starts_with(start))
@@ -204,6 +208,14 @@ impl<'t> SnippetRedactor<'t> {
         } else {
             MASK
         }
+    }
+
+    /// Whether `word` is one of `names`, or a typo that the message corrects to one of them.
+    fn means_any(&self, word: &str, names: &[&str]) -> bool {
+        let is_typo = |name: &&str| {
+            self.quotes(word) && self.quotes(name) && strsim::damerau_levenshtein(word, name) == 1
+        };
+        names.contains(&word) || names.iter().any(is_typo)
     }
 
     fn may_begin_item(&self) -> bool {
@@ -257,9 +269,26 @@ mod tests {
             (r#"a = "${f("hunter2")}""#, r#"a = "***"***"***""#),
             (r#"  "hunter2" : null"#, r#"  "***" : null"#),
             ("aHVudGVyMgo=", "***="),
+            ("<<<<<<< HEAD", "<<<<<<< HEAD"),
+            ("a = <<<<<<< hunter2", "a = <<<<<<< ***"),
             (r#"{"source": "./a", "key": "hunter2"}"#, r#"{"source": "./a", "key": "***"}"#),
         ] {
             assert_eq!(rendered(line, 0)[1], format!("1 | {expected}"));
+        }
+    }
+
+    #[test]
+    fn corrected_typo_shows_the_value_of_a_harmless_argument() {
+        let message = "unknown arguments `platform`, `secret`; did you mean `platforms`, `source`?";
+
+        for (line, expected) in [
+            (r#"platform = ["linux_amd64"]"#, r#"platform = ["linux_amd64"]"#),
+            (r#"secret = "hunter2""#, r#"secret = "***""#),
+            (r#"sourc = "hunter2""#, r#"sourc = "***""#),
+        ] {
+            let source = SourceText::new(line);
+            let lines = render(Some(&source.snippet(source.position(0))), message);
+            assert_eq!(lines[1], format!("1 | {expected}"));
         }
     }
 

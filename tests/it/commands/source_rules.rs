@@ -131,7 +131,6 @@ fn rule_for_a_bucket_does_not_admit_its_name_with_git() {
     assert_snapshot!(fixture.install([]), @r#"
     code: 12
     --- stdout
-    1 failure
     --- stderr
     error: cannot install module `net` (main.tf:1)
       caused by: `s3::https://localhost:[PORT]/acme.git` is denied: not approved (provender.hcl)

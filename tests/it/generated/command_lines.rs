@@ -10,8 +10,8 @@ use std::path::PathBuf;
 use std::sync::LazyLock;
 
 use clap::error::ErrorKind;
-use clap::{Command, FromArgMatches as _};
-use provender_cli::{Cli, command_with_help, translate_args};
+use clap::{Command, CommandFactory as _, FromArgMatches as _};
+use provender_cli::{Cli, translate_args, with_help};
 use provender_test_support::tree::repository_root;
 use regex::Regex;
 use walkdir::WalkDir;
@@ -93,9 +93,7 @@ impl CommandLines {
     fn add_help(&mut self, command: &mut Command) {
         let origin = format!("the help of `{}`", command.get_name());
 
-        // Without a width, clap would wrap the examples for the terminal in which the tests run.
-        let mut wide = command.clone().term_width(100);
-        for help in [wide.render_help(), wide.render_long_help()] {
+        for help in [command.render_help(), command.render_long_help()] {
             let help = help.to_string();
             self.add_prose(&origin, &help);
 
@@ -200,7 +198,8 @@ fn commands_in_the_examples_parse() {
 #[test]
 fn commands_in_the_help_parse() {
     let mut commands = CommandLines::default();
-    commands.add_help(&mut command_with_help());
+    // Without a width, clap would wrap the examples for the terminal in which the tests run.
+    commands.add_help(&mut with_help(Cli::command().term_width(100)));
 
     commands.assert_valid(25);
 }

@@ -14,7 +14,7 @@ use super::command_lines::rust_files;
 const EXCEPTIONS: [(&str, &[&str]); 8] = [
     // Names from the definition of the command line.
     ("cli/serve_variables.rs", &["`--{}`"]),
-    ("cli/help.rs", &["`--{name}`", "provender {arguments}"]),
+    ("cli/help.rs", &["`--{name}`", "provender {arguments}", "`man {page}`"]),
     ("cli/usage.rs", &["provender {parent}"]),
     ("cli/commands/man.rs", &["provender {}"]),
     // The value is a command from `diagnostic::shell`.

@@ -15,7 +15,6 @@ use provender_packages::context::{Recursion, SourceArg};
 use provender_packages::provider::VersionLimit;
 
 use crate::args::{is_path, parse_positive};
-use crate::commands::mirror::address::parse_address;
 use crate::commands::mirror::args::{DestinationArgs, TargetArgs, reject_archive_destination};
 use crate::output::MirrorRole;
 use crate::session::{CommandOptions, Session};
@@ -59,8 +58,10 @@ pub(super) struct AddArgs {
     #[arg(long, hide_short_help = true)]
     include_prereleases: bool,
 
-    /// Take provider packages from this mirror instead of their registries: a directory, a bucket
-    /// such as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or the URL of a network mirror
+    /// Take provider packages from this mirror instead of their registries
+    ///
+    /// LOCATION is a directory, a bucket such as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or
+    /// the URL of a network mirror.
     ///
     /// Modules still come from their own sources, unless you pass `--providers-only`. To take
     /// everything that a mirror has, also its modules, use `mirror copy`.
@@ -171,5 +172,15 @@ impl AddArgs {
             }
             None => Ok(()),
         }
+    }
+}
+
+/// Accepts only a path, a pattern or an address with a namespace, so that `prnue` is not taken for
+/// `hashicorp/prnue`.
+pub(crate) fn parse_address(text: &str) -> Result<String, &'static str> {
+    if text.contains(['/', '*']) || is_path(text) {
+        Ok(text.to_owned())
+    } else {
+        Err("expected a subcommand, or an address with its namespace")
     }
 }

@@ -34,9 +34,9 @@ pub(super) struct TargetArgs {
     #[arg(long, value_name = "FILE", num_args = 1.., hide_short_help = true)]
     lock: Vec<PathBuf>,
 
-    /// With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable
+    /// With `--recursive`, skip directories that match GLOB; repeatable
     ///
-    /// The patterns add to `exclude` in the project file.
+    /// The patterns, e.g. `examples,modules/*`, add to `exclude` in the project file.
     #[arg(long, value_name = "GLOB", value_delimiter = ',', value_parser = DirPattern::parse)]
     #[arg(hide_short_help = true)]
     exclude: Vec<DirPattern>,
@@ -47,7 +47,7 @@ pub(super) struct TargetArgs {
     #[arg(long, value_name = "OS_ARCH", value_delimiter = ',')]
     platform: Vec<String>,
 
-    /// Do not mirror the modules of root modules, but still the providers that they require
+    /// Mirror no modules of root modules, only the providers they require
     #[arg(long, hide_short_help = true)]
     providers_only: bool,
 
@@ -110,7 +110,7 @@ pub(super) struct DestinationArgs {
     #[arg(long, hide_short_help = true)]
     replace: bool,
 
-    /// File that lists the signing keys of providers; keys of new providers are added to it
+    /// File with the signing keys of providers; new providers are added
     ///
     /// The file has one line per provider: address, fingerprints, date. Packages of a listed
     /// provider must be signed by one of these keys. For other providers, the keys that their

@@ -1,7 +1,6 @@
 //! `provender mirror` and its subcommands. `args` has the options that several of them share.
 
 mod add;
-mod address;
 mod args;
 mod copy;
 mod delete;
@@ -15,7 +14,7 @@ mod verify;
 
 use clap::{Args, Subcommand};
 
-pub(crate) use address::mirror_address_hint;
+pub(crate) use add::parse_address;
 
 use provender_foundation::diagnostic::Diagnostic;
 

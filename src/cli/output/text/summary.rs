@@ -80,8 +80,11 @@ impl SummaryFormat {
             first.push_str(&self.location_and_duration(roots));
         }
 
+        // A single error says by itself that the run has failed.
+        let is_lone_error = parts == [pluralize(1, "failure")];
+
         let mut lines = written_lines(roots);
-        if !parts.is_empty() || lines.is_empty() {
+        if !is_lone_error && (!parts.is_empty() || lines.is_empty()) {
             lines.push(join_parts(&parts));
         }
         Lines::from_iter(lines)

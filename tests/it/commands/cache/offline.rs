@@ -19,7 +19,6 @@ fn unlocked_provider_is_named() {
     assert_snapshot!(fixture.install(["--offline"]), @"
     code: 12
     --- stdout
-    1 failure
     --- stderr
     error: cannot find the versions of `registry.example.test/acme/net`
       caused by: the list is never cached, and `--offline` forbids downloading it

@@ -142,7 +142,6 @@ fn unknown_provider_is_reported() {
     assert_snapshot!(Fixture::standard().mirror(["registry.example.test/acme/dns"]), @"
     code: 12
     --- stdout
-    1 failure
     --- stderr
     error: cannot find the versions of `registry.example.test/acme/dns`
       caused by: the registry of `registry.example.test` has no provider `registry.example.test/acme/dns` (404 from `https://localhost:[PORT]/v1/providers/acme/dns/versions`)
@@ -156,7 +155,6 @@ fn unmatched_constraint_is_reported_with_the_newest_version() {
     assert_snapshot!(Fixture::standard().mirror(["registry.example.test/acme/net@~>3.0"]), @"
     code: 12
     --- stdout
-    1 failure
     --- stderr
     error: no version of `registry.example.test/acme/net` matches `~> 3.0`
 
@@ -170,7 +168,6 @@ fn provider_with_only_prereleases_gets_a_hint() {
     assert_snapshot!(Fixture::with_providers([net]).mirror([NET]), @"
     code: 12
     --- stdout
-    1 failure
     --- stderr
     error: all versions of `registry.example.test/acme/net` are prereleases
 
@@ -186,7 +183,6 @@ fn missing_platform_is_reported_with_an_older_version() {
     assert_snapshot!(Fixture::with_providers([net]).mirror([NET]), @"
     code: 12
     --- stdout
-    1 failure
     --- stderr
     error: cannot mirror `registry.example.test/acme/net` 2.0.0 for `linux_amd64`
       caused by: `registry.example.test/acme/net` 2.0.0 is not published for `linux_amd64`
@@ -202,7 +198,6 @@ fn unsupported_plugin_protocol_is_reported() {
     assert_snapshot!(Fixture::with_providers([net]).mirror([NET]), @"
     code: 12
     --- stdout
-    1 failure
     --- stderr
     error: cannot mirror `registry.example.test/acme/net` 2.0.0 for `linux_amd64`
       caused by: `registry.example.test/acme/net` 2.0.0 for `linux_amd64` uses plugin protocol 7.0, but `terraform` and `tofu` support >= 5.0.0, < 7.0.0

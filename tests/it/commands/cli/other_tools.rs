@@ -58,7 +58,6 @@ fn providers_commands_need_installed_modules() {
     assert_snapshot!(fixture.run(["providers", "lock"]), @r#"
     code: 1
     --- stdout
-    1 failure
     --- stderr
     error: cannot use module `far` (main.tf:1)
       caused by: it is not installed, and it may require providers

@@ -45,11 +45,11 @@ fn a_typo_is_reported_with_its_line_and_nothing_changes() {
       caused by: it has 2 problems
       line 2, column 1: unknown block `dney`; did you mean `deny`?
         |
-      2 | dney "***" {}
+      2 | dney "acme/net" {}
         | ^^^^
       line 4, column 1: unknown argument `min_agee`; did you mean `min_age`?
         |
-      4 | min_agee = ***
+      4 | min_agee = 1
         | ^^^^^^^^
     "#);
     assert_eq!(fixture.lock_file(), None);
@@ -336,7 +336,6 @@ fn a_locked_version_that_is_denied_is_an_error_until_it_is_allowed_again() {
     assert_snapshot!(fixture.install([]), @r#"
     code: 12
     --- stdout
-    1 failure
     --- stderr
     error: `registry.example.test/acme/net` 2.1.0 is denied: deletes buckets (provender.hcl)
 

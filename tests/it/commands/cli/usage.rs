@@ -150,6 +150,13 @@ fn command_of_another_package_manager_gets_a_tip() {
         ("info", "`provender versions ADDRESS`"),
         ("run", "`provender exec -- COMMAND`"),
         ("whoami", "`provender auth status`"),
+        ("promote", "`provender upgrade --from DIR --root DIR`"),
+        ("deny", "`deny` is a block in `provender.hcl`"),
+        ("doctor", "`provender verify`"),
+        ("audit", "`provender check`"),
+        ("sbom", "`provender list --format cyclonedx`"),
+        ("vendor", "`provender mirror --to DIR`"),
+        ("rollback", "`provender upgrade ADDRESS@VERSION`"),
     ] {
         let outcome = fixture.run(["-q", command, "acme/net"]).expect_code(exit_code::USAGE);
         assert!(outcome.stderr.contains(tip), "{outcome}");
@@ -173,6 +180,10 @@ fn guessed_argument_gets_a_tip() {
         ("mirror acme/net@latest --to m", "remove `@latest`"),
         ("mirror acme/*@latest --to m", "remove `@latest`"),
         ("install acme/vpc/aws@latest --dir d", "remove `@latest`"),
+        ("upgrade --minor", "takes new minor versions by default"),
+        ("mirror deny acme/net", "`provender mirror --config FILE`"),
+        ("mirror export mirror update.tar", "`provender mirror export FILE --mirror LOCATION`"),
+        ("mirror import update.tar mirror", "`--mirror LOCATION`"),
         ("upgrade acme/net@latest", "add `--major`"),
         ("verify .terraform.lock.hcl", "`--registry --lock FILE`"),
         ("verify --registry ./a/.terraform.lock.hcl", "`--registry --lock FILE`"),

@@ -123,7 +123,6 @@ fn conflict_names_each_constraint_with_its_module_and_line() {
     assert_snapshot!(locked, @"
     code: 12
     --- stdout
-    1 failure
     --- stderr
     error: no version of `registry.example.test/acme/net` matches `>= 2.0.0, < 2.0.0`
       the root module requires `>= 2.0.0` (main.tf:3)

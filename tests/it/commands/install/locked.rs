@@ -34,7 +34,6 @@ fn package_that_matches_no_locked_hash_is_refused() {
     assert_snapshot!(fixture.install([]), @"
     code: 10
     --- stdout
-    1 failure
     --- stderr
     error: cannot install `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
       caused by: the package matches no hash in `.terraform.lock.hcl`
@@ -61,7 +60,6 @@ fn entry_with_checksums_is_not_said_to_lack_the_platform() {
     assert_snapshot!(fixture.install([]), @"
     code: 10
     --- stdout
-    1 failure
     --- stderr
     error: cannot install `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
       caused by: the package matches no hash in `.terraform.lock.hcl`

@@ -22,7 +22,6 @@ fn invalid_archive_is_rejected() {
     assert_snapshot!(without_random_names(&outcome), @"
     code: 10
     --- stdout
-    1 failure
     --- stderr
     error: cannot install `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
       caused by: the archive is not a valid zip file
@@ -56,7 +55,6 @@ fn joined_archives_are_rejected() {
     assert_snapshot!(assert_rejected_by_install_and_mirror(archive.clone()), @"
     code: 10
     --- stdout
-    1 failure
     --- stderr
     error: cannot install `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
       caused by: the archive is not a valid zip file
@@ -111,7 +109,6 @@ fn archive_without_files_is_rejected() {
     assert_snapshot!(assert_rejected_by_install_and_mirror(zip(&[]).to_vec()), @"
     code: 10
     --- stdout
-    1 failure
     --- stderr
     error: cannot install `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
       caused by: the archive is empty
@@ -126,7 +123,6 @@ fn archive_without_the_executable_is_rejected() {
     assert_snapshot!(assert_rejected_by_install_and_mirror(archive), @"
     code: 10
     --- stdout
-    1 failure
     --- stderr
     error: cannot install `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
       caused by: the archive has no executable named `terraform-provider-net`

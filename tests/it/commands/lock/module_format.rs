@@ -289,7 +289,6 @@ fn newer_format_asks_for_an_upgrade() {
     assert_snapshot!(run_line(&fixture, "lock"), @"
     code: 1
     --- stdout
-    1 failure
     --- stderr
     error: cannot use the module lock `.provender.lock.hcl`
       caused by: line 1, column 10: the file has format 3, but this version reads up to 2

@@ -140,7 +140,6 @@ fn directory_that_only_a_newer_commit_has_names_the_command_that_moves_it() {
     assert_snapshot!(run(&fixture, "lock"), @"
     code: 12
     --- stdout
-    1 failure
     --- stderr
     error: cannot lock module `a` (main.tf:1)
       caused by: the package has no directory `new`

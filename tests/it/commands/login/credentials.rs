@@ -188,7 +188,6 @@ fn without_a_token_the_hint_names_the_variable() {
     assert_snapshot!(registry_with_token().mirror([NET]), @"
     code: 4
     --- stdout
-    1 failure
     --- stderr
     error: cannot find the versions of `registry.example.test/acme/net`
       caused by: host `registry.example.test` requires credentials (401 from `https://localhost:[PORT]/v1/providers/acme/net/versions`), but none were sent

@@ -290,7 +290,6 @@ fn replaced_release_needs_replace() {
     assert_snapshot!(without_digests(&import_delta(&fixture, &digest, "far")), @"
     code: 10
     --- stdout
-    1 failure
     --- stderr
     error: registry.example.test/acme/net 1.1.0 differs from what the mirror has: the SHA-256 for linux_amd64 is [DIGEST], not [DIGEST]
 

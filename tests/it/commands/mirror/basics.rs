@@ -170,7 +170,6 @@ fn packages_with_checksums_alone_are_mirrored_unless_a_signature_is_required() {
     assert_snapshot!(refused, @"
     code: 10
     --- stdout
-    1 failure
     --- stderr
     error: cannot mirror `acme/net` 1.0.0 for `linux_amd64`
       caused by: the package is not signed, and `--require-signature` is set
@@ -202,7 +201,6 @@ fn provider_without_keys_is_refused_outside_the_opentofu_registry() {
     assert_snapshot!(outcome, @"
     code: 10
     --- stdout
-    1 failure
     --- stderr
     error: cannot mirror `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
       caused by: the SHA256SUMS document of `registry.example.test/acme/net` 1.0.0 is not authentic

@@ -24,7 +24,6 @@ fn tampered_archive_is_refused() {
     assert_snapshot!(without_digests(&assert_rejected(net_with_one_version().tampered())), @"
     code: 10
     --- stdout
-    1 failure
     --- stderr
     error: cannot mirror `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
       caused by: the archive has SHA-256 `[DIGEST]`, expected `[DIGEST]`
@@ -38,7 +37,6 @@ fn digest_that_differs_from_the_sums_is_refused() {
     assert_snapshot!(without_digests(&assert_rejected(net_with_one_version().wrong_shasum())), @"
     code: 10
     --- stdout
-    1 failure
     --- stderr
     error: cannot mirror `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
       caused by: the SHA256SUMS document lists `[DIGEST]`, but the registry reports `[DIGEST]`
@@ -52,7 +50,6 @@ fn archive_missing_from_the_sums_is_refused() {
     assert_snapshot!(assert_rejected(net_with_one_version().edit_sums(|sums| sums.replace("linux", "plan9"))), @"
     code: 10
     --- stdout
-    1 failure
     --- stderr
     error: cannot mirror `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
       caused by: the SHA256SUMS document does not list `terraform-provider-net_1.0.0_linux_amd64.zip`
@@ -66,7 +63,6 @@ fn signature_by_another_key_is_refused() {
     assert_snapshot!(assert_rejected(net_with_one_version().signing(Signing::UntrustedKey)), @"
     code: 10
     --- stdout
-    1 failure
     --- stderr
     error: cannot mirror `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
       caused by: the SHA256SUMS document of `registry.example.test/acme/net` 1.0.0 is not authentic
@@ -81,7 +77,6 @@ fn signature_of_another_document_is_refused() {
     assert_snapshot!(assert_rejected(net_with_one_version().signing(Signing::OtherDocument)), @"
     code: 10
     --- stdout
-    1 failure
     --- stderr
     error: cannot mirror `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
       caused by: the SHA256SUMS document of `registry.example.test/acme/net` 1.0.0 is not authentic
@@ -96,7 +91,6 @@ fn armored_signature_is_refused() {
     assert_snapshot!(assert_rejected(net_with_one_version().signing(Signing::Armored)), @"
     code: 10
     --- stdout
-    1 failure
     --- stderr
     error: cannot mirror `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
       caused by: the SHA256SUMS document of `registry.example.test/acme/net` 1.0.0 is not authentic
@@ -111,7 +105,6 @@ fn malformed_signature_is_refused() {
     assert_snapshot!(assert_rejected(net_with_one_version().signing(Signing::Garbage)), @"
     code: 10
     --- stdout
-    1 failure
     --- stderr
     error: cannot mirror `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
       caused by: the SHA256SUMS document of `registry.example.test/acme/net` 1.0.0 is not authentic
@@ -197,7 +190,6 @@ fn persistent_server_error_fails_after_retries() {
     assert_snapshot!(fixture.mirror([NET]), @"
     code: 13
     --- stdout
-    1 failure
     --- stderr
     error: cannot mirror `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
       caused by: cannot download the package

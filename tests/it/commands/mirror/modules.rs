@@ -348,7 +348,7 @@ fn offline_run_keeps_mirrored_modules() {
 fn failed_first_run_reports_only_its_own_error() {
     let fixture = registry_with_app_module();
     let outcome = fixture.mirror([&format!("{}@9.9.9", app_address())]);
-    assert_eq!(outcome.stdout, "1 failure\n", "{outcome}");
+    assert_eq!(outcome.stdout, "", "{outcome}");
 }
 
 #[test]

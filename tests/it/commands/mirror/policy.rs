@@ -186,7 +186,6 @@ fn mirror_is_not_emptied_by_a_project_file() {
     assert_snapshot!(fixture.mirror(["--root", ".", CONFIG]), @"
     code: 1
     --- stdout
-    1 failure
     --- stderr
     error: the project file denies every version in `mirror`
 

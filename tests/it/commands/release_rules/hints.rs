@@ -106,7 +106,6 @@ fn hint_for_a_tag_leaves_the_other_calls_of_its_repository_alone() {
     assert_snapshot!(modules.base.run(["install"]), @r#"
     code: 12
     --- stdout
-    1 failure
     --- stderr
     error: cannot install module `new` (main.tf:1)
       caused by: `localhost:[PORT]/acme/vpc` v1.2.0 is denied: backdoor (provender.hcl)

@@ -225,7 +225,6 @@ fn refused_token_is_reported_but_not_shown() {
     assert_snapshot!(fixture.mirror([NET]), @"
     code: 4
     --- stdout
-    1 failure
     --- stderr
     error: cannot find the versions of `registry.example.test/acme/net`
       caused by: host `registry.example.test` rejected its credentials (401 from `https://localhost:[PORT]/v1/providers/acme/net/versions`)

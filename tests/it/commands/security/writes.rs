@@ -199,7 +199,6 @@ fn entry_with_path_traversal_is_refused() {
     assert_snapshot!(assert_rejected_by_install_and_mirror(archive), @"
     code: 10
     --- stdout
-    1 failure
     --- stderr
     error: cannot install `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
       caused by: the name of entry `../../escaped` leads out of its directory

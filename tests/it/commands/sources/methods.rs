@@ -293,7 +293,6 @@ fn implied_mirror_hides_the_registry() {
     assert_snapshot!(fixture.install_in("newer", []), @"
     code: 12
     --- stdout
-    1 failure
     --- stderr
     error: no version of `registry.example.test/acme/net` in the implied local mirror `[TEMP]/home/[PLUGINS]` matches `~> 2.0`
 

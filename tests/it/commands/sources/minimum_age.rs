@@ -161,7 +161,6 @@ fn error_says_when_a_too_new_version_becomes_available() {
         format!(
             "code: 12
 --- stdout
-1 failure
 --- stderr
 error: {HELD}
 
