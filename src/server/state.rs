@@ -15,7 +15,7 @@ use crate::access::ReloadableAccess;
 use crate::access::host_check::HostPolicy;
 use crate::activity::ActivityRecorder;
 use crate::capacity::StorageCapacity;
-use crate::catalogs::{CachedCatalog, CatalogCache};
+use crate::catalogs::CatalogCache;
 use crate::error::RequestError;
 use crate::monitoring::access_log::LogFormat;
 use crate::monitoring::damage::DamageCheck;
@@ -108,19 +108,11 @@ impl ServerState {
         &self,
         id: &CatalogId,
     ) -> Result<Arc<Catalog>, RequestError> {
-        Ok(Arc::clone(&self.cached_or_empty(id).await?.catalog))
-    }
-
-    /// Like [`Self::catalog_or_empty`], with the cached documents.
-    pub(super) async fn cached_or_empty(
-        &self,
-        id: &CatalogId,
-    ) -> Result<Arc<CachedCatalog>, RequestError> {
         // A new rule that denies only upstream versions changes no catalog.
         if self.pull_through.is_some() {
             self.policy.refresh_recorded(&self.mirror).await;
         }
-        self.catalogs.get_or_empty(id).await
+        Ok(Arc::clone(&self.catalogs.get_or_empty(id).await?.catalog))
     }
 }
 

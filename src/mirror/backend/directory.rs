@@ -239,8 +239,8 @@ impl FileStore for DirectoryStore {
     /// pool; the parents are checked for symlinks when the file is read.
     async fn file_revision(&self, path: &MirrorPath) -> Result<Option<Revision>, Diagnostic> {
         let path = self.root.join(path);
-        match FileFingerprint::read(path.unchecked()) {
-            Ok(fingerprint) => Ok(Some(to_revision(&fingerprint))),
+        match unless_missing(FileFingerprint::read(path.unchecked())) {
+            Ok(fingerprint) => Ok(fingerprint.as_ref().map(to_revision)),
             Err(_) => Ok(run_blocking(move || revision(&path)).await?),
         }
     }

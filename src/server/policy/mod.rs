@@ -14,22 +14,27 @@ mod rules;
 use std::num::NonZeroUsize;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
 
 use jiff::Timestamp;
 use lru::LruCache;
 use parking_lot::Mutex;
 use tokio::task::JoinSet;
-
-pub(crate) use rules::PolicyFiles;
-pub(super) use rules::{Rules, provider_release};
+use tokio::time::Instant;
 
 use provender_foundation::diagnostic::{Diagnostic, with_causes};
 use provender_mirror::{Catalog, CatalogId, Entry, EntryId, Mirror, Status};
 
 use crate::reload::{Reloadable, StaleValue};
 
+pub(crate) use rules::PolicyFiles;
+pub(super) use rules::{Rules, provider_release};
+
 /// How many dates are cached. They take about 20 MiB.
 const MAX_DATES: NonZeroUsize = NonZeroUsize::new(50_000).unwrap();
+
+/// How often stored documents cause a request for the recorded rules of a remote mirror.
+const REMOTE_POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The rules that deny, hold back or deprecate versions on a running server. Clones share them.
 ///
@@ -43,6 +48,8 @@ pub(crate) struct ReloadablePolicy(Arc<PolicyState>);
 struct PolicyState {
     rules: Reloadable<Rules>,
     combined: Mutex<CombinedRules>,
+    /// When [`ReloadablePolicy::poll_recorded`] may ask a remote mirror again.
+    next_poll: Mutex<Instant>,
     /// The release dates of upstream versions. A value is `None` if the origin reports no date.
     dates: Mutex<LruCache<(CatalogId, EntryId), Option<Timestamp>>>,
     /// A counter that invalidates each [`CatalogWithPolicy`]. It grows whenever new rules or a new
@@ -73,9 +80,9 @@ impl ReloadablePolicy {
         let rules = Reloadable::load("rules", files.paths(), move || files.read())?;
         let dates = Mutex::new(LruCache::sparse(MAX_DATES));
         let combined = Mutex::new(CombinedRules { files: rules.current(), rules: rules.current() });
-        let shared = PolicyState { rules, combined, dates, generation: AtomicU64::default() };
-
-        Ok(Self(Arc::new(shared)))
+        let next_poll = Mutex::new(Instant::now());
+        let generation = AtomicU64::default();
+        Ok(Self(Arc::new(PolicyState { rules, combined, next_poll, dates, generation })))
     }
 
     pub(super) fn current(&self) -> Arc<Rules> {
@@ -105,6 +112,19 @@ impl ReloadablePolicy {
             combined.rules = Arc::new(Rules { recorded, ..Rules::clone(&combined.rules) });
             self.invalidate_catalogs();
         }
+    }
+
+    /// Like [`Self::refresh_recorded`], for a request that may need no upstream. In a directory, that
+    /// takes one look at a file. Requests to a bucket are slow and cost money, so few are made.
+    pub(super) async fn poll_recorded(&self, mirror: &Mirror) {
+        if mirror.backend().local_dir().is_none() {
+            let mut next_poll = self.0.next_poll.lock();
+            if Instant::now() < *next_poll {
+                return;
+            }
+            *next_poll = Instant::now() + REMOTE_POLL_INTERVAL;
+        }
+        self.refresh_recorded(mirror).await;
     }
 
     /// Starts the task that reloads the rules when their files change.

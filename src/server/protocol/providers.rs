@@ -32,9 +32,10 @@ pub(crate) async fn get(
 ) -> Result<Reply, RequestError> {
     if let Some(pull) = &state.pull_through {
         pull.adoptions.adopt(&state.mirror, addr).await;
+        state.policy.poll_recorded(&state.mirror).await;
     }
 
-    let stored = state.cached_or_empty(&CatalogId::Provider(addr.clone())).await?;
+    let stored = state.catalogs.get_or_empty(&CatalogId::Provider(addr.clone())).await?;
     if matches!(route, ProviderRoute::List(_)) {
         state.activity.record_list(&stored);
     }
