@@ -214,8 +214,6 @@ pub fn listed_version(catalog: &Catalog, release: &ProviderRelease) -> Option<Li
 /// One sentence for each reason for which versions are denied, held back or deprecated. `init`
 /// prints them (facts/serving 1.3).
 pub fn status_warnings(catalog: &Catalog) -> Vec<String> {
-    const MAX_NAMES: usize = 10;
-
     let mut by_status: BTreeMap<String, Vec<String>> = BTreeMap::new();
     for entry in catalog.entries().rev() {
         let status = match (entry.status(), entry.deprecation_reason()) {
@@ -232,13 +230,23 @@ pub fn status_warnings(catalog: &Catalog) -> Vec<String> {
             return format!("it is {status}");
         }
 
-        let (names, more) = versions.split_at(versions.len().min(MAX_NAMES));
-        let more =
-            if more.is_empty() { String::new() } else { format!(" and {} more", more.len()) };
         let verb = if versions.len() == 1 { "is" } else { "are" };
-        format!("{}{more} {verb} {status}", names.join(", "))
+        format!("{} {verb} {status}", join_versions(&versions))
     };
     by_status.into_iter().map(sentence).collect()
+}
+
+/// The first few of `versions`, and the number of the others.
+pub fn join_versions(versions: impl IntoIterator<Item = impl ToString>) -> String {
+    join_at_most(versions.into_iter().map(|version| version.to_string()), 10)
+}
+
+pub(crate) fn join_at_most(mut names: impl Iterator<Item = String>, limit: usize) -> String {
+    let shown = names.by_ref().take(limit).collect::<Vec<_>>().join(", ");
+    match names.count() {
+        0 => shown,
+        more => format!("{shown} and {more} more"),
+    }
 }
 
 /// `VERSION.json` of the network mirror protocol.

@@ -30,7 +30,6 @@ const MAX_DOCUMENTS: NonZeroUsize = NonZeroUsize::new(64).unwrap();
 /// The server has one cache, from which handlers get their catalogs. Each lookup checks the stored
 /// revision, so changes by other processes show without a restart. Only existing catalogs are
 /// cached, so that requests for unknown names take no memory.
-#[derive(Debug)]
 pub(super) struct CatalogCache {
     mirror: Mirror,
     policy: ReloadablePolicy,

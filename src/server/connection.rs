@@ -29,7 +29,6 @@ use tokio_rustls::TlsAcceptor;
 use tower_http::timeout::TimeoutBody;
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
-use provender_mirror::Mirror;
 use provender_protocols::http::{crypto_provider, read_certificates, read_private_key};
 
 use crate::capacity::maintain;
@@ -38,7 +37,7 @@ use crate::reload::Reloadable;
 use crate::routing::pipeline::serve_request;
 use crate::routing::request::Connection;
 use crate::settings::BaseUrl;
-use crate::state::{ServerOptions, ServerState};
+use crate::state::ServerState;
 
 /// The pause after `accept` has failed, usually for lack of file descriptors.
 pub(crate) const ACCEPT_BACKOFF: Duration = Duration::from_millis(100);
@@ -49,44 +48,24 @@ const MAX_BUFFER_LEN: usize = 64 << 10;
 /// A server that has bound its port, but accepts no connections until [`Self::run`].
 pub(crate) struct Server {
     listener: TcpListener,
-    url: BaseUrl,
-    service: HttpService,
+    /// Where a client on this machine reaches the server.
+    pub(crate) url: BaseUrl,
     state: Arc<ServerState>,
-}
-
-/// The state and settings that each connection gets a copy of.
-#[derive(Clone)]
-struct HttpService {
-    state: Arc<ServerState>,
-    tls: Option<Reloadable<ServerConfig>>,
-    timeout: Duration,
 }
 
 impl Server {
-    /// Binds the listening socket, and creates the server's state. Fails if the address cannot be
-    /// bound.
-    pub(crate) async fn bind(mirror: Mirror, options: ServerOptions) -> Result<Self, Diagnostic> {
-        let listen = options.listen;
-        let timeout = options.timeout;
-        let tls = options.tls.clone();
-
+    /// Binds the listening socket. Fails if the address cannot be bound.
+    pub(crate) async fn bind(mut state: ServerState) -> Result<Self, Diagnostic> {
+        let listen = state.address;
         let cannot_listen = |cause: std::io::Error| {
             let error = ErrorKind::Local.error(format!("cannot listen on `{listen}`"));
             error.caused_by(&cause).hint("choose another address with `--listen`")
         };
         let listener = TcpListener::bind(listen).await.map_err(cannot_listen)?;
-        let address = listener.local_addr().map_err(cannot_listen)?;
-        let url = BaseUrl::from_socket(address, tls.is_some());
+        state.address = listener.local_addr().map_err(cannot_listen)?;
 
-        let state = Arc::new(ServerState::new(mirror, options, address.port()));
-        let service = HttpService { state: Arc::clone(&state), tls, timeout };
-
-        Ok(Self { listener, url, service, state })
-    }
-
-    /// Where a client on this machine reaches the server.
-    pub(crate) fn url(&self) -> &BaseUrl {
-        &self.url
+        let url = BaseUrl::from_socket(state.address, state.tls.is_some());
+        Ok(Self { listener, url, state: Arc::new(state) })
     }
 
     /// Serves until `stop` resolves, then waits for the running requests.
@@ -113,7 +92,7 @@ impl Server {
                 accepted = self.listener.accept() => accepted,
             };
             match accepted {
-                Ok((socket, peer)) => self.service.spawn(socket, peer.ip(), connections.watcher()),
+                Ok((socket, peer)) => spawn(&self.state, socket, peer.ip(), connections.watcher()),
                 Err(error) => {
                     tracing::warn!("cannot accept a connection: {error}");
                     tokio::time::sleep(ACCEPT_BACKOFF).await;
@@ -132,62 +111,60 @@ impl Server {
     }
 }
 
-impl HttpService {
-    /// Serves a connection in a new task. The TLS handshake runs there too, so that a slow client
-    /// delays no other.
-    fn spawn(&self, socket: TcpStream, peer: IpAddr, watcher: Watcher) {
-        let service = self.clone();
-        tokio::spawn(async move {
-            if let Err(error) = service.connect(socket, peer, watcher).await {
-                tracing::debug!("a connection ended: {error}");
+/// Serves a connection in a new task. The TLS handshake runs there too, so that a slow client delays no
+/// other.
+fn spawn(state: &Arc<ServerState>, socket: TcpStream, peer: IpAddr, watcher: Watcher) {
+    let state = Arc::clone(state);
+    tokio::spawn(async move {
+        if let Err(error) = connect(state, socket, peer, watcher).await {
+            tracing::debug!("a connection ended: {error}");
+        }
+    });
+}
+
+async fn connect(
+    state: Arc<ServerState>,
+    socket: TcpStream,
+    peer: IpAddr,
+    watcher: Watcher,
+) -> Result<(), Box<dyn Error>> {
+    socket.set_nodelay(true)?;
+    let socket = WriteTimeout { socket, timeout: state.timeout, timer: None };
+    let Some(tls) = &state.tls else {
+        return Ok(respond(state, socket, peer, watcher).await?);
+    };
+
+    let handshake = TlsAcceptor::from(tls.current()).accept(socket);
+    let socket = tokio::time::timeout(state.timeout, handshake).await??;
+    Ok(respond(state, socket, peer, watcher).await?)
+}
+
+/// Serves the requests on one connection. Speaks only HTTP/1.1, because the tools show errors
+/// by their reason phrase, which HTTP/2 lacks.
+async fn respond(
+    state: Arc<ServerState>,
+    socket: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
+    peer: IpAddr,
+    watcher: Watcher,
+) -> hyper::Result<()> {
+    let origin = Connection { peer: peer.to_canonical(), is_encrypted: state.tls.is_some() };
+    let timeout = state.timeout;
+    let service = service_fn(move |request: Request<Incoming>| {
+        let mut request = request.map(|body| {
+            if body.is_end_stream() {
+                Body::empty()
+            } else {
+                Body::new(TimeoutBody::new(timeout, body))
             }
         });
-    }
+        request.extensions_mut().insert(origin);
 
-    async fn connect(
-        self,
-        socket: TcpStream,
-        peer: IpAddr,
-        watcher: Watcher,
-    ) -> Result<(), Box<dyn Error>> {
-        socket.set_nodelay(true)?;
-        let socket = WriteTimeout::new(socket, self.timeout);
-        let Some(tls) = &self.tls else {
-            return Ok(self.respond(socket, peer, watcher).await?);
-        };
+        let state = Arc::clone(&state);
+        async move { Ok::<_, Infallible>(serve_request(&state, request).await) }
+    });
 
-        let handshake = TlsAcceptor::from(tls.current()).accept(socket);
-        let socket = tokio::time::timeout(self.timeout, handshake).await??;
-        Ok(self.respond(socket, peer, watcher).await?)
-    }
-
-    /// Serves the requests on one connection. Speaks only HTTP/1.1, because the tools show errors
-    /// by their reason phrase, which HTTP/2 lacks.
-    async fn respond(
-        self,
-        socket: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
-        peer: IpAddr,
-        watcher: Watcher,
-    ) -> hyper::Result<()> {
-        let origin = Connection { peer: peer.to_canonical(), is_encrypted: self.tls.is_some() };
-        let Self { state, timeout, .. } = self;
-        let service = service_fn(move |request: Request<Incoming>| {
-            let mut request = request.map(|body| {
-                if body.is_end_stream() {
-                    Body::empty()
-                } else {
-                    Body::new(TimeoutBody::new(timeout, body))
-                }
-            });
-            request.extensions_mut().insert(origin);
-
-            let state = Arc::clone(&state);
-            async move { Ok::<_, Infallible>(serve_request(&state, request).await) }
-        });
-
-        let connection = http_builder(timeout).serve_connection(TokioIo::new(socket), service);
-        watcher.watch(connection).await
-    }
+    let connection = http_builder(timeout).serve_connection(TokioIo::new(socket), service);
+    watcher.watch(connection).await
 }
 
 /// The settings of a connection whose client may take `timeout` for the head of a request.
@@ -210,7 +187,7 @@ impl TlsFiles {
     /// Fails if one is invalid, or if the key does not match the certificate.
     pub(crate) fn load(self) -> Result<Reloadable<ServerConfig>, Diagnostic> {
         let paths = vec![self.certificate.clone(), self.key.clone()];
-        Reloadable::load("certificate", paths, move || self.read())
+        Reloadable::load("certificate", paths, move || self.read(), None)
     }
 
     fn read(&self) -> Result<ServerConfig, Diagnostic> {
@@ -243,17 +220,11 @@ pub(crate) fn server_config(
 
 /// A socket whose writes fail once it has accepted nothing for some time.
 #[derive(Debug)]
-pub(crate) struct WriteTimeout {
+struct WriteTimeout {
     socket: TcpStream,
     timeout: Duration,
     /// The timer that runs while writes are blocked.
     timer: Option<Pin<Box<Sleep>>>,
-}
-
-impl WriteTimeout {
-    pub(crate) fn new(socket: TcpStream, timeout: Duration) -> Self {
-        Self { socket, timeout, timer: None }
-    }
 }
 
 impl AsyncRead for WriteTimeout {

@@ -1,6 +1,5 @@
 //! [`Reloadable`]: settings that are reloaded when their files change, such as the certificate.
 
-use std::fmt;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -52,18 +51,9 @@ pub(crate) struct StaleValue {
 }
 
 impl<T: Send + Sync + 'static> Reloadable<T> {
-    /// Loads the first value with `read`, which reads `paths`. `name` names the value in the log.
+    /// Loads the first value with `read`, which reads `paths`. `name` names the value in the log. A value
+    /// that must not outlive a change of its files, such as a secret, needs a `fallback`.
     pub(crate) fn load(
-        name: &'static str,
-        paths: Vec<PathBuf>,
-        read: impl Fn() -> Result<T, Diagnostic> + Send + Sync + 'static,
-    ) -> Result<Self, Diagnostic> {
-        Self::load_with_fallback(name, paths, read, None)
-    }
-
-    /// Like [`Self::load`], for a value that must not outlive a change of its files, such as a
-    /// secret.
-    pub(crate) fn load_with_fallback(
         name: &'static str,
         paths: Vec<PathBuf>,
         read: impl Fn() -> Result<T, Diagnostic> + Send + Sync + 'static,
@@ -95,7 +85,11 @@ impl<T: Send + Sync + 'static> Reloadable<T> {
 
     /// Starts a task that reloads the value when a file changes and on SIGHUP, and then calls
     /// `on_reload`. A failed reload is retried, since its cause may be transient.
-    pub(super) fn watch(&self, tasks: &mut JoinSet<()>, on_reload: impl Fn() + Send + 'static) {
+    pub(super) fn watch(
+        &self,
+        tasks: &mut JoinSet<()>,
+        on_reload: impl Fn() + Clone + Send + 'static,
+    ) {
         if self.0.paths.is_empty() {
             return;
         }
@@ -121,8 +115,8 @@ impl<T: Send + Sync + 'static> Reloadable<T> {
 
                 if is_requested || (has_changed && is_stable) {
                     let shared = Arc::clone(&watched.0);
-                    let result = run_blocking(move || shared.reload(current)).await;
-                    result.report(watched.0.name, &on_reload);
+                    let on_reload = on_reload.clone();
+                    run_blocking(move || shared.reload(current, on_reload)).await;
                 }
             }
         });
@@ -131,48 +125,28 @@ impl<T: Send + Sync + 'static> Reloadable<T> {
 
 impl<T> ReloadState<T> {
     /// Reads the value again, with blocking I/O. `files` is the current metadata of its files.
-    fn reload(&self, files: Vec<Option<FileFingerprint>>) -> ReloadOutcome {
+    /// Calls `on_reload` before it logs a change, so that the change is in effect when it appears in the log.
+    fn reload(&self, files: Vec<Option<FileFingerprint>>, on_reload: impl Fn()) {
         let result = (self.read)();
         let is_changed = self.last_read.lock().files != files;
         *self.last_read.lock() = LastRead { files, is_valid: result.is_ok() };
 
-        let (value, outcome) = match (result, &self.fallback) {
-            (Ok(value), _) => (value, ReloadOutcome::Replaced),
-            (Err(error), Some(fallback)) if is_changed => {
-                ((fallback.make)(), ReloadOutcome::FellBack { effect: fallback.effect, error })
-            }
-            (Err(_), Some(_)) => return ReloadOutcome::StillInvalid,
-            (Err(error), None) => return ReloadOutcome::Kept(error),
+        let name = self.name;
+        let replace = |value| {
+            *self.value.write() = Arc::new(value);
+            on_reload();
         };
-
-        *self.value.write() = Arc::new(value);
-        outcome
-    }
-}
-
-/// Whether a reload has replaced the value, used the fallback, or left the value unchanged.
-enum ReloadOutcome {
-    Replaced,
-    FellBack { effect: &'static str, error: Diagnostic },
-    StillInvalid,
-    Kept(Diagnostic),
-}
-
-impl ReloadOutcome {
-    /// Logs the outcome. If the value has changed, first calls `on_reload`, so that the change is
-    /// in effect when it appears in the log.
-    fn report(self, name: &str, on_reload: &impl Fn()) {
-        match self {
-            Self::Replaced => {
-                on_reload();
+        match (result, &self.fallback) {
+            (Ok(value), _) => {
+                replace(value);
                 tracing::info!("reloaded the {name}");
             }
-            Self::FellBack { effect, error } => {
-                on_reload();
+            (Err(error), Some(Fallback { make, effect })) if is_changed => {
+                replace(make());
                 tracing::warn!("{effect}: {}", with_causes(&error));
             }
-            Self::StillInvalid => {}
-            Self::Kept(error) => tracing::warn!("keeping the old {name}: {}", with_causes(&error)),
+            (Err(_), Some(_)) => {}
+            (Err(error), None) => tracing::warn!("keeping the old {name}: {}", with_causes(&error)),
         }
     }
 }
@@ -180,12 +154,6 @@ impl ReloadOutcome {
 impl<T> Clone for Reloadable<T> {
     fn clone(&self) -> Self {
         Self(Arc::clone(&self.0))
-    }
-}
-
-impl<T> fmt::Debug for Reloadable<T> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Reloadable").field("paths", &self.0.paths).finish_non_exhaustive()
     }
 }
 

@@ -27,6 +27,7 @@ use crate::access::Token;
 use crate::error::RequestError;
 use crate::protocol::discovery::is_publishing;
 use crate::protocol::reply::{Reply, to_json};
+use crate::pull_through::PullThrough;
 use crate::state::ServerState;
 
 /// The settings for releases that clients upload with `provender publish`.
@@ -50,7 +51,9 @@ impl ServerState {
     fn is_own_name(&self, host: &Hostname) -> bool {
         match &self.public_url {
             Some(_) => self.public_host.as_ref() == Some(host),
-            None => host.port().unwrap_or(443) == self.port && is_loopback(&host.url("/")),
+            None => {
+                host.port().unwrap_or(443) == self.address.port() && is_loopback(&host.url("/"))
+            }
         }
     }
 
@@ -58,10 +61,21 @@ impl ServerState {
     /// catalog, or its packages could pass for releases published here (promise 9). The catalog is
     /// checked first, because the listing of the mirror may be stale. If listing fails, the result
     /// is `true`.
-    pub(super) async fn is_origin_of(&self, host: &Hostname, catalog: &Catalog) -> bool {
+    async fn is_origin_of(&self, host: &Hostname, catalog: &Catalog) -> bool {
         catalog.id.may_have_own_releases()
             && self.is_own_name(host)
             && (catalog.has_own_releases() || is_publishing(self).boxed().await.unwrap_or(true))
+    }
+
+    /// The pull-through state, if `catalog` may be pulled from the registry `host`. That must be an
+    /// allowed upstream, or clients could make the server contact any host (promise 9).
+    pub(super) async fn upstream_of(
+        &self,
+        host: &Hostname,
+        catalog: &Catalog,
+    ) -> Option<&PullThrough> {
+        let is_upstream = self.pulls_from(host) && !self.is_origin_of(host, catalog).await;
+        self.pull_through.as_ref().filter(|_| is_upstream)
     }
 
     /// Whether [`Self::is_origin_of`] holds for every catalog of `host`.
@@ -77,7 +91,7 @@ pub(super) async fn respond(
     request: &Parts,
     body: Body,
 ) -> Result<Response, RequestError> {
-    let publisher = authorize(state, id, token)?.name().to_owned();
+    let publisher = authorize(state, id, token)?.name.clone();
     if request.method != Method::PUT {
         let limits = UploadLimits { max_size: state.publishing.max_upload_size };
         return Ok(Reply::Metadata(to_json(&limits)).into_response());

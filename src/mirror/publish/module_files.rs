@@ -19,6 +19,7 @@ use provender_foundation::task::{run_blocking, run_cpu_bound};
 use provender_packages::context::{RunContext, not_a_directory};
 
 use crate::catalog::ReleaseSource;
+use crate::index::join_at_most;
 use crate::publish::checkout::PublishedRepository;
 use crate::publish::command::check_links;
 use crate::publish::ignore_file::IgnoreFile;
@@ -378,9 +379,6 @@ pub(super) fn report_left_out(context: &RunContext<'_>, files: &BTreeMap<String,
 
 /// Quotes and joins `names`, and counts those that are too many to read.
 pub(super) fn name_list(names: &[impl AsRef<str>]) -> String {
-    let quote = |name: &str| format!("`{}`", name.escape_debug());
-    let (shown, rest) = names.split_at(names.len().min(MAX_NAMES));
-
-    let shown = shown.iter().map(|name| quote(name.as_ref())).collect::<Vec<_>>().join(", ");
-    if rest.is_empty() { shown } else { format!("{shown} and {} more", rest.len()) }
+    let quoted = names.iter().map(|name| format!("`{}`", name.as_ref().escape_debug()));
+    join_at_most(quoted, MAX_NAMES)
 }

@@ -16,7 +16,6 @@ use crate::reload::{Reloadable, StaleValue};
 use crate::sign_in::{Issuer, Keys, SignIn};
 
 /// The reloadable tokens and secrets from which an [`AccessControl`] is built.
-#[derive(Debug)]
 pub(crate) struct AccessSources {
     /// The lines of the token file; `None` without `--token-file`.
     pub(crate) tokens: Option<Reloadable<Vec<TokenLine>>>,
@@ -29,7 +28,7 @@ pub(crate) struct AccessSources {
 
 /// The current [`AccessControl`], which is rebuilt whenever a token or secret file changes. Clones
 /// share it.
-#[derive(Debug, Clone)]
+#[derive(Clone)]
 pub(crate) struct ReloadableAccess {
     sources: Arc<AccessSources>,
     current: Arc<RwLock<Arc<AccessControl>>>,

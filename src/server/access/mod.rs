@@ -36,11 +36,10 @@ const EXPIRED_LOGIN: &str =
 ///
 /// [`ReloadableAccess`] builds a new value whenever a token or secret file changes; a value itself
 /// never changes. Every request passes [`Self::admit`] before it reaches a handler.
-#[derive(Debug)]
 pub(crate) struct AccessControl {
     /// Whether clients must authenticate. This depends on the options and not on `tokens`, or
     /// emptying the token file would open the server to everybody (promise 9).
-    requires_token: bool,
+    pub(super) requires_token: bool,
     pub(super) tokens: Vec<Token>,
     pub(super) sign_in: Option<SignIn>,
     /// Whether the packages of the two public registries need no token.
@@ -48,10 +47,6 @@ pub(crate) struct AccessControl {
 }
 
 impl AccessControl {
-    pub(crate) fn requires_token(&self) -> bool {
-        self.requires_token
-    }
-
     /// Whether the packages of this registry are exempt from tokens.
     pub(crate) fn is_open(&self, registry: &Hostname) -> bool {
         self.opens_public_packages && registry.is_public_registry()
@@ -64,7 +59,7 @@ impl AccessControl {
         route: Option<&Route>,
         request: &Parts,
     ) -> Result<Option<Identity<'_>>, RequestError> {
-        if !self.requires_token() || route.is_some_and(Route::is_public) {
+        if !self.requires_token || route.is_some_and(Route::is_public) {
             return Ok(None);
         }
 
@@ -145,7 +140,7 @@ impl AccessControl {
         {
             record_user(request, user);
         } else {
-            let signer = self.tokens.iter().find(|token| signature.is_signed_by(token.url_key()));
+            let signer = self.tokens.iter().find(|token| signature.is_signed_by(&token.url_key));
             record_token(request, signer.ok_or("the signature of this URL is invalid")?);
         }
 
@@ -174,7 +169,7 @@ impl Identity<'_> {
     /// The token to send to the server itself.
     pub(crate) fn secret(&self) -> Secret {
         match self {
-            Self::Token(token) => token.secret().clone(),
+            Self::Token(token) => token.secret.clone(),
             Self::User(user) => user.token(TokenPurpose::Read),
         }
     }

@@ -74,7 +74,7 @@ impl<'a> UrlSigner<'a> {
         };
 
         match self.identity {
-            Identity::Token(token) => sign(token.url_key()),
+            Identity::Token(token) => sign(&token.url_key),
             Identity::User(user) => {
                 format!("user={}&{}", URL_SAFE_NO_PAD.encode(user.name()), sign(&user.url_key()))
             }
@@ -105,7 +105,7 @@ mod tests {
         ] {
             let signature = Signature::from_uri(&format!("{uri}&{tag}").parse().unwrap()).unwrap();
             let is_valid =
-                signature.is_signed_by(tokens[token].url_key()) && !signature.has_expired(now);
+                signature.is_signed_by(&tokens[token].url_key) && !signature.has_expired(now);
 
             assert_eq!(is_valid, expected, "{uri} {token} {now}");
         }

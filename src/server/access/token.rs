@@ -21,10 +21,11 @@ const MIN_TOKEN_LEN: usize = 16;
 
 /// A token in the syntax of RFC 6750, which needs no escaping in a header or in HCL.
 pub(crate) struct Token {
-    name: String,
-    secret: Secret,
+    /// The name of the token in the access log.
+    pub(crate) name: String,
+    pub(super) secret: Secret,
     digest: [u8; 32],
-    url_key: hmac::Key,
+    pub(super) url_key: hmac::Key,
     /// The namespaces to which the token may publish, in lower case.
     pub(super) namespaces: Vec<String>,
 }
@@ -71,19 +72,6 @@ impl Token {
         }
     }
 
-    /// The name of the token in the access log.
-    pub(crate) fn name(&self) -> &str {
-        &self.name
-    }
-
-    pub(crate) fn secret(&self) -> &Secret {
-        &self.secret
-    }
-
-    pub(super) fn url_key(&self) -> &hmac::Key {
-        &self.url_key
-    }
-
     /// The cookie of a browser that has signed in with this token. It does not reveal the token,
     /// since a browser also sends cookies to the other ports of a host (promise 5).
     pub(crate) fn session(&self, expires: Timestamp) -> String {
@@ -106,11 +94,21 @@ impl Token {
     pub(super) fn has_digest(&self, digest: &[u8; 32]) -> bool {
         self.digest.ct_eq(digest).into()
     }
-}
 
-impl std::fmt::Debug for Token {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        self.secret.fmt(f)
+    pub(crate) fn may_publish(&self, namespace: &str) -> bool {
+        self.namespaces.contains(&namespace.to_lowercase())
+    }
+
+    /// Derives the token that a client stores for the registry `host`. The result grants access only to
+    /// that registry's packages. A client may send it to the real registry, which must not learn this token
+    /// (promise 5).
+    ///
+    /// The server stores no derived tokens. Every replica accepts them until this token is removed.
+    pub(crate) fn for_host(&self, host: &Hostname) -> Secret {
+        let key = hmac::Key::new(hmac::HMAC_SHA256, self.secret.expose().as_bytes());
+        let tag = hmac::sign(&key, format!("packages of {}", host.for_comparison()).as_bytes());
+
+        Secret::new(format!("provender-{}", URL_SAFE_NO_PAD.encode(tag)))
     }
 }
 
@@ -200,40 +198,6 @@ fn parse_namespace(name: &str) -> Option<String> {
     (is_plain && !name.is_empty()).then(|| name.to_lowercase())
 }
 
-impl Token {
-    pub(crate) fn may_publish(&self, namespace: &str) -> bool {
-        self.namespaces.contains(&namespace.to_lowercase())
-    }
-}
-
-impl AccessControl {
-    pub(crate) fn accepts_uploads(&self) -> bool {
-        self.tokens.iter().any(|token| !token.namespaces.is_empty())
-    }
-
-    /// Whether any token may publish to `namespace`.
-    pub(crate) fn grants(&self, namespace: &str) -> bool {
-        self.tokens.iter().any(|token| token.may_publish(namespace))
-    }
-}
-
-// Derived tokens, which grant access only to the packages of one registry. A client may send such
-// a token to the real registry, which must not learn the full token (promise 5).
-//
-// The server stores no derived tokens. Every replica accepts them until the token from which they
-// were derived is removed.
-
-impl Token {
-    /// Derives the token that a client stores for the registry `host`. The result does not reveal
-    /// this token.
-    pub(crate) fn for_host(&self, host: &Hostname) -> Secret {
-        let key = hmac::Key::new(hmac::HMAC_SHA256, self.secret().expose().as_bytes());
-        let tag = hmac::sign(&key, format!("packages of {}", host.for_comparison()).as_bytes());
-
-        Secret::new(format!("provender-{}", URL_SAFE_NO_PAD.encode(tag)))
-    }
-}
-
 impl AccessControl {
     /// Finds the token that equals `offered`, or from which `offered` was derived for `registry`.
     pub(crate) fn find_token(
@@ -251,6 +215,15 @@ impl AccessControl {
             let expected: [u8; 32] = Sha256::digest(token.for_host(registry).expose()).into();
             expected.ct_eq(&offered).into()
         })
+    }
+
+    pub(crate) fn accepts_uploads(&self) -> bool {
+        self.tokens.iter().any(|token| !token.namespaces.is_empty())
+    }
+
+    /// Whether any token may publish to `namespace`.
+    pub(crate) fn grants(&self, namespace: &str) -> bool {
+        self.tokens.iter().any(|token| token.may_publish(namespace))
     }
 }
 

@@ -17,7 +17,7 @@ use provender_packages::report::format_bytes;
 use crate::capacity::decision::{
     EvictionCandidate, EvictionProtection, InsufficientSpace, select_evictions,
 };
-use crate::capacity::{entry_size, read_catalogs};
+use crate::capacity::{read_catalogs, total_size};
 use crate::pull_through::confirm_offered;
 use crate::state::ServerState;
 
@@ -117,7 +117,7 @@ impl<'c> StoredEntries<'c> {
         let mut stored = Self::default();
         for catalog in catalogs {
             for entry in catalog.entries() {
-                let size = entry_size(catalog, entry);
+                let size = total_size(entry.files(&catalog.id));
                 if size == 0 {
                     continue;
                 }
@@ -220,8 +220,8 @@ async fn evict_entry(
     })?;
 
     if !files.is_empty() {
-        let size: u64 = files.iter().map(|file| file.size).sum();
         capacity.evictions.fetch_add(files.len() as u64, Ordering::Relaxed);
+        let size = total_size(files);
         capacity.evicted_bytes.fetch_add(size, Ordering::Relaxed);
         capacity.has_changed.store(true, Ordering::Relaxed);
         tracing::info!("evicted {} ({})", catalog.entry_name(entry), format_bytes(size));
@@ -236,10 +236,11 @@ async fn evict_entry(
         .map(|latest| protection(latest).unwrap_or(EvictionProtection::InUse)))
 }
 
+/// Deletes the server's temporary clone of a repository, unless that is in use.
 async fn discard_copy(state: &ServerState, id: &CatalogId) {
     let key = (id.clone(), EntryId::Source);
     if matches!(id, CatalogId::Repository(_)) && !state.capacity.in_use.contains(&key) {
-        state.repositories.discard_copy(id).await;
+        *state.repositories.copies.lock(id).await = None;
     }
 }
 

@@ -23,15 +23,15 @@ use lru::LruCache;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
-pub(super) use decision::InsufficientSpace;
-pub(super) use maintenance::maintain;
-pub(super) use pull::Pull;
-
 use provender_foundation::diagnostic::{Diagnostic, with_causes};
-use provender_mirror::{Catalog, CatalogId, Entry, EntryId, MirrorPath};
+use provender_mirror::{Catalog, CatalogId, EntryId, MirrorPath, PackageFile};
 
 use crate::capacity::eviction::{EntryKey, UseCounts, UseGuard};
 use crate::state::ServerState;
+
+pub(super) use decision::InsufficientSpace;
+pub(super) use maintenance::maintain;
+pub(super) use pull::Pull;
 
 /// How long a measured size is shown, unless this server changes the mirror.
 const REUSE_PERIOD: Duration = Duration::from_secs(10);
@@ -147,7 +147,10 @@ impl ServerState {
         let has_changed = capacity.has_changed.swap(false, Ordering::Relaxed);
         if has_changed || measured.is_none_or(|(_, time)| time.elapsed() >= REUSE_PERIOD) {
             match read_catalogs(self).await {
-                Ok(catalogs) => *measured = Some((total_size(&catalogs), Instant::now())),
+                Ok(catalogs) => {
+                    let files = catalogs.iter().flat_map(|catalog| catalog.files());
+                    *measured = Some((total_size(files), Instant::now()));
+                }
                 Err(error) => {
                     tracing::warn!("cannot measure the mirror: {}", with_causes(&error));
                     // Treat the old size as fresh, or each waiting request would try the failing
@@ -178,13 +181,6 @@ async fn read_catalogs(state: &ServerState) -> Result<Vec<Arc<Catalog>>, Diagnos
     Ok(results.into_iter().flatten().collect())
 }
 
-fn total_size(catalogs: &[Arc<Catalog>]) -> u64 {
-    catalogs
-        .iter()
-        .flat_map(|catalog| catalog.entries().map(move |entry| entry_size(catalog, entry)))
-        .fold(0, u64::saturating_add)
-}
-
-fn entry_size(catalog: &Catalog, entry: &Entry) -> u64 {
-    entry.files(&catalog.id).iter().map(|file| file.size).fold(0, u64::saturating_add)
+fn total_size(files: impl IntoIterator<Item = PackageFile>) -> u64 {
+    files.into_iter().map(|file| file.size).fold(0, u64::saturating_add)
 }

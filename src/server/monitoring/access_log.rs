@@ -53,7 +53,7 @@ struct TokenName(Arc<OnceLock<String>>);
 /// Adds the name of `token` to the line of `request`, if there is an access log.
 pub(crate) fn record_token(request: &Parts, token: &Token) {
     if let Some(TokenName(name)) = request.extensions.get() {
-        name.get_or_init(|| escape_field(token.name()));
+        name.get_or_init(|| escape_field(&token.name));
     }
 }
 

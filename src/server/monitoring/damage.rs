@@ -5,7 +5,7 @@
 //! merely name a suspect for it. A page checks its suspects again, so it shows no repaired damage.
 
 use std::collections::{BTreeSet, HashSet};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 use jiff::Timestamp;
@@ -41,9 +41,10 @@ const READ_PAUSE: Duration = Duration::from_hours(24);
 const READ_BYTES_PER_SEC: u32 = 32 << 20;
 
 /// The progress of the background check. Its findings are in the operator's notices.
-#[derive(Debug)]
+#[derive(Default)]
 pub(crate) struct DamageCheck {
-    started: Instant,
+    /// When the first check has begun.
+    started: OnceLock<Instant>,
     times: watch::Sender<CheckTimes>,
     /// Held during a check, so that an older result never replaces a newer one.
     guard: Arc<tokio::sync::Mutex<()>>,
@@ -64,21 +65,9 @@ pub(crate) struct CheckTimes {
     pub(crate) contents: Option<Timestamp>,
 }
 
-impl DamageCheck {
-    pub(crate) fn new() -> Self {
-        Self {
-            started: Instant::now(),
-            times: watch::Sender::default(),
-            guard: Arc::default(),
-            uncataloged: Mutex::default(),
-            served: Mutex::default(),
-            reader: tokio::sync::Mutex::default(),
-        }
-    }
-}
-
 /// Checks the catalogs and the sizes of all packages, again and again.
 pub(crate) async fn keep_checking(state: Arc<ServerState>) {
+    state.damage.started.get_or_init(Instant::now);
     loop {
         let began = Instant::now();
         let is_complete = state.log_failure(state.check_all().await);
@@ -107,7 +96,8 @@ impl ServerState {
         let is_done = |times: &CheckTimes| {
             times.files.is_some() && times.contents.is_some() == self.is_local()
         };
-        let remaining = PAGE_TIMEOUT.saturating_sub(self.damage.started.elapsed());
+        let elapsed = self.damage.started.get().map(Instant::elapsed).unwrap_or_default();
+        let remaining = PAGE_TIMEOUT.saturating_sub(elapsed);
 
         let mut times = self.damage.times.subscribe();
         drop(timeout(remaining, times.wait_for(is_done)).await);
@@ -244,7 +234,7 @@ impl ServerState {
         };
         let notices = check.await.unwrap_or_else(|error: Diagnostic| {
             let problem = "the server cannot read the catalog of this package";
-            vec![(notice(id, catalog_name(id), problem, CATALOG_REMEDY), with_causes(&error))]
+            vec![(notice(id, id.name(), problem, CATALOG_REMEDY), with_causes(&error))]
         });
 
         self.notices.set_damage(id, &to_read, notices);
@@ -305,16 +295,7 @@ fn notice(id: &CatalogId, subject: String, problem: &str, remedy: &str) -> Notic
 fn uncataloged_notice(id: &CatalogId) -> Notice {
     let problem = "its packages are stored, but it has no catalog, so clients cannot install it";
     let remedy = "restore its catalog from a backup, or run `provender mirror --to MIRROR` to adopt the packages";
-    notice(id, catalog_name(id), problem, remedy)
-}
-
-/// The name of a catalog that cannot be read.
-fn catalog_name(id: &CatalogId) -> String {
-    match id {
-        CatalogId::Provider(addr) => addr.to_string(),
-        CatalogId::Module(addr) => addr.to_string(),
-        CatalogId::Repository(_) | CatalogId::Archive(_) => id.to_string(),
-    }
+    notice(id, id.name(), problem, remedy)
 }
 
 /// What a finding means for clients. `None` for a file that no catalog lists, which is never served,

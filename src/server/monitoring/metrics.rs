@@ -2,7 +2,7 @@
 //! label comes from a request, so clients cannot add series.
 
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use axum::body::{Body, HttpBody as _};
 use axum::extract::Request;
@@ -26,12 +26,8 @@ use crate::state::ServerState;
 /// large provider.
 const DURATION_BUCKETS: [f64; 10] = [0.001, 0.005, 0.025, 0.1, 0.5, 2.5, 10.0, 30.0, 120.0, 600.0];
 
-/// The metrics of one server. Clones share them.
-#[derive(Debug, Clone, Default)]
-pub(crate) struct Metrics(Arc<Collectors>);
-
-#[derive(Debug)]
-struct Collectors {
+/// The metrics of one server.
+pub(crate) struct Metrics {
     registry: Registry,
     requests: IntCounter,
     hits: IntCounter,
@@ -74,40 +70,26 @@ impl CacheResult {
 
 impl Metrics {
     pub(crate) fn response(&self, status: StatusCode, cache: Option<CacheResult>) {
-        self.0.requests.inc();
+        self.requests.inc();
 
         match cache {
-            Some(CacheResult::Hit) => self.0.hits.inc(),
-            Some(CacheResult::Miss) => self.0.misses.inc(),
+            Some(CacheResult::Hit) => self.hits.inc(),
+            Some(CacheResult::Miss) => self.misses.inc(),
             None => {}
         }
 
         if status.is_client_error() || status.is_server_error() {
-            self.0.refusals.with_label_values(&[status.as_str()]).inc();
+            self.refusals.with_label_values(&[status.as_str()]).inc();
         }
     }
 
-    /// Records the time from a request to the end of its response.
-    pub(crate) fn duration(&self, duration: Duration, cache: Option<CacheResult>) {
-        let histogram = match cache {
-            Some(CacheResult::Hit) => &self.0.hit_durations,
-            Some(CacheResult::Miss) => &self.0.miss_durations,
-            None => &self.0.other_durations,
-        };
-        histogram.observe(duration.as_secs_f64());
-    }
-
-    fn sent_bytes(&self, bytes: u64) {
-        self.0.sent_bytes.inc_by(bytes);
-    }
-
     pub(crate) fn upstream_error(&self) {
-        self.0.upstream_errors.inc();
+        self.upstream_errors.inc();
     }
 
     /// The response to `/metrics`. Without `usage`, it lacks the metrics of the storage.
     pub(crate) fn render(&self, usage: Option<&StorageUsage>) -> Response {
-        let mut families = self.0.registry.gather();
+        let mut families = self.registry.gather();
         if let Some(usage) = usage {
             families.extend(storage_metrics(usage).gather());
         }
@@ -118,7 +100,7 @@ impl Metrics {
     }
 }
 
-impl Default for Collectors {
+impl Default for Metrics {
     fn default() -> Self {
         let registry = Registry::new();
 
@@ -195,7 +177,7 @@ pub(crate) async fn around_request<F: Future<Output = Response>>(
     state.metrics.response(status, cache);
 
     let transfer =
-        ResponseMeter { metrics: state.metrics.clone(), began, log, status, cache, bytes: 0 };
+        ResponseMeter { metrics: Arc::clone(&state.metrics), began, log, status, cache, bytes: 0 };
     if method == Method::HEAD {
         // Hyper sends no body, and states a length only if it has one (facts/serving 2.4).
         return response;
@@ -205,7 +187,7 @@ pub(crate) async fn around_request<F: Future<Output = Response>>(
 
 /// A response that is being sent. It is logged when dropped, also if the client has hung up.
 struct ResponseMeter {
-    metrics: Metrics,
+    metrics: Arc<Metrics>,
     began: Instant,
     log: Option<LogEntry>,
     status: StatusCode,
@@ -229,14 +211,19 @@ impl ResponseMeter {
 
     fn add(&mut self, bytes: u64) {
         self.bytes += bytes;
-        self.metrics.sent_bytes(bytes);
+        self.metrics.sent_bytes.inc_by(bytes);
     }
 }
 
 impl Drop for ResponseMeter {
     fn drop(&mut self) {
         let duration = self.began.elapsed();
-        self.metrics.duration(duration, self.cache);
+        let histogram = match self.cache {
+            Some(CacheResult::Hit) => &self.metrics.hit_durations,
+            Some(CacheResult::Miss) => &self.metrics.miss_durations,
+            None => &self.metrics.other_durations,
+        };
+        histogram.observe(duration.as_secs_f64());
 
         if let Some(log) = &self.log {
             log.write(self.status, self.cache, self.bytes, duration);

@@ -13,14 +13,13 @@ use parking_lot::Mutex;
 
 use provender_foundation::diagnostic::{ShellWords, shell};
 use provender_foundation::secret::sanitize_server_text;
+use provender_mirror::index::join_versions;
 use provender_mirror::{Catalog, CatalogId, Entry, EntryId, MirrorPath, Status};
 
 /// How many failed pulls are remembered. Clients choose the packages, so the number needs a limit.
 const MAX_FAILURES: usize = 100;
 const MAX_NOTICES: usize = 200;
 const MAX_LOGGED: NonZeroUsize = NonZeroUsize::new(4096).unwrap();
-/// How many versions or tags one line names.
-const MAX_NAMES: usize = 10;
 /// How long repeats of a log line are suppressed.
 const LOG_INTERVAL: Duration = Duration::from_hours(1);
 
@@ -192,7 +191,7 @@ impl OperatorNotices {
             notice.since = earlier.notice.since;
         }
 
-        let stored_files = count_files(catalog, entry);
+        let stored_files = catalog.files_of(entry).len();
         failures
             .insert(key, FailureNotice { notice, expires: Instant::now() + period, stored_files });
 
@@ -207,7 +206,7 @@ impl OperatorNotices {
     /// Updates the notices from a new revision of a catalog, and logs the new ones.
     pub(crate) fn observe(&self, catalog: &Catalog) {
         self.0.failures.lock().retain(|(id, entry), failure| {
-            *id != catalog.id || count_files(catalog, entry) <= failure.stored_files
+            *id != catalog.id || catalog.files_of(entry).len() <= failure.stored_files
         });
 
         let listed = catalog.entries().rev().filter(|entry| entry.status().is_listed());
@@ -252,7 +251,7 @@ impl OperatorNotices {
             };
 
             let verb = if versions.len() == 1 { "is" } else { "are" };
-            let versions = join_names(&versions);
+            let versions = join_versions(&versions);
             self.log(format!("{name} {versions} {verb} {status}; to serve a version, {remedy}"));
         }
     }
@@ -274,10 +273,6 @@ pub(crate) fn subject(catalog: &Catalog, entry: &EntryId) -> String {
         Some(version) => format!("{} {version}", catalog.name()),
         None => catalog.name(),
     }
-}
-
-fn count_files(catalog: &Catalog, entry: &EntryId) -> usize {
-    catalog.get(entry).map_or(0, |entry| entry.files(&catalog.id).len())
 }
 
 /// The notice for an entry that its origin has withdrawn or changed; `None` for other entries.
@@ -309,7 +304,7 @@ fn change_notice(catalog: &Catalog, entry: &Entry) -> Option<Notice> {
             let tags: Vec<_> = changes.moved_tags.iter().map(quote).collect();
             let problem = format!(
                 "the origin has moved or deleted {}, and the mirror keeps the old tags",
-                join_names(&tags)
+                join_versions(&tags)
             );
             (problem, replace_remedy(shell::literal("--root DIR")))
         }
@@ -324,13 +319,6 @@ pub(crate) fn replace_remedy(arguments: ShellWords) -> String {
     let command =
         shell::literal("provender mirror").append([arguments]).literal("--to MIRROR --replace");
     format!("ask the publisher why; to accept other content, run {command}")
-}
-
-fn join_names(names: &[String]) -> String {
-    let (shown, more) = names.split_at(names.len().min(MAX_NAMES));
-    let shown = shown.join(", ");
-
-    if more.is_empty() { shown } else { format!("{shown} and {} more", more.len()) }
 }
 
 #[cfg(test)]

@@ -33,55 +33,39 @@ pub(super) struct NamedCatalog {
     pub(super) submodules: Vec<String>,
 }
 
-/// The catalogs that match a query, the best first.
-#[derive(Debug)]
-pub(super) struct SearchResults {
-    pub(super) found: Vec<NamedCatalog>,
-    /// Whether the submodules of all modules were known in time.
-    pub(super) is_complete: bool,
-}
-
 impl CatalogDirectory {
-    /// Searches the names and the submodules. An empty `query` finds all catalogs.
+    /// Searches the names and the submodules, and returns the best match first. An empty `query` finds all
+    /// catalogs. Also returns whether the submodules of all modules were known in time.
     pub(super) async fn search(
         &self,
         state: &Arc<ServerState>,
         query: &str,
-    ) -> Result<SearchResults, RequestError> {
+    ) -> Result<(Vec<NamedCatalog>, bool), RequestError> {
         let ids = state.mirror.backend().catalog_ids().await?;
         let is_complete = query.is_empty() || SubmoduleIndex::update(state, ids.clone()).await;
 
-        let names = stream::iter(ids).map(|id| self.name(state, id));
-        let all: Vec<NamedCatalog> = names.buffered(MAX_CONCURRENT_READS).collect().await;
+        let names = stream::iter(ids).map(|id| async move { (self.name(state, &id).await, id) });
+        let all: Vec<_> = names.buffered(MAX_CONCURRENT_READS).collect().await;
 
         let query = SearchQuery::parse(query);
         let mut found = Vec::new();
-        for named in all {
-            if let Some(hit) = query.find(&named.id, &named.name, &state.submodules.get(&named.id))
-            {
-                found.push((hit.rank, NamedCatalog { submodules: hit.submodules, ..named }));
+        for (name, id) in all {
+            if let Some(hit) = query.find(&id, &name, &state.submodules.get(&id)) {
+                found.push((hit.rank, NamedCatalog { id, name, submodules: hit.submodules }));
             }
         }
         found.sort_by_cached_key(|(rank, named)| {
             (*rank, CatalogKind::new(&named.id), named.name.to_lowercase())
         });
 
-        let found = found.into_iter().map(|(_, named)| named).collect();
-        Ok(SearchResults { found, is_complete })
+        Ok((found.into_iter().map(|(_, named)| named).collect(), is_complete))
     }
 
-    async fn name(&self, state: &ServerState, id: CatalogId) -> NamedCatalog {
-        let name = match &id {
-            CatalogId::Provider(addr) => addr.to_string(),
-            CatalogId::Module(addr) => addr.to_string(),
-            CatalogId::Repository(_) | CatalogId::Archive(_) => self.source(state, &id).await,
-        };
-        NamedCatalog { id, name, submodules: Vec::new() }
-    }
-
-    /// The module source of a repository or archive catalog, or its id if the catalog cannot be
-    /// read.
-    async fn source(&self, state: &ServerState, id: &CatalogId) -> String {
+    /// The address or the module source of a catalog, or its id if that needs a catalog that cannot be read.
+    async fn name(&self, state: &ServerState, id: &CatalogId) -> String {
+        if id.registry().is_some() {
+            return id.name();
+        }
         if let Some(source) = self.sources.lock().get(id) {
             return source.clone();
         }

@@ -13,7 +13,7 @@ use provender_packages::report::pluralize;
 
 use crate::catalogs::CachedCatalog;
 use crate::error::RequestError;
-use crate::page::directory::{CatalogKind, MAX_CONCURRENT_READS, NamedCatalog, SearchResults};
+use crate::page::directory::{CatalogKind, MAX_CONCURRENT_READS, NamedCatalog};
 use crate::page::search::SearchQuery;
 use crate::page::widgets::{Pagination, Title, parameter, query_link};
 use crate::page::{layout, setup, status, widgets};
@@ -33,7 +33,7 @@ pub(super) async fn render(
     let kind_name = parameter(request, "kind");
     let kind = CatalogKind::ALL.into_iter().find(|kind| kind.name() == kind_name);
 
-    let SearchResults { found: all, is_complete } = state.directory.search(state, &query).await?;
+    let (all, is_complete) = state.directory.search(state, &query).await?;
     let tabs = tabs(&all, &query, kind);
 
     let is_shown =

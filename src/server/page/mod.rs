@@ -7,11 +7,10 @@
 //! - `package` shows one catalog, with the block from `usage`. `setup` shows the client settings.
 //! - `module` adds the README, inputs and outputs from the package of a registry module.
 //! - `status` shows the size, the upstreams and what needs attention.
-//! - `errors` shows a failure, asks for a token, or says why a visitor is not signed in.
-//! - `layout` is the frame of every page, and `widgets` the parts that pages share.
+//! - `layout` is the frame of every page, and shows errors and the sign-in. `widgets` has the parts that
+//!   pages share.
 
 mod directory;
-mod errors;
 mod home;
 mod layout;
 mod module;
@@ -29,7 +28,7 @@ use axum::http::request::Parts;
 use axum::response::{IntoResponse, Response};
 
 pub(super) use directory::CatalogDirectory;
-pub(super) use errors::{error, signed_out, token_form};
+pub(super) use layout::{error, signed_out, token_form};
 pub(super) use module::{DocumentationCache, SubmoduleIndex};
 
 use crate::error::RequestError;
@@ -47,7 +46,7 @@ pub(super) async fn get(
         PageRoute::Home => root(state, request).await,
         PageRoute::Setup => setup::get(state, request).await,
         PageRoute::Package(Some(id)) => package::get(state, id, request).await,
-        PageRoute::Package(None) => Ok(errors::not_found(request, &maud::html! {})),
+        PageRoute::Package(None) => Ok(layout::not_found(request, &maud::html! {})),
         PageRoute::Style => Ok(asset("text/css; charset=utf-8", include_str!("style.css"))),
         PageRoute::Script => Ok(asset("text/javascript; charset=utf-8", include_str!("copy.js"))),
         PageRoute::Icon => Ok(asset("image/svg+xml", include_str!("icon.svg"))),

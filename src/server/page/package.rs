@@ -18,9 +18,8 @@ use provender_settings::{Rule, RuleAction, format_utc_minute};
 
 use crate::error::RequestError;
 use crate::page::directory::CatalogKind;
-use crate::page::usage::{AddressHost, address_host};
 use crate::page::widgets::{self, Pagination, Title, parameter, query_link};
-use crate::page::{errors, layout, module, status, usage};
+use crate::page::{layout, module, status, usage};
 use crate::policy::ReloadablePolicy;
 use crate::protocol::discovery::find_catalog;
 use crate::state::ServerState;
@@ -63,7 +62,7 @@ pub(super) async fn get(
     }
     state.check_suspects(Some(&catalog.id)).await;
 
-    let usage = page.usage(Box::pin(address_host(state, &catalog, page.entry)).await);
+    let usage = page.usage(&Box::pin(usage::address(state, &catalog, page.entry)).await);
     let notices = status::for_package(state, &catalog);
     Ok(layout::page(request, &catalog.name(), &page.render(&notices, &usage, &documentation)))
 }
@@ -92,7 +91,7 @@ fn unknown_version(request: &Parts, catalog: &Catalog) -> Response {
             }
         }
     };
-    errors::not_found(request, &details)
+    layout::not_found(request, &details)
 }
 
 impl<'a> PackagePage<'a> {
@@ -112,27 +111,15 @@ impl<'a> PackagePage<'a> {
             .retain(|entry| entry.id().version().is_none_or(|version| is_requested(&version)));
         let entry = widgets::latest(&candidates)?;
 
-        let tags = if let EntryContents::Repository(repository) = entry.contents() {
-            repository.tags()
-        } else {
-            vec![]
-        };
+        let tags = catalog.repository().map(Repository::tags).unwrap_or_default();
         let tag = tags.iter().find(|(tag, _)| is_requested(tag)).map(|&(tag, _)| tag.to_owned());
         let version = entry.id().version().or(tag);
         if !requested.is_empty() && version.is_none() {
             return None;
         }
 
-        Some(Self {
-            request,
-            policy,
-            catalog,
-            entries,
-            entry,
-            version,
-            submodule: parameter(request, "submodule"),
-            tags,
-        })
+        let submodule = parameter(request, "submodule");
+        Some(Self { request, policy, catalog, entries, entry, version, submodule, tags })
     }
 
     /// The 404 for a submodule that the selected version lacks, with a link to that version.
@@ -144,7 +131,7 @@ impl<'a> PackagePage<'a> {
                 " has no submodule " code { bdi { (self.submodule) } } " to show."
             }
         };
-        errors::not_found(self.request, &details)
+        layout::not_found(self.request, &details)
     }
 
     fn render(&self, notices: &Markup, usage: &Markup, documentation: &Markup) -> Markup {
@@ -194,7 +181,7 @@ impl<'a> PackagePage<'a> {
         }
     }
 
-    fn usage(&self, host: AddressHost) -> Markup {
+    fn usage(&self, address: &str) -> Markup {
         let status = self.entry.status();
         let version = self.version.as_deref();
 
@@ -205,7 +192,7 @@ impl<'a> PackagePage<'a> {
                 }
                 section {
                     h2 { "Use it" }
-                    (widgets::code_block("main.tf", &self.usage_block(host)))
+                    (widgets::code_block("main.tf", &self.usage_block(address)))
                 }
             } @else {
                 section.notice.(widgets::status_label(status).1) {
@@ -216,13 +203,13 @@ impl<'a> PackagePage<'a> {
         }
     }
 
-    fn usage_block(&self, host: AddressHost) -> String {
+    fn usage_block(&self, address: &str) -> String {
         let version = self.version.as_deref();
 
         if self.submodule.is_empty() {
-            usage::block(self.catalog, self.entry, version, host)
+            usage::block(self.catalog, self.entry, version, address)
         } else {
-            usage::submodule_block(self.catalog, version.unwrap_or_default(), &self.submodule, host)
+            usage::submodule_block(address, version.unwrap_or_default(), &self.submodule)
         }
     }
 

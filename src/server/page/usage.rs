@@ -5,32 +5,23 @@ use provender_mirror::{Catalog, CatalogId, Entry, EntryContents};
 
 use crate::state::ServerState;
 
-/// Whether a snippet spells out the registry's host.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum AddressHost {
-    Shown,
-    /// Each tool takes the package from its own registry. With the other tool's host, it would lock
-    /// a provider twice.
-    Omitted,
-}
-
-/// Omits the host only if the server also has the release for the other tool's registry. That tool
-/// would otherwise bypass the mirror, or fail.
-pub(super) async fn address_host(
-    state: &ServerState,
-    catalog: &Catalog,
-    entry: &Entry,
-) -> AddressHost {
-    let Some((tool, counterpart)) = counterpart(&catalog.id) else { return AddressHost::Shown };
+/// The name of a package in a snippet. It lacks the host if the server also has the release for the other
+/// tool's registry, so that each tool takes it from its own, and locks a provider only once. Without that
+/// release, the other tool would bypass the mirror, or fail.
+pub(super) async fn address(state: &ServerState, catalog: &Catalog, entry: &Entry) -> String {
+    let name = catalog.name();
+    let Some((tool, counterpart)) = counterpart(&catalog.id) else { return name };
 
     let is_pulled = state.pull_through.as_ref().is_some_and(|pull| {
         pull.upstreams.hosts().any(|host| host.to_string() == tool.default_host())
     });
-    let is_stored = state.catalogs.get(&counterpart).await.is_ok_and(|other| {
-        other.catalog.get(&entry.id()).is_some_and(|entry| entry.status().is_listed())
-    });
+    let other = state.catalogs.get(&counterpart).await;
+    let is_stored = other.is_ok_and(|other| other.catalog.is_listed(&entry.id()));
 
-    if is_pulled || is_stored { AddressHost::Omitted } else { AddressHost::Shown }
+    match name.split_once('/') {
+        Some((_, short)) if is_pulled || is_stored => short.to_owned(),
+        Some(_) | None => name,
+    }
 }
 
 /// For a package of one tool's default registry: the other tool, and the same name in its registry.
@@ -43,23 +34,8 @@ fn counterpart(id: &CatalogId) -> Option<(Tool, CatalogId)> {
     Some((other, format!("{kind}/{}/{name}", other.default_host()).parse().ok()?))
 }
 
-impl AddressHost {
-    fn apply(self, address: &str) -> &str {
-        match self {
-            Self::Shown => address,
-            Self::Omitted => address.split_once('/').map_or(address, |(_, name)| name),
-        }
-    }
-}
-
-/// HCL for `entry`. `tag` selects a tag of a repository.
-pub(super) fn block(
-    catalog: &Catalog,
-    entry: &Entry,
-    tag: Option<&str>,
-    host: AddressHost,
-) -> String {
-    let name = catalog.name();
+/// HCL for `entry`, whose [`address`] is `name`. `tag` selects a tag of a repository.
+pub(super) fn block(catalog: &Catalog, entry: &Entry, tag: Option<&str>, name: &str) -> String {
     let version = entry.id().version().unwrap_or_default();
 
     match (&catalog.id, entry.contents()) {
@@ -67,35 +43,29 @@ pub(super) fn block(
             r#"terraform {{
   required_providers {{
     {} = {{
-      source  = "{}"
+      source  = "{name}"
       version = "{version}"
     }}
   }}
 }}"#,
-            label(addr.ty()),
-            host.apply(&name)
+            label(addr.ty())
         ),
-        (CatalogId::Module(addr), _) => registry_block(addr.name(), host.apply(&name), &version),
+        (CatalogId::Module(addr), _) => registry_block(addr.name(), name, &version),
         (_, EntryContents::Repository(repository)) => {
             let url = repository.urls.first().cloned().unwrap_or_else(|| format!("https://{name}"));
             let query = tag.map(|tag| format!("?ref={}", escape_component(tag.as_bytes())));
-            source_block(&name, &format!("git::{url}{}", query.unwrap_or_default()))
+            source_block(name, &format!("git::{url}{}", query.unwrap_or_default()))
         }
         (_, EntryContents::Provider(_) | EntryContents::Module(_) | EntryContents::Archive(_)) => {
-            source_block(&name, &name)
+            source_block(name, name)
         }
     }
 }
 
 /// HCL for the directory `path` in a version of a registry module.
-pub(super) fn submodule_block(
-    catalog: &Catalog,
-    version: &str,
-    path: &str,
-    host: AddressHost,
-) -> String {
+pub(super) fn submodule_block(address: &str, version: &str, path: &str) -> String {
     let name = path.rsplit('/').next().unwrap_or_default();
-    registry_block(name, &format!("{}//{path}", host.apply(&catalog.name())), version)
+    registry_block(name, &format!("{address}//{path}"), version)
 }
 
 fn registry_block(name: &str, source: &str, version: &str) -> String {

@@ -23,6 +23,9 @@ const MAX_CONCURRENT_SERIES: usize = 8;
 /// The most dates that are requested at once in one series.
 const MAX_BATCH_LEN: usize = 8;
 
+/// The response of an origin, which may have no date.
+type DateResult = Result<Option<Timestamp>, Diagnostic>;
+
 /// A group of versions that are assumed to be released in ascending order: the patches of one minor
 /// version, or the `X.Y.0` releases of one major version. All versions together have no such order,
 /// because older minor versions get patches, too.
@@ -36,15 +39,13 @@ struct VersionSeries {
 impl ReloadablePolicy {
     /// Requests the dates that decide which of the upstream `versions` are held back. Dates that
     /// are still unknown at `deadline` are left for the next call.
-    pub(crate) async fn fetch_release_dates<F>(
+    pub(crate) async fn fetch_release_dates<F: Future<Output = DateResult>>(
         &self,
         catalog: &Catalog,
         versions: impl IntoIterator<Item = EntryId>,
         deadline: Instant,
         date: impl Fn(EntryId) -> F,
-    ) where
-        F: Future<Output = Result<Option<Timestamp>, Diagnostic>>,
-    {
+    ) {
         let rules = self.current();
         let limited = versions
             .into_iter()
@@ -76,7 +77,7 @@ impl ReloadablePolicy {
         &self,
         catalog: &Catalog,
         id: &EntryId,
-        date: impl Future<Output = Result<Option<Timestamp>, Diagnostic>>,
+        date: impl Future<Output = DateResult>,
     ) -> Result<Result<(), RequestError>, Diagnostic> {
         if self.needs_date(catalog, id) {
             self.upstream_date(catalog, id, date).await?;
@@ -90,23 +91,28 @@ impl ReloadablePolicy {
         &self,
         catalog: &Catalog,
         id: &EntryId,
-        date: impl Future<Output = Result<Option<Timestamp>, Diagnostic>>,
-    ) -> Result<Option<Timestamp>, Diagnostic> {
+        date: impl Future<Output = DateResult>,
+    ) -> DateResult {
         if let Some(known) = self.known_date(&catalog.id, id) {
             return Ok(known);
         }
 
         let date = date.await?;
-        self.cache_date(catalog, id, date);
+        self.0.dates.lock().put((catalog.id.clone(), id.clone()), date);
+        if catalog.get(id).is_some_and(|entry| *entry.status() != self.status(catalog, id, None)) {
+            self.invalidate_catalogs();
+        }
         Ok(date)
     }
 
     /// Requests the release dates of `series`, newest first, until a version is allowed or the
     /// origin fails.
-    async fn search<F>(&self, catalog: &Catalog, series: Vec<EntryId>, date: &impl Fn(EntryId) -> F)
-    where
-        F: Future<Output = Result<Option<Timestamp>, Diagnostic>>,
-    {
+    async fn search<F: Future<Output = DateResult>>(
+        &self,
+        catalog: &Catalog,
+        series: Vec<EntryId>,
+        date: &impl Fn(EntryId) -> F,
+    ) {
         let mut rest = &series[..];
         let mut batch_len = 1;
 
@@ -123,15 +129,12 @@ impl ReloadablePolicy {
         }
     }
 
-    async fn ends_search<F>(
+    async fn ends_search<F: Future<Output = DateResult>>(
         &self,
         catalog: &Catalog,
         id: &EntryId,
         date: &impl Fn(EntryId) -> F,
-    ) -> bool
-    where
-        F: Future<Output = Result<Option<Timestamp>, Diagnostic>>,
-    {
+    ) -> bool {
         match self.check_upstream(catalog, id, async { date(id.clone()).await }).await {
             Ok(checked) => checked.is_ok(),
             Err(error) => {
@@ -153,14 +156,6 @@ impl ReloadablePolicy {
         id: &EntryId,
     ) -> Option<Option<Timestamp>> {
         self.0.dates.lock().get(&(catalog.clone(), id.clone())).copied()
-    }
-
-    fn cache_date(&self, catalog: &Catalog, id: &EntryId, date: Option<Timestamp>) {
-        self.0.dates.lock().put((catalog.id.clone(), id.clone()), date);
-
-        if catalog.get(id).is_some_and(|entry| *entry.status() != self.status(catalog, id, None)) {
-            self.invalidate_catalogs();
-        }
     }
 }
 

@@ -28,7 +28,7 @@ use provender_mirror::{Catalog, CatalogId, Entry, EntryId, Mirror, Status};
 use crate::reload::{Reloadable, StaleValue};
 
 pub(crate) use rules::PolicyFiles;
-pub(super) use rules::{Rules, provider_release};
+pub(super) use rules::Rules;
 
 /// How many dates are cached. They take about 20 MiB.
 const MAX_DATES: NonZeroUsize = NonZeroUsize::new(50_000).unwrap();
@@ -41,10 +41,9 @@ const REMOTE_POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// The server loads the rules at startup, and again when the project file or a key file changes.
 /// They apply only to catalogs in memory, and are never written to the mirror. After an invalid
 /// edit, the previous rules stay in effect.
-#[derive(Debug, Clone)]
+#[derive(Clone)]
 pub(crate) struct ReloadablePolicy(Arc<PolicyState>);
 
-#[derive(Debug)]
 struct PolicyState {
     rules: Reloadable<Rules>,
     combined: Mutex<CombinedRules>,
@@ -77,7 +76,7 @@ pub(super) struct CatalogWithPolicy {
 impl ReloadablePolicy {
     /// Reads the rules from `files`. Fails if a file is invalid.
     pub(crate) fn load(files: PolicyFiles) -> Result<Self, Diagnostic> {
-        let rules = Reloadable::load("rules", files.paths(), move || files.read())?;
+        let rules = Reloadable::load("rules", files.paths(), move || files.read(), None)?;
         let dates = Mutex::new(LruCache::sparse(MAX_DATES));
         let combined = Mutex::new(CombinedRules { files: rules.current(), rules: rules.current() });
         let next_poll = Mutex::new(Instant::now());
@@ -152,7 +151,7 @@ impl ReloadablePolicy {
 
     /// The release date of a version: the latest of its stored dates and its origin's date.
     pub(super) fn released(&self, catalog: &Catalog, id: &EntryId) -> Option<Timestamp> {
-        let signed = catalog.get(id).and_then(|entry| provider_release(entry)?.signed_at());
+        let signed = catalog.get(id).and_then(|entry| entry.release()?.signed_at());
         let stored = catalog.get(id).and_then(Entry::released);
         signed.max(stored).max(self.known_date(&catalog.id, id).flatten())
     }

@@ -8,10 +8,9 @@ use std::time::Duration;
 use jiff::Timestamp;
 
 use provender_foundation::diagnostic::Diagnostic;
-use provender_mirror::catalog::ProviderRelease;
 use provender_mirror::policy::{MirrorRules, Subject};
 use provender_mirror::trust::TrustPolicy;
-use provender_mirror::{Catalog, CatalogId, Entry, EntryContents, EntryId, RecordedRules, Status};
+use provender_mirror::{Catalog, CatalogId, Entry, EntryId, RecordedRules, Status};
 use provender_protocols::signature::{KnownSignersFile, SignerFiles};
 use provender_settings::{LoadedProjectFile, ProjectSettings, ReleaseRules};
 
@@ -78,7 +77,7 @@ impl Rules {
     /// otherwise keep serving packages that a revoked key has signed (promise 3).
     fn untrusted(&self, catalog: &Catalog, entry: &Entry) -> Option<Status> {
         let CatalogId::Provider(addr) = &catalog.id else { return None };
-        let digests = provider_release(entry)?.signing_keys().into_iter();
+        let digests = entry.release()?.signing_keys().into_iter();
         let keys: Vec<_> = digests.filter_map(|digest| catalog.keys().get(digest)).collect();
 
         let trust = self.trust.with_pinned_keys(catalog);
@@ -90,11 +89,6 @@ impl Rules {
 
         checked.err().map(|error| Status::Denied { reason: Some(error.to_string()) })
     }
-}
-
-pub(crate) fn provider_release(entry: &Entry) -> Option<&ProviderRelease> {
-    let EntryContents::Provider(release) = entry.contents() else { return None };
-    Some(release)
 }
 
 /// The project files, key files and options from which a server's rules are built.

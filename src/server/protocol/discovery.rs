@@ -94,9 +94,7 @@ async fn only_repeats_denials(
     else {
         return Ok(false);
     };
-    if let (Some(pull), Some((host, _))) = (&state.pull_through, catalog_namespace(&first))
-        && pull.upstreams.has_registry(&host)
-    {
+    if first.registry().is_some_and(|host| state.pulls_from(host)) {
         return Ok(false);
     }
 
@@ -106,9 +104,7 @@ async fn only_repeats_denials(
     }
 
     let second = state.catalog_or_empty(&second).await?;
-    Ok(first
-        .entries()
-        .all(|entry| second.get(&entry.id()).is_some_and(|other| other.status().is_denied())))
+    Ok(first.entries().all(|entry| second.is_denied(&entry.id())))
 }
 
 fn catalog_id(route: &UnqualifiedRoute, host: &str) -> Option<CatalogId> {
@@ -172,7 +168,7 @@ async fn is_own(
     host: &Hostname,
     route: &UnqualifiedRoute,
 ) -> Result<bool, RequestError> {
-    if state.pull_through.as_ref().is_some_and(|pull| pull.upstreams.has_registry(host)) {
+    if state.pulls_from(host) {
         return Ok(true);
     }
 
@@ -275,43 +271,27 @@ impl Namespaces {
         let modules = modules.map(|id| (id.folded_name(), id.clone())).collect();
 
         for batch in ids.chunks(MAX_CONCURRENT_READS) {
-            let reads: Vec<_> =
-                batch.iter().map(|id| new_own_namespace(state, id, &published)).collect();
-            let found = join_all(reads).await;
+            // A namespace that is known to have published releases needs no reading.
+            let mut unknown: Vec<_> =
+                batch.iter().filter_map(|id| Some((id, catalog_namespace(id)?.1))).collect();
+            unknown.retain(|(_, namespace)| !published.contains(namespace));
 
-            for (id, result) in batch.iter().zip(found) {
-                match result {
-                    Ok(namespace) => published.extend(namespace),
-                    Err(_) => unreadable.extend(catalog_namespace(id).map(|(_, name)| name)),
+            let reads: Vec<_> = unknown.iter().map(|(id, _)| state.catalog_or_empty(id)).collect();
+            let catalogs = join_all(reads).await;
+            for ((_, namespace), catalog) in unknown.into_iter().zip(catalogs) {
+                match catalog {
+                    Ok(catalog) => {
+                        published.extend(catalog.has_own_releases().then_some(namespace))
+                    }
+                    Err(_) => unreadable.extend([namespace]),
                 }
             }
         }
 
-        let list = NamespaceList {
-            names,
-            modules,
-            published,
-            unreadable,
-            expires: Instant::now() + NAMESPACES_TTL,
-        };
+        let expires = Instant::now() + NAMESPACES_TTL;
+        let list = NamespaceList { names, modules, published, unreadable, expires };
         Ok(Arc::clone(cached.insert(Arc::new(list))))
     }
-}
-
-/// The namespace of the catalog `id`, if the catalog has releases from `provender publish` and the
-/// namespace is not `known` yet.
-async fn new_own_namespace(
-    state: &ServerState,
-    id: &CatalogId,
-    known: &HashSet<String>,
-) -> Result<Option<String>, RequestError> {
-    let Some((_, namespace)) = catalog_namespace(id) else { return Ok(None) };
-    if known.contains(&namespace) {
-        return Ok(None);
-    }
-
-    let catalog = state.catalog_or_empty(id).await?;
-    Ok(catalog.has_own_releases().then_some(namespace))
 }
 
 /// The host of a provider or module, and its namespace in lower case.

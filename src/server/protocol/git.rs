@@ -39,8 +39,8 @@ const SERVICE_LINE: &[u8] = b"001e# service=git-upload-pack\n0000";
 /// The server's temporary clones of mirrored repositories, on which it runs `git upload-pack`.
 #[derive(Debug)]
 pub(crate) struct Repositories {
-    git: GitClient,
-    copies: RepositoryCopies,
+    pub(crate) git: GitClient,
+    pub(crate) copies: RepositoryCopies,
     processes: Arc<Semaphore>,
 }
 
@@ -48,11 +48,6 @@ impl Repositories {
     pub(crate) fn new(git: GitClient) -> Self {
         let processes = Arc::new(Semaphore::new(MAX_PROCESSES));
         Self { git, copies: RepositoryCopies::default(), processes }
-    }
-
-    /// Deletes the server's temporary clone of a repository, if there is one.
-    pub(crate) async fn discard_copy(&self, id: &CatalogId) {
-        *self.copies.lock(id).await = None;
     }
 }
 
@@ -65,7 +60,26 @@ pub(crate) async fn respond(
     body: Body,
 ) -> Result<Response, RequestError> {
     let body = read_request(route, request, body).await?;
-    upload_pack(Arc::clone(state), address, route, protocol(request), body).await
+    let id = parse_repository(address)?;
+    let _in_use = state.capacity.protect(&id, &EntryId::Source);
+    let is_miss = pull_through::git::prepare(state, address, body.as_deref()).await?;
+
+    let catalog = state.catalog_or_empty(&id).await?;
+    state.activity.record_request(&id, files::listed_entry(&catalog, &EntryId::Source)?);
+
+    // The task continues if the client disconnects, so that a retry finds the repository already cloned.
+    let state = Arc::clone(state);
+    let protocol = protocol(request);
+    let task = tokio::spawn(async move {
+        let output = start_git(&state, &catalog, protocol, body).await;
+        if output.is_err() {
+            state.notices.suspect(&id, catalog.files().map(|bundle| bundle.path));
+        }
+        output
+    });
+
+    let response = response(route, task.await.expect("the task neither panics nor is cancelled")?);
+    Ok(if is_miss { mark_miss(response) } else { response })
 }
 
 /// The input for `git upload-pack`; `None` if the client asks for the refs.
@@ -118,33 +132,6 @@ fn decompress(body: &[u8]) -> Result<Bytes, RequestError> {
     }
 }
 
-async fn upload_pack(
-    state: Arc<ServerState>,
-    address: &str,
-    route: GitRoute,
-    protocol: WireProtocol,
-    request: Option<Bytes>,
-) -> Result<Response, RequestError> {
-    let _in_use = state.capacity.protect(&parse_repository(address)?, &EntryId::Source);
-    let is_miss = pull_through::git::prepare(&state, address, request.as_deref()).await?;
-    let catalog = find_repository(&state, address).await?;
-
-    // The task continues if the client disconnects, so that a retry finds the repository already
-    // cloned.
-    let body = tokio::spawn(async move {
-        let body = start_git(&state, &catalog, protocol, request).await;
-        if body.is_err() {
-            let bundles = catalog.entries().flat_map(|entry| entry.files(&catalog.id));
-            state.notices.suspect(&catalog.id, bundles.map(|bundle| bundle.path));
-        }
-        body
-    });
-    let body = body.await.expect("the task neither panics nor is cancelled")?;
-
-    let response = response(route, body);
-    Ok(if is_miss { mark_miss(response) } else { response })
-}
-
 /// The catalog for `HOST/PATH`.
 pub(crate) fn parse_repository(address: &str) -> Result<CatalogId, RequestError> {
     // Validate the path, with two exceptions: `git@HOST:/PATH` arrives with two slashes, and some
@@ -153,15 +140,6 @@ pub(crate) fn parse_repository(address: &str) -> Result<CatalogId, RequestError>
 
     // Use `ssh`, because URL parsing would drop the default port of `https` from the name.
     repository_id(&format!("ssh://{address}")).ok_or_else(RequestError::not_found)
-}
-
-async fn find_repository(state: &ServerState, name: &str) -> Result<Arc<Catalog>, RequestError> {
-    let id = parse_repository(name)?;
-    let catalog = state.catalog_or_empty(&id).await?;
-
-    let entry = files::listed_entry(&catalog, &EntryId::Source)?;
-    state.activity.record_request(&id, entry);
-    Ok(catalog)
 }
 
 impl ServerState {

@@ -27,13 +27,6 @@ use crate::state::ServerState;
 const DEFAULT_LIMIT: usize = 15;
 const MAX_LIMIT: usize = 100;
 
-#[derive(Default)]
-struct Page {
-    packages: Vec<ListingEntry>,
-    /// The offset of the next page; `None` on the last page.
-    next_offset: Option<usize>,
-}
-
 /// Responds with one page of the stored packages that have a version to download.
 pub(crate) async fn get(
     state: &ServerState,
@@ -52,16 +45,13 @@ pub(crate) async fn get(
     }
 
     let stored = state.mirror.backend().catalog_ids().await?;
-    let page = read_page(state, select(&stored, &hosts, route), offset, limit).await?;
+    let (packages, next_offset) =
+        read_page(state, select(&stored, &hosts, route), offset, limit).await?;
 
-    let meta = PageMeta {
-        limit: Some(limit),
-        current_offset: Some(offset),
-        next_offset: page.next_offset,
-    };
+    let meta = PageMeta { limit: Some(limit), current_offset: Some(offset), next_offset };
     let document = match route.service {
-        Service::Providers => ListingPage { meta, providers: Some(page.packages), modules: None },
-        Service::Modules => ListingPage { meta, providers: None, modules: Some(page.packages) },
+        Service::Providers => ListingPage { meta, providers: Some(packages), modules: None },
+        Service::Modules => ListingPage { meta, providers: None, modules: Some(packages) },
     };
 
     Ok(Reply::Metadata(to_json(&document)))
@@ -75,9 +65,7 @@ fn number(request: &Parts, name: &str) -> Result<Option<usize>, RequestError> {
 /// Fails with 501 if the server pulls from `host`. The mirror has only some of that registry's
 /// packages, so a listing would be incomplete.
 async fn refuse_upstream(state: &ServerState, host: &Hostname) -> Result<(), RequestError> {
-    let is_upstream =
-        state.pull_through.as_ref().is_some_and(|pull| pull.upstreams.has_registry(host));
-    if !is_upstream || state.is_origin_of_host(host).await? {
+    if !state.pulls_from(host) || state.is_origin_of_host(host).await? {
         return Ok(());
     }
 
@@ -108,62 +96,56 @@ fn select(stored: &[CatalogId], hosts: &[Hostname], route: &ListingRoute) -> Vec
 }
 
 /// Lists the packages among the `limit` catalogs at `offset`, and reads ahead to find the start of
-/// the next page. Fails if a catalog is unreadable.
+/// the next page. That is `None` on the last page. Fails if a catalog is unreadable.
 async fn read_page(
     state: &ServerState,
     ids: Vec<CatalogId>,
     offset: usize,
     limit: usize,
-) -> Result<Page, RequestError> {
+) -> Result<(Vec<ListingEntry>, Option<usize>), RequestError> {
     let mut catalogs = stream::iter(ids.into_iter().enumerate().skip(offset))
         .map(|(position, id)| async move { (position, state.catalog_or_empty(&id).await) })
         .buffered(MAX_CONCURRENT_READS);
 
-    let mut page = Page::default();
+    let mut packages = Vec::new();
     while let Some((position, catalog)) = catalogs.next().await {
         let catalog = catalog?;
         let Some(package) = describe(&catalog) else { continue };
 
         if position - offset >= limit {
-            page.next_offset = Some(position);
-            break;
+            return Ok((packages, Some(position)));
         }
-        page.packages.push(package);
+        packages.push(package);
     }
-
-    Ok(page)
+    Ok((packages, None))
 }
 
 /// A package with its newest version, which is a prerelease only if it has no other. `None` if
 /// clients can download no version.
 fn describe(catalog: &Catalog) -> Option<ListingEntry> {
-    match &catalog.id {
+    let (namespace, name, system, version) = match &catalog.id {
         CatalogId::Provider(addr) => {
             let releases = index::listed_releases(catalog).filter(|release| release.has_archives());
             let versions = releases.map(|release| &release.version);
             let version = versions.max_by_key(|version| (!version.is_prerelease(), *version))?;
 
-            Some(ListingEntry {
-                namespace: addr.namespace().to_owned(),
-                name: addr.ty().to_owned(),
-                provider: None,
-                version: Some(version.to_string()),
-                internal: None,
-            })
+            (addr.namespace(), addr.ty(), None, version.to_string())
         }
         CatalogId::Module(addr) => {
             let version = newest_module_version(catalog)?;
 
-            Some(ListingEntry {
-                namespace: addr.namespace().to_owned(),
-                name: addr.name().to_owned(),
-                provider: Some(addr.target_system().to_owned()),
-                version: Some(version.to_string()),
-                internal: None,
-            })
+            (addr.namespace(), addr.name(), Some(addr.target_system()), version.to_string())
         }
-        CatalogId::Repository(_) | CatalogId::Archive(_) => None,
-    }
+        CatalogId::Repository(_) | CatalogId::Archive(_) => return None,
+    };
+
+    Some(ListingEntry {
+        namespace: namespace.to_owned(),
+        name: name.to_owned(),
+        provider: system.map(str::to_owned),
+        version: Some(version),
+        internal: None,
+    })
 }
 
 fn newest_module_version(catalog: &Catalog) -> Option<&ModuleVersion> {

@@ -14,7 +14,6 @@ use provender_protocols::registry::PackageResponse;
 
 use crate::catalogs::{CachedCatalog, DocumentKey};
 use crate::error::RequestError;
-use crate::policy::provider_release;
 use crate::protocol::files::{listed_entry, send_listed, stored_date};
 use crate::protocol::reply::{Reply, Urls, to_json};
 use crate::pull_through::providers::Provider;
@@ -31,7 +30,7 @@ pub(crate) async fn get(
     request: &Parts,
 ) -> Result<Reply, RequestError> {
     if let Some(pull) = &state.pull_through {
-        pull.adoptions.adopt(&state.mirror, addr).await;
+        pull.adopt(&state.mirror, addr).await;
         state.policy.poll_recorded(&state.mirror).await;
     }
 
@@ -115,7 +114,7 @@ fn metadata(
 
     stored.document(key, |catalog| {
         let response = match &state.pull_through {
-            Some(pull) => pull.checksums.issue(catalog, id, urls)?,
+            Some(pull) => pull.package_response(catalog, id, urls)?,
             None => package_response(catalog, id, urls)?,
         };
 
@@ -159,5 +158,5 @@ fn listed_release<'c>(
     version: &Version,
 ) -> Result<&'c ProviderRelease, RequestError> {
     let entry = listed_entry(catalog, &EntryId::Provider(version.clone()))?;
-    provider_release(entry).ok_or_else(RequestError::not_found)
+    entry.release().ok_or_else(RequestError::not_found)
 }

@@ -3,9 +3,6 @@
 //! A client gets them in three requests, and the publisher may sign again in between. So the
 //! response with the key names the other two by a digest.
 
-use std::sync::Arc;
-use std::time::Duration;
-
 use provender_foundation::address::PackageId;
 use provender_foundation::hash::Sha256Digest;
 use provender_mirror::Catalog;
@@ -15,21 +12,11 @@ use provender_protocols::registry::PackageResponse;
 use crate::error::RequestError;
 use crate::protocol::providers::package_response;
 use crate::protocol::reply::Urls;
-use crate::pull_through::cache::ResponseCache;
+use crate::pull_through::PullThrough;
 
-/// The SHA256SUMS documents and signatures to which recent responses have linked, by package and
-/// digest.
-#[derive(Debug)]
-pub(crate) struct IssuedChecksums(ResponseCache<(PackageId, Sha256Digest), Checksums>);
-
-impl IssuedChecksums {
-    pub(super) fn new() -> Self {
-        // Keys contain the digest of their value, so entries never become stale.
-        Self(ResponseCache::new(Duration::MAX))
-    }
-
+impl PullThrough {
     /// Builds the registry response for a package, and caches the checksums that its URLs refer to.
-    pub(crate) fn issue(
+    pub(crate) fn package_response(
         &self,
         catalog: &Catalog,
         id: &PackageId,
@@ -42,12 +29,8 @@ impl IssuedChecksums {
         let digest = digest(checksums);
         let response = package_response(catalog, id, &urls.for_checksums(&id.platform, digest))?;
 
-        self.0.insert((id.clone(), digest), checksums.clone());
+        self.checksums.insert((id.clone(), digest), checksums.clone());
         Ok(response)
-    }
-
-    pub(super) fn get(&self, id: &PackageId, digest: Sha256Digest) -> Option<Arc<Checksums>> {
-        self.0.fresh(&(id.clone(), digest))
     }
 }
 

@@ -3,10 +3,9 @@
 
 use std::sync::Arc;
 
-use provender_foundation::address::{PackageId, ProviderAddr};
+use provender_foundation::address::ProviderAddr;
 use provender_foundation::diagnostic::{Diagnostic, with_causes};
 use provender_mirror::catalog::ProviderRelease;
-use provender_mirror::modules::is_release_unchanged;
 use provender_mirror::{Catalog, CatalogId, Entry, EntryContents, EntryId};
 use provender_packages::report::SilentReporter;
 
@@ -46,31 +45,23 @@ async fn ask_upstream(
     }
 
     // A cached list may be older than an outage or a withdrawal.
-    pull.providers.versions.expire(&catalog.id);
-    pull.modules.lists.expire(&catalog.id);
+    pull.provider_versions.expire(&catalog.id);
+    pull.module_versions.expire(&catalog.id);
     if !check_upstream(state, catalog).await {
         return Ok(false);
     }
 
-    let contents = catalog.get(entry).map(Entry::contents);
-    if let (CatalogId::Provider(addr), Some(EntryContents::Provider(release))) =
-        (&catalog.id, contents)
-    {
-        return has_archives(state, pull, catalog, addr, release).await;
+    match (&catalog.id, catalog.get(entry).map(Entry::contents)) {
+        (CatalogId::Provider(addr), Some(EntryContents::Provider(release))) => {
+            has_archives(state, pull, catalog, addr, release).await
+        }
+        (CatalogId::Module(addr), Some(EntryContents::Module(release))) => {
+            UpstreamMonitor::new(state, addr.hostname(), catalog)
+                .compare_module(addr, release)
+                .await
+        }
+        _ => Ok(false),
     }
-
-    let (CatalogId::Module(addr), EntryId::Module(version), Some((package, _))) =
-        (&catalog.id, entry, catalog.module_package(entry))
-    else {
-        return Ok(false);
-    };
-
-    let is_unchanged =
-        Box::pin(is_release_unchanged(&pull.module_origins(addr), addr, version, package)).await?;
-    if !is_unchanged {
-        UpstreamMonitor::new(state, addr.hostname(), catalog).record_replaced(entry).await;
-    }
-    Ok(is_unchanged)
 }
 
 /// Whether the upstream offers each stored archive of `release`. Fails if its signer is not trusted.
@@ -86,12 +77,7 @@ async fn has_archives(
     let trust = state.policy.current().trust.for_adding_to(catalog);
 
     for (platform, package) in &release.packages {
-        let id = PackageId {
-            addr: addr.clone(),
-            version: release.version.clone(),
-            platform: platform.clone(),
-        };
-        let meta = origins.source.package_meta(&id).await?;
+        let meta = origins.source.package_meta(&release.package_id(addr, platform)).await?;
         trust.check_signer(addr, meta.shasums().and_then(|sums| sums.verified.signer()))?;
 
         if meta.announced_digest() != Some(package.sha256)

@@ -12,7 +12,7 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
 use provender_foundation::hash::CommitId;
 use provender_mirror::catalog::Repository;
 use provender_mirror::git::{RepositoryCopy, refresh_repository};
-use provender_mirror::{Catalog, CatalogId, Entry, EntryId, Status};
+use provender_mirror::{Catalog, Entry, EntryId, Status};
 use provender_protocols::git::{GitSource, Refs};
 use provender_protocols::http::SpecifiedBy;
 
@@ -21,35 +21,22 @@ use crate::error::RequestError;
 use crate::protocol::git::parse_repository;
 use crate::pull_through::health::RequestKind;
 use crate::pull_through::monitor::UpstreamMonitor;
-use crate::pull_through::tasks::{SharedTasks, UpstreamWait, wait_for};
+use crate::pull_through::tasks::{UpstreamWait, wait_for};
 use crate::pull_through::{PullThrough, upstream_error, upstream_not_found, upstream_timeout};
 use crate::state::ServerState;
 
-const MAX_FETCHES: usize = 8;
 /// The timeout for listing an origin's refs. Clients share the request, so one that hangs would
 /// hide that the origin has recovered.
 const REFS_TIMEOUT: Duration = Duration::from_mins(1);
 
-/// The running fetches from git hosts, which concurrent requests share.
-#[derive(Debug)]
-pub(super) struct GitUpstream {
-    fetches: SharedTasks<(CatalogId, Option<CommitId>), FetchState>,
-}
-
 #[derive(Debug, Clone)]
-enum FetchState {
+pub(super) enum FetchState {
     /// The origin has listed its refs.
     Responding,
     Ended(Result<(), RequestError>),
 }
 
 type Fetch = watch::Receiver<Option<FetchState>>;
-
-impl GitUpstream {
-    pub(super) fn new() -> Self {
-        Self { fetches: SharedTasks::new(MAX_FETCHES) }
-    }
-}
 
 /// Fetches the refs or commits that a git client needs from the origin of `HOST/PATH`. Only the
 /// first request of a `git fetch` has no `body`. Returns whether that first request found the
@@ -79,7 +66,7 @@ async fn update_refs(state: &Arc<ServerState>, address: &str) -> Result<bool, Re
     let Some(upstream) = &state.pull_through else { return Ok(false) };
 
     // A fetch that is already running may have listed the refs before the client's push.
-    let was_running = upstream.git.fetches.is_running(&(parse_repository(address)?, None));
+    let was_running = upstream.git_fetches.is_running(&(parse_repository(address)?, None));
     let is_miss = update(state, address, None).await?;
     if was_running {
         update(state, address, None).await?;
@@ -131,7 +118,7 @@ async fn refresh(monitor: &UpstreamMonitor, source: GitSource) -> Result<(), Req
     let id = &monitor.catalog.id;
     let is_down = monitor.health().expects_failure(&monitor.host, id);
     let wait = if is_down { UpstreamWait::Brief } else { UpstreamWait::Full };
-    let timeout = monitor.pull().git.fetches.timeout(&(id.clone(), None), wait)?;
+    let timeout = monitor.pull().git_fetches.timeout(&(id.clone(), None), wait)?;
 
     let mut fetch = join_fetch(monitor, source)?;
     let response = tokio::time::timeout(timeout, wait_for(&mut fetch, |_| true)).await;
@@ -215,7 +202,7 @@ fn upstream_source(
 
 fn join_fetch(monitor: &UpstreamMonitor, source: GitSource) -> Result<Fetch, RequestError> {
     let key = (monitor.catalog.id.clone(), source.commit());
-    let fetches = &monitor.pull().git.fetches;
+    let fetches = &monitor.pull().git_fetches;
 
     let monitor = monitor.clone();
     fetches.join(

@@ -12,9 +12,7 @@
 //!   replaces deleted packages.
 //! - `modules` speaks the module registry protocol, and `git` fetches repositories.
 //! - `pull` is for `provender` as a client.
-//! - `adoptions` records the provider packages that another program has stored.
 
-mod adoptions;
 mod cache;
 mod checksums;
 mod confirm;
@@ -22,7 +20,7 @@ pub(super) mod git;
 mod health;
 pub(super) mod modules;
 mod monitor;
-pub(super) mod origins;
+mod origins;
 mod packages;
 mod provider_lists;
 pub(super) mod providers;
@@ -35,80 +33,109 @@ use std::time::Duration;
 
 use axum::http::StatusCode;
 
+use provender_foundation::address::{Hostname, ModuleAddr, PackageId, ProviderAddr, Tool};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, warning, with_causes};
+use provender_foundation::hash::{CommitId, Sha256Digest};
+use provender_foundation::version::ModuleVersion;
+use provender_mirror::catalog::Checksums;
+use provender_mirror::{Catalog, CatalogId, Mirror};
+use provender_packages::context::RunContext;
+use provender_packages::module::ModuleResolver;
+use provender_packages::provider::PackageMeta;
+use provender_protocols::registry::AvailableVersions;
+
+use crate::error::RequestError;
+use crate::monitoring::metrics::Metrics;
+use crate::protocol::modules::UpstreamVersions;
+use crate::pull_through::cache::ResponseCache;
+use crate::pull_through::git::FetchState;
+use crate::pull_through::health::{RequestKind, UpstreamHealth};
+use crate::pull_through::origins::{
+    OriginClients, OriginFactory, open_origin_factory, origin_factory,
+};
+use crate::pull_through::packages::PullProgress;
+use crate::pull_through::provider_lists::RecentLists;
+use crate::pull_through::version_lists::VersionLists;
+
 pub(super) use confirm::confirm_offered;
 pub(super) use health::UpstreamState;
-pub(crate) use origins::{OriginClients, OriginFactory};
 pub(super) use packages::pull_again;
 pub(super) use tasks::SharedTasks;
 pub(crate) use upstreams::Upstreams;
 
-use provender_foundation::address::{Hostname, ModuleAddr, Tool};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, warning, with_causes};
-use provender_mirror::{Catalog, CatalogId};
-use provender_packages::module::ModuleResolver;
+// How many downloads of each kind run at once. Further downloads wait.
+const MAX_PROVIDER_DOWNLOADS: usize = 16;
+const MAX_MODULE_DOWNLOADS: usize = 8;
+const MAX_FETCHES: usize = 8;
 
-use crate::error::RequestError;
-use crate::monitoring::metrics::Metrics;
-use crate::pull_through::adoptions::RecentAdoptionChecks;
-use crate::pull_through::checksums::IssuedChecksums;
-use crate::pull_through::git::GitUpstream;
-use crate::pull_through::health::{RequestKind, UpstreamHealth};
-use crate::pull_through::modules::ModuleUpstream;
-use crate::pull_through::providers::ProviderUpstream;
+/// How often the files of a provider are compared with its catalog.
+const ADOPTION_INTERVAL: Duration = Duration::from_mins(1);
 
-/// The settings of pull-through.
-#[derive(Debug)]
-pub(crate) struct PullThroughOptions {
-    pub(crate) upstreams: Upstreams,
-    /// How long a response of an upstream is used before it is requested again.
-    pub(crate) ttl: Duration,
-    /// The limit for all packages in the mirror, in bytes.
-    pub(crate) max_size: Option<u64>,
-    pub(crate) origins: OriginFactory,
-    /// The clients for the two public registries with `--open-public-packages`. They have no access
-    /// to private sources.
-    pub(crate) open_origins: Option<OriginFactory>,
-}
+/// How long a request waits for an adoption, which then continues in the background.
+const ADOPTION_WAIT: Duration = Duration::from_secs(2);
 
 /// The state that all requests to a pull-through server share.
 ///
 /// It exists only if pull-through is on, as part of `ServerState`. Clients can make the server pull
 /// only from the hosts in `upstreams`. Concurrent requests for a package share one download, which
 /// continues if the clients disconnect.
-#[derive(Debug)]
 pub(super) struct PullThrough {
     pub(super) upstreams: Upstreams,
     pub(super) health: UpstreamHealth,
-    pub(super) checksums: IssuedChecksums,
-    pub(super) adoptions: RecentAdoptionChecks,
     origins: OriginFactory,
+    /// The clients for the two public registries with `--open-public-packages`. They have no access to
+    /// private sources.
     open_origins: Option<OriginFactory>,
-    providers: ProviderUpstream,
-    modules: ModuleUpstream,
-    git: GitUpstream,
+
+    provider_versions: VersionLists<AvailableVersions>,
+    provider_lists: RecentLists,
+    provider_metas: ResponseCache<PackageId, PackageMeta>,
+    provider_downloads: SharedTasks<PackageId, PullProgress>,
+    /// The SHA256SUMS documents and signatures to which recent responses have linked, by package and digest.
+    checksums: ResponseCache<(PackageId, Sha256Digest), Checksums>,
+    /// The providers that were recently checked for packages that another program has stored.
+    adoptions: ResponseCache<ProviderAddr, ()>,
+
+    module_versions: VersionLists<UpstreamVersions>,
+    module_subdirs: ResponseCache<(ModuleAddr, ModuleVersion), Option<String>>,
+    module_downloads: SharedTasks<(ModuleAddr, ModuleVersion), Result<(), RequestError>>,
+    git_fetches: SharedTasks<(CatalogId, Option<CommitId>), FetchState>,
 }
 
 impl PullThrough {
-    pub(super) fn new(options: PullThroughOptions) -> Self {
-        let PullThroughOptions { upstreams, ttl, origins, open_origins, .. } = options;
-        Self {
+    /// `ttl` is how long a response of an upstream is used before it is requested again.
+    pub(super) fn new(
+        context: &RunContext<'_>,
+        upstreams: Upstreams,
+        ttl: Duration,
+        opens_public_packages: bool,
+    ) -> Result<Self, Diagnostic> {
+        Ok(Self {
+            origins: origin_factory(context, &upstreams)?,
+            open_origins: opens_public_packages
+                .then(|| open_origin_factory(context))
+                .transpose()?,
             upstreams,
-            origins,
-            open_origins,
             health: UpstreamHealth::default(),
-            checksums: IssuedChecksums::new(),
-            adoptions: RecentAdoptionChecks::new(),
-            providers: ProviderUpstream::new(ttl),
-            modules: ModuleUpstream::new(ttl),
-            git: GitUpstream::new(),
-        }
+            provider_versions: VersionLists::new(ttl),
+            provider_lists: RecentLists::default(),
+            provider_metas: ResponseCache::new(ttl),
+            provider_downloads: SharedTasks::new(MAX_PROVIDER_DOWNLOADS),
+            // Keys contain the digest of their value, so entries never become stale.
+            checksums: ResponseCache::new(Duration::MAX),
+            adoptions: ResponseCache::new(ADOPTION_INTERVAL),
+            module_versions: VersionLists::new(ttl),
+            module_subdirs: ResponseCache::new(ttl),
+            module_downloads: SharedTasks::new(MAX_MODULE_DOWNLOADS),
+            git_fetches: SharedTasks::new(MAX_FETCHES),
+        })
     }
 
     /// Creates new clients, without cached responses, for the packages of `host`. Their access
     /// depends only on `host` and not on the requester's token, because anybody can download a
     /// stored package that needs no token.
     fn origins(&self, host: &Hostname) -> OriginClients {
-        self.origin_factory(host).create()
+        self.origin_factory(host)()
     }
 
     fn origin_factory(&self, host: &Hostname) -> &OriginFactory {
@@ -126,6 +153,28 @@ impl PullThrough {
             origins.downloader.tool = Tool::Tofu;
         }
         origins
+    }
+
+    /// Adopts the packages that another program has added for `addr`, unless that was tried
+    /// recently. A failure is only logged, since the catalog can still be served.
+    pub(crate) async fn adopt(&self, mirror: &Mirror, addr: &ProviderAddr) {
+        if self.adoptions.fresh(addr).is_some() {
+            return;
+        }
+
+        let mirror = mirror.clone();
+        let provider = addr.clone();
+        let work = async move {
+            if let Err(error) = mirror.adopt_provider(&provider).await {
+                tracing::warn!("{}", with_causes(&error));
+            }
+            Ok(())
+        };
+
+        let adopted = Box::pin(self.adoptions.get(addr.clone(), Box::pin(work)));
+        if tokio::time::timeout(ADOPTION_WAIT, adopted).await.is_err() {
+            tracing::info!("responding before `{addr}` is adopted");
+        }
     }
 
     /// Whether the package's host is down, or a recent request for its list or files has failed.

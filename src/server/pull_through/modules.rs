@@ -26,35 +26,14 @@ use crate::error::RequestError;
 use crate::monitoring::metrics::mark_miss;
 use crate::protocol::modules::{UpstreamVersions, module_versions, send_version, stored_versions};
 use crate::protocol::reply::{Reply, Urls};
-use crate::pull_through::cache::ResponseCache;
 use crate::pull_through::monitor::UpstreamMonitor;
-use crate::pull_through::tasks::SharedTasks;
-use crate::pull_through::version_lists::{OUTAGE_WARNING, VersionLists};
+use crate::pull_through::version_lists::OUTAGE_WARNING;
 use crate::pull_through::{PullThrough, packages, upstream_error, upstream_timeout};
 use crate::routing::routes::ModuleRoute;
 use crate::state::ServerState;
 
-const MAX_DOWNLOADS: usize = 8;
 /// How long a list may take, with the dates of its versions.
 const LIST_TIMEOUT: Duration = Duration::from_secs(8);
-
-/// The responses of module registries, and the running downloads.
-#[derive(Debug)]
-pub(super) struct ModuleUpstream {
-    pub(super) lists: VersionLists<UpstreamVersions>,
-    subdirs: ResponseCache<(ModuleAddr, ModuleVersion), Option<String>>,
-    downloads: SharedTasks<(ModuleAddr, ModuleVersion), Result<(), RequestError>>,
-}
-
-impl ModuleUpstream {
-    pub(super) fn new(ttl: Duration) -> Self {
-        Self {
-            lists: VersionLists::new(ttl),
-            subdirs: ResponseCache::new(ttl),
-            downloads: SharedTasks::new(MAX_DOWNLOADS),
-        }
-    }
-}
 
 /// Adds a module version to the mirror. Returns whether the version had to be downloaded.
 pub(super) async fn pull(
@@ -82,18 +61,14 @@ pub(crate) struct UpstreamModule<'m> {
 }
 
 impl<'m> UpstreamModule<'m> {
-    /// Returns `None` unless the module's host is an allowed upstream, or clients could make the
-    /// server contact any host (promise 9).
+    /// Returns `None` unless the module may be pulled; see [`ServerState::upstream_of`].
     pub(crate) async fn new(
         state: &'m Arc<ServerState>,
         addr: &'m ModuleAddr,
         catalog: &Arc<Catalog>,
     ) -> Option<Self> {
-        let upstream = state.pull_through.as_ref()?;
-        let is_upstream = upstream.upstreams.has_registry(addr.hostname())
-            && !state.is_origin_of(addr.hostname(), catalog).await;
-
-        is_upstream.then(|| Self { state, upstream, addr, catalog: Arc::clone(catalog) })
+        let upstream = state.upstream_of(addr.hostname(), catalog).await?;
+        Some(Self { state, upstream, addr, catalog: Arc::clone(catalog) })
     }
 
     /// Whether the mirror can respond to `route` without the upstream.
@@ -112,9 +87,7 @@ impl<'m> UpstreamModule<'m> {
 
     fn has_package(&self, version: &ModuleVersion) -> bool {
         let id = EntryId::Module(version.clone());
-        let is_listed = self.catalog.get(&id).is_some_and(|entry| entry.status().is_listed());
-
-        is_listed && self.catalog.module_package(&id).is_some()
+        self.catalog.is_listed(&id) && self.catalog.module_package(&id).is_some()
     }
 
     /// Responds with the help of the upstream.
@@ -208,7 +181,7 @@ impl<'m> UpstreamModule<'m> {
         };
 
         let required = required.cloned().map(EntryId::Module);
-        self.upstream.modules.lists.get(self.monitor(), required, request).await
+        self.upstream.module_versions.get(self.monitor(), required, request).await
     }
 
     /// When the registry released one of its versions.
@@ -253,7 +226,7 @@ impl<'m> UpstreamModule<'m> {
             subdir.map_err(|error| monitor.pull_failed(&EntryId::Module(version), &error))
         });
 
-        self.upstream.modules.subdirs.get(key, fetch).await
+        self.upstream.module_subdirs.get(key, fetch).await
     }
 
     pub(super) async fn download(&self, version: ModuleVersion) -> Result<(), RequestError> {
@@ -273,7 +246,7 @@ impl<'m> UpstreamModule<'m> {
             added.map_err(|error| monitor.pull_failed(&entry, &error))
         };
 
-        self.upstream.modules.downloads.run(key, work).await?
+        self.upstream.module_downloads.run(key, work).await?
     }
 }
 

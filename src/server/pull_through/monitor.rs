@@ -6,9 +6,10 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 
-use provender_foundation::address::Hostname;
+use provender_foundation::address::{Hostname, ModuleAddr};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, shell, with_causes};
-use provender_mirror::catalog::UpstreamChanges;
+use provender_mirror::catalog::{ModuleRelease, UpstreamChanges};
+use provender_mirror::modules::is_release_unchanged;
 use provender_mirror::{Catalog, CatalogId, EntryId};
 
 use crate::error::RequestError;
@@ -166,6 +167,24 @@ impl UpstreamMonitor {
         self.record_changes(|entry, changes| changes.replaced |= entry == replaced).await;
     }
 
+    /// Downloads a stored module version, and returns whether it has the same files. If not, records that.
+    pub(super) async fn compare_module(
+        &self,
+        addr: &ModuleAddr,
+        release: &ModuleRelease,
+    ) -> Result<bool, Diagnostic> {
+        let ModuleRelease { version, package: Some(package), .. } = release else {
+            return Ok(false);
+        };
+
+        let origins = self.pull().module_origins(addr);
+        let is_unchanged = Box::pin(is_release_unchanged(&origins, addr, version, package)).await?;
+        if !is_unchanged {
+            self.record_replaced(&EntryId::Module(version.clone())).await;
+        }
+        Ok(is_unchanged)
+    }
+
     /// Applies `update` to the entries, and stores the changes. Only entries that had packages
     /// before the request are updated, since an entry added later may be newer than the response.
     pub(super) async fn record_changes(&self, update: impl Fn(&EntryId, &mut UpstreamChanges)) {
@@ -188,10 +207,8 @@ impl UpstreamMonitor {
             }
             Ok(())
         };
-        let write = async {
-            let mut snapshot = self.state.mirror.read(&self.catalog.id).await?;
-            self.state.mirror.update(&mut snapshot, apply).await
-        };
+        let mirror = &self.state.mirror;
+        let write = async { mirror.update(&mut mirror.read(&self.catalog.id).await?, apply).await };
 
         if let Err(error) = Box::pin(write).await {
             let name = self.catalog.name();

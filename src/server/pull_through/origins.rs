@@ -1,7 +1,6 @@
 //! The clients for upstream requests. They cache responses for as long as they exist, so each task
 //! creates new clients.
 
-use std::fmt;
 use std::sync::Arc;
 
 use provender_foundation::address::Tool;
@@ -37,10 +36,7 @@ pub(crate) struct OriginClients {
 }
 
 /// Creates [`OriginClients`] that share one connection pool.
-#[derive(Clone)]
-pub(crate) struct OriginFactory {
-    create: Arc<dyn Fn() -> OriginClients + Send + Sync>,
-}
+pub(super) type OriginFactory = Arc<dyn Fn() -> OriginClients + Send + Sync>;
 
 impl OriginClients {
     /// Creates a downloader without the package cache, which may hold packages that clients must
@@ -59,26 +55,10 @@ impl OriginClients {
     }
 }
 
-impl OriginFactory {
-    pub(crate) fn new(create: impl Fn() -> OriginClients + Send + Sync + 'static) -> Self {
-        Self { create: Arc::new(create) }
-    }
-
-    pub(super) fn create(&self) -> OriginClients {
-        (self.create)()
-    }
-}
-
-impl fmt::Debug for OriginFactory {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("OriginFactory").finish_non_exhaustive()
-    }
-}
-
 /// Builds the factory for upstream clients, reading the CLI configuration once. Upstreams may be on
 /// a private network. Other hosts that they link to may not, or a package could expose internal
 /// services through the mirror (promise 6).
-pub(crate) fn origin_factory(
+pub(super) fn origin_factory(
     context: &RunContext<'_>,
     upstreams: &Upstreams,
 ) -> Result<OriginFactory, Diagnostic> {
@@ -91,7 +71,7 @@ pub(crate) fn origin_factory(
 /// Builds the factory for the packages that clients get without a token. Anybody can publish such a
 /// package, and point it at any location. So these clients send only registry tokens and trust no
 /// private upstream, or a package could expose private sources (promise 6).
-pub(crate) fn open_origin_factory(context: &RunContext<'_>) -> Result<OriginFactory, Diagnostic> {
+pub(super) fn open_origin_factory(context: &RunContext<'_>) -> Result<OriginFactory, Diagnostic> {
     let rules = FetchRules {
         credentials: SentCredentials::RegistryTokens,
         ..FetchRules::MIRROR_ON_REQUEST
@@ -120,7 +100,7 @@ fn build_factory(
     let expired_keys = context.expired_keys(context.tool);
     let PackageSources { config, http, credentials, retry, tool, remote, .. } = sources;
 
-    OriginFactory::new(move || {
+    Arc::new(move || {
         let credentials = Arc::clone(&credentials);
         let hosts = config.hosts.clone();
         let discovery =

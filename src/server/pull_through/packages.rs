@@ -140,7 +140,7 @@ fn join_download(provider: &Provider<'_>, id: &PackageId) -> Result<Download, Re
 
     let state = Arc::clone(state);
     let key = id.clone();
-    pull.providers.downloads.join(id.clone(), |sender| async move {
+    pull.provider_downloads.join(id.clone(), |sender| async move {
         sender.send_replace(Some(PullProgress::default()));
         let reporter = ProgressSender(sender);
         let result = Some(download(&state, &key, &reporter).await);
@@ -156,7 +156,7 @@ async fn download(
     id: &PackageId,
     reporter: &dyn Reporter,
 ) -> Result<u64, RequestError> {
-    let provider = Provider::find(state, &id.addr).await?.ok_or_else(RequestError::not_found)?;
+    let provider = Provider::find(state, &id.addr).await?;
     let entry = EntryId::Provider(id.version.clone());
     let report = |error: Diagnostic| provider.monitor().pull_failed(&entry, &error);
 

@@ -18,6 +18,7 @@ use provender_protocols::registry::{
 
 use crate::error::RequestError;
 use crate::policy::Rules;
+use crate::protocol::reply::to_json;
 use crate::pull_through::providers::Provider;
 use crate::pull_through::version_lists::{OUTAGE_WARNING, has_packages};
 use crate::routing::routes::ProviderList;
@@ -33,19 +34,14 @@ const REUSE_PERIOD: Duration = Duration::from_secs(1);
 #[derive(Debug, Default)]
 pub(super) struct RecentLists(Mutex<HashMap<(ProviderAddr, ProviderList), RecentList>>);
 
+/// A rendered version list with its inputs, apart from the current time and the release dates.
 #[derive(Debug)]
 struct RecentList {
-    inputs: ListCacheKey,
-    expires: Instant,
-    body: Bytes,
-}
-
-/// The inputs of a rendered version list, apart from the current time and the release dates.
-#[derive(Debug)]
-struct ListCacheKey {
     upstream: Arc<AvailableVersions>,
     catalog: Arc<Catalog>,
     rules: Arc<Rules>,
+    expires: Instant,
+    body: Bytes,
 }
 
 impl RecentLists {
@@ -61,40 +57,34 @@ impl RecentLists {
             upstream => upstream?,
         };
 
-        let inputs = ListCacheKey {
-            upstream,
-            catalog: Arc::clone(&provider.catalog),
-            rules: provider.state.policy.current(),
+        let catalog = Arc::clone(&provider.catalog);
+        let rules = provider.state.policy.current();
+        let is_valid = |list: &&RecentList| {
+            Arc::ptr_eq(&list.upstream, &upstream)
+                && Arc::ptr_eq(&list.catalog, &catalog)
+                && Arc::ptr_eq(&list.rules, &rules)
+                && Instant::now() < list.expires
         };
 
         let key = (provider.addr.clone(), format);
-        if let Some(list) = self.0.lock().get(&key).filter(|list| list.is_valid_for(&inputs)) {
+        if let Some(list) = self.0.lock().get(&key).filter(is_valid) {
             return Ok(list.body.clone());
         }
 
         // The request to the upstream may have marked versions as withdrawn.
-        let catalog = provider.state.catalog_or_empty(&provider.catalog.id).await?;
-        let provider = &Provider { catalog, ..*provider };
+        let current = provider.state.catalog_or_empty(&catalog.id).await?;
+        let provider = &Provider { catalog: current, ..*provider };
 
-        fetch_release_dates(provider, &inputs.upstream, deadline).await;
-        let body = Bytes::from(render(provider, &inputs.upstream, format)?);
+        fetch_release_dates(provider, &upstream, deadline).await;
+        let body = render(provider, &upstream, format)?;
 
         let mut lists = self.0.lock();
         let now = Instant::now();
         lists.retain(|_, list| now < list.expires);
-        let list = RecentList { inputs, expires: now + REUSE_PERIOD, body: body.clone() };
-        lists.insert(key, list);
+        let expires = now + REUSE_PERIOD;
+        lists.insert(key, RecentList { upstream, catalog, rules, expires, body: body.clone() });
 
         Ok(body)
-    }
-}
-
-impl RecentList {
-    fn is_valid_for(&self, inputs: &ListCacheKey) -> bool {
-        Arc::ptr_eq(&self.inputs.upstream, &inputs.upstream)
-            && Arc::ptr_eq(&self.inputs.catalog, &inputs.catalog)
-            && Arc::ptr_eq(&self.inputs.rules, &inputs.rules)
-            && Instant::now() < self.expires
     }
 }
 
@@ -104,7 +94,7 @@ fn render_stored(provider: &Provider<'_>, format: ProviderList) -> Result<Bytes,
     let warnings = vec![OUTAGE_WARNING.to_owned()];
     let upstream = AvailableVersions { warnings, ..AvailableVersions::default() };
 
-    render(provider, &upstream, format).map(Bytes::from)
+    render(provider, &upstream, format)
 }
 
 /// The warning if a client without a constraint would select a withdrawn version. The tools print
@@ -124,7 +114,7 @@ fn render(
     provider: &Provider<'_>,
     upstream: &AvailableVersions,
     format: ProviderList,
-) -> Result<Vec<u8>, RequestError> {
+) -> Result<Bytes, RequestError> {
     let (allowed, catalog) = apply_rules(provider, upstream);
     if format == ProviderList::NetworkMirror {
         return Ok(mirror_index(&allowed, &catalog).render().into());
@@ -138,8 +128,7 @@ fn render(
     warnings.extend(index::status_warnings(&catalog));
     warnings.extend(withdrawal_warning(&allowed, &catalog));
 
-    let response = VersionsResponse { versions: listed_versions(&allowed, &catalog), warnings };
-    Ok(serde_json::to_vec(&response).expect("texts make JSON"))
+    Ok(to_json(&VersionsResponse { versions: listed_versions(&allowed, &catalog), warnings }))
 }
 
 async fn fetch_release_dates(

@@ -23,23 +23,15 @@ use provender_protocols::registry::{
 };
 
 use crate::error::RequestError;
-use crate::policy::provider_release;
 use crate::protocol::providers::checksums;
 use crate::protocol::reply::{Reply, Urls, to_json};
-use crate::pull_through::cache::ResponseCache;
 use crate::pull_through::checksums::{find_checksums, has_digest};
 use crate::pull_through::health::RequestKind;
 use crate::pull_through::monitor::UpstreamMonitor;
-use crate::pull_through::packages::PullProgress;
-use crate::pull_through::provider_lists::RecentLists;
-use crate::pull_through::tasks::SharedTasks;
-use crate::pull_through::version_lists::VersionLists;
 use crate::pull_through::{PullThrough, packages, upstream_error, upstream_timeout};
 use crate::routing::routes::{ChecksumsRoute, ProviderRoute};
 use crate::state::ServerState;
 
-/// How many downloads run at once. Further downloads wait.
-const MAX_DOWNLOADS: usize = 16;
 /// How many platforms are tried for the SHA256SUMS of a version. A registry may list some that it
 /// does not have.
 const MAX_PLATFORM_ATTEMPTS: usize = 3;
@@ -52,15 +44,6 @@ const TIMEOUT: Duration = Duration::from_millis(7500);
 /// How long a request for a stored package waits for optional metadata from the upstream.
 const DETAILS_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// The cached responses of provider registries, and the running downloads.
-#[derive(Debug)]
-pub(super) struct ProviderUpstream {
-    pub(super) versions: VersionLists<AvailableVersions>,
-    lists: RecentLists,
-    metas: ResponseCache<PackageId, PackageMeta>,
-    pub(super) downloads: SharedTasks<PackageId, PullProgress>,
-}
-
 /// A provider whose registry is an upstream.
 pub(crate) struct Provider<'a> {
     pub(super) state: &'a Arc<ServerState>,
@@ -70,48 +53,24 @@ pub(crate) struct Provider<'a> {
     pub(super) catalog: Arc<Catalog>,
 }
 
-/// Adds a package to the mirror, unless it is there or the rules forbid it.
-pub(super) async fn pull_package(
-    state: &Arc<ServerState>,
-    id: &PackageId,
-) -> Result<(), RequestError> {
-    let provider = Provider::find(state, &id.addr).await?.ok_or_else(RequestError::not_found)?;
-    if provider.has_package(id) { Ok(()) } else { packages::store(&provider, id).await }
-}
-
-impl ProviderUpstream {
-    pub(super) fn new(ttl: Duration) -> Self {
-        Self {
-            versions: VersionLists::new(ttl),
-            lists: RecentLists::default(),
-            metas: ResponseCache::new(ttl),
-            downloads: SharedTasks::new(MAX_DOWNLOADS),
-        }
-    }
-}
-
 impl<'a> Provider<'a> {
-    /// Returns `None` unless the provider's host is an allowed upstream, or clients could make the
-    /// server contact any host (promise 9).
+    /// Returns `None` unless the provider may be pulled; see [`ServerState::upstream_of`].
     pub(crate) async fn new(
         state: &'a Arc<ServerState>,
         addr: &'a ProviderAddr,
         catalog: &Arc<Catalog>,
     ) -> Option<Self> {
-        let pull = state.pull_through.as_ref()?;
-        let is_upstream = pull.upstreams.has_registry(addr.hostname())
-            && !state.is_origin_of(addr.hostname(), catalog).await;
-
-        is_upstream.then(|| Self { state, pull, addr, catalog: Arc::clone(catalog) })
+        let pull = state.upstream_of(addr.hostname(), catalog).await?;
+        Some(Self { state, pull, addr, catalog: Arc::clone(catalog) })
     }
 
-    /// Like [`Self::new`], with the current catalog.
+    /// Like [`Self::new`], with the current catalog. Fails with 404 if the provider may not be pulled.
     pub(super) async fn find(
         state: &'a Arc<ServerState>,
         addr: &'a ProviderAddr,
-    ) -> Result<Option<Self>, RequestError> {
+    ) -> Result<Self, RequestError> {
         let catalog = state.catalog_or_empty(&CatalogId::Provider(addr.clone())).await?;
-        Ok(Self::new(state, addr, &catalog).await)
+        Self::new(state, addr, &catalog).await.ok_or_else(RequestError::not_found)
     }
 
     /// Whether the upstream may have more for `route` than the mirror.
@@ -152,20 +111,19 @@ impl<'a> Provider<'a> {
     /// Whether the catalog lacks the hashes that OpenTofu's registry reports for all platforms,
     /// which `tofu` writes to lock files (facts/providers 3.11).
     fn lacks_reported(&self, id: &PackageId) -> bool {
-        is_from_opentofu(self.addr)
+        self.addr.hostname().for_comparison() == Tool::Tofu.default_host()
             && self
                 .catalog
                 .package(id)
                 .is_none_or(|(release, _)| release.reported_with(&id.platform).is_none())
     }
 
-    fn has_package(&self, id: &PackageId) -> bool {
+    pub(super) fn has_package(&self, id: &PackageId) -> bool {
         self.is_listed(&id.version) && self.catalog.package(id).is_some()
     }
 
     fn is_listed(&self, version: &Version) -> bool {
-        let entry = self.catalog.get(&EntryId::Provider(version.clone()));
-        entry.is_some_and(|entry| entry.status().is_listed())
+        self.catalog.is_listed(&EntryId::Provider(version.clone()))
     }
 
     /// Responds with the help of the upstream.
@@ -226,7 +184,7 @@ impl<'a> Provider<'a> {
     async fn respond(&self, route: &ProviderRoute, urls: &Urls<'_>) -> Result<Reply, RequestError> {
         match route {
             ProviderRoute::List(format) => {
-                self.pull.providers.lists.get(self, *format).await.map(Reply::List)
+                self.pull.provider_lists.get(self, *format).await.map(Reply::List)
             }
             ProviderRoute::Release(version) => {
                 self.release_date(version).await.map(Reply::ReleaseDate)
@@ -252,17 +210,17 @@ impl<'a> Provider<'a> {
         required: Option<&Version>,
     ) -> Result<Arc<AvailableVersions>, RequestError> {
         let request = || {
-            let origins = self.pull.origin_factory(self.addr.hostname()).clone();
+            let origins = Arc::clone(self.pull.origin_factory(self.addr.hostname()));
             let addr = self.addr.clone();
             let request = async move {
-                let versions = origins.create().source.available_versions(&addr).await?;
+                let versions = origins().source.available_versions(&addr).await?;
                 Ok::<_, Diagnostic>(Arc::unwrap_or_clone(versions))
             };
             request.boxed()
         };
 
         let required = required.cloned().map(EntryId::Provider);
-        self.pull.providers.versions.get(self.monitor(), required, request).await
+        self.pull.provider_versions.get(self.monitor(), required, request).await
     }
 
     /// The upstream's metadata of a package, if the rules allow its version.
@@ -272,7 +230,7 @@ impl<'a> Provider<'a> {
         let is_stored = self.is_listed(&id.version);
         let kind = if is_stored { RequestKind::Details } else { RequestKind::Download };
         let fetch = fetch_meta(self.monitor(), id.clone(), kind);
-        self.pull.providers.metas.get(id.clone(), Box::pin(fetch)).await
+        self.pull.provider_metas.get(id.clone(), Box::pin(fetch)).await
     }
 
     /// Responds with the upstream's SHA256SUMS or signature, when the mirror does not store the
@@ -281,7 +239,8 @@ impl<'a> Provider<'a> {
         let id = route.package(self.addr).ok_or_else(RequestError::not_found)?;
         self.check_status(&id.version, None)?;
 
-        if let Some(issued) = route.digest.and_then(|digest| self.pull.checksums.get(&id, digest)) {
+        let key = route.digest.map(|digest| (id.clone(), digest));
+        if let Some(issued) = key.and_then(|key| self.pull.checksums.fresh(&key)) {
             return Ok(Reply::Checksums(index::checksums_file(&issued, route.part).into()));
         }
 
@@ -384,7 +343,7 @@ impl<'a> Provider<'a> {
 
         // The sums, the signature and the key must all be the stored ones, or all the upstream's.
         let catalog = if self.has_checksums(id) { &*self.catalog } else { &preview };
-        let mut response = self.pull.checksums.issue(catalog, id, urls)?;
+        let mut response = self.pull.package_response(catalog, id, urls)?;
 
         // The reported hashes belong to the upstream's SHA256SUMS, so add them only if we serve
         // that.
@@ -436,8 +395,7 @@ impl<'a> Provider<'a> {
         };
         let mut document = VersionDocument { archives: ids.iter().filter_map(listed).collect() };
 
-        let entry = self.catalog.get(&EntryId::Provider(version.clone()));
-        if let Some(release) = entry.and_then(provider_release) {
+        if let Some(release) = self.catalog.release(version) {
             document.archives.extend(index::archives(self.addr, release, urls).archives);
         }
 
@@ -501,16 +459,11 @@ async fn fetch_meta(
 
 /// Whether the SHA256SUMS of `meta` has another digest for a stored package of its version.
 fn is_replaced(catalog: &Catalog, meta: &PackageMeta) -> bool {
-    let entry = catalog.get(&EntryId::Provider(meta.id.version.clone()));
-    let Some(release) = entry.and_then(provider_release) else { return false };
+    let Some(release) = catalog.release(&meta.id.version) else { return false };
     let Some(sums) = meta.shasums() else { return false };
 
     release.packages.iter().any(|(platform, package)| {
         let id = PackageId { platform: platform.clone(), ..meta.id.clone() };
         sums.parsed.find_package_digest(&id).is_some_and(|digest| digest != package.sha256)
     })
-}
-
-fn is_from_opentofu(addr: &ProviderAddr) -> bool {
-    addr.hostname().for_comparison() == Tool::Tofu.default_host()
 }

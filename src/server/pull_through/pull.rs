@@ -11,7 +11,8 @@ use provender_mirror::backend::PullTarget;
 
 use crate::error::RequestError;
 use crate::monitoring::metrics::mark_miss;
-use crate::pull_through::{git, modules, providers};
+use crate::pull_through::providers::Provider;
+use crate::pull_through::{git, modules, packages};
 use crate::state::ServerState;
 
 /// How long the server waits for a pull before it responds with 202. A client gives up after ten
@@ -34,7 +35,13 @@ pub(crate) async fn get(
 /// Adds `target` to the mirror. Returns whether the metrics count the request as a cache miss.
 async fn pull(state: &Arc<ServerState>, target: PullTarget) -> Result<bool, RequestError> {
     match target {
-        PullTarget::Provider(id) => providers::pull_package(state, &id).await.map(|()| true),
+        PullTarget::Provider(id) => {
+            let provider = Provider::find(state, &id.addr).await?;
+            if !provider.has_package(&id) {
+                packages::store(&provider, &id).await?;
+            }
+            Ok(true)
+        }
         PullTarget::Module(addr, version) => modules::pull(state, &addr, &version).await,
         PullTarget::Repository { address, reference } => {
             git::update(state, &address, reference.as_deref()).await

@@ -9,10 +9,7 @@ use std::time::Duration;
 use axum::http::StatusCode;
 use futures_util::future::BoxFuture;
 
-use provender_foundation::address::PackageId;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
-use provender_mirror::catalog::ModuleRelease;
-use provender_mirror::modules::is_release_unchanged;
 use provender_mirror::{Catalog, CatalogId, Entry, EntryContents, EntryId};
 use provender_protocols::registry::{AvailableVersions, ServiceId};
 
@@ -154,8 +151,7 @@ async fn list_or_empty<V: VersionList>(
 
 /// Whether a provider came without a registry's SHA256SUMS, as a private build does.
 fn is_unpublished(catalog: &Catalog, entry: &EntryId) -> bool {
-    let contents = catalog.get(entry).map(Entry::contents);
-    matches!(contents, Some(EntryContents::Provider(release)) if !release.has_checksums())
+    catalog.get(entry).and_then(Entry::release).is_some_and(|release| !release.has_checksums())
 }
 
 /// Fails if the host that serves the files, usually not the registry, is down. One failed download
@@ -184,19 +180,14 @@ async fn request_files(monitor: &UpstreamMonitor, entry: &Entry) -> Result<(), D
     let source = (&monitor.catalog.id, entry.contents());
 
     if let (CatalogId::Provider(addr), EntryContents::Provider(release)) = source
-        && let Some(platform) = release.packages.keys().next().cloned()
+        && let Some(platform) = release.packages.keys().next()
     {
-        let id = PackageId { addr: addr.clone(), version: release.version.clone(), platform };
+        let id = release.package_id(addr, platform);
         monitor.pull().origins(addr.hostname()).source.package_meta(&id).await?;
     }
 
-    if let (CatalogId::Module(addr), EntryContents::Module(release)) = source
-        && let ModuleRelease { version, package: Some(package), .. } = release
-    {
-        let origins = monitor.pull().module_origins(addr);
-        if !Box::pin(is_release_unchanged(&origins, addr, version, package)).await? {
-            monitor.record_replaced(&entry.id()).await;
-        }
+    if let (CatalogId::Module(addr), EntryContents::Module(release)) = source {
+        monitor.compare_module(addr, release).await?;
     }
 
     Ok(())

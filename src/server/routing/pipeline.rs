@@ -20,7 +20,7 @@ use crate::pull_through::pull;
 use crate::routing::request::{RecentlyParsed, accepts_html, base_url};
 use crate::routing::routes::Route;
 use crate::settings::{self, BaseUrl};
-use crate::sign_in::{self, browser};
+use crate::sign_in::{self, session};
 use crate::state::ServerState;
 use crate::{page, upload};
 
@@ -70,7 +70,7 @@ async fn respond_as_own_host(
     let identity = match (access.admit(route.ok(), request), route) {
         (Ok(identity), _) => identity,
         (Err(error), Ok(route)) => {
-            return browser::ask_to_sign_in(access, route, request).ok_or(error);
+            return session::ask_to_sign_in(access, route, request).ok_or(error);
         }
         // No session opens a path without a route, so a browser could only be asked again and again.
         (Err(_), Err(unknown)) if accepts_html(request) => {
@@ -147,17 +147,8 @@ async fn dispatch(
 
         Route::SignIn(route) => Box::pin(sign_in::respond(state, *route, request, body)).await?,
         Route::Page(route) => Box::pin(page::get(state, route, request)).await?,
-        Route::CliConfig => {
-            let url = base_url(request)?;
-            Box::pin(settings::serve::cli_config(state, &url, identity, request.uri.query()))
-                .await?
-        }
-        Route::GitConfig => {
-            let url = base_url(request)?;
-            Box::pin(settings::serve::git_config(state, &url, identity, request.uri.query()))
-                .await?
-        }
-
+        Route::CliConfig => Box::pin(settings::serve::cli_config(state, identity, request)).await?,
+        Route::GitConfig => Box::pin(settings::serve::git_config(state, identity, request)).await?,
         Route::Health => "ok\n".into_response(),
         Route::Readiness => Box::pin(check_readiness(state)).await?,
         Route::Metrics => state.metrics.render(Box::pin(state.recent_usage()).await.as_ref()),

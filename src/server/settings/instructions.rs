@@ -39,7 +39,7 @@ pub(crate) struct SetupStep {
 
 impl<'u> ClientSetup<'u> {
     pub(crate) fn new(url: &'u BaseUrl, access: &AccessControl) -> Self {
-        Self { url, requires_token: access.requires_token(), has_sign_in: access.sign_in.is_some() }
+        Self { url, requires_token: access.requires_token, has_sign_in: access.sign_in.is_some() }
     }
 
     /// The step that runs `terraform login`; `None` if the server has no sign-in.

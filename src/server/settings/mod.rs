@@ -116,12 +116,7 @@ impl ClientSettings {
                     }
                 }
                 (_, EntryContents::Repository(repository)) => self.git.add_repository(repository),
-                (
-                    _,
-                    EntryContents::Provider(_)
-                    | EntryContents::Module(_)
-                    | EntryContents::Archive(_),
-                ) => {}
+                _ => {}
             }
         }
     }

@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 
 use axum::http::header::CACHE_CONTROL;
+use axum::http::request::Parts;
 use axum::response::{IntoResponse, Response};
 use futures_util::future::join_all;
 use url::form_urlencoded;
@@ -13,6 +14,7 @@ use provender_protocols::registry::{ServiceId, Services, mirror_host};
 
 use crate::access::Identity;
 use crate::error::RequestError;
+use crate::routing::request::base_url;
 use crate::routing::routes::parse_host;
 use crate::settings::{BaseUrl, ClientSettings, HostKind};
 use crate::state::ServerState;
@@ -20,14 +22,14 @@ use crate::state::ServerState;
 /// Serves the CLI configuration. The query parameter `include=HOST` may be repeated.
 pub(crate) async fn cli_config(
     state: &ServerState,
-    url: &BaseUrl,
     identity: Option<&Identity<'_>>,
-    query: Option<&str>,
+    request: &Parts,
 ) -> Result<Response, RequestError> {
+    let url = &base_url(request)?;
     let mut settings = ClientSettings::for_server(state, url).await?;
     settings.discover_upstreams(state).await;
 
-    for name in parameters(query, "include") {
+    for name in parameters(request, "include") {
         let host =
             parse_host(&name).ok_or_else(|| RequestError::bad_request("`include` takes a host"))?;
         settings.include(&host).map_err(|error| RequestError::bad_request(&error.to_string()))?;
@@ -45,12 +47,12 @@ pub(crate) async fn cli_config(
 /// Serves the git configuration. The query parameter `exclude=HOST[/OWNER]` may be repeated.
 pub(crate) async fn git_config(
     state: &ServerState,
-    url: &BaseUrl,
     identity: Option<&Identity<'_>>,
-    query: Option<&str>,
+    request: &Parts,
 ) -> Result<Response, RequestError> {
+    let url = &base_url(request)?;
     let mut settings = ClientSettings::for_server(state, url).await?;
-    for name in parameters(query, "exclude") {
+    for name in parameters(request, "exclude") {
         settings
             .git
             .exclude(&name)
@@ -63,8 +65,8 @@ pub(crate) async fn git_config(
     Ok(private_file(text))
 }
 
-fn parameters<'q>(query: Option<&'q str>, name: &str) -> Vec<Cow<'q, str>> {
-    let pairs = form_urlencoded::parse(query.unwrap_or_default().as_bytes());
+fn parameters<'q>(request: &'q Parts, name: &str) -> Vec<Cow<'q, str>> {
+    let pairs = form_urlencoded::parse(request.uri.query().unwrap_or_default().as_bytes());
     pairs.filter(|(key, _)| key == name).map(|(_, value)| value).collect()
 }
 
@@ -119,9 +121,7 @@ impl ClientSettings {
             let Some(services) = services else { continue };
 
             self.set_services(host, &services);
-            if services.has_other_services() {
-                with_other_services.push(host.clone());
-            }
+            with_other_services.extend(services.has_other_services().then(|| host.clone()));
         }
 
         if let Err(error) = state.mirror.write_other_services(&with_other_services).await {

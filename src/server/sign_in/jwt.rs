@@ -3,7 +3,6 @@
 //! The `aud` of a token is its [`TokenPurpose`], so that one kind cannot replace another (RFC 8725,
 //! 3.12).
 
-use std::fmt;
 use std::sync::Once;
 use std::time::Duration;
 
@@ -118,12 +117,6 @@ impl Keys {
             Err(error) if *error.kind() == ErrorKind::ExpiredSignature => Err(JwtError::Expired),
             Err(_) => Err(JwtError::Invalid),
         }
-    }
-}
-
-impl fmt::Debug for Keys {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Keys").finish_non_exhaustive()
     }
 }
 

@@ -9,16 +9,15 @@
 //! 3. The code is redeemed with the client secret and the PKCE verifier. A tool sends its verifier
 //!    to `token`, and a browser has one in a cookie.
 //!
-//! `tool` and `browser` have the handlers. `issuer` talks to the issuer, and `claims` decides who may
-//! sign in. `jwt` makes the tokens of a [`User`]. `session` has a browser's cookie, which a token of
-//! the token file can get, too.
+//! `tool` has the handlers for tools, and `session` those for browsers, which can also use a token of the
+//! token file. `issuer` talks to the issuer, and `claims` decides who may
+//! sign in. `jwt` makes the tokens of a [`User`].  
 //!
 //! Specifications:
 //!
 //! - <https://developer.hashicorp.com/terraform/internals/login-protocol>
 //! - <https://openid.net/specs/openid-connect-core-1_0.html>
 
-pub(super) mod browser;
 mod claims;
 mod issuer;
 mod jwt;
@@ -72,7 +71,6 @@ pub struct SignInOptions {
 }
 
 /// The issuer, and the secrets as they were last read.
-#[derive(Debug)]
 pub(super) struct SignIn {
     pub(super) issuer: Arc<Issuer>,
     pub(super) client_secret: Secret,
@@ -130,7 +128,7 @@ pub(super) async fn respond(
 
     let response = match route {
         SignInRoute::Authorize => tool::authorize(sign_in()?, &base, request).await?,
-        SignInRoute::Start => browser::start(sign_in()?, &base, request).await?,
+        SignInRoute::Start => session::start(sign_in()?, &base, request).await?,
         SignInRoute::Callback => sign_in()?.callback(&base, request).await,
         SignInRoute::Token => tool::token(sign_in()?, request, body).await?,
         SignInRoute::Session => session::begin_with_token(&access, &base, request, body).await?,
@@ -168,7 +166,7 @@ impl SignIn {
                 tool::redirect_with_code(self, base, &login, listener, code)
             }
             LoginClient::Browser(next) => {
-                browser::finish(self, base, &login, next, code, request).await
+                session::finish(self, base, &login, next, code, request).await
             }
         }
     }

@@ -15,7 +15,7 @@ mod supply;
 mod units;
 
 use std::cell::{Cell, OnceCell, RefCell};
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use axum::body::Body;
@@ -32,7 +32,10 @@ use tokio::sync::Mutex;
 use provender_exec::{Question, Route, ServedMirror, TerragruntRun};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::{ConfinedPath, TempDir};
-use provender_mirror::MirrorDownloads;
+use provender_foundation::hash::CommitId;
+use provender_foundation::task::SingleFlightCache;
+use provender_mirror::git::RepositoryCopy;
+use provender_mirror::{Catalog, MirrorDownloads};
 use provender_packages::context::{FetchRules, MirrorLocation, RunContext, SourceKind};
 use provender_packages::module::UncatalogedModules;
 use provender_settings::environment;
@@ -41,8 +44,6 @@ use crate::error::RequestError;
 use crate::routing::request::header_text;
 use crate::startup::random_secret;
 use listener::Listeners;
-use repositories::{Copies, Decisions};
-use supply::Verdicts;
 use units::UnitSources;
 
 /// The path below which git finds a repository by its whole address.
@@ -156,6 +157,21 @@ struct SourceState<'s> {
     errors: RefCell<Vec<Diagnostic>>,
     /// Why the mirror has left repositories to their origins.
     misses: RefCell<Vec<Diagnostic>>,
+}
+
+/// The decision of this run for each URL and ref.
+type Decisions = SingleFlightCache<(String, Option<String>), Decision>;
+
+/// The catalog and the copy of each repository that has been opened, by URL.
+type Copies = HashMap<String, (Arc<Catalog>, Arc<Mutex<Option<RepositoryCopy>>>)>;
+
+/// The denial, if any, of each source, version and commit that the gate has judged in this run.
+type Verdicts = HashMap<String, Option<Diagnostic>>;
+
+struct Decision {
+    route: Route,
+    /// The commit that the mirror has for the ref.
+    commit: Option<CommitId>,
 }
 
 impl SourceState<'_> {

@@ -1,45 +1,32 @@
 //! Decides where a git source comes from, and speaks git's smart HTTP protocol below `git/ADDRESS`.
 //! `ADDRESS` is what Terragrunt has given git.
 
-use std::collections::HashMap;
 use std::path::Path;
 use std::sync::Arc;
 
+use super::SourceState;
+use super::supply::Refusal;
+use super::units::ref_of_download;
 use axum::body::Body;
 use axum::http::request::Parts;
 use axum::response::Response;
-use tokio::sync::{Mutex, OwnedMutexGuard};
+use tokio::sync::OwnedMutexGuard;
 use url::form_urlencoded::byte_serialize;
 
 use provender_exec::{DownloadOutcome, GIT_CALL_HEADER, Route, WantedRefs};
 use provender_foundation::address::{ModuleSource, RemoteModule, RepositoryName, Tool};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::hash::CommitId;
-use provender_foundation::task::SingleFlightCache;
 use provender_mirror::git::RepositoryCopy;
 use provender_mirror::{Catalog, MirrorDownloads};
 use provender_packages::module::CatalogSource;
 use provender_protocols::git::GitSource;
 
-use super::SourceState;
-use super::supply::Refusal;
-use super::units::ref_of_download;
 use crate::error::RequestError;
 use crate::protocol::git;
 use crate::routing::request::header_text;
 use crate::routing::routes;
-
-/// The decision of this run for each URL and ref.
-pub(super) type Decisions = SingleFlightCache<(String, Option<String>), Decision>;
-
-/// The catalog and the copy of each repository that has been opened, by URL.
-pub(super) type Copies = HashMap<String, (Arc<Catalog>, Arc<Mutex<Option<RepositoryCopy>>>)>;
-
-pub(super) struct Decision {
-    route: Route,
-    /// The commit that the mirror has for the ref.
-    commit: Option<CommitId>,
-}
+use crate::sources::Decision;
 
 /// Answers a shim for git.
 pub(super) async fn route(

@@ -1,7 +1,6 @@
 //! Decides whether the mirror supplies a source, for repositories and registry modules alike.
 
-use std::collections::HashMap;
-
+use super::SourceState;
 use axum::http::StatusCode;
 
 use provender_configuration::UnresolvedCall;
@@ -16,8 +15,8 @@ use provender_packages::module::{CatalogSource, tags_of_commit};
 use provender_packages::provider::ReleaseDate;
 use provender_protocols::git::GitSource;
 
-use super::SourceState;
 use crate::error::RequestError;
+use crate::sources::Verdicts;
 
 /// Why a source does not come from the mirror.
 pub(super) enum Refusal {
@@ -28,10 +27,6 @@ pub(super) enum Refusal {
     /// `direct` matches, or the mirror has been down before.
     NotAsked,
 }
-
-/// The denial, if any, of each source, version and commit that the gate has judged in this run.
-#[derive(Default)]
-pub(super) struct Verdicts(HashMap<String, Option<Diagnostic>>);
 
 impl SourceState<'_> {
     /// Calls `read`, unless `source` bypasses the mirror, is denied, or the mirror is down.
@@ -68,7 +63,7 @@ impl SourceState<'_> {
             // A clone may name its ref only afterwards, so this stands for the whole repository.
             find_release_denial(downloads, git, Release::repository(&git.url)).await
         } else {
-            verdicts.find(downloads, source, version, None).await
+            find_denial(&mut verdicts, downloads, source, version, None).await
         };
         drop(verdicts);
 
@@ -93,7 +88,8 @@ impl SourceState<'_> {
 
         let mut verdicts = self.verdicts.lock().await;
         self.server.served.share_outage(policy);
-        let denial = verdicts.find(downloads, &source, version.as_ref(), commit.as_ref()).await;
+        let denial =
+            find_denial(&mut verdicts, downloads, &source, version.as_ref(), commit.as_ref()).await;
         self.server.served.share_outage(policy);
 
         let Some(denial) = denial else { return Some(Route::Mirror) };
@@ -123,32 +119,29 @@ impl SourceState<'_> {
     }
 }
 
-impl Verdicts {
-    /// The reason if the gate refuses the release of `source`.
-    async fn find(
-        &mut self,
-        downloads: &MirrorDownloads,
-        source: &ModuleSource,
-        version: Option<&ModuleVersion>,
-        commit: Option<&CommitId>,
-    ) -> Option<Diagnostic> {
-        let key = format!("{} {version:?} {commit:?}", source.id());
-        if let Some(known) = self.0.get(&key) {
-            return known.clone();
-        }
-
-        let mut call = UnresolvedCall::from_command_line(0, source.clone(), None);
-        call.key = CallKey::unit_source();
-
-        // Only the minimum age can make the gate fail, and that does not apply.
-        let denial =
-            match downloads.resolver.admit_call(&call, version, commit, Purpose::Keep).await {
-                Ok(Some(Err(denied))) => Some(Diagnostic::from(denied)),
-                _ => Box::pin(find_denied_tag_at_origin(downloads, source, commit)).await,
-            };
-        self.0.insert(key, denial.clone());
-        denial
+/// The reason if the gate refuses the release of `source`.
+async fn find_denial(
+    verdicts: &mut Verdicts,
+    downloads: &MirrorDownloads,
+    source: &ModuleSource,
+    version: Option<&ModuleVersion>,
+    commit: Option<&CommitId>,
+) -> Option<Diagnostic> {
+    let key = format!("{} {version:?} {commit:?}", source.id());
+    if let Some(known) = verdicts.get(&key) {
+        return known.clone();
     }
+
+    let mut call = UnresolvedCall::from_command_line(0, source.clone(), None);
+    call.key = CallKey::unit_source();
+
+    // Only the minimum age can make the gate fail, and that does not apply.
+    let denial = match downloads.resolver.admit_call(&call, version, commit, Purpose::Keep).await {
+        Ok(Some(Err(denied))) => Some(Diagnostic::from(denied)),
+        _ => Box::pin(find_denied_tag_at_origin(downloads, source, commit)).await,
+    };
+    verdicts.insert(key, denial.clone());
+    denial
 }
 
 /// A commit or a moving tag that the mirror lacks comes from its origin. Only that knows whether it

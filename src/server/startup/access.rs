@@ -66,12 +66,8 @@ pub(super) fn load_access(
     };
 
     let opens_public_packages = request.opens_public_packages;
-    Ok(ReloadableAccess::new(AccessSources {
-        tokens,
-        signing_secret,
-        sign_in,
-        opens_public_packages,
-    }))
+    let sources = AccessSources { tokens, signing_secret, sign_in, opens_public_packages };
+    Ok(ReloadableAccess::new(sources))
 }
 
 /// Loads the token file. If an edit makes a line invalid, the server uses the remaining valid
@@ -92,7 +88,7 @@ fn load_tokens(path: &Path, has_sign_in: bool) -> Result<Reloadable<Vec<TokenLin
     let fallback =
         Fallback { make: Box::new(valid_lines), effect: "kept only the tokens on valid lines" };
     let paths = vec![path.to_owned()];
-    let tokens = Reloadable::load_with_fallback("tokens", paths, read, Some(fallback))?;
+    let tokens = Reloadable::load("tokens", paths, read, Some(fallback))?;
     if tokens.current().is_empty() && !has_sign_in {
         return Err(token_file_error(path).caused_by(&ErrorKind::Usage.error("it has no token")));
     }
@@ -147,7 +143,7 @@ fn load_signing_secret(
 
     let fallback =
         Fallback { make: Box::new(random_secret), effect: "revoked the old signing secret" };
-    Reloadable::load_with_fallback("signing secret", paths, read, Some(fallback))
+    Reloadable::load("signing secret", paths, read, Some(fallback))
 }
 
 pub(crate) fn random_secret() -> Vec<u8> {
@@ -155,7 +151,8 @@ pub(crate) fn random_secret() -> Vec<u8> {
 }
 
 fn load_client_secret(source: SecretSource) -> Result<Reloadable<Secret>, Diagnostic> {
-    Reloadable::load("client secret", Vec::from_iter(source.file.clone()), move || {
+    let paths = Vec::from_iter(source.file.clone());
+    let read = move || {
         let bytes = source.read()?;
         let secret = text::decode(&bytes);
         if secret.trim().is_empty() {
@@ -164,7 +161,8 @@ fn load_client_secret(source: SecretSource) -> Result<Reloadable<Secret>, Diagno
             )));
         }
         Ok(Secret::new(secret.trim_ascii()))
-    })
+    };
+    Reloadable::load("client secret", paths, read, None)
 }
 
 impl SecretSource {

@@ -17,7 +17,7 @@ use crate::access::host_check::HostPolicy;
 use crate::pull_through::Upstreams;
 use crate::routing::routes::parse_host;
 use crate::settings::BaseUrl;
-use crate::startup::options::{PullThroughRequest, ServeRequest};
+use crate::startup::{PullThroughRequest, ServeRequest};
 
 /// Warns about the options that a server without pull-through ignores.
 pub(super) fn warn_about_unused_options(context: &RunContext<'_>, pull: &PullThroughRequest) {

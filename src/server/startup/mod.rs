@@ -7,17 +7,60 @@ mod options;
 
 pub use access::AccessOptions;
 pub(crate) use access::random_secret;
-pub use options::{PullThroughRequest, ServeRequest};
 
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
+use provender_foundation::address::Hostname;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::context::RunContext;
 
-use crate::connection::Server;
+use crate::connection::{Server, TlsFiles};
+use crate::monitoring::access_log::LogFormat;
 use crate::settings::{BaseUrl, ClientSetup};
 use crate::startup::checks::{check_own_hosts, check_pulling, check_serving};
-use crate::startup::options::resolve_options;
+use crate::startup::options::build_state;
+
+/// The arguments of `serve`.
+pub struct ServeRequest {
+    /// The mirror's location as the user wrote it; `None` for the configured or default mirror.
+    pub mirror: Option<String>,
+    pub listen: SocketAddr,
+    pub tls: Option<TlsFiles>,
+    /// Where clients reach the proxy in front of the server.
+    pub public_url: Option<BaseUrl>,
+    pub access: AccessOptions,
+    pub access_log: Option<LogFormat>,
+    /// The file with the signing keys of providers, relative to `--chdir`.
+    pub keys: Option<PathBuf>,
+    /// The largest release that a client may publish, in bytes.
+    pub max_upload_size: u64,
+    pub has_public_fallback: bool,
+    pub pull: PullThroughRequest,
+    /// The environment variables that look like options, but are misspelt or empty.
+    pub unused_variables: Vec<String>,
+}
+
+/// The options for pull-through.
+pub struct PullThroughRequest {
+    /// Whether `--pull-through` is given.
+    pub is_explicit: bool,
+    /// The hosts that `--upstream` names.
+    pub upstreams: Vec<Hostname>,
+    pub has_default_upstreams: bool,
+    pub list_ttl: Option<Duration>,
+    /// The limit for the total size of the mirror's packages, in bytes.
+    pub max_size: Option<u64>,
+}
+
+impl PullThroughRequest {
+    /// Whether the options turn on pull-through. The default mirror in the user's data directory
+    /// gets pull-through without any option.
+    fn is_enabled(&self) -> bool {
+        self.is_explicit || !self.upstreams.is_empty()
+    }
+}
 
 /// Describes a server that has begun to accept connections.
 pub struct StartupReport {
@@ -42,33 +85,34 @@ pub async fn serve(
     stop: impl Future<Output = ()>,
     on_start: &dyn Fn(&StartupReport),
 ) -> Result<(), Diagnostic> {
-    let (mirror, options) = resolve_options(context, request).await?;
-    let pulls = options.pull_through.is_some();
+    let state = build_state(context, request).await?;
+    let mirror = state.mirror.clone();
+    let pulls = state.pull_through.is_some();
 
     context.warn_if_temp_dir_is_unusable();
     if pulls {
-        check_pulling(&mirror, &options.git).await;
+        check_pulling(&mirror, &state.repositories.git).await;
     } else {
         check_serving(&mirror, context.environment).await;
         Box::pin(mirror.warn_about_unadopted()).await;
     }
 
-    let access = options.access.current();
+    let access = state.access.current();
     if let Some(sign_in) = &access.sign_in {
         Box::pin(sign_in.issuer.check()).await;
     }
 
     let has_unsigned = !pulls && mirror.has_packages_without_checksums().await.unwrap_or(false);
     let location = mirror.backend().location();
-    let public_url = options.public_url.clone();
-    let hosts = options.pull_through.iter().flat_map(|pull| pull.upstreams.hosts());
+    let public_url = state.public_url.clone();
+    let hosts = state.pull_through.iter().flat_map(|pull| pull.upstreams.hosts());
     let upstreams = hosts.map(ToString::to_string).collect();
 
     // Without a public URL, clients may know a server that is not on loopback by any name.
-    let knows_name = public_url.is_some() || options.listen.ip().is_loopback();
+    let knows_name = public_url.is_some() || state.address.ip().is_loopback();
 
-    let server = Server::bind(mirror.clone(), options).await?;
-    let url = public_url.as_ref().unwrap_or(server.url());
+    let server = Server::bind(state).await?;
+    let url = public_url.as_ref().unwrap_or(&server.url);
     if knows_name && let Err(error) = Box::pin(check_own_hosts(&mirror, url)).await {
         tracing::info!("cannot look for own releases: {error}");
     }
@@ -82,7 +126,7 @@ pub async fn serve(
     let setup = ClientSetup::new(url, &access);
     let start = StartupReport {
         mirror: location,
-        url: server.url().clone(),
+        url: server.url.clone(),
         upstreams,
         project_file: context.project.path().map(Path::to_owned),
         instructions: setup.instructions(pulls),

@@ -1,10 +1,9 @@
-//! Turns the arguments of `provender serve` into the mirror and the options of a server.
+//! Turns the arguments of `provender serve` into the state of a server.
 
-use std::net::SocketAddr;
-use std::path::{Path, PathBuf};
+use std::path::Path;
+use std::sync::Arc;
 use std::time::Duration;
 
-use provender_foundation::address::Hostname;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_mirror::trust::TrustPolicy;
 use provender_mirror::{Mirror, existing_mirror, open_mirror};
@@ -14,24 +13,31 @@ use provender_protocols::signature::SignerFiles;
 use provender_settings::{PROJECT_FILE_NAME, home_dir, user_data_dir};
 
 use crate::activity::{ActivityMode, ActivityRecorder};
+use crate::capacity::StorageCapacity;
+use crate::catalogs::CatalogCache;
 use crate::connection::TlsFiles;
-use crate::monitoring::access_log::LogFormat;
+use crate::monitoring::damage::DamageCheck;
+use crate::monitoring::notices::OperatorNotices;
+use crate::monitoring::readiness::Readiness;
+use crate::page::{CatalogDirectory, DocumentationCache, SubmoduleIndex};
 use crate::policy::{PolicyFiles, ReloadablePolicy};
-use crate::pull_through::origins::{open_origin_factory, origin_factory};
-use crate::pull_through::{PullThroughOptions, Upstreams};
-use crate::settings::BaseUrl;
-use crate::startup::access::{AccessOptions, load_access};
+use crate::protocol::discovery::Namespaces;
+use crate::protocol::git::Repositories;
+use crate::pull_through::{PullThrough, Upstreams};
+use crate::routing::routes::parse_host;
+use crate::startup::ServeRequest;
+use crate::startup::access::load_access;
 use crate::startup::checks::{check_exposure, warn_about_unused_options};
-use crate::state::ServerOptions;
+use crate::state::ServerState;
 use crate::upload::PublishingOptions;
 
 const DEFAULT_LIST_TTL: Duration = Duration::from_mins(5);
 
 /// Opens the mirror, and reads the files that `request` names.
-pub(super) async fn resolve_options(
+pub(super) async fn build_state(
     context: &RunContext<'_>,
     request: ServeRequest,
-) -> Result<(Mirror, ServerOptions), Diagnostic> {
+) -> Result<ServerState, Diagnostic> {
     let access = load_access(context, request.access.clone())?;
     let (mirror, pull_through) =
         open_served_mirror(context, &request, access.current().accepts_uploads()).await?;
@@ -48,34 +54,49 @@ pub(super) async fn resolve_options(
         temp_dir: temp_dir.clone(),
     };
 
-    let options = ServerOptions {
-        access,
-        host_check,
-        activity: ActivityRecorder::new(mirror.clone(), mode),
-        policy: load_policy(context, request.keys.as_deref())?,
-        pull_through,
-        publishing,
-        access_log: request.access_log,
-        public_url: request.public_url,
-        listen: request.listen,
-        tls: request.tls.map(TlsFiles::load).transpose()?,
-        timeout: context.stall_timeout(),
-        git: GitClient { working_dir: temp_dir.clone(), temp_dir, ..GitClient::default() },
-    };
-
+    let policy = load_policy(context, request.keys.as_deref())?;
+    let tls = request.tls.map(TlsFiles::load).transpose()?;
     if !pulls {
         warn_about_unused_options(context, &request.pull);
     }
 
-    Ok((mirror, options))
+    let public_url = request.public_url;
+    let notices = OperatorNotices::default();
+    let git = GitClient { working_dir: temp_dir.clone(), temp_dir, ..GitClient::default() };
+    Ok(ServerState {
+        access,
+        tls,
+        host_check,
+        readiness: Readiness::default(),
+        namespaces: Namespaces::default(),
+        directory: CatalogDirectory::default(),
+        documentation: DocumentationCache::default(),
+        submodules: SubmoduleIndex::default(),
+        activity: ActivityRecorder::new(mirror.clone(), mode),
+        catalogs: CatalogCache::new(mirror.clone(), policy.clone(), notices.clone()),
+        notices,
+        damage: DamageCheck::default(),
+        policy,
+        access_log: request.access_log,
+        public_host: public_url.as_ref().and_then(|url| parse_host(url.as_url().authority())),
+        public_url,
+        address: request.listen,
+        timeout: context.stall_timeout(),
+        publishing,
+        metrics: Arc::default(),
+        pull_through,
+        capacity: StorageCapacity::new(request.pull.max_size.filter(|_| pulls)),
+        mirror,
+        repositories: Repositories::new(git),
+    })
 }
 
-/// Opens the mirror, and returns it with the pull-through options if the server pulls.
+/// Opens the mirror, and returns it with the pull-through state if the server pulls.
 async fn open_served_mirror(
     context: &RunContext<'_>,
     request: &ServeRequest,
     accepts_uploads: bool,
-) -> Result<(Mirror, Option<PullThroughOptions>), Diagnostic> {
+) -> Result<(Mirror, Option<PullThrough>), Diagnostic> {
     let pull = &request.pull;
     let access =
         if pull.is_enabled() || accepts_uploads { MirrorAccess::Write } else { MirrorAccess::Read };
@@ -88,9 +109,8 @@ async fn open_served_mirror(
     };
 
     let mirror = open_mirror(context, &location).await?;
-    let options =
-        context.is_online().then(|| pull_through_options(context, request)).transpose()?;
-    Ok((mirror, options))
+    let pull = context.is_online().then(|| pull_through(context, request)).transpose()?;
+    Ok((mirror, pull))
 }
 
 fn default_mirror(context: &RunContext<'_>) -> Result<MirrorLocation, Diagnostic> {
@@ -102,26 +122,18 @@ fn default_mirror(context: &RunContext<'_>) -> Result<MirrorLocation, Diagnostic
     Ok(MirrorLocation::Dir(context.resolve_path(&dir).join("mirror")))
 }
 
-fn pull_through_options(
+fn pull_through(
     context: &RunContext<'_>,
     ServeRequest { pull, access, .. }: &ServeRequest,
-) -> Result<PullThroughOptions, Diagnostic> {
+) -> Result<PullThrough, Diagnostic> {
     let upstreams = if pull.has_default_upstreams {
         Upstreams::new(&pull.upstreams)
     } else {
         Upstreams::only(&pull.upstreams)
     };
 
-    Ok(PullThroughOptions {
-        origins: origin_factory(context, &upstreams)?,
-        open_origins: access
-            .opens_public_packages
-            .then(|| open_origin_factory(context))
-            .transpose()?,
-        upstreams,
-        ttl: pull.list_ttl.unwrap_or(DEFAULT_LIST_TTL),
-        max_size: pull.max_size,
-    })
+    let ttl = pull.list_ttl.unwrap_or(DEFAULT_LIST_TTL);
+    PullThrough::new(context, upstreams, ttl, access.opens_public_packages)
 }
 
 fn load_policy(
@@ -154,45 +166,5 @@ fn activity_mode(context: &RunContext<'_>, mirror: Option<&str>, pulls: bool) ->
         ActivityMode::Record
     } else {
         ActivityMode::ReadOnly
-    }
-}
-
-/// The arguments of `serve`.
-pub struct ServeRequest {
-    /// The mirror's location as the user wrote it; `None` for the configured or default mirror.
-    pub mirror: Option<String>,
-    pub listen: SocketAddr,
-    pub tls: Option<TlsFiles>,
-    /// Where clients reach the proxy in front of the server.
-    pub public_url: Option<BaseUrl>,
-    pub access: AccessOptions,
-    pub access_log: Option<LogFormat>,
-    /// The file with the signing keys of providers, relative to `--chdir`.
-    pub keys: Option<PathBuf>,
-    /// The largest release that a client may publish, in bytes.
-    pub max_upload_size: u64,
-    pub has_public_fallback: bool,
-    pub pull: PullThroughRequest,
-    /// The environment variables that look like options, but are misspelt or empty.
-    pub unused_variables: Vec<String>,
-}
-
-/// The options for pull-through.
-pub struct PullThroughRequest {
-    /// Whether `--pull-through` is given.
-    pub is_explicit: bool,
-    /// The hosts that `--upstream` names.
-    pub upstreams: Vec<Hostname>,
-    pub has_default_upstreams: bool,
-    pub list_ttl: Option<Duration>,
-    /// The limit for the total size of the mirror's packages, in bytes.
-    pub max_size: Option<u64>,
-}
-
-impl PullThroughRequest {
-    /// Whether the options turn on pull-through. The default mirror in the user's data directory
-    /// gets pull-through without any option.
-    fn is_enabled(&self) -> bool {
-        self.is_explicit || !self.upstreams.is_empty()
     }
 }

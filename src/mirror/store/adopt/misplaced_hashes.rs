@@ -16,8 +16,7 @@ use provender_protocols::registry::VersionDocument;
 
 use crate::backend::MAX_CONCURRENT_REQUESTS;
 use crate::catalog::ProviderPackage;
-use crate::index::listed_releases;
-use crate::store::adopt::preview::format_versions;
+use crate::index::{join_versions, listed_releases};
 use crate::trust::check_consistency;
 use crate::{Catalog, CatalogSnapshot, EntryId, Mirror};
 
@@ -34,7 +33,7 @@ pub(super) fn is_misplaced(
 
 /// Says that the index files of `versions` have misplaced hashes.
 pub(crate) fn describe_misplaced(catalog: &Catalog, versions: &BTreeSet<Version>) -> String {
-    let versions = format_versions(versions);
+    let versions = join_versions(versions);
     format!("the index of `{}` lists another version's hashes for {versions}", catalog.name())
 }
 

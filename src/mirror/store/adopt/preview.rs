@@ -8,10 +8,10 @@ use futures_util::stream::{self, BoxStream, StreamExt, TryStreamExt};
 
 use provender_foundation::diagnostic::{Diagnostic, shell, warning};
 use provender_foundation::hash::{PackageHash, Sha256Digest};
-use provender_foundation::version::Version;
 use provender_packages::report::pluralize;
 
 use crate::catalog::ProviderPackage;
+use crate::index::join_versions;
 use crate::store::adopt::{Layout, MirrorInventory, MirrorScan, UnindexedPackage};
 use crate::{Catalog, CatalogId, Entry, EntryOrigin, Mirror};
 
@@ -152,7 +152,7 @@ impl Mirror {
                 tracing::warn!(
                     "no index lists the {form} of `{}` {}; only a filesystem mirror offers them",
                     scan.addr,
-                    format_versions(&versions)
+                    join_versions(&versions)
                 );
             }
         }
@@ -189,18 +189,7 @@ pub(crate) fn warn_about_external(catalog: &Catalog) {
         tracing::warn!(
             "leaving out the external archives of `{}` {}, which the mirror only lists",
             catalog.name(),
-            format_versions(&versions)
+            join_versions(&versions)
         );
-    }
-}
-
-/// The first few versions, and the number of the others.
-pub(super) fn format_versions(versions: &BTreeSet<Version>) -> String {
-    const MAX_NAMES: usize = 10;
-
-    let names: Vec<_> = versions.iter().take(MAX_NAMES).map(ToString::to_string).collect();
-    match versions.len() - names.len() {
-        0 => names.join(", "),
-        more => format!("{} and {more} more", names.join(", ")),
     }
 }

@@ -1,6 +1,7 @@
 //! A least-recently-used cache of rendered module documentation.
 
 use std::num::NonZeroUsize;
+use std::path::Path;
 use std::sync::Arc;
 
 use lru::LruCache;
@@ -11,7 +12,6 @@ use provender_foundation::hash::Sha256Digest;
 use provender_foundation::task::run_blocking;
 use provender_mirror::PackageFile;
 
-use crate::page::module::NoDocumentationReason;
 use crate::page::module::contents::ModuleContents;
 use crate::page::module::sections::Documentation;
 use crate::pull_through::SharedTasks;
@@ -25,7 +25,13 @@ const MAX_CONCURRENT_READS: usize = 2;
 /// be copied to a temporary file first.
 pub(super) const MAX_PACKAGE_BYTES: u64 = 256 << 20;
 
-type Outcome = Result<Arc<Documentation>, NoDocumentationReason>;
+const TOO_LARGE: &str = "The package is too large to show. Clients can still install it.";
+
+/// Only the log has the cause, since that names the mirror's storage.
+const UNREADABLE: &str = "The server cannot read this package. Its log has the reason.";
+
+/// The documentation, or why a stored package has none.
+type Outcome = Result<Arc<Documentation>, &'static str>;
 
 /// Identifies a directory by the digest of its package, so cached entries never become stale.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
@@ -77,7 +83,7 @@ pub(super) async fn get(
     submodule: &str,
 ) -> Outcome {
     if file.size > MAX_PACKAGE_BYTES {
-        return Err(NoDocumentationReason::TooLarge);
+        return Err(TOO_LARGE);
     }
 
     let key = DocsKey {
@@ -91,37 +97,34 @@ pub(super) async fn get(
     }
 
     let work = Box::pin(read_and_keep(Arc::clone(state), file.clone(), key.clone()));
-    state.documentation.reads.run(key, work).await.unwrap_or(Err(NoDocumentationReason::Unreadable))
+    state.documentation.reads.run(key, work).await.unwrap_or(Err(UNREADABLE))
 }
 
 async fn read_and_keep(state: Arc<ServerState>, file: PackageFile, key: DocsKey) -> Outcome {
-    match read(&state, &file, key.clone()).await {
-        Ok(documentation) => {
-            let documentation = Arc::new(documentation);
-            state.documentation.insert(key, Arc::clone(&documentation));
-            Ok(documentation)
-        }
-        Err(error) => {
-            let cause = with_causes(&error);
-            tracing::warn!("cannot show the documentation in `{}`: {cause}", file.path);
-            Err(NoDocumentationReason::Unreadable)
-        }
-    }
+    let DocsKey { version, subdir, submodule, .. } = key.clone();
+    let render = move |archive: &Path| {
+        let contents = ModuleContents::read(archive, &subdir, &submodule)?;
+        Ok(Arc::new(Documentation::new(contents, &version, &submodule)))
+    };
+    let documentation = read_package(&state, &file, render).await.map_err(|error| {
+        let cause = with_causes(&error);
+        tracing::warn!("cannot show the documentation in `{}`: {cause}", file.path);
+        UNREADABLE
+    })?;
+
+    state.documentation.insert(key, Arc::clone(&documentation));
+    Ok(documentation)
 }
 
-async fn read(
+/// Runs `read` for the verified archive of a package, on the blocking pool.
+pub(super) async fn read_package<T: Send + 'static>(
     state: &ServerState,
     file: &PackageFile,
-    key: DocsKey,
-) -> Result<Documentation, Diagnostic> {
+    read: impl FnOnce(&Path) -> Result<T, Diagnostic> + Send + 'static,
+) -> Result<T, Diagnostic> {
     let _in_use = state.capacity.protect(&file.catalog, &file.entry);
     let archive = state.mirror.fetch_verified(file).await?;
-
-    run_blocking(move || {
-        let contents = ModuleContents::read(&archive, &key.subdir, &key.submodule)?;
-        Ok(Documentation::new(contents, &key.version, &key.submodule))
-    })
-    .await
+    run_blocking(move || read(&archive)).await
 }
 
 #[cfg(test)]

@@ -25,15 +25,6 @@ use provender_mirror::{Catalog, CatalogId, Entry};
 
 use crate::state::ServerState;
 
-/// Why a stored package has no documentation.
-#[derive(Debug, Clone, Copy)]
-enum NoDocumentationReason {
-    TooLarge,
-    /// The package cannot be read. Only the log has the cause, since that names the mirror's
-    /// storage.
-    Unreadable,
-}
-
 /// Renders the documentation of `entry`, or of its `submodule` if that is not empty.
 ///
 /// It is empty unless clients can install `entry` as a registry module, and `None` if there is no
@@ -75,15 +66,6 @@ pub(super) async fn render(
     })
 }
 
-fn notice(reason: NoDocumentationReason) -> Markup {
-    let text = match reason {
-        NoDocumentationReason::TooLarge => {
-            "The package is too large to show. Clients can still install it."
-        }
-        NoDocumentationReason::Unreadable => {
-            "The server cannot read this package. Its log has the reason."
-        }
-    };
-
-    html! { section.notice.warn { h2 { "No documentation" } p { (text) } } }
+fn notice(reason: &str) -> Markup {
+    html! { section.notice.warn { h2 { "No documentation" } p { (reason) } } }
 }

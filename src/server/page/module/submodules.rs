@@ -1,18 +1,18 @@
 //! [`SubmoduleIndex`]: the submodules of each module's latest version, for the search.
 
 use std::collections::{BTreeSet, HashMap};
+use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use futures_util::{StreamExt as _, stream};
 use parking_lot::Mutex;
 
-use provender_foundation::diagnostic::{Diagnostic, with_causes};
+use provender_foundation::diagnostic::with_causes;
 use provender_foundation::hash::Sha256Digest;
-use provender_foundation::task::run_blocking;
 use provender_mirror::{CatalogId, PackageFile};
 
-use crate::page::module::cache::MAX_PACKAGE_BYTES;
+use crate::page::module::cache::{MAX_PACKAGE_BYTES, read_package};
 use crate::page::module::contents::read_submodules;
 use crate::page::widgets::{latest, newest_first};
 use crate::state::ServerState;
@@ -78,9 +78,10 @@ async fn update_module(state: &ServerState, id: CatalogId) {
     let mut module =
         IndexedModule { package: None, submodules: Arc::default(), checked: Instant::now() };
     if let Some((file, subdir)) = latest_package(state, &id).await {
+        let read = move |archive: &Path| read_submodules(archive, &subdir).map(Arc::new);
         let submodules = match known.filter(|known| known.package == Some(file.sha256)) {
             Some(known) => Ok(known.submodules),
-            None => read(state, &file, subdir).await.map(Arc::new),
+            None => read_package(state, &file, read).await,
         };
 
         match submodules {
@@ -102,15 +103,4 @@ async fn latest_package(state: &ServerState, id: &CatalogId) -> Option<(PackageF
     let (package, file) = cached.catalog.module_package(&entry.id())?;
 
     (file.size <= MAX_PACKAGE_BYTES).then(|| (file, package.subdir.clone().unwrap_or_default()))
-}
-
-async fn read(
-    state: &ServerState,
-    file: &PackageFile,
-    subdir: String,
-) -> Result<BTreeSet<String>, Diagnostic> {
-    let _in_use = state.capacity.protect(&file.catalog, &file.entry);
-    let archive = state.mirror.fetch_verified(file).await?;
-
-    run_blocking(move || read_submodules(&archive, &subdir)).await
 }
