@@ -16,10 +16,10 @@ use provender_packages::context::RunContext;
 use provender_packages::provider::ReleasePolicy;
 use provender_packages::report::{Action, PackageOutcome, PolicyOutcome, Summary, WriteMode};
 use provender_protocols::git::GitClient;
-use provender_settings::{BlockReason, BlockedRelease, ReleaseRules, Rule, RuleAction};
+use provender_settings::{BlockedRelease, ReleaseRules, Rule, RuleAction};
 
-use crate::add::update::MirrorUpdate;
-use crate::catalog::{ModuleRelease, ProviderRelease};
+use crate::add::update::{MirrorUpdate, skipped_entry};
+use crate::catalog::ProviderRelease;
 use crate::git::{local_git, retain_releases};
 use crate::policy::{MirrorRules, Subject, record_skipped};
 use crate::store::adopt::UnindexedPackage;
@@ -349,28 +349,4 @@ fn is_added(summary: &Summary, release: &BlockedRelease) -> bool {
     let mut packages = summary.packages.iter().filter(|package| is_new(package.action));
     packages
         .any(|PackageOutcome { id, .. }| Release::provider(&id.addr, &id.version) == release.name)
-}
-
-/// Builds a catalog entry without packages, which records why `release` is denied or held back.
-/// `None` for a tag, which has no entry of its own.
-pub(crate) fn skipped_entry(release: &BlockedRelease) -> Option<(CatalogId, Entry)> {
-    let (id, contents) = match release.name.clone() {
-        Release::Provider(addr, version) => {
-            (CatalogId::Provider(addr), EntryContents::Provider(ProviderRelease::new(version)))
-        }
-        Release::Module(addr, version) => {
-            (CatalogId::Module(addr), EntryContents::Module(ModuleRelease::new(version)))
-        }
-        Release::Archive(_) | Release::Git(_) => return None,
-    };
-
-    let status = match &release.reason {
-        BlockReason::Denied { reason, .. } => Status::Denied { reason: reason.clone() },
-        BlockReason::Deleted => Status::Denied { reason: None },
-        BlockReason::TooNew { .. } | BlockReason::AfterCutoff { .. } | BlockReason::Undated => {
-            Status::HeldBack { until: release.until() }
-        }
-    };
-
-    Some((id, Entry::with_status(contents, status)))
 }

@@ -33,8 +33,8 @@ use crate::requirements::{
     TargetGroup, TargetGroups, module_hints, suggest_direct, trust_named_hosts,
 };
 use crate::{
-    Destination, LockFileRule, Mirror, MirrorTargets, OmissionReason, OmittedPackages, PackageName,
-    UpdateMode, UpdateReport, warn_about_unserved_sources,
+    Destination, LockFileRule, Mirror, MirrorTargets, OmissionReason, PackageName, UpdateMode,
+    UpdateReport, warn_about_unserved_sources,
 };
 
 /// The arguments of `provender mirror`: which packages to add to which mirror. The package source
@@ -368,7 +368,7 @@ fn report_omitted(
     options: RequirementOptions,
     update: &mut MirrorUpdate,
 ) {
-    let mut omitted = OmittedPackages::default();
+    let omitted = &mut update.omitted;
     for local in requirements.modules.outcomes.iter().filter(|row| row.action == Action::Skipped) {
         omitted.omit(PackageName::new(&local.source), OmissionReason::Local);
     }
@@ -386,8 +386,6 @@ fn report_omitted(
             omitted.omit(name, OmissionReason::Filtered);
         }
     }
-
-    update.omitted.merge(omitted);
 }
 
 /// Moves the outcomes and errors of modules from `requirements` into `update`, and adds an error

@@ -9,16 +9,15 @@ use futures_util::TryStreamExt;
 use provender_foundation::diagnostic::{Diagnostic, Hint, Suggestion, UserDisplay, hint, warning};
 use provender_packages::context::RunContext;
 use provender_packages::report::{PolicyDecision, PolicyOutcome};
-use provender_settings::ReleaseRules;
 
 use crate::git::{local_git, retain_releases};
 use crate::policy::MirrorRules;
 use crate::requirements::TargetGroup;
 use crate::{Catalog, CatalogId, CatalogSnapshot, EntryId, Mirror};
 
-/// The rules of one project file, and the names of the releases for which the mirror differs.
-struct UnrecordedRules<'a> {
-    rules: &'a ReleaseRules,
+/// The names of the releases for which the mirror differs from the rules of one project file.
+#[derive(Default)]
+struct UnrecordedRules {
     still_served: BTreeSet<String>,
     still_denied: BTreeSet<String>,
 }
@@ -36,7 +35,7 @@ pub(crate) async fn warn_about_unrecorded_rules(
     let mut files: BTreeMap<_, _> = nested
         .chain(context.project.files())
         .filter(|loaded| loaded.file.rules.blocks().next().is_some())
-        .map(|loaded| (&loaded.path, UnrecordedRules::new(&loaded.file.rules)))
+        .map(|loaded| (&loaded.path, (&loaded.file.rules, UnrecordedRules::default())))
         .collect();
     if files.is_empty() || !context.settings.project_files.is_in_checkout() {
         return Ok(());
@@ -46,9 +45,9 @@ pub(crate) async fn warn_about_unrecorded_rules(
     let mut unindexed = Box::pin(mirror.unindexed_packages()).await;
     let mut catalogs = mirror.read_all().await?;
     while let Some(CatalogSnapshot { catalog, .. }) = catalogs.try_next().await? {
-        for comparison in files.values_mut() {
+        for (rules, comparison) in files.values_mut() {
             let mut after = Catalog::clone(&catalog);
-            let mut changes = MirrorRules::from_file(comparison.rules).apply(&mut after);
+            let mut changes = MirrorRules::from_file(rules).apply(&mut after);
             Box::pin(retain_releases(&mut changes, &after, git.as_ref(), mirror)).await;
             comparison.add(&catalog, changes);
         }
@@ -62,9 +61,9 @@ pub(crate) async fn warn_about_unrecorded_rules(
         }
     }
 
-    for (path, mut comparison) in files {
+    for (path, (rules, mut comparison)) in files {
         for id in unindexed.iter().map(|package| &package.id) {
-            if comparison.rules.check_provider(&id.addr, &id.version).is_err() {
+            if rules.check_provider(&id.addr, &id.version).is_err() {
                 comparison.still_served.insert(format!("`{} {}`", id.addr, id.version));
             }
         }
@@ -86,11 +85,7 @@ pub(crate) fn record_rules_hint(path: &Path, mirror: &Mirror) -> Hint {
     )
 }
 
-impl<'a> UnrecordedRules<'a> {
-    fn new(rules: &'a ReleaseRules) -> Self {
-        Self { rules, still_served: BTreeSet::new(), still_denied: BTreeSet::new() }
-    }
-
+impl UnrecordedRules {
     /// Adds the `changes` that recording the file would make in `catalog`.
     fn add(&mut self, catalog: &Catalog, changes: Vec<PolicyOutcome>) {
         let stored =

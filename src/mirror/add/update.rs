@@ -7,17 +7,18 @@ use futures_util::{Stream, StreamExt, TryStreamExt, stream};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use provender_foundation::address::{PackageId, PackagePattern, Platform};
+use provender_foundation::address::{PackageId, PackagePattern, Platform, Release};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_packages::report::{Action, Summary, WriteMode};
-use provender_settings::BlockedRelease;
+use provender_settings::{BlockReason, BlockedRelease};
 
-use crate::add::applier::skipped_entry;
+use crate::catalog::{ModuleRelease, ProviderRelease};
 use crate::providers::MirroredProviders;
 use crate::store::adopt::Adoption;
 use crate::{
-    AdoptedProvider, Catalog, CatalogId, CatalogSnapshot, EntryId, IndexScope, MatchCount, Mirror,
-    OmissionReason, OmittedPackages, PackageFile, PackageName, Status,
+    AdoptedProvider, Catalog, CatalogId, CatalogSnapshot, Entry, EntryContents, EntryId,
+    IndexScope, MatchCount, Mirror, OmissionReason, OmittedPackages, PackageFile, PackageName,
+    Status,
 };
 
 /// Whether a command changes the mirror, or only reports what it would change.
@@ -330,6 +331,30 @@ impl SelectedEntries {
 fn is_listed(catalog: &Catalog, id: &EntryId, platform: Option<&Platform>) -> bool {
     let is_wanted = |file: &PackageFile| file.platform.as_ref() == platform;
     catalog.is_listed(id) && catalog.files_of(id).iter().any(is_wanted)
+}
+
+/// Builds a catalog entry without packages, which records why `release` is denied or held back.
+/// `None` for a tag, which has no entry of its own.
+pub(crate) fn skipped_entry(release: &BlockedRelease) -> Option<(CatalogId, Entry)> {
+    let (id, contents) = match release.name.clone() {
+        Release::Provider(addr, version) => {
+            (CatalogId::Provider(addr), EntryContents::Provider(ProviderRelease::new(version)))
+        }
+        Release::Module(addr, version) => {
+            (CatalogId::Module(addr), EntryContents::Module(ModuleRelease::new(version)))
+        }
+        Release::Archive(_) | Release::Git(_) => return None,
+    };
+
+    let status = match &release.reason {
+        BlockReason::Denied { reason, .. } => Status::Denied { reason: reason.clone() },
+        BlockReason::Deleted => Status::Denied { reason: None },
+        BlockReason::TooNew { .. } | BlockReason::AfterCutoff { .. } | BlockReason::Undated => {
+            Status::HeldBack { until: release.until() }
+        }
+    };
+
+    Some((id, Entry::with_status(contents, status)))
 }
 
 #[cfg(test)]

@@ -38,7 +38,7 @@ use crate::backend::{
 };
 use crate::catalog::MAX_CATALOG_LEN;
 use crate::index::IndexFile;
-use crate::{MirrorPath, Overwrite};
+use crate::{MirrorPath, Overwrite, PackageFile};
 
 /// The empty object that tests conditional puts. It stays, so later runs need only one request.
 const PROBE_FILE: &str = ".probe";
@@ -208,10 +208,6 @@ impl BucketStore {
         Ok(())
     }
 
-    async fn has_conditional_puts(&self) -> Result<bool, Diagnostic> {
-        self.has_conditional_puts.get_or_try_init(|| self.probe()).await.copied()
-    }
-
     /// Whether the store refuses to create an object twice. Some ignore the condition
     /// (facts/serving 4.2).
     async fn probe(&self) -> Result<bool, Diagnostic> {
@@ -294,12 +290,27 @@ impl Storage for BucketStore {
         }
     }
 
+    async fn open(&self, file: &PackageFile, range: Range<u64>) -> Result<ByteStream, Diagnostic> {
+        if range.is_empty() {
+            return Ok(stream::empty().boxed());
+        }
+
+        let path = &file.path;
+        let options = GetOptions { range: Some(range.into()), ..GetOptions::default() };
+        let object = self.store.get_opts(&self.served_key(path)?, options).await;
+        let chunks = object.map_err(|error| self.error("read", path, error))?.into_stream();
+
+        let kind = self.location.kind;
+        let url = PathBuf::from(format!("{}/{path}", self.location));
+        Ok(chunks.map_err(move |error| store_error(kind, "read", &url, &error).into()).boxed())
+    }
+
     async fn is_full(&self) -> bool {
         self.is_full.load(Ordering::Relaxed)
     }
 
     async fn allows_concurrent_writers(&self) -> Result<bool, Diagnostic> {
-        self.has_conditional_puts().await
+        self.has_conditional_puts.get_or_try_init(|| self.probe()).await.copied()
     }
 
     fn staging_path(&self, path: &MirrorPath) -> ConfinedPath {
@@ -376,7 +387,7 @@ impl FileStore for BucketStore {
         expected: Option<&Revision>,
     ) -> Result<Option<Revision>, Diagnostic> {
         let key = self.key(path)?;
-        if !self.has_conditional_puts().await? {
+        if !self.allows_concurrent_writers().await? {
             let put = async {
                 let result = self.put_bytes(&key, bytes, PutMode::Overwrite, CACHE_CATALOG).await;
                 let written = result.map_err(|error| self.error("write", path, error))?;
@@ -385,14 +396,10 @@ impl FileStore for BucketStore {
             return self.emulated.swap(expected, || self.file_revision(path), put).await;
         }
 
-        let mode = if let Some(Revision(revision)) = expected {
-            PutMode::Update(UpdateVersion {
-                e_tag: Some(revision.clone()),
-                version: Some(revision.clone()),
-            })
-        } else {
-            PutMode::Create
-        };
+        let mode = expected.map_or(PutMode::Create, |Revision(revision)| {
+            let e_tag = Some(revision.clone());
+            PutMode::Update(UpdateVersion { version: e_tag.clone(), e_tag })
+        });
 
         match self.put_bytes(&key, bytes, mode, CACHE_CATALOG).await {
             Ok(written) => Ok(Some(self.to_revision(written.e_tag, written.version))),
@@ -424,7 +431,8 @@ impl FileStore for BucketStore {
     ) -> Result<bool, Diagnostic> {
         let key = self.key(path)?;
         let attributes = attributes(&key, CACHE_PACKAGE);
-        let is_conditional = overwrite == Overwrite::Refuse && self.has_conditional_puts().await?;
+        let is_conditional =
+            overwrite == Overwrite::Refuse && self.allows_concurrent_writers().await?;
         let mode = if is_conditional { PutMode::Create } else { PutMode::Overwrite };
 
         let uploaded = self.uploader.upload(&*self.store, &key, content.file(), attributes, mode);
@@ -451,24 +459,6 @@ impl FileStore for BucketStore {
         result.map_err(|error| self.error("read", path, error))?;
 
         Ok(download.finish()?)
-    }
-
-    async fn open_file(
-        &self,
-        path: &MirrorPath,
-        range: Range<u64>,
-    ) -> Result<ByteStream, Diagnostic> {
-        if range.is_empty() {
-            return Ok(stream::empty().boxed());
-        }
-
-        let options = GetOptions { range: Some(range.into()), ..GetOptions::default() };
-        let object = self.store.get_opts(&self.served_key(path)?, options).await;
-        let chunks = object.map_err(|error| self.error("read", path, error))?.into_stream();
-
-        let kind = self.location.kind;
-        let url = PathBuf::from(format!("{}/{path}", self.location));
-        Ok(chunks.map_err(move |error| store_error(kind, "read", &url, &error).into()).boxed())
     }
 }
 

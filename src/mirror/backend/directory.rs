@@ -24,7 +24,7 @@ use crate::backend::{ByteStream, DirListing, LocalCopy, LockAttempt, Revision, S
 use crate::catalog::MAX_CATALOG_LEN;
 use crate::index::IndexFile;
 use crate::layout::CATALOGS_DIR;
-use crate::{CatalogId, MirrorPath, Overwrite};
+use crate::{CatalogId, MirrorPath, Overwrite, PackageFile};
 
 /// Locked while a catalog is compared and replaced.
 const LOCK_FILE: &str = ".lock";
@@ -167,6 +167,12 @@ impl Storage for DirectoryStore {
     async fn delete_files(&self, paths: &[MirrorPath]) -> Result<(), Diagnostic> {
         let paths: Vec<_> = paths.iter().map(|path| self.root.join(path)).collect();
         Ok(run_blocking(move || paths.iter().try_for_each(remove)).await?)
+    }
+
+    async fn open(&self, file: &PackageFile, range: Range<u64>) -> Result<ByteStream, Diagnostic> {
+        // Stay on this thread: a trip to the blocking pool takes longer than sending a small package.
+        let copy = local_file(&self.root.join(&file.path))?;
+        stream_opened(std::fs::File::open(&*copy), copy, range)
     }
 
     async fn is_full(&self) -> bool {
@@ -342,16 +348,6 @@ impl FileStore for DirectoryStore {
 
     async fn fetch_file(&self, path: &MirrorPath) -> Result<LocalCopy, Diagnostic> {
         self.with_file(path, local_file).await
-    }
-
-    async fn open_file(
-        &self,
-        path: &MirrorPath,
-        range: Range<u64>,
-    ) -> Result<ByteStream, Diagnostic> {
-        // Stay on this thread: a trip to the blocking pool takes longer than sending a small package.
-        let copy = local_file(&self.root.join(path))?;
-        stream_opened(std::fs::File::open(&*copy), copy, range)
     }
 }
 

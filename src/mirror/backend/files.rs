@@ -1,7 +1,6 @@
 //! A mirror that is made of files: in a directory or a bucket.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::Range;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -16,8 +15,8 @@ use provender_foundation::hash::Sha256Digest;
 use provender_foundation::task::run_blocking;
 
 use crate::backend::{
-    ByteStream, LocalCopy, MAX_CONCURRENT_REQUESTS, MirrorRead, MirrorWrite, Revision, Storage,
-    StoredFile, unpacked,
+    LocalCopy, MAX_CONCURRENT_REQUESTS, MirrorRead, MirrorWrite, Revision, Storage, StoredFile,
+    unpacked,
 };
 use crate::index::{IndexFile, entry_files, list_files, list_paths};
 use crate::layout::quarantine_path;
@@ -95,12 +94,6 @@ pub(crate) trait FileStore: Storage {
     async fn file_size(&self, path: &MirrorPath) -> Result<Option<u64>, Diagnostic>;
 
     async fn fetch_file(&self, path: &MirrorPath) -> Result<LocalCopy, Diagnostic>;
-
-    async fn open_file(
-        &self,
-        path: &MirrorPath,
-        range: Range<u64>,
-    ) -> Result<ByteStream, Diagnostic>;
 }
 
 async fn put_package(
@@ -306,10 +299,6 @@ impl<S: FileStore> MirrorWrite for S {
     async fn replace(&self, file: &PackageFile, content: TempFile) -> Result<(), Diagnostic> {
         put_package(self, file, content, Overwrite::Replace).await?;
         self.delete(&file.catalog, &[file.other_path()]).await
-    }
-
-    async fn open(&self, file: &PackageFile, range: Range<u64>) -> Result<ByteStream, Diagnostic> {
-        self.open_file(&file.path, range).await
     }
 
     async fn quarantine(&self, _id: &CatalogId, path: &MirrorPath) -> Result<String, Diagnostic> {

@@ -1,6 +1,5 @@
 //! A mirror behind a web server or `provender serve`. It can only be read, and not be listed.
 
-use std::path::Path;
 use std::sync::Arc;
 
 use async_trait::async_trait;
@@ -10,6 +9,7 @@ use url::Url;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::secret::{RedactedUrl, Secret, register_path_tokens};
+use provender_packages::context::RemoteAccess;
 use provender_protocols::credentials::Credentials;
 use provender_protocols::http::{
     Client, DocumentRequest, DownloadRequest, NoProgress, Response, RetryPolicy,
@@ -17,9 +17,12 @@ use provender_protocols::http::{
 use provender_protocols::registry::{mirror_host, require_mirror_success};
 
 use crate::backend::local::RemoteStagingDir;
-use crate::backend::{LocalCopy, MAX_PACKAGE_LEN, MirrorRead, PULL_THROUGH_HEADER, Revision};
+use crate::backend::{LocalCopy, MAX_PACKAGE_LEN, MirrorRead, Revision, StoredFile};
 use crate::catalog::MAX_CATALOG_LEN;
 use crate::{CatalogId, MirrorPath, PackageFile};
+
+/// The header of a pull-through server's responses for catalogs, even missing ones.
+pub const PULL_THROUGH_HEADER: &str = "provender-pull-through";
 
 const MAX_REDIRECTS: usize = 10;
 
@@ -41,19 +44,19 @@ impl HttpBackend {
         base: Url,
         http: Client,
         credentials: Arc<Credentials>,
-        retry: RetryPolicy,
-        temp_dir: &Path,
+        remote: &RemoteAccess,
     ) -> Result<Self, Diagnostic> {
         register_path_tokens(&base);
         http.access_rules().add_user_origin(&base);
 
-        let scratch = RemoteStagingDir::create_in(temp_dir)?;
+        let scratch = RemoteStagingDir::create_in(remote.temp_dir())?;
+        let retry = remote.retry();
         Ok(Self { base, http, credentials, retry, scratch, pulls_through: Mutex::default() })
     }
 
     /// Whether the server is a pull-through mirror. Every catalog response shows this in a header,
     /// so the catalog `id` is requested only if no catalog has been requested before.
-    pub(super) async fn pulls_through(&self, id: &CatalogId) -> Result<bool, Diagnostic> {
+    pub(crate) async fn pulls_through(&self, id: &CatalogId) -> Result<bool, Diagnostic> {
         let is_known = self.pulls_through.lock().is_some();
         if !is_known {
             self.read_catalog(id).await?;
@@ -110,10 +113,7 @@ impl MirrorRead for HttpBackend {
         RedactedUrl::new(&self.url(path)).to_string()
     }
 
-    async fn read_catalog(
-        &self,
-        id: &CatalogId,
-    ) -> Result<Option<(Vec<u8>, Revision)>, Diagnostic> {
+    async fn read_catalog(&self, id: &CatalogId) -> Result<Option<StoredFile>, Diagnostic> {
         let response = self.get(self.url(&id.public_path())).await?;
         let has_header = response.header(PULL_THROUGH_HEADER).is_some();
         *self.pulls_through.lock().get_or_insert(false) |= has_header;

@@ -59,16 +59,8 @@ impl Download {
     }
 }
 
-/// Streams a range of a file, and keeps `copy` until the stream is dropped.
-pub(super) async fn stream_file(
-    copy: LocalCopy,
-    range: Range<u64>,
-) -> Result<ByteStream, Diagnostic> {
-    let (file, copy) = run_blocking(move || (File::open(&*copy), copy)).await;
-    stream_opened(file, copy, range)
-}
-
-/// Like [`stream_file`], with the result of opening `copy`.
+/// Streams a range of `file`, which is the result of opening `copy`. Keeps `copy` until the stream is
+/// dropped.
 pub(super) fn stream_opened(
     file: std::io::Result<File>,
     copy: LocalCopy,

@@ -19,10 +19,11 @@ mod unpacked;
 pub(crate) use bucket::BucketStore;
 pub(crate) use directory::{DirectoryStore, has_writers_lock};
 pub(crate) use http::HttpBackend;
+pub use http::PULL_THROUGH_HEADER;
 pub use local::LocalCopy;
 pub(crate) use oci::OciBackend;
 pub(crate) use pull::PullClient;
-pub use pull::{PULL_PATH, PULL_THROUGH_HEADER, PullTarget};
+pub use pull::{PULL_PATH, PullTarget};
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -170,6 +171,11 @@ pub trait Storage: fmt::Debug + Send + Sync {
         Ok(())
     }
 
+    /// Streams a range of the file's bytes, unverified.
+    ///
+    /// Fails if the file does not exist or cannot be opened. Later errors are items of the stream.
+    async fn open(&self, file: &PackageFile, range: Range<u64>) -> Result<ByteStream, Diagnostic>;
+
     /// Whether the storage has no room left. May be slow, so ask only after a write has failed.
     async fn is_full(&self) -> bool {
         false
@@ -300,11 +306,6 @@ pub trait MirrorWrite: MirrorRead + Storage {
     async fn replace(&self, file: &PackageFile, content: TempFile) -> Result<(), Diagnostic> {
         self.put(file, content).await.map(drop)
     }
-
-    /// Streams a range of the file's bytes, unverified.
-    ///
-    /// Fails if the file does not exist or cannot be opened. Later errors are items of the stream.
-    async fn open(&self, file: &PackageFile, range: Range<u64>) -> Result<ByteStream, Diagnostic>;
 
     /// Moves a doubtful package to where no client and no command finds it. Returns that location, for
     /// messages.

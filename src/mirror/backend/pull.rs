@@ -18,8 +18,6 @@ use provender_protocols::registry::ReleaseResponse;
 use crate::backend::{HttpBackend, MirrorRead};
 use crate::{CatalogId, EntryId, MirrorPath, index};
 
-/// The header of a pull-through server's responses for catalogs, even missing ones.
-pub const PULL_THROUGH_HEADER: &str = "provender-pull-through";
 /// The path of the request, below the server's URL.
 pub const PULL_PATH: &str = "pull";
 
@@ -36,23 +34,17 @@ pub enum PullTarget {
 }
 
 impl PullTarget {
-    fn catalog(&self) -> Option<CatalogId> {
-        match self {
-            Self::Provider(id) => Some(CatalogId::Provider(id.addr.clone())),
-            Self::Module(addr, _) => Some(CatalogId::Module(addr.clone())),
-            Self::Repository { .. } => None,
-        }
-    }
-
     pub(crate) fn to_query(&self) -> String {
         let mut query = form_urlencoded::Serializer::new(String::new());
-        query.extend_pairs(self.catalog().map(|id| ("catalog", id.to_string())));
 
         match self {
             Self::Provider(id) => query
+                .append_pair("catalog", &CatalogId::Provider(id.addr.clone()).to_string())
                 .append_pair("version", &id.version.to_string())
                 .append_pair("platform", &id.platform.to_string()),
-            Self::Module(_, version) => query.append_pair("version", &version.to_string()),
+            Self::Module(addr, version) => query
+                .append_pair("catalog", &CatalogId::Module(addr.clone()).to_string())
+                .append_pair("version", &version.to_string()),
             Self::Repository { address, reference } => query
                 .append_pair("repository", address)
                 .extend_pairs(reference.iter().map(|reference| ("ref", reference))),
@@ -103,19 +95,11 @@ const MAX_REASON_LEN: usize = 500;
 /// Asks a pull-through server to fetch packages that are missing from one catalog.
 #[derive(Debug)]
 pub(crate) struct PullClient<'a> {
-    server: &'a HttpBackend,
-    catalog: &'a CatalogId,
+    pub(crate) server: &'a HttpBackend,
+    pub(crate) catalog: &'a CatalogId,
 }
 
-impl<'a> PullClient<'a> {
-    /// Creates a client for `catalog`; `None` if `server` is not a pull-through server.
-    pub(crate) async fn detect(
-        server: &'a HttpBackend,
-        catalog: &'a CatalogId,
-    ) -> Result<Option<Self>, Diagnostic> {
-        Ok(server.pulls_through(catalog).await?.then_some(Self { server, catalog }))
-    }
-
+impl PullClient<'_> {
     /// Requests the server's `versions` document, which includes upstream versions that are not
     /// mirrored yet. `None` if no upstream has the address.
     pub(crate) async fn versions(&self) -> Result<Option<Vec<u8>>, Diagnostic> {

@@ -18,7 +18,7 @@ use crate::{Catalog, CatalogId, PackageFile, ReadOnlyMirror};
 /// A repository in a temporary directory, with the refs of a catalog. It is deleted when dropped.
 #[derive(Debug)]
 pub struct RepositoryCopy {
-    pub(super) repository: GitRepository,
+    pub(crate) repository: GitRepository,
     /// The bundles whose objects this copy already has.
     pub(super) bundles: Vec<Sha256Digest>,
     /// The full names of the refs.
@@ -186,10 +186,6 @@ impl RepositoryCopy {
             CommitLookup::Found(commit) => Some(commit),
             CommitLookup::MissingLocked { .. } | CommitLookup::NoSuchRef => None,
         })
-    }
-
-    pub(crate) fn repository(&self) -> &GitRepository {
-        &self.repository
     }
 
     /// The workspace in which git commands run on this copy.

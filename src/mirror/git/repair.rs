@@ -1,16 +1,18 @@
 //! Repairs a mirrored repository whose bundles are missing or damaged, or lack the objects of a ref.
 
 use std::collections::BTreeSet;
+use std::path::Path;
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::hash::CommitId;
 use provender_protocols::git::{GitClient, GitError, GitSource};
 use provender_protocols::http::SpecifiedBy;
 
-use crate::catalog::Repository;
+use crate::catalog::{Bundle, Repository};
 use crate::git::copy::RepositoryCopy;
-use crate::git::update::put_bundle;
-use crate::{Catalog, CatalogSnapshot, Mirror};
+use crate::{
+    Catalog, CatalogId, CatalogSnapshot, Entry, EntryContents, Mirror, Overwrite, StagedFile,
+};
 
 /// Replaces the bundles of a repository by a single bundle with the same refs. Objects that are in
 /// no intact bundle are fetched from the origin.
@@ -135,4 +137,19 @@ async fn shared_objects(
     let origin = git.list_refs(source).await?;
     let shared = origin.objects().filter(|(name, _)| stored.refs.contains_key(*name));
     Ok(shared.map(|(_, object)| object.clone()).collect())
+}
+
+pub(super) async fn put_bundle(
+    mirror: &Mirror,
+    id: &CatalogId,
+    path: &Path,
+) -> Result<Bundle, Diagnostic> {
+    let staged = StagedFile::copy(mirror, id, path).await?;
+    let bundle = Bundle { sha256: staged.sha256, size: staged.size };
+    let contents =
+        EntryContents::Repository(Repository { bundles: vec![bundle], ..Repository::default() });
+
+    // Overwriting is safe, because a bundle's file name is its digest.
+    staged.put(mirror, id, &Entry::new(contents), Overwrite::Replace).await?;
+    Ok(bundle)
 }

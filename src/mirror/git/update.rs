@@ -5,7 +5,6 @@
 //! gets a tag.
 
 use std::collections::BTreeSet;
-use std::path::Path;
 
 use provender_foundation::address::evident_tags;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, warning};
@@ -20,11 +19,10 @@ use provender_settings::ReleaseRules;
 use crate::catalog::{Bundle, KEPT_TAG_PREFIX, Repository, replaced_error, source_id};
 use crate::git::copy::{RepositoryCopy, shallow_branch};
 use crate::git::hiding::HidingRef;
-use crate::git::repair::rewrite_bundles;
+use crate::git::repair::{put_bundle, rewrite_bundles};
 use crate::policy::{HEAD, check_denied};
 use crate::{
-    Catalog, CatalogId, CatalogSnapshot, Entry, EntryContents, EntryId, Mirror, Overwrite,
-    StagedFile, today,
+    Catalog, CatalogId, CatalogSnapshot, EntryContents, EntryId, Mirror, Overwrite, today,
 };
 
 /// Adds repositories to a mirror.
@@ -503,21 +501,6 @@ async fn store_bundle(
     let bundle = put_bundle(mirror, id, path.unchecked()).await?;
     copy.bundles.push(bundle.sha256);
     Ok(Some(bundle))
-}
-
-pub(super) async fn put_bundle(
-    mirror: &Mirror,
-    id: &CatalogId,
-    path: &Path,
-) -> Result<Bundle, Diagnostic> {
-    let staged = StagedFile::copy(mirror, id, path).await?;
-    let bundle = Bundle { sha256: staged.sha256, size: staged.size };
-    let contents =
-        EntryContents::Repository(Repository { bundles: vec![bundle], ..Repository::default() });
-
-    // Overwriting is safe, because a bundle's file name is its digest.
-    staged.put(mirror, id, &Entry::new(contents), Overwrite::Replace).await?;
-    Ok(bundle)
 }
 
 #[cfg(test)]

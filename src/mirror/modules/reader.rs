@@ -86,9 +86,7 @@ impl MirrorModuleReader {
         let is_moving_tag = |name| evident_tags(name).is_none() && refs.branch_head(name).is_none();
         if source.may_pin_commit() || source.reference.as_deref().is_some_and(is_moving_tag) {
             let mut slot = self.copies.lock(&id).await;
-            let copy =
-                RepositoryCopy::open_in(&mut slot, &self.downloader.git, &self.mirror, &catalog);
-            refs.extend(copy.await?.repository().peeled_tags().await?);
+            refs.extend(self.open_copy(&mut slot, &catalog).await?.repository.peeled_tags().await?);
         }
         Ok(refs)
     }
@@ -102,8 +100,7 @@ impl MirrorModuleReader {
         }
 
         let mut slot = self.copies.lock(&id).await;
-        let copy = RepositoryCopy::open_in(&mut slot, &self.downloader.git, &self.mirror, &catalog);
-        copy.await?.tag_statuses(&catalog).await
+        self.open_copy(&mut slot, &catalog).await?.tag_statuses(&catalog).await
     }
 
     /// The dates of the tags that the mirror has of a repository.
@@ -113,8 +110,7 @@ impl MirrorModuleReader {
         let catalog = self.mirror.read(&id).await?.catalog;
         self.require_listed(&catalog, &name)?;
 
-        let copy = RepositoryCopy::open_in(&mut slot, &self.downloader.git, &self.mirror, &catalog);
-        Ok(copy.await?.repository().tag_dates().await?)
+        Ok(self.open_copy(&mut slot, &catalog).await?.repository.tag_dates().await?)
     }
 
     /// The catalog of a repository, and the locked slot that has its copy.
@@ -129,8 +125,7 @@ impl MirrorModuleReader {
         let catalog = self.read_repository(&id, source).await?;
         self.require_listed(&catalog, &name)?;
 
-        let git = &self.downloader.git;
-        let copy = RepositoryCopy::open_in(&mut slot, git, &self.mirror, &catalog).await?;
+        let copy = self.open_copy(&mut slot, &catalog).await?;
         if let Some(reference) = &source.reference {
             copy.check_tag(&catalog, source, &ReleaseRules::none()).await?;
             if copy.find_commit(source).await?.is_none() {
@@ -155,14 +150,12 @@ impl MirrorModuleReader {
             let catalog = self.read_repository(&id, &job.source).await?;
             self.require_listed(&catalog, &name)?;
 
-            let copy =
-                RepositoryCopy::open_in(&mut slot, &self.downloader.git, &self.mirror, &catalog)
-                    .await?;
+            let copy = self.open_copy(&mut slot, &catalog).await?;
             if !job.is_submodule() {
                 copy.check_tag(&catalog, &job.source, &ReleaseRules::none()).await?;
             }
             let commit = self.find_commit(copy, &job.source).await?;
-            checkout.check_out(&job, copy.repository(), &commit).await?;
+            checkout.check_out(&job, &copy.repository, &commit).await?;
         }
 
         Ok(ModuleDownload::Checkout(checkout.finish()?))
@@ -212,6 +205,14 @@ impl MirrorModuleReader {
         }
 
         Ok(self.mirror.read(id).await?.catalog)
+    }
+
+    async fn open_copy<'s>(
+        &self,
+        slot: &'s mut Option<RepositoryCopy>,
+        catalog: &Catalog,
+    ) -> Result<&'s mut RepositoryCopy, Diagnostic> {
+        RepositoryCopy::open_in(slot, &self.downloader.git, &self.mirror, catalog).await
     }
 
     fn require_listed(&self, catalog: &Catalog, name: &str) -> Result<(), Diagnostic> {

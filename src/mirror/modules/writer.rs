@@ -310,7 +310,7 @@ impl<'w> MirrorModuleWriter<'w> {
                 action = change;
             }
 
-            checkout.check_out(&job, copy.repository(), &commit).await?;
+            checkout.check_out(&job, &copy.repository, &commit).await?;
             entries.push((id, EntryId::Source));
         }
 

@@ -446,23 +446,22 @@ impl<'a> ProviderMirrorRun<'a> {
                 Err(panic) => Err(panic),
             };
 
-            let addition = self.report_job(&job, result);
-            self.write_catalog_if_due(&job.provider, addition).await;
+            self.finish_job(&job, result).await;
             PreparedWork::Done(())
         };
 
         let work = |(job, meta): (PackageJob, Box<_>), slot| async move {
             let result = contain_panic(self.store_package(&job, &meta, &slot)).await.flatten();
-            let addition = self.report_job(&job, result);
-            self.write_catalog_if_due(&job.provider, addition).await;
+            self.finish_job(&job, result).await;
         };
 
         let span = |job: &PackageJob| package_span(&job.id);
         run_largest_first(jobs, self.writer.options.jobs, span, prepare, work).await;
     }
 
-    /// Reports the outcome of a job, and returns the package that its catalog has to list, if any.
-    fn report_job(&self, job: &PackageJob, result: JobResult) -> Option<PendingPackage> {
+    /// Reports the outcome of a job. Writes the catalog and its index files after each full batch and after
+    /// the provider's last job, so that a killed run keeps its progress.
+    async fn finish_job(&self, job: &PackageJob, result: JobResult) {
         let failed = |error| (PackageOutcome::failed("mirror", job.id.clone(), error), None);
         let (outcome, addition) = result.unwrap_or_else(failed);
 
@@ -478,13 +477,8 @@ impl<'a> ProviderMirrorRun<'a> {
             tracing::warn!("an archive in the mirror is not listed: {reason}");
         }
 
-        addition
-    }
-
-    /// Ends a job. Writes the catalog and its index files after each full batch and after the
-    /// provider's last job, so that a killed run keeps its progress.
-    async fn write_catalog_if_due(&self, provider: &ProviderState, new: Option<PendingPackage>) {
-        if let Some(new) = new {
+        let provider = &job.provider;
+        if let Some(new) = addition {
             let mut batch = provider.batch.lock().await;
             batch.push(new);
             Box::pin(batch.write_if_full(self.writer)).await;

@@ -2,22 +2,22 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+use std::slice;
 
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ResultExt as _, UserDisplay as _};
-use provender_foundation::fs::{ConfinedPath, DiskError, TempDir, canonicalize};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ResultExt as _};
+use provender_foundation::fs::{ConfinedPath, TempDir, canonicalize};
 use provender_foundation::task::run_blocking;
 use provender_packages::context::{MirrorLocation, RunContext};
 use provender_packages::report::WriteMode;
-use provender_settings::{find_repository_root, home_dir};
 
-use crate::publish::checkout::PublishedRepository;
+use crate::publish::checkout::{PublishedRepository, check_links};
 use crate::publish::dist::DistDirectory;
 use crate::publish::id::ADDRESS_HINT;
 use crate::publish::module_files::ModuleSelection;
-use crate::publish::release::{ReleaseFiles, invalid};
+use crate::publish::release::ReleaseFiles;
 use crate::publish::target::PublishTarget;
 use crate::publish::{ExclusionReason, PublishAction, Release, ReleaseId};
 use crate::trust::NewKeyPolicy;
@@ -82,19 +82,19 @@ async fn publish_release(
     let release = release.check().await?;
 
     let target = PublishTarget::open(context, location.as_ref(), request.mode).await?;
-    let action = target.publish(context, &release, request.new_keys).await?;
+    let action =
+        target.publish(context, slice::from_ref(&release), request.new_keys).await.remove(0)?;
     if let PublishTarget::Mirror(mirror, _) = &target {
         mirror.migrate_updated().await;
     }
 
-    let size = release.sizes().iter().sum();
     Ok(PublishReport {
         address: id.address(),
         version: id.version(),
         action,
         files: names,
         left_out,
-        size,
+        size: release.sizes().iter().sum(),
     })
 }
 
@@ -149,29 +149,4 @@ async fn collect(
     }
 
     Box::pin(selection.pack(context, scratch)).await
-}
-
-/// Fails if a component of `path` is a symlink that is in a repository and leads out of it.
-pub(super) fn check_links(context: &RunContext<'_>, path: &Path) -> Result<(), Diagnostic> {
-    let home = home_dir(context.environment);
-    let mut parent = PathBuf::from(".");
-
-    for component in path.components() {
-        let current = parent.join(component);
-
-        if current.is_symlink()
-            && let Some(repository) = find_repository_root(&parent, home.as_deref())
-        {
-            let target = canonicalize(&current).map_err(DiskError::wrap("read", &current))?;
-            if !target.starts_with(repository) {
-                let link = current.user_display();
-                return Err(invalid(format!("the symlink `{link}` leads out of its repository"))
-                    .hint(format!("if you mean `{}`, use that path", target.user_display())));
-            }
-        }
-
-        parent = current;
-    }
-
-    Ok(())
 }

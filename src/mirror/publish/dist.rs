@@ -1,6 +1,6 @@
 //! Finds the files of a provider release in a directory such as goreleaser's `dist`.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use serde::Deserialize;
@@ -13,12 +13,11 @@ use provender_foundation::text;
 use provender_foundation::version::Version;
 use provender_protocols::signature::Shasums;
 
-use crate::catalog::ReleaseSource;
-use crate::publish::id::ADDRESS_HINT;
+use crate::publish::id::{ADDRESS_HINT, invalid};
 use crate::publish::provider_check::{
     EXPORT_HINT, ProviderManifest, archive_platform, listed_archives,
 };
-use crate::publish::release::{ReleaseFiles, ReleaseManifest, invalid};
+use crate::publish::release::{ReleaseFiles, ReleaseManifest};
 
 /// Where the files of one release are. Other files in the directory are ignored.
 pub(super) struct DistDirectory {
@@ -63,14 +62,7 @@ impl DistDirectory {
         let protocols = self.protocols(&shasums)?;
         let manifest =
             ProviderManifest { shasums, signature, key, protocols, absent: BTreeSet::new() };
-        let manifest = ReleaseManifest::Provider(manifest);
-        Ok(ReleaseFiles {
-            manifest,
-            archives,
-            names,
-            left_out: BTreeMap::new(),
-            source: ReleaseSource::default(),
-        })
+        Ok(ReleaseFiles::new(ReleaseManifest::Provider(manifest), archives, names))
     }
 
     fn prefix(&self) -> String {

@@ -148,7 +148,7 @@ impl ReleaseAddress {
 
 /// Fails if `host` is a public registry.
 pub(super) fn check_own_host(host: &Hostname) -> Result<(), Diagnostic> {
-    if Tool::ALL.map(Tool::default_host).contains(&host.for_comparison()) {
+    if host.is_public_registry() {
         return Err(ErrorKind::Usage
             .error(format!("`{host}` is a public registry"))
             .hint("use the host name of your own server"));
@@ -167,6 +167,11 @@ impl fmt::Display for ReleaseId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "`{}` {}", self.address(), self.version())
     }
+}
+
+/// The error for an invalid release, with kind `Verification`.
+pub(super) fn invalid(message: impl Into<String>) -> Diagnostic {
+    ErrorKind::Verification.error(message)
 }
 
 #[cfg(test)]

@@ -31,6 +31,5 @@ pub use migrate::{
     KeyConfirmation, MigratedMatches, MigratedPackage, MigratedVersion, MigrationReport,
     MigrationRequest, SourceRegistryKey, migrate,
 };
-pub use module_files::ExclusionReason;
-pub use release::{CheckedRelease, Release};
+pub use release::{CheckedRelease, ExclusionReason, Release};
 pub use store::{PublishAction, StoreError};

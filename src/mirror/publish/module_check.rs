@@ -24,7 +24,7 @@ use provender_protocols::git::LFS_POINTER_START;
 
 use crate::EntryContents;
 use crate::catalog::{ModulePackage, ModuleRelease};
-use crate::publish::release::invalid;
+use crate::publish::id::invalid;
 
 pub(super) const PARENT_HINT: &str =
     "to pack a parent directory, name the module in it after `//`, as in `modules//vpc`";

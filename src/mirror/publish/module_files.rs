@@ -4,8 +4,6 @@ use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use schemars::JsonSchema;
-use serde::Serialize;
 use unicode_normalization::UnicodeNormalization as _;
 
 use provender_configuration::is_configuration_file;
@@ -20,13 +18,13 @@ use provender_packages::context::{RunContext, not_a_directory};
 
 use crate::catalog::ReleaseSource;
 use crate::index::join_at_most;
-use crate::publish::checkout::PublishedRepository;
-use crate::publish::command::check_links;
+use crate::publish::checkout::{PublishedRepository, check_links};
+use crate::publish::id::invalid;
 use crate::publish::ignore_file::IgnoreFile;
 use crate::publish::module_check::{
     PARENT_HINT, SELECTION_HINT, is_never_published, no_configuration, parse_subdir,
 };
-use crate::publish::release::{ReleaseFiles, invalid};
+use crate::publish::release::{ExclusionReason, ReleaseFiles};
 
 /// Decides which files below a directory are published. Names are relative, with `/`, and in NFC.
 pub(super) struct ModuleSelection {
@@ -338,20 +336,6 @@ fn to_name(path: &Path) -> String {
 
 /// How many names a message has. JSON output has all of them.
 const MAX_NAMES: usize = 40;
-
-/// Why `publish` leaves a file out of a module package. State files and the tools' local data are
-/// left out without being reported.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
-#[serde(rename_all = "snake_case")]
-pub enum ExclusionReason {
-    /// Git does not track the file.
-    Untracked,
-    /// The file's name suggests that it holds secrets, which every client could read once it is
-    /// published (promise 5).
-    MayHaveSecrets,
-    /// `.terraformignore` matches the file.
-    Ignored,
-}
 
 /// Tells the user which files the package leaves out, and why, before anything is stored. The name
 /// of a directory ends with `/`.

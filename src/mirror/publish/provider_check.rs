@@ -21,7 +21,7 @@ use crate::EntryContents;
 use crate::catalog::{
     Checksums, ChecksumsLayout, ProviderPackage, ProviderRelease, VerifiedKey, base64_bytes,
 };
-use crate::publish::release::invalid;
+use crate::publish::id::invalid;
 
 pub(super) const EXPORT_HINT: &str = "export the public key with `gpg --armor --export KEY_ID > release.asc`, and pass `--key release.asc`";
 
@@ -41,11 +41,6 @@ pub struct ProviderManifest {
     /// The platforms that SHA256SUMS lists, but for which a former registry had no archive.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub(super) absent: BTreeSet<Platform>,
-}
-
-pub(super) struct CheckedProvider {
-    pub(super) contents: EntryContents,
-    pub(super) key: VerifiedKey,
 }
 
 /// A line of SHA256SUMS.
@@ -92,7 +87,7 @@ pub(super) fn check_provider(
     version: &Version,
     manifest: &ProviderManifest,
     archives: &[PathBuf],
-) -> Result<CheckedProvider, Diagnostic> {
+) -> Result<(EntryContents, VerifiedKey), Diagnostic> {
     check_documents(manifest)?;
     let signer = verify_signature(manifest)?;
 
@@ -121,7 +116,7 @@ pub(super) fn check_provider(
         packages,
         ..ProviderRelease::new(version.clone())
     };
-    Ok(CheckedProvider { contents: EntryContents::Provider(release), key })
+    Ok((EntryContents::Provider(release), key))
 }
 
 fn check_documents(manifest: &ProviderManifest) -> Result<(), Diagnostic> {

@@ -4,19 +4,20 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use jiff::Timestamp;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use provender_foundation::address::PackageSubdir;
 use provender_foundation::archive::PackedFiles;
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
+use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::{ConfinedPath, TempDir, sha256_file};
 use provender_foundation::task::run_cpu_bound;
 
 use crate::Entry;
 use crate::catalog::{Provenance, ReleaseSource, VerifiedKey};
 use crate::publish::ReleaseId;
+use crate::publish::id::invalid;
 use crate::publish::module_check::{ModuleManifest, check_module};
-use crate::publish::module_files::ExclusionReason;
 use crate::publish::provider_check::{ProviderManifest, check_provider};
 
 /// The unverified metadata that a publisher sends with the archives of a release.
@@ -37,7 +38,30 @@ pub(super) struct ReleaseFiles {
     pub(super) source: ReleaseSource,
 }
 
+/// Why `publish` leaves a file out of a module package. State files and the tools' local data are
+/// left out without being reported.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum ExclusionReason {
+    /// Git does not track the file.
+    Untracked,
+    /// The file's name suggests that it holds secrets, which every client could read once it is
+    /// published (promise 5).
+    MayHaveSecrets,
+    /// `.terraformignore` matches the file.
+    Ignored,
+}
+
 impl ReleaseFiles {
+    pub(super) fn new(
+        manifest: ReleaseManifest,
+        archives: Vec<PathBuf>,
+        names: Vec<String>,
+    ) -> Self {
+        let source = ReleaseSource::default();
+        Self { manifest, archives, names, left_out: BTreeMap::new(), source }
+    }
+
     /// Packs a module, which is in `subdir` of `files`, into the directory `scratch`. Blocks the
     /// thread.
     pub(super) fn from_module(
@@ -51,13 +75,7 @@ impl ReleaseFiles {
         let archive = archive.unchecked().to_owned();
         let manifest =
             ModuleManifest { sha256: sha256_file(&archive)?, subdir: subdir.to_string() };
-        Ok(Self {
-            manifest: ReleaseManifest::Module(manifest),
-            archives: vec![archive],
-            names: files.names(),
-            left_out: BTreeMap::new(),
-            source: ReleaseSource::default(),
-        })
+        Ok(Self::new(ReleaseManifest::Module(manifest), vec![archive], files.names()))
     }
 }
 
@@ -98,8 +116,8 @@ impl Release {
                 (check_module(version, manifest, archive, self.scratch.path())?, None)
             }
             (ReleaseId::Provider(addr, version), ReleaseManifest::Provider(manifest), archives) => {
-                let checked = check_provider(addr, version, manifest, archives)?;
-                (checked.contents, Some(checked.key))
+                let (contents, key) = check_provider(addr, version, manifest, archives)?;
+                (contents, Some(key))
             }
             _ => return Err(invalid("the upload does not match the kind of its address")),
         };
@@ -118,9 +136,4 @@ impl CheckedRelease {
     pub(super) fn sizes(&self) -> Vec<u64> {
         self.entry.files(&self.files.id.catalog()).iter().map(|file| file.size).collect()
     }
-}
-
-/// The error for an invalid release, with kind `Verification`.
-pub(super) fn invalid(message: impl Into<String>) -> Diagnostic {
-    ErrorKind::Verification.error(message)
 }

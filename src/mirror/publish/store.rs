@@ -11,7 +11,7 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use crate::policy::{Subject, denied_in_mirror};
 use crate::publish::CheckedRelease;
 use crate::publish::delete::delete_files;
-use crate::publish::release::invalid;
+use crate::publish::id::invalid;
 use crate::trust::{TrustError, TrustPolicy};
 use crate::{
     Catalog, CatalogId, CatalogSnapshot, Entry, Mirror, Overwrite, PackageFile, StagedFile, today,

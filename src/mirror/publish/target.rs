@@ -6,7 +6,7 @@ use provender_packages::report::WriteMode;
 
 use crate::publish::client::{UploadClient, upload};
 use crate::publish::store::store_all;
-use crate::publish::{CheckedRelease, PublishAction, StoreError};
+use crate::publish::{CheckedRelease, PublishAction};
 use crate::trust::{NewKeyPolicy, TrustPolicy};
 use crate::{Mirror, open_mirror};
 
@@ -44,46 +44,32 @@ impl PublishTarget {
         Ok(Self::Mirror(mirror, Box::new(trust)))
     }
 
-    /// Uploads or stores `release`. A server refuses a new key, whatever `new_keys` says.
+    /// Uploads or stores versions of one address. The results end early after an error that would repeat
+    /// for every version. A server refuses a new key, whatever `new_keys` says.
     pub(super) async fn publish(
-        &self,
-        context: &RunContext<'_>,
-        release: &CheckedRelease,
-        new_keys: NewKeyPolicy,
-    ) -> Result<PublishAction, Diagnostic> {
-        match self {
-            Self::Nowhere => Ok(PublishAction::WouldPublish),
-            Self::Server(client) => Box::pin(upload(context, client, release)).await,
-            Self::Mirror(mirror, trust) => {
-                let trust = TrustPolicy { new_keys, ..TrustPolicy::clone(trust) };
-                let stored = Box::pin(release.store(mirror, &trust)).await;
-                stored.map_err(|(StoreError::Conflict(error) | StoreError::Storage(error))| error)
-            }
-        }
-    }
-
-    /// Like [`Self::publish`], for several versions of one address. The results end early after an
-    /// error that would repeat for every version.
-    pub(super) async fn publish_all(
         &self,
         context: &RunContext<'_>,
         releases: &[CheckedRelease],
         new_keys: NewKeyPolicy,
     ) -> Vec<Result<PublishAction, Diagnostic>> {
-        if let Self::Mirror(mirror, trust) = self {
-            let trust = TrustPolicy { new_keys, ..TrustPolicy::clone(trust) };
-            let stored = Box::pin(store_all(releases, mirror, &trust)).await;
-            return stored.unwrap_or_else(|error| vec![Err(error)]);
-        }
-
-        let mut results = Vec::new();
-        for release in releases {
-            results.push(self.publish(context, release, new_keys).await);
-            if results.last().is_some_and(is_target_failure) {
-                break;
+        match self {
+            Self::Nowhere => vec![Ok(PublishAction::WouldPublish); releases.len()],
+            Self::Mirror(mirror, trust) => {
+                let trust = TrustPolicy { new_keys, ..TrustPolicy::clone(trust) };
+                let stored = Box::pin(store_all(releases, mirror, &trust)).await;
+                stored.unwrap_or_else(|error| vec![Err(error)])
+            }
+            Self::Server(client) => {
+                let mut results = Vec::new();
+                for release in releases {
+                    results.push(Box::pin(upload(context, client, release)).await);
+                    if results.last().is_some_and(is_target_failure) {
+                        break;
+                    }
+                }
+                results
             }
         }
-        results
     }
 }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use parking_lot::Mutex;
 use tokio::sync::OnceCell;
 
-use provender_foundation::address::{Hostname, ModuleAddr, PackagePattern, ProviderAddr, Tool};
+use provender_foundation::address::{ModuleAddr, PackagePattern, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, shell, warning};
 use provender_foundation::task::WaitGuard;
 use provender_packages::context::{Clients, MirrorAccess, MirrorLocation, RunContext};
@@ -275,7 +275,7 @@ fn listing_client<'c>(
     clients: &'c Clients,
     pattern: &PackagePattern,
 ) -> Result<&'c ListingClient, Diagnostic> {
-    if is_public(pattern.host()) && pattern.namespace().is_none() {
+    if pattern.host().is_public_registry() && pattern.namespace().is_none() {
         return Err(ErrorKind::Usage
             .error(format!("`{pattern}` needs a namespace, because a public registry is too large"))
             .hint("name one, as in `hashicorp/*` or `terraform-aws-modules/*/aws`")
@@ -289,14 +289,12 @@ fn listing_client<'c>(
     })
 }
 
-fn is_public(host: &Hostname) -> bool {
-    Tool::ALL.map(Tool::default_host).contains(&host.for_comparison())
-}
-
 /// Whether `addr` is the built-in `terraform` provider, which the public registries list under its
 /// former address (facts/listings 1.3).
 fn is_built_in(addr: &ProviderAddr) -> bool {
-    is_public(addr.hostname()) && addr.namespace() == "hashicorp" && addr.ty() == "terraform"
+    addr.hostname().is_public_registry()
+        && addr.namespace() == "hashicorp"
+        && addr.ty() == "terraform"
 }
 
 fn noun(pattern: &PackagePattern) -> &'static str {
@@ -318,7 +316,7 @@ fn no_match_hint(pattern: &PackagePattern, written: &PackagePattern) -> String {
         None => format!("check the pattern, or write `{written}/*` for modules"),
     };
 
-    if is_public(host) {
+    if host.is_public_registry() {
         return check;
     }
 
@@ -382,9 +380,9 @@ impl<'a> StoredNames<'a> {
         }
 
         let http = context.http_client()?;
-        let mirror = OpenMirrors::for_run(context)
-            .open(location, MirrorAccess::Read, &context.shared.remote, &http)
-            .await?;
+        let mirrors = OpenMirrors::for_run(context);
+        let mirror =
+            mirrors.open(location, MirrorAccess::Read, &context.shared.remote, &http).await?;
 
         let mut inventory = mirror.inventory().await?;
         match inventory.unreadable.pop_first() {

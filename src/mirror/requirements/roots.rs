@@ -189,17 +189,13 @@ impl RequirementOptions {
             return None;
         };
 
+        let request =
+            ModuleRequest { addr: source.addr.clone(), constraints: call.constraints.clone() };
         Some(ModuleMirrorRequirement {
-            request: ModuleRequest {
-                addr: source.addr.clone(),
-                constraints: call.constraints.clone(),
-            },
-            limit: self.limit,
             except: version.clone(),
             required_by: Some(by.to_owned()),
-            listed_in: None,
             specified_by: SpecifiedBy::from(call.origin),
-            is_matched: false,
+            ..ModuleMirrorRequirement::new(request, self.limit)
         })
     }
 }

@@ -37,7 +37,7 @@ impl MirrorSourceFactory for OpenMirrors {
             | MirrorLocation::Http(_) => self.reader(sources, location),
         };
         let others: Box<dyn PackageSource> = match location {
-            MirrorLocation::Dir(dir) => return local_mirror(sources, reader, dir.clone(), layouts),
+            MirrorLocation::Dir(dir) => return local_mirror(sources, reader, dir, layouts),
             MirrorLocation::Bucket(_) => Box::new(self.listed_archives(sources, &reader, location)),
             MirrorLocation::Oci(registry) => sources.oci_mirror(registry.template()),
             MirrorLocation::Http(url) => sources.network_mirror(url.clone(), HashTrust::Matching),
@@ -50,13 +50,9 @@ impl MirrorSourceFactory for OpenMirrors {
 
         let locks_archive_hash = !matches!(location, MirrorLocation::Bucket(_));
         let options = SourceOptions { layouts, locks_archive_hash, locks_published_hashes: true };
+        let uncataloged = UncatalogedLookup::IfShared(others);
         Sources {
-            providers: mirror_source(
-                sources,
-                &reader,
-                UncatalogedLookup::IfShared(others),
-                options,
-            ),
+            providers: mirror_source(sources, &reader, uncataloged, options),
             modules: Some(Arc::new(MirrorModules::new(reader))),
         }
     }
@@ -68,7 +64,7 @@ impl MirrorSourceFactory for OpenMirrors {
             locks_published_hashes: false,
         };
 
-        directory_providers(sources, &linked_reader(&dir), dir, options)
+        mirror_source(sources, &linked_reader(&dir), files_in(&dir, options.layouts), options)
     }
 }
 
@@ -117,29 +113,23 @@ fn linked_reader(dir: &Path) -> Arc<MirrorReader> {
 fn local_mirror(
     sources: &PackageSources,
     reader: Arc<MirrorReader>,
-    dir: PathBuf,
+    dir: &Path,
     layouts: AcceptedLayouts,
 ) -> Sources {
     // Another program's mirror has no modules. An empty directory is a new mirror of ours.
     let serves_modules =
-        dir.join(CATALOGS_DIR).is_dir() || file_names(&dir).is_ok_and(|names| names.is_empty());
+        dir.join(CATALOGS_DIR).is_dir() || file_names(dir).is_ok_and(|names| names.is_empty());
 
     let options =
         SourceOptions { layouts, locks_archive_hash: false, locks_published_hashes: true };
     Sources {
-        providers: directory_providers(sources, &reader, dir, options),
+        providers: mirror_source(sources, &reader, files_in(dir, layouts), options),
         modules: serves_modules.then(|| Arc::new(MirrorModules::new(reader)) as Arc<_>),
     }
 }
 
-fn directory_providers(
-    sources: &PackageSources,
-    reader: &Arc<MirrorReader>,
-    dir: PathBuf,
-    options: SourceOptions,
-) -> Box<dyn PackageSource> {
-    let others = FilesystemMirrorSource::new(dir, options.layouts);
-    mirror_source(sources, reader, UncatalogedLookup::Always(Box::new(others)), options)
+fn files_in(dir: &Path, layouts: AcceptedLayouts) -> UncatalogedLookup {
+    UncatalogedLookup::Always(Box::new(FilesystemMirrorSource::new(dir.to_owned(), layouts)))
 }
 
 fn mirror_source(

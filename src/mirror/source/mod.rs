@@ -3,14 +3,13 @@
 //! Somebody else may operate the mirror. So `providers` verifies the signatures in its catalogs,
 //! every package is compared with its digest, and repositories pass through a private copy.
 
-mod downloads;
 mod factory;
 mod modules;
 mod providers;
 mod reader;
 mod uncataloged;
 
-pub use downloads::MirrorDownloads;
+pub use modules::MirrorDownloads;
 pub(crate) use modules::MirrorModules;
 pub(crate) use providers::{MirrorSource, SourceOptions};
 pub(crate) use reader::MirrorReader;

@@ -1,37 +1,39 @@
-//! The modules of a mirror, in place of their registries and servers.
+//! The modules of a mirror, in place of their registries and servers, or as they are stored for a program
+//! that downloads them itself.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use async_trait::async_trait;
 use jiff::Timestamp;
-use tokio::sync::OnceCell;
+use tokio::sync::{OnceCell, OwnedMutexGuard};
 
 use provender_foundation::address::{ModuleAddr, PackageSubdir, Release};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
+use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::ConfinedPath;
 use provender_foundation::hash::PackageIdentity;
 use provender_foundation::version::ModuleVersion;
+use provender_packages::context::{FetchRules, MirrorLocation, RunContext};
 use provender_packages::module::{
     CatalogSource, MirroredRelease, ModuleDownload, ModuleDownloadError, ModuleDownloader,
-    ModuleMirror, TagStatuses,
+    ModuleMirror, ModuleResolver, TagStatuses,
 };
-use provender_packages::provider::attribute_to_mirror;
 use provender_protocols::git::{GitSource, LockedCommit, Refs, TagDates, source_errors};
 use provender_protocols::registry::{AvailableModuleVersions, SpecifiedModule};
 use provender_settings::BlockedRelease;
 
-use crate::backend::PullTarget;
+use crate::backend::{LocalCopy, PullTarget};
 use crate::catalog::{ModulePackage, archive_id, source_id};
+use crate::git::RepositoryCopy;
 use crate::modules::{MirrorModuleReader, unpack_package};
 use crate::policy::{has_status, stored_denial};
 use crate::source::reader::MirrorReader;
-use crate::{Catalog, CatalogId, Entry, EntryContents, EntryId, PackageFile};
+use crate::{Catalog, CatalogId, Entry, EntryContents, EntryId, OpenMirrors, PackageFile};
 
 /// Reads registry modules, repositories and archives from the catalogs of a mirror.
 #[derive(Debug)]
 pub(crate) struct MirrorModules {
-    pub(super) reader: Arc<MirrorReader>,
+    reader: Arc<MirrorReader>,
     /// Keeps the private copies of repositories until the run ends.
     sources: OnceCell<MirrorModuleReader>,
 }
@@ -41,7 +43,7 @@ impl MirrorModules {
         Self { reader, sources: OnceCell::new() }
     }
 
-    pub(super) async fn sources(
+    async fn sources(
         &self,
         downloader: &ModuleDownloader,
     ) -> Result<&MirrorModuleReader, Diagnostic> {
@@ -52,19 +54,13 @@ impl MirrorModules {
             .await)
     }
 
-    /// Fails with kind `NotFound` if the mirror does not have the module.
-    fn require_module(&self, addr: &ModuleAddr, catalog: &Catalog) -> Result<(), Diagnostic> {
-        if catalog.is_empty() {
-            let location = &self.reader.location;
-            let error = ErrorKind::NotFound
-                .error(format!("the mirror `{location}` does not have `{addr}`"));
-            return Err(attribute_to_mirror(error, location, addr, ""));
-        }
-        Ok(())
+    async fn has_rule_for_tags(&self, source: &GitSource) -> Result<bool, Diagnostic> {
+        let any = Release::repository(&source.url);
+        Ok(self.reader.rules().await?.all().any(|list| list.depends_on_tags(&any)))
     }
 
     /// The package of a listed version, and its file.
-    pub(super) async fn package(
+    async fn package(
         &self,
         addr: &ModuleAddr,
         version: &ModuleVersion,
@@ -75,28 +71,13 @@ impl MirrorModules {
         let is_listed = |catalog: &Catalog| catalog.is_listed(&id);
         let catalog = self.reader.catalog_with(&catalog, &target, is_listed).await?;
 
-        if let Some(error) = catalog.get(&id).and_then(|entry| self.unlisted(addr, version, entry))
-        {
-            return Err(error);
+        if let Some(entry) = catalog.get(&id).filter(|entry| !entry.status().is_listed()) {
+            return Err(self.reader.unlisted(addr, version, entry.status()));
         }
 
-        let (package, file) = catalog.module_package(&id).ok_or_else(|| {
-            let location = &self.reader.location;
-            let error = ErrorKind::NotFound
-                .error(format!("the mirror `{location}` does not have `{addr}` {version}"));
-            attribute_to_mirror(error, location, addr, &version.to_string())
-        })?;
+        let stored = catalog.module_package(&id);
+        let (package, file) = stored.ok_or_else(|| self.reader.lacks(addr, Some(version)))?;
         Ok((package.clone(), file))
-    }
-
-    /// The error for a version that is not listed; `None` if it is listed.
-    fn unlisted(
-        &self,
-        addr: &ModuleAddr,
-        version: &ModuleVersion,
-        entry: &Entry,
-    ) -> Option<Diagnostic> {
-        (!entry.status().is_listed()).then(|| self.reader.unlisted(addr, version, entry.status()))
     }
 }
 
@@ -138,7 +119,8 @@ impl ModuleMirror for MirrorModules {
     ) -> Result<Vec<(ModuleVersion, Option<Diagnostic>)>, Diagnostic> {
         let version = |entry: &Entry| {
             let EntryContents::Module(release) = entry.contents() else { return None };
-            Some((release.version.clone(), self.unlisted(addr, &release.version, entry)))
+            let error = || self.reader.unlisted(addr, &release.version, entry.status());
+            Some((release.version.clone(), (!entry.status().is_listed()).then(error)))
         };
 
         let catalog = self.reader.catalog(&CatalogId::Module(addr.clone())).await?;
@@ -146,8 +128,8 @@ impl ModuleMirror for MirrorModules {
         let pullable = pullable.await?.flatten().unwrap_or_default();
         pullable.report_warnings(addr);
 
-        if pullable.versions.is_empty() {
-            self.require_module(addr, &catalog)?;
+        if pullable.versions.is_empty() && catalog.is_empty() {
+            return Err(self.reader.lacks(addr, None));
         }
 
         let mut versions: BTreeMap<_, _> = catalog.entries().filter_map(version).collect();
@@ -205,8 +187,7 @@ impl ModuleMirror for MirrorModules {
     async fn denies_tags(&self, source: CatalogSource<'_>) -> Result<bool, Diagnostic> {
         let catalog = self.reader.catalog(&catalog_id(source)?).await?;
         if let (None, CatalogSource::Repository(source)) = (catalog.get(&EntryId::Source), source) {
-            let any = Release::repository(&source.url);
-            return Ok(self.reader.rules().await?.all().any(|list| list.depends_on_tags(&any)));
+            return self.has_rule_for_tags(source).await;
         }
 
         Ok(!catalog.tag_statuses().denied.is_empty())
@@ -274,5 +255,60 @@ impl ModuleMirror for MirrorModules {
         dest: &ConfinedPath,
     ) -> Result<ModuleDownload, ModuleDownloadError> {
         Ok(self.sources(downloader).await?.fetch_remote(module, locked, dest).await?)
+    }
+}
+
+/// Reads any kind of mirror as `install` does, with the same errors. Each repository is copied once.
+pub struct MirrorDownloads {
+    modules: Arc<MirrorModules>,
+    /// Has this mirror, and the clients for the origins.
+    pub resolver: ModuleResolver,
+}
+
+impl MirrorDownloads {
+    /// Reads the mirror at `location` with the settings of `context`. Makes no request yet.
+    ///
+    /// Fails like [`RunContext::package_sources`].
+    pub fn new(context: &RunContext<'_>, location: &MirrorLocation) -> Result<Self, Diagnostic> {
+        let sources = context.package_sources(FetchRules::INSTALL)?;
+
+        // The run does not share this connection, so its temporary files are deleted with `self`.
+        let reader = OpenMirrors::default().reader(&sources, location);
+        let modules = Arc::new(MirrorModules::new(reader));
+        let resolver = context.module_resolver(&sources, Some(modules.clone()));
+        Ok(Self { modules, resolver })
+    }
+
+    /// The versions and statuses of registry modules.
+    pub fn modules(&self) -> &dyn ModuleMirror {
+        &*self.modules
+    }
+
+    /// Whether a recorded rule names tags of the repository, which the mirror need not have.
+    pub async fn has_rule_for_tags(&self, source: &GitSource) -> Result<bool, Diagnostic> {
+        self.modules.has_rule_for_tags(source).await
+    }
+
+    /// The zip archive of a version, compared with its digest.
+    ///
+    /// Fails with kind `NotFound` if the mirror does not list it, and with `Verification` if it is
+    /// damaged.
+    pub async fn archive(
+        &self,
+        addr: &ModuleAddr,
+        version: &ModuleVersion,
+    ) -> Result<LocalCopy, Diagnostic> {
+        let (_, file) = self.modules.package(addr, version).await?;
+        self.modules.reader.mirror().await?.fetch_verified(&file).await
+    }
+
+    /// The catalog of a repository, and the locked slot that has its copy.
+    ///
+    /// Fails like [`Self::archive`], and if the mirror lacks or denies the ref of `source`.
+    pub async fn repository(
+        &self,
+        source: &GitSource,
+    ) -> Result<(Arc<Catalog>, OwnedMutexGuard<Option<RepositoryCopy>>), Diagnostic> {
+        self.modules.sources(&self.resolver.downloader).await?.open_repository(source).await
     }
 }

@@ -13,7 +13,8 @@ use provender_foundation::fs::{TempFile, copy_hashed_to};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::json::JsonError;
 use provender_foundation::task::SingleFlightCache;
-use provender_packages::provider::{StoredArchive, restore_hint};
+use provender_foundation::version::ModuleVersion;
+use provender_packages::provider::{StoredArchive, attribute_to_mirror, restore_hint};
 
 use crate::backend::PullTarget;
 use crate::{
@@ -61,6 +62,18 @@ impl MirrorReader {
     /// The recorded rules. A static web server has none, because it does not serve their file.
     pub(super) async fn rules(&self) -> Result<&Arc<RecordedRules>, Diagnostic> {
         self.rules.get_or_try_init(async || self.mirror().await?.recorded_rules().await).await
+    }
+
+    /// The error for an address that the mirror does not have, or for one `version` of it.
+    pub(super) fn lacks(
+        &self,
+        addr: &impl fmt::Display,
+        version: Option<&ModuleVersion>,
+    ) -> Diagnostic {
+        let location = &self.location;
+        let version = version.map(ToString::to_string).unwrap_or_default();
+        let message = format!("the mirror `{location}` does not have `{addr}` {version}");
+        attribute_to_mirror(ErrorKind::NotFound.error(message.trim_end()), location, addr, &version)
     }
 
     /// The error for a version that the mirror does not offer.

@@ -7,13 +7,12 @@ use async_trait::async_trait;
 use futures_util::future::{BoxFuture, FutureExt, Shared};
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
+use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::task::SingleFlightCache;
 use provender_foundation::version::Version;
 use provender_packages::provider::verify::TrustSource;
 use provender_packages::provider::{
     ExpectedChecksums, PackageLocation, PackageMeta, PackageSource, SourceError, SourceTrust,
-    attribute_to_mirror,
 };
 use provender_protocols::registry::AvailableVersions;
 use provender_protocols::signature::Verdict;
@@ -101,10 +100,7 @@ impl PackageSource for ListedArchives {
     ) -> Result<Arc<AvailableVersions>, SourceError> {
         let archives = self.archives(addr).await?;
         if archives.is_empty() {
-            let message = format!("the mirror `{}` does not have `{addr}`", self.reader.location);
-            let error = ErrorKind::NotFound.error(message);
-            let error = attribute_to_mirror(error, &self.reader.location, addr, "");
-            return Err(SourceError::NotFound(error));
+            return Err(SourceError::NotFound(self.reader.lacks(addr, None)));
         }
 
         Ok(Arc::new(archives.keys().cloned().collect()))

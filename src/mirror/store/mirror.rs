@@ -442,7 +442,7 @@ impl Mirror {
 
         let is_stored = self.backend.put(file, content).await?;
         if !is_stored {
-            self.unmark(&marker).await;
+            self.unmark_where(|path, _| *path == marker).await;
         }
         Ok(is_stored)
     }

@@ -43,9 +43,8 @@ async fn open_with_access(
 ) -> Result<Mirror, Diagnostic> {
     let MirrorLocation::Dir(dir) = location else {
         let http = context.http_client()?;
-        return OpenMirrors::for_run(context)
-            .open(location, access, &context.shared.remote, &http)
-            .await;
+        let mirrors = OpenMirrors::for_run(context);
+        return mirrors.open(location, access, &context.shared.remote, &http).await;
     };
 
     context.choose_temp_dir_for_mirror(dir)?;
@@ -110,14 +109,7 @@ impl OpenMirrors {
             return Ok(mirror.clone());
         }
 
-        let credentials = Arc::clone(credentials);
-        let server = HttpBackend::new(
-            url.clone(),
-            http.clone(),
-            credentials,
-            remote.retry(),
-            remote.temp_dir(),
-        )?;
+        let server = HttpBackend::new(url.clone(), http.clone(), Arc::clone(credentials), remote)?;
         let mirror = ReadOnlyMirror::from_server(server);
 
         servers.push((key, mirror.clone()));

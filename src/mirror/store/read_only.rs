@@ -36,22 +36,14 @@ pub struct ReadOnlyMirror {
 
 impl ReadOnlyMirror {
     pub(crate) fn new(storage: Arc<dyn MirrorWrite>) -> Self {
-        Self {
-            storage: Some(Arc::clone(&storage)),
-            backend: storage,
-            server: None,
-            rules: Arc::default(),
-        }
+        let backend = Arc::clone(&storage);
+        Self { backend, server: None, storage: Some(storage), rules: Arc::default() }
     }
 
     pub(crate) fn from_server(server: HttpBackend) -> Self {
-        let server = Arc::new(server);
-        Self {
-            server: Some(Arc::clone(&server)),
-            backend: server,
-            storage: None,
-            rules: Arc::default(),
-        }
+        let backend = Arc::new(server);
+        let server = Some(Arc::clone(&backend));
+        Self { backend, server, storage: None, rules: Arc::default() }
     }
 
     pub(crate) fn backend(&self) -> &dyn MirrorRead {
@@ -63,10 +55,8 @@ impl ReadOnlyMirror {
         &'a self,
         id: &'a CatalogId,
     ) -> Result<Option<PullClient<'a>>, Diagnostic> {
-        match &self.server {
-            Some(server) => PullClient::detect(server, id).await,
-            None => Ok(None),
-        }
+        let Some(server) = &self.server else { return Ok(None) };
+        Ok(server.pulls_through(id).await?.then_some(PullClient { server, catalog: id }))
     }
 
     /// Reads a catalog. One that does not exist is empty.
@@ -75,10 +65,8 @@ impl ReadOnlyMirror {
     /// `Verification` if the catalog is damaged.
     pub async fn read(&self, id: &CatalogId) -> Result<CatalogSnapshot, Diagnostic> {
         let Some((bytes, revision)) = self.backend.read_catalog(id).await? else {
-            return Ok(CatalogSnapshot {
-                catalog: Arc::new(Catalog::new(id.clone())),
-                revision: None,
-            });
+            let catalog = Arc::new(Catalog::new(id.clone()));
+            return Ok(CatalogSnapshot { catalog, revision: None });
         };
 
         match run_blocking(move || Catalog::parse(&bytes)).await {

@@ -43,7 +43,7 @@ struct WriterMarkers {
 }
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
-struct Marker {
+pub(super) struct Marker {
     catalog: CatalogId,
     path: String,
     sha256: Sha256Digest,
@@ -93,7 +93,7 @@ impl Mirror {
     }
 
     /// Removes those of this writer's markers that `is_done` selects by their paths and contents.
-    async fn unmark_where(&self, is_done: impl Fn(&MirrorPath, &Marker) -> bool) {
+    pub(super) async fn unmark_where(&self, is_done: impl Fn(&MirrorPath, &Marker) -> bool) {
         let mut own = self.uploads.0.lock().await;
         let Some(writer) = &mut *own else { return };
 
@@ -103,11 +103,6 @@ impl Mirror {
         drop(own);
 
         self.delete_markers(done, finished).await;
-    }
-
-    /// Removes the marker at `path`, because another writer has stored its file first.
-    pub(super) async fn unmark(&self, path: &MirrorPath) {
-        self.unmark_where(|other, _| other == path).await;
     }
 
     /// Ends an update of `catalog`: deletes the packages that it has `replaced`, and removes the markers

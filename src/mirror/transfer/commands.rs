@@ -24,8 +24,7 @@ use crate::add::unrecorded::warn_about_unrecorded_rules;
 use crate::git::local_git;
 use crate::transfer::export::{Export, write_export};
 use crate::transfer::export_file::ExportFile;
-use crate::transfer::import::Importer;
-use crate::transfer::import::plan::Spellings;
+use crate::transfer::import::{Importer, Spellings};
 use crate::transfer::receipt::{Receipt, ReceiptLabel};
 use crate::transfer::source::{CopyFilter, SourceMirror};
 use crate::trust::{NewKeyPolicy, TrustPolicy};
@@ -257,7 +256,7 @@ async fn open_export(
     let file = run_blocking(move || ExportFile::open(&path, expected)).await?;
 
     if let DigestCheck::Ask(confirm) = request.digest
-        && !confirm(file.digest()).await
+        && !confirm(file.digest).await
     {
         let message = format!("the digest of `{}` was not confirmed", request.file.user_display());
         return Err(ErrorKind::Verification.error(message).hint(DIGEST_HINT));

@@ -64,7 +64,8 @@ pub(super) struct ExportWriter {
 #[derive(Debug)]
 pub(crate) struct ExportFile {
     path: PathBuf,
-    digest: Sha256Digest,
+    /// The SHA-256 of the whole file.
+    pub(super) digest: Sha256Digest,
     members: ExportMembers,
 }
 
@@ -159,11 +160,6 @@ impl ExportFile {
         Ok(Self { path: path.to_owned(), digest, members })
     }
 
-    /// The SHA-256 of the whole file.
-    pub(crate) fn digest(&self) -> Sha256Digest {
-        self.digest
-    }
-
     /// The receipt that the export is based on, if any.
     pub(super) fn receipt(&self) -> Option<&ReceiptLabel> {
         self.members.since.as_ref()
@@ -181,29 +177,28 @@ impl ExportFile {
 
     /// Reads one of the catalogs. Blocks the thread.
     pub(crate) fn catalog(&self, index: usize) -> Result<Catalog, Diagnostic> {
-        let member = self.members.catalogs[index];
-        let mut bytes = Vec::with_capacity(usize::try_from(member.size).unwrap_or_default());
-        self.copy(member, &mut bytes)?;
-
-        match Catalog::parse(&bytes) {
-            Ok(catalog) => Ok(catalog),
-            Err(JsonError::FormatVersion { .. }) => Err(newer_format(&self.path)),
-            Err(error) => Err(damaged(&self.path).caused_by(&error)),
-        }
+        self.parse(self.members.catalogs[index], Catalog::parse)
     }
 
     /// Reads the rules of the source. Blocks the thread.
     pub(super) fn rules(&self) -> Result<RecordedRules, Diagnostic> {
         let Some(member) = self.members.rules else { return Ok(RecordedRules::default()) };
-        let mut bytes = Vec::new();
+        self.parse(member, RecordedRules::parse)
+    }
+
+    fn parse<T>(
+        &self,
+        member: TarMember,
+        parse: fn(&[u8]) -> Result<T, JsonError>,
+    ) -> Result<T, Diagnostic> {
+        let mut bytes = Vec::with_capacity(usize::try_from(member.size).unwrap_or_default());
         self.copy(member, &mut bytes)?;
 
-        RecordedRules::parse(&bytes).map_err(|error| {
-            if let JsonError::FormatVersion { .. } = error {
-                return newer_format(&self.path);
-            }
-            damaged(&self.path).caused_by(&error)
-        })
+        match parse(&bytes) {
+            Ok(document) => Ok(document),
+            Err(JsonError::FormatVersion { .. }) => Err(newer_format(&self.path)),
+            Err(error) => Err(damaged(&self.path).caused_by(&error)),
+        }
     }
 
     /// Writes the package with this digest and size to `to`. Blocks the thread.

@@ -13,7 +13,7 @@ use parking_lot::Mutex;
 
 use provender_foundation::address::{PackageId, Platform};
 use provender_foundation::diagnostic::{
-    Diagnostic, ErrorKind, MirrorAddition, hint, shell, warning,
+    Diagnostic, ErrorKind, Hint, MirrorAddition, hint, shell, warning,
 };
 use provender_foundation::fs::{canonicalize, sha256_file};
 use provender_foundation::task::run_cpu_bound;
@@ -160,8 +160,7 @@ impl SourceMirror {
         &self,
         file: &PackageFile,
     ) -> Result<Option<LocalCopy>, Diagnostic> {
-        let package = self.unindexed_package(file);
-        let Some(package) = package else { return Ok(None) };
+        let Some(package) = self.unindexed_package(file) else { return Ok(None) };
 
         let copy = Box::pin(self.fetch_unindexed(&package, &self.temp_dir)).await?;
         let (digest, copy) = run_cpu_bound(move || (sha256_file(&copy), copy)).await;
@@ -259,20 +258,20 @@ impl SourceMirror {
         scan: &MirrorScan,
         package: &UnindexedPackage,
     ) -> Result<ProviderPackage, Diagnostic> {
-        let PackageId { addr, version, platform } = &package.id;
-        if package.layout == Layout::Unpacked && scan.has_checksums(version) {
-            let release = Some(format!("{addr}@{version}"));
-            let addition = MirrorAddition {
-                platform: Some(platform.to_string()),
-                ..MirrorAddition::new(release, &self.backend().location())
-            };
-
+        if package.layout == Layout::Unpacked && scan.has_checksums(&package.id.version) {
             return Err(ErrorKind::Difference
                 .error("it is only unpacked, but its publisher has released an archive")
-                .hint(hint!("add the archive with ", addition)));
+                .hint(self.archive_hint(&package.id)));
         }
 
         self.read_unindexed(package, &self.temp_dir).await
+    }
+
+    fn archive_hint(&self, PackageId { addr, version, platform }: &PackageId) -> Hint {
+        let mut addition =
+            MirrorAddition::new(Some(format!("{addr}@{version}")), &self.backend().location());
+        addition.platform = Some(platform.to_string());
+        hint!("add the archive with ", addition)
     }
 
     fn fail_linked_versions(&self, scan: &MirrorScan, catalog: &Catalog) {
@@ -297,18 +296,11 @@ impl SourceMirror {
                     continue;
                 }
 
-                let addition = MirrorAddition {
-                    platform: Some(platform.to_string()),
-                    ..MirrorAddition::new(
-                        Some(format!("{}@{}", id.addr, id.version)),
-                        &self.backend().location(),
-                    )
-                };
                 let error = ErrorKind::NotFound
                     .error(format!(
                         "cannot transfer {id}, because the mirror only links to its archive"
                     ))
-                    .hint(hint!("add the archive with ", addition));
+                    .hint(self.archive_hint(&id));
                 self.external.lock().insert(id, error);
             }
         }

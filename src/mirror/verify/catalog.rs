@@ -1,4 +1,5 @@
-//! Verifies one catalog: its plan, its signatures, and the bytes of its packages.
+//! Verifies one catalog: its plan, its signatures, and the bytes of its packages. A server repeats a part
+//! of that while it runs.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -13,11 +14,13 @@ use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
 use provender_foundation::hash::PackageHash;
 use provender_foundation::task::{run_blocking, run_cpu_bound};
+use provender_packages::provider::SignaturePolicy;
 use provender_packages::report::{
     Action, CheckedDetails, Finding, FindingKind, FindingSubject, ModuleOutcome, ModuleSubject,
     labelled_span,
 };
 use provender_project::VerifyResults;
+use provender_protocols::git::GitClient;
 use provender_protocols::signature::{ExpiredKeyPolicy, Signer, Verdict};
 
 use crate::catalog::ProviderPackage;
@@ -25,14 +28,27 @@ use crate::git::RepositoryCopy;
 use crate::index::status_warnings;
 use crate::store::adopt::{ArchiveHashes, archive_path, warn_about_external};
 use crate::trust::{TrustError, TrustPolicy, verify_release};
-use crate::verify::fix::Repair;
-use crate::verify::run::VerifyMirrorRequest;
 use crate::{
-    Catalog, CatalogId, Entry, EntryContents, EntryId, MirrorPath, MirrorPlan, PackageFile,
+    Catalog, CatalogId, Entry, EntryContents, EntryId, Mirror, MirrorPath, MirrorPlan, PackageFile,
 };
 
 /// How often a catalog with problems is verified while a writer keeps changing it.
 const MAX_ATTEMPTS: usize = 3;
+
+/// A mirror to verify, and how.
+#[derive(Debug, Clone)]
+pub struct VerifyMirrorRequest {
+    /// The mirror, which verification does not change.
+    pub mirror: Mirror,
+    /// Which keys may sign which providers.
+    pub trust: Arc<TrustPolicy>,
+    /// Whether unsigned packages are accepted.
+    pub signatures: SignaturePolicy,
+    /// Opens repositories, to find refs without their objects; `None` without `git`.
+    pub git: Option<GitClient>,
+    /// How many packages are read at once.
+    pub jobs: usize,
+}
 
 /// The results of verifying one catalog.
 pub(super) struct CheckedCatalog {
@@ -42,6 +58,17 @@ pub(super) struct CheckedCatalog {
     pub(super) notes: Vec<String>,
     /// The repairs that `--fix` would make; `None` if the catalog has no problems.
     pub(super) repair: Option<(CatalogId, Repair)>,
+}
+
+/// The problems of one catalog. Wrong index files are not recorded, since `--fix` plans them again.
+#[derive(Debug, Default)]
+pub(super) struct Repair {
+    pub(super) missing: Vec<PackageFile>,
+    pub(super) damaged: Vec<PackageFile>,
+    /// Provider versions whose signature does not verify.
+    pub(super) untrusted: BTreeSet<EntryId>,
+    /// The computed `h1:` hashes of intact packages whose hash in the catalog is wrong.
+    pub(super) hashes: Vec<(PackageFile, PackageHash)>,
 }
 
 /// Verifies one catalog and its files. Each package takes one of the `permits` while it is read.
@@ -55,7 +82,14 @@ pub(super) async fn verify_catalog(
     let mut attempt = 1;
     loop {
         let (mut snapshot, plan) = request.mirror.observe(id).await?;
-        let check = CatalogVerifier::new(request, &snapshot.catalog);
+        let check = CatalogVerifier {
+            request,
+            catalog: &snapshot.catalog,
+            signers: BTreeMap::new(),
+            failed: BTreeSet::new(),
+            results: VerifyResults::default(),
+            repair: Repair::default(),
+        };
         let checked = check.run(plan, permits, only).instrument(labelled_span(id)).await;
 
         let is_intact = checked.repair.is_none() && checked.results.failures.is_empty();
@@ -81,18 +115,7 @@ struct CatalogVerifier<'a> {
     repair: Repair,
 }
 
-impl<'a> CatalogVerifier<'a> {
-    fn new(request: &'a VerifyMirrorRequest, catalog: &'a Arc<Catalog>) -> Self {
-        Self {
-            request,
-            catalog,
-            signers: BTreeMap::new(),
-            failed: BTreeSet::new(),
-            results: VerifyResults::default(),
-            repair: Repair::default(),
-        }
-    }
-
+impl CatalogVerifier<'_> {
     async fn run(
         mut self,
         plan: MirrorPlan,
@@ -200,11 +223,8 @@ impl<'a> CatalogVerifier<'a> {
             && !(plan.is_index_current() && plan.strays.is_empty())
         {
             self.results.failures.push(error.context("cannot verify the index files"));
-            plan = MirrorPlan {
-                missing: plan.missing,
-                damaged: plan.damaged,
-                ..MirrorPlan::default()
-            };
+            let MirrorPlan { missing, damaged, .. } = plan;
+            plan = MirrorPlan { missing, damaged, ..MirrorPlan::default() };
         }
 
         self.report_index_files(&plan);
@@ -223,11 +243,9 @@ impl<'a> CatalogVerifier<'a> {
         }
 
         let dir = self.catalog.id.index_dir();
-        let releases = self.catalog.entries().filter_map(Entry::release);
-        let external: BTreeSet<_> = releases
-            .flat_map(|release| release.external.values())
-            .filter_map(|archive| archive_path(&dir, &archive.url))
-            .collect();
+        let archives = self.catalog.releases().flat_map(|release| release.external.values());
+        let external: BTreeSet<_> =
+            archives.filter_map(|archive| archive_path(&dir, &archive.url)).collect();
 
         for path in plan.strays.into_iter().filter(|path| !external.contains(path)) {
             self.results.findings.push(self.finding(FindingKind::UnexpectedFile, None, &path));
@@ -423,4 +441,35 @@ fn trust_finding_kind(error: &TrustError) -> FindingKind {
         | TrustError::Unlisted(_)
         | TrustError::Digest { .. } => FindingKind::BadSignature,
     }
+}
+
+/// The problems of one catalog and its files.
+#[derive(Debug)]
+pub struct CatalogDamage {
+    pub findings: Vec<Finding>,
+    /// Why packages could not be read.
+    pub failures: Vec<Diagnostic>,
+}
+
+/// Verifies the signatures of a catalog, its index files, and the names and sizes of its packages.
+/// Reads only the packages in `to_read`, one at a time, and writes nothing.
+///
+/// Fails if the catalog cannot be read, or its files cannot be listed.
+pub async fn find_damage(
+    mirror: &Mirror,
+    trust: &TrustPolicy,
+    id: &CatalogId,
+    to_read: &BTreeSet<MirrorPath>,
+) -> Result<CatalogDamage, Diagnostic> {
+    let request = VerifyMirrorRequest {
+        mirror: mirror.clone(),
+        // A key that has expired since does not damage a stored package.
+        trust: Arc::new(TrustPolicy { expired_keys: ExpiredKeyPolicy::Accept, ..trust.clone() }),
+        signatures: SignaturePolicy::SourceDefault,
+        git: None,
+        jobs: 1,
+    };
+
+    let results = verify_catalog(&request, id, &Semaphore::new(1), Some(to_read)).await?.results;
+    Ok(CatalogDamage { findings: results.findings, failures: results.failures })
 }

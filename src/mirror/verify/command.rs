@@ -21,10 +21,12 @@ use crate::providers::{
 };
 use crate::store::adopt::MirrorScan;
 use crate::trust::{NewKeyPolicy, TrustPolicy};
+use crate::verify::catalog::VerifyMirrorRequest;
 use crate::verify::fix::{MirrorRepairer, Repairs};
 use crate::verify::lock_files::{LockVerifier, verify_mirrored};
-use crate::verify::roots::{CheckedRequirements, CoverageVerifier};
-use crate::verify::run::{VerifyMirrorRequest, verify_mirror};
+use crate::verify::roots::CheckedRequirements;
+use crate::verify::run::verify_mirror;
+use crate::verify::selection::CoverageVerifier;
 use crate::verify::unusable::unrunnable_errors;
 use crate::{
     AddRequest, Destination, LockFileRule, Mirror, MirrorTargets, Overwrite, UpdateMode,
@@ -315,26 +317,18 @@ impl<'a> Verifier<'a> {
         let clients = self.context.for_mirroring().clients(FetchRules::MIRROR_ON_REQUEST)?;
         let cache = self.context.existing_cache();
         let downloader = &clients.downloader(reporter, cache.as_ref());
-        let trust = &self.trust;
         let options = ProviderOptions {
             check: ExistingPackageCheck::Bytes,
             jobs: self.context.settings.jobs,
             ..ProviderOptions::default()
         };
 
-        let repairer = MirrorRepairer {
-            mirror,
-            trust,
-            providers: &MirrorProviderWriter {
-                mirror,
-                source: &*clients.source,
-                downloader,
-                trust,
-                options,
-            },
-            modules: &clients.modules,
-            temp_dir: &self.context.temp_dir(),
-        };
+        let source = &*clients.source;
+        let providers =
+            MirrorProviderWriter { mirror, source, downloader, trust: &self.trust, options };
+
+        let temp_dir = &self.context.temp_dir();
+        let repairer = MirrorRepairer { providers, modules: &clients.modules, temp_dir };
         Ok(repairer.apply(repairs).await)
     }
 }

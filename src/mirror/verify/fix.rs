@@ -9,47 +9,21 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
-use provender_foundation::hash::PackageHash;
 use provender_foundation::task::run_blocking;
 use provender_packages::module::ModuleResolver;
 
 use crate::modules::repair_module;
 use crate::providers::MirrorProviderWriter;
 use crate::store::uploads::cataloged_paths;
-use crate::trust::TrustPolicy;
-use crate::verify::catalog::signers;
-use crate::{Catalog, CatalogId, EntryId, IndexScope, Mirror, MirrorPath, PackageFile};
+use crate::verify::catalog::{Repair, signers};
+use crate::{Catalog, CatalogId, IndexScope, MirrorPath};
 
 const AIR_GAP_HINT: &str = "in an air gap, import an export that has this package: one made without `--since`, or with a new receipt of this mirror";
 
-impl Repair {
-    /// Says how to restore each published version that lacks an intact package.
-    fn errors_for_published(&self, catalog: &Catalog) -> Vec<Diagnostic> {
-        let broken: BTreeSet<_> =
-            self.missing.iter().chain(&self.damaged).map(|file| &file.entry).collect();
-        let entries = broken.into_iter().filter_map(|id| catalog.get(id));
-
-        let errors = entries.filter(|entry| entry.is_published()).map(|entry| {
-            ErrorKind::Verification
-                .error(format!(
-                    "{} is published, so no registry has a copy",
-                    catalog.entry_name(entry)
-                ))
-                .hint("publish the same content again")
-                .hint(
-                    "or move a damaged file out of the mirror, and import or copy it from another",
-                )
-        });
-        errors.collect()
-    }
-}
-
 /// Repairs a mirror for `mirror verify --fix`, by fetching packages from their origins again.
 pub(crate) struct MirrorRepairer<'a> {
-    pub(crate) mirror: &'a Mirror,
-    pub(crate) trust: &'a TrustPolicy,
-    /// Fetches providers again. Its options must make it hash the packages that are present.
-    pub(crate) providers: &'a MirrorProviderWriter<'a>,
+    /// Has the mirror and the trust policy, and fetches providers again. Its options must make it hash the packages that are present.
+    pub(crate) providers: MirrorProviderWriter<'a>,
     pub(crate) modules: &'a ModuleResolver,
     pub(crate) temp_dir: &'a Path,
 }
@@ -65,20 +39,20 @@ impl MirrorRepairer<'_> {
             failures.extend(result.err());
         }
 
-        failures.extend(Box::pin(self.mirror.finish_writing()).await.err());
+        failures.extend(Box::pin(self.providers.mirror.finish_writing()).await.err());
         failures
     }
 
     /// Clears away the leftovers without a marker. Such a package is only moved aside, because it may
     /// be all that is left of a lost catalog.
     async fn clear_leftovers(&self, repairs: &Repairs) -> Result<(), Diagnostic> {
-        let backend = self.mirror.backend();
+        let backend = self.providers.mirror.backend();
         backend.delete_files(&repairs.partial_downloads).await?;
 
         for (id, path) in &repairs.unexplained {
             // A writer may have listed it since the verification, or be about to.
             let _lock = backend.exclude_writers().await;
-            let catalog = self.mirror.read_for_update(id).await?.catalog;
+            let catalog = self.providers.mirror.read_for_update(id).await?.catalog;
             if !cataloged_paths(&catalog).contains(path) {
                 let location = backend.quarantine(id, path).await?;
                 let path = backend.display_path(path);
@@ -95,10 +69,10 @@ impl MirrorRepairer<'_> {
         repair: &Repair,
         failures: &mut Vec<Diagnostic>,
     ) -> Result<(), Diagnostic> {
-        let mirror = self.mirror;
+        let mirror = self.providers.mirror;
         let backend = mirror.backend();
         let mut snapshot = mirror.read_for_update(id).await?;
-        failures.extend(repair.errors_for_published(&snapshot.catalog));
+        failures.extend(errors_for_published(repair, &snapshot.catalog));
 
         let errors = self.refetch(&snapshot.catalog, repair).await;
         let is_unavailable = !errors.is_empty()
@@ -112,7 +86,7 @@ impl MirrorRepairer<'_> {
 
         mirror.refresh(&mut snapshot).await?;
         let catalog = snapshot.catalog.clone();
-        let trust = self.trust.with_pinned_keys(&snapshot.catalog);
+        let trust = self.providers.trust.with_pinned_keys(&snapshot.catalog);
         // Stop if a signature is still invalid, because the index files may have its only intact
         // copy.
         if run_blocking(move || signers(&catalog, &trust).iter().any(|(_, signer)| signer.is_err()))
@@ -146,7 +120,8 @@ impl MirrorRepairer<'_> {
             if let Some(id) = file.package_id() {
                 packages.insert(id);
             } else {
-                let repaired = repair_module(self.modules, self.mirror, self.temp_dir, file);
+                let repaired =
+                    repair_module(self.modules, self.providers.mirror, self.temp_dir, file);
                 errors.extend(repaired.await.err());
             }
         }
@@ -165,14 +140,15 @@ impl MirrorRepairer<'_> {
         catalog: &Catalog,
         repair: &Repair,
     ) -> Result<(), Diagnostic> {
-        for file in repair.damaged.iter().filter(|file| !repair.untrusted.contains(&file.entry)) {
-            if catalog.is_published(&file.entry) {
+        let mirror = self.providers.mirror;
+        for file in &repair.damaged {
+            if repair.untrusted.contains(&file.entry) || catalog.is_published(&file.entry) {
                 continue;
             }
 
-            let Some(file) = self.mirror.locate(file).await? else { continue };
-            if self.mirror.digest(&file).await? != file.sha256 {
-                let backend = self.mirror.backend();
+            let Some(file) = mirror.locate(file).await? else { continue };
+            if mirror.digest(&file).await? != file.sha256 {
+                let backend = mirror.backend();
                 let location = backend.quarantine(&file.catalog, &file.path).await?;
                 tracing::warn!(
                     "moved `{}`, which differs from its catalog, to `{location}`; the next `mirror` or `mirror import` adds it again",
@@ -195,13 +171,17 @@ pub struct Repairs {
     pub(super) unexplained: Vec<(CatalogId, MirrorPath)>,
 }
 
-/// The problems of one catalog. Wrong index files are not recorded, since `--fix` plans them again.
-#[derive(Debug, Default)]
-pub(super) struct Repair {
-    pub(super) missing: Vec<PackageFile>,
-    pub(super) damaged: Vec<PackageFile>,
-    /// Provider versions whose signature does not verify.
-    pub(super) untrusted: BTreeSet<EntryId>,
-    /// The computed `h1:` hashes of intact packages whose hash in the catalog is wrong.
-    pub(super) hashes: Vec<(PackageFile, PackageHash)>,
+/// Says how to restore each published version that lacks an intact package.
+fn errors_for_published(repair: &Repair, catalog: &Catalog) -> Vec<Diagnostic> {
+    let broken: BTreeSet<_> =
+        repair.missing.iter().chain(&repair.damaged).map(|file| &file.entry).collect();
+    let entries = broken.into_iter().filter_map(|id| catalog.get(id));
+
+    let errors = entries.filter(|entry| entry.is_published()).map(|entry| {
+        ErrorKind::Verification
+            .error(format!("{} is published, so no registry has a copy", catalog.entry_name(entry)))
+            .hint("publish the same content again")
+            .hint("or move a damaged file out of the mirror, and import or copy it from another")
+    });
+    errors.collect()
 }

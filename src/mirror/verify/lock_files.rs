@@ -105,12 +105,6 @@ struct LockVerifierRun<'a> {
     results: Mutex<VerifyResults>,
 }
 
-/// A mirrored package, and the lock entries that it will be compared with.
-struct MirroredPackageToVerify<'l> {
-    meta: Box<PackageMeta>,
-    locks: PackageLocks<'l>,
-}
-
 /// The hashes of a package in a mirror.
 enum PackageHashes {
     Archive { zh: PackageHash, contents: PackageContents },
@@ -139,7 +133,7 @@ impl LockVerifierRun<'_> {
         &self,
         id: PackageId,
         locks: PackageLocks<'l>,
-    ) -> PreparedWork<MirroredPackageToVerify<'l>, ()> {
+    ) -> PreparedWork<(Box<PackageMeta>, PackageLocks<'l>), ()> {
         let (kind, reason) = match self.check.source.package_meta(&id).await {
             Ok(_) if self.is_unlisted(&id).await => {
                 (FindingKind::Missing, "the mirror's index does not list the version".to_owned())
@@ -150,10 +144,7 @@ impl LockVerifierRun<'_> {
             Ok(meta) => {
                 let size =
                     self.check.downloader.estimated_size(&meta).max(size_on_disk(&meta.location));
-                return PreparedWork::Work {
-                    size,
-                    work: MirroredPackageToVerify { meta: Box::new(meta), locks },
-                };
+                return PreparedWork::Work { size, work: (Box::new(meta), locks) };
             }
             Err(error) if is_absent(&error) => (FindingKind::Missing, with_causes(&error)),
             Err(error @ SourceError::Signature(_)) => {
@@ -193,10 +184,10 @@ impl LockVerifierRun<'_> {
         matches!(mirror.backend().size(&file).await, Ok(None))
     }
 
-    async fn examine(&self, work: MirroredPackageToVerify<'_>, slot: WorkerSlot) {
-        let id = work.meta.id.clone();
-        let path = work.meta.location.to_string();
-        let examined = match self.hashes(&work.meta, &slot).await {
+    async fn examine(&self, (meta, locks): (Box<PackageMeta>, PackageLocks<'_>), slot: WorkerSlot) {
+        let id = meta.id.clone();
+        let path = meta.location.to_string();
+        let examined = match self.hashes(&meta, &slot).await {
             Ok(examined) => examined,
             Err(failure) => return self.fail(&id, failure),
         };
@@ -204,11 +195,11 @@ impl LockVerifierRun<'_> {
         let mut found = Vec::new();
         let known = match &*examined {
             HashOutcome::Invalid(kind, text) => {
-                found = for_each_lock(Finding::new(*kind, &id).actual(text), &work.locks);
+                found = for_each_lock(Finding::new(*kind, &id).actual(text), &locks);
                 CheckedDetails::default()
             }
             HashOutcome::Hashes(hashes, known) => {
-                for (lock, locked) in &work.locks {
+                for (lock, locked) in &locks {
                     let Some(wrong) = compare(&id, hashes, locked, &path) else {
                         continue;
                     };
@@ -227,7 +218,7 @@ impl LockVerifierRun<'_> {
                     }));
                 }
 
-                let lacks_hash = known.lacks_hash && work.locks.is_empty();
+                let lacks_hash = known.lacks_hash && locks.is_empty();
                 if lacks_hash {
                     self.results.lock().failures.push(no_hash_error(&id));
                 }
@@ -290,7 +281,17 @@ impl LockVerifierRun<'_> {
             }
             PackageLocation::Directory(path) => {
                 let path = path.clone();
-                run_blocking(move || hash_unpacked(id, path)).await
+                match run_blocking(move || UnpackedPackage::open(id, path)).await {
+                    Ok(package) => {
+                        let known =
+                            CheckedDetails { lacks_hash: true, ..CheckedDetails::default() };
+                        Ok(HashOutcome::Hashes(
+                            PackageHashes::Directory(package.h1().clone()),
+                            known,
+                        ))
+                    }
+                    Err(error) => invalid_or_error(PackageError::Unpacked(error)),
+                }
             }
         }
     }
@@ -396,17 +397,6 @@ fn hash_archive(id: &PackageId, path: &Path) -> Result<HashOutcome, PackageError
     match inspect(path, id.addr.ty()) {
         Ok(contents) => Ok(HashOutcome::Hashes(PackageHashes::Archive { zh, contents }, known)),
         Err(error) => invalid_or_error(error.into()),
-    }
-}
-
-fn hash_unpacked(id: PackageId, path: PathBuf) -> Result<HashOutcome, PackageError> {
-    match UnpackedPackage::open(id, path) {
-        Ok(package) => {
-            let hashes = PackageHashes::Directory(package.h1().clone());
-            let known = CheckedDetails { lacks_hash: true, ..CheckedDetails::default() };
-            Ok(HashOutcome::Hashes(hashes, known))
-        }
-        Err(error) => invalid_or_error(PackageError::Unpacked(error)),
     }
 }
 
@@ -525,12 +515,10 @@ fn unpublished(
     }
 
     let finding = |hash| {
-        let finding = Finding::new(
-            FindingKind::UnpublishedHash,
-            FindingSubject::version(addr, &lock.version),
-        )
-        .actual(hash)
-        .because("the publisher's signed SHA256SUMS document in the mirror does not contain it");
+        let subject = FindingSubject::version(addr, &lock.version);
+        let finding = Finding::new(FindingKind::UnpublishedHash, subject).actual(hash).because(
+            "the publisher's signed SHA256SUMS document in the mirror does not contain it",
+        );
         Finding { hint: Some(UNPUBLISHED_HINT.into()), ..finding }
     };
     owners.unowned(&locked).into_iter().map(finding).collect()

@@ -3,7 +3,6 @@
 //! - `command` is `mirror verify`.
 //! - `run` verifies a mirror by itself, offline. For each `catalog`, that is the plan, the hashes
 //!   of the packages and the signatures. `uncataloged` covers the rest of a directory.
-//! - `damage` verifies one catalog for a server.
 //! - `fix` applies the repairs that `run` has collected.
 //! - `roots` checks the requirements of targets, and `selection` finds the provider packages among
 //!   them. `unusable` finds the packages that may be absent.
@@ -11,7 +10,6 @@
 
 mod catalog;
 pub(super) mod command;
-mod damage;
 mod fix;
 mod lock_files;
 mod roots;
@@ -20,5 +18,5 @@ mod selection;
 mod uncataloged;
 mod unusable;
 
-pub use damage::{CatalogDamage, find_damage};
-pub use run::{VerifyMirrorRequest, verify_mirror};
+pub use catalog::{CatalogDamage, VerifyMirrorRequest, find_damage};
+pub use run::verify_mirror;

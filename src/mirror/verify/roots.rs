@@ -8,10 +8,10 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use provender_configuration::UnresolvedCall;
-use provender_foundation::address::{ModuleSource, PackageId, PackagePattern, Platform};
+use provender_foundation::address::{ModuleSource, PackageId, PackagePattern};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, warning, with_causes};
 use provender_foundation::version::ModuleVersion;
-use provender_packages::context::{FetchRules, MirrorLocation, RunContext};
+use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::report::{
     Action, Finding, FindingKind, FindingSubject, ModuleOutcome, Summary,
 };
@@ -22,23 +22,13 @@ use provender_project::{
 use crate::modules::{MirroredModules, ModuleMirrorRun, ModuleOptions};
 use crate::requirements::{
     MirrorRequirements, NameSource, NamedPackages, RequirementOptions, StoredNames, TargetGroup,
-    TargetGroups,
 };
 use crate::source::{MirrorModules, MirrorReader};
-use crate::verify::selection::StoredProviderSelector;
+use crate::verify::selection::{CoverageVerifier, StoredProviderSelector};
 use crate::verify::unusable::{CandidateEntries, exact_version, note_unusable};
-use crate::{CatalogId, EntryId, MirrorTargets, OpenMirrors};
+use crate::{CatalogId, EntryId, OpenMirrors};
 
 const VERB: &str = "verify";
-
-/// A mirror, and the targets that it must serve.
-pub(super) struct CoverageVerifier<'a> {
-    pub(super) location: &'a MirrorLocation,
-    pub(super) targets: MirrorTargets<'a>,
-    pub(super) all: TargetGroups<'a>,
-    /// The platforms that the mirror has; `None` if it cannot be listed.
-    pub(super) mirrored: Option<BTreeSet<Platform>>,
-}
 
 /// The provider packages that still have to be checked, and the results of checking modules and
 /// selecting versions.
@@ -112,14 +102,9 @@ impl CheckedRequirements {
         self.summary.failures.extend(requirements.unresolved_errors(options));
         if !options.providers_only {
             for (root, call) in &requirements.calls {
+                let version = call.version.as_ref();
                 let is_denied = call.package.error().is_some()
-                    && report_denied_call(
-                        &group.context,
-                        reader,
-                        &call.call,
-                        call.version.as_ref(),
-                    )
-                    .await;
+                    && report_denied_call(&group.context, reader, &call.call, version).await;
                 self.add_module(root, call, is_denied);
             }
         }

@@ -4,7 +4,6 @@
 use std::collections::BTreeSet;
 use std::mem;
 use std::path::Path;
-use std::sync::Arc;
 
 use futures_util::{StreamExt, stream};
 use tokio::sync::Semaphore;
@@ -14,14 +13,12 @@ use provender_foundation::fs::to_slash_string;
 use provender_packages::provider::SignaturePolicy;
 use provender_packages::report::{Finding, FindingKind, Reporter, VerifiedAgainst, VerifyReport};
 use provender_project::VerifyResults;
-use provender_protocols::git::GitClient;
 use provender_protocols::signature::Verdict;
 
 use crate::store::uploads::UploadState;
-use crate::trust::TrustPolicy;
-use crate::verify::catalog::verify_catalog;
+use crate::verify::catalog::{VerifyMirrorRequest, verify_catalog};
 use crate::verify::fix::Repairs;
-use crate::verify::uncataloged::UncatalogedVerifier;
+use crate::verify::uncataloged::verify_uncataloged;
 use crate::{CatalogId, Mirror, MirrorPath};
 
 /// Verifies everything in a mirror, and says what `--fix` would do. Changes nothing, and asks no
@@ -58,7 +55,7 @@ pub async fn verify_mirror(
         }
     }
 
-    Box::pin(UncatalogedVerifier::new(request, &inventory, &mut results, &mut repairs).run()).await;
+    Box::pin(verify_uncataloged(request, &inventory, &mut results, &mut repairs)).await;
     Box::pin(classify_strays(&request.mirror, &mut results.findings, &mut repairs)).await?;
 
     if request.signatures == SignaturePolicy::Required {
@@ -81,21 +78,6 @@ fn report_unsigned(results: &mut VerifyResults) {
             results.findings.push(finding.because("`--require-signature` is set"));
         }
     }
-}
-
-/// A mirror to verify, and how.
-#[derive(Debug, Clone)]
-pub struct VerifyMirrorRequest {
-    /// The mirror, which verification does not change.
-    pub mirror: Mirror,
-    /// Which keys may sign which providers.
-    pub trust: Arc<TrustPolicy>,
-    /// Whether unsigned packages are accepted.
-    pub signatures: SignaturePolicy,
-    /// Opens repositories, to find refs without their objects; `None` without `git`.
-    pub git: Option<GitClient>,
-    /// How many packages are read at once.
-    pub jobs: usize,
 }
 
 /// Drops the findings for the files of running writers, and turns those for leftovers into findings

@@ -11,6 +11,7 @@ use futures_util::{StreamExt, stream};
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
 use provender_foundation::version::Version;
+use provender_packages::context::MirrorLocation;
 use provender_packages::provider::{
     PackageSource, PlatformChoice, ProviderRequirement, RequirementKind, VersionCandidates,
     VersionChoice,
@@ -18,11 +19,19 @@ use provender_packages::provider::{
 use provender_packages::report::{Finding, FindingKind, FindingSubject};
 
 use crate::catalog::ProviderRelease;
-use crate::requirements::TargetGroup;
+use crate::requirements::{TargetGroup, TargetGroups};
 use crate::source::MirrorReader;
-use crate::verify::roots::CoverageVerifier;
 use crate::verify::unusable::{CandidateEntries, note_unusable};
-use crate::{Catalog, CatalogId};
+use crate::{Catalog, CatalogId, MirrorTargets};
+
+/// A mirror, and the targets that it must serve.
+pub(super) struct CoverageVerifier<'a> {
+    pub(super) location: &'a MirrorLocation,
+    pub(super) targets: MirrorTargets<'a>,
+    pub(super) all: TargetGroups<'a>,
+    /// The platforms that the mirror has; `None` if it cannot be listed.
+    pub(super) mirrored: Option<BTreeSet<Platform>>,
+}
 
 /// Selects, from the providers in a mirror, the packages that one target group requires.
 pub(super) struct StoredProviderSelector<'a> {
@@ -104,8 +113,11 @@ impl StoredProviderSelector<'_> {
         required: &ProviderRequirement,
     ) -> Result<Option<Version>, Diagnostic> {
         let ProviderRequirement { addr, constraints, choice, previous, .. } = required;
-        if required.kind != RequirementKind::Required && self.is_unusable(required).await {
-            let context = &self.group.context;
+        let context = &self.group.context;
+        let entries = CandidateEntries::for_provider(addr, constraints);
+        if required.kind != RequirementKind::Required
+            && entries.are_unusable(context, self.reader).await
+        {
             note_unusable(context, &addr.to_string());
             return Ok(None);
         }
@@ -119,13 +131,6 @@ impl StoredProviderSelector<'_> {
         let choice =
             if let VersionChoice::Latest(_) = choice { &VersionChoice::Newest } else { choice };
         candidates.select_one(constraints, choice).await.map(Some)
-    }
-
-    async fn is_unusable(&self, required: &ProviderRequirement) -> bool {
-        let ProviderRequirement { addr, constraints, .. } = required;
-        CandidateEntries::for_provider(addr, constraints)
-            .are_unusable(&self.group.context, self.reader)
-            .await
     }
 
     /// Chooses the platforms to verify. If none are configured and the mirror cannot be listed,

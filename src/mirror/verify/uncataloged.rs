@@ -21,12 +21,11 @@ use provender_protocols::signature::Verdict;
 
 use crate::layout::{CATALOGS_DIR, is_os_metadata};
 use crate::store::adopt::{HashedArchive, Layout, MirrorInventory, MirrorScan, UnindexedPackage};
+use crate::verify::catalog::VerifyMirrorRequest;
 use crate::verify::fix::Repairs;
-use crate::verify::run::VerifyMirrorRequest;
 use crate::{Catalog, CatalogId, MirrorPath};
 
-/// Verifies the files that no catalog records, and adds the findings to `results`.
-pub(super) struct UncatalogedVerifier<'a> {
+struct UncatalogedVerifier<'a> {
     request: &'a VerifyMirrorRequest,
     inventory: &'a MirrorInventory,
     results: &'a mut VerifyResults,
@@ -47,40 +46,51 @@ fn cataloged_dirs<'i>(
     dirs.chain([root.join(CATALOGS_DIR)]).collect()
 }
 
-impl<'a> UncatalogedVerifier<'a> {
-    pub(super) fn new(
-        request: &'a VerifyMirrorRequest,
-        inventory: &'a MirrorInventory,
-        results: &'a mut VerifyResults,
-        repairs: &'a mut Repairs,
-    ) -> Self {
-        let explained = BTreeSet::new();
-        Self { request, inventory, results, repairs, explained, unexpected: Vec::new() }
+/// Verifies the files that no catalog records, and adds the findings to `results`.
+pub(super) async fn verify_uncataloged(
+    request: &VerifyMirrorRequest,
+    inventory: &MirrorInventory,
+    results: &mut VerifyResults,
+    repairs: &mut Repairs,
+) {
+    results.failures.extend(inventory.later_catalogs().map(|(_, error)| error));
+    results.failures.extend(inventory.unreadable.values().cloned());
+
+    let explained = BTreeSet::new();
+    let mut check = UncatalogedVerifier {
+        request,
+        inventory,
+        results,
+        repairs,
+        explained,
+        unexpected: Vec::new(),
+    };
+
+    for (id, dirs) in &inventory.provider_dirs {
+        // Skip a provider whose catalog has passed verification, which has covered all files in
+        // its directories.
+        let is_covered = inventory.catalogs.contains(id)
+            && !check.repairs.catalogs.contains_key(id)
+            && dirs.iter().all(|dir| id.dirs().contains(dir));
+
+        if !is_covered && let Err(error) = check.check_provider(id).await {
+            check.fail(error);
+        }
     }
 
-    pub(super) async fn run(mut self) {
-        let inventory = self.inventory;
-        self.results.failures.extend(inventory.later_catalogs().map(|(_, error)| error));
-        self.results.failures.extend(inventory.unreadable.values().cloned());
-
-        for (id, dirs) in &inventory.provider_dirs {
-            // Skip a provider whose catalog has passed verification, which has covered all files in
-            // its directories.
-            let is_covered = inventory.catalogs.contains(id)
-                && !self.repairs.catalogs.contains_key(id)
-                && dirs.iter().all(|dir| id.dirs().contains(dir));
-
-            if !is_covered && let Err(error) = self.check_provider(id).await {
-                self.fail(error);
-            }
-        }
-
-        if let Err(error) = self.report_other_files().await {
-            self.fail(error);
-        }
-        self.explain_strays();
+    if let Err(error) = check.report_other_files().await {
+        check.fail(error);
     }
 
+    // The catalog checks took files for unexpected that the scan has recognized. Its findings replace theirs.
+    check.results.findings.retain(|finding| {
+        finding.kind != FindingKind::UnexpectedFile
+            || finding.path.as_ref().is_none_or(|path| !check.explained.contains(path))
+    });
+    check.results.findings.extend(check.unexpected);
+}
+
+impl UncatalogedVerifier<'_> {
     async fn check_provider(&mut self, id: &CatalogId) -> Result<(), Diagnostic> {
         let mirror = &self.request.mirror;
         let scan = mirror.scan_fully(self.inventory, mirror.read(id).await?).await?;
@@ -260,18 +270,6 @@ impl<'a> UncatalogedVerifier<'a> {
 
         let finding = Finding::new(FindingKind::UnexpectedFile, FindingSubject::default());
         self.results.findings.push(finding.at(path));
-    }
-
-    /// Withdraws the findings for files that the catalog checks took for unexpected,
-    /// but that the scan has recognized. Adds the scan's own findings instead.
-    fn explain_strays(self) {
-        let Self { results, explained, unexpected, .. } = self;
-
-        results.findings.retain(|finding| {
-            finding.kind != FindingKind::UnexpectedFile
-                || finding.path.as_ref().is_none_or(|path| !explained.contains(path))
-        });
-        results.findings.extend(unexpected);
     }
 
     fn path(&self, path: &MirrorPath) -> PathBuf {

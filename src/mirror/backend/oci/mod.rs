@@ -10,13 +10,13 @@
 //! | | `published` | the digests of those versions' manifests |
 //! | | `quarantine_DIGEST` | a doubtful package that `mirror verify --fix` has set aside |
 
-mod location;
 mod plan;
 mod pushes;
 mod repository;
 mod tags;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fs::File;
 use std::ops::Range;
 use std::path::Path;
 use std::sync::Arc;
@@ -28,15 +28,17 @@ use provender_foundation::address::OciRepository;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::{ConfinedPath, TempFile};
 use provender_foundation::hash::Sha256Digest;
-use provender_foundation::task::SingleFlightCache;
+use provender_foundation::task::{SingleFlightCache, run_blocking};
 use provender_protocols::oci::{OciClient, OciError, OciManifest, OciMirrorLocation};
 
 use crate::backend::emulated_swap::EmulatedSwap;
-use crate::backend::local::{RemoteStagingDir, stream_file};
+use crate::backend::local::{RemoteStagingDir, stream_opened};
 use crate::backend::oci::pushes::OwnPushes;
 use crate::backend::oci::repository::{Repository, try_map};
 use crate::backend::oci::tags::{catalog_tag, is_catalog_tag, package_manifest, package_tag};
-use crate::backend::{ByteStream, LocalCopy, MirrorRead, MirrorWrite, Revision, Storage};
+use crate::backend::{
+    ByteStream, LocalCopy, MirrorRead, MirrorWrite, Revision, Storage, StoredFile,
+};
 use crate::{Catalog, CatalogId, IndexScope, MirrorPath, MirrorPlan, PackageFile};
 
 /// The tag of the list of the newest catalogs' tags.
@@ -68,11 +70,10 @@ impl OciBackend {
         client: OciClient,
         temp_dir: &Path,
     ) -> Result<Self, Diagnostic> {
-        let scratch = RemoteStagingDir::create_in(temp_dir)?;
         Ok(Self {
             location,
             client,
-            scratch,
+            scratch: RemoteStagingDir::create_in(temp_dir)?,
             repositories: SingleFlightCache::default(),
             with_config: Mutex::default(),
             pushes: OwnPushes::default(),
@@ -130,8 +131,8 @@ impl OciBackend {
 
     /// The repository for the packages of `id`. One that exists only under its nested name stays there.
     async fn find_repository(&self, id: &CatalogId) -> Result<OciRepository, Diagnostic> {
-        let name = location::package_repository(&self.location, id)?;
-        let nested = location::nested_repository(&self.location, id)?;
+        let name = tags::package_repository(&self.location, id)?;
+        let nested = tags::nested_repository(&self.location, id)?;
 
         let is_nested =
             nested != name && !self.has_tags(&name).await? && self.has_tags(&nested).await?;
@@ -160,10 +161,7 @@ impl MirrorRead for OciBackend {
         format!("{}/{path}", self.location)
     }
 
-    async fn read_catalog(
-        &self,
-        id: &CatalogId,
-    ) -> Result<Option<(Vec<u8>, Revision)>, Diagnostic> {
+    async fn read_catalog(&self, id: &CatalogId) -> Result<Option<StoredFile>, Diagnostic> {
         let found = self.catalogs().read(&catalog_tag(id)).await?;
         Ok(found.map(|(bytes, digest)| (bytes, Revision(digest.to_string()))))
     }
@@ -198,6 +196,12 @@ impl Storage for OciBackend {
     async fn check(&self) -> Result<(), Diagnostic> {
         self.catalogs().tags().await?;
         Ok(())
+    }
+
+    async fn open(&self, file: &PackageFile, range: Range<u64>) -> Result<ByteStream, Diagnostic> {
+        let copy = self.fetch(file).await?;
+        let (opened, copy) = run_blocking(move || (File::open(&*copy), copy)).await;
+        stream_opened(opened, copy, range)
     }
 
     fn staging_path(&self, path: &MirrorPath) -> ConfinedPath {
@@ -256,15 +260,12 @@ impl MirrorWrite for OciBackend {
 
     async fn put(&self, file: &PackageFile, content: TempFile) -> Result<bool, Diagnostic> {
         let repository = self.packages(&file.catalog).await?;
-        repository.upload_package(file, &content).await?;
+        let pushed = self.client.push_file(&repository.name, &content, (file.sha256, file.size));
+        pushed.await.map_err(|error| repository.error(error))?;
         content.discard();
 
         repository.push(&package_manifest(file)).await?;
         Ok(true)
-    }
-
-    async fn open(&self, file: &PackageFile, range: Range<u64>) -> Result<ByteStream, Diagnostic> {
-        stream_file(self.fetch(file).await?, range).await
     }
 
     async fn quarantine(&self, id: &CatalogId, path: &MirrorPath) -> Result<String, Diagnostic> {

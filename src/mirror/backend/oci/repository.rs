@@ -9,13 +9,11 @@ use serde::de::DeserializeOwned;
 
 use provender_foundation::address::OciRepository;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
-use provender_foundation::fs::TempFile;
 use provender_foundation::hash::Sha256Digest;
 use provender_protocols::oci::{
     ArtifactType, Descriptor, EMPTY_CONFIG, OciClient, OciError, OciManifest, PulledManifest,
 };
 
-use crate::PackageFile;
 use crate::backend::MAX_CONCURRENT_REQUESTS;
 use crate::backend::oci::pushes::{OwnPushes, TagId};
 use crate::backend::oci::tags::PACKAGE_PREFIX;
@@ -168,16 +166,6 @@ impl Repository<'_> {
         Ok(OciManifest { artifact_type: ArtifactType::File, content, tag: Some(tag.to_owned()) })
     }
 
-    /// Uploads the blob of a package, unless the repository has it.
-    pub(super) async fn upload_package(
-        &self,
-        file: &PackageFile,
-        content: &TempFile,
-    ) -> Result<(), Diagnostic> {
-        let pushed = self.client.push_file(&self.name, content, (file.sha256, file.size)).await;
-        pushed.map_err(|error| self.error(error))
-    }
-
     /// Stores a manifest under the tag that it was made for. Returns its digest.
     pub(super) async fn push(&self, manifest: &OciManifest) -> Result<Sha256Digest, Diagnostic> {
         self.push_config().await.map_err(|error| self.error(error))?;
@@ -206,7 +194,7 @@ impl Repository<'_> {
     /// Adds the causes that a registry does not name. GitLab refuses the login for a name that is too
     /// deep. After a full disk, a registry may keep empty files, and fail for their objects until its
     /// operator removes them.
-    fn error(&self, error: OciError) -> Diagnostic {
+    pub(super) fn error(&self, error: OciError) -> Diagnostic {
         let is_deep = self.name.name().split('/').count() > GITLAB_MAX_DEPTH;
         if is_deep && matches!(error, OciError::Unauthorized(_)) {
             return Diagnostic::from(error).hint(FLAT_TEMPLATE_HINT);

@@ -8,9 +8,9 @@ use futures_util::{StreamExt as _, stream};
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 
-use crate::publish::migrate::Migration;
+use crate::publish::migrate::{Migration, PreparedVersion};
 use crate::publish::target::is_target_failure;
-use crate::publish::{CheckedRelease, PublishAction, ReleaseId};
+use crate::publish::{PublishAction, ReleaseId};
 use crate::trust::NewKeyPolicy;
 
 /// A batch takes no further version once it has this many archives. Each keeps files open.
@@ -18,13 +18,6 @@ const MAX_ARCHIVES: usize = 256;
 
 /// A batch takes no further version once its archives have this size. They wait on the disk.
 const MAX_BYTES: u64 = 64 << 20;
-
-/// A version from the former registry, ready to be published.
-pub(super) enum PreparedVersion {
-    /// The destination has it already.
-    Stored,
-    Checked(Box<CheckedRelease>),
-}
 
 /// What has become of a version; `None` if the run has stopped before it.
 type VersionResult = Option<Result<PublishAction, Diagnostic>>;
@@ -100,7 +93,7 @@ impl Migration<'_> {
         // The user has confirmed all keys before the first download.
         let _storing = self.storing.lock().await;
         let published =
-            self.run.target.publish_all(self.run.context, &releases, NewKeyPolicy::Accept).await;
+            self.run.target.publish(self.run.context, &releases, NewKeyPolicy::Accept).await;
         if published.len() < releases.len() || published.iter().any(is_target_failure) {
             self.is_stopped.set(true);
         }

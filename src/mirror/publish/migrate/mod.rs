@@ -30,11 +30,10 @@ use provender_packages::context::{
 use provender_packages::report::{WriteMode, deny_hint, is_broken_release, pluralize};
 
 use crate::catalog::ReleaseSource;
-use crate::publish::id::ReleaseAddress;
-use crate::publish::migrate::batches::PreparedVersion;
-use crate::publish::release::{ReleaseFiles, invalid};
+use crate::publish::id::{ReleaseAddress, invalid};
+use crate::publish::release::ReleaseFiles;
 use crate::publish::target::PublishTarget;
-use crate::publish::{PublishAction, Release, ReleaseId};
+use crate::publish::{CheckedRelease, PublishAction, Release, ReleaseId};
 use crate::{OmissionReason, OmittedPackages, PackageName};
 
 /// The most versions that are downloaded at once. Each takes disk space.
@@ -147,6 +146,13 @@ struct MigrationRun<'a> {
     locks: RefCell<BTreeMap<String, Rc<Mutex<()>>>>,
     /// The packages that a pattern has matched, but that were skipped.
     omitted: RefCell<OmittedPackages>,
+}
+
+/// A version from the former registry, ready to be published.
+enum PreparedVersion {
+    /// The destination has it already.
+    Stored,
+    Checked(Box<CheckedRelease>),
 }
 
 /// The parsed arguments for one package.

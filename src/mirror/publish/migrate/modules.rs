@@ -13,8 +13,7 @@ use provender_packages::module::{ModuleDownloadError, module_versions_error};
 use crate::OmissionReason;
 use crate::modules::fetch_release;
 use crate::publish::ReleaseId;
-use crate::publish::migrate::batches::PreparedVersion;
-use crate::publish::migrate::{MigratedPackage, Migration, unfit};
+use crate::publish::migrate::{MigratedPackage, Migration, PreparedVersion, unfit};
 use crate::publish::release::ReleaseFiles;
 
 impl Migration<'_> {

@@ -1,6 +1,6 @@
 //! Downloads the versions of a provider from its former registry, with their signatures.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
@@ -15,13 +15,15 @@ use provender_packages::provider::{
 use provender_packages::report::pluralize;
 use provender_protocols::registry::AvailableVersion;
 
-use crate::catalog::{ReleaseSource, VerifiedKey};
+use crate::catalog::VerifiedKey;
 use crate::providers::separate_platforms;
 use crate::publish::ReleaseId;
-use crate::publish::migrate::batches::PreparedVersion;
-use crate::publish::migrate::{KeyConfirmation, MigratedPackage, Migration, SourceRegistryKey};
+use crate::publish::id::invalid;
+use crate::publish::migrate::{
+    KeyConfirmation, MigratedPackage, Migration, PreparedVersion, SourceRegistryKey,
+};
 use crate::publish::provider_check::{ProviderManifest, listed_archives};
-use crate::publish::release::{ReleaseFiles, ReleaseManifest, invalid};
+use crate::publish::release::{ReleaseFiles, ReleaseManifest};
 use crate::publish::target::PublishTarget;
 use crate::{Catalog, Entry, OmissionReason};
 
@@ -216,13 +218,7 @@ impl Migration<'_> {
             archives.push(archive.unchecked().to_owned());
         }
 
-        let files = ReleaseFiles {
-            manifest: ReleaseManifest::Provider(manifest),
-            archives,
-            names: Vec::new(),
-            left_out: BTreeMap::new(),
-            source: ReleaseSource::default(),
-        };
+        let files = ReleaseFiles::new(ReleaseManifest::Provider(manifest), archives, Vec::new());
         self.check(id, files, scratch).await
     }
 

@@ -9,7 +9,6 @@ use futures_util::{StreamExt, TryStreamExt, stream};
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
 use provender_foundation::hash::PackageHash;
-use provender_foundation::json::JsonError;
 use provender_foundation::version::Version;
 use provender_packages::report::{FindingSubject, pluralize};
 use provender_protocols::registry::{ArchiveEntry, MirrorIndex, VersionDocument};
@@ -212,9 +211,11 @@ impl Mirror {
             return Ok(Ok(MirrorIndex::default()));
         };
 
-        let subject = FindingSubject::provider(&scan.addr);
-        let index =
-            MirrorIndex::parse(&bytes).map_err(|error| self.invalid(subject, &path, &error));
+        let index = MirrorIndex::parse(&bytes).map_err(|error| InvalidIndex {
+            subject: FindingSubject::provider(&scan.addr),
+            path: self.backend().display_path(&path),
+            reason: with_causes(&error),
+        });
         scan.indexed_files.extend(index.is_ok().then_some(path));
         Ok(index)
     }
@@ -244,7 +245,8 @@ impl Mirror {
                 }
                 Some(Err(error)) if scan.snapshot.catalog.get(&entry).is_none() => {
                     let subject = FindingSubject::version(&scan.addr, &version);
-                    scan.invalid.push(self.invalid(subject, &path, &error));
+                    let path = self.backend().display_path(&path);
+                    scan.invalid.push(InvalidIndex { subject, path, reason: with_causes(&error) });
                 }
                 Some(Err(_)) | None => {}
             }
@@ -252,19 +254,6 @@ impl Mirror {
         }
 
         Ok(documents)
-    }
-
-    fn invalid(
-        &self,
-        subject: FindingSubject,
-        path: &MirrorPath,
-        error: &JsonError,
-    ) -> InvalidIndex {
-        InvalidIndex {
-            subject,
-            path: self.backend().display_path(path),
-            reason: with_causes(error),
-        }
     }
 
     /// Records in `scan` whether the listed package `id` is new, restored, missing or external.

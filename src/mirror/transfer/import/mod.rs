@@ -4,7 +4,7 @@
 //! releases, `packages` stores their files, and `summary` reports the result.
 
 mod packages;
-pub(super) mod plan;
+mod plan;
 mod signatures;
 mod summary;
 
@@ -13,6 +13,7 @@ use std::sync::Arc;
 
 use futures_util::{StreamExt, stream};
 use jiff::Timestamp;
+use parking_lot::Mutex;
 use tokio::sync::Semaphore;
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint};
@@ -28,14 +29,12 @@ use crate::catalog::transfer::{add_entry, add_records};
 use crate::catalog::{REPLACE_HINT, VerifiedKey};
 use crate::policy::MirrorRules;
 use crate::transfer::export_file::ExportFile;
-use crate::transfer::import::plan::Spellings;
-use crate::transfer::import::summary::TransferDiff;
 use crate::transfer::receipt::StoredPackages;
 use crate::transfer::source::{CopyFilter, SourceMirror};
 use crate::trust::{NewKeyPolicy, TrustPolicy};
 use crate::{
-    Catalog, CatalogId, CatalogSnapshot, Entry, EntryId, Mirror, OmittedPackages, Overwrite,
-    PackageFile, RecordedRules, Status,
+    Catalog, CatalogId, CatalogSnapshot, Entry, EntryId, Mirror, OmissionReason, OmittedPackages,
+    Overwrite, PackageFile, PackageName, RecordedRules, Status,
 };
 
 const TRANSFER_REPLACE_HINT: &str =
@@ -116,11 +115,9 @@ impl Importer<'_> {
         let verified = self.run(pass, catalogs_of(export)).await.summary;
         verified.error_kind()?;
 
-        let failures = verified.errors().cloned().collect();
-        Some(MirrorUpdate::from_transfer(
-            Summary { failures, ..Summary::default() },
-            OmittedPackages::default(),
-        ))
+        let mut refused = MirrorUpdate::default();
+        refused.summary.failures.extend(verified.errors().cloned());
+        Some(refused)
     }
 
     /// Adds an export that has passed [`Self::verify`].
@@ -197,7 +194,12 @@ impl Importer<'_> {
         permits: &Semaphore,
     ) -> Result<(Summary, OmittedPackages), Diagnostic> {
         if self.filter.excludes_catalog(&incoming.id) && !incoming.id.may_have_own_releases() {
-            return Ok((Summary::default(), TransferDiff::filtered(&incoming)));
+            let mut omitted = OmittedPackages::default();
+            for entry in incoming.entries().filter(|entry| entry.status().is_listed()) {
+                let name = PackageName::for_entry(&incoming, &entry.id());
+                omitted.omit(name, OmissionReason::Filtered);
+            }
+            return Ok((Summary::default(), omitted));
         }
         incoming.check_understood()?;
 
@@ -295,4 +297,66 @@ fn catalogs_of(
         let export = Arc::clone(export);
         run_blocking(move || export.catalog(index))
     })
+}
+
+/// Registries ignore case, so the module addresses that differ only in case count together.
+pub(crate) struct Spellings {
+    /// The destination's module catalogs before the transfer, by their folded names.
+    stored: BTreeMap<String, Vec<CatalogId>>,
+    /// The first spelling under which the transfer has brought own releases.
+    published: Mutex<BTreeMap<String, CatalogId>>,
+}
+
+impl Spellings {
+    /// Fails if the catalogs of `mirror` cannot be listed.
+    pub(crate) async fn list(mirror: &Mirror) -> Result<Self, Diagnostic> {
+        let mut stored = BTreeMap::<_, Vec<_>>::new();
+        for id in mirror.backend().catalog_ids().await? {
+            if matches!(id, CatalogId::Module(_)) {
+                stored.entry(id.folded_name()).or_default().push(id);
+            }
+        }
+
+        Ok(Self { stored, published: Mutex::default() })
+    }
+
+    /// Reads the destination's catalogs for the other spellings of `incoming`.
+    ///
+    /// Fails with kind `Verification` if own releases would be ambiguous. `publish` refuses a second
+    /// spelling, so no honest source has one.
+    async fn read_others(
+        &self,
+        mirror: &Mirror,
+        incoming: &Catalog,
+    ) -> Result<Vec<Arc<Catalog>>, Diagnostic> {
+        let id = &incoming.id;
+        let name = id.folded_name();
+        let stored = self.stored.get(&name).map_or(&[][..], Vec::as_slice);
+
+        let mut others = Vec::new();
+        for other in stored.iter().filter(|other| *other != id) {
+            others.extend(mirror.read_intact(other).await?.map(|snapshot| snapshot.catalog));
+        }
+        if stored.contains(id) || !id.may_have_own_releases() || !matches!(id, CatalogId::Module(_))
+        {
+            return Ok(others);
+        }
+
+        let mut first =
+            others.iter().find(|other| other.has_own_releases()).map(|other| other.id.clone());
+        if first.is_none() && incoming.has_own_releases() {
+            first = Some(self.published.lock().entry(name).or_insert_with(|| id.clone()).clone());
+        }
+
+        match first {
+            Some(first) if first != *id && !incoming.has_only_denials() => Err(ErrorKind::Verification
+                .error(format!(
+                    "cannot mirror `{}`, because it differs from the published `{}` only in case",
+                    incoming.name(),
+                    first.name()
+                ))
+                .hint("ask the operator of the other mirror to remove one of them")),
+            Some(_) | None => Ok(others),
+        }
+    }
 }

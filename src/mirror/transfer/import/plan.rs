@@ -1,13 +1,11 @@
 //! Decides what a transfer changes in one catalog. Stores no package.
 //!
-//! A package made from a directory never takes the place of an archive. Registries ignore case, so the
-//! module addresses that differ only in case count together.
+//! A package made from a directory never takes the place of an archive.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use jiff::Timestamp;
-use parking_lot::Mutex;
 
 use provender_foundation::address::PackageId;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, shell, warning};
@@ -18,7 +16,7 @@ use crate::catalog::{ReservationState, VersionReservation};
 use crate::policy::Subject;
 use crate::transfer::import::{CatalogImport, ImportPass, Importer};
 use crate::transfer::receipt::StoredPackages;
-use crate::{Catalog, CatalogId, CatalogSnapshot, Entry, EntryId, Mirror, Overwrite, Status};
+use crate::{Catalog, CatalogSnapshot, Entry, EntryId, Overwrite, Status};
 
 impl Importer<'_> {
     pub(super) async fn plan(
@@ -302,66 +300,5 @@ fn displaced(source: &Catalog, existing: &Entry, id: &PackageId) -> Option<Resul
         Some(_) | None => Some(Err(ErrorKind::Verification
             .error(format!("the unpacked {id} differs from the release that the mirror has"))
             .hint("in the other mirror, give it its own version number, or move it away"))),
-    }
-}
-
-pub(crate) struct Spellings {
-    /// The destination's module catalogs before the transfer, by their folded names.
-    stored: BTreeMap<String, Vec<CatalogId>>,
-    /// The first spelling under which the transfer has brought own releases.
-    published: Mutex<BTreeMap<String, CatalogId>>,
-}
-
-impl Spellings {
-    /// Fails if the catalogs of `mirror` cannot be listed.
-    pub(crate) async fn list(mirror: &Mirror) -> Result<Self, Diagnostic> {
-        let mut stored = BTreeMap::<_, Vec<_>>::new();
-        for id in mirror.backend().catalog_ids().await? {
-            if matches!(id, CatalogId::Module(_)) {
-                stored.entry(id.folded_name()).or_default().push(id);
-            }
-        }
-
-        Ok(Self { stored, published: Mutex::default() })
-    }
-
-    /// Reads the destination's catalogs for the other spellings of `incoming`.
-    ///
-    /// Fails with kind `Verification` if own releases would be ambiguous. `publish` refuses a second
-    /// spelling, so no honest source has one.
-    pub(super) async fn read_others(
-        &self,
-        mirror: &Mirror,
-        incoming: &Catalog,
-    ) -> Result<Vec<Arc<Catalog>>, Diagnostic> {
-        let id = &incoming.id;
-        let name = id.folded_name();
-        let stored = self.stored.get(&name).map_or(&[][..], Vec::as_slice);
-
-        let mut others = Vec::new();
-        for other in stored.iter().filter(|other| *other != id) {
-            others.extend(mirror.read_intact(other).await?.map(|snapshot| snapshot.catalog));
-        }
-        if stored.contains(id) || !id.may_have_own_releases() || !matches!(id, CatalogId::Module(_))
-        {
-            return Ok(others);
-        }
-
-        let mut first =
-            others.iter().find(|other| other.has_own_releases()).map(|other| other.id.clone());
-        if first.is_none() && incoming.has_own_releases() {
-            first = Some(self.published.lock().entry(name).or_insert_with(|| id.clone()).clone());
-        }
-
-        match first {
-            Some(first) if first != *id && !incoming.has_only_denials() => Err(ErrorKind::Verification
-                .error(format!(
-                    "cannot mirror `{}`, because it differs from the published `{}` only in case",
-                    incoming.name(),
-                    first.name()
-                ))
-                .hint("ask the operator of the other mirror to remove one of them")),
-            Some(_) | None => Ok(others),
-        }
     }
 }

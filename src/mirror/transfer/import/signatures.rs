@@ -9,15 +9,9 @@ use provender_packages::provider::{PackageError, SignaturePolicy};
 use crate::catalog::{ProviderRelease, VerifiedKey};
 use crate::transfer::import::{CatalogImport, ImportPass, Importer};
 use crate::trust::{NewKeyPolicy, TrustError, TrustPolicy, verify_release};
-use crate::{Catalog, CatalogId, Entry, EntryContents, EntryId};
+use crate::{Catalog, CatalogId, Entry, EntryContents};
 
 const UNSIGNED_HINT: &str = "to get its signature, run `provender mirror ADDRESS@VERSION` for the other mirror; or take it as it is with `--accept-new-keys`, or leave it out with a `deny` block and `--config`";
-
-/// A release of the source with its verdicts and dates taken from its signature.
-struct VerifiedRelease {
-    release: ProviderRelease,
-    signers: Vec<VerifiedKey>,
-}
 
 impl Importer<'_> {
     /// Leaves out the unsigned versions of a provider whose key the mirror had pinned, since
@@ -75,7 +69,11 @@ impl Importer<'_> {
         let mut failures = Vec::new();
         for (id, result) in results {
             match result {
-                Ok(verified) => addition.accept(id, verified),
+                Ok((release, signers)) => {
+                    // What the verification has found replaces the source's claims.
+                    addition.incoming.accept_verified(EntryContents::Provider(release));
+                    addition.signers.insert(id, signers);
+                }
                 Err(error) => failures.push((id, error)),
             }
         }
@@ -96,22 +94,15 @@ impl Importer<'_> {
     }
 }
 
-impl CatalogImport {
-    /// Replaces the source's claims about the entry `id` with what the verification has found.
-    fn accept(&mut self, id: EntryId, VerifiedRelease { release, signers }: VerifiedRelease) {
-        self.incoming.accept_verified(EntryContents::Provider(release));
-        self.signers.insert(id, signers);
-    }
-}
-
-/// Verifies a `release` of the catalog `incoming`, which is to be added to `stored`.
+/// Verifies a `release` of the catalog `incoming`, which is to be added to `stored`. Returns it with
+/// the verdicts and dates of its signature, and its signers.
 fn verify_incoming(
     incoming: &Catalog,
     release: &ProviderRelease,
     stored: &Catalog,
     trust: &TrustPolicy,
     signatures: SignaturePolicy,
-) -> Result<VerifiedRelease, Diagnostic> {
+) -> Result<(ProviderRelease, Vec<VerifiedKey>), Diagnostic> {
     let documents = verify_release(incoming, release, trust)?;
 
     let mut release = release.clone();
@@ -136,7 +127,7 @@ fn verify_incoming(
         return Err(PackageError::Unsigned.into());
     }
 
-    Ok(VerifiedRelease { release, signers })
+    Ok((release, signers))
 }
 
 fn is_unsigned(entry: &Entry) -> bool {

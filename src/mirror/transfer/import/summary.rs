@@ -12,9 +12,11 @@ use crate::policy::{Subject, outcome};
 use crate::transfer::import::{CatalogImport, ImportPass, Importer};
 use crate::trust::NewKeyPolicy;
 use crate::{
-    Catalog, CatalogId, Entry, EntryContents, EntryId, OmissionReason, OmittedPackages,
-    PackageFile, PackageName, Status,
+    Catalog, CatalogId, Entry, EntryContents, OmissionReason, OmittedPackages, PackageFile,
+    PackageName, Status,
 };
+
+const DENIED_HINT: &str = "only an `allow` block for this mirror lifts a denial";
 
 impl Importer<'_> {
     /// Returns the changes to one catalog, and the packages that the source serves but the
@@ -43,8 +45,7 @@ impl Importer<'_> {
                 return Some(OmissionReason::Filtered);
             }
 
-            // The transfer has carried this file. If it is still missing, `TransferDiff` fails for
-            // it.
+            // The transfer has carried this file. If it is still missing, `find_omitted` fails for it.
             if !pass.omits(file) {
                 return None;
             }
@@ -54,10 +55,12 @@ impl Importer<'_> {
             let was_pruned = merged.has_removed(file);
             Some(if was_pruned { OmissionReason::Pruned } else { OmissionReason::NotExported })
         };
-        let diff =
-            TransferDiff { source: original, destination: merged, failed, omission: &omission };
-
-        let omitted = diff.omitted();
+        let mut omitted = OmittedPackages::default();
+        for entry in original.entries() {
+            if entry.status().is_listed() && !failed.contains(&entry.id()) {
+                addition.find_omitted(entry, omission, &mut omitted);
+            }
+        }
         (addition.into_summary(pass, action), omitted)
     }
 
@@ -155,65 +158,36 @@ impl CatalogImport {
 
         self.summary
     }
-}
 
-const DENIED_HINT: &str = "only an `allow` block for this mirror lifts a denial";
-
-/// Compares the source's and the destination's catalog for one address after a copy or import.
-pub(super) struct TransferDiff<'a> {
-    pub(super) source: &'a Catalog,
-    /// The destination's catalog after the transfer.
-    pub(super) destination: &'a Catalog,
-    /// The entries whose errors are already reported.
-    pub(super) failed: &'a BTreeSet<EntryId>,
-    /// Says why a package of the source is neither stored nor transferred.
-    pub(super) omission: &'a dyn Fn(&PackageFile) -> Option<OmissionReason>,
-}
-
-impl TransferDiff<'_> {
-    /// The omitted packages of a catalog that the options exclude as a whole.
-    pub(super) fn filtered(source: &Catalog) -> OmittedPackages {
-        let mut omitted = OmittedPackages::default();
-        for entry in source.entries().filter(|entry| entry.status().is_listed()) {
-            omitted.omit(PackageName::for_entry(source, &entry.id()), OmissionReason::Filtered);
-        }
-
-        omitted
-    }
-
-    pub(super) fn omitted(&self) -> OmittedPackages {
-        let mut omitted = OmittedPackages::default();
-        for entry in self.source.entries() {
-            if entry.status().is_listed() && !self.failed.contains(&entry.id()) {
-                self.find_omitted(entry, &mut omitted);
-            }
-        }
-
-        omitted
-    }
-
-    fn find_omitted(&self, entry: &Entry, omitted: &mut OmittedPackages) {
+    /// Compares an entry of the source with the destination after the transfer. `omission` says why a
+    /// package is neither stored nor transferred.
+    fn find_omitted(
+        &self,
+        entry: &Entry,
+        omission: impl Fn(&PackageFile) -> Option<OmissionReason>,
+        omitted: &mut OmittedPackages,
+    ) {
         let id = entry.id();
-        let name = PackageName::for_entry(self.source, &id);
+        let name = PackageName::for_entry(&self.original, &id);
 
         // A deletion or a denial explains the whole entry, so its files are not looked at.
-        if self.destination.is_deleted(&id) {
+        if self.merged.is_deleted(&id) {
             return omitted.omit(name, OmissionReason::Deleted);
         }
 
-        let stored = self.destination.get(&id);
+        let stored = self.merged.get(&id);
         if let Some(stored) = stored.filter(|stored| stored.status().is_denied()) {
             omitted.hint(OmissionReason::Denied, DENIED_HINT);
             return omitted.omit_for_status(name, stored.status());
         }
 
-        if self.destination.lacks_odd_entry(entry) {
+        if self.merged.lacks_odd_entry(entry) {
             return omitted.omit(name, OmissionReason::Invalid);
         }
 
         let is_repository = matches!(entry.contents(), EntryContents::Repository(_));
-        for file in entry.files(&self.source.id) {
-            let omission = (self.omission)(&file);
+        for file in entry.files(&self.original.id) {
+            let omission = omission(&file);
 
             // An export leaves out bundles, which users do not know. Report them as missing
             // commits.
@@ -235,14 +209,14 @@ impl TransferDiff<'_> {
     }
 
     fn fail_unexplained(&self, entry: &Entry, omitted: &mut OmittedPackages) {
-        let stored = self.destination.files_of(&entry.id());
+        let stored = self.merged.files_of(&entry.id());
 
-        for file in entry.files(&self.source.id) {
+        for file in entry.files(&self.original.id) {
             let name = self.package_name(&file);
             if !stored.iter().any(|other| other.is_same_package(&file)) && !omitted.contains(&name)
             {
                 let error = ErrorKind::NotFound
-                    .error(format!("the mirror still lacks {}", self.source.entry_name(entry)))
+                    .error(format!("the mirror still lacks {}", self.original.entry_name(entry)))
                     .hint("another process may have changed the mirror; run the command again");
                 omitted.fail(name, error);
             }
@@ -251,7 +225,7 @@ impl TransferDiff<'_> {
 
     fn package_name(&self, file: &PackageFile) -> PackageName {
         let platform = file.platform.clone();
-        PackageName { platform, ..PackageName::for_entry(self.source, &file.entry) }
+        PackageName { platform, ..PackageName::for_entry(&self.original, &file.entry) }
     }
 }
 
