@@ -7,7 +7,7 @@ use std::ffi::OsString;
 use clap::{Args, Command};
 
 use crate::args::GlobalArgs;
-use crate::commands::MirrorArgs;
+use crate::commands::mirror::MirrorArgs;
 
 /// Rewrites the arguments of other programs into our options.
 /// Other command lines keep their meaning.

@@ -1,7 +1,6 @@
 //! The whole command line as one clap definition. Help, man pages and completions come from it.
 
 use std::path::Path;
-use std::time::Duration;
 
 use clap::error::ErrorKind;
 use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
@@ -9,16 +8,14 @@ use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
 use provender_foundation::diagnostic::Diagnostic;
 
 use crate::args::{
-    GlobalArgs, SharedArgGroup, SharedArgs, mark_directories, no_report, shared_options,
-    third_format,
+    CACHE, DOWNLOAD, FILENAMES, GlobalArgs, HOSTS, INSTALL, JOBS, MIN_AGE, RESOLVE, SharedArgs,
+    TLS, mark_directories, no_report, shared_options, third_format,
 };
 use crate::commands::{
-    AuthArgs, CacheArgs, CheckArgs, CompletionsArgs, DiffArgs, ExecArgs, ExplainArgs, InstallArgs,
-    ListArgs, LockArgs, LoginArgs, LogoutArgs, ManArgs, MirrorArgs, OutdatedArgs, PublishArgs,
-    ServeArgs, TreeArgs, UpgradeArgs, VerifyArgs, VersionsArgs,
+    auth, cache, check, completions, diff, exec, install, list, lock, login, lookup, man, mirror,
+    outdated, publish, serve, tree, upgrade, verify,
 };
 use crate::help::HelpAttributes as _;
-use crate::interrupt::OnHangup;
 use crate::output::Format;
 use crate::session::CommandOptions;
 
@@ -126,10 +123,10 @@ pub(crate) enum Command {
     /// be empty or not exist yet. Other modules in the same package are left out.
     ///
     /// A path such as `.` or `./envs/prod` is short for `--root`.
-    #[command(args = shared_options(SharedArgGroup::INSTALL))]
+    #[command(args = shared_options(INSTALL))]
     #[command(short_help_adds = &["mirror", "chdir", "tool", "offline", "verbose", "json"])]
     #[command(example = "install --recursive --locked")]
-    Install(InstallArgs),
+    Install(install::InstallArgs),
     /// Lock providers, for several platforms at once, and modules
     ///
     /// Writes `.terraform.lock.hcl` for the providers of the root module in `--chdir`, and
@@ -150,10 +147,10 @@ pub(crate) enum Command {
     /// are downloaded to a temporary directory, because they may require providers.
     ///
     /// A path such as `.` or `./envs/prod` is short for `--root`.
-    #[command(arg = third_format(Format::Markdown), args = shared_options(SharedArgGroup::DOWNLOAD))]
+    #[command(arg = third_format(Format::Markdown), args = shared_options(DOWNLOAD))]
     #[command(short_help_adds = &["check", "mirror", "chdir", "tool", "min-age", "json"])]
     #[command(example = "lock --recursive --platform linux_amd64,darwin_arm64")]
-    Lock(LockArgs),
+    Lock(lock::LockArgs),
     /// Check the lock files of a pull request
     ///
     /// Fails wherever `lock --check`, `verify --registry` or `install --locked` would, in all root
@@ -166,10 +163,10 @@ pub(crate) enum Command {
     ///
     /// The comparison of hashes trusts nothing in the checkout. Module sources use `TF_VAR_*` only
     /// with `--allow-env`.
-    #[command(arg = third_format(Format::Markdown), args = shared_options(SharedArgGroup::DOWNLOAD))]
+    #[command(arg = third_format(Format::Markdown), args = shared_options(DOWNLOAD))]
     #[command(short_help_adds = &["mirror", "chdir", "tool", "json"])]
     #[command(example = "check --exclude examples")]
-    Check(CheckArgs),
+    Check(check::CheckArgs),
     /// Upgrade the versions in the configuration, and lock them
     ///
     /// Edits the `version` of providers and modules, tags and commit pins in `?ref=`, and the
@@ -179,11 +176,11 @@ pub(crate) enum Command {
     /// others still are.
     ///
     /// A path such as `.` or `./envs/prod` is short for `--root`.
-    #[command(arg = third_format(Format::Markdown), args = shared_options(SharedArgGroup::DOWNLOAD))]
+    #[command(arg = third_format(Format::Markdown), args = shared_options(DOWNLOAD))]
     #[command(short_help_adds = &["check", "chdir", "tool", "min-age"])]
     #[command(example = "upgrade --recursive --dry-run")]
     #[command(example = "upgrade --from envs/dev --root envs/prod")]
-    Upgrade(UpgradeArgs),
+    Upgrade(upgrade::UpgradeArgs),
     /// Run a command whose `terraform init` uses `provender`
     ///
     /// Puts shims for `terraform` and `tofu` first on `PATH`, so it works with Terragrunt, Atmos,
@@ -200,10 +197,10 @@ pub(crate) enum Command {
     /// or `--offline`.
     ///
     /// Warns if the command bypasses the shims.
-    #[command(args = no_report(), args = shared_options(SharedArgGroup::INSTALL))]
+    #[command(args = no_report(), args = shared_options(INSTALL))]
     #[command(short_help_adds = &["mirror", "chdir", "offline", "verbose"])]
     #[command(example = "exec -- terragrunt run --all plan")]
-    Exec(ExecArgs),
+    Exec(exec::ExecArgs),
     /// Add providers and modules to a mirror
     ///
     /// The directory works as a filesystem mirror, and as a network mirror when a web server serves
@@ -218,12 +215,12 @@ pub(crate) enum Command {
     /// The mirror records `deny`, `allow` and `deprecate` blocks for all its clients only if
     /// `--config` or `PROVENDER_CONFIG` names the project file. That file may have nothing but
     /// rules. The rules of other project files only select the packages that this run adds.
-    #[command(args = shared_options(SharedArgGroup::DOWNLOAD))]
+    #[command(args = shared_options(DOWNLOAD))]
     #[command(short_help_adds = &["check", "chdir", "tool"])]
     #[command(example = "mirror hashicorp/aws --to DIR")]
     #[command(example = "mirror 'hashicorp/*' --latest 3 --to DIR")]
     #[command(example = "mirror --recursive --to DIR --platform linux_amd64")]
-    Mirror(Box<MirrorArgs>),
+    Mirror(Box<mirror::MirrorArgs>),
     /// Show which providers and modules have newer versions
     ///
     /// Prints a row for each provider and module that has a newer version: the current version, the
@@ -232,10 +229,11 @@ pub(crate) enum Command {
     /// Works on a fresh clone, and changes nothing in it.
     ///
     /// A path such as `.` or `./envs/prod` is short for `--root`.
-    #[command(arg = third_format(Format::Markdown), args = shared_options(SharedArgGroup::DOWNLOAD))]
+    #[command(arg = third_format(Format::Markdown))]
+    #[command(args = shared_options(&[TLS, JOBS, CACHE, HOSTS, MIN_AGE, FILENAMES]))]
     #[command(short_help_adds = &["mirror", "chdir", "tool", "min-age", "json"])]
     #[command(example = "outdated --recursive")]
-    Outdated(OutdatedArgs),
+    Outdated(outdated::OutdatedArgs),
     /// Show which locked packages differ between git revisions
     ///
     /// Compares the lock files in `--chdir` and below, and prints one line for each package, with
@@ -247,7 +245,7 @@ pub(crate) enum Command {
     #[command(arg = third_format(Format::Markdown))]
     #[command(short_help_adds = &["chdir", "verbose"])]
     #[command(example = "diff origin/main...HEAD --format markdown")]
-    Diff(DiffArgs),
+    Diff(diff::DiffArgs),
     /// Show the modules and providers of a root module as a tree
     ///
     /// Prints each module and provider with its selected version and its constraint. Versions come
@@ -257,10 +255,10 @@ pub(crate) enum Command {
     ///
     /// With `--invert`, prints the modules that require one package, each with file and line, and
     /// marks the constraints that exclude its newest version.
-    #[command(arg = third_format(Format::Mermaid), args = shared_options(SharedArgGroup::RESOLVE))]
+    #[command(arg = third_format(Format::Mermaid), args = shared_options(RESOLVE))]
     #[command(short_help_adds = &["mirror", "chdir", "tool"])]
     #[command(example = "tree --invert hashicorp/aws")]
-    Tree(TreeArgs),
+    Tree(tree::TreeArgs),
     /// List locked and installed packages, or print an SBOM
     ///
     /// Reads only names and lock files, without hashing packages. Use
@@ -268,20 +266,20 @@ pub(crate) enum Command {
     ///
     /// With `--recursive`, it counts the root modules. Add `-v` to see the role of each directory,
     /// and the reason for it.
-    #[command(arg = third_format(Format::Cyclonedx), args = shared_options(SharedArgGroup::RESOLVE))]
+    #[command(arg = third_format(Format::Cyclonedx), args = shared_options(RESOLVE))]
     #[command(short_help_adds = &["chdir", "tool", "verbose"])]
     #[command(example = "list --recursive")]
-    List(ListArgs),
+    List(list::ListArgs),
     /// Verify lock files and installed packages
     ///
     /// Without `--registry`, compares the lock file in `--chdir` with the providers
     /// in `.terraform/providers`, and the module lock, if there is one, with `.terraform/modules`.
     /// Lists every problem with its kind, and the actual and expected values. Changes nothing
     /// without `--fix`. For a mirror, use `provender mirror verify`.
-    #[command(args = shared_options(SharedArgGroup::INSTALL))]
+    #[command(args = shared_options(INSTALL))]
     #[command(short_help_adds = &["chdir", "tool", "verbose", "json"])]
     #[command(example = "verify --recursive --registry")]
-    Verify(VerifyArgs),
+    Verify(verify::VerifyArgs),
     /// Serve a mirror to unmodified `terraform`, `tofu` and `git`
     ///
     /// Speaks the provider registry, module registry and network mirror protocols, and git's smart
@@ -292,9 +290,9 @@ pub(crate) enum Command {
     ///
     /// Every option has a variable, such as `PROVENDER_SERVE_TOKEN_FILE` for `--token-file`. Set a
     /// flag to `true` or `false`, and separate repeated values by commas.
-    #[command(args = no_report(), args = shared_options(&[SharedArgGroup::Tls, SharedArgGroup::MinAge, SharedArgGroup::Filenames, SharedArgGroup::Hosts]))]
+    #[command(args = no_report(), args = shared_options(&[TLS, MIN_AGE, FILENAMES, HOSTS]))]
     #[command(example = "serve mirror --pull-through")]
-    Serve(Box<ServeArgs>),
+    Serve(Box<serve::ServeArgs>),
     /// Publish your own module or provider
     ///
     /// Uploads the release to the `provender serve` at the host of the address, with your token for
@@ -305,50 +303,51 @@ pub(crate) enum Command {
     /// files in `.terraformignore`. Omitted files are listed, except for state and `.terraform`. A
     /// provider needs its archives, SHA256SUMS and the signature, as goreleaser leaves them in
     /// `dist`.
-    #[command(args = shared_options(&[SharedArgGroup::Tls, SharedArgGroup::Jobs, SharedArgGroup::Hosts]))]
+    #[command(args = shared_options(&[TLS, JOBS, HOSTS]))]
     #[command(short_help_adds = &["json"])]
     #[command(example = "publish tf.example.com/acme/vpc/aws@1.4.0 modules/vpc")]
     #[command(example = "publish tf.example.com/acme/net@2.0.0 dist --key release.asc")]
-    Publish(PublishArgs),
+    Publish(publish::PublishArgs),
     /// Log in to a registry, also for `terraform` and `tofu`
     ///
     /// Logs in with the browser if the host supports it (`login.v1`). Otherwise, asks you to create
     /// a token on the host's web page and paste it. The token is stored by the credentials helper
     /// if one is configured, or else in `credentials.tfrc.json`. Asks for confirmation only if
     /// the login uses another host, such as an identity provider, and remembers your answer.
-    #[command(args = shared_options(&[SharedArgGroup::Tls]))]
+    #[command(args = shared_options(&[TLS]))]
     #[command(short_help_adds = &["tool"])]
     #[command(example = "login app.terraform.io")]
-    Login(LoginArgs),
+    Login(login::LoginArgs),
     /// Remove the stored token of a host
     ///
     /// Removes the token from where `login` stores it, and reports any other source that still
     /// provides one. The token itself stays valid on the server.
     #[command(short_help_adds = &["tool"])]
     #[command(example = "logout app.terraform.io")]
-    Logout(LogoutArgs),
+    Logout(login::LogoutArgs),
     /// Manage credentials: `status`, `token`, `install-helper`
     #[command(short_help_adds = &["tool"])]
     #[command(example = "auth status")]
-    Auth(AuthArgs),
+    #[command(subcommand)]
+    Auth(auth::AuthCommand),
     /// List the available versions of a provider, module or repository
     ///
     /// Prints one line per version, newest first, with plugin protocols and platforms. With a
     /// constraint, lists only matching versions; without one, prereleases are listed too.
-    #[command(args = shared_options(&[SharedArgGroup::Tls]))]
+    #[command(args = shared_options(&[TLS]))]
     #[command(short_help_adds = &["mirror", "tool", "json"])]
     #[command(example = "versions hashicorp/aws")]
     #[command(example = "versions github.com/acme/vpc")]
-    Versions(VersionsArgs),
+    Versions(lookup::VersionsArgs),
     /// Show where a provider would be downloaded from, and why
     ///
     /// Checks all installation methods of the CLI configuration. Shows which of them `install`
     /// would query, which one would supply the package, how the registry's host is discovered, and
     /// which credentials would be used.
-    #[command(args = shared_options(&[SharedArgGroup::Tls, SharedArgGroup::MinAge]))]
+    #[command(args = shared_options(&[TLS, MIN_AGE]))]
     #[command(short_help_adds = &["mirror", "tool", "json"])]
     #[command(example = "explain hashicorp/aws")]
-    Explain(ExplainArgs),
+    Explain(lookup::ExplainArgs),
     /// Manage the cache: `info`, `dir`, `verify`, `gc`, `clean`
     ///
     /// `install` keeps every package that it downloads in the user's cache directory. All later
@@ -356,17 +355,18 @@ pub(crate) enum Command {
     /// cache but does not add to it.
     #[command(short_help_adds = &["json"])]
     #[command(example = "cache gc --unused-for 30d")]
-    Cache(CacheArgs),
+    #[command(subcommand)]
+    Cache(cache::CacheCommand),
     /// Print the completion script for a shell
     #[command(hide = true)]
     #[command(args = no_report())]
     #[command(example = "completions bash")]
-    Completions(CompletionsArgs),
+    Completions(completions::CompletionsArgs),
     /// Print the manual page, or write all pages into a directory
     #[command(hide = true)]
     #[command(args = no_report())]
     #[command(example = "man man1")]
-    Man(ManArgs),
+    Man(man::ManArgs),
 }
 
 impl Command {
@@ -375,10 +375,10 @@ impl Command {
     /// Clap cannot tell paths from addresses, so this step also reports their conflicts with
     /// options. `dir` is the directory of `--chdir`.
     pub(super) fn move_paths_to_roots(&mut self, dir: &Path) -> Result<(), Diagnostic> {
-        if let Self::Install(InstallArgs { addresses, dir: None, .. })
-        | Self::Lock(LockArgs { addresses, like_tool: false, .. })
-        | Self::Outdated(OutdatedArgs { addresses, .. })
-        | Self::Upgrade(UpgradeArgs { addresses, .. }) = self
+        if let Self::Install(install::InstallArgs { addresses, dir: None, .. })
+        | Self::Lock(lock::LockArgs { addresses, like_tool: false, .. })
+        | Self::Outdated(outdated::OutdatedArgs { addresses, .. })
+        | Self::Upgrade(upgrade::UpgradeArgs { addresses, .. }) = self
         {
             mark_directories(addresses, dir);
         }
@@ -419,8 +419,8 @@ impl Command {
             Self::Verify(args) => args.options(),
             Self::Check(args) => args.options(),
             Self::Outdated(args) => args.options(),
-            Self::Tree(args) => args.options(),
-            Self::List(args) => args.options(),
+            Self::Tree(args) => CommandOptions::for_roots(&args.roots),
+            Self::List(args) => CommandOptions::for_roots(&args.roots),
             Self::Versions(args) => args.options(),
             Self::Explain(args) => args.options(),
             // A broken project file must not keep a shell from starting, or the cache from being
@@ -440,19 +440,8 @@ impl Command {
     /// Whether the command has a result to print as JSON; `false` for the commands that are
     /// declared with [`no_report`].
     fn has_report(&self) -> bool {
-        if let Self::Auth(args) = self {
-            return args.has_report();
-        }
-        !matches!(self, Self::Serve(_) | Self::Exec(_) | Self::Completions(_) | Self::Man(_))
-    }
-
-    /// How long the command may take to shut down after a signal; `None` if it is cancelled at
-    /// once.
-    pub(super) fn drain_timeout(&self) -> Option<Duration> {
-        matches!(self, Self::Serve(_)).then_some(ServeArgs::DRAIN_TIMEOUT)
-    }
-
-    pub(super) fn on_hangup(&self) -> OnHangup {
-        if matches!(self, Self::Serve(_)) { OnHangup::Continue } else { OnHangup::Stop }
+        let is_token = matches!(self, Self::Auth(auth::AuthCommand::Token { .. }));
+        !is_token
+            && !matches!(self, Self::Serve(_) | Self::Exec(_) | Self::Completions(_) | Self::Man(_))
     }
 }

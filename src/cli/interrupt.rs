@@ -43,12 +43,12 @@ impl InterruptListener {
     /// calls `print_error` and ends the process. A second signal ends it immediately.
     ///
     /// With a `drain_timeout`, the command has that long to stop by itself, or until another
-    /// signal.
+    /// signal. It is a server then, which also outlives SIGHUP.
     pub(super) fn spawn(
         drain_timeout: Option<Duration>,
-        on_hangup: OnHangup,
         print_error: impl FnOnce(Diagnostic) + Send + 'static,
     ) -> io::Result<Self> {
+        let on_hangup = if drain_timeout.is_some() { OnHangup::Continue } else { OnHangup::Stop };
         let (sender, receiver) = oneshot::channel();
         let runtime = Builder::new_current_thread().enable_all().build()?;
 
@@ -169,6 +169,11 @@ async fn wait_forever_on_error(result: io::Result<()>) {
         tracing::debug!("cannot wait for the interrupt signal: {error}");
         std::future::pending::<()>().await;
     }
+}
+
+pub(super) fn thread_start_error(cause: &io::Error) -> Diagnostic {
+    let hint = "raise the limits on processes and open files; `ulimit -u -n` shows them";
+    ErrorKind::Local.error("cannot start the worker threads").caused_by(cause).hint(hint)
 }
 
 fn interrupted() -> Diagnostic {

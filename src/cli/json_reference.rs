@@ -22,17 +22,18 @@ use provender_protocols::login::{AuthStatus, InstalledHelper, LoginOutcome, Logo
 use provender_server::SettingsReport;
 use provender_upgrade::{OutdatedReport, TreeReport, UpgradeReport};
 
-use crate::manual::Section;
-use crate::output::json::Envelope;
+use crate::output::Envelope;
 
-const INTRODUCTION: &str = "With `--format json` or `--json`, stdout is one JSON document, even if the command fails or \
+pub(super) const JSON_INTRODUCTION: &str = "With `--format json` or `--json`, stdout is one JSON document, even if the command fails or \
     the command line cannot be parsed. `exec`, `serve` and `auth token` have no JSON output. Later versions may add \
     fields, but do not remove any. \
     The terms after `document` are the `result` of each command, and the objects in it. A field with `?` may be missing \
     or null, and one with `[]` is a list. Each field is explained where it first appears.";
 
-pub(super) fn json_document() -> Section {
-    let mut reference = Reference::new();
+/// The terms of the section, with their explanations.
+pub(super) fn json_entries() -> Vec<(String, String)> {
+    let generator = SchemaSettings::default().for_serialize().into_generator();
+    let mut reference = Reference { generator, ..Reference::default() };
     reference.add::<Envelope<'_, ()>>("document");
 
     let kinds = ErrorKind::ALL.map(|kind| format!("`{}`", kind.name()));
@@ -68,13 +69,10 @@ pub(super) fn json_document() -> Section {
     reference.add::<CacheGcReport>("cache gc, cache clean");
     reference.add::<CacheVerifyReport>("cache verify");
 
-    Section {
-        title: "JSON DOCUMENT",
-        introduction: INTRODUCTION.to_owned(),
-        entries: reference.entries,
-    }
+    reference.entries
 }
 
+#[derive(Default)]
 struct Reference {
     generator: SchemaGenerator,
     /// Terms with their explanations.
@@ -92,15 +90,6 @@ struct Field {
 }
 
 impl Reference {
-    fn new() -> Self {
-        Self {
-            generator: SchemaSettings::default().for_serialize().into_generator(),
-            entries: Vec::new(),
-            terms: BTreeMap::new(),
-            explained: BTreeSet::new(),
-        }
-    }
-
     /// Describes `T` under `term`, followed by the objects in it.
     fn add<T: JsonSchema>(&mut self, term: &str) {
         let schema = self.generator.subschema_for::<T>();

@@ -2,8 +2,8 @@
 //!
 //! Start reading at `run.rs`, then follow one command, such as `commands/lock.rs`.
 //!
-//! `run` is the entry point and `definition` has the clap definition. Each command has a file in
-//! `commands` with its arguments and its `run`. Commands get their settings and clients from
+//! `run` is the entry point and `definition` has the clap definition. `commands` has the
+//! arguments and the `run` of each command. Commands get their settings and clients from
 //! `session` and return a report, which `output` prints. `usage` reports command lines that do not
 //! parse. `runtime` sets up the printer and the session. `args` has the shared arguments,
 //! `compatibility` translates command lines of `terraform`, `help` lays out the help, and
@@ -32,7 +32,8 @@ mod shim;
 mod usage;
 mod usage_hints;
 
-pub use commands::{completion_script, man_pages, visible_subcommands};
+pub use commands::completions::completion_script;
+pub use commands::man::{man_pages, visible_subcommands};
 pub use compatibility::translate_args;
 pub use definition::Cli;
 pub use embedded::serve_embedded;

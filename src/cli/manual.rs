@@ -6,7 +6,7 @@ use provender_foundation::diagnostic::ErrorKind;
 use provender_packages::report::{FindingKind, Fixability};
 
 use crate::exit_codes::{exit_code, exit_code_meaning};
-use crate::json_reference::json_document;
+use crate::json_reference::{JSON_INTRODUCTION, json_entries};
 
 /// The forms of an address, for `--help` and the main manual page.
 pub(super) const ADDRESS_HELP: &str = "A provider address is `TYPE`, `NAMESPACE/TYPE` or `HOST/NAMESPACE/TYPE`, optionally \
@@ -32,10 +32,10 @@ pub fn sections(command: Option<&str>) -> Vec<Section> {
         None => vec![
             section("ADDRESSES", ADDRESS_HELP, &[]),
             exit_status(),
-            environment(),
-            files(),
+            section("ENVIRONMENT", ENVIRONMENT_INTRODUCTION, ENVIRONMENT),
+            section("FILES", "", &FILES.concat()),
             mirror_layout(),
-            json_document(),
+            Section { entries: json_entries(), ..section("JSON DOCUMENT", JSON_INTRODUCTION, &[]) },
         ],
         Some("mirror") => vec![mirror_layout()],
         Some("mirror-verify") => vec![mirror_layout(), problems()],
@@ -49,26 +49,8 @@ fn exit_status() -> Section {
     let mut entries = vec![("0".to_owned(), "done".to_owned())];
     entries.extend(ErrorKind::ALL.map(entry));
 
-    Section {
-        title: "EXIT STATUS",
-        introduction:
-            "If several packages fail, the most serious failure decides, in the order 10, 4, 12, \
-                       13, 11, 1."
-                .to_owned(),
-        entries,
-    }
-}
-
-fn environment() -> Section {
-    section(
-        "ENVIRONMENT",
-        "Command-line options take precedence over variables. Values must be valid UTF-8.",
-        ENVIRONMENT,
-    )
-}
-
-fn files() -> Section {
-    section("FILES", "", &[CONFIGURATION_FILES, INSTALL_FILES, CACHE_FILES, LOGIN_FILES].concat())
+    let introduction = "If several packages fail, the most serious failure decides, in the order 10, 4, 12, 13, 11, 1.";
+    Section { entries, ..section("EXIT STATUS", introduction, &[]) }
 }
 
 fn mirror_layout() -> Section {
@@ -77,41 +59,37 @@ fn mirror_layout() -> Section {
 
 fn problems() -> Section {
     let entry = |kind: FindingKind| {
-        let name = kind.name();
-        let meaning = kind.description();
+        let (first, rest) = kind.description().split_at(1);
         let code = exit_code(kind.error_kind());
         let fix_note = match kind.fixability() {
             Fixability::Automatic => ", `--fix` may repair it",
             Fixability::Manual => "",
         };
 
-        (
-            name.to_owned(),
-            format!(
-                "{}{} (exit code {code}{fix_note}).",
-                meaning[..1].to_uppercase(),
-                &meaning[1..]
-            ),
-        )
+        let meaning = format!("{}{rest} (exit code {code}{fix_note}).", first.to_uppercase());
+        (kind.name().to_owned(), meaning)
     };
 
+    let introduction = "Every problem is listed, with the actual and the expected value where two values differ. The \
+        most serious problem decides the exit code.";
     Section {
-        title: "PROBLEMS",
-        introduction: "Every problem is listed, with the actual and the expected value where two values differ. The \
-                       most serious problem decides the exit code."
-            .to_owned(),
         entries: FindingKind::ALL.map(entry).to_vec(),
+        ..section("PROBLEMS", introduction, &[])
     }
 }
 
-fn section(title: &'static str, introduction: &str, entries: &[(&str, &str)]) -> Section {
+pub(super) fn section(
+    title: &'static str,
+    introduction: &str,
+    entries: &[(&str, &str)],
+) -> Section {
     let owned = |&(term, meaning): &(&str, &str)| (term.to_owned(), meaning.to_owned());
-    Section {
-        title,
-        introduction: introduction.to_owned(),
-        entries: entries.iter().map(owned).collect(),
-    }
+    let entries = entries.iter().map(owned).collect();
+    Section { title, introduction: introduction.to_owned(), entries }
 }
+
+const ENVIRONMENT_INTRODUCTION: &str =
+    "Command-line options take precedence over variables. Values must be valid UTF-8.";
 
 const ENVIRONMENT: &[(&str, &str)] = &[
     ("PROVENDER_TOOL", "`terraform` or `tofu`: same as `--tool`."),
@@ -329,6 +307,8 @@ const ENVIRONMENT: &[(&str, &str)] = &[
          the cache is also used for providers without hashes in the lock file. `install` links root modules to the cache.",
     ),
 ];
+
+const FILES: [&[(&str, &str)]; 4] = [CONFIGURATION_FILES, INSTALL_FILES, CACHE_FILES, LOGIN_FILES];
 
 const CONFIGURATION_FILES: &[(&str, &str)] = &[
     (

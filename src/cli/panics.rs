@@ -115,9 +115,7 @@ mod tests {
     #[derive(Serialize)]
     struct Success(&'static str);
 
-    impl Report for Success {
-        fn print_text(&self, _printer: &Printer) {}
-    }
+    impl Report for Success {}
 
     /// Runs a command that succeeds after `work`, and reads its only JSON document.
     fn run(work: impl FnOnce()) -> Outcome {

@@ -15,7 +15,7 @@ use provender_project::check;
 use provender_settings::Environment;
 use provender_upgrade::ConfigTrust;
 
-use crate::commands::VerifyArgs;
+use crate::commands::verify::VerifyArgs;
 use crate::compatibility::translate_args;
 use crate::credentials_helper::{is_helper_call, run_helper};
 use crate::definition::{Cli, Command};
@@ -133,7 +133,9 @@ async fn dispatch(session: &Session<'_>, cli: &Cli) -> Result<AnyReport, Diagnos
         Command::Exec(_) => unreachable!("`exec` needs no runtime"),
         Command::Install(args) => Box::pin(args.run(session)).await,
         Command::Lock(args) => Box::pin(args.run(session)).await.map(AnyReport::new),
-        Command::Verify(args) => Box::pin(args.run(session)).await.map(AnyReport::new),
+        Command::Verify(args) => {
+            Box::pin(args.run(session, &cli.global.shared)).await.map(AnyReport::new)
+        }
         Command::Check(_) => Box::pin(check(session)).await.map(AnyReport::new),
         Command::Outdated(args) => Box::pin(args.run(session)).await.map(AnyReport::new),
         Command::Upgrade(args) => Box::pin(args.run(session)).await.map(AnyReport::new),

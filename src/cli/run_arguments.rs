@@ -9,7 +9,6 @@ use provender_foundation::fs::to_slash_string;
 use provender_foundation::secret::register_path_tokens;
 use provender_packages::context::{Recursion, RunContext, RunOptions, SourceArg};
 use provender_settings::environment::{PROVENDER_ALLOW_ENV, PROVENDER_CONFIG};
-use provender_upgrade::Replacements;
 
 use crate::output::{MirrorRole, RunArguments, RunSource, parse_http_url};
 
@@ -118,10 +117,8 @@ pub(crate) fn run_arguments(
         project_platforms: project_platforms.map(ToString::to_string).collect(),
         is_mirrored_by_roots: own.is_mirrored_by_roots && context.policy().rules.direct.is_empty(),
         selection: selection_options(own, options, context),
-        root_count: 0,
-        assumed_roots: Vec::new(),
-        replacements: Replacements::new(),
         test_dir: options.test_dir.map(str::to_owned).or_else(|| test_dir_arg(context.environment)),
+        ..RunArguments::default()
     }
 }
 

@@ -14,9 +14,12 @@ use provender_foundation::process::{
 use provender_settings::{Environment, environment, find_invalid_duration_variable};
 
 use crate::args::{ColorChoice, GlobalArgs};
+use crate::commands::serve::ServeArgs;
 use crate::definition::{Cli, Command};
 use crate::exit_codes::exit_code;
-use crate::interrupt::{InterruptListener, SHUTDOWN_TIMEOUT, ignore_file_size_signal};
+use crate::interrupt::{
+    InterruptListener, SHUTDOWN_TIMEOUT, ignore_file_size_signal, thread_start_error,
+};
 use crate::output::{
     AnyReport, Colour, Format, Printer, PrinterOptions, Spinner, Verbosity, is_interactive,
     stdout_error,
@@ -57,11 +60,6 @@ fn build_runtime() -> io::Result<Runtime> {
         .build()
 }
 
-pub(super) fn thread_start_error(cause: &io::Error) -> Diagnostic {
-    let hint = "raise the limits on processes and open files; `ulimit -u -n` shows them";
-    ErrorKind::Local.error("cannot start the worker threads").caused_by(cause).hint(hint)
-}
-
 /// Runs `work` in the session of a command, until it ends or a signal interrupts it.
 pub(super) fn with_session<T>(
     cli: &Cli,
@@ -82,17 +80,16 @@ pub(super) fn with_session<T>(
 
     let command = cli.name.clone();
     let interrupt_printer = printer.clone();
-    let drain_timeout = cli.command.drain_timeout();
-    let interrupt =
-        InterruptListener::spawn(drain_timeout, cli.command.on_hangup(), move |error| {
-            interrupt_printer.show_bars(false);
-            finish(&interrupt_printer, &command, Err(error));
-        });
+    let is_server = matches!(cli.command, Command::Serve(_));
+    let drain_timeout = is_server.then_some(ServeArgs::DRAIN_TIMEOUT);
+    let interrupt = InterruptListener::spawn(drain_timeout, move |error| {
+        interrupt_printer.show_bars(false);
+        finish(&interrupt_printer, &command, Err(error));
+    });
     let interrupt = interrupt.map_err(|error| thread_start_error(&error))?;
 
     raise_open_file_limit();
     // A server never prompts for a password, because the prompt would block its clients.
-    let is_server = matches!(cli.command, Command::Serve(_));
     if can_prompt(environment) && !is_server {
         let printer = printer.clone();
         share_terminal(move |show| printer.show_bars(show));

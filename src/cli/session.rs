@@ -11,13 +11,14 @@ use provender_configuration::{VariableArg, has_module_files};
 use provender_foundation::address::{DirPattern, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint, shorten_paths_in};
 use provender_foundation::fs;
+use provender_foundation::secret::register_path_tokens;
 use provender_mirror::OpenMirrors;
 use provender_packages::context::{Console, Recursion, RunContext, RunOptions, SourceArg};
 use provender_packages::report::Reporter;
 use provender_settings::{Environment, RunStart};
 use provender_upgrade::{ConfigTrust, find_replacements};
 
-use crate::args::{GlobalArgs, KeyArgs, RootModuleArgs, ToolName, VariableArgs};
+use crate::args::{ExpiredKeys, GlobalArgs, RootModuleArgs, ToolName};
 use crate::output::{Abbreviations, Format, Printer, ProgressReporter, RunArguments, hint_text};
 use crate::run_arguments::{HintArguments, run_arguments};
 
@@ -61,7 +62,8 @@ impl<'e> Session<'e> {
         let context =
             RunContext::new(&options, environment, console, Arc::new(OpenMirrors::default()))?;
 
-        run_arguments(&command.own, &options, &context).install();
+        let arguments = run_arguments(&command.own, &options, &context);
+        *RunArguments::edit() = arguments;
         note_disabled_recursion(&options, &context);
         Ok(Self { context, printer })
     }
@@ -71,7 +73,8 @@ impl<'e> Session<'e> {
     pub(crate) async fn find_replacements(&self, errors: &[Diagnostic], trust: ConfigTrust) {
         let denied: BTreeSet<_> = errors.iter().filter_map(Diagnostic::denied_package).collect();
         if !denied.is_empty() {
-            RunArguments::set_replacements(Box::pin(find_replacements(self, &denied, trust)).await);
+            let replacements = Box::pin(find_replacements(self, &denied, trust)).await;
+            RunArguments::edit().replacements = replacements;
         }
     }
 }
@@ -121,15 +124,16 @@ impl Console for Printer {
     }
 
     fn set_root_count(&self, count: usize) {
-        RunArguments::set_root_count(count);
+        RunArguments::edit().root_count = count;
     }
 
     fn set_assumed_roots(&self, names: Vec<String>) {
-        RunArguments::set_assumed_roots(names);
+        RunArguments::edit().assumed_roots = names;
     }
 
     fn set_network_mirror(&self, url: &Url) {
-        RunArguments::set_network_mirror(url);
+        register_path_tokens(url);
+        RunArguments::edit().source.network_mirror = Some(url.clone());
     }
 }
 
@@ -152,7 +156,6 @@ pub(crate) struct CommandOptions<'a> {
     pub(crate) roots: &'a [PathBuf],
     /// Directories that `--recursive` skips.
     pub(crate) excluded: &'a [DirPattern],
-    pub(crate) expiry: KeyArgs,
     /// The root module that decides the tool, unless it is the one in `--chdir`.
     pub(crate) root_module: Option<&'a Path>,
     /// Whether `--tool both` is valid.
@@ -163,7 +166,7 @@ pub(crate) struct CommandOptions<'a> {
 
 impl<'a> CommandOptions<'a> {
     /// The options of a command that works on the root modules that `args` select.
-    pub(crate) fn for_roots(args: &'a RootModuleArgs, variables: &'a VariableArgs) -> Self {
+    pub(crate) fn for_roots(args: &'a RootModuleArgs) -> Self {
         let recursion = match (args.recursive, args.no_recursive) {
             (true, _) => Recursion::On,
             (false, true) => Recursion::Off,
@@ -174,8 +177,9 @@ impl<'a> CommandOptions<'a> {
             recursion,
             roots: &args.root,
             excluded: &args.exclude,
-            variables: &variables.variables,
-            allowed_env: &variables.allowed_env,
+            source: args.source.source(),
+            variables: &args.variables.variables,
+            allowed_env: &args.variables.allowed_env,
             ..Self::default()
         }
     }
@@ -215,7 +219,7 @@ fn run_options<'a>(
         source: command.source,
         platforms: command.platforms,
         min_age: shared.min_age,
-        expired_keys: command.expiry.policy(),
+        expired_keys: shared.expired_keys.map(ExpiredKeys::policy),
         trust_filenames: shared.trust_filenames,
 
         cache_dir: shared.cache_dir.as_deref(),

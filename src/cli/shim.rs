@@ -20,7 +20,7 @@ use provender_settings::Environment;
 use provender_upgrade::ConfigTrust;
 
 use crate::args::{ColorChoice, ToolName};
-use crate::commands::run_user_command;
+use crate::commands::exec::run_user_command;
 use crate::definition::{Cli, Command};
 use crate::exit_codes::exit_code;
 use crate::output::{

@@ -10,7 +10,7 @@ use url::Url;
 use provender_foundation::diagnostic::{ErrorKind, Hint, hint};
 use provender_foundation::secret::register_path_tokens;
 
-use crate::commands::has_hcp_token;
+use crate::commands::login::has_hcp_token;
 use crate::definition::{Cli, innermost_command};
 use crate::exit_codes::exit_code;
 use crate::help::with_help;

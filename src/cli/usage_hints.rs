@@ -8,7 +8,7 @@ use clap::{Command, CommandFactory, value_parser};
 use provender_foundation::address::PackagePattern;
 use provender_foundation::diagnostic::{Hint, ShellWords, hint, shell};
 
-use crate::commands::parse_address;
+use crate::commands::mirror::parse_address;
 use crate::compatibility::{arg_to_string, command_index, is_passed};
 use crate::definition::{Cli, innermost_command};
 

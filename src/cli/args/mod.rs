@@ -10,9 +10,10 @@ mod roots;
 mod shared;
 
 pub(crate) use global::{ColorChoice, GlobalArgs, ToolName};
-pub(crate) use output::{PreviewArgs, no_report, third_format};
+pub(crate) use output::{PreviewArgs, no_report, third_format, write_mode};
 pub(crate) use roots::{RootModuleArgs, VariableArgs, is_path, mark_directories, parse_root_path};
 pub(crate) use shared::{
-    KeyArgs, MirrorArg, MirrorOperand, SharedArgGroup, SharedArgs, SourceArgs, parse_positive,
-    parse_size, shared_options,
+    CACHE, CACHE_DIR, DOWNLOAD, ExpiredKeys, FILENAMES, HOSTS, INSTALL, JOBS, MIN_AGE, MirrorArg,
+    MirrorOperand, RESOLVE, SIGNATURES, SharedArgs, SourceArgs, TLS, parse_positive, parse_size,
+    shared_options,
 };

@@ -3,6 +3,8 @@
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Arg, ArgAction, Args, ValueEnum as _};
 
+use provender_packages::report::WriteMode;
+
 use crate::output::Format;
 
 pub(super) const FORMAT: &str = "format";
@@ -48,8 +50,11 @@ pub(crate) struct PreviewArgs {
 }
 
 impl PreviewArgs {
-    /// Whether the command must change nothing.
-    pub(crate) fn is_preview(self) -> bool {
-        self.dry_run || self.check
+    pub(crate) fn write_mode(self) -> WriteMode {
+        write_mode(self.dry_run || self.check)
     }
+}
+
+pub(crate) fn write_mode(is_dry_run: bool) -> WriteMode {
+    if is_dry_run { WriteMode::DryRun } else { WriteMode::Write }
 }

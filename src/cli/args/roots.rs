@@ -1,13 +1,16 @@
-//! The options and paths that select root modules, and set their variables.
+//! The options and paths that select root modules, their mirror and their variables.
 
+use std::collections::BTreeMap;
 use std::path::{Component, Path, PathBuf};
 
-use clap::{Arg, ArgAction, ArgMatches, Args, Command, Error, FromArgMatches, value_parser};
+use clap::{ArgMatches, Args, Command, Error, FromArgMatches};
 
 use provender_configuration::VariableArg;
 use provender_foundation::address::DirPattern;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_project::directory_hint;
+
+use crate::args::shared::SourceArgs;
 
 #[derive(Debug, Clone, Default, Args)]
 pub(crate) struct RootModuleArgs {
@@ -40,6 +43,12 @@ pub(crate) struct RootModuleArgs {
         value_parser = DirPattern::parse
     )]
     pub(crate) exclude: Vec<DirPattern>,
+
+    #[command(flatten)]
+    pub(crate) source: SourceArgs,
+
+    #[command(flatten)]
+    pub(crate) variables: VariableArgs,
 }
 
 impl RootModuleArgs {
@@ -94,9 +103,27 @@ pub(crate) fn parse_root_path(word: &str) -> Result<String, &'static str> {
     }
 }
 
-const VALUE: &str = "var";
-const FILE: &str = "var_file";
-const ALLOW_ENV: &str = "allow_env";
+// The options behind `VariableArgs`.
+#[derive(Args)]
+struct VariableOptions {
+    /// Set a variable that is used in module sources; repeatable
+    #[arg(long, value_name = "NAME=VALUE", value_parser = parse_variable, hide_short_help = true)]
+    var: Vec<VariableArg>,
+
+    /// File with values of variables, like `terraform.tfvars`; repeatable
+    #[arg(long, value_name = "FILE", hide_short_help = true)]
+    var_file: Vec<PathBuf>,
+
+    /// Let module sources and Terragrunt units read this environment variable
+    ///
+    /// Repeatable. The names add to `PROVENDER_ALLOW_ENV`.
+    #[arg(long, value_name = "NAME", value_delimiter = ',', hide_short_help = true)]
+    allow_env: Vec<String>,
+}
+
+fn parse_variable(text: &str) -> Result<VariableArg, &'static str> {
+    VariableArg::parse(text).ok_or("expected NAME=VALUE")
+}
 
 /// `--var`, `--var-file` and `--allow-env`.
 #[derive(Debug, Clone, Default)]
@@ -110,34 +137,7 @@ pub(crate) struct VariableArgs {
 
 impl Args for VariableArgs {
     fn augment_args(command: Command) -> Command {
-        let value = Arg::new(VALUE)
-            .long("var")
-            .hide_short_help(true)
-            .value_name("NAME=VALUE")
-            .action(ArgAction::Append)
-            .value_parser(|text: &str| {
-                VariableArg::parse(text).ok_or_else(|| "expected NAME=VALUE".to_owned())
-            })
-            .help("Set a variable that is used in module sources; repeatable");
-
-        let file = Arg::new(FILE)
-            .long("var-file")
-            .hide_short_help(true)
-            .value_name("FILE")
-            .action(ArgAction::Append)
-            .value_parser(value_parser!(std::path::PathBuf))
-            .help("File with values of variables, like `terraform.tfvars`; repeatable");
-
-        let allow_env = Arg::new(ALLOW_ENV)
-            .long("allow-env").hide_short_help(true)
-            .value_name("NAME")
-            .action(ArgAction::Append)
-            .value_delimiter(',')
-            .help(
-                "Let module sources and Terragrunt units use this environment variable; repeatable, and adds to `PROVENDER_ALLOW_ENV`",
-            );
-
-        command.arg(value).arg(file).arg(allow_env)
+        VariableOptions::augment_args(command)
     }
 
     fn augment_args_for_update(command: Command) -> Command {
@@ -147,25 +147,15 @@ impl Args for VariableArgs {
 
 impl FromArgMatches for VariableArgs {
     fn from_arg_matches(matches: &ArgMatches) -> Result<Self, Error> {
-        let values = matches.get_many::<VariableArg>(VALUE).unwrap_or_default();
-        let files = matches.get_many::<std::path::PathBuf>(FILE).unwrap_or_default();
-        let files = files.map(|file| VariableArg::File(file.clone()));
+        let VariableOptions { var, var_file, allow_env } =
+            VariableOptions::from_arg_matches(matches)?;
 
         // Restore the order in which `--var` and `--var-file` appear on the command line.
         let indices = |name| matches.indices_of(name).into_iter().flatten();
-        let mut variables: Vec<(usize, VariableArg)> =
-            indices(VALUE).zip(values.cloned()).collect();
-        variables.extend(indices(FILE).zip(files));
-        variables.sort_by_key(|(index, _)| *index);
+        let files = indices("var_file").zip(var_file.into_iter().map(VariableArg::File));
+        let ordered: BTreeMap<_, _> = indices("var").zip(var).chain(files).collect();
 
-        Ok(Self {
-            variables: variables.into_iter().map(|(_, variable)| variable).collect(),
-            allowed_env: matches
-                .get_many::<String>(ALLOW_ENV)
-                .unwrap_or_default()
-                .cloned()
-                .collect(),
-        })
+        Ok(Self { variables: ordered.into_values().collect(), allowed_env: allow_env })
     }
 
     fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), Error> {

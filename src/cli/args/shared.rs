@@ -78,61 +78,44 @@ pub(crate) struct SharedArgs {
     /// as a new version. You can also set `PROVENDER_TRUST_FILENAMES=1`.
     #[arg(long, hide_short_help = true)]
     pub(crate) trust_filenames: bool,
+
+    /// How to treat signatures made by expired keys [default: same as the tool]
+    ///
+    /// `terraform` accepts them. `tofu` accepts them with a warning, or rejects them if
+    /// `OPENTOFU_ENFORCE_GPG_EXPIRATION=true` is set.
+    #[arg(long, value_name = "WHAT", hide_short_help = true)]
+    pub(crate) expired_keys: Option<ExpiredKeys>,
 }
 
-/// Fields of [`SharedArgs`] that a command takes together.
-#[derive(Debug, Clone, Copy)]
-pub(crate) enum SharedArgGroup {
-    Tls,
-    Jobs,
-    Cache,
-    /// The cache's directory alone, for commands that cannot do without a cache.
-    CacheDir,
-    Hosts,
-    MinAge,
-    Filenames,
-    LinkMode,
-}
+/// The ids of the fields of [`SharedArgs`] that a command takes together.
+type Group = &'static [&'static str];
 
-impl SharedArgGroup {
-    /// The option groups of commands that select versions and read modules.
-    pub(crate) const RESOLVE: &[Self] =
-        &[Self::Tls, Self::Jobs, Self::Cache, Self::Hosts, Self::MinAge];
-    /// The option groups of commands that download providers.
-    pub(crate) const DOWNLOAD: &[Self] =
-        &[Self::Tls, Self::Jobs, Self::Cache, Self::Hosts, Self::MinAge, Self::Filenames];
-    /// The option groups of commands that download and install providers.
-    pub(crate) const INSTALL: &[Self] = &[
-        Self::Tls,
-        Self::Jobs,
-        Self::Cache,
-        Self::Hosts,
-        Self::MinAge,
-        Self::Filenames,
-        Self::LinkMode,
-    ];
+pub(crate) const TLS: Group = &["ca_file", "client_cert", "client_key"];
+pub(crate) const JOBS: Group = &["jobs"];
+pub(crate) const CACHE: Group = &["cache_dir", "no_cache"];
+/// The cache's directory alone, for commands that cannot do without a cache.
+pub(crate) const CACHE_DIR: Group = &["cache_dir"];
+pub(crate) const HOSTS: Group = &["allow_host"];
+pub(crate) const MIN_AGE: Group = &["min_age"];
+pub(crate) const FILENAMES: Group = &["trust_filenames"];
+/// How strictly the signatures of downloaded providers are checked.
+pub(crate) const SIGNATURES: Group = &["trust_filenames", "expired_keys"];
+const LINK_MODE: Group = &["link_mode"];
 
-    fn ids(self) -> &'static [&'static str] {
-        match self {
-            Self::Tls => &["ca_file", "client_cert", "client_key"],
-            Self::Jobs => &["jobs"],
-            Self::Cache => &["cache_dir", "no_cache"],
-            Self::CacheDir => &["cache_dir"],
-            Self::Hosts => &["allow_host"],
-            Self::MinAge => &["min_age"],
-            Self::Filenames => &["trust_filenames"],
-            Self::LinkMode => &["link_mode"],
-        }
-    }
-}
+/// The groups of commands that select versions and read modules.
+pub(crate) const RESOLVE: &[Group] = &[TLS, JOBS, CACHE, HOSTS, MIN_AGE];
+/// The groups of commands that download providers.
+pub(crate) const DOWNLOAD: &[Group] = &[TLS, JOBS, CACHE, HOSTS, MIN_AGE, SIGNATURES];
+/// The groups of commands that download and install providers.
+pub(crate) const INSTALL: &[Group] = &[TLS, JOBS, CACHE, HOSTS, MIN_AGE, SIGNATURES, LINK_MODE];
 
 /// The options of `groups`, for `#[command(args = …)]` on a command.
-pub(crate) fn shared_options(groups: &[SharedArgGroup]) -> impl Iterator<Item = Arg> {
+pub(crate) fn shared_options(groups: &[Group]) -> impl Iterator<Item = Arg> {
     static ALL: LazyLock<Command> =
         LazyLock::new(|| SharedArgs::augment_args(Command::new("shared")));
 
     let is_wanted =
-        |option: &&Arg| groups.iter().any(|group| group.ids().contains(&option.get_id().as_str()));
+        |option: &&Arg| groups.iter().any(|group| group.contains(&option.get_id().as_str()));
     ALL.get_arguments().filter(is_wanted).cloned()
 }
 
@@ -151,6 +134,7 @@ impl SharedArgs {
             client_key: values(matches, "client_key").pop(),
             allow_host: values(matches, "allow_host"),
             trust_filenames: values(matches, "trust_filenames").contains(&true),
+            expired_keys: values(matches, "expired_keys").pop(),
         }
     }
 }
@@ -219,18 +203,8 @@ impl MirrorOperand {
     }
 }
 
-#[derive(Debug, Clone, Copy, Default, Args)]
-pub(crate) struct KeyArgs {
-    /// How to treat signatures made by expired keys [default: same as the tool]
-    ///
-    /// `terraform` accepts them. `tofu` accepts them with a warning, or rejects them if
-    /// `OPENTOFU_ENFORCE_GPG_EXPIRATION=true` is set.
-    #[arg(long, value_name = "WHAT", hide_short_help = true)]
-    pub(crate) expired_keys: Option<ExpiredKeysPolicy>,
-}
-
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub(crate) enum ExpiredKeysPolicy {
+pub(crate) enum ExpiredKeys {
     /// Accept the signatures
     Accept,
     /// Accept the signatures with a warning
@@ -239,14 +213,13 @@ pub(crate) enum ExpiredKeysPolicy {
     Reject,
 }
 
-impl KeyArgs {
-    /// The user's choice; `None` for the tool's default.
-    pub(crate) fn policy(self) -> Option<ExpiredKeyPolicy> {
-        self.expired_keys.map(|choice| match choice {
-            ExpiredKeysPolicy::Accept => ExpiredKeyPolicy::Accept,
-            ExpiredKeysPolicy::Warn => ExpiredKeyPolicy::Warn,
-            ExpiredKeysPolicy::Reject => ExpiredKeyPolicy::Reject,
-        })
+impl ExpiredKeys {
+    pub(crate) fn policy(self) -> ExpiredKeyPolicy {
+        match self {
+            Self::Accept => ExpiredKeyPolicy::Accept,
+            Self::Warn => ExpiredKeyPolicy::Warn,
+            Self::Reject => ExpiredKeyPolicy::Reject,
+        }
     }
 }
 

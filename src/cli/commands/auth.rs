@@ -1,31 +1,23 @@
 //! `provender auth`: show which credentials are used, print a token, install the credentials
 //! helper.
 
-use clap::{Args, Subcommand};
+use clap::Subcommand;
 
 use provender_foundation::address::Hostname;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_protocols::login::{auth_status, auth_token, install_as_helper};
 
-use crate::args::{SharedArgGroup, no_report, shared_options};
-use crate::commands::login::{LoginArgs, parse_host};
-use crate::commands::logout::LogoutArgs;
+use crate::args::{TLS, no_report, shared_options};
+use crate::commands::login::{LoginArgs, LogoutArgs, parse_host};
 use crate::help::HelpAttributes as _;
 use crate::output::AnyReport;
 use crate::session::Session;
-
-#[derive(Debug, Args)]
-pub(crate) struct AuthArgs {
-    /// Subcommand to run
-    #[command(subcommand)]
-    pub(crate) command: AuthCommand,
-}
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum AuthCommand {
     /// Same as `provender login`
     #[command(hide = true)]
-    #[command(args = shared_options(&[SharedArgGroup::Tls]))]
+    #[command(args = shared_options(&[TLS]))]
     Login(LoginArgs),
     /// Same as `provender logout`
     #[command(hide = true)]
@@ -61,22 +53,16 @@ pub(crate) enum AuthCommand {
     InstallHelper,
 }
 
-impl AuthArgs {
-    pub(crate) fn has_report(&self) -> bool {
-        !matches!(self.command, AuthCommand::Token { .. })
-    }
-
+impl AuthCommand {
     pub(crate) async fn run(&self, session: &Session<'_>) -> Result<AnyReport, Diagnostic> {
-        match &self.command {
-            AuthCommand::Login(args) => args.run(session).await.map(AnyReport::new),
-            AuthCommand::Logout(args) => args.run(session).await.map(AnyReport::new),
-            AuthCommand::Status { hosts } => {
+        match self {
+            Self::Login(args) => args.run(session).await.map(AnyReport::new),
+            Self::Logout(args) => args.run(session).await.map(AnyReport::new),
+            Self::Status { hosts } => {
                 auth_status(&session.auth_session()?, hosts).await.map(AnyReport::new)
             }
-            AuthCommand::InstallHelper => {
-                install_as_helper(&session.auth_session()?).map(AnyReport::new)
-            }
-            AuthCommand::Token { host } => {
+            Self::InstallHelper => install_as_helper(&session.auth_session()?).map(AnyReport::new),
+            Self::Token { host } => {
                 // Reports are serializable, so a token is never part of one.
                 session.printer.print_secret(&auth_token(&session.auth_session()?, host).await?);
                 Ok(AnyReport::new(()))

@@ -7,30 +7,22 @@ use clap::{Args, Subcommand};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_packages::cache::{CacheDir, CacheGcRequest};
 use provender_packages::context::not_a_directory;
-use provender_packages::report::WriteMode;
 use provender_settings::parse_duration;
 
-use crate::args::{PreviewArgs, SharedArgGroup, parse_size, shared_options};
+use crate::args::{CACHE_DIR, JOBS, PreviewArgs, parse_size, shared_options};
 use crate::help::HelpAttributes as _;
 use crate::output::AnyReport;
 use crate::session::Session;
 
-#[derive(Debug, Args)]
-pub(crate) struct CacheArgs {
-    /// Subcommand to run
-    #[command(subcommand)]
-    pub(crate) command: CacheCommand,
-}
-
 #[derive(Debug, Subcommand)]
 pub(crate) enum CacheCommand {
     /// Show the contents, location and size of the package cache
-    #[command(args = shared_options(&[SharedArgGroup::CacheDir]))]
+    #[command(args = shared_options(&[CACHE_DIR]))]
     #[command(short_help_adds = &["cache-dir", "json"])]
     #[command(example = "cache info --json")]
     Info,
     /// Print the directory of the package cache
-    #[command(args = shared_options(&[SharedArgGroup::CacheDir]))]
+    #[command(args = shared_options(&[CACHE_DIR]))]
     #[command(short_help_adds = &["cache-dir", "json"])]
     #[command(example = "cache dir")]
     Dir,
@@ -39,7 +31,7 @@ pub(crate) enum CacheCommand {
     /// Lists every problem and deletes the damaged files. They are restored or downloaded again
     /// the next time they are needed. Exits with 10 if contents differ, and with 11 if files are
     /// only missing.
-    #[command(args = shared_options(&[SharedArgGroup::CacheDir, SharedArgGroup::Jobs]))]
+    #[command(args = shared_options(&[CACHE_DIR, JOBS]))]
     #[command(short_help_adds = &["cache-dir", "json"])]
     #[command(example = "cache verify --json")]
     Verify,
@@ -47,14 +39,14 @@ pub(crate) enum CacheCommand {
     ///
     /// Always deletes leftovers of killed runs, and the files that `install` and `lock` do not
     /// need, such as the archive of an unpacked provider. Installed packages are not affected.
-    #[command(alias = "prune", args = shared_options(&[SharedArgGroup::CacheDir]))]
+    #[command(alias = "prune", args = shared_options(&[CACHE_DIR]))]
     #[command(short_help_adds = &["check", "cache-dir", "json"])]
     #[command(example = "cache gc --max-size 5GiB")]
     Gc(CacheGcArgs),
     /// Delete all packages from the cache
     ///
     /// Installed packages are not affected.
-    #[command(args = shared_options(&[SharedArgGroup::CacheDir]))]
+    #[command(args = shared_options(&[CACHE_DIR]))]
     #[command(short_help_adds = &["cache-dir", "json"])]
     #[command(example = "cache clean")]
     Clean,
@@ -76,14 +68,14 @@ pub(crate) struct CacheGcArgs {
     preview: PreviewArgs,
 }
 
-impl CacheArgs {
+impl CacheCommand {
     pub(crate) async fn run(&self, session: &Session<'_>) -> Result<AnyReport, Diagnostic> {
         let cache = cache_dir(session)?;
 
-        match &self.command {
-            CacheCommand::Info => cache.list().map(AnyReport::new),
-            CacheCommand::Dir => Ok(AnyReport::new(cache.location())),
-            CacheCommand::Clean => {
+        match self {
+            Self::Info => cache.list().map(AnyReport::new),
+            Self::Dir => Ok(AnyReport::new(cache.location())),
+            Self::Clean => {
                 let everything = CacheGcArgs {
                     max_size: Some(0),
                     unused_for: Some(Duration::ZERO),
@@ -91,8 +83,8 @@ impl CacheArgs {
                 };
                 cache.collect_garbage(everything.request()).await.map(AnyReport::new)
             }
-            CacheCommand::Verify => cache.verify(session.settings.jobs).await.map(AnyReport::new),
-            CacheCommand::Gc(args) => {
+            Self::Verify => cache.verify(session.settings.jobs).await.map(AnyReport::new),
+            Self::Gc(args) => {
                 let report = cache.collect_garbage(args.request()).await?;
                 Ok(AnyReport::new(if args.preview.check { report.checked() } else { report }))
             }
@@ -107,11 +99,7 @@ impl CacheGcArgs {
             max_module_size: None,
             unused_for: self.unused_for,
             now: SystemTime::now(),
-            write_mode: if self.preview.is_preview() {
-                WriteMode::DryRun
-            } else {
-                WriteMode::Write
-            },
+            write_mode: self.preview.write_mode(),
         }
     }
 }

@@ -6,7 +6,7 @@ use clap::Args;
 
 use provender_foundation::diagnostic::Diagnostic;
 
-use crate::args::{KeyArgs, RootModuleArgs, SourceArgs, VariableArgs, parse_root_path};
+use crate::args::{RootModuleArgs, parse_root_path};
 use crate::output::MirrorRole;
 use crate::run_arguments::HintArguments;
 use crate::session::CommandOptions;
@@ -47,18 +47,6 @@ pub(crate) struct CheckArgs {
     /// of the project file, or else the current one]
     #[arg(long, value_name = "OS_ARCH", value_delimiter = ',')]
     platform: Vec<String>,
-
-    /// The mirror to read
-    #[command(flatten)]
-    source: SourceArgs,
-
-    /// How to treat signing keys
-    #[command(flatten)]
-    expiry: KeyArgs,
-
-    /// Values of variables in module sources
-    #[command(flatten)]
-    variables: VariableArgs,
 }
 
 impl CheckArgs {
@@ -79,10 +67,8 @@ impl CheckArgs {
             own: HintArguments::new("check", &[], &self.platform)
                 .with_mirror_role(MirrorRole::EverythingOrNetworkMirror)
                 .mirrored_by_roots_if(true),
-            expiry: self.expiry,
             platforms: &self.platform,
-            source: self.source.source(),
-            ..CommandOptions::for_roots(&self.roots, &self.variables)
+            ..CommandOptions::for_roots(&self.roots)
         }
     }
 }

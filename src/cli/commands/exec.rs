@@ -10,10 +10,10 @@ use provender_exec::{ExecRequest, ShimFiles, UserCommand, create_shims, prepare_
 use provender_foundation::diagnostic::{Diagnostic, warning, with_causes};
 use provender_server::SourceServer;
 
-use crate::args::{KeyArgs, SourceArgs};
+use crate::args::SourceArgs;
+use crate::interrupt::thread_start_error;
 use crate::output::RunArguments;
 use crate::run_arguments::HintArguments;
-use crate::runtime::thread_start_error;
 use crate::session::{CommandOptions, Session};
 
 #[derive(Debug, Args)]
@@ -34,17 +34,12 @@ pub(crate) struct ExecArgs {
     /// The mirror to read
     #[command(flatten)]
     pub(crate) source: SourceArgs,
-
-    /// How to treat signing keys
-    #[command(flatten)]
-    pub(crate) expiry: KeyArgs,
 }
 
 impl ExecArgs {
     pub(crate) fn options(&self) -> CommandOptions<'_> {
         CommandOptions {
             own: HintArguments::new("exec", &[], &[]).mirrored_by_roots_if(true),
-            expiry: self.expiry,
             source: self.source.source(),
             ..CommandOptions::default()
         }

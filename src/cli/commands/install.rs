@@ -10,12 +10,13 @@ use provender_foundation::diagnostic::{
 };
 use provender_packages::context::parse_platforms;
 use provender_packages::provider::LockMode;
+use provender_packages::report::WriteMode;
 use provender_project::{
     DependencyScope, InstallOptions, install, install_addresses, preview_install,
     reject_directories, version_hint,
 };
 
-use crate::args::{KeyArgs, PreviewArgs, RootModuleArgs, SourceArgs, VariableArgs};
+use crate::args::{PreviewArgs, RootModuleArgs};
 use crate::output::AnyReport;
 use crate::run_arguments::HintArguments;
 use crate::session::{CommandOptions, Session};
@@ -75,18 +76,6 @@ pub(crate) struct InstallArgs {
     /// Install only modules, leaving providers and their lock file alone
     #[arg(long, hide_short_help = true)]
     pub(crate) modules_only: bool,
-
-    /// The mirror to read
-    #[command(flatten)]
-    pub(crate) source: SourceArgs,
-
-    /// How to treat signing keys
-    #[command(flatten)]
-    pub(crate) expiry: KeyArgs,
-
-    /// Values of variables in module sources
-    #[command(flatten)]
-    pub(crate) variables: VariableArgs,
 }
 
 impl InstallArgs {
@@ -117,10 +106,7 @@ impl InstallArgs {
                 .flag("--locked", self.locked)
                 .flag("--providers-only", self.providers_only)
                 .flag("--modules-only", self.modules_only),
-            expiry: self.expiry,
-            source: self.source.source(),
-            ..CommandOptions::for_roots(&self.roots, &self.variables)
-                .recursive_unless(self.installs_addresses())
+            ..CommandOptions::for_roots(&self.roots).recursive_unless(self.installs_addresses())
         }
     }
 
@@ -137,7 +123,7 @@ impl InstallArgs {
             scope: DependencyScope::from_flags(self.providers_only, self.modules_only),
             ..InstallOptions::new(session)
         };
-        let report = if self.preview.is_preview() {
+        let report = if self.preview.write_mode() == WriteMode::DryRun {
             Box::pin(preview_install(session, &options, self.preview.check)).await
         } else {
             install(session, &options).await

@@ -5,9 +5,9 @@ use clap::Args;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
 use provender_project::{inventory, list};
 
-use crate::args::{RootModuleArgs, SourceArgs, VariableArgs, parse_root_path};
-use crate::output::{AnyReport, Format, SbomReport};
-use crate::session::{CommandOptions, Session};
+use crate::args::{RootModuleArgs, parse_root_path};
+use crate::output::{AnyReport, Format, Sbom};
+use crate::session::Session;
 
 #[derive(Debug, Args)]
 pub(crate) struct ListArgs {
@@ -18,30 +18,15 @@ pub(crate) struct ListArgs {
     /// Which root modules to find
     #[command(flatten)]
     pub(crate) roots: RootModuleArgs,
-
-    /// The mirror to read for an SBOM
-    #[command(flatten)]
-    pub(crate) source: SourceArgs,
-
-    /// Values of variables in module sources
-    #[command(flatten)]
-    pub(crate) variables: VariableArgs,
 }
 
 impl ListArgs {
-    pub(crate) fn options(&self) -> CommandOptions<'_> {
-        CommandOptions {
-            source: self.source.source(),
-            ..CommandOptions::for_roots(&self.roots, &self.variables)
-        }
-    }
-
     pub(crate) async fn run(&self, session: &Session<'_>) -> Result<AnyReport, Diagnostic> {
         if session.printer.format() == Format::Cyclonedx {
-            return inventory(session).await.map(SbomReport).map(AnyReport::new);
+            return inventory(session).await.map(Sbom::new).map(AnyReport::new);
         }
 
-        if let Some(mirror) = &self.source.mirror {
+        if let Some(mirror) = &self.roots.source.mirror {
             return Err(ErrorKind::Usage
                 .error("`list` reads a mirror only with `--format cyclonedx`")
                 .hint(hint!(

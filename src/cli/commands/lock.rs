@@ -5,10 +5,9 @@ use clap::Args;
 use provender_foundation::address::{OciNameError, RepositoryTemplate};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_packages::context::SourceArg;
-use provender_packages::report::WriteMode;
 use provender_project::{DependencyScope, LockOptions, LockReport, LockRules, LockSelection, lock};
 
-use crate::args::{KeyArgs, PreviewArgs, RootModuleArgs, SourceArgs, VariableArgs};
+use crate::args::{PreviewArgs, RootModuleArgs};
 use crate::output::{Format, MirrorRole, parse_http_url};
 use crate::run_arguments::HintArguments;
 use crate::session::{CommandOptions, Session};
@@ -72,18 +71,6 @@ pub(crate) struct LockArgs {
     /// Lock only modules, leaving the providers' lock file alone
     #[arg(long, hide_short_help = true)]
     pub(crate) modules_only: bool,
-
-    /// The mirror to read
-    #[command(flatten)]
-    pub(crate) source: SourceArgs,
-
-    /// How to treat signing keys
-    #[command(flatten)]
-    pub(crate) expiry: KeyArgs,
-
-    /// Values of variables in module sources
-    #[command(flatten)]
-    pub(crate) variables: VariableArgs,
 }
 
 impl LockArgs {
@@ -113,12 +100,9 @@ impl LockArgs {
                 .flag("--providers-only", self.providers_only)
                 .flag("--modules-only", self.modules_only)
                 .with_mirror_role(self.mirror_role()),
-            expiry: self.expiry,
             platforms: &self.platform,
-            source: self.source.source(),
             test_dir: self.test_directory.as_deref(),
-            ..CommandOptions::for_roots(&self.roots, &self.variables)
-                .recursive_unless(self.like_tool)
+            ..CommandOptions::for_roots(&self.roots).recursive_unless(self.like_tool)
         }
     }
 
@@ -138,7 +122,7 @@ impl LockArgs {
     /// `-net-mirror` arrives as `--mirror URL` with `--providers-only`. A directory can stay in all
     /// hints, because modules bypass one that another program has filled.
     fn mirror_role(&self) -> MirrorRole {
-        let SourceArg::Mirror(location) = self.source.source() else {
+        let SourceArg::Mirror(location) = self.roots.source.source() else {
             return MirrorRole::Everything;
         };
 
@@ -166,7 +150,5 @@ fn parse_template(text: &str) -> Result<RepositoryTemplate, OciNameError> {
 
 /// Converts the options that `lock` and `upgrade` share.
 pub(super) fn lock_options(session: &Session<'_>, preview: PreviewArgs) -> LockOptions {
-    let write_mode = if preview.is_preview() { WriteMode::DryRun } else { WriteMode::Write };
-
-    LockOptions { is_check: preview.check, ..LockOptions::new(session, write_mode) }
+    LockOptions { is_check: preview.check, ..LockOptions::new(session, preview.write_mode()) }
 }

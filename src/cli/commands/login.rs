@@ -1,4 +1,4 @@
-//! `provender login`.
+//! `provender login` and `provender logout`.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -7,7 +7,9 @@ use clap::Args;
 
 use provender_foundation::address::{Hostname, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
-use provender_protocols::login::{BrowserMode, LoginOutcome, LoginRequest, TokenSource, log_in};
+use provender_protocols::login::{
+    BrowserMode, LoginOutcome, LoginRequest, LogoutOutcome, TokenSource, log_in, log_out,
+};
 use provender_settings::parse_duration;
 
 use crate::output::TerminalDialog;
@@ -93,5 +95,18 @@ impl LoginArgs {
 
         let dialog = Arc::new(TerminalDialog::new(session.printer.clone()));
         log_in(&auth, &request, dialog).await
+    }
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct LogoutArgs {
+    /// Host whose token to remove
+    #[arg(value_name = "HOST", value_parser = parse_host)]
+    pub(crate) host: Hostname,
+}
+
+impl LogoutArgs {
+    pub(crate) async fn run(&self, session: &Session<'_>) -> Result<LogoutOutcome, Diagnostic> {
+        log_out(&session.auth_session()?, &self.host).await
     }
 }

@@ -11,7 +11,7 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs;
 use provender_foundation::fs::{ConfinedPath, Durability};
 
-use crate::manual::{Section, sections};
+use crate::manual::{Section, section, sections};
 use crate::output::stdout_error;
 use crate::session::Session;
 
@@ -63,18 +63,10 @@ impl ManArgs {
 pub fn man_pages(mut command: Command) -> io::Result<Vec<ManPage>> {
     command.build();
 
-    let page = |command: &Command, name: Option<&str>| {
-        let suffix = name.map(|name| format!("-{name}")).unwrap_or_default();
-        Ok(ManPage { name: format!("provender{suffix}.1"), text: render_page(command, name)? })
-    };
-
-    let mut pages = vec![page(&command, None)];
+    let mut pages = vec![render_page(&command)];
     for subcommand in visible_subcommands(&command) {
-        pages.push(page(subcommand, Some(subcommand.get_name())));
-        for nested in visible_subcommands(subcommand) {
-            let name = format!("{}-{}", subcommand.get_name(), nested.get_name());
-            pages.push(page(nested, Some(&name)));
-        }
+        pages.push(render_page(subcommand));
+        pages.extend(visible_subcommands(subcommand).map(render_page));
     }
 
     pages.into_iter().collect()
@@ -87,8 +79,14 @@ pub fn visible_subcommands(command: &Command) -> impl Iterator<Item = &Command> 
         .filter(|subcommand| !subcommand.is_hide_set() && subcommand.get_name() != "help")
 }
 
-/// The page of a built `command`: the program itself, or the subcommand `name`.
-fn render_page(command: &Command, name: Option<&str>) -> io::Result<String> {
+/// The name of the page of a built `command`, e.g. `provender-cache-gc`.
+fn page_name(command: &Command) -> &str {
+    command.get_display_name().unwrap_or(command.get_name())
+}
+
+/// The page of a built `command`: the program itself, or a subcommand.
+fn render_page(command: &Command) -> io::Result<ManPage> {
+    let name = page_name(command).strip_prefix("provender-");
     let source = format!("provender {}", env!("CARGO_PKG_VERSION"));
     let documented = command.clone().mut_args(|arg| {
         let is_hidden = arg.is_hide_set() || (arg.is_global_set() && name.is_some());
@@ -97,32 +95,42 @@ fn render_page(command: &Command, name: Option<&str>) -> io::Result<String> {
     });
     let man = Man::new(documented).source(source);
 
+    // Use clap's usage line as the synopsis, because `clap_mangen` would reorder the options.
+    let usage = command.clone().render_usage().to_string();
+    let synopsis = section("SYNOPSIS", usage.trim_start_matches("Usage: "), &[]);
+
+    let entries: Vec<_> = visible_subcommands(command).map(command_entry).collect();
+    let pages: Vec<_> = entries.iter().map(|(page, _)| page.as_str()).collect();
+    let see_also = if name.is_some() { MAIN_PAGE_REFERENCE } else { &pages.join(", ") };
+    let see_also = section("SEE ALSO", see_also, &[]);
+
     let mut page = Vec::new();
     man.render_title(&mut page)?;
     man.render_name_section(&mut page)?;
-    write_roff(&mut page, |roff| append_synopsis(roff, command))?;
+    write_section(&mut page, &synopsis)?;
     man.render_description_section(&mut page)?;
 
     if command.has_subcommands() {
-        write_roff(&mut page, |roff| append_section(roff, &commands_section(command, name)))?;
+        write_section(&mut page, &Section { entries, ..section("COMMANDS", "", &[]) })?;
     }
     man.render_options_section(&mut page)?;
 
-    for section in sections(name) {
-        write_roff(&mut page, |roff| append_section(roff, &section))?;
+    for section in sections(name).iter().chain([&see_also]) {
+        write_section(&mut page, section)?;
     }
-    write_roff(&mut page, |roff| append_see_also(roff, command, name))?;
 
-    Ok(dedup_preamble(&String::from_utf8_lossy(&page)))
+    let text = dedup_preamble(&String::from_utf8_lossy(&page));
+    Ok(ManPage { name: format!("{}.1", page_name(command)), text })
 }
 
-fn write_roff(page: &mut Vec<u8>, write: impl Fn(&mut Roff)) -> io::Result<()> {
+/// The page of a subcommand, and its summary.
+fn command_entry(command: &Command) -> (String, String) {
+    let about = command.get_about().map(ToString::to_string);
+    (format!("{}(1)", page_name(command)), about.unwrap_or_default())
+}
+
+fn write_section(page: &mut Vec<u8>, section: &Section) -> io::Result<()> {
     let mut roff = Roff::new();
-    write(&mut roff);
-    roff.to_writer(page)
-}
-
-fn append_section(roff: &mut Roff, section: &Section) {
     roff.control("SH", [section.title]);
     if !section.introduction.is_empty() {
         roff.text([roman(&section.introduction)]);
@@ -138,40 +146,8 @@ fn append_section(roff: &mut Roff, section: &Section) {
             roff.text([roman(line)]);
         }
     }
-}
 
-/// The COMMANDS section, which lists the manual pages of the visible subcommands.
-fn commands_section(command: &Command, name: Option<&str>) -> Section {
-    let prefix = name.map(|name| format!("{name}-")).unwrap_or_default();
-    let entry = |subcommand: &Command| {
-        let about = subcommand.get_about().map(ToString::to_string);
-        (format!("provender-{prefix}{}(1)", subcommand.get_name()), about.unwrap_or_default())
-    };
-
-    Section {
-        title: "COMMANDS",
-        introduction: String::new(),
-        entries: visible_subcommands(command).map(entry).collect(),
-    }
-}
-
-fn append_see_also(roff: &mut Roff, command: &Command, name: Option<&str>) {
-    let pages: Vec<String> = match name {
-        Some(_) => vec![MAIN_PAGE_REFERENCE.to_owned()],
-        None => visible_subcommands(command)
-            .map(|subcommand| format!("provender-{}(1)", subcommand.get_name()))
-            .collect(),
-    };
-
-    roff.control("SH", ["SEE ALSO"]);
-    roff.text([roman(pages.join(", "))]);
-}
-
-/// Appends clap's usage line as the SYNOPSIS, because `clap_mangen` would reorder the options.
-fn append_synopsis(roff: &mut Roff, command: &Command) {
-    let usage = command.clone().render_usage().to_string();
-    roff.control("SH", ["SYNOPSIS"]);
-    roff.text([roman(usage.trim_start_matches("Usage: "))]);
+    roff.to_writer(page)
 }
 
 /// Turns the literals in backticks in a line of roff into bold text.

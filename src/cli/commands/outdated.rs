@@ -5,7 +5,7 @@ use clap::Args;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_upgrade::{OutdatedOptions, OutdatedReport, outdated};
 
-use crate::args::{RootModuleArgs, SourceArgs, VariableArgs};
+use crate::args::RootModuleArgs;
 use crate::session::{CommandOptions, Session};
 
 #[derive(Debug, Args)]
@@ -34,23 +34,11 @@ pub(crate) struct OutdatedArgs {
     /// Which root modules to find
     #[command(flatten)]
     pub(crate) roots: RootModuleArgs,
-
-    /// The mirror to read
-    #[command(flatten)]
-    pub(crate) source: SourceArgs,
-
-    /// Values of variables in module sources
-    #[command(flatten)]
-    pub(crate) variables: VariableArgs,
 }
 
 impl OutdatedArgs {
     pub(crate) fn options(&self) -> CommandOptions<'_> {
-        CommandOptions {
-            platforms: &self.platform,
-            source: self.source.source(),
-            ..CommandOptions::for_roots(&self.roots, &self.variables)
-        }
+        CommandOptions { platforms: &self.platform, ..CommandOptions::for_roots(&self.roots) }
     }
 
     pub(crate) async fn run(&self, session: &Session<'_>) -> Result<OutdatedReport, Diagnostic> {

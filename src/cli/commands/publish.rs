@@ -10,9 +10,9 @@ use provender_mirror::publish::{
     KeyConfirmation, MigrationReport, MigrationRequest, PublishReport, PublishRequest,
     SourceRegistryKey, migrate, publish,
 };
-use provender_mirror::trust::NewKeyPolicy;
-use provender_packages::report::WriteMode;
 
+use crate::args::write_mode;
+use crate::commands::mirror::new_key_policy;
 use crate::output::{AnyReport, confirm_keys, is_interactive};
 use crate::session::Session;
 
@@ -71,10 +71,6 @@ impl PublishArgs {
         }
     }
 
-    fn mode(&self) -> WriteMode {
-        if self.dry_run { WriteMode::DryRun } else { WriteMode::Write }
-    }
-
     async fn migrate(
         &self,
         session: &Session<'_>,
@@ -90,8 +86,8 @@ impl PublishArgs {
         };
 
         let mirror = self.mirror.as_deref();
-        let request =
-            MigrationRequest { address: &self.release, from, mirror, keys, mode: self.mode() };
+        let mode = write_mode(self.dry_run);
+        let request = MigrationRequest { address: &self.release, from, mirror, keys, mode };
         migrate(session, &request).await
     }
 
@@ -102,12 +98,8 @@ impl PublishArgs {
             include: &self.include,
             key: self.key.as_deref(),
             mirror: self.mirror.as_deref(),
-            new_keys: if self.accept_new_keys {
-                NewKeyPolicy::Accept
-            } else {
-                NewKeyPolicy::Refuse
-            },
-            mode: self.mode(),
+            new_keys: new_key_policy(self.accept_new_keys),
+            mode: write_mode(self.dry_run),
         };
 
         publish(session, &request).await

@@ -5,8 +5,8 @@ use clap::Args;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_upgrade::{TreeReport, TreeRequest, tree};
 
-use crate::args::{RootModuleArgs, SourceArgs, VariableArgs, parse_root_path};
-use crate::session::{CommandOptions, Session};
+use crate::args::{RootModuleArgs, parse_root_path};
+use crate::session::Session;
 
 #[derive(Debug, Args)]
 pub(crate) struct TreeArgs {
@@ -28,24 +28,9 @@ pub(crate) struct TreeArgs {
     /// Which root modules to find
     #[command(flatten)]
     pub(crate) roots: RootModuleArgs,
-
-    /// The mirror to read
-    #[command(flatten)]
-    pub(crate) source: SourceArgs,
-
-    /// Values of variables in module sources
-    #[command(flatten)]
-    pub(crate) variables: VariableArgs,
 }
 
 impl TreeArgs {
-    pub(crate) fn options(&self) -> CommandOptions<'_> {
-        CommandOptions {
-            source: self.source.source(),
-            ..CommandOptions::for_roots(&self.roots, &self.variables)
-        }
-    }
-
     pub(crate) async fn run(&self, session: &Session<'_>) -> Result<TreeReport, Diagnostic> {
         let depth = self.depth.unwrap_or(usize::MAX);
         tree(session, &TreeRequest { target: self.invert.as_deref(), depth }).await

@@ -10,7 +10,7 @@ use provender_upgrade::{
     Leeway, UpgradeGoal, UpgradeGoals, UpgradeOptions, UpgradeReport, upgrade,
 };
 
-use crate::args::{KeyArgs, PreviewArgs, RootModuleArgs, SourceArgs, VariableArgs};
+use crate::args::{PreviewArgs, RootModuleArgs};
 use crate::commands::lock::lock_options;
 use crate::output::Format;
 use crate::run_arguments::HintArguments;
@@ -61,18 +61,6 @@ pub(crate) struct UpgradeArgs {
     /// Which root modules to find
     #[command(flatten)]
     pub(crate) roots: RootModuleArgs,
-
-    /// The mirror to read
-    #[command(flatten)]
-    pub(crate) source: SourceArgs,
-
-    /// How to treat signing keys
-    #[command(flatten)]
-    pub(crate) expiry: KeyArgs,
-
-    /// Values of variables in module sources
-    #[command(flatten)]
-    pub(crate) variables: VariableArgs,
 }
 
 impl UpgradeArgs {
@@ -84,10 +72,8 @@ impl UpgradeArgs {
                 .flag("--patch", self.patch)
                 .flag("--major", self.major)
                 .flag("--allow-downgrade", self.allow_downgrade),
-            expiry: self.expiry,
             platforms: &self.platform,
-            source: self.source.source(),
-            ..CommandOptions::for_roots(&self.roots, &self.variables)
+            ..CommandOptions::for_roots(&self.roots)
         }
     }
 

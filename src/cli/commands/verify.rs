@@ -11,7 +11,7 @@ use provender_packages::context::parse_platforms;
 use provender_packages::report::VerifyReport;
 use provender_project::{VerifyTarget, verify};
 
-use crate::args::{KeyArgs, RootModuleArgs, SourceArgs, VariableArgs, parse_root_path};
+use crate::args::{RootModuleArgs, SharedArgs, parse_root_path};
 use crate::output::MirrorRole;
 use crate::run_arguments::HintArguments;
 use crate::session::{CommandOptions, Session};
@@ -53,18 +53,6 @@ pub(crate) struct VerifyArgs {
     /// versions, and makes plugins executable again.
     #[arg(long, conflicts_with = "registry")]
     pub(crate) fix: bool,
-
-    /// The mirror to read
-    #[command(flatten)]
-    pub(crate) source: SourceArgs,
-
-    /// How to treat signing keys
-    #[command(flatten)]
-    pub(crate) expiry: KeyArgs,
-
-    /// Values of variables in module sources
-    #[command(flatten)]
-    pub(crate) variables: VariableArgs,
 }
 
 impl VerifyArgs {
@@ -79,23 +67,25 @@ impl VerifyArgs {
             own: HintArguments::new("verify", &[], &self.platform)
                 .with_mirror_role(role)
                 .mirrored_by_roots_if(self.lock.is_empty()),
-            expiry: self.expiry,
             platforms: &self.platform,
-            source: self.source.source(),
-            ..CommandOptions::for_roots(&self.roots, &self.variables)
-                .recursive_unless(!self.lock.is_empty())
+            ..CommandOptions::for_roots(&self.roots).recursive_unless(!self.lock.is_empty())
         }
     }
 
-    pub(crate) async fn run(&self, session: &Session<'_>) -> Result<VerifyReport, Diagnostic> {
+    pub(crate) async fn run(
+        &self,
+        session: &Session<'_>,
+        shared: &SharedArgs,
+    ) -> Result<VerifyReport, Diagnostic> {
         if self.lock.is_empty() {
             Box::pin(reject_mirrors_as_roots(session, self.fix)).await?;
         }
 
-        verify(session, &self.target()?, async |unit| verify_unit_source(session, unit).await).await
+        verify(session, &self.target(shared)?, async |unit| verify_unit_source(session, unit).await)
+            .await
     }
 
-    fn target(&self) -> Result<VerifyTarget<'_>, Diagnostic> {
+    fn target(&self, shared: &SharedArgs) -> Result<VerifyTarget<'_>, Diagnostic> {
         if self.registry {
             return Ok(VerifyTarget::Published { lock_files: &self.lock });
         }
@@ -107,7 +97,7 @@ impl VerifyArgs {
                 .hint("to compare it with a mirror, add `--registry --mirror LOCATION`"));
         }
 
-        if self.expiry.expired_keys.is_some() && !self.fix {
+        if shared.expired_keys.is_some() && !self.fix {
             return Err(ErrorKind::Usage
                 .error("`--expired-keys` has no effect here, because no signatures are checked")
                 .hint(hint!(

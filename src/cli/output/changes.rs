@@ -10,8 +10,6 @@ use provender_foundation::version::VersionSortKey;
 use provender_packages::report::{Action, ModuleOutcome, PackageOutcome, git_ref, pluralize};
 use provender_protocols::signature::Verdict;
 
-use crate::output::progress::describe_verdict;
-
 /// Identifies the package that a module call uses, ignoring the `//subdir` of the source.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct ModulePackageKey {
@@ -220,5 +218,32 @@ impl PackageChange {
         let calls = locations.calls.len();
         details.extend((calls > 1).then(|| pluralize(calls, "call")));
         details
+    }
+}
+
+pub(super) fn action_verb(action: Action) -> &'static str {
+    match action {
+        Action::Installed => "installed",
+        Action::WouldInstall => "would install",
+        Action::Mirrored => "mirrored",
+        Action::Locked => "locked",
+        Action::WouldLock => "would lock",
+        Action::Kept => "kept",
+        Action::WouldFetch => "would fetch",
+        Action::Skipped => "skipped",
+        Action::Removed => "removed",
+        Action::WouldRemove => "would remove",
+        Action::Verified => "verified",
+        Action::Failed => "failed",
+    }
+}
+
+/// How a package was verified, e.g. `signed by KEY_ID` or `checksum only`.
+pub(super) fn describe_verdict(verdict: &Verdict) -> String {
+    match verdict {
+        Verdict::Signed { key_id, expired: false } => format!("signed by {key_id}"),
+        Verdict::Signed { key_id, expired: true } => format!("signed by {key_id}, expired"),
+        Verdict::Checksum => "checksum only".to_owned(),
+        Verdict::Unauthenticated => "unauthenticated".to_owned(),
     }
 }

@@ -6,12 +6,12 @@ use std::io::{self, BufRead, IsTerminal, Read};
 use tokio::sync::mpsc;
 use url::Url;
 
+use provender_foundation::process::save_terminal;
 use provender_foundation::secret::Secret;
 use provender_foundation::text;
 use provender_protocols::login::LoginDialog;
 
 use crate::output::printer::Printer;
-use crate::output::prompt;
 
 /// The limit for an answer on standard input, which is far longer than any real one.
 const MAX_ANSWER_BYTES: u64 = 64 << 10;
@@ -44,7 +44,7 @@ impl LoginDialog for TerminalDialog {
 
     fn prompt(&self, question: &str) -> io::Result<String> {
         self.printer.prompt(question);
-        prompt::wait_for_foreground();
+        wait_for_foreground();
 
         let line = read_line(&mut io::stdin().lock());
         self.printer.show_bars(true);
@@ -59,7 +59,7 @@ impl LoginDialog for TerminalDialog {
         }
 
         self.printer.show_bars(false);
-        let secret = prompt::prompt_hidden(question);
+        let secret = prompt_hidden(question);
         self.printer.show_bars(true);
         secret
     }
@@ -80,7 +80,7 @@ impl LoginDialog for TerminalDialog {
         // Read on a separate thread, because reading standard input cannot be interrupted. The
         // program exits without waiting for the thread.
         std::thread::spawn(move || {
-            prompt::wait_for_foreground();
+            wait_for_foreground();
             let mut stdin = io::stdin().lock();
             while let Ok(Some(line)) = read_line(&mut stdin) {
                 if sender.blocking_send(Secret::new(line)).is_err() {
@@ -92,6 +92,28 @@ impl LoginDialog for TerminalDialog {
         lines
     }
 }
+
+/// Reads a secret from the terminal, whose echo is turned on again even after an interruption.
+fn prompt_hidden(question: &str) -> io::Result<Secret> {
+    wait_for_foreground();
+    let _settings = save_terminal();
+    rpassword::prompt_password(question).map(Secret::new)
+}
+
+/// Waits until the process is in the foreground. A background process that reads from the terminal
+/// is suspended, even while it is exiting.
+#[cfg(unix)]
+fn wait_for_foreground() {
+    use rustix::process::getpgrp;
+    use rustix::termios::tcgetpgrp;
+
+    while tcgetpgrp(io::stdin()).is_ok_and(|group| group != getpgrp()) {
+        std::thread::sleep(std::time::Duration::from_millis(100));
+    }
+}
+
+#[cfg(not(unix))]
+fn wait_for_foreground() {}
 
 /// Reads a line without its ending. Returns `None` at the end of input.
 fn read_line(input: &mut impl BufRead) -> io::Result<Option<String>> {

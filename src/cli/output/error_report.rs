@@ -153,10 +153,9 @@ impl ErrorReport {
     pub(super) fn new(error: &Diagnostic) -> Self {
         let mut report = Self {
             message: error.to_string(),
-            causes: Vec::new(),
-            problems: Vec::new(),
             snippet: error.chain().find_map(Diagnostic::snippet).cloned(),
             hints: hint_texts(&[error]),
+            ..Self::default()
         };
 
         let mut last = report.message.clone();

@@ -5,14 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::LazyLock;
 
-use parking_lot::RwLock;
+use parking_lot::{RwLock, RwLockWriteGuard};
 use url::Url;
 
 use provender_foundation::diagnostic::{
     Hint, LockGoal, LockSuggestion, MirrorAddition, ShellWords, Suggestion, Suggestions,
     UpgradeTarget, hint, shell,
 };
-use provender_foundation::secret::register_path_tokens;
 use provender_packages::context::resolve_mirror;
 use provender_upgrade::Replacements;
 
@@ -74,14 +73,10 @@ pub(super) fn replacement_hint(package: &str, root: Option<&str>) -> Hint {
 }
 
 impl RunArguments {
-    /// Applies these arguments to all further hints.
-    pub(crate) fn install(self) {
-        *CURRENT.write() = self;
-    }
-
-    /// Records the number of root modules, once the run has found them.
-    pub(crate) fn set_root_count(count: usize) {
-        CURRENT.write().root_count = count;
+    /// The arguments of this process, which apply to all further hints. A run completes them as it
+    /// learns more. No hint can be printed while the guard lives.
+    pub(crate) fn edit() -> RwLockWriteGuard<'static, Self> {
+        CURRENT.write()
     }
 
     /// Makes further hints cover all root modules below the run's directory, as Terragrunt may.
@@ -91,23 +86,9 @@ impl RunArguments {
         current.root_count = 1;
     }
 
-    pub(crate) fn set_replacements(replacements: Replacements) {
-        CURRENT.write().replacements = replacements;
-    }
-
-    pub(crate) fn set_assumed_roots(names: Vec<String>) {
-        CURRENT.write().assumed_roots = names;
-    }
-
     /// Whether the directory `name` may be something else than a root module.
     pub(super) fn is_assumed_root(name: &str) -> bool {
         CURRENT.read().assumed_roots.iter().any(|assumed| assumed == name)
-    }
-
-    /// Records the user's network mirror, once the run has chosen to read from it.
-    pub(crate) fn set_network_mirror(url: &Url) {
-        register_path_tokens(url);
-        CURRENT.write().source.network_mirror = Some(url.clone());
     }
 
     fn commands(&self, suggestions: &Suggestions) -> String {

@@ -18,7 +18,7 @@ use provender_upgrade::{UpgradeCandidates, UpgradeGoal};
 
 use crate::output::abbreviation::{abbreviate, is_verbose};
 use crate::output::lines::Lines;
-use crate::output::text::{change_mark, describe_content, platforms_sentence};
+use crate::output::version_change::{change_mark, describe_content, platforms_sentence};
 
 /// The maximum lengths of a name in characters, and of a list in bytes. Together they keep a row below
 /// the length at which [`Lines`] would cut it, which could leave a code span open.

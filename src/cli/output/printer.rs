@@ -21,7 +21,7 @@ use crate::output::changes::PackageChanges;
 use crate::output::error_report::ErrorReport;
 use crate::output::lines::{Lines, sanitize_json, sanitize_line, sanitize_url};
 use crate::output::snippet;
-use crate::output::style::{paint, result_line};
+use crate::output::style::{Colour, paint, result_line};
 use crate::output::terminal::{stderr_width, stdout_width};
 use crate::output::wrap::{message_lines, wrap};
 
@@ -56,13 +56,6 @@ pub(crate) enum Format {
     Mermaid,
     /// A software bill of materials (SBOM)
     Cyclonedx,
-}
-
-/// Whether to use ANSI colours.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Colour {
-    Off,
-    On,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -186,6 +179,13 @@ impl Printer {
         self.result(wrapped.collect::<Lines>());
     }
 
+    /// Like [`Self::sentences`], and shortens their addresses.
+    pub(crate) fn messages(&self, lines: impl IntoIterator<Item = String>) {
+        let width = stdout_width();
+        let wrapped = lines.into_iter().flat_map(|line| message_lines("", &line, width));
+        self.result(wrapped.collect::<Lines>());
+    }
+
     /// Records a package change, which [`Self::print_changes`] prints later.
     pub(super) fn record_change(&self, add: impl FnOnce(&mut PackageChanges)) {
         add(&mut self.changes.lock());
@@ -231,9 +231,7 @@ impl Printer {
     /// Prints the summary of a run on stdout, unless `-q` or another format than text is given.
     pub(crate) fn summary(&self, lines: impl Into<Lines>) {
         if self.shows_summary() {
-            let width = stdout_width();
-            let wrapped = lines.into().into_iter().flat_map(|line| message_lines("", &line, width));
-            self.result(wrapped.collect::<Lines>());
+            self.messages(lines.into());
         }
     }
 

@@ -12,10 +12,10 @@ use parking_lot::Mutex;
 use provender_foundation::address::{PackageId, Tool};
 use provender_foundation::diagnostic::Hint;
 use provender_packages::report::{
-    Action, ModuleOutcome, PackageOutcome, PackageStage, Reporter, format_bytes,
+    ModuleOutcome, PackageOutcome, PackageStage, Reporter, format_bytes,
 };
-use provender_protocols::signature::Verdict;
 
+use crate::output::changes::{action_verb, describe_verdict};
 use crate::output::hints::hint_text;
 use crate::output::printer::{Printer, Verbosity};
 
@@ -309,33 +309,6 @@ fn outcome_line(outcome: &PackageOutcome, tool: Tool) -> String {
     format!("{verb} `{addr}` {previous}{version} for `{platform}`{root}{details}")
 }
 
-fn action_verb(action: Action) -> &'static str {
-    match action {
-        Action::Installed => "installed",
-        Action::WouldInstall => "would install",
-        Action::Mirrored => "mirrored",
-        Action::Locked => "locked",
-        Action::WouldLock => "would lock",
-        Action::Kept => "kept",
-        Action::WouldFetch => "would fetch",
-        Action::Skipped => "skipped",
-        Action::Removed => "removed",
-        Action::WouldRemove => "would remove",
-        Action::Verified => "verified",
-        Action::Failed => "failed",
-    }
-}
-
-/// How a package was verified, e.g. `signed by KEY_ID` or `checksum only`.
-pub(crate) fn describe_verdict(verdict: &Verdict) -> String {
-    match verdict {
-        Verdict::Signed { key_id, expired: false } => format!("signed by {key_id}"),
-        Verdict::Signed { key_id, expired: true } => format!("signed by {key_id}, expired"),
-        Verdict::Checksum => "checksum only".to_owned(),
-        Verdict::Unauthenticated => "unauthenticated".to_owned(),
-    }
-}
-
 fn short_name(id: &PackageId) -> String {
     format!("{}/{} {} {}", id.addr.namespace(), id.addr.ty(), id.version, id.platform)
 }
@@ -346,6 +319,9 @@ fn style(template: &str) -> ProgressStyle {
 
 #[cfg(test)]
 mod tests {
+    use provender_packages::report::Action;
+    use provender_protocols::signature::Verdict;
+
     use super::*;
 
     #[test]

@@ -24,13 +24,13 @@ pub(crate) trait Report: Serialize {
     }
 
     /// Prints the result, without the errors.
-    fn print_text(&self, printer: &Printer);
+    fn print_text(&self, _printer: &Printer) {}
 
     /// Prints the closing lines of the text, which follow most errors.
     fn print_summary(&self, _printer: &Printer) {}
 
     /// Prints the result in the command's third format, if it has one.
-    fn print_as(&self, _format: Format, printer: &Printer) {
+    fn print_third_format(&self, printer: &Printer) {
         self.print_text(printer);
     }
 
@@ -41,9 +41,7 @@ pub(crate) trait Report: Serialize {
 }
 
 /// A command without a result.
-impl Report for () {
-    fn print_text(&self, _printer: &Printer) {}
-}
+impl Report for () {}
 
 /// A type-erased [`Report`]. The `Serialize` bound rules out `dyn Report`.
 pub(crate) struct AnyReport {
@@ -95,8 +93,6 @@ struct FailureReport {
 }
 
 impl Report for FailureReport {
-    fn print_text(&self, _printer: &Printer) {}
-
     fn errors(&self) -> Vec<Diagnostic> {
         vec![self.error.clone()]
     }
@@ -133,8 +129,8 @@ impl Printer {
             Format::Json => {
                 self.json(&Envelope::new(command, report, self.take_warnings(), errors));
             }
-            format @ (Format::Markdown | Format::Mermaid | Format::Cyclonedx) => {
-                report.print_as(format, self);
+            Format::Markdown | Format::Mermaid | Format::Cyclonedx => {
+                report.print_third_format(self);
                 self.errors(errors);
             }
         }

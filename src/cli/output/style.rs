@@ -1,12 +1,18 @@
 //! Colour and bold for results. Messages mark names with backticks; a result shows them in bold.
 
 use crate::output::lines::sanitize_line;
-use crate::output::printer::Colour;
 
 const BOLD: &str = "1";
 
 /// The signs that start the line of a change, with their colours.
 const SIGNS: [(&str, &str); 4] = [("! ", "1;31"), ("+ ", "32"), ("- ", "31"), ("~ ", "33")];
+
+/// Whether to use ANSI colours.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Colour {
+    Off,
+    On,
+}
 
 /// A line of a result, escaped. It has the same characters with and without colour.
 pub(super) fn result_line(line: &str, colour: Colour) -> String {

@@ -89,7 +89,6 @@ impl AddArgs {
             own: options.own.with_mirror_role(role),
             source: SourceArg::new(self.from.as_deref(), false),
             recursion: Recursion::on_if(targets.is_recursive || !has_targets),
-            expiry: self.destination.expiry,
             root_module: targets.roots.first().map(PathBuf::as_path),
             ..options
         }

@@ -13,7 +13,7 @@ use provender_mirror::{Destination, MirrorTargets, Overwrite, UpdateMode};
 use provender_packages::context::Recursion;
 use provender_packages::provider::SignaturePolicy;
 
-use crate::args::{KeyArgs, PreviewArgs, VariableArgs};
+use crate::args::{PreviewArgs, VariableArgs};
 use crate::run_arguments::HintArguments;
 use crate::session::{CommandOptions, Session};
 
@@ -120,21 +120,15 @@ pub(super) struct DestinationArgs {
     keys: Option<PathBuf>,
 
     #[command(flatten)]
-    pub(crate) expiry: KeyArgs,
-
-    #[command(flatten)]
     preview: PreviewArgs,
 }
 
 impl DestinationArgs {
     pub(super) fn destination(&self) -> Destination<'_> {
-        let new_keys =
-            if self.accept_new_keys { NewKeyPolicy::Accept } else { NewKeyPolicy::Refuse };
-
         Destination {
             location: self.to.as_deref(),
             signatures: signature_policy(self.require_signature),
-            new_keys,
+            new_keys: new_key_policy(self.accept_new_keys),
             keys_file: self.keys.as_deref(),
             overwrite: overwrite(self.replace),
             check: ExistingPackageCheck::Size,
@@ -177,6 +171,10 @@ pub(super) fn listed_platforms(values: &[String]) -> Option<&[String]> {
 
 pub(super) fn signature_policy(is_required: bool) -> SignaturePolicy {
     if is_required { SignaturePolicy::Required } else { SignaturePolicy::SourceDefault }
+}
+
+pub(crate) fn new_key_policy(accepts: bool) -> NewKeyPolicy {
+    if accepts { NewKeyPolicy::Accept } else { NewKeyPolicy::Refuse }
 }
 
 pub(super) fn overwrite(replace: bool) -> Overwrite {

@@ -2,23 +2,20 @@
 
 mod add;
 mod args;
-mod copy;
-mod delete;
-mod export;
-mod import;
-mod list;
-mod prune;
-mod receipt;
+mod remove;
 mod settings;
+mod transfer;
 mod verify;
 
 use clap::{Args, Subcommand};
 
 pub(crate) use add::parse_address;
+pub(super) use args::new_key_policy;
 
 use provender_foundation::diagnostic::Diagnostic;
+use provender_mirror::ListRequest;
 
-use crate::args::{SharedArgGroup, shared_options};
+use crate::args::{CACHE, HOSTS, JOBS, MirrorOperand, SIGNATURES, TLS, shared_options};
 use crate::help::HelpAttributes as _;
 use crate::output::AnyReport;
 use crate::session::{CommandOptions, Session};
@@ -39,10 +36,10 @@ enum MirrorCommand {
     ///
     /// Reads only the catalogs. Use `mirror verify` to check the packages. With `-v`, also shows
     /// dates, and who has requested or published each version.
-    #[command(args = shared_options(&[SharedArgGroup::Tls]))]
+    #[command(args = shared_options(&[TLS]))]
     #[command(short_help_adds = &["json"])]
     #[command(example = "mirror list DIR")]
-    List(list::ListArgs),
+    List(MirrorOperand),
     /// Verify a mirror, or check that it has the locked packages
     ///
     /// Checks every package against its catalog and the publisher's signature, and every index file
@@ -51,7 +48,7 @@ enum MirrorCommand {
     /// With `--lock`, `--root` or `--recursive`, checks instead that the mirror has the packages
     /// that `mirror` would store: each provider for each platform, and each module, with the locked
     /// hashes. This also works for the https URL of a network mirror.
-    #[command(args = shared_options(&[SharedArgGroup::Tls, SharedArgGroup::Jobs, SharedArgGroup::Cache, SharedArgGroup::Filenames, SharedArgGroup::Hosts]))]
+    #[command(args = shared_options(&[TLS, JOBS, CACHE, SIGNATURES, HOSTS]))]
     #[command(short_help_adds = &["lock", "json"])]
     #[command(example = "mirror verify DIR")]
     Verify(verify::VerifyArgs),
@@ -67,48 +64,48 @@ enum MirrorCommand {
     ///
     /// A removed version is no longer listed, but its files stay for two weeks. Until then,
     /// mirroring it again needs no download. Published versions always stay.
-    #[command(args = shared_options(&[SharedArgGroup::Tls, SharedArgGroup::Jobs]))]
+    #[command(args = shared_options(&[TLS, JOBS]))]
     #[command(short_help_adds = &["lock", "check", "json"])]
     #[command(example = "mirror prune DIR --recursive")]
-    Prune(prune::PruneArgs),
+    Prune(remove::PruneArgs),
     /// Delete a published version, or the files of a denied package
     ///
     /// Use this command after a leaked secret, or for malware. The number of a published version
     /// cannot be used again, and a denied package stays denied. Other mirrors keep their copies.
-    #[command(args = shared_options(&[SharedArgGroup::Tls]))]
+    #[command(args = shared_options(&[TLS]))]
     #[command(short_help_adds = &["mirror", "json"])]
     #[command(example = "mirror delete tf.example.com/acme/vpc/aws@1.4.0 --mirror DIR")]
-    Delete(delete::DeleteArgs),
+    Delete(remove::DeleteArgs),
     /// Copy everything from one mirror to another
     ///
     /// Verifies each package on the way, and removes nothing from the destination.
     ///
     /// The destination gets the denials of the source. The rules of a project file apply only if
     /// `--config` or `PROVENDER_CONFIG` names it.
-    #[command(args = shared_options(&[SharedArgGroup::Tls, SharedArgGroup::Jobs, SharedArgGroup::Cache, SharedArgGroup::Filenames]))]
+    #[command(args = shared_options(&[TLS, JOBS, CACHE, SIGNATURES]))]
     #[command(short_help_adds = &["check", "json"])]
     #[command(example = "mirror copy --from DIR --to s3://bucket/mirror")]
-    Copy(copy::CopyArgs),
+    Copy(transfer::CopyArgs),
     /// Write a mirror into one file, to cross an air gap
-    #[command(args = shared_options(&[SharedArgGroup::Tls, SharedArgGroup::Jobs]))]
+    #[command(args = shared_options(&[TLS, JOBS]))]
     #[command(short_help_adds = &["mirror", "json"])]
     #[command(example = "mirror export update.tar --since receipt.json")]
-    Export(export::ExportArgs),
+    Export(transfer::ExportArgs),
     /// Verify an exported file, and add its contents to a mirror
     ///
     /// The destination gets the denials of the source. The rules of a project file apply only if
     /// `--config` or `PROVENDER_CONFIG` names it.
-    #[command(args = shared_options(&[SharedArgGroup::Tls, SharedArgGroup::Jobs, SharedArgGroup::Filenames]))]
+    #[command(args = shared_options(&[TLS, JOBS, SIGNATURES]))]
     #[command(short_help_adds = &["mirror", "json"])]
     #[command(example = "mirror import update.tar --mirror DIR")]
-    Import(import::ImportArgs),
+    Import(transfer::ImportArgs),
     /// List a mirror's packages in a file, for `export --since`
-    #[command(args = shared_options(&[SharedArgGroup::Tls, SharedArgGroup::Jobs]))]
+    #[command(args = shared_options(&[TLS, JOBS]))]
     #[command(short_help_adds = &["mirror"])]
     #[command(example = "mirror receipt receipt.json")]
-    Receipt(receipt::ReceiptArgs),
+    Receipt(transfer::ReceiptArgs),
     /// Print the settings for clients of a mirror on a web server
-    #[command(args = shared_options(&[SharedArgGroup::Tls]))]
+    #[command(args = shared_options(&[TLS]))]
     #[command(short_help_adds = &["mirror", "tool"])]
     #[command(example = "mirror settings https://mirror.example.com/")]
     Settings(settings::SettingsArgs),
@@ -129,10 +126,10 @@ impl MirrorArgs {
             MirrorCommand::Verify(args) => args.options(),
             MirrorCommand::Prune(args) => args.options(),
             MirrorCommand::Copy(args) => args.options(),
-            MirrorCommand::Import(args) => args.options(),
             MirrorCommand::List(_)
             | MirrorCommand::Delete(_)
             | MirrorCommand::Export(_)
+            | MirrorCommand::Import(_)
             | MirrorCommand::Receipt(_)
             | MirrorCommand::Settings(_) => CommandOptions::default(),
         }
@@ -144,7 +141,10 @@ impl MirrorArgs {
         };
 
         match command {
-            MirrorCommand::List(args) => args.run(session).await.map(AnyReport::new),
+            MirrorCommand::List(mirror) => {
+                let request = ListRequest { mirror: mirror.location() };
+                Box::pin(provender_mirror::list(session, &request)).await.map(AnyReport::new)
+            }
             MirrorCommand::Verify(args) => args.run(session).await.map(AnyReport::new),
             MirrorCommand::Prune(args) => args.run(session).await.map(AnyReport::new),
             MirrorCommand::Delete(args) => args.run(session).await.map(AnyReport::new),

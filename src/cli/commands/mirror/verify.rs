@@ -8,7 +8,7 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_mirror::{VerifyRequest, VerifyScope};
 use provender_packages::report::VerifyReport;
 
-use crate::args::{KeyArgs, MirrorOperand};
+use crate::args::MirrorOperand;
 use crate::commands::mirror::args::{TargetArgs, signature_policy};
 use crate::session::{CommandOptions, Session};
 
@@ -49,18 +49,11 @@ pub(super) struct VerifyArgs {
     /// `--lock`, `--root` or `--recursive`, runs `mirror` for them instead.
     #[arg(long)]
     fix: bool,
-
-    #[command(flatten)]
-    expiry: KeyArgs,
 }
 
 impl VerifyArgs {
     pub(super) fn options(&self) -> CommandOptions<'_> {
-        CommandOptions {
-            roots: self.targets.targets().roots,
-            expiry: self.expiry,
-            ..self.targets.options()
-        }
+        CommandOptions { roots: self.targets.targets().roots, ..self.targets.options() }
     }
 
     pub(super) async fn run(&self, session: &Session<'_>) -> Result<VerifyReport, Diagnostic> {

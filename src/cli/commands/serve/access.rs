@@ -1,12 +1,14 @@
-//! The options of `provender serve` that decide who may use the server.
+//! The options of `provender serve` that decide who may use the server: tokens and sign-in.
 
 use std::path::PathBuf;
+use std::time::Duration;
 
-use clap::{ArgGroup, Args, ValueEnum};
+use clap::builder::{PossibleValuesParser, TypedValueParser};
+use clap::{ArgGroup, Args};
 
-use provender_server::{AccessOptions, BaseUrl, LogFormat};
+use provender_server::{AccessOptions, BaseUrl, LogFormat, RequiredClaim, SignInOptions};
+use provender_settings::parse_duration;
 
-use crate::commands::serve::sign_in::SignInArgs;
 use crate::session::Session;
 
 const HEADING: &str = "Access and logging";
@@ -41,27 +43,14 @@ pub(super) struct AccessArgs {
     /// Print a line for each request on standard output
     ///
     /// With `json`, the start-up message goes to standard error.
-    #[arg(long, value_name = "FORMAT", help_heading = HEADING)]
-    access_log: Option<LogFormatArg>,
+    #[arg(long, value_name = "FORMAT", value_parser = log_format_parser(), help_heading = HEADING)]
+    pub(super) access_log: Option<LogFormat>,
 
     #[command(flatten)]
     sign_in: SignInArgs,
 }
 
-#[derive(Debug, Clone, Copy, ValueEnum)]
-enum LogFormatArg {
-    Text,
-    Json,
-}
-
 impl AccessArgs {
-    pub(super) fn log_format(&self) -> Option<LogFormat> {
-        self.access_log.map(|format| match format {
-            LogFormatArg::Text => LogFormat::Text,
-            LogFormatArg::Json => LogFormat::Json,
-        })
-    }
-
     pub(super) fn request(&self, session: &Session<'_>) -> AccessOptions {
         let resolve = |file: &PathBuf| session.resolve_path(file);
 
@@ -73,4 +62,64 @@ impl AccessArgs {
             opens_public_packages: self.open_public_packages,
         }
     }
+}
+
+fn log_format_parser() -> impl TypedValueParser<Value = LogFormat> {
+    let format = |name: String| if name == "json" { LogFormat::Json } else { LogFormat::Text };
+    PossibleValuesParser::new(["text", "json"]).map(format)
+}
+
+const DEFAULT_LOGIN_TTL: Duration = Duration::from_hours(24);
+
+#[derive(Debug, Args)]
+#[command(next_help_heading = "Sign-in")]
+struct SignInArgs {
+    /// Require a login, and offer `terraform login` with the accounts of this OIDC issuer
+    ///
+    /// Register `/-/login/callback` of this server as the redirect URL there. Also needs the client
+    /// secret and a signing secret.
+    #[arg(long, value_name = "URL", requires_all = ["oidc_client_id", "oidc_claim"])]
+    #[arg(hide_short_help = true)]
+    oidc_issuer: Option<BaseUrl>,
+
+    /// Client id of this server at the issuer
+    #[arg(long, value_name = "ID", requires = "oidc_issuer", hide_short_help = true)]
+    oidc_client_id: Option<String>,
+
+    /// File with the client secret (or the secret in `PROVENDER_SERVE_OIDC_CLIENT_SECRET`)
+    #[arg(long, value_name = "FILE", requires = "oidc_issuer", hide_short_help = true)]
+    oidc_client_secret_file: Option<PathBuf>,
+
+    /// Claim that a user must have, e.g. `groups=engineering`
+    ///
+    /// Can be repeated: a user needs one of the values for each name.
+    #[arg(long, value_name = "NAME=VALUE", requires = "oidc_issuer", hide_short_help = true)]
+    oidc_claim: Vec<RequiredClaim>,
+
+    /// Scope to request besides `openid`; can be repeated [default: `email`, `profile` and the
+    /// names of the claims, if the issuer lists them]
+    #[arg(long, value_name = "SCOPE", requires = "oidc_issuer", hide_short_help = true)]
+    oidc_scope: Vec<String>,
+
+    /// How long a login lasts [default: 1d]
+    #[arg(long, value_name = "DURATION", value_parser = parse_ttl, requires = "oidc_issuer")]
+    #[arg(hide_short_help = true)]
+    login_ttl: Option<Duration>,
+}
+
+impl SignInArgs {
+    fn options(&self) -> Option<SignInOptions> {
+        Some(SignInOptions {
+            issuer: self.oidc_issuer.clone()?,
+            client_id: self.oidc_client_id.clone()?,
+            claims: self.oidc_claim.clone(),
+            scopes: self.oidc_scope.clone(),
+            ttl: self.login_ttl.unwrap_or(DEFAULT_LOGIN_TTL),
+        })
+    }
+}
+
+fn parse_ttl(text: &str) -> Result<Duration, String> {
+    let ttl = parse_duration(text)?;
+    if ttl.is_zero() { Err("a login must last some time, e.g. `8h`".to_owned()) } else { Ok(ttl) }
 }

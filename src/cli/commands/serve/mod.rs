@@ -1,8 +1,6 @@
 //! `provender serve`.
 
 mod access;
-mod pull_through;
-mod sign_in;
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -10,12 +8,13 @@ use std::time::Duration;
 
 use clap::Args;
 
+use provender_foundation::address::Hostname;
 use provender_foundation::diagnostic::Diagnostic;
-use provender_server::{LogFormat, ServeRequest, TlsFiles, serve};
+use provender_server::{LogFormat, PullThroughRequest, ServeRequest, TlsFiles, serve};
+use provender_settings::parse_duration;
 
 use crate::args::parse_size;
 use crate::commands::serve::access::AccessArgs;
-use crate::commands::serve::pull_through::PullThroughArgs;
 use crate::interrupt::{OnHangup, wait_for_signal};
 use crate::output::print_server_start;
 use crate::serve_variables::{empty_serve_variables, unknown_serve_variables};
@@ -113,12 +112,52 @@ impl ServeArgs {
             tls,
             public_url: self.access.public_url.clone(),
             access: self.access.request(session),
-            access_log: self.access.log_format(),
+            access_log: self.access.access_log,
             keys: self.keys.clone(),
             max_upload_size: self.max_upload_size,
             has_public_fallback: self.public_fallback,
             pull: self.pull.request(),
             unused_variables: unused_variables.into_iter().map(str::to_owned).collect(),
+        }
+    }
+}
+
+#[derive(Debug, Args)]
+#[command(next_help_heading = "Pull-through")]
+struct PullThroughArgs {
+    /// Add requested packages to the mirror, from the two public registries and `github.com`
+    #[arg(long)]
+    pull_through: bool,
+
+    /// Also pull from this registry or git server; implies `--pull-through`
+    ///
+    /// The host may be on a private network. It gets this machine's token or login only with
+    /// `--allow-host`. Can be repeated.
+    #[arg(long, value_name = "HOST[:PORT]")]
+    upstream: Vec<Hostname>,
+
+    /// Pull only from the hosts of `--upstream`
+    #[arg(long, requires = "upstream", hide_short_help = true)]
+    no_default_upstreams: bool,
+
+    /// How long an upstream's version lists are used before it is asked again [default: 5m]
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration, hide_short_help = true)]
+    list_ttl: Option<Duration>,
+
+    /// Keep the mirror's packages within SIZE, e.g. `50GiB`, by evicting the least recently used
+    /// pulled packages [default: no limit]
+    #[arg(long, value_name = "SIZE", value_parser = parse_size, hide_short_help = true)]
+    max_size: Option<u64>,
+}
+
+impl PullThroughArgs {
+    fn request(&self) -> PullThroughRequest {
+        PullThroughRequest {
+            is_explicit: self.pull_through,
+            upstreams: self.upstream.clone(),
+            has_default_upstreams: !self.no_default_upstreams,
+            list_ttl: self.list_ttl,
+            max_size: self.max_size,
         }
     }
 }

@@ -8,7 +8,7 @@ use crate::output::error_report::ErrorReport;
 use crate::output::lines::Lines;
 use crate::output::text::findings::finding_lines;
 use crate::output::text::summary::{module_count, package_ids};
-use crate::output::{Format, Printer, Report, stdout_width};
+use crate::output::{Printer, Report, stdout_width};
 
 impl Report for CheckReport {
     fn replaces_changes(&self) -> bool {
@@ -24,7 +24,7 @@ impl Report for CheckReport {
     }
 
     /// Markdown is the only other format of `check`.
-    fn print_as(&self, _: Format, printer: &Printer) {
+    fn print_third_format(&self, printer: &Printer) {
         printer.output(markdown_lines(self));
     }
 

@@ -6,8 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
-use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::diagnostic::UserDisplay;
+use provender_foundation::diagnostic::{Diagnostic, UserDisplay};
 use provender_packages::report::{
     Action, Finding, FindingKind, Summary, VerifiedAgainst, VerifyReport, format_bytes, pluralize,
 };
@@ -39,10 +38,8 @@ impl Report for VerifyReport {
             return;
         }
 
-        let width = stdout_width();
-        let mut lines = finding_lines(&findings, width);
-        lines.extend(message_lines("", &verification_line(self), width));
-        printer.result(lines);
+        printer.result(finding_lines(&findings, stdout_width()));
+        printer.messages([verification_line(self)]);
     }
 
     fn errors(&self) -> Vec<Diagnostic> {

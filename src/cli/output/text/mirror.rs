@@ -19,8 +19,8 @@ use provender_protocols::signature::Verdict;
 use provender_server::SettingsReport;
 
 use crate::output::abbreviation::{is_verbose, join_at_most};
+use crate::output::changes::describe_verdict;
 use crate::output::lines::Lines;
-use crate::output::progress::describe_verdict;
 use crate::output::table::{Detail, Table, shows_everything};
 use crate::output::text::omitted::{omitted_lines, skipped_match_lines};
 use crate::output::text::summary::{SummaryFormat, plan_lines, update_lines};

@@ -1,16 +1,16 @@
 //! The text form of each command's report. Most files are named after their command. `outcomes` and
-//! `summary` serve `install`, `lock` and `mirror`; `findings` serves `verify`; and `credentials`
-//! serves `login`, `logout` and `auth`.
+//! `summary` serve `install`, `lock` and `mirror`; `findings` serves `verify`; `lookup`
+//! serves `versions` and `explain`; and `credentials` serves `login`, `logout` and `auth`.
 
 mod cache;
 mod check;
 mod credentials;
 mod diff;
 mod exec;
-mod explain;
 mod findings;
 mod inverted_tree;
 mod list;
+mod lookup;
 mod mermaid;
 mod mirror;
 mod omitted;
@@ -23,9 +23,7 @@ mod summary;
 mod tree;
 mod tree_report;
 mod upgrade;
-mod versions;
 
-pub(super) use diff::{change_mark, describe_content, platforms_sentence};
 pub(crate) use mirror::{confirm_delete, confirm_digest, confirm_prune};
 pub(crate) use publish::confirm_keys;
 pub(crate) use serve::print_server_start;

@@ -8,12 +8,10 @@ use crate::output::markdown::{ReleaseDetails, changes_table};
 use crate::output::reasons::{fact_lines, in_roots};
 use crate::output::text::summary::SummaryFormat;
 use crate::output::wrap::message_lines;
-use crate::output::{Format, Lines, Printer, Report, stdout_width};
+use crate::output::{Lines, Printer, Report, stdout_width};
 
+/// Has only a summary, because the printer has already listed the changed packages.
 impl Report for Summary {
-    /// Prints nothing, because the printer has already listed the changed packages.
-    fn print_text(&self, _: &Printer) {}
-
     fn print_summary(&self, printer: &Printer) {
         printer.summary(SummaryFormat::Packages.lines(self));
     }
@@ -24,8 +22,6 @@ impl Report for Summary {
 }
 
 impl Report for RunSummary {
-    fn print_text(&self, _: &Printer) {}
-
     fn print_summary(&self, printer: &Printer) {
         printer.summary(SummaryFormat::Packages.roots_lines(self, printer.verbosity()));
     }
@@ -102,7 +98,7 @@ impl Report for LockReport {
     }
 
     /// Markdown is the only other format of `lock`.
-    fn print_as(&self, _: Format, printer: &Printer) {
+    fn print_third_format(&self, printer: &Printer) {
         printer.output(changes_table(&self.changes, ReleaseDetails::Shown));
     }
 

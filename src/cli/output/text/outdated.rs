@@ -10,11 +10,9 @@ use provender_project::Release;
 use provender_upgrade::{HeldBackRelease, OutdatedReport, UpgradeBlocker, UpgradeCandidates};
 
 use crate::output::abbreviation::{format_long_list, is_verbose};
-use crate::output::lines::Lines;
 use crate::output::markdown::candidates_table;
 use crate::output::table::{Detail, Table};
-use crate::output::wrap::message_lines;
-use crate::output::{Format, Printer, Report, format_list, format_roots, stdout_width};
+use crate::output::{Printer, Report, format_list, format_roots};
 
 /// How many reasons are shown for one release without `-v`.
 const MAX_REASONS: usize = 3;
@@ -28,17 +26,19 @@ impl Report for OutdatedReport {
             return;
         }
 
-        let is_recursive = self.rows.iter().any(|row| row.root.is_some());
-        printer.result(OutdatedTable { shows_all: self.shows_all, is_recursive }.render(self));
+        let visible = visible_rows(self);
+        if !visible.is_empty() {
+            let is_recursive = self.rows.iter().any(|row| row.root.is_some());
+            let table = Detail::fitting_table(|detail| build_table(&visible, is_recursive, detail));
+            printer.result(table.render_fitted(&["address"]));
+        }
+        printer.messages(sentences(self));
     }
 
     /// Markdown is the only other format of `outdated`. The sentences quote registries, and so go
     /// to stderr.
-    fn print_as(&self, _: Format, printer: &Printer) {
-        let table = OutdatedTable { shows_all: self.shows_all, is_recursive: true };
-        let visible: Vec<_> = self.rows.iter().filter(|row| table.shows(row)).collect();
-
-        let groups: Vec<_> = group_rows(&visible, Detail::Full).into_values().collect();
+    fn print_third_format(&self, printer: &Printer) {
+        let groups: Vec<_> = group_rows(&visible_rows(self), Detail::Full).into_values().collect();
         printer.output(candidates_table(&groups));
         printer.note_result(sentences(self));
     }
@@ -48,68 +48,45 @@ impl Report for OutdatedReport {
     }
 }
 
-/// Which rows to show, and how.
-struct OutdatedTable {
-    /// Whether to also show the dependencies that are up to date or not checked.
-    shows_all: bool,
-    /// Whether the run may have several root modules, which are then counted. With `-v`, they and
-    /// their module calls are named.
-    is_recursive: bool,
+/// The rows that have news, or with `--all`, every row.
+fn visible_rows(report: &OutdatedReport) -> Vec<&UpgradeCandidates> {
+    report.rows.iter().filter(|row| report.shows_all || has_news(row)).collect()
 }
 
-impl OutdatedTable {
-    fn render(&self, report: &OutdatedReport) -> Lines {
-        let visible: Vec<_> = report.rows.iter().filter(|row| self.shows(row)).collect();
-        let mut text = if visible.is_empty() { Lines::default() } else { self.table(&visible) };
+fn has_news(row: &UpgradeCandidates) -> bool {
+    let is_prerelease = row.current.as_ref().is_some_and(|release| release.version.is_prerelease());
 
-        for sentence in sentences(report) {
-            text.extend(message_lines("", &sentence, stdout_width()));
+    is_outdated(row)
+        || row.changes_version()
+        || row.has_new_major()
+        || row.held_back.is_some()
+        || row.deprecation.is_some()
+        || (is_prerelease && row.newer_prerelease > row.current)
+}
+
+/// If the run `is_recursive`, its root modules are counted. With `-v`, they and their module calls
+/// are named.
+fn build_table(rows: &[&UpgradeCandidates], is_recursive: bool, detail: Detail) -> Table {
+    let has_modules = rows.iter().any(|row| row.id.key().is_some());
+    let shows_calls = has_modules && detail == Detail::Full && (!is_recursive || is_verbose());
+    let mut headers = vec!["address", "current", "allowed", "compatible", "newest"];
+    headers.extend(shows_calls.then_some("module"));
+    headers.extend(is_recursive.then_some("roots"));
+
+    let mut table = Table::new(&headers);
+    for ((address, versions, newest), group) in group_rows(rows, detail) {
+        let mut cells = vec![address];
+        for version in versions {
+            cells.push(version.as_ref().map_or_else(|| "-".to_owned(), Release::to_string));
         }
+        cells.push(newest);
 
-        text
+        cells.extend(shows_calls.then(|| calls_cell(&group)));
+        cells.extend(is_recursive.then(|| roots_cell(&group)));
+        table.add_row(cells);
     }
 
-    fn shows(&self, row: &UpgradeCandidates) -> bool {
-        let is_prerelease =
-            row.current.as_ref().is_some_and(|release| release.version.is_prerelease());
-
-        self.shows_all
-            || is_outdated(row)
-            || row.changes_version()
-            || row.has_new_major()
-            || row.held_back.is_some()
-            || row.deprecation.is_some()
-            || (is_prerelease && row.newer_prerelease > row.current)
-    }
-
-    fn table(&self, rows: &[&UpgradeCandidates]) -> Lines {
-        let table = Detail::fitting_table(|detail| self.build_table(rows, detail));
-        table.render_fitted(&["address"])
-    }
-
-    fn build_table(&self, rows: &[&UpgradeCandidates], detail: Detail) -> Table {
-        let has_modules = rows.iter().any(|row| row.id.key().is_some());
-        let shows_calls =
-            has_modules && detail == Detail::Full && (!self.is_recursive || is_verbose());
-        let mut headers = vec!["address", "current", "allowed", "compatible", "newest"];
-        headers.extend(shows_calls.then_some("module"));
-        headers.extend(self.is_recursive.then_some("roots"));
-
-        let mut table = Table::new(&headers);
-        for ((address, versions, newest), group) in group_rows(rows, detail) {
-            let mut cells = vec![address];
-            for version in versions {
-                cells.push(version.as_ref().map_or_else(|| "-".to_owned(), Release::to_string));
-            }
-            cells.push(newest);
-
-            cells.extend(shows_calls.then(|| calls_cell(&group)));
-            cells.extend(self.is_recursive.then(|| roots_cell(&group)));
-            table.add_row(cells);
-        }
-
-        table
-    }
+    table
 }
 
 /// The address, the current, allowed and compatible version, and the cell of the newest one.

@@ -47,17 +47,12 @@ impl Report for MigrationReport {
     }
 
     fn print_summary(&self, printer: &Printer) {
-        let dry_run = match self {
-            Self::Package(moved) => {
-                printer.summary(package_line(moved));
-                moved.dry_run
-            }
-            Self::Matches(moved) => {
-                printer.summary(match_lines(moved));
-                moved.dry_run
-            }
+        let (lines, dry_run) = match self {
+            Self::Package(moved) => (Lines::from(package_line(moved)), moved.dry_run),
+            Self::Matches(moved) => (match_lines(moved), moved.dry_run),
         };
 
+        printer.summary(lines);
         if dry_run {
             printer.note(DRY_RUN_NOTE);
         }

@@ -12,7 +12,7 @@ use provender_packages::report::{
 use provender_project::RunSummary;
 
 use crate::output::abbreviation::unversioned_source;
-use crate::output::changes::ModulePackageKey;
+use crate::output::changes::{ModulePackageKey, action_verb};
 use crate::output::error_report::ErrorReport;
 use crate::output::lines::Lines;
 use crate::output::printer::Verbosity;
@@ -29,17 +29,18 @@ pub(crate) enum SummaryFormat {
     Packages,
 }
 
-const ACTIONS: [(Action, &str); 10] = [
-    (Action::Installed, "installed"),
-    (Action::Mirrored, "mirrored"),
-    (Action::Locked, "locked"),
-    (Action::WouldFetch, "would fetch"),
-    (Action::WouldInstall, "would install"),
-    (Action::WouldLock, "would lock"),
-    (Action::Kept, "kept"),
-    (Action::Skipped, "skipped"),
-    (Action::Removed, "removed"),
-    (Action::WouldRemove, "would remove"),
+/// The actions that a summary counts, in its order.
+const ACTIONS: [Action; 10] = [
+    Action::Installed,
+    Action::Mirrored,
+    Action::Locked,
+    Action::WouldFetch,
+    Action::WouldInstall,
+    Action::WouldLock,
+    Action::Kept,
+    Action::Skipped,
+    Action::Removed,
+    Action::WouldRemove,
 ];
 
 impl SummaryFormat {
@@ -58,11 +59,8 @@ impl SummaryFormat {
         let mut lines = Lines::default();
         if verbosity >= Verbosity::Verbose {
             for root in &tree.roots {
-                lines.push(format!(
-                    "`{}`: {}",
-                    root.name,
-                    join_parts(&self.parts(&[&root.summary]))
-                ));
+                let parts = self.parts(&[&root.summary]);
+                lines.push(format!("`{}`: {}", root.name, join_parts(&parts)));
             }
         }
 
@@ -93,7 +91,7 @@ impl SummaryFormat {
     /// The suffix that names the root modules of the first action, and the duration.
     fn location_and_duration(self, roots: &[(Option<&str>, &Summary)]) -> String {
         let is_done = |action: &Action| roots.iter().any(|(_, summary)| has_any(summary, *action));
-        let Some(action) = ACTIONS.iter().map(|(action, _)| *action).find(is_done) else {
+        let Some(action) = ACTIONS.into_iter().find(is_done) else {
             return String::new();
         };
 
@@ -128,14 +126,15 @@ impl SummaryFormat {
     /// The phrases of the summary line: one for each action, and one for the failures. A package
     /// that several root modules share counts once.
     fn parts(self, summaries: &[&Summary]) -> Vec<String> {
-        let part = |(action, verb): &(Action, &str)| {
-            let modules = Some(module_count(summaries, *action)).filter(|count| *count > 0);
+        let part = |action: Action| {
+            let modules = Some(module_count(summaries, action)).filter(|count| *count > 0);
             let modules = modules.map(|count| pluralize(count, "module"));
             let counts: Vec<String> =
-                self.package_count(summaries, *action).into_iter().chain(modules).collect();
-            (!counts.is_empty()).then(|| format!("{verb} {}", counts.join(" and ")))
+                self.package_count(summaries, action).into_iter().chain(modules).collect();
+            (!counts.is_empty())
+                .then(|| format!("{} {}", action_verb(action), counts.join(" and ")))
         };
-        let mut parts: Vec<String> = ACTIONS.iter().filter_map(part).collect();
+        let mut parts: Vec<String> = ACTIONS.into_iter().filter_map(part).collect();
 
         let errors = summaries.iter().flat_map(|summary| summary.errors());
         let failed = ErrorReport::deduplicate(errors).len();

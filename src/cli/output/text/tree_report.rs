@@ -6,7 +6,7 @@ use provender_upgrade::TreeReport;
 use crate::output::text::inverted_tree::inverted_tree_lines;
 use crate::output::text::mermaid::mermaid_lines;
 use crate::output::text::tree::tree_lines;
-use crate::output::{Format, Printer, Report};
+use crate::output::{Printer, Report};
 
 impl Report for TreeReport {
     fn print_text(&self, printer: &Printer) {
@@ -17,7 +17,7 @@ impl Report for TreeReport {
     }
 
     /// Mermaid is the only other format of `tree`.
-    fn print_as(&self, _: Format, printer: &Printer) {
+    fn print_third_format(&self, printer: &Printer) {
         printer.output(mermaid_lines(&self.trees));
     }
 

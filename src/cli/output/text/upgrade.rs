@@ -10,13 +10,13 @@ use provender_upgrade::{
     ConstraintChange, EditedFile, UpgradeCandidates, UpgradeGoal, UpgradeReport,
 };
 
+use crate::output::Report;
 use crate::output::abbreviation::{format_long_list, is_verbose};
 use crate::output::lines::{Lines, sanitize_line};
 use crate::output::markdown::{ReleaseDetails, changes_table, held_back_list};
 use crate::output::printer::Printer;
-use crate::output::text::diff::{change_mark, describe_change};
 use crate::output::text::outdated::{held_back_sentences, unchecked_lines};
-use crate::output::{Format, Report};
+use crate::output::version_change::{change_mark, describe_change};
 
 /// How many edited files are named without `-v`. More are only counted.
 const MAX_NAMED_FILES: usize = 3;
@@ -48,7 +48,7 @@ impl Report for UpgradeReport {
     }
 
     /// Markdown is the only other format of `upgrade`.
-    fn print_as(&self, _: Format, printer: &Printer) {
+    fn print_third_format(&self, printer: &Printer) {
         print_blockers(self, printer);
         printer.note_result(result_lines(self));
 

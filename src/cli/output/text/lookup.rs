@@ -1,11 +1,40 @@
-//! The text output of `explain`.
+//! The text output of `versions` and `explain`.
 
 use provender_foundation::diagnostic::{Diagnostic, UserDisplay as _};
 use provender_packages::provider::ExplainedMethod;
 use provender_packages::report::pluralize;
-use provender_project::{ExplainReport, HostReport};
+use provender_project::{ExplainReport, HostReport, VersionRow, VersionsReport};
+use provender_settings::format_utc_minute;
 
-use crate::output::{Lines, Printer, Report};
+use crate::output::{Lines, Printer, Report, Table, format_list};
+
+impl Report for VersionsReport {
+    fn print_text(&self, printer: &Printer) {
+        let (Self::Provider { versions, .. }
+        | Self::Module { versions, .. }
+        | Self::Repository { versions, .. }) = self;
+        let is_provider = matches!(self, Self::Provider { .. });
+        let has_dates = versions.iter().any(|row| row.released.is_some());
+
+        let mut header = vec!["version"];
+        header.extend(has_dates.then_some("released"));
+        if is_provider {
+            header.extend(["protocols", "platforms"]);
+        }
+
+        let mut table = Table::new(&header);
+        for VersionRow { version, released, protocols, platforms } in versions {
+            let mut cells = vec![version.clone()];
+            cells.extend(has_dates.then(|| released.map(format_utc_minute).unwrap_or_default()));
+            if is_provider {
+                cells.extend([format_list(protocols), format_list(platforms)]);
+            }
+            table.add_row(cells);
+        }
+
+        printer.output(table.render());
+    }
+}
 
 impl Report for ExplainReport {
     fn print_text(&self, printer: &Printer) {

@@ -1,17 +1,19 @@
-//! `provender mirror prune`.
+//! `provender mirror prune` and `mirror delete`, which remove versions after a confirmation.
 
 use std::time::Duration;
 
 use clap::Args;
+use futures_util::future::BoxFuture;
 
 use provender_foundation::diagnostic::Diagnostic;
 use provender_mirror::list::ListedEntry;
+use provender_mirror::publish::{DeleteReport, DeleteRequest, delete};
 use provender_mirror::{Confirmation, PruneReport, PruneRequest};
 use provender_settings::parse_duration;
 
-use crate::args::{MirrorOperand, PreviewArgs};
+use crate::args::{MirrorArg, MirrorOperand, PreviewArgs, write_mode};
 use crate::commands::mirror::args::{TargetArgs, update_mode};
-use crate::output::{confirm_prune, is_interactive};
+use crate::output::{confirm_delete, confirm_prune, is_interactive};
 use crate::session::{CommandOptions, Session};
 
 const DAY: Duration = Duration::from_hours(24);
@@ -75,14 +77,6 @@ impl PruneArgs {
 
     pub(super) async fn run(&self, session: &Session<'_>) -> Result<PruneReport, Diagnostic> {
         let ask = |entries: &[ListedEntry]| confirm_prune(&session.printer, entries);
-        let confirmation = if self.yes {
-            Confirmation::Given
-        } else if is_interactive() {
-            Confirmation::Ask(&ask)
-        } else {
-            Confirmation::Unavailable
-        };
-
         let request = PruneRequest {
             mirror: self.mirror.location(),
             keep: self.keep.targets(),
@@ -91,7 +85,7 @@ impl PruneArgs {
             allow_empty: self.allow_empty,
             include_adopted: self.include_adopted,
             mode: update_mode(self.preview),
-            confirmation,
+            confirmation: confirmation(self.yes, &ask),
         };
         Box::pin(provender_mirror::prune(session, &request)).await
     }
@@ -104,5 +98,50 @@ fn parse_unused_for(text: &str) -> Result<Duration, String> {
         Ok(duration)
     } else {
         Err("a mirror records use by day; write at least `1d`, or `0` to ignore all use".to_owned())
+    }
+}
+
+#[derive(Debug, Args)]
+pub(super) struct DeleteArgs {
+    /// Provider or module with `@VERSION`, or a source as `mirror list` shows it
+    #[arg(value_name = "ADDRESS")]
+    release: String,
+
+    #[command(flatten)]
+    location: MirrorArg,
+
+    /// Delete without asking; required without a terminal
+    #[arg(short, long)]
+    yes: bool,
+
+    /// Check that the package is published or denied, and delete nothing
+    #[arg(long)]
+    dry_run: bool,
+}
+
+impl DeleteArgs {
+    pub(super) async fn run(&self, session: &Session<'_>) -> Result<DeleteReport, Diagnostic> {
+        let ask = |entries: &[ListedEntry]| confirm_delete(&session.printer, entries);
+        let request = DeleteRequest {
+            release: &self.release,
+            mirror: self.location.mirror.as_deref(),
+            mode: write_mode(self.dry_run),
+            confirmation: confirmation(self.yes, &ask),
+        };
+        Box::pin(delete(session, &request)).await
+    }
+}
+
+/// How a removal is confirmed: by `--yes`, or else by `ask` if there is a terminal.
+fn confirmation(
+    yes: bool,
+    ask: &dyn Fn(&[ListedEntry]) -> BoxFuture<'static, bool>,
+) -> Confirmation<'_> {
+    if yes {
+        Confirmation::Given
+    } else if is_interactive() {
+        Confirmation::Ask(ask)
+    } else {
+        Confirmation::Unavailable
     }
 }

@@ -1,4 +1,5 @@
-//! The top level of the JSON document, which is the same for all commands.
+//! The top level of the JSON document, which is the same for all commands. `cli::json_reference`
+//! describes its fields for users.
 
 use schemars::JsonSchema;
 use serde::Serialize;

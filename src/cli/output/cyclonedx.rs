@@ -22,36 +22,34 @@ use crate::output::{Printer, Report};
 /// The `bom-ref` of the top-level component, which stands for the whole configuration.
 const SUBJECT: &str = "subject";
 
-/// The packages of root modules, printed as an SBOM.
-pub(crate) struct SbomReport(pub(crate) InventoryReport);
-
-impl Serialize for SbomReport {
+impl Serialize for Sbom {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        Sbom::new(&self.0.inventories).to_json().serialize(serializer)
+        self.to_json().serialize(serializer)
     }
 }
 
-impl Report for SbomReport {
+impl Report for Sbom {
     /// Prints the JSON document, because an SBOM has no text form.
     fn print_text(&self, printer: &Printer) {
-        if self.0.failures.is_empty() {
+        if self.failures.is_empty() {
             printer.json(self);
         }
     }
 
     fn errors(&self) -> Vec<Diagnostic> {
-        self.0.failures.clone()
+        self.failures.clone()
     }
 }
 
 /// The components of root modules and their dependencies, by `bom-ref`. Root modules share the
 /// component of a package.
 #[derive(Debug, Default)]
-struct Sbom {
+pub(crate) struct Sbom {
     components: BTreeMap<String, Component>,
     dependencies: BTreeMap<String, BTreeSet<String>>,
     /// The `bom-ref`s of the components whose dependencies are not all known.
     incomplete: BTreeSet<String>,
+    failures: Vec<Diagnostic>,
 }
 
 #[derive(Debug, Default, Serialize)]
@@ -88,9 +86,9 @@ struct Property {
 impl Sbom {
     /// Builds the SBOM for these root modules. A root module without a name is itself the top-level
     /// component.
-    fn new(inventories: &[PackageInventory]) -> Self {
-        let mut sbom = Self::default();
-        for inventory in inventories {
+    pub(crate) fn new(report: InventoryReport) -> Self {
+        let mut sbom = Self { failures: report.failures, ..Self::default() };
+        for inventory in &report.inventories {
             sbom.add_root(inventory);
         }
         sbom

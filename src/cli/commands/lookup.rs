@@ -1,14 +1,36 @@
-//! `provender explain`.
+//! `provender versions` and `provender explain`, which ask the sources about one address.
 
 use clap::Args;
 
 use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::context::Recursion;
-use provender_project::{ExplainReport, explain_provider};
+use provender_project::{ExplainReport, VersionsReport, available_versions, explain_provider};
 
 use crate::args::SourceArgs;
 use crate::session::{CommandOptions, Session};
+
+#[derive(Debug, Args)]
+pub(crate) struct VersionsArgs {
+    /// Provider `[HOST/]NAMESPACE/TYPE[@CONSTRAINT]`, module
+    /// `[HOST/]NAMESPACE/NAME/SYSTEM[@CONSTRAINT]` or git repository `REPOSITORY[@CONSTRAINT]`
+    #[arg(value_name = "ADDRESS")]
+    pub(crate) address: String,
+
+    /// The mirror to read
+    #[command(flatten)]
+    pub(crate) source: SourceArgs,
+}
+
+impl VersionsArgs {
+    pub(crate) fn options(&self) -> CommandOptions<'_> {
+        CommandOptions { source: self.source.source(), ..CommandOptions::default() }
+    }
+
+    pub(crate) async fn run(&self, session: &Session<'_>) -> Result<VersionsReport, Diagnostic> {
+        available_versions(session, &self.address).await
+    }
+}
 
 #[derive(Debug, Args)]
 pub(crate) struct ExplainArgs {
