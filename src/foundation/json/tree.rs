@@ -101,6 +101,11 @@ impl JsonTree {
         }
     }
 
+    /// The members, if this is an object.
+    pub fn as_object(&self) -> Option<&BTreeMap<String, Self>> {
+        if let Self::Object(members) = self { Some(members) } else { None }
+    }
+
     /// Prints the value, indented by two spaces and without a final line break.
     pub fn render(&self) -> String {
         escape_like_go(&serde_json::to_string_pretty(self).expect("literals are valid JSON"))

@@ -89,7 +89,7 @@ impl BucketStore {
             store: store.map_err(|error| config_error(location.kind, &url, &error))?,
             location,
             uploader: Uploader::default(),
-            stall_timeout: http.timeouts().stall,
+            stall_timeout: http.stall_timeout(),
             scratch: RemoteStagingDir::create_in(temp_dir)?,
             has_conditional_puts: OnceCell::new(),
             is_full: AtomicBool::new(false),

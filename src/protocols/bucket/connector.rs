@@ -34,9 +34,8 @@ use provender_foundation::secret::{RedactedUrl, Secret};
 use provender_foundation::task::WaitGuard;
 
 use crate::http::{
-    AttemptError, Client, HttpError, MIN_UPLOAD_BYTES_PER_SEC, ProxyUrl, SpecifiedBy,
-    TransportErrorKind, is_https_or_loopback, is_metadata_url, is_transient_status, name_proxy,
-    receive_with_timeout,
+    Client, HttpError, MIN_UPLOAD_BYTES_PER_SEC, Pool, ProxyUrl, SpecifiedBy, TransportErrorKind,
+    is_https_or_loopback, is_metadata_url, is_transient_status, name_proxy, receive_with_timeout,
 };
 
 /// The timeout for a request to an instance metadata endpoint. It is short, because the endpoint
@@ -77,8 +76,7 @@ pub(super) async fn send_login_request(
     client: Client,
     request: HttpRequest,
 ) -> Result<HttpResponse, HttpError> {
-    let service = Service { client, allows_http: true };
-    service.send(request).await.map_err(|error| error.into_error(1))
+    Service { client, allows_http: true }.send(request).await
 }
 
 impl HttpConnector for BucketConnector {
@@ -96,10 +94,9 @@ impl HttpService for Service {
         let asks_azure_identity = request.headers().contains_key(AZURE_IDENTITY_HEADER);
         let _waiting =
             WaitGuard::new(format!("waiting for {}", request.uri().host().unwrap_or_default()));
-        let response = self.send(request).await.map_err(|error| {
-            let error = error.into_error(1);
-            StoreHttpError::new(store_error_kind(&error), error)
-        })?;
+        let response = self.send(request).await;
+        let response =
+            response.map_err(|error| StoreHttpError::new(store_error_kind(&error), error))?;
 
         if asks_azure_identity && is_identity_pending(response.status()) {
             // The library retries errors of this kind.
@@ -148,13 +145,13 @@ async fn with_failing_body(response: HttpResponse) -> Result<HttpResponse, Store
 }
 
 impl Service {
-    async fn send(&self, request: HttpRequest) -> Result<HttpResponse, AttemptError> {
+    async fn send(&self, request: HttpRequest) -> Result<HttpResponse, HttpError> {
         let (head, body) = request.into_parts();
         let url = head.uri.to_string().parse::<Url>();
         let url = url.map_err(|error| HttpError::Setup { source: error.into() })?;
 
         if !self.allows_http && !is_https_or_loopback(&url) {
-            return Err(HttpError::InsecureBucketUrl { url: RedactedUrl::new(&url) }.into());
+            return Err(HttpError::InsecureBucketUrl { url: RedactedUrl::new(&url) });
         }
         let client = &self.client;
         check_metadata_access(client, &url)?;
@@ -166,11 +163,10 @@ impl Service {
         let timeout = if is_probe {
             METADATA_TIMEOUT
         } else {
-            client.timeouts().response_head + Duration::from_secs(size / MIN_UPLOAD_BYTES_PER_SEC)
+            client.options().head_timeout() + Duration::from_secs(size / MIN_UPLOAD_BYTES_PER_SEC)
         };
 
-        let http_client =
-            client.client_for(client.package_pool(), &url, client.specified_by()).await?;
+        let http_client = client.client_for(Pool::Packages, &url, client.specified_by()).await?;
         tracing::info!("{} `{}`", head.method, RedactedUrl::new(&url));
 
         // Collect the secrets before the request is consumed. An error response may repeat them
@@ -183,20 +179,16 @@ impl Service {
 
         let pending = http_client.request(head.method, url.clone()).headers(head.headers);
         let pending = pending.body(reqwest::Body::wrap(body)).send();
-        let response =
-            match receive_with_timeout(pending, &url, TransportErrorKind::Stalled, timeout).await {
-                // Outside a cloud, nothing responds at this address. That means that there are no
-                // credentials, and is not a network failure to retry.
-                Err(error) if is_probe => {
-                    tracing::info!(
-                        "no credentials from `{}`: {}",
-                        RedactedUrl::new(&url),
-                        error.reason()
-                    );
-                    return Err(HttpError::NoBucketCredentials.into());
-                }
-                response => name_proxy(response, client, &url).await?,
-            };
+        let response = match receive_with_timeout(pending, &url, timeout).await {
+            // Outside a cloud, nothing responds at this address. That means that there are no
+            // credentials, and is not a network failure to retry.
+            Err(error) if is_probe => {
+                let url = RedactedUrl::new(&url);
+                tracing::info!("no credentials from `{url}`: {}", error.reason());
+                return Err(HttpError::NoBucketCredentials);
+            }
+            response => name_proxy(response, client, &url).await?,
+        };
 
         let status = response.status();
         let headers = response.headers().clone();
@@ -207,19 +199,19 @@ impl Service {
         let is_retried = is_transient_status(status.as_u16())
             || (asks_azure_identity && is_identity_pending(status));
         if is_metadata_url(&url) && !status.is_success() && !is_retried {
-            return Err(HttpError::NoBucketCredentials.into());
+            return Err(HttpError::NoBucketCredentials);
         }
 
         // S3 redirects a request for the wrong region, and names the right one in this header.
         if status.is_redirection() {
             let region = headers.get("x-amz-bucket-region").and_then(|value| value.to_str().ok());
-            return Err(HttpError::BucketRedirect { region: region.map(str::to_owned) }.into());
+            return Err(HttpError::BucketRedirect { region: region.map(str::to_owned) });
         }
 
         // Only objects are streamed. The library would read any other body into memory without a
         // limit (promise 8).
         let body = if is_get && status.is_success() && !is_listing(&url) {
-            stream_body(response, url, client.timeouts().stall)
+            stream_body(response, url, client.stall_timeout())
         } else {
             let text = self.read(response, &url).await?;
             if status.is_success() && !is_error_document(&text) {
@@ -237,17 +229,12 @@ impl Service {
 
     /// Reads a response body up to [`MAX_RESPONSE_SIZE`], because `object_store` would read it
     /// without a limit.
-    async fn read(&self, mut response: Response, url: &Url) -> Result<String, AttemptError> {
-        let stall_timeout = self.client.timeouts().stall;
-        let too_large = || {
-            HttpError::TooLarge { url: RedactedUrl::new(url), max_size: MAX_RESPONSE_SIZE }.into()
-        };
+    async fn read(&self, mut response: Response, url: &Url) -> Result<String, HttpError> {
+        let stall_timeout = self.client.stall_timeout();
+        let too_large = || HttpError::too_large(url, MAX_RESPONSE_SIZE);
 
         let mut body = Vec::new();
-        while let Some(chunk) =
-            receive_with_timeout(response.chunk(), url, TransportErrorKind::Stalled, stall_timeout)
-                .await?
-        {
+        while let Some(chunk) = receive_with_timeout(response.chunk(), url, stall_timeout).await? {
             body.extend_from_slice(&chunk);
             if body.len() as u64 > MAX_RESPONSE_SIZE {
                 return Err(too_large());
@@ -328,13 +315,11 @@ pub(super) fn check_metadata_access(client: &Client, url: &Url) -> Result<(), Ht
 /// The body of an object, which fails if the server sends nothing for `stall_timeout`.
 fn stream_body(response: Response, url: Url, stall_timeout: Duration) -> HttpResponseBody {
     let frames = stream::try_unfold((response, url), move |(mut response, url)| async move {
-        let kind = TransportErrorKind::Stalled;
-        let chunk = receive_with_timeout(response.chunk(), &url, kind, stall_timeout).await?;
+        let chunk = receive_with_timeout(response.chunk(), &url, stall_timeout).await?;
         Ok(chunk.map(|chunk| (Frame::data(chunk), (response, url))))
     });
-    let frames = frames.map_err(|error: AttemptError| {
-        StoreHttpError::new(HttpErrorKind::Interrupted, error.into_error(1))
-    });
+    let frames =
+        frames.map_err(|error: HttpError| StoreHttpError::new(HttpErrorKind::Interrupted, error));
 
     HttpResponseBody::new(StreamBody::new(frames))
 }
@@ -427,7 +412,7 @@ fn has_valid_continuation_token(listing: &str) -> bool {
 }
 
 /// The text before, inside and after the first XML element with this name.
-fn split_element<'t>(text: &'t str, name: &str) -> Option<(&'t str, &'t str, &'t str)> {
+pub(super) fn split_element<'t>(text: &'t str, name: &str) -> Option<(&'t str, &'t str, &'t str)> {
     let (before, rest) = text.split_once(&format!("<{name}>"))?;
     let (content, after) = rest.split_once(&format!("</{name}>"))?;
     Some((before, content, after))

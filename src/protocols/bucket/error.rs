@@ -5,15 +5,20 @@ use std::error::Error;
 use std::io;
 use std::path::Path;
 
-use provender_foundation::diagnostic::{
-    Classification, Classify, Diagnostic, ErrorKind, with_causes,
-};
+use ErrorKind::{Authentication, NotFound, Remote, Verification};
+
+use provender_foundation::diagnostic::{Classify, Diagnostic, ErrorKind, with_causes};
 use provender_foundation::fs::{DiskError, RemoteIoError};
 
-use crate::bucket::connector::ErrorResponse;
+use crate::bucket::connector::{ErrorResponse, split_element};
 use crate::bucket::location::BucketKind;
 use crate::bucket::transfer::TransferError;
 use crate::http::HttpError;
+
+const BUCKET_HINT: &str = "create the bucket, or correct its name and region";
+const ACCESS_HINT: &str = "the credentials need permission to list the bucket and read its objects, and also to write and delete them for a mirror";
+const REGION_HINT: &str = "use the region of the bucket, in `AWS_REGION` or in the module source";
+const QUOTA_HINT: &str = "raise the quota of the bucket, or delete what is not needed in it";
 
 /// Why a store refuses a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -80,40 +85,27 @@ impl StoreErrorKind {
         }
     }
 
-    fn message(self) -> &'static str {
-        match self {
-            Self::NoSuchObject => "it does not exist",
-            Self::NoSuchBucket => "the bucket does not exist",
-            Self::AccessDenied => "the server denies access",
-            Self::InvalidCredentials => "the server does not accept the credentials",
-            Self::WrongRegion => "the bucket is in another region",
-            Self::QuotaExceeded => "the bucket is full",
-            Self::ServerError => "the server has a problem",
-            Self::InvalidKey => {
-                "it has an object whose name is not a path, such as `a//b` or `../a`"
+    /// The error for a response that has no explanation of its own.
+    fn describe(self, kind: BucketKind) -> RemoteIoError {
+        let (message, error_kind, hint) = match self {
+            Self::NoSuchObject => ("it does not exist", NotFound, None),
+            Self::NoSuchBucket => ("the bucket does not exist", NotFound, Some(BUCKET_HINT)),
+            Self::AccessDenied => ("the server denies access", Authentication, Some(ACCESS_HINT)),
+            Self::InvalidCredentials => {
+                let hint = kind.credentials_hint();
+                ("the server does not accept the credentials", Authentication, Some(hint))
             }
-            Self::Other => "the request failed; `-v` prints why",
-        }
-    }
-
-    fn classify(self, kind: BucketKind) -> Classification {
-        match self {
-            Self::NoSuchObject => ErrorKind::NotFound.into(),
-            Self::NoSuchBucket => {
-                ErrorKind::NotFound.hint("create the bucket, or correct its name and region")
-            }
-            Self::AccessDenied => ErrorKind::Authentication.hint(
-                "the credentials need permission to list the bucket and read its objects, and also to write and delete them for a mirror",
+            Self::WrongRegion => ("the bucket is in another region", Remote, Some(REGION_HINT)),
+            Self::QuotaExceeded => ("the bucket is full", Remote, Some(QUOTA_HINT)),
+            Self::ServerError => ("the server has a problem", Remote, Some("try again later")),
+            Self::InvalidKey => (
+                "it has an object whose name is not a path, such as `a//b` or `../a`",
+                Verification,
+                None,
             ),
-            Self::InvalidCredentials => ErrorKind::Authentication.hint(kind.credentials_hint()),
-            Self::WrongRegion => ErrorKind::Remote
-                .hint("use the region of the bucket, in `AWS_REGION` or in the module source"),
-            Self::QuotaExceeded => ErrorKind::Remote
-                .hint("raise the quota of the bucket, or delete what is not needed in it"),
-            Self::ServerError => ErrorKind::Remote.hint("try again later"),
-            Self::InvalidKey => ErrorKind::Verification.into(),
-            Self::Other => ErrorKind::Remote.into(),
-        }
+            Self::Other => ("the request failed; `-v` prints why", Remote, None),
+        };
+        RemoteIoError { message: message.to_owned(), classification: error_kind.hints(hint) }
     }
 }
 
@@ -231,9 +223,9 @@ fn describe(kind: BucketKind, error: &object_store::Error) -> RemoteIoError {
 
     if let Some(cause) = find_cause::<HttpError>(error) {
         let classification = if matches!(cause, HttpError::NoBucketCredentials) {
-            StoreErrorKind::InvalidCredentials.classify(kind)
+            StoreErrorKind::InvalidCredentials.describe(kind).classification
         } else if matches!(cause, HttpError::BucketRedirect { .. }) {
-            StoreErrorKind::WrongRegion.classify(kind)
+            StoreErrorKind::WrongRegion.describe(kind).classification
         } else {
             cause.classify()
         };
@@ -241,13 +233,13 @@ fn describe(kind: BucketKind, error: &object_store::Error) -> RemoteIoError {
     }
 
     let text = error.to_string();
-    let error_kind = StoreErrorKind::from_error(error);
+    let plain = StoreErrorKind::from_error(error).describe(kind);
     let message = match (parse_error_code(&text), xml_element(&text, "Message")) {
         (Some(code), Some(message)) => format!("the server responded with `{code}`: {message}"),
         (Some(code), None) => format!("the server responded with `{code}`"),
-        (None, _) => error_kind.message().to_owned(),
+        (None, _) => return plain,
     };
-    RemoteIoError { message, classification: error_kind.classify(kind) }
+    RemoteIoError { message, ..plain }
 }
 
 /// The code in the response that an error quotes. A failed deletion has it as `(code: …)`.
@@ -275,8 +267,7 @@ fn find_cause<E: Error + 'static>(error: &object_store::Error) -> Option<&E> {
 /// The first line in the first XML element with this name in an error document. Azure appends lines
 /// with a request id.
 fn xml_element<'t>(text: &'t str, name: &str) -> Option<&'t str> {
-    let (_, rest) = text.split_once(&format!("<{name}>"))?;
-    let (value, _) = rest.split_once(&format!("</{name}>"))?;
+    let (_, value, _) = split_element(text, name)?;
     let line = value.lines().next()?.trim();
     (line.len() < 300 && !line.contains(char::is_control)).then_some(line)
 }

@@ -132,7 +132,7 @@ impl BucketSettings {
             if !name.starts_with(prefix) || self.is_unused(name) {
                 continue;
             }
-            check_variable(&(name, value))?;
+            check_variable(name, value)?;
 
             let key = match name.as_str() {
                 // Terraform and OpenTofu read this variable, but `object_store` has another name
@@ -259,7 +259,7 @@ impl BucketLocation {
     ) -> object_store::Result<Arc<dyn ObjectStore>> {
         let http = settings.client(self.kind, http)?;
         let connector = BucketConnector(http.clone());
-        let retry = retry_config(http.retry_delay());
+        let retry = retry_config(http.options().retry_delay);
 
         Ok(match self.kind {
             BucketKind::S3 => {
@@ -295,7 +295,7 @@ impl BucketLocation {
             BucketKind::Azure => {
                 let mut builder = MicrosoftAzureBuilder::new();
                 if let Some(endpoint) = settings.variables.get(environment::IDENTITY_ENDPOINT) {
-                    check_variable(&(environment::IDENTITY_ENDPOINT, endpoint))?;
+                    check_variable(environment::IDENTITY_ENDPOINT, endpoint)?;
                     builder = builder.with_msi_endpoint(endpoint);
                 }
                 for (key, value) in settings.options("AZURE_")? {
@@ -311,7 +311,7 @@ impl BucketLocation {
 
 /// Refuses values that the library cannot use, and names their variable: an endpoint that is not a
 /// URL, a region that does not fit into one, or a key that is not a valid header value.
-fn check_variable((name, value): &(&str, &str)) -> object_store::Result<()> {
+fn check_variable(name: &str, value: &str) -> object_store::Result<()> {
     /// Endpoint variables that [`environment`] does not list.
     const ENDPOINT_VARIABLES: [&str; 4] = [
         "AWS_ENDPOINT_URL_STS",
@@ -329,10 +329,11 @@ fn check_variable((name, value): &(&str, &str)) -> object_store::Result<()> {
     ];
 
     let mut endpoints = ENDPOINT_VARIABLES.iter().chain(&environment::AWS_ENDPOINTS);
-    let is_endpoint = [environment::GOOGLE_BASE_URL, environment::IDENTITY_ENDPOINT].contains(name)
-        || endpoints.any(|endpoint| endpoint == name);
-    let is_region = [environment::AWS_REGION, environment::AWS_DEFAULT_REGION].contains(name);
-    let is_key = HEADER_VARIABLES.contains(name);
+    let is_endpoint = [environment::GOOGLE_BASE_URL, environment::IDENTITY_ENDPOINT]
+        .contains(&name)
+        || endpoints.any(|endpoint| *endpoint == name);
+    let is_region = [environment::AWS_REGION, environment::AWS_DEFAULT_REGION].contains(&name);
+    let is_key = HEADER_VARIABLES.contains(&name);
 
     let problem = if is_endpoint && !is_endpoint_url(value) {
         "is not a URL such as `https://s3.example.com`"

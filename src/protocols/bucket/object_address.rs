@@ -18,6 +18,7 @@ use provender_settings::environment;
 
 use crate::bucket::aws_profile::{DEFAULT_REGION, is_valid_aws_region};
 use crate::bucket::location::{BucketKind, BucketLocation, is_bucket_name};
+use crate::http::without_userinfo;
 
 /// The domains of Amazon's servers. The second one is that of China.
 const AWS_DOMAINS: [&str; 2] = [".amazonaws.com", ".amazonaws.com.cn"];
@@ -241,13 +242,10 @@ fn parse_aws_host(host: &str) -> Result<Option<AwsHost<'_>>, Diagnostic> {
 }
 
 fn endpoint_url(url: &Url) -> Url {
-    let mut endpoint = url.clone();
+    let mut endpoint = without_userinfo(url);
     endpoint.set_path("");
     endpoint.set_query(None);
     endpoint.set_fragment(None);
-    // Both calls fail only for URLs without a host.
-    let _ = endpoint.set_username("");
-    let _ = endpoint.set_password(None);
     endpoint
 }
 

@@ -71,9 +71,9 @@ impl ObjectReader {
         let root = PathBuf::from(location.to_string());
         let store = store.map_err(|error| config_error(location.kind, &root, &error))?;
 
-        let timeouts = http.timeouts();
-        let page_timeout = timeouts.response_head.saturating_add(timeouts.stall).min(LIST_TIMEOUT);
-        Ok(Self { address, store, stall_timeout: timeouts.stall, page_timeout })
+        let stall_timeout = http.stall_timeout();
+        let page_timeout = http.options().head_timeout().saturating_add(stall_timeout);
+        Ok(Self { address, store, stall_timeout, page_timeout: page_timeout.min(LIST_TIMEOUT) })
     }
 
     /// The object or directory, for messages.

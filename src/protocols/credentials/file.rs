@@ -108,11 +108,8 @@ pub(crate) async fn forget(path: &Path, host: &Hostname) -> Result<EditOutcome, 
 }
 
 fn write(path: &Path, file: &CredentialsFile) -> Result<EditOutcome, Diagnostic> {
-    fs::write_atomically_private(
-        &ConfinedPath::from_file(&link_target(path)?),
-        file.render().as_bytes(),
-        Durability::Synced,
-    )?;
+    let target = ConfinedPath::from_file(&link_target(path)?);
+    fs::write_atomically_private(&target, file.render().as_bytes(), Durability::Synced)?;
     Ok(EditOutcome { changed: true, unreadable_reason: file.unreadable_reason() })
 }
 
@@ -209,26 +206,19 @@ impl CredentialsFile {
             return Err(CredentialsFileError::SeveralCredentials);
         }
 
-        match members.get(CREDENTIALS) {
-            None | Some(JsonTree::Object(_)) => Ok(Self { members }),
-            Some(JsonTree::Literal(_) | JsonTree::String(_) | JsonTree::List(_)) => {
-                Err(CredentialsFileError::CredentialsNotObject)
-            }
+        if members.get(CREDENTIALS).is_some_and(|entries| entries.as_object().is_none()) {
+            return Err(CredentialsFileError::CredentialsNotObject);
         }
+        Ok(Self { members })
     }
 
     fn entries(&self) -> Option<&BTreeMap<String, JsonTree>> {
-        match self.members.get(CREDENTIALS) {
-            Some(JsonTree::Object(entries)) => Some(entries),
-            Some(JsonTree::Literal(_) | JsonTree::String(_) | JsonTree::List(_)) | None => None,
-        }
+        self.members.get(CREDENTIALS)?.as_object()
     }
 
     fn entries_mut(&mut self) -> Option<&mut BTreeMap<String, JsonTree>> {
-        match self.members.get_mut(CREDENTIALS) {
-            Some(JsonTree::Object(entries)) => Some(entries),
-            Some(JsonTree::Literal(_) | JsonTree::String(_) | JsonTree::List(_)) | None => None,
-        }
+        let JsonTree::Object(entries) = self.members.get_mut(CREDENTIALS)? else { return None };
+        Some(entries)
     }
 
     /// Whether there is an entry for `host`, in any spelling.
@@ -240,13 +230,8 @@ impl CredentialsFile {
     /// The token of the first entry for `host`; `None` if it is missing or not a string.
     pub fn token(&self, host: &Hostname) -> Option<Secret> {
         let (_, entry) = self.entries()?.iter().find(|(key, _)| is_key_for_host(key, host))?;
-        match entry {
-            JsonTree::Object(members) => match members.get("token") {
-                Some(JsonTree::String(token)) => Some(Secret::new(token.clone())),
-                Some(JsonTree::Literal(_) | JsonTree::List(_) | JsonTree::Object(_)) | None => None,
-            },
-            JsonTree::Literal(_) | JsonTree::String(_) | JsonTree::List(_) => None,
-        }
+        let JsonTree::String(token) = entry.as_object()?.get("token")? else { return None };
+        Some(Secret::new(token.clone()))
     }
 
     /// Replaces all entries for `host` with `token`.
@@ -306,10 +291,7 @@ fn has_object(entry: &JsonTree) -> bool {
         JsonTree::Literal(_) | JsonTree::String(_) => false,
     };
 
-    match entry {
-        JsonTree::Object(members) => members.values().any(is_or_contains_object),
-        JsonTree::Literal(_) | JsonTree::String(_) | JsonTree::List(_) => false,
-    }
+    entry.as_object().is_some_and(|members| members.values().any(is_or_contains_object))
 }
 
 /// The credentials of one host as helpers and the keyring hold them: `{"token": "…"}`. It has no

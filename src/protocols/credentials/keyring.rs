@@ -200,12 +200,9 @@ impl KeyringHosts {
         let mut hosts = self.read()?;
         let is_changed = change(&mut hosts);
         if is_changed {
-            let lines = hosts.iter().map(|host| format!("{}\n", host.for_comparison()));
-            fs::write_atomically_private(
-                &path,
-                lines.collect::<String>().as_bytes(),
-                Durability::Synced,
-            )?;
+            let text: String =
+                hosts.iter().flat_map(|host| [host.for_comparison(), "\n"]).collect();
+            fs::write_atomically_private(&path, text.as_bytes(), Durability::Synced)?;
         }
 
         Ok(is_changed)

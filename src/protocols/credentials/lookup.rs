@@ -81,11 +81,9 @@ impl Credentials {
             (host.clone(), HostToken { token: entry.token.clone(), source })
         });
         let variables = environment.iter().filter_map(|(name, value)| {
+            let host = parse_token_variable(name)?;
             let source = CredentialsSource::Variable(name.to_owned());
-            Some((
-                parse_token_variable(name)?,
-                HostToken { token: Some(Secret::new(value)), source },
-            ))
+            Some((host, HostToken { token: Some(Secret::new(value)), source }))
         });
 
         let ignored_token_files = config.ignored_token_files.clone();
@@ -102,8 +100,7 @@ impl Credentials {
     /// Uses `helper` for hosts without an entry in variables and files.
     #[must_use]
     pub fn with_helper(self, helper: CredentialsHelper) -> Self {
-        let helper = Some(helper);
-        Self { helper, ..self }
+        Self { helper: Some(helper), ..self }
     }
 
     /// The token for exactly this host, including the port and without parent domains. Each host is
@@ -179,10 +176,8 @@ impl Credentials {
     /// The token from a variable or file for exactly this host.
     pub fn configured_token(&self, host: &Hostname) -> Option<HostCredentials> {
         let entry = self.entries.get(host)?;
-        Some(HostCredentials {
-            token: usable_token(entry.token.as_ref()?)?,
-            source: entry.source.clone(),
-        })
+        let token = usable_token(entry.token.as_ref()?)?;
+        Some(HostCredentials { token, source: entry.source.clone() })
     }
 
     /// Where the usable token for `host` comes from. A helper counts only after it was asked.
@@ -257,14 +252,15 @@ impl Credentials {
         self.entries.keys()
     }
 
+    /// The variable or file that has an entry for `host`, whether or not its token is usable.
+    pub(crate) fn configured_source(&self, host: &Hostname) -> Option<&CredentialsSource> {
+        self.entries.get(host).map(|entry| &entry.source)
+    }
+
     /// The source that ends the search for this host without a usable token: an empty variable, or
     /// a block without a string `token`. Used in error messages after a host has refused a request.
     pub fn source_without_usable_token(&self, host: &Hostname) -> Option<&CredentialsSource> {
-        if self.configured_token(host).is_some() {
-            return None;
-        }
-
-        self.entries.get(host).map(|entry| &entry.source)
+        self.configured_source(host).filter(|_| self.configured_token(host).is_none())
     }
 }
 

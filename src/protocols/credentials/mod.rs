@@ -28,7 +28,6 @@ use provender_settings::{
     CliConfig, Environment, UntrustedDirs, credentials_file, helper_dirs, home_dir,
 };
 
-pub(crate) use file::EditOutcome;
 pub use file::{CredentialsFile, CredentialsFileError, CredentialsResponse};
 #[cfg(unix)]
 #[cfg(test)]

@@ -27,7 +27,9 @@ use crate::git::remote::{
 use crate::git::source::{GitSource, SCHEMES};
 use crate::git::source_errors;
 use crate::git::user_config::{GitUserConfig, keep_url_config, quote};
-use crate::http::{AccessLevel, Client, DownloadPurpose, SpecifiedBy, host_and_port};
+use crate::http::{
+    AccessLevel, Client, DownloadPurpose, SpecifiedBy, host_and_port, without_userinfo,
+};
 
 const MAX_REDIRECTS: usize = 5;
 
@@ -98,10 +100,8 @@ impl FetchAttempts<'_> {
         self.retries += 1;
 
         let host = host_and_port(&url).unwrap_or_default();
-        let _waiting = WaitGuard::for_retry(format!(
-            "retrying {host} ({} of {})",
-            self.retries, policy.retries
-        ));
+        let activity = format!("retrying {host} ({} of {})", self.retries, policy.retries);
+        let _waiting = WaitGuard::for_retry(activity);
         let delay = policy.next_delay(&url, self.retries, &error.to_string(), None);
         tokio::time::sleep(delay).await;
         Ok(())
@@ -167,16 +167,15 @@ impl GitClient {
             return Err(GitError::Offline);
         }
 
-        let short_form = source.with_rewritten_short_form(self.user_config().await?);
+        let user_config = self.user_config().await?;
+        let short_form = source.with_rewritten_short_form(user_config);
         let short_form = short_form.filter(|_| self.url_rewrites != UrlRewrites::Ignored);
         let source = short_form.as_ref().unwrap_or(source);
 
         // Files that stay on this machine need no access rules, so git has the user's settings.
         let user_remote = GitRemote::with_user_credentials(source);
         let Some(http) = self.mirroring_client() else {
-            return Ok(
-                user_remote.with_config(&no_redirects_config(Some(self.user_config().await?)))
-            );
+            return Ok(user_remote.with_config(&no_redirects_config(Some(user_config))));
         };
 
         // From here on, the files go into a mirror. A third party must not get a repository on this
@@ -196,8 +195,7 @@ impl GitClient {
         // The restriction has to name the address that git requests, which is the one after
         // `insteadOf`.
         let rewritten = self.apply_instead_of(&user_remote).await?;
-        let mut restriction =
-            restrict_to_url_config(rewritten.expose(), Some(self.user_config().await?));
+        let mut restriction = restrict_to_url_config(rewritten.expose(), Some(user_config));
 
         // `apply_instead_of` may have rejected one of the user's rules, which git would still
         // apply. A rule for the whole address overrides it, because the longest match wins.
@@ -301,7 +299,7 @@ impl GitClient {
     /// The output of `git version`, such as `git version 2.39.5`. Fails if git cannot run.
     pub async fn version(&self) -> Result<String, GitError> {
         let workspace = self.create_empty_workspace().await?;
-        let version = workspace.git(CommandKind::Local, &["version"], GitInput::Nothing).await?;
+        let version = workspace.local(&["version"]).await?;
 
         Ok(String::from_utf8_lossy(&version).trim_end().to_owned())
     }
@@ -327,14 +325,12 @@ impl GitClient {
         remote: &GitRemote,
         error: &GitError,
     ) -> Result<Option<Url>, GitError> {
-        let Ok(mut url) = Url::parse(self.apply_instead_of(remote).await?.expose()) else {
+        let Ok(url) = Url::parse(self.apply_instead_of(remote).await?.expose()) else {
             return Ok(None);
         };
 
-        // Remove the login, which a relative `Location` would inherit. Both calls succeed for a URL
-        // with a host.
-        let _ = url.set_username("");
-        let _ = url.set_password(None);
+        // Remove the login, which a relative `Location` would inherit.
+        let url = without_userinfo(&url);
 
         let location = match error.location() {
             Some(location) => Some(location.to_owned()),
@@ -355,11 +351,8 @@ impl GitClient {
             } else {
                 "it is not a web address"
             };
-            return Err(source_errors::refused_redirect(
-                &RedactedUrl::new(&next).to_string(),
-                reason,
-            )
-            .into());
+            let next = RedactedUrl::new(&next).to_string();
+            return Err(source_errors::refused_redirect(&next, reason).into());
         }
 
         Ok(Some(next))

@@ -13,11 +13,12 @@ use provender_foundation::hash::CommitId;
 use provender_foundation::task::run_blocking;
 
 use crate::git::client::GitClient;
-use crate::git::command::{CommandKind, GitInput, write_private};
+use crate::git::command::{CommandKind, GitInput};
 use crate::git::error::GitError;
 use crate::git::refs::{BRANCH_PREFIX, Head, Refs, is_branch_or_tag, parse_head};
 use crate::git::repository::GitRepository;
 use crate::git::source::GitSource;
+use crate::git::workspace::write_private;
 
 const SHA256_ID_LEN: usize = 64;
 
@@ -212,11 +213,6 @@ impl GitRepository {
     pub async fn peeled_tags(&self) -> Result<Refs, GitError> {
         let format = "--format=%(objectname) %(refname)%0a%(*objectname) %(refname)^{}";
         Ok(Refs::parse(&self.run(&["for-each-ref", format, "refs/tags"], String::new()).await?))
-    }
-
-    async fn run(&self, arguments: &[&str], input: String) -> Result<String, GitError> {
-        let output = self.workspace.git(CommandKind::Local, arguments, GitInput::from_text(input));
-        Ok(String::from_utf8_lossy(&output.await?).into_owned())
     }
 }
 

@@ -23,12 +23,12 @@ use provender_foundation::hash::CommitId;
 use provender_foundation::task::run_blocking;
 
 use crate::git::client::{GitClient, LfsPointers};
-use crate::git::command::GitWorkspace;
 use crate::git::error::GitError;
 use crate::git::lfs::find_pointer;
 use crate::git::repository::{GitRepository, require_utf8};
 use crate::git::source::GitSource;
 use crate::git::source_errors;
+use crate::git::workspace::GitWorkspace;
 
 /// The maximum nesting depth of submodules.
 const MAX_SUBMODULE_DEPTH: usize = 10;
@@ -105,7 +105,7 @@ impl GitCheckout {
         Self {
             dest: dest.to_owned(),
             usage: SizeCounter::new(limits),
-            pending: vec![CheckoutJob::root(source)],
+            pending: vec![CheckoutJob { source, submodule_path: None, depth: 0 }],
             submodule_count: 0,
             lfs_pointers: LfsPointers::Warn,
             commit: None,
@@ -214,11 +214,8 @@ impl GitCheckout {
             Some(parent_path) => format!("{parent_path}/{path}"),
             None => path.to_owned(),
         };
-        self.pending.push(CheckoutJob {
-            source,
-            submodule_path: Some(submodule_path),
-            depth: parent.depth + 1,
-        });
+        let depth = parent.depth + 1;
+        self.pending.push(CheckoutJob { source, submodule_path: Some(submodule_path), depth });
         Ok(())
     }
 
@@ -363,11 +360,6 @@ pub struct CheckoutJob {
 }
 
 impl CheckoutJob {
-    /// The job for the main repository.
-    pub(crate) fn root(source: GitSource) -> Self {
-        Self { source, submodule_path: None, depth: 0 }
-    }
-
     /// Whether the repository is a submodule, as opposed to the one that the source names.
     pub fn is_submodule(&self) -> bool {
         self.submodule_path.is_some()

@@ -12,20 +12,14 @@ use provender_foundation::fs::{ConfinedPath, DiskError, TempDir};
 use provender_foundation::secret::Secret;
 use provender_foundation::task::run_blocking;
 
-use crate::git::command::{
-    CLONE_DIR, CommandKind, GitInput, GitWorkspace, ServerAccess, write_private,
-};
 use crate::git::error::GitError;
 use crate::git::expected_tags::ExpectedTags;
 use crate::git::listing::ListedRefs;
 use crate::git::local_repository::{create_sanitized_view, view_url};
 use crate::git::remote::{GitCredentials, GitRemote};
-use crate::git::user_config::{
-    ConfigEntry, GitUserConfig, keep_url_config, parse_config_list, secrets_in_address,
-};
+use crate::git::user_config::{ConfigEntry, GitUserConfig, keep_url_config, secrets_in_address};
+use crate::git::workspace::{CLONE_DIR, GitWorkspace, ServerAccess, write_private};
 use crate::http::{Client, RetryPolicy};
-
-const LIST_ARGUMENTS: [&str; 3] = ["config", "--null", "--list"];
 
 /// What to do if a checkout has git-lfs pointers in place of its large files.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -190,13 +184,9 @@ impl GitClient {
             entries.flatten().all(|entry| !entry.file_name().as_encoded_bytes().contains(&b':'))
         });
         let is_safe = has_no_colon.unwrap_or(false);
-
+        let working_dir = if is_safe { &self.working_dir } else { dir.path().unchecked() };
         Ok(GitWorkspace {
-            working_dir: if is_safe {
-                self.working_dir.clone()
-            } else {
-                dir.path().unchecked().to_path_buf()
-            },
+            working_dir: working_dir.to_path_buf(),
             dir,
             access: ServerAccess::default(),
             stall_timeout: self.stall_timeout,
@@ -284,9 +274,8 @@ impl GitClient {
 
     async fn load_user_config(&self) -> Result<GitUserConfig, GitError> {
         let workspace = self.create_empty_workspace().await?;
-        let all = parse_config_list(
-            &workspace.git_in_working_dir(&LIST_ARGUMENTS, workspace.git_dir().unchecked()).await?,
-        );
+        let repository = workspace.git_dir();
+        let all = workspace.list_config(repository.unchecked()).await?;
         if !all.iter().any(|(key, _)| key.starts_with("includeif.gitdir")) {
             return Ok(GitUserConfig { all, checkout_only: Vec::new() });
         }
@@ -294,17 +283,11 @@ impl GitClient {
         // Terraform clones modules into the user's checkout, where `includeIf "gitdir:…"` settings
         // apply. Git also matches that condition against the unresolved text of `GIT_DIR`, so a
         // path that leads through the checkout to our repository reveals these settings.
-        workspace
-            .git(CommandKind::Local, &["init", "--quiet", "--template="], GitInput::Nothing)
-            .await?;
-        let repository = workspace.git_dir();
-        let outside_checkout = parse_config_list(
-            &workspace.git_in_working_dir(&LIST_ARGUMENTS, repository.unchecked()).await?,
-        );
+        workspace.local(&["init", "--quiet", "--template="]).await?;
+        let outside_checkout = workspace.list_config(repository.unchecked()).await?;
 
         let in_checkout = path_through(&self.working_dir, &self.download_path(&workspace)?);
-        let all =
-            parse_config_list(&workspace.git_in_working_dir(&LIST_ARGUMENTS, &in_checkout).await?);
+        let all = workspace.list_config(&in_checkout).await?;
 
         let is_added = |entry: &&ConfigEntry| {
             let (key, _) = entry;
@@ -347,7 +330,7 @@ fn path_through(dir: &Path, target: &Path) -> PathBuf {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::git::command::LastActivity;
+    use crate::git::prompt::LastActivity;
 
     #[tokio::test]
     async fn oversized_download_is_stopped_while_it_runs() {

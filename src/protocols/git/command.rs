@@ -6,9 +6,8 @@
 //! a missing object on its own. Its output and the repository have size limits, and a stalled
 //! connection ends, so that a server can neither fill the disk nor hang the run (promise 8).
 
-use std::ffi::OsString;
 use std::fs::File;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 
@@ -21,19 +20,20 @@ use url::Url;
 
 use provender_foundation::address::short_repository;
 use provender_foundation::diagnostic::{ErrorKind, shell};
-use provender_foundation::fs::{ConfinedPath, DiskError, Durability, TempDir, WalkLimits, walk};
 use provender_foundation::process::{
     ProcessTree, acquire_terminal, is_terminal_shared, without_terminal,
 };
-use provender_foundation::secret::{Secret, redact_url};
+use provender_foundation::secret::redact_url;
 use provender_foundation::task::{WaitGuard, run_blocking};
 use provender_settings::environment::PROVENDER_EXEC_MIRROR;
 
 use crate::git::error::GitError;
-use crate::git::prompt::{PROMPT_TIMEOUT, PromptMonitor};
+use crate::git::prompt::{LastActivity, PROMPT_TIMEOUT, PromptMonitor};
 use crate::git::remote::{FOREIGN_URL_MARKER, GitCredentials};
 use crate::git::stderr::Stderr;
 use crate::git::trace::{GitLoginState, Trace};
+use crate::git::user_config::{ConfigEntry, parse_config_list};
+use crate::git::workspace::{GitWorkspace, dir_size};
 
 /// Settings for every call. Nothing is synced to disk, since lost data can be fetched again.
 const BASE_CONFIG: [&str; 16] = [
@@ -111,44 +111,6 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 const STALL_HINT: &str = "try again later, or raise the limit with `PROVENDER_STALL_TIMEOUT=5m`";
 
-/// The directory that git clones into, relative to the workspace.
-pub(super) const CLONE_DIR: &str = "clone";
-
-/// A private directory for one repository, with everything that git needs to fetch it.
-#[derive(Debug)]
-pub struct GitWorkspace {
-    pub(super) dir: TempDir,
-    /// The current directory of git while it talks to a server.
-    pub(super) working_dir: PathBuf,
-    pub(super) access: ServerAccess,
-    pub(super) stall_timeout: Duration,
-    pub(super) max_repository_size: u64,
-    /// The settings that turn the user's filters off.
-    pub(super) disabled_filters: Vec<String>,
-    /// The settings that turn git-lfs on again. Empty if it must not run.
-    pub(crate) lfs_config: Vec<String>,
-}
-
-/// How git accesses the server of a source.
-#[derive(Debug, Default)]
-pub(super) struct ServerAccess {
-    /// The address to fetch from. For a repository on the local disk, this is the address of its
-    /// sanitized view (see `local_repository`).
-    pub(super) address: Option<Secret>,
-    /// The credentials that git may use; `None` if the workspace has no remote.
-    pub(super) credentials: Option<GitCredentials>,
-    /// A git configuration file.
-    pub(super) config_file: Option<PathBuf>,
-    pub(super) environment: Vec<(&'static str, OsString)>,
-    /// The secrets to redact from git's messages.
-    pub(super) secrets: Vec<Secret>,
-    /// Whether git may send a secret in a header that its trace does not mask.
-    pub(super) has_custom_headers: bool,
-    /// The directory with the configuration file, the ssh key and the traces, unless the workspace has
-    /// them.
-    pub(super) secrets_dir: Option<TempDir>,
-}
-
 /// The standard input of a git command.
 #[derive(Debug)]
 pub(crate) enum GitInput {
@@ -173,28 +135,7 @@ pub(crate) enum CommandKind {
 /// Receives output piece by piece.
 pub(crate) type OutputSink<'s> = &'s mut (dyn FnMut(&[u8]) -> Result<(), GitError> + Send);
 
-pub(super) fn write_private(path: &ConfinedPath, text: &str) -> Result<(), DiskError> {
-    provender_foundation::fs::write_atomically_private(path, text.as_bytes(), Durability::Unsynced)
-}
-
 impl GitWorkspace {
-    pub(crate) fn clone_dir(&self) -> ConfinedPath {
-        self.dir.path().join(CLONE_DIR)
-    }
-
-    pub(crate) fn git_dir(&self) -> ConfinedPath {
-        self.clone_dir().join(".git")
-    }
-
-    pub(crate) fn write_to_clone(&self, name: &str, text: &str) -> Result<(), DiskError> {
-        write_private(&self.clone_dir().join(name), text)
-    }
-
-    /// The address that git fetches from. It can contain a password.
-    pub(crate) fn address(&self) -> &str {
-        self.access.address.as_ref().map_or("", Secret::expose)
-    }
-
     /// Runs git and returns its standard output.
     pub(crate) async fn git(
         &self,
@@ -205,15 +146,21 @@ impl GitWorkspace {
         self.capture_output(&mut self.command(arguments), kind, input).await
     }
 
-    /// Runs git in the user's directory, with `repository` as the path of the private repository.
-    pub(crate) async fn git_in_working_dir(
+    /// Runs a git command that reads no input and talks to no server, and returns its output.
+    pub(super) async fn local(&self, arguments: &[&str]) -> Result<Vec<u8>, GitError> {
+        self.git(CommandKind::Local, arguments, GitInput::Nothing).await
+    }
+
+    /// The settings that git has in the user's directory, with `repository` as the path of the private
+    /// repository.
+    pub(super) async fn list_config(
         &self,
-        arguments: &[&str],
         repository: &Path,
-    ) -> Result<Vec<u8>, GitError> {
-        let mut command = self.command(arguments);
+    ) -> Result<Vec<ConfigEntry>, GitError> {
+        let mut command = self.command(&["config", "--null", "--list"]);
         command.current_dir(&self.working_dir).env("GIT_DIR", repository);
-        self.capture_output(&mut command, CommandKind::Local, GitInput::Nothing).await
+        let output = self.capture_output(&mut command, CommandKind::Local, GitInput::Nothing);
+        Ok(parse_config_list(&output.await?))
     }
 
     pub(super) async fn capture_output(
@@ -244,11 +191,6 @@ impl GitWorkspace {
     ) -> Result<(), GitError> {
         let mut command = self.command(arguments);
         self.run(&mut command, CommandKind::Local, GitInput::Nothing, sink).await
-    }
-
-    /// The traces of the command that is talking to a server.
-    pub(super) fn trace(&self) -> Trace {
-        Trace::new(self.access.secrets_dir.as_ref().unwrap_or(&self.dir).path())
     }
 
     /// The `Location` with which the server responds to git's first request.
@@ -567,61 +509,10 @@ impl GitWorkspace {
         let may_be_shared = silence < self.stall_timeout.saturating_mul(MAX_SHARED_STALLS);
         !(others_progress && may_be_shared && self.trace().uses_ssh())
     }
-
-    /// The disk space of the repository's objects and refs, in bytes. Each file and directory below
-    /// `refs` counts as an extra block, since long ref names create many directories.
-    pub(super) async fn size(&self) -> u64 {
-        const BLOCK: u64 = 4 << 10;
-
-        let refs = self.git_dir().join("refs");
-        self.objects_size().await + run_blocking(move || dir_size(refs.unchecked(), BLOCK)).await
-    }
-
-    pub(super) async fn objects_size(&self) -> u64 {
-        let objects = self.git_dir().join("objects");
-        run_blocking(move || dir_size(objects.unchecked(), 0)).await
-    }
-}
-
-impl Drop for GitWorkspace {
-    fn drop(&mut self) {
-        // A helper that was just killed may still finish a write, so the first attempts may find
-        // the directory not empty.
-        for _ in 0..10 {
-            if provender_foundation::fs::remove_dir_all(self.dir.path()).is_ok() {
-                return;
-            }
-            std::thread::sleep(Duration::from_millis(5));
-        }
-    }
-}
-
-/// When git last produced output or objects, or waited for the user.
-pub(super) struct LastActivity(Mutex<Instant>);
-
-impl LastActivity {
-    pub(super) fn now() -> Self {
-        Self(Mutex::new(Instant::now()))
-    }
-
-    fn last(&self) -> Instant {
-        *self.0.lock()
-    }
-
-    pub(super) fn touch(&self) {
-        *self.0.lock() = Instant::now();
-    }
 }
 
 fn record_progress() {
     *LAST_PROGRESS.lock() = Some(Instant::now());
-}
-
-/// The total size of all readable files below a directory, plus `extra` for each entry.
-fn dir_size(dir: &Path, extra: u64) -> u64 {
-    let entries = walk(dir, WalkLimits::default()).flatten();
-    let metadata = entries.filter_map(|entry| entry.metadata().ok());
-    metadata.map(|metadata| if metadata.is_dir() { extra } else { extra + metadata.len() }).sum()
 }
 
 fn with_streams(command: &mut Command, stdin: Stdio) -> &mut Command {

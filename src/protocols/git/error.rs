@@ -17,6 +17,9 @@ use provender_foundation::secret::Secret;
 use crate::git::source_errors;
 use crate::http::{host_and_port, is_transient_status};
 
+pub(super) const NO_REF_HINT: &str =
+    "check `ref` in the module source; `git ls-remote` lists the branches and tags of a repository";
+
 const PROMPTS_DISABLED: &str = "terminal prompts disabled";
 
 /// How ssh, curl and its TLS libraries report a connection that was reset or closed early.
@@ -121,27 +124,13 @@ impl GitError {
 
     /// The error for a command that should run again with the terminal.
     pub(super) fn needs_prompt(subcommand: &str) -> Self {
-        Self::Failed {
-            subcommand: subcommand.to_owned(),
-            stderr: PROMPTS_DISABLED.to_owned(),
-            login_hint: None,
-            location: None,
-        }
+        let stderr = PROMPTS_DISABLED.to_owned();
+        Self::Failed { subcommand: subcommand.to_owned(), stderr, login_hint: None, location: None }
     }
 
     /// The error for a source that must not be passed to git.
     pub(crate) fn bad_source(reason: &str) -> Self {
         ErrorKind::Local.error(format!("refused the git source: {reason}")).into()
-    }
-
-    pub(crate) fn no_such_ref(reference: &str) -> Self {
-        let message = format!("the repository has no branch, tag or commit `{reference}`");
-        let error = ErrorKind::NotFound.error(message);
-        if reference.len() < 40 && reference.bytes().all(|byte| byte.is_ascii_hexdigit()) {
-            return error.hint("a short commit id can be ambiguous; use the full one").into();
-        }
-
-        error.with_hints(GitErrorKind::NoRef.classify().hints).into()
     }
 
     /// The error for a tag that now points to another commit than the mirror has recorded.
@@ -347,9 +336,7 @@ impl GitErrorKind {
                 .hint("git uses its own CA certificates; set `GIT_SSL_CAINFO` or `http.sslCAInfo`"),
             Self::HostKey => ErrorKind::Remote
                 .hint("check the server's ssh key, and add it to `~/.ssh/known_hosts`"),
-            Self::NoRef => ErrorKind::NotFound.hint(
-                "check `ref` in the module source; `git ls-remote` lists the branches and tags of a repository",
-            ),
+            Self::NoRef => ErrorKind::NotFound.hint(NO_REF_HINT),
             Self::NoRepository => ErrorKind::NotFound.hint(
                 "check the URL; a server may hide repositories from requests without credentials",
             ),

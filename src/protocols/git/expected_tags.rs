@@ -7,14 +7,14 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 
-use provender_foundation::fs::{self, Durability};
+use provender_foundation::fs;
 use provender_foundation::hash::CommitId;
 use provender_foundation::task::{SingleFlightCache, run_blocking};
 
 use crate::git::client::GitClient;
 use crate::git::error::GitError;
 use crate::git::listing::RemoteKey;
-use crate::git::local_repository::ALTERNATES_FILE;
+use crate::git::local_repository::{ALTERNATES_FILE, write_unsynced};
 use crate::git::refs::{Refs, TAG_PREFIX};
 use crate::git::remote::GitRemote;
 use crate::git::repository::GitRepository;
@@ -135,11 +135,9 @@ impl GitClient {
             let objects = from.join("objects").unchecked().as_os_str().as_encoded_bytes().to_vec();
 
             fs::create_dir_all(&to.join("refs"))?;
-            [("HEAD", read("HEAD")?), ("config", read("config")?), (ALTERNATES_FILE, objects)]
-                .iter()
-                .try_for_each(|(name, bytes)| {
-                    fs::write_atomically(&to.join(name), bytes, Durability::Unsynced)
-                })
+            write_unsynced(&to.join("HEAD"), read("HEAD")?)?;
+            write_unsynced(&to.join("config"), read("config")?)?;
+            write_unsynced(&to.join(ALTERNATES_FILE), objects)
         })
         .await?;
         Ok(GitRepository { workspace, head: None })

@@ -8,15 +8,14 @@ use std::path::Path;
 use std::sync::Arc;
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
-use provender_foundation::fs;
-use provender_foundation::fs::{ConfinedPath, DiskError, Durability};
+use provender_foundation::fs::{self, ConfinedPath, DiskError};
 use provender_foundation::hash::CommitId;
 
 use crate::git::client::GitClient;
 use crate::git::command::{CommandKind, GitInput};
 use crate::git::error::GitError;
-use crate::git::local_repository::{is_dir, share_dir};
-use crate::git::work_tree::{WorkTree, copy_if_present};
+use crate::git::local_repository::{copy_if_present, is_dir, share_dir, write_unsynced};
+use crate::git::work_tree::{BlobId, WorkTree};
 
 /// The files and directories with refs that all worktrees share (gitrepository-layout(5)).
 const SHARED_REFS: [&str; 5] = ["refs", "logs", "reftable", "packed-refs", "shallow"];
@@ -35,10 +34,6 @@ pub struct History {
     /// The private git directory that has the checkout's `HEAD`.
     git_dir: ConfinedPath,
 }
-
-/// The id of a file's content. Files with the same id are equal.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub struct BlobId(pub(super) String);
 
 /// A file in a commit.
 #[derive(Debug)]
@@ -66,7 +61,7 @@ impl GitClient {
         // The checkout may be a linked worktree. Treating every checkout as one needs no cases.
         let git_dir = view.join("worktrees/checkout");
         fs::create_dir_all(&git_dir)?;
-        fs::write_atomically(&git_dir.join("commondir"), b"../..\n", Durability::Unsynced)?;
+        write_unsynced(&git_dir.join("commondir"), b"../..\n")?;
         share_refs(&work_tree.git_dir, &git_dir, &WORKTREE_REFS)?;
 
         Ok(History { work_tree, git_dir })
@@ -225,7 +220,7 @@ fn use_reftable(view: &ConfinedPath) -> Result<(), DiskError> {
     let mut config = fs::read_capped(file.unchecked(), 4096)?;
     config
         .extend(b"[core]\n\trepositoryformatversion = 1\n[extensions]\n\trefstorage = reftable\n");
-    fs::write_atomically(&file, &config, Durability::Unsynced)
+    write_unsynced(&file, &config)
 }
 
 fn is_tracking_key(key: &str) -> bool {

@@ -62,11 +62,8 @@ impl GitClient {
                 let gitignore = work_tree.join(source);
                 let is_in_ignored_dir =
                     file.parent().is_some_and(|dir| sources.contains_key(&pathspec(dir)));
-                ignored.push(IgnoredFile {
-                    path: work_tree.join(file),
-                    gitignore,
-                    is_in_ignored_dir,
-                });
+                let path = work_tree.join(file);
+                ignored.push(IgnoredFile { path, gitignore, is_in_ignored_dir });
             }
         }
 

@@ -16,11 +16,12 @@ use provender_foundation::secret::redact_url;
 use provender_foundation::task::run_blocking;
 
 use crate::git::client::{GitClient, LfsPointers};
-use crate::git::command::{CommandKind, GitInput, GitWorkspace};
+use crate::git::command::{CommandKind, GitInput};
 use crate::git::error::GitError;
 use crate::git::remote::is_http;
 use crate::git::source::GitSource;
 use crate::git::user_config::quote;
+use crate::git::workspace::GitWorkspace;
 
 const FILTER_KEYS: [&str; 3] = ["filter.lfs.smudge", "filter.lfs.clean", "filter.lfs.process"];
 
@@ -89,7 +90,7 @@ async fn read_lfs_url(workspace: &GitWorkspace, commit: &CommitId) -> Option<Url
     let arguments =
         ["config", &blob, "--no-includes", "--get-regexp", r"^(lfs\.|remote\.origin\.lfs)url$"];
     // Git fails if there is no such file or setting.
-    let output = workspace.git(CommandKind::Local, &arguments, GitInput::Nothing).await.ok()?;
+    let output = workspace.local(&arguments).await.ok()?;
     let (_, url) = str::from_utf8(&output).ok()?.lines().min()?.split_once(' ')?;
     url.parse().ok().filter(is_http)
 }

@@ -11,9 +11,10 @@ use provender_foundation::fs::{self, ConfinedPath, DiskError, SafePath};
 use provender_foundation::task::run_blocking;
 
 use crate::git::client::GitClient;
-use crate::git::command::{CommandKind, GitInput, GitWorkspace};
+use crate::git::command::{CommandKind, GitInput};
 use crate::git::error::GitError;
 use crate::git::user_config::GitUserConfig;
+use crate::git::workspace::GitWorkspace;
 
 /// Which files without an `eol` attribute get CRLF.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -77,7 +78,7 @@ impl GitClient {
     ) -> Result<(), GitError> {
         let workspace = self.create_workspace(None).await?;
         let init = ["init", "--quiet", "--template="];
-        workspace.git(CommandKind::Local, &init, GitInput::Nothing).await?;
+        workspace.local(&init).await?;
 
         // The attributes of a repository do not apply in its submodules.
         let mut pending = vec![dir.clone()];

@@ -195,7 +195,7 @@ impl GitRepository {
         // A very old annotated tag has no tagger. Its commit then supplies the first date.
         let format = "--format=%(refname:lstrip=2) %(creatordate:unix) %(*committerdate:unix)";
         let arguments = ["for-each-ref", format, "refs/tags"];
-        let output = self.workspace.git(CommandKind::Local, &arguments, GitInput::Nothing).await?;
+        let output = self.workspace.local(&arguments).await?;
 
         let output = String::from_utf8_lossy(&output);
         let dates = output.lines().filter_map(|line| {

@@ -67,11 +67,7 @@ pub(crate) fn create_sanitized_view(
     if repository.ends_with(".git") && is_file(&repository.join(ALTERNATES_FILE)) {
         let objects = repository.join("objects");
         fs::create_dir_all(&view.join("objects/info"))?;
-        fs::write_atomically(
-            &view.join(ALTERNATES_FILE),
-            objects.as_os_str().as_encoded_bytes(),
-            Durability::Unsynced,
-        )?;
+        write_unsynced(&view.join(ALTERNATES_FILE), objects.as_os_str().as_encoded_bytes())?;
     }
 
     if is_dir(&repository.join(LFS_OBJECTS_DIR)) {
@@ -80,16 +76,10 @@ pub(crate) fn create_sanitized_view(
     }
 
     copy_loose_refs(&repository.join("refs"), &view.join("refs"))?;
-    let ref_lists = REF_LIST_FILES.map(|name| (name, repository.join(name)));
-    for (list, file) in ref_lists.into_iter().chain([("HEAD", head)]) {
-        if is_file(&file) {
-            fs::write_atomically(
-                &view.join(list),
-                &fs::read_capped(&file, MAX_FILE_SIZE)?,
-                Durability::Unsynced,
-            )?;
-        }
+    for name in REF_LIST_FILES {
+        copy_if_present(&repository.join(name), &view.join(name))?;
     }
+    copy_if_present(&head, &view.join("HEAD"))?;
 
     write_view_config(&repository, view)?;
     Ok(true)
@@ -113,12 +103,12 @@ pub(super) fn view_url(view: &Path) -> String {
 pub(super) fn write_view_config(repository: &Path, view: &ConfinedPath) -> Result<(), DiskError> {
     let config = fs::read_capped(&repository.join("config"), MAX_FILE_SIZE).unwrap_or_default();
     let config = String::from_utf8_lossy(&config).to_lowercase().replace(' ', "");
-    let is_sha256 = config.contains("objectformat=sha256");
-    fs::write_atomically(
-        &view.join("config"),
-        bare_config(is_sha256).as_bytes(),
-        Durability::Unsynced,
-    )
+    let bare_config = if config.contains("objectformat=sha256") {
+        "[core]\n\trepositoryformatversion = 1\n\tbare = true\n[extensions]\n\tobjectformat = sha256\n"
+    } else {
+        "[core]\n\trepositoryformatversion = 0\n\tbare = true\n"
+    };
+    write_unsynced(&view.join("config"), bare_config)
 }
 
 /// Copies branches and tags, each of which is a file with a commit. Links are not followed, since
@@ -136,11 +126,7 @@ fn copy_loose_refs(from: &Path, to: &ConfinedPath) -> Result<(), DiskError> {
         } else if kind.is_dir() {
             fs::create_dir_all(&copy)?;
         } else if kind.is_file() {
-            fs::write_atomically(
-                &copy,
-                &fs::read_capped(entry.path(), MAX_REF_FILE_SIZE)?,
-                Durability::Unsynced,
-            )?;
+            write_unsynced(&copy, fs::read_capped(entry.path(), MAX_REF_FILE_SIZE)?)?;
         }
     }
 
@@ -180,15 +166,6 @@ pub(super) fn read_path_file(file: &Path, prefix: &str) -> Option<PathBuf> {
     Some(file.parent()?.join(path.trim_end()))
 }
 
-/// The content of the file `config` of a bare repository.
-fn bare_config(is_sha256: bool) -> &'static str {
-    if is_sha256 {
-        "[core]\n\trepositoryformatversion = 1\n\tbare = true\n[extensions]\n\tobjectformat = sha256\n"
-    } else {
-        "[core]\n\trepositoryformatversion = 0\n\tbare = true\n"
-    }
-}
-
 /// The sorted names of the packs in `dir`, which may be missing.
 pub(crate) fn pack_names(dir: &Path) -> Result<Vec<String>, DiskError> {
     if !is_dir(dir) {
@@ -217,4 +194,20 @@ pub(crate) fn is_dir(path: &Path) -> bool {
 /// Like `Path::is_file`, but `false` for a symlink.
 pub(crate) fn is_file(path: &Path) -> bool {
     path.symlink_metadata().is_ok_and(|found| found.is_file())
+}
+
+pub(super) fn copy_if_present(from: &Path, to: &ConfinedPath) -> Result<(), DiskError> {
+    if !is_file(from) {
+        return Ok(());
+    }
+
+    write_unsynced(to, fs::read_capped(from, MAX_FILE_SIZE)?)
+}
+
+/// Writes a file of a private repository, which need not survive a crash.
+pub(super) fn write_unsynced(
+    path: &ConfinedPath,
+    bytes: impl AsRef<[u8]>,
+) -> Result<(), DiskError> {
+    fs::write_atomically(path, bytes.as_ref(), Durability::Unsynced)
 }

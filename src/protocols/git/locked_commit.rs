@@ -5,7 +5,6 @@
 
 use provender_foundation::hash::CommitId;
 
-use crate::git::command::{CommandKind, GitInput};
 use crate::git::error::GitError;
 use crate::git::refs::{BRANCH_PREFIX, DEFAULT_BRANCH_ALIASES, Head, TAG_PREFIX};
 use crate::git::repository::{CommitLookup, GitRepository};
@@ -121,7 +120,7 @@ impl GitRepository {
 
     async fn is_ancestor(&self, commit: &CommitId, tip: &CommitId) -> Result<bool, GitError> {
         let arguments = ["merge-base", "--is-ancestor", &commit.to_string(), &tip.to_string()];
-        match self.workspace.git(CommandKind::Local, &arguments, GitInput::Nothing).await {
+        match self.workspace.local(&arguments).await {
             Ok(_) => Ok(true),
             Err(GitError::Failed { .. }) => Ok(false),
             Err(error) => Err(error),

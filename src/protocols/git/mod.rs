@@ -14,7 +14,7 @@
 //! - `locked_commit` selects the locked commit of a branch that has moved.
 //! - `bundle` fills a private repository from bundles and from its origin, and writes bundles.
 //! - `access` decides which credentials and settings git gets, and follows redirects.
-//! - `client` prepares a private workspace, and `command` runs git in it.
+//! - `client` prepares a private `workspace`, and `command` runs git in it.
 //! - `prompt` tells a prompt from a silent server, and lets one fetch ask for a host's login. `trace`
 //!   finds out which login git has sent.
 //! - `upload_pack` serves a private repository to a git client.
@@ -52,13 +52,13 @@ mod trace;
 mod upload_pack;
 mod user_config;
 mod work_tree;
+mod workspace;
 
 pub use checkout::{CheckoutJob, FinishedCheckout, GitCheckout};
 pub use client::{GitClient, LfsPointers, UrlRewrites};
-pub use command::GitWorkspace;
 pub use error::GitError;
 pub use expected_tags::ExpectedTags;
-pub use history::{BlobId, CommittedFile, History};
+pub use history::{CommittedFile, History};
 pub use ignore::IgnoredFile;
 pub use lfs::LFS_POINTER_START;
 pub use line_ends::LineEndConversion;
@@ -68,4 +68,5 @@ pub use repository::{CommitLookup, GitRepository, no_such_ref_error};
 pub use source::{CommitScope, GitSource, LockedCommit, parse_pinned_commit};
 pub use upload_pack::WireProtocol;
 pub use user_config::{quote, secrets_in_address};
-pub use work_tree::{TrackedFile, WorkTree, checked_out_commit};
+pub use work_tree::{BlobId, TrackedFile, WorkTree, checked_out_commit};
+pub use workspace::GitWorkspace;

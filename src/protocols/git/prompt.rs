@@ -16,9 +16,9 @@ use provender_foundation::process::{
     TerminalGuard, has_terminal_open, is_terminal_shared, write_to_terminal,
 };
 
-use crate::git::command::{GitWorkspace, LastActivity};
 use crate::git::error::GitError;
 use crate::git::stderr::Stderr;
+use crate::git::workspace::GitWorkspace;
 
 /// How long the user may take to log in.
 pub(super) const PROMPT_TIMEOUT: Duration = Duration::from_mins(10);
@@ -133,5 +133,22 @@ impl FirstLogin {
 impl Drop for FirstLogin {
     fn drop(&mut self) {
         self.0.semaphore().close();
+    }
+}
+
+/// When git last produced output or objects, or waited for the user.
+pub(super) struct LastActivity(Mutex<Instant>);
+
+impl LastActivity {
+    pub(super) fn now() -> Self {
+        Self(Mutex::new(Instant::now()))
+    }
+
+    pub(super) fn last(&self) -> Instant {
+        *self.0.lock()
+    }
+
+    pub(super) fn touch(&self) {
+        *self.0.lock() = Instant::now();
     }
 }

@@ -8,12 +8,13 @@ use provender_foundation::task::run_blocking;
 use crate::git::access::FetchAttempts;
 use crate::git::checkout::CheckoutJob;
 use crate::git::client::GitClient;
-use crate::git::command::{CommandKind, GitInput, GitWorkspace};
-use crate::git::error::GitError;
+use crate::git::command::{CommandKind, GitInput};
+use crate::git::error::{GitError, NO_REF_HINT};
 use crate::git::local_repository::pack_names;
 use crate::git::refs::{DEFAULT_BRANCH_ALIASES, Head, parse_head};
 use crate::git::remote::GitRemote;
 use crate::git::source::{GitSource, LockedCommit};
+use crate::git::workspace::GitWorkspace;
 
 /// The maximum size of the file `HEAD`.
 const MAX_HEAD_LEN: u64 = 64 << 10;
@@ -159,16 +160,8 @@ pub(crate) fn require_utf8(text: &[u8]) -> Result<&str, GitError> {
 
 fn bad_index_error() -> GitError {
     let error = "the server sent a pack that does not match its index";
-    ErrorKind::Verification
-        .error(error)
-        .hint("ask the owner of the server to run `git fsck`")
-        .into()
-}
-
-/// The error for a source whose ref does not exist.
-pub fn no_such_ref_error(source: &GitSource) -> GitError {
-    let reference = source.reference.as_deref().unwrap_or("HEAD");
-    GitError::no_such_ref(reference)
+    let hint = "ask the owner of the server to run `git fsck`";
+    ErrorKind::Verification.error(error).hint(hint).into()
 }
 
 impl GitRepository {
@@ -221,11 +214,7 @@ impl GitRepository {
         id: Option<&CommitId>,
     ) -> Result<Vec<CommitId>, GitError> {
         let lines = names.iter().map(|name| format!("{name}\n{name}^{{commit}}\n"));
-        let input = GitInput::from_text(lines.collect());
-        let arguments = ["cat-file", "--batch-check"];
-        let output = self.workspace.git(CommandKind::Local, &arguments, input).await?;
-
-        let output = String::from_utf8_lossy(&output);
+        let output = self.run(&["cat-file", "--batch-check"], lines.collect()).await?;
         let output: Vec<&str> = output.lines().collect();
         let commits = output.chunks(2).filter_map(|lines| {
             let &[object, commit] = lines else { return None };
@@ -298,13 +287,10 @@ impl GitRepository {
         let dir = self.workspace.git_dir().join("objects/pack");
         for name in pack_names(dir.unchecked())? {
             let pack = dir.unchecked().join(name);
-            if !pack
-                .with_extension("idx")
-                .metadata()
-                .is_ok_and(|index| index.permissions().readonly())
-            {
+            let index = pack.with_extension("idx").metadata();
+            if !index.is_ok_and(|index| index.permissions().readonly()) {
                 let arguments = ["index-pack", "--verify", &pack.to_string_lossy()];
-                match self.workspace.git(CommandKind::Local, &arguments, GitInput::Nothing).await {
+                match self.workspace.local(&arguments).await {
                     Err(GitError::Failed { .. }) => return Err(bad_index_error()),
                     checked => checked?,
                 };
@@ -314,8 +300,28 @@ impl GitRepository {
         Ok(())
     }
 
+    /// Runs a git command that talks to no server.
+    pub(super) async fn run(&self, arguments: &[&str], input: String) -> Result<String, GitError> {
+        let output = self.workspace.git(CommandKind::Local, arguments, GitInput::from_text(input));
+        Ok(String::from_utf8_lossy(&output.await?).into_owned())
+    }
+
     /// Removes the repository on the blocking pool, since it may have thousands of files.
     pub(crate) async fn remove(self) {
         run_blocking(move || drop(self)).await;
     }
+}
+
+/// The error for a source whose ref does not exist.
+pub fn no_such_ref_error(source: &GitSource) -> GitError {
+    let reference = source.reference.as_deref().unwrap_or("HEAD");
+    let message = format!("the repository has no branch, tag or commit `{reference}`");
+    let is_short_id =
+        reference.len() < 40 && reference.bytes().all(|byte| byte.is_ascii_hexdigit());
+    let hint = if is_short_id {
+        "a short commit id can be ambiguous; use the full one"
+    } else {
+        NO_REF_HINT
+    };
+    ErrorKind::NotFound.error(message).hint(hint).into()
 }

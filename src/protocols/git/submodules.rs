@@ -12,9 +12,9 @@ use std::path::Path;
 use provender_foundation::diagnostic::ErrorKind;
 use provender_foundation::fs::{ConfinedPath, SafePath};
 
-use crate::git::command::{CommandKind, GitInput, GitWorkspace};
 use crate::git::error::GitError;
 use crate::git::repository::require_utf8;
+use crate::git::workspace::GitWorkspace;
 
 /// All values that `.gitmodules` has for one name.
 #[derive(Default)]
@@ -45,7 +45,7 @@ impl GitWorkspace {
         let file = format!("--file={}", file.display());
 
         let arguments = ["config", &file, "--no-includes", "--null", "--list"];
-        let output = self.git(CommandKind::Local, &arguments, GitInput::Nothing);
+        let output = self.local(&arguments);
         Ok(Submodules::parse(require_utf8(&output.await?)?))
     }
 }

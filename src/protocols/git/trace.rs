@@ -11,9 +11,9 @@ use std::path::Path;
 use serde::Deserialize;
 use tokio::process::Command;
 
-use provender_foundation::fs::{ConfinedPath, DiskError, open_file};
-
-use crate::git::command::write_private;
+use provender_foundation::fs::{
+    ConfinedPath, DiskError, Durability, open_file, write_atomically_private,
+};
 
 /// How many bytes of a trace are read. The start is enough, since git logs in during its first few
 /// requests.
@@ -274,7 +274,7 @@ impl TraceFile {
     pub(super) fn create(path: &ConfinedPath) -> Result<Self, DiskError> {
         let unnamed = link_to_unnamed_file(path);
         if unnamed.is_none() {
-            write_private(path, "")?;
+            write_atomically_private(path, b"", Durability::Unsynced)?;
         }
         Ok(Self { path: path.clone(), unnamed })
     }

@@ -12,9 +12,9 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
 use provender_foundation::process::ProcessTree;
 
-use crate::git::command::{GitWorkspace, write_private};
 use crate::git::error::GitError;
 use crate::git::refs::is_branch_or_tag;
+use crate::git::workspace::{GitWorkspace, write_private};
 
 const CHUNK_LEN: usize = 64 << 10;
 

@@ -87,11 +87,8 @@ impl GitUserConfig {
                 None => (key.clone(), value.clone()),
             };
 
-        self.all
-            .iter()
-            .filter(is_for_network)
-            .filter_map(|entry| render(&expand_home(entry)))
-            .collect()
+        let entries = self.all.iter().filter(is_for_network);
+        entries.filter_map(|entry| render(&expand_home(entry))).collect()
     }
 
     /// The secrets in extra headers, and in the addresses of `url.*.insteadOf` and of proxies.

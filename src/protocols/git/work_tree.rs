@@ -8,17 +8,19 @@ use std::path::{Path, PathBuf};
 
 use tokio::process::Command;
 
-use provender_foundation::fs::{self, ConfinedPath, DiskError, Durability};
+use provender_foundation::fs::{self, DiskError};
 use provender_foundation::hash::CommitId;
 use provender_foundation::secret::Secret;
 
 use crate::git::client::GitClient;
-use crate::git::command::{CommandKind, GitInput, GitWorkspace};
+use crate::git::command::{CommandKind, GitInput};
 use crate::git::error::GitError;
-use crate::git::history::BlobId;
-use crate::git::local_repository::{is_dir, is_file, read_path_file, write_view_config};
+use crate::git::local_repository::{
+    copy_if_present, is_dir, is_file, read_path_file, write_unsynced, write_view_config,
+};
 use crate::git::refs::{BRANCH_PREFIX, Head, Refs, parse_head};
 use crate::git::user_config::{ConfigEntry, parse_config_list};
+use crate::git::workspace::GitWorkspace;
 
 const MAX_FILE_BYTES: u64 = 256 << 20;
 
@@ -38,6 +40,10 @@ pub struct WorkTree {
     /// worktree.
     pub(super) common_dir: PathBuf,
 }
+
+/// The id of a file's content. Files with the same id are equal.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub struct BlobId(pub(super) String);
 
 /// A file or a submodule that git tracks.
 #[derive(Debug, PartialEq, Eq)]
@@ -70,7 +76,7 @@ impl WorkTree {
         for dir in ["objects", "refs", "info"] {
             fs::create_dir_all(&view.join(dir))?;
         }
-        fs::write_atomically(&view.join("HEAD"), b"ref: refs/heads/main\n", Durability::Unsynced)?;
+        write_unsynced(&view.join("HEAD"), b"ref: refs/heads/main\n")?;
         copy_if_present(&common_dir.join("info/exclude"), &view.join("info/exclude"))?;
         write_view_config(&common_dir, &view)?;
 
@@ -111,11 +117,8 @@ impl WorkTree {
         arguments.extend(excluded.iter().flat_map(|pattern| ["--exclude", pattern]));
         let output = self.git(dir, &arguments, GitInput::Nothing).await?;
 
-        Ok(output
-            .split(|byte| *byte == 0)
-            .filter(|path| !path.is_empty())
-            .map(parse_path)
-            .collect())
+        let paths = output.split(|byte| *byte == 0).filter(|path| !path.is_empty());
+        Ok(paths.map(parse_path).collect())
     }
 
     /// The checked-out commit; `None` before the first one.
@@ -225,14 +228,6 @@ impl WorkTree {
         copy_if_present(&head, &view.join("HEAD"))?;
         copy_if_present(&self.common_dir.join("packed-refs"), &view.join("packed-refs"))
     }
-}
-
-pub(super) fn copy_if_present(from: &Path, to: &ConfinedPath) -> Result<(), DiskError> {
-    if !is_file(from) {
-        return Ok(());
-    }
-
-    fs::write_atomically(to, &fs::read_capped(from, MAX_FILE_BYTES)?, Durability::Unsynced)
 }
 
 /// Parses `TAG MODE OBJECT STAGE<tab>PATH` (git-ls-files(1)).

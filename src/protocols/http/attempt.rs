@@ -1,6 +1,6 @@
 //! One attempt: a request, its redirects, and the head of the response.
 
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
 use bytes::Bytes;
 use reqwest::Method;
@@ -20,7 +20,6 @@ use crate::http::origin;
 use crate::http::request_body::RequestBody;
 use crate::http::response::{GzipDecoder, header_str};
 use crate::http::response_details::{ResponseDetails, SentAuthentication, starts_like_web_page};
-use crate::http::retry::{is_transient_status, parse_retry_after};
 use crate::http::transport_error::{TransportError, TransportErrorKind};
 
 pub(crate) struct OutgoingRequest<'a> {
@@ -72,21 +71,23 @@ pub(crate) struct ResponseStream {
     /// The announced `Content-Length`. It is saved here because the value in `reqwest` shrinks as
     /// the body is read.
     length: Option<u64>,
+    /// How long to wait for each chunk.
+    stall_timeout: Duration,
 }
 
 impl ResponseStream {
     /// The response to a request for `url` without a token or redirects.
-    pub(crate) fn new(response: reqwest::Response, url: Url, specified_by: SpecifiedBy) -> Self {
-        let decoder = GzipDecoder::for_headers(response.headers());
+    pub(crate) fn new(client: &Client, response: reqwest::Response, url: Url) -> Self {
         Self {
             redirect_chain: vec![RedactedUrl::new(&url)],
             length: response.content_length(),
             details: ResponseDetails::new(response.status().as_u16(), response.headers(), &url),
+            decoder: GzipDecoder::for_headers(response.headers()),
             response,
             url,
-            specified_by,
-            decoder,
+            specified_by: client.specified_by(),
             peeked: None,
+            stall_timeout: client.stall_timeout(),
         }
     }
 
@@ -102,36 +103,25 @@ impl ResponseStream {
 
     /// Fails if the body is a web page. Some servers label every file `text/html`, so the first
     /// bytes of the body must look like HTML too.
-    pub(crate) async fn reject_web_page(
-        &mut self,
-        stall_timeout: Duration,
-    ) -> Result<(), AttemptError> {
+    pub(crate) async fn reject_web_page(&mut self) -> Result<(), HttpError> {
         if !self.details.is_html {
             return Ok(());
         }
 
-        self.peeked = self.chunk(stall_timeout).await?;
+        self.peeked = self.chunk().await?;
         if self.peeked.as_deref().is_some_and(starts_like_web_page) {
-            return Err(HttpError::web_page(&self.url, &self.details).into());
+            return Err(HttpError::web_page(&self.url, &self.details));
         }
         Ok(())
     }
 
-    /// The next part of the decoded body, which may be empty. Waits for at most `stall_timeout`.
-    pub(crate) async fn chunk(
-        &mut self,
-        stall_timeout: Duration,
-    ) -> Result<Option<Bytes>, AttemptError> {
+    /// The next part of the decoded body, which may be empty. Fails if the server stalls.
+    pub(crate) async fn chunk(&mut self) -> Result<Option<Bytes>, HttpError> {
         if let Some(peeked) = self.peeked.take() {
             return Ok(Some(peeked));
         }
 
-        let next = receive_with_timeout(
-            self.response.chunk(),
-            &self.url,
-            TransportErrorKind::Stalled,
-            stall_timeout,
-        );
+        let next = receive_with_timeout(self.response.chunk(), &self.url, self.stall_timeout);
         let Some(decoder) = &mut self.decoder else {
             return next.await;
         };
@@ -150,103 +140,12 @@ impl ResponseStream {
     }
 }
 
-/// Why an attempt failed.
-#[derive(Debug)]
-pub(crate) enum AttemptError {
-    /// A network error. Its kind decides whether a retry may help.
-    Transport { url: RedactedUrl, source: TransportError },
-    /// An unexpected status, and the wait that the server requests.
-    Status {
-        url: RedactedUrl,
-        status: u16,
-        details: Box<ResponseDetails>,
-        retry_after: Option<Duration>,
-    },
-    /// A retry would fail in the same way.
-    Permanent(HttpError),
-}
-
-impl AttemptError {
-    /// The error for a response with an unexpected status and this `Retry-After` header.
-    pub(crate) fn from_status(
-        url: &Url,
-        details: &ResponseDetails,
-        retry_after_header: Option<&str>,
-    ) -> Self {
-        let status = details.status;
-        let retry_after = parse_retry_after(status, retry_after_header, SystemTime::now());
-        Self::Status {
-            url: RedactedUrl::new(url),
-            status,
-            details: Box::new(details.clone()),
-            retry_after,
-        }
-    }
-
-    pub(crate) fn is_transient(&self) -> bool {
-        match self {
-            Self::Transport { source, .. } => source.kind().is_transient(),
-            Self::Status { status, .. } => is_transient_status(*status),
-            Self::Permanent(_) => false,
-        }
-    }
-
-    pub(crate) fn retry_after(&self) -> Option<Duration> {
-        match self {
-            Self::Status { retry_after, .. } => *retry_after,
-            Self::Transport { .. } | Self::Permanent(_) => None,
-        }
-    }
-
-    /// Whether the host reported a rate limit.
-    pub(crate) fn is_rate_limit(&self) -> bool {
-        match self {
-            Self::Status { status, retry_after, .. } => *status == 429 || retry_after.is_some(),
-            Self::Transport { .. } | Self::Permanent(_) => false,
-        }
-    }
-
-    /// Whether the only problem was that the connection ended.
-    pub(crate) fn is_unexpected_eof(&self) -> bool {
-        match self {
-            Self::Transport { source, .. } => source.is_unexpected_eof(),
-            Self::Status { .. } | Self::Permanent(_) => false,
-        }
-    }
-
-    /// The error to return after `attempts` attempts.
-    pub(crate) fn into_error(self, attempts: u32) -> HttpError {
-        match self {
-            Self::Transport { url, source } => HttpError::Transport { url, attempts, source },
-            Self::Status { url, status, details, .. } => {
-                HttpError::UnexpectedStatus { url, status, details, attempts }
-            }
-            Self::Permanent(error) => error,
-        }
-    }
-
-    /// The reason, for the log message before a retry.
-    pub(crate) fn reason(&self) -> String {
-        match self {
-            Self::Transport { source, .. } => source.to_string(),
-            Self::Status { status, .. } => format!("status {status}"),
-            Self::Permanent(error) => error.to_string(),
-        }
-    }
-}
-
-impl<E: Into<HttpError>> From<E> for AttemptError {
-    fn from(error: E) -> Self {
-        Self::Permanent(error.into())
-    }
-}
-
 /// Sends `request` and follows redirects by the rules in the documentation of `http`.
 pub(crate) async fn send_following_redirects(
     client: &Client,
-    pool: &Pool,
+    pool: Pool,
     request: &OutgoingRequest<'_>,
-) -> Result<ResponseStream, AttemptError> {
+) -> Result<ResponseStream, HttpError> {
     origin::check_scheme(request.url)?;
 
     let _waiting = waiting_for(request.url);
@@ -258,12 +157,12 @@ pub(crate) async fn send_following_redirects(
 
     loop {
         let http_client = client.client_for(pool, &url, specified_by).await?;
-        let timeout = client.timeouts().response_head + request.upload_timeout();
+        let timeout = client.options().head_timeout() + request.upload_timeout();
         let response = send(request, &http_client, &url, bearer, timeout).await;
         let response = name_proxy(response, client, &url).await?;
 
         let Some(mut target) = redirect_location(&response, &url, &request.method)? else {
-            let mut stream = ResponseStream::new(response, url, specified_by);
+            let mut stream = ResponseStream::new(client, response, url);
             stream.details.is_redirected = !origin::is_same_origin(request.url, &stream.url);
             stream.details.proxy = client.proxy_for(&stream.url).cloned();
             stream.details.sent = if bearer.is_some() {
@@ -276,16 +175,13 @@ pub(crate) async fn send_following_redirects(
                 stream.details.has_left_allowed_paths = has_left_allowed_paths;
             }
 
-            return Ok(ResponseStream { redirect_chain, ..stream });
+            return Ok(ResponseStream { redirect_chain, specified_by, ..stream });
         };
 
         redirect_chain.push(RedactedUrl::new(&target));
         if redirect_chain.len() > request.max_redirects + 1 {
-            return Err(HttpError::TooManyRedirects {
-                limit: request.max_redirects,
-                redirect_chain,
-            }
-            .into());
+            let limit = request.max_redirects;
+            return Err(HttpError::TooManyRedirects { limit, redirect_chain });
         }
 
         if !origin::is_same_origin(&url, &target) {
@@ -314,20 +210,20 @@ pub(crate) fn waiting_for(url: &Url) -> WaitGuard {
 /// Adds the proxy of the request to a network error. If the proxy refused the tunnel, asks it again
 /// to learn the status.
 pub(crate) async fn name_proxy<T>(
-    result: Result<T, AttemptError>,
+    result: Result<T, HttpError>,
     client: &Client,
     target: &Url,
-) -> Result<T, AttemptError> {
+) -> Result<T, HttpError> {
     const TIMEOUT: Duration = Duration::from_secs(5);
     let Some(proxy) = client.proxy_for(target) else { return result };
-    let Err(AttemptError::Transport { url, source }) = result else { return result };
+    let Err(HttpError::Transport { url, attempts, source }) = result else { return result };
 
     let mut response = None;
     if matches!(source.kind(), TransportErrorKind::Proxy | TransportErrorKind::ProxyRefused(_)) {
         let probe = Box::pin(proxy.probe_tunnel(target));
         response = tokio::time::timeout(TIMEOUT, probe).await.ok().flatten();
     }
-    Err(AttemptError::Transport { url, source: source.through_proxy(proxy, response) })
+    Err(HttpError::Transport { url, attempts, source: source.through_proxy(proxy, response) })
 }
 
 /// The target of a redirect. `None` for other responses, for a redirect without `Location`, and for
@@ -357,7 +253,7 @@ async fn send(
     url: &Url,
     token: Option<&Secret>,
     timeout: Duration,
-) -> Result<reqwest::Response, AttemptError> {
+) -> Result<reqwest::Response, HttpError> {
     let method = request.method.clone();
     let mut headers = request.headers.clone();
     headers.entry(ACCEPT_ENCODING).or_insert(HeaderValue::from_static("identity"));
@@ -366,8 +262,7 @@ async fn send(
     if let Some(token) = token {
         headers.insert(AUTHORIZATION, bearer_header(token)?);
         // User information in the URL would add a second `Authorization` header.
-        let _ = target.set_username("");
-        let _ = target.set_password(None);
+        target = without_userinfo(url);
     }
 
     tracing::info!("{method} `{}`", RedactedUrl::new(url));
@@ -378,8 +273,7 @@ async fn send(
         pending = pending.body(request.body.to_reqwest());
     }
 
-    let pending = pending.send();
-    let response = receive_with_timeout(pending, url, TransportErrorKind::Stalled, timeout).await?;
+    let response = receive_with_timeout(pending.send(), url, timeout).await?;
 
     for secret in token.cloned().into_iter().chain(url_secrets(url)) {
         response.headers().values().for_each(|value| secret.register_if_in(value.as_bytes()));
@@ -398,20 +292,18 @@ fn bearer_header(token: &Secret) -> Result<HeaderValue, HttpError> {
     Ok(value)
 }
 
-/// Waits for the next part of a response, for at most `timeout`. An elapsed timeout is an error of
-/// this `kind`.
+/// Waits for the next part of a response, for at most `timeout`.
 pub(crate) async fn receive_with_timeout<T>(
     part: impl Future<Output = Result<T, reqwest::Error>>,
     url: &Url,
-    kind: TransportErrorKind,
     timeout: Duration,
-) -> Result<T, AttemptError> {
-    let transport_error = |source| AttemptError::Transport { url: RedactedUrl::new(url), source };
-    match tokio::time::timeout(timeout, part).await {
-        Ok(Ok(part)) => Ok(part),
-        Ok(Err(error)) => Err(transport_error(TransportError::from_reqwest(&error))),
-        Err(_) => Err(transport_error(TransportError::timeout(kind, timeout))),
-    }
+) -> Result<T, HttpError> {
+    let source = match tokio::time::timeout(timeout, part).await {
+        Ok(Ok(part)) => return Ok(part),
+        Ok(Err(error)) => TransportError::from_reqwest(&error),
+        Err(_) => TransportError::timeout(TransportErrorKind::Stalled, timeout),
+    };
+    Err(HttpError::transport(url, source))
 }
 
 /// The headers that help with debugging and are not meant for secrets.

@@ -26,7 +26,7 @@ pub(crate) fn set_userinfo(url: &mut Url, name: &str, password: &Secret) {
 }
 
 /// The same URL without a user name and password.
-pub(super) fn without_userinfo(url: &Url) -> Url {
+pub(crate) fn without_userinfo(url: &Url) -> Url {
     let mut anonymous = url.clone();
     set_userinfo(&mut anonymous, "", &Secret::new(""));
     anonymous

@@ -7,7 +7,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use rustls::ClientConfig;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use url::Url;
 
@@ -23,7 +22,7 @@ use crate::http::private_network::{
 };
 use crate::http::proxy::ProxyUrl;
 use crate::http::retry::rate_limiter::{HostRateLimiters, RateLimiter};
-use crate::http::tls::{LazyTlsConfigs, TlsConfigs};
+use crate::http::tls::TlsConfigs;
 use crate::http::transport_error::TransportError;
 
 /// Limits the memory of downloads. Each download takes one permit. A range download takes several
@@ -58,8 +57,9 @@ pub struct Client {
 
 #[derive(Debug)]
 struct ClientState {
-    document_pool: Pool,
-    package_pool: Pool,
+    clients: Mutex<Vec<(PoolKey, reqwest::Client)>>,
+    /// Loaded at the first request, since that takes longer than a whole run without requests.
+    certificates: Mutex<Option<TlsConfigs>>,
     rate_limiters: HostRateLimiters,
     /// The permits that limit the memory of concurrent downloads; see [`MEMORY_PERMITS`].
     memory_permits: Arc<Semaphore>,
@@ -68,58 +68,45 @@ struct ClientState {
     by_ca_bundle: Mutex<BTreeMap<PathBuf, Arc<Self>>>,
 }
 
+/// The kind of connections that a request uses.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Protocol {
-    /// HTTP/2 if the server supports it.
-    Any,
-    /// HTTP/1.1 with one connection per request. All streams of an HTTP/2 connection share one
-    /// window and one TCP connection, which slows down large transfers.
-    Http1Only,
+pub(crate) enum Pool {
+    /// For small responses: HTTP/2 if the server supports it.
+    Documents,
+    /// For large responses and uploads of files: HTTP/1.1 with one connection per request. All
+    /// streams of an HTTP/2 connection share one window and one TCP connection, which slows down
+    /// large transfers.
+    Packages,
 }
 
-/// The access level and proxy of a request. Requests share connections only if both are equal.
+/// Requests share connections only if their keys are equal.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct PoolKey {
+    pool: Pool,
     access: AccessLevel,
     proxy: Option<ProxyUrl>,
 }
 
-#[derive(Debug)]
-pub(crate) struct Pool {
-    protocol: Protocol,
-    certificates: Arc<LazyTlsConfigs>,
-    clients: Mutex<Vec<(PoolKey, reqwest::Client)>>,
-}
-
-impl Pool {
-    fn new(protocol: Protocol, certificates: &Arc<LazyTlsConfigs>) -> Self {
-        Self { protocol, certificates: Arc::clone(certificates), clients: Mutex::default() }
-    }
-
-    fn client(&self, key: PoolKey, options: &ClientOptions) -> Result<reqwest::Client, HttpError> {
+impl ClientState {
+    fn client(&self, key: PoolKey) -> Result<reqwest::Client, HttpError> {
         let mut clients = self.clients.lock();
         if let Some((_, client)) = clients.iter().find(|(existing, _)| *existing == key) {
             return Ok(client.clone());
         }
 
-        let built = self.build(&key, options, self.certificates.get(options)?);
+        let mut loaded = self.certificates.lock();
+        let certificates = loaded.take().map_or_else(|| TlsConfigs::load(&self.options), Ok)?;
+        let built = self.build(&key, loaded.insert(certificates));
         let client = built.map_err(|error| HttpError::Setup { source: error.into() })?;
         clients.push((key, client.clone()));
         Ok(client)
     }
 
-    fn build(
-        &self,
-        key: &PoolKey,
-        options: &ClientOptions,
-        certificates: TlsConfigs,
-    ) -> reqwest::Result<reqwest::Client> {
-        let mut tls: ClientConfig = match key.access {
-            AccessLevel::Full => certificates.with_identity,
-            AccessLevel::HostCredentials
-            | AccessLevel::PrivateNetwork
-            | AccessLevel::PublicNetwork => certificates.anonymous,
-        };
+    fn build(&self, key: &PoolKey, certificates: &TlsConfigs) -> reqwest::Result<reqwest::Client> {
+        let options = &self.options;
+        let is_full = key.access == AccessLevel::Full;
+        let tls = if is_full { &certificates.with_identity } else { &certificates.anonymous };
+        let mut tls = tls.clone();
 
         let mut builder = reqwest::Client::builder()
             .user_agent(concat!("provender/", env!("CARGO_PKG_VERSION")))
@@ -134,7 +121,7 @@ impl Pool {
         };
 
         tls.alpn_protocols = vec![b"http/1.1".to_vec()];
-        if self.protocol == Protocol::Any {
+        if key.pool == Pool::Documents {
             tls.alpn_protocols.insert(0, b"h2".to_vec());
 
             // A timeout ends a request, but not its HTTP/2 connection, which later requests would
@@ -155,24 +142,14 @@ impl Pool {
     }
 }
 
-/// Timeouts for the steps of one attempt.
-#[derive(Debug, Clone, Copy)]
-pub struct AttemptTimeouts {
-    /// The time limit from sending the request to receiving the head of the response.
-    pub(crate) response_head: Duration,
-    /// The time limit between two chunks of a response body.
-    pub stall: Duration,
-}
-
 impl Client {
     /// Creates a client with its own connection pools. Connects to nothing yet.
     ///
     /// Fails if a CA file or the client certificate is invalid.
     pub fn new(options: ClientOptions) -> Result<Self, HttpError> {
-        let certificates = Arc::default();
         let inner = ClientState {
-            document_pool: Pool::new(Protocol::Any, &certificates),
-            package_pool: Pool::new(Protocol::Http1Only, &certificates),
+            clients: Mutex::default(),
+            certificates: Mutex::default(),
             rate_limiters: HostRateLimiters::default(),
             memory_permits: Arc::new(Semaphore::new(MEMORY_PERMITS)),
             options,
@@ -181,8 +158,11 @@ impl Client {
 
         if inner.options.has_custom_settings() {
             // Report invalid settings now rather than at the first request.
-            let key = PoolKey { access: AccessLevel::Full, proxy: None };
-            inner.document_pool.client(key, &inner.options)?;
+            inner.client(PoolKey {
+                pool: Pool::Documents,
+                access: AccessLevel::Full,
+                proxy: None,
+            })?;
         }
 
         Ok(Self {
@@ -291,12 +271,8 @@ impl Client {
         }
 
         let ips = self.resolve_with_timeout(url).await?;
-        if ips.is_empty() && self.inner.options.proxies.for_url(url).is_none() {
-            return Err(HttpError::Transport {
-                url: RedactedUrl::new(url),
-                attempts: 1,
-                source: TransportError::no_address(),
-            });
+        if ips.is_empty() && self.proxy_for(url).is_none() {
+            return Err(HttpError::transport(url, TransportError::no_address()));
         }
         if ips.iter().any(is_metadata_ip) {
             return Err(HttpError::MetadataService { url: RedactedUrl::new(url) });
@@ -326,33 +302,21 @@ impl Client {
     /// here.
     pub(crate) async fn client_for(
         &self,
-        pool: &Pool,
+        pool: Pool,
         url: &Url,
         specified_by: SpecifiedBy,
     ) -> Result<reqwest::Client, HttpError> {
-        let options = &self.inner.options;
-        if options.is_offline {
-            let url = RedactedUrl::new(url);
-            return Err(HttpError::Offline { url });
+        if self.options().is_offline {
+            return Err(HttpError::Offline { url: RedactedUrl::new(url) });
         }
 
         let (access, _) = self.check_access(url, specified_by).await?;
-        pool.client(PoolKey { access, proxy: options.proxies.for_url(url).cloned() }, options)
+        self.inner.client(PoolKey { pool, access, proxy: self.proxy_for(url).cloned() })
     }
 
     /// The proxy that a request for `url` goes through.
     pub(crate) fn proxy_for(&self, url: &Url) -> Option<&ProxyUrl> {
         self.inner.options.proxies.for_url(url)
-    }
-
-    /// The pool for small responses.
-    pub(crate) fn document_pool(&self) -> &Pool {
-        &self.inner.document_pool
-    }
-
-    /// The pool for large responses, and for uploads of files.
-    pub(crate) fn package_pool(&self) -> &Pool {
-        &self.inner.package_pool
     }
 
     /// The request limit of the host of `url`.
@@ -365,17 +329,6 @@ impl Client {
         Arc::clone(&self.inner.memory_permits).try_acquire_many_owned(count).ok()
     }
 
-    /// A download switches to parallel range requests if its remainder would take longer than this
-    /// on one connection.
-    pub(crate) fn parallel_threshold(&self) -> Duration {
-        self.inner.options.parallel_threshold
-    }
-
-    /// The timeout for a whole document.
-    pub(crate) fn request_timeout(&self) -> Option<Duration> {
-        self.inner.options.request_timeout
-    }
-
     /// The user names and passwords for downloads.
     pub(crate) fn netrc_credentials(&self) -> &[BasicCredentials] {
         if self.uses_netrc { &self.inner.options.netrc_credentials } else { &[] }
@@ -386,14 +339,13 @@ impl Client {
         self.uses_netrc.then_some(self.inner.options.netrc_name.as_str())
     }
 
-    /// See [`ClientOptions::retry_delay`].
-    pub(crate) fn retry_delay(&self) -> Duration {
-        self.inner.options.retry_delay
+    /// The settings from which the client was created.
+    pub(crate) fn options(&self) -> &ClientOptions {
+        &self.inner.options
     }
 
-    /// The timeouts of one attempt.
-    pub fn timeouts(&self) -> AttemptTimeouts {
-        let options = &self.inner.options;
-        AttemptTimeouts { response_head: options.head_timeout(), stall: options.stall_timeout }
+    /// The time limit between two chunks of a response body.
+    pub fn stall_timeout(&self) -> Duration {
+        self.inner.options.stall_timeout
     }
 }

@@ -16,7 +16,7 @@ use crate::http::access::host_and_port;
 use crate::http::download::may_be_expired;
 use crate::http::private_network::is_metadata_url;
 use crate::http::response_details::{RequestedResource, ResponseDetails};
-use crate::http::retry::is_permanent_status;
+use crate::http::retry::{is_permanent_status, is_transient_status};
 use crate::http::transport_error::{TransportError, TransportErrorKind};
 
 /// A failed request, or invalid client settings. All URLs in it are redacted.
@@ -132,8 +132,56 @@ pub enum HttpError {
 }
 
 impl HttpError {
+    pub(super) fn transport(url: &Url, source: TransportError) -> Self {
+        Self::Transport { url: RedactedUrl::new(url), attempts: 1, source }
+    }
+
+    pub(super) fn from_status(url: &Url, details: &ResponseDetails) -> Self {
+        let url = RedactedUrl::new(url);
+        let details = Box::new(details.clone());
+        Self::UnexpectedStatus { url, status: details.status, details, attempts: 1 }
+    }
+
+    pub(crate) fn too_large(url: &Url, max_size: u64) -> Self {
+        Self::TooLarge { url: RedactedUrl::new(url), max_size }
+    }
+
     pub(crate) fn web_page(url: &Url, details: &ResponseDetails) -> Self {
         Self::WebPage { url: RedactedUrl::new(url), details: Box::new(details.clone()) }
+    }
+
+    /// This error as that of the last of `count` attempts.
+    pub(super) fn after_attempts(mut self, count: u32) -> Self {
+        if let Self::Transport { attempts, .. } | Self::UnexpectedStatus { attempts, .. } =
+            &mut self
+        {
+            *attempts = count;
+        }
+        self
+    }
+
+    /// Whether another attempt may succeed.
+    pub(super) fn is_transient(&self) -> bool {
+        matches!(self, Self::Transport { source, .. } if source.is_retried())
+            || matches!(self, Self::UnexpectedStatus { status, .. } if is_transient_status(*status))
+    }
+
+    /// The details of the response, if its status is the error.
+    pub(super) fn status_details(&self) -> Option<&ResponseDetails> {
+        if let Self::UnexpectedStatus { details, .. } = self { Some(details) } else { None }
+    }
+
+    /// Whether the only problem was that the connection was closed early, without a TCP error.
+    pub(super) fn is_unexpected_eof(&self) -> bool {
+        matches!(self, Self::Transport { source, .. } if source.is_unexpected_eof)
+    }
+
+    /// The reason without the URL, for the log.
+    pub(crate) fn reason(&self) -> String {
+        if let Self::Transport { source, .. } = self {
+            return source.to_string();
+        }
+        self.status_details().map_or_else(|| self.to_string(), |it| format!("status {}", it.status))
     }
 
     /// Whether the server may have refused the URL because its signature has expired.

@@ -10,10 +10,10 @@ use url::Url;
 use provender_foundation::secret::{RedactedUrl, Secret};
 
 use crate::http::attempt::{
-    AttemptError, OutgoingRequest, ResponseStream, send_following_redirects, waiting_for,
+    OutgoingRequest, ResponseStream, send_following_redirects, waiting_for,
 };
 use crate::http::basic_auth::url_secrets;
-use crate::http::client::{AttemptTimeouts, Client};
+use crate::http::client::{Client, Pool};
 use crate::http::error::HttpError;
 use crate::http::request_body::RequestBody;
 use crate::http::response::{Response, header_pairs, header_str};
@@ -130,12 +130,7 @@ impl Client {
 
             let delay = match &result {
                 Ok(response) if is_transient_status(response.status) => {
-                    let retry_after = response.header("retry-after");
-                    let error = AttemptError::from_status(
-                        &response.final_url,
-                        &response.details,
-                        retry_after,
-                    );
+                    let error = HttpError::from_status(&response.final_url, &response.details);
                     attempts.record_failure(&permit, &error)
                 }
                 Ok(_) => {
@@ -145,7 +140,7 @@ impl Client {
                 Err(error) => attempts.record_failure(&permit, error),
             };
             let Some(delay) = delay else {
-                return result.map_err(|error| error.into_error(attempts.count));
+                return result.map_err(|error| error.after_attempts(attempts.count));
             };
 
             drop(permit);
@@ -157,9 +152,8 @@ impl Client {
         &self,
         outgoing: &OutgoingRequest<'_>,
         request: &DocumentRequest<'_>,
-    ) -> Result<Response, AttemptError> {
+    ) -> Result<Response, HttpError> {
         let _waiting = waiting_for(&request.url);
-        let timeouts = self.timeouts();
 
         // Upload files and download large documents over HTTP/1.1. Over HTTP/2, a ping or its pong
         // would queue behind a slow transfer, time out, and close the connection.
@@ -167,7 +161,7 @@ impl Client {
             RequestBody::Empty | RequestBody::Bytes(_) => !request.extra_timeout.is_zero(),
             RequestBody::File { .. } | RequestBody::Monitored { .. } => true,
         };
-        let pool = if is_large { self.package_pool() } else { self.document_pool() };
+        let pool = if is_large { Pool::Packages } else { Pool::Documents };
 
         let work = async {
             let stream = send_following_redirects(self, pool, outgoing).await?;
@@ -176,8 +170,7 @@ impl Client {
                 return Ok(response_without_body(&stream));
             }
 
-            let mut response =
-                read_response(stream, request.max_size, request.overflow, timeouts).await?;
+            let mut response = read_response(stream, request.max_size, request.overflow).await?;
 
             if response.is_success() {
                 let secrets = request.bearer.cloned().into_iter().chain(url_secrets(&request.url));
@@ -200,7 +193,7 @@ impl Client {
         };
 
         let extra = outgoing.upload_timeout() + request.extra_timeout;
-        let timeout = self.request_timeout().map(|timeout| timeout.saturating_add(extra));
+        let timeout = self.options().request_timeout.map(|timeout| timeout.saturating_add(extra));
         with_timeout(timeout, &request.url, work).await
     }
 }
@@ -208,15 +201,15 @@ impl Client {
 pub(crate) async fn with_timeout<T>(
     timeout: Option<Duration>,
     url: &Url,
-    work: impl Future<Output = Result<T, AttemptError>>,
-) -> Result<T, AttemptError> {
+    work: impl Future<Output = Result<T, HttpError>>,
+) -> Result<T, HttpError> {
     let Some(timeout) = timeout else {
         return work.await;
     };
 
     tokio::time::timeout(timeout, work).await.unwrap_or_else(|_| {
         let source = TransportError::timeout(TransportErrorKind::TimedOut, timeout);
-        Err(AttemptError::Transport { url: RedactedUrl::new(url), source })
+        Err(HttpError::transport(url, source))
     })
 }
 
@@ -225,20 +218,19 @@ pub(crate) async fn read_response(
     mut stream: ResponseStream,
     max_size: u64,
     overflow: OverflowPolicy,
-    timeouts: AttemptTimeouts,
-) -> Result<Response, AttemptError> {
+) -> Result<Response, HttpError> {
     let mut response = response_without_body(&stream);
     if !response.is_success() {
         // Report the status, even if the body is odd, endless or incomplete.
-        response.body = read_error_body(&mut stream, max_size, timeouts).await;
+        response.body = read_error_body(&mut stream, max_size).await;
         return Ok(response);
     }
 
-    if response.content_length.is_some_and(|length| length > max_size) {
-        return Err(HttpError::TooLarge { url: RedactedUrl::new(&stream.url), max_size }.into());
+    if stream.content_length().is_some_and(|length| length > max_size) {
+        return Err(HttpError::too_large(&stream.url, max_size));
     }
 
-    response.body = read_body(&mut stream, max_size, overflow, timeouts).await?;
+    response.body = read_body(&mut stream, max_size, overflow).await?;
     Ok(response)
 }
 
@@ -249,27 +241,17 @@ fn response_without_body(stream: &ResponseStream) -> Response {
         final_url: stream.url.clone(),
         redirect_chain: stream.redirect_chain.clone(),
         content_type: header_str(headers, "content-type").map(str::to_owned),
-        content_length: stream.content_length(),
         headers: header_pairs(headers),
         body: Vec::new(),
         details: stream.details.clone(),
     }
 }
 
-async fn read_error_body(
-    stream: &mut ResponseStream,
-    max_size: u64,
-    timeouts: AttemptTimeouts,
-) -> Vec<u8> {
-    let body =
-        read_body(stream, max_size.min(MAX_ERROR_BODY_SIZE), OverflowPolicy::Truncate, timeouts)
-            .await;
+async fn read_error_body(stream: &mut ResponseStream, max_size: u64) -> Vec<u8> {
+    let body = read_body(stream, max_size.min(MAX_ERROR_BODY_SIZE), OverflowPolicy::Truncate).await;
     body.unwrap_or_else(|error| {
-        tracing::info!(
-            "cannot read the body from `{}`: {}",
-            RedactedUrl::new(&stream.url),
-            error.reason()
-        );
+        let url = RedactedUrl::new(&stream.url);
+        tracing::info!("cannot read the body from `{url}`: {}", error.reason());
         Vec::new()
     })
 }
@@ -278,13 +260,12 @@ async fn read_body(
     stream: &mut ResponseStream,
     max_size: u64,
     overflow: OverflowPolicy,
-    timeouts: AttemptTimeouts,
-) -> Result<Vec<u8>, AttemptError> {
+) -> Result<Vec<u8>, HttpError> {
     let mut body = Vec::new();
     let ends_with_connection = ends_with_connection(&stream.response);
 
     loop {
-        let bytes = match stream.chunk(timeouts.stall).await {
+        let bytes = match stream.chunk().await {
             Ok(Some(bytes)) => bytes,
             Ok(None) => return Ok(body),
             // The parser of the document will notice if it is incomplete.
@@ -295,9 +276,7 @@ async fn read_body(
         body.extend_from_slice(&bytes);
         if body.len() as u64 > max_size {
             if overflow == OverflowPolicy::Fail {
-                return Err(
-                    HttpError::TooLarge { url: RedactedUrl::new(&stream.url), max_size }.into()
-                );
+                return Err(HttpError::too_large(&stream.url, max_size));
             }
             body.truncate(usize::try_from(max_size).unwrap_or(usize::MAX));
             return Ok(body);
@@ -353,9 +332,8 @@ impl Client {
 
         let outgoing = OutgoingRequest::get(&url, headers, bearer, max_redirects);
         let outgoing = OutgoingRequest { method, ..outgoing };
-        let pending = send_following_redirects(self, self.package_pool(), &outgoing);
-        let stream = with_timeout(self.request_timeout(), &url, pending).await;
-        let response = stream.map_err(|error| error.into_error(1))?.response;
+        let pending = send_following_redirects(self, Pool::Packages, &outgoing);
+        let response = with_timeout(self.options().request_timeout, &url, pending).await?.response;
 
         Ok(response.status().is_success().then(|| response.headers().clone()))
     }

@@ -56,12 +56,11 @@ pub use access::{
     AccessLevel, AccessRules, AllowedHost, AllowedHosts, DownloadPurpose, SpecifiedBy,
     host_and_port,
 };
-pub(crate) use attempt::{
-    AttemptError, MIN_UPLOAD_BYTES_PER_SEC, name_proxy, receive_with_timeout,
-};
-pub(crate) use basic_auth::set_userinfo;
+pub(crate) use attempt::{MIN_UPLOAD_BYTES_PER_SEC, name_proxy, receive_with_timeout};
+pub(crate) use basic_auth::{set_userinfo, without_userinfo};
 pub(crate) use challenge::{Challenge, Scheme};
 pub use client::Client;
+pub(crate) use client::Pool;
 pub use download::hashing_writer::MAX_BUFFERED_BYTES;
 pub use download::ranges::RangeSource;
 pub(crate) use download::speed_monitor::SpeedMonitor;

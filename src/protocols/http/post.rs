@@ -8,12 +8,11 @@ use url::{Url, form_urlencoded};
 use provender_foundation::secret::{RedactedUrl, Secret};
 
 use crate::http::attempt::{ResponseStream, name_proxy, receive_with_timeout};
-use crate::http::client::Client;
+use crate::http::client::{Client, Pool};
 use crate::http::error::HttpError;
 use crate::http::get::{OverflowPolicy, read_response, with_timeout};
 use crate::http::origin;
 use crate::http::response::Response;
-use crate::http::transport_error::TransportErrorKind;
 
 /// A form for an OAuth token endpoint.
 ///
@@ -46,11 +45,9 @@ impl Client {
             form_urlencoded::Serializer::new(String::new()).extend_pairs(request.fields).finish();
         let login =
             request.client_login.map(|(id, secret)| (form_encode(id), secret.form_encoded()));
-        let timeouts = self.timeouts();
 
         tracing::info!("POST `{}`", RedactedUrl::new(&request.url));
-        let client =
-            self.client_for(self.document_pool(), &request.url, self.specified_by()).await?;
+        let client = self.client_for(Pool::Documents, &request.url, self.specified_by()).await?;
 
         let work = async {
             let mut builder = client
@@ -63,23 +60,14 @@ impl Client {
                 builder = builder.basic_auth(id, Some(secret.expose()));
             }
 
-            let pending = builder.send();
-            let url = request.url.clone();
-            let response = receive_with_timeout(
-                pending,
-                &url,
-                TransportErrorKind::Stalled,
-                timeouts.response_head,
-            )
-            .await;
-            let response = name_proxy(response, self, &url).await?;
-
-            let stream = ResponseStream::new(response, url, self.specified_by());
-            read_response(stream, request.max_size, OverflowPolicy::Fail, timeouts).await
+            let url = &request.url;
+            let response = receive_with_timeout(builder.send(), url, self.options().head_timeout());
+            let response = name_proxy(response.await, self, url).await?;
+            let stream = ResponseStream::new(self, response, url.clone());
+            read_response(stream, request.max_size, OverflowPolicy::Fail).await
         };
 
-        let result = with_timeout(self.request_timeout(), &request.url, work).await;
-        let mut response = result.map_err(|error| error.into_error(1))?;
+        let mut response = with_timeout(self.options().request_timeout, &request.url, work).await?;
 
         // Mask the client's login. An error response may repeat the `Authorization` header, which
         // would then be printed (promise 5).

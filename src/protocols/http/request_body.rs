@@ -54,14 +54,12 @@ impl RequestBody {
     }
 
     pub(crate) fn to_reqwest(&self) -> Body {
+        let read = |(path, size)| stream::try_unfold((None, path, size), read_next_chunk);
         match self {
             Self::Empty => Body::default(),
             Self::Bytes(bytes) => bytes.clone().into(),
-            Self::File { path, size } => {
-                Body::wrap_stream(stream::try_unfold((None, path.clone(), *size), read_next_chunk))
-            }
+            Self::File { path, size } => Body::wrap_stream(read((path.clone(), *size))),
             Self::Monitored { head, files, sent } => {
-                let read = |(path, size)| stream::try_unfold((None, path, size), read_next_chunk);
                 let chunks = stream::iter([Ok(head.clone())])
                     .chain(stream::iter(files.clone()).flat_map(read));
 

@@ -23,8 +23,6 @@ pub struct Response {
     pub(crate) redirect_chain: Vec<RedactedUrl>,
     /// The `Content-Type`, as sent.
     pub content_type: Option<String>,
-    /// The `Content-Length`, if sent for a body that is not compressed.
-    pub(crate) content_length: Option<u64>,
     /// All headers with text values, in the order of the response, with lower-case names.
     pub(crate) headers: Vec<(String, String)>,
     /// The decoded body. For statuses other than 2xx, it may be cut short.

@@ -4,6 +4,8 @@
 //! On a company's network, a proxy or a firewall answers as often as the server does. So the
 //! status alone does not say what to do.
 
+use std::time::{Duration, SystemTime};
+
 use reqwest::header::{CONTENT_TYPE, HeaderMap, PROXY_AUTHENTICATE, WWW_AUTHENTICATE};
 use serde_json::Value;
 use url::Url;
@@ -18,6 +20,7 @@ use crate::http::challenge::{Challenges, Scheme};
 use crate::http::error::allow_host_hint;
 use crate::http::proxy::ProxyUrl;
 use crate::http::response::{Response, header_str};
+use crate::http::retry::{is_transient_status, parse_retry_after};
 
 /// The facts about a response and its request that decide the hints of an error: who responded,
 /// through which proxy, and which credentials were sent.
@@ -42,6 +45,8 @@ pub struct ResponseDetails {
     pub(crate) netrc: Option<String>,
     /// The reason in the body of a response with status 403. It is safe to print.
     pub(crate) reason: Option<String>,
+    /// The wait that the server requests before a retry.
+    pub(crate) retry_after: Option<Duration>,
 }
 
 /// The credentials that a request had for the server.
@@ -79,6 +84,11 @@ impl ResponseDetails {
             is_html: media_type.eq_ignore_ascii_case("text/html"),
             challenges: Challenges::parse(headers.get_all(header)),
             host: host_and_port(url).unwrap_or_default(),
+            retry_after: parse_retry_after(
+                status,
+                header_str(headers, "retry-after"),
+                SystemTime::now(),
+            ),
             ..Self::default()
         }
     }
@@ -88,7 +98,7 @@ impl ResponseDetails {
         RequestFailure {
             server: self.host.clone(),
             status: Some(self.status),
-            is_transient: super::is_transient_status(self.status),
+            is_transient: is_transient_status(self.status),
         }
     }
 

@@ -102,7 +102,10 @@ pub struct TransportError {
     kind: TransportErrorKind,
     #[source]
     detail: Option<InnermostError>,
-    is_unexpected_eof: bool,
+    /// Whether the connection was closed early, without a TCP error.
+    pub(super) is_unexpected_eof: bool,
+    /// Whether the request is not retried, whatever the kind.
+    is_final: bool,
     /// The proxy that the request went through, and the authentication schemes that the proxy
     /// offers.
     proxy: Option<Box<(ProxyUrl, Challenges)>>,
@@ -123,8 +126,12 @@ impl TransportError {
         self.proxy.as_deref()
     }
 
-    fn with_detail(kind: TransportErrorKind, detail: String) -> Self {
-        Self { kind, detail: Some(InnermostError(detail)), is_unexpected_eof: false, proxy: None }
+    fn new(kind: TransportErrorKind, detail: Option<InnermostError>) -> Self {
+        Self { kind, detail, is_unexpected_eof: false, is_final: false, proxy: None }
+    }
+
+    fn with_detail(kind: TransportErrorKind, detail: impl Into<String>) -> Self {
+        Self::new(kind, Some(InnermostError(detail.into())))
     }
 
     /// The same error of a request through `proxy`, which gave `response` when asked for a tunnel.
@@ -146,22 +153,18 @@ impl TransportError {
         // The system's message for a refused connection only repeats our description.
         let kind = classify(error);
         let has_detail = kind != TransportErrorKind::ConnectionRefused;
+        let detail = innermost_detail(error).filter(|_| has_detail);
 
-        Self {
-            kind,
-            detail: innermost_detail(error).filter(|_| has_detail),
-            is_unexpected_eof: is_unexpected_eof(error),
-            proxy: None,
-        }
+        Self { is_unexpected_eof: is_unexpected_eof(error), ..Self::new(kind, detail) }
     }
 
-    /// Whether the only problem was that the connection was closed early, without a TCP error.
-    pub(crate) fn is_unexpected_eof(&self) -> bool {
-        self.is_unexpected_eof
+    /// Whether the request is sent again after this error.
+    pub(super) fn is_retried(&self) -> bool {
+        self.kind.is_transient() && !self.is_final
     }
 
     pub(crate) fn no_address() -> Self {
-        Self { kind: TransportErrorKind::Dns, detail: None, is_unexpected_eof: false, proxy: None }
+        Self { is_final: true, ..Self::new(TransportErrorKind::Dns, None) }
     }
 
     /// One of our own timeouts, after `limit`.
@@ -176,17 +179,14 @@ impl TransportError {
 
     /// A body that arrives so slowly that it would take forever.
     pub(crate) fn too_slow() -> Self {
-        Self::with_detail(
-            TransportErrorKind::Stalled,
-            "receiving only a few bytes per second".to_owned(),
-        )
+        Self::with_detail(TransportErrorKind::Stalled, "receiving only a few bytes per second")
     }
 
     /// A partial response that does not continue the existing part.
     pub(crate) fn wrong_range() -> Self {
         Self::with_detail(
             TransportErrorKind::Truncated,
-            "the server did not send the requested range".to_owned(),
+            "the server did not send the requested range",
         )
     }
 }
@@ -228,8 +228,7 @@ fn classify(error: &reqwest::Error) -> TransportErrorKind {
         return TransportErrorKind::Dns;
     }
     if error.is_timeout() {
-        let is_connecting = error.is_connect();
-        return if is_connecting {
+        return if error.is_connect() {
             TransportErrorKind::ConnectTimeout
         } else {
             TransportErrorKind::Stalled

@@ -12,25 +12,10 @@ use provender_foundation::process::current_program;
 use provender_foundation::secret::Secret;
 use provender_settings::{helper_install_dir, home_dir};
 
-use crate::credentials::{
-    Credentials, CredentialsSource, HELPER_NAME, TokenStorage, install_helper, keyring,
-};
+use crate::credentials::{Credentials, HELPER_NAME, TokenStorage, install_helper, keyring};
 use crate::login::auth_session::AuthSession;
-use crate::login::json::{HostRow, LogoutDocument};
 use crate::login::method::manual_token_hint;
-
-/// Describes a host's credentials, but never contains the token.
-#[derive(Debug, JsonSchema)]
-#[schemars(with = "HostRow")]
-pub struct HostStatus {
-    pub host: Hostname,
-    /// The source that takes precedence, if any has the host.
-    pub source: Option<CredentialsSource>,
-    /// Whether the source has a usable token.
-    pub has_token: bool,
-    /// Why the credentials helper could not be asked.
-    pub failure: Option<Diagnostic>,
-}
+use crate::login::outcome::{HostStatus, LogoutOutcome};
 
 /// The result of `auth status`.
 #[derive(Debug, Serialize, JsonSchema)]
@@ -64,22 +49,16 @@ pub async fn auth_status(auth: &AuthSession, hosts: &[Hostname]) -> Result<AuthS
 }
 
 async fn host_status(host: Hostname, credentials: &Credentials) -> HostStatus {
-    let unusable = credentials.source_without_usable_token(&host).cloned();
-    let mut failure = None;
-    let mut credential = credentials.configured_token(&host);
-    if credential.is_none() && unusable.is_none() {
-        match credentials.query_helper(&host).await {
-            Ok(response) => credential = response,
-            Err(error) => failure = Some(error),
-        }
+    if let Some(source) = credentials.configured_source(&host).cloned() {
+        let has_token = credentials.configured_token(&host).is_some();
+        return HostStatus { host, source: Some(source), has_token, failure: None };
     }
 
-    HostStatus {
-        has_token: credential.is_some(),
-        source: credential.map(|credential| credential.source).or(unusable),
-        failure,
-        host,
-    }
+    let (source, failure) = match credentials.query_helper(&host).await {
+        Ok(credential) => (credential.map(|credential| credential.source), None),
+        Err(error) => (None, Some(error)),
+    };
+    HostStatus { host, has_token: source.is_some(), source, failure }
 }
 
 /// The token that requests to `host` would use.
@@ -110,17 +89,6 @@ pub async fn auth_token(auth: &AuthSession, host: &Hostname) -> Result<Secret, D
 // `logout`: deletes a host's token and reports any other source that still has a token for the
 // host (facts/login 5). The token itself stays valid on the server, as with the tools.
 
-/// Where a token was deleted, and whether the host still has another one.
-#[derive(Debug, Clone, PartialEq, Eq, JsonSchema)]
-#[schemars(with = "LogoutDocument")]
-pub struct LogoutOutcome {
-    pub host: Hostname,
-    /// The storage from which the token was deleted; `None` if there was no token.
-    pub removed_from: Option<TokenStorage>,
-    /// Another source that still provides a token for the host.
-    pub remaining: Option<CredentialsSource>,
-}
-
 /// Deletes the stored token of `host`.
 ///
 /// Fails if the user has configured the token by hand, the credentials file cannot be edited, or
@@ -134,11 +102,7 @@ pub async fn log_out(auth: &AuthSession, host: &Hostname) -> Result<LogoutOutcom
         TokenStorage::File(_) => true,
         TokenStorage::Helper(_) => storage.get(host).await?.is_some(),
     };
-    let edited = if may_have_token {
-        storage.forget(host).await?
-    } else {
-        crate::credentials::EditOutcome::default()
-    };
+    let is_removed = may_have_token && storage.forget(host).await?.changed;
 
     // Read all sources again, since the deleted token may have hidden another one.
     let credentials = auth.reload_credentials();
@@ -149,7 +113,7 @@ pub async fn log_out(auth: &AuthSession, host: &Hostname) -> Result<LogoutOutcom
 
     Ok(LogoutOutcome {
         host: host.clone(),
-        removed_from: edited.changed.then_some(storage),
+        removed_from: is_removed.then_some(storage),
         remaining: if status.has_token { status.source } else { None },
     })
 }
@@ -173,7 +137,7 @@ pub fn install_as_helper(auth: &AuthSession) -> Result<InstalledHelper, Diagnost
 
     let home = home_dir(&auth.environment);
     let dir = helper_install_dir(auth.tool, &auth.environment, home.as_deref());
-    let path = install_helper(&current_program()?, dir)?;
+    let path = install_helper(&current_program()?, dir.ok_or_else(TokenStorage::no_home)?)?;
 
     Ok(InstalledHelper {
         path,

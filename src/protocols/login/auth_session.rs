@@ -2,13 +2,21 @@
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
+use std::sync::Arc;
+
+use url::Url;
 
 use provender_foundation::address::{Hostname, Tool};
-use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::diagnostic::{Diagnostic, ResultExt};
 use provender_settings::{CliConfig, Environment, home_dir, user_data_dir};
 
-use crate::credentials::{Credentials, CredentialsHelper, CredentialsPaths, KeyringHosts};
+use crate::credentials::{
+    Credentials, CredentialsHelper, CredentialsPaths, KeyringHosts, TokenStorage,
+};
 use crate::http::Client;
+use crate::login::dialog::LoginDialog;
+use crate::login::oauth::{TokenResponse, request_token};
+use crate::login::outcome::LoginOutcome;
 use crate::registry::DiscoveryClient;
 
 /// The settings and clients that `login`, `logout` and `auth` need to find, obtain and store the
@@ -59,5 +67,45 @@ impl AuthSession {
     /// The main CLI configuration file, if it exists.
     pub(super) fn main_file(&self) -> Option<&PathBuf> {
         self.config.files.iter().find(|file| Some(*file) != self.paths.file.as_ref())
+    }
+}
+
+/// One login, with what all its methods need.
+pub(super) struct Login<'a> {
+    pub(super) host: &'a Hostname,
+    pub(super) auth: &'a AuthSession,
+    pub(super) storage: TokenStorage,
+    pub(super) dialog: Arc<dyn LoginDialog>,
+}
+
+impl Login<'_> {
+    pub(super) async fn request_token(
+        &self,
+        endpoint: &Url,
+        fields: &[(&str, &str)],
+    ) -> Result<TokenResponse, Diagnostic> {
+        let response = request_token(&self.auth.http, endpoint, fields).await;
+        response.with_context(|| format!("cannot get a token for `{}`", self.host))
+    }
+
+    pub(super) async fn store_token(
+        &self,
+        response: TokenResponse,
+        account: Option<String>,
+    ) -> Result<LoginOutcome, Diagnostic> {
+        let edited = self.storage.store(self.host, &response.access_token).await?;
+        if let Some(reason) = edited.unreadable_reason {
+            let storage = &self.storage;
+            tracing::warn!(
+                "`terraform` and `tofu` cannot read {storage} or any token in it: {reason}"
+            );
+        }
+
+        Ok(LoginOutcome {
+            host: self.host.clone(),
+            storage: self.storage.clone(),
+            account,
+            expires_in: response.expires_in,
+        })
     }
 }

@@ -16,7 +16,7 @@ use provender_foundation::address::Hostname;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
 use provender_foundation::fs::{self, ConfinedPath, DiskError, Durability};
 
-use crate::login::flow::{LoginDialog, input_error, spawn_prompt};
+use crate::login::dialog::{LoginDialog, input_error, spawn_prompt};
 use crate::login::method::{LoginMethod, manual_token_hint};
 
 impl LoginMethod {
@@ -125,11 +125,8 @@ impl ConfirmedHosts {
         let text = text.map_err(|error| DiskError::wrap("write", &self.path)(error.into()))?;
 
         fs::create_private_dir_all(self.path.parent().unwrap_or(Path::new(".")))?;
-        fs::write_atomically_private(
-            &ConfinedPath::from_file(&self.path),
-            text.as_bytes(),
-            Durability::Synced,
-        )
+        let path = ConfinedPath::from_file(&self.path);
+        fs::write_atomically_private(&path, text.as_bytes(), Durability::Synced)
     }
 
     /// Reads the confirmed origins by host. An unreadable file counts as empty, so the user is

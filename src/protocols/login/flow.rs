@@ -1,32 +1,23 @@
 //! `login`: gets a token for a host and stores it where the tools find it (facts/login 2, 4.7).
 
-use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use schemars::JsonSchema;
-use tokio::sync::mpsc;
-use url::Url;
-
 use provender_foundation::address::Hostname;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay, warning};
-use provender_foundation::secret::Secret;
 use provender_settings::{
     CliConfig, Environment, environment, home_dir, tofu_xdg_config_dir, user_data_dir,
 };
 
-use crate::credentials::{EditOutcome, TokenStorage, token_variable_name};
-use crate::login::auth_session::AuthSession;
-use crate::login::authorization_code::{BrowserLogin, BrowserMode, authorize, exchange_code};
-use crate::login::callback::ResultPage;
+use crate::credentials::{TokenStorage, token_variable_name};
+use crate::login::auth_session::{AuthSession, Login};
 use crate::login::confirm_hosts::{ConfirmedHosts, confirm_hosts};
-use crate::login::json::LoginDocument;
+use crate::login::dialog::{BrowserMode, LoginDialog};
 use crate::login::method::{LoginMethod, TFE_V2, discovery_error, select_login_method};
 use crate::login::oauth::TokenResponse;
-use crate::login::token::{
-    password_grant, prompt_for_token, read_token, validate_token, warn_about_unchecked_token,
-};
+use crate::login::outcome::LoginOutcome;
+use crate::login::token::warn_about_unchecked_token;
 
 /// The arguments of `provender login`.
 #[derive(Debug, Clone)]
@@ -46,19 +37,6 @@ pub enum TokenSource {
     },
     /// From standard input.
     StandardInput,
-}
-
-/// The result of a successful login, without the token.
-#[derive(Debug, Clone, PartialEq, Eq, JsonSchema)]
-#[schemars(with = "LoginDocument")]
-pub struct LoginOutcome {
-    pub host: Hostname,
-    /// Where the token is stored.
-    pub storage: TokenStorage,
-    /// The user name, if the host returns it.
-    pub account: Option<String>,
-    /// The lifetime of the token in seconds, if the host returns it.
-    pub expires_in: Option<u64>,
 }
 
 /// Logs in and stores the token. Checks first that the storage works, so that no token is lost.
@@ -90,22 +68,13 @@ pub async fn log_in(
     }
 }
 
-struct Login<'a> {
-    host: &'a Hostname,
-    auth: &'a AuthSession,
-    storage: TokenStorage,
-    dialog: Arc<dyn LoginDialog>,
-}
-
 impl Login<'_> {
     async fn run_host_login(
         &self,
         browser: BrowserMode,
         timeout: Duration,
     ) -> Result<LoginOutcome, Diagnostic> {
-        let host = self.host;
-        let auth = self.auth;
-        let dialog = &self.dialog;
+        let Self { host, auth, dialog, .. } = self;
 
         let services = auth.discovery.services(host).await;
         let services = services.map_err(|source| discovery_error(host, source))?;
@@ -119,64 +88,16 @@ impl Login<'_> {
 
         match method {
             LoginMethod::Browser { service, authz, token } => {
-                let login = BrowserLogin {
-                    host,
-                    service: &service,
-                    authz: &authz,
-                    browser,
-                    timeout,
-                    environment: &auth.environment,
-                };
-                self.run_browser_login(&login, &token).await
+                self.run_browser_login(&service, [&authz, &token], browser, timeout).await
             }
             LoginMethod::Password { service, token } => {
-                let response = password_grant(host, &service, &token, &auth.http, dialog).await?;
-                self.store_token(response, None).await
+                self.store_token(self.password_grant(&service, &token).await?, None).await
             }
             LoginMethod::PasteToken { tfe } => {
-                let token =
-                    prompt_for_token(host, &tfe, browser, &auth.environment, dialog).await?;
-                let account = validate_token(host, &tfe, &token, &auth.http).await?;
-                self.store_token(token_without_expiry(token), account).await
-            }
-        }
-    }
-
-    /// Logs in through the browser and stores the token. The browser gets its result page only
-    /// afterwards, so that the page shows the real outcome.
-    async fn run_browser_login(
-        &self,
-        login: &BrowserLogin<'_>,
-        token_endpoint: &Url,
-    ) -> Result<LoginOutcome, Diagnostic> {
-        let mut authorization = authorize(login, &self.dialog).await?;
-        let callback_request = authorization.callback_request.take();
-
-        let exchange_and_store = async {
-            let code = authorization.code.clone()?;
-            let response =
-                exchange_code(&self.auth.http, login, token_endpoint, &authorization, &code)
-                    .await?;
-            self.store_token(response, None).await
-        };
-        let outcome = exchange_and_store.await;
-
-        if let Some(callback_request) = callback_request {
-            callback_request.respond(self.result_page(&outcome)).await;
-        }
-        outcome
-    }
-
-    fn result_page(&self, outcome: &Result<LoginOutcome, Diagnostic>) -> ResultPage {
-        match outcome {
-            Ok(_) => ResultPage::success(format!(
-                "The token for {} is stored on this machine. You can close this page.",
-                self.host
-            )),
-            Err(error) => {
-                let cause = std::error::Error::source(error);
-                let cause = cause.map_or_else(String::new, |cause| format!(": {cause}"));
-                ResultPage::failure(format!("{error}{cause}. See the terminal for details."))
+                let token = self.prompt_for_token(&tfe, browser).await?;
+                let account = self.validate_token(&tfe, &token).await?;
+                self.store_token(TokenResponse { access_token: token, expires_in: None }, account)
+                    .await
             }
         }
     }
@@ -185,51 +106,22 @@ impl Login<'_> {
     /// host refuses it.
     async fn run_stdin_login(&self) -> Result<LoginOutcome, Diagnostic> {
         let host = self.host;
-        let token = read_token(host, &self.dialog).await?;
+        let token = self.read_token().await?;
 
         let mut account = None;
         if self.auth.is_online {
             match self.auth.discovery.services(host).await {
                 Ok(services) => {
                     if let Ok(tfe) = services.url(TFE_V2) {
-                        account = validate_token(host, &tfe, &token, &self.auth.http).await?;
+                        account = self.validate_token(&tfe, &token).await?;
                     }
                 }
                 Err(error) => warn_about_unchecked_token(host, &error.to_string()),
             }
         }
 
-        self.store_token(token_without_expiry(token), account).await
+        self.store_token(TokenResponse { access_token: token, expires_in: None }, account).await
     }
-
-    async fn store_token(
-        &self,
-        response: TokenResponse,
-        account: Option<String>,
-    ) -> Result<LoginOutcome, Diagnostic> {
-        let edited = self.storage.store(self.host, &response.access_token).await?;
-        self.warn_about_edit(&edited);
-
-        Ok(LoginOutcome {
-            host: self.host.clone(),
-            storage: self.storage.clone(),
-            account,
-            expires_in: response.expires_in,
-        })
-    }
-
-    fn warn_about_edit(&self, edited: &EditOutcome) {
-        if let Some(reason) = &edited.unreadable_reason {
-            tracing::warn!(
-                "`terraform` and `tofu` cannot read {} or any token in it: {reason}",
-                self.storage
-            );
-        }
-    }
-}
-
-fn token_without_expiry(access_token: Secret) -> TokenResponse {
-    TokenResponse { access_token, expires_in: None }
 }
 
 /// The directory with tokens that `tofu` will no longer read, because the login creates another
@@ -253,11 +145,7 @@ fn warn_about_shadowing(
 ) {
     let credentials =
         crate::credentials::Credentials::new(&auth.environment, &CliConfig::default());
-    let overriding_source = credentials
-        .configured_token(host)
-        .map(|credential| credential.source)
-        .or_else(|| credentials.source_without_usable_token(host).cloned());
-    if let Some(source) = overriding_source {
+    if let Some(source) = credentials.configured_source(host) {
         tracing::warn!("{source} is set and hides the new token from all tools");
     }
 
@@ -291,49 +179,4 @@ fn warn_about_shadowing(
             shadowed.user_display()
         );
     }
-}
-
-/// Prints messages and asks questions. Questions block, so each runs on its own thread.
-pub trait LoginDialog: Send + Sync {
-    /// Prints a status message at the default verbosity.
-    fn note(&self, text: &str);
-    /// Prints a URL to open, alone on its line so that people and scripts can copy it. It is shown
-    /// in any case.
-    fn show_url(&self, url: &Url);
-    /// Whether a person answers the questions, not a script.
-    fn is_interactive(&self) -> bool;
-    /// Asks for a line that is shown while it is typed.
-    ///
-    /// Fails if the input cannot be read, or ends before a line.
-    fn prompt(&self, question: &str) -> io::Result<String>;
-    /// Asks for a line that must not be shown.
-    ///
-    /// Fails if the input cannot be read, or ends before a line.
-    fn prompt_secret(&self, question: &str) -> io::Result<Secret>;
-    /// Like [`Self::prompt_secret`], but reads to the end of an input that is not a terminal.
-    fn read_secret(&self, question: &str) -> io::Result<Secret>;
-    /// The lines of standard input from now on. The channel closes at the end of the input.
-    fn stdin_lines(&self) -> mpsc::Receiver<Secret>;
-}
-
-/// Runs a question on its own thread. If the command is interrupted, nothing waits for that thread.
-pub(crate) async fn spawn_prompt<T: Send + 'static>(
-    dialog: &Arc<dyn LoginDialog>,
-    question: impl FnOnce(&dyn LoginDialog) -> io::Result<T> + Send + 'static,
-) -> io::Result<T> {
-    let dialog = Arc::clone(dialog);
-    let (sender, receiver) = tokio::sync::oneshot::channel();
-    std::thread::spawn(move || {
-        // Fails if the command was interrupted and no longer waits for the answer.
-        let _ = sender.send(question(dialog.as_ref()));
-    });
-    receiver.await.unwrap_or_else(|_| Err(io::ErrorKind::UnexpectedEof.into()))
-}
-
-/// The error for a prompt that failed or that the user interrupted.
-pub(crate) fn input_error(error: &io::Error) -> Diagnostic {
-    if error.kind() == io::ErrorKind::Interrupted {
-        return ErrorKind::Interrupted.error("interrupted");
-    }
-    ErrorKind::Local.error("cannot read the input").caused_by(error)
 }

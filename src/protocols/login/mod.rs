@@ -1,7 +1,7 @@
 //! Logs in to a host with OAuth, a password or a pasted token, and logs out (facts/login 2, 5).
 //!
 //! - `flow` has `log_in`, and `auth` has `logout` and the commands of `auth`.
-//! - `json` has the JSON form of the results.
+//! - `dialog` talks to the user, and `outcome` has the results.
 //! - `method`: selects the login method from the host's services.
 //! - `authorization_code`: the login in the browser; `callback` is its local server.
 //! - `token`: pasted tokens and the password grant.
@@ -21,21 +21,20 @@ mod auth_session;
 mod authorization_code;
 mod callback;
 mod confirm_hosts;
+mod dialog;
 mod flow;
-mod json;
 mod method;
 pub mod oauth;
 mod open_browser;
+mod outcome;
 mod token;
 
-pub use auth::{
-    AuthStatus, HostStatus, InstalledHelper, LogoutOutcome, auth_status, auth_token,
-    install_as_helper, log_out,
-};
+pub use auth::{AuthStatus, InstalledHelper, auth_status, auth_token, install_as_helper, log_out};
 pub use auth_session::AuthSession;
-pub use authorization_code::BrowserMode;
-pub use flow::{LoginDialog, LoginOutcome, LoginRequest, TokenSource, log_in};
+pub use dialog::{BrowserMode, LoginDialog};
+pub use flow::{LoginRequest, TokenSource, log_in};
 pub use oauth::{
     AuthorizationRequest, Callback, OAuthState, PkceVerifier, TokenResponse, TokenResponseError,
     authorization_code_form, encode_random_bytes, password_form, redirect_uri,
 };
+pub use outcome::{HostStatus, LoginOutcome, LogoutOutcome};

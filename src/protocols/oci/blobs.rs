@@ -12,11 +12,9 @@ use provender_foundation::hash::Sha256Digest;
 use provender_foundation::secret::RedactedUrl;
 
 use crate::http::{
-    DownloadRequest, DownloadedFile, HttpError, Method, NoProgress, RequestBody, Response,
-    RetryPolicy,
+    DownloadRequest, HttpError, Method, NoProgress, RequestBody, Response, RetryPolicy,
 };
-use crate::oci::auth::{AuthAttempts, Operation};
-use crate::oci::client::{OciClient, OciRequest, repository_url};
+use crate::oci::client::{AuthAttempts, OciClient, OciRequest, Operation, repository_url};
 use crate::oci::error::OciError;
 
 /// The size limit for a provider or module package.
@@ -63,13 +61,23 @@ impl OciClient {
     ) -> Result<(), OciError> {
         let url = repository_url(repository, &blob_path(digest));
         if size > MAX_BLOB_SIZE {
-            let url = RedactedUrl::new(&url);
-            return Err(HttpError::TooLarge { url, max_size: MAX_BLOB_SIZE }.into());
+            return Err(HttpError::too_large(&url, MAX_BLOB_SIZE).into());
         }
 
         let mut auth = AuthAttempts::new(self, repository, Operation::Pull).await;
         let result = loop {
-            match self.download_blob(url.clone(), &auth, (digest, size), target).await {
+            let (url, bearer) = auth.apply(url.clone());
+            let request = DownloadRequest {
+                url,
+                renewal: None,
+                digest: Some(digest),
+                expected_size: Some(size),
+                bearer: bearer.cloned(),
+                max_size: size,
+                max_redirects: MAX_REDIRECTS,
+                retry: RetryPolicy::new(MAX_FAILURES),
+            };
+            match self.http.download(&request, target, &NoProgress).await {
                 Err(HttpError::UnexpectedStatus { status: 401, details, .. })
                     if !details.is_redirected =>
                 {
@@ -83,28 +91,6 @@ impl OciClient {
             return Ok(());
         }
         Err(OciError::mismatch(&result.final_url))
-    }
-
-    async fn download_blob(
-        &self,
-        url: Url,
-        auth: &AuthAttempts<'_>,
-        (digest, size): (Sha256Digest, u64),
-        target: &TempFile,
-    ) -> Result<DownloadedFile, HttpError> {
-        let (url, bearer) = auth.apply(url);
-        let request = DownloadRequest {
-            url,
-            renewal: None,
-            digest: Some(digest),
-            expected_size: Some(size),
-            bearer: bearer.cloned(),
-            max_size: size,
-            max_redirects: MAX_REDIRECTS,
-            retry: RetryPolicy::new(MAX_FAILURES),
-        };
-
-        self.http.download(&request, target, &NoProgress).await
     }
 
     /// Whether the repository has the blob.

@@ -1,33 +1,27 @@
-//! The client for OCI registries: tags and manifests. Its methods for blobs are in `blobs`, and
-//! `auth` logs in.
+//! The client for OCI registries, which authenticates its requests. `tags` and `blobs` have the
+//! requests themselves.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use futures_util::FutureExt as _;
+use parking_lot::Mutex as SyncMutex;
 use serde::Deserialize;
+use tokio::sync::Mutex;
 use url::Url;
 
 use provender_foundation::address::OciRepository;
 use provender_foundation::diagnostic::ErrorKind;
-use provender_foundation::hash::Sha256Digest;
 use provender_foundation::json;
-use provender_foundation::secret::RedactedUrl;
+use provender_foundation::secret::{RedactedUrl, Secret};
 
 use crate::http::{
-    Client, DocumentRequest, Method, RequestBody, Response, RetryPolicy, SpecifiedBy,
-    is_same_origin,
+    Challenge, Client, DocumentRequest, Method, PostRequest, RequestBody, Response,
+    ResponseDetails, RetryPolicy, Scheme, SentAuthentication, SpecifiedBy, allow_host_hint,
+    is_same_origin, set_userinfo,
 };
-use crate::oci::auth::{AuthAttempts, AuthCache, Operation};
-use crate::oci::credentials::OciCredentialStore;
-use crate::oci::error::{MOVE_TAG, OciError};
-use crate::oci::manifest::{ArtifactType, MAX_MANIFEST_BYTES, OciManifest};
-
-/// The size limit for one page of tags or repositories.
-const MAX_PAGE_SIZE: u64 = 8 << 20;
-/// The limit on the tags of one repository, far above any real number.
-const MAX_LIST_ENTRIES: usize = 500_000;
-const MAX_TAG_LEN: usize = 128;
-/// The number of attempts to push a manifest that another process pushes at the same time.
-const MAX_ATTEMPTS: u32 = 5;
+use crate::oci::credentials::{OciCredential, OciCredentialStore, OciLogin};
+use crate::oci::error::OciError;
 
 /// A client for OCI registries. It authenticates when a registry responds with 401, and caches the
 /// result for each repository and operation. Clones share the cache.
@@ -38,19 +32,11 @@ const MAX_ATTEMPTS: u32 = 5;
 #[derive(Debug, Clone)]
 pub struct OciClient {
     pub(super) http: Client,
-    pub(super) retry: RetryPolicy,
-    pub(super) credentials: Arc<OciCredentialStore>,
-    pub(super) auth_cache: Arc<AuthCache>,
+    retry: RetryPolicy,
+    credentials: Arc<OciCredentialStore>,
+    auth_cache: Arc<AuthCache>,
     /// Whether the client may ask for permission to push in order to read.
-    pub(super) is_writer: bool,
-}
-
-/// A manifest as the registry sends it.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct PulledManifest {
-    pub digest: Sha256Digest,
-    /// The parsed manifest; `None` if it is invalid or of another kind, such as a container image.
-    pub manifest: Option<OciManifest>,
+    is_writer: bool,
 }
 
 /// A request to a registry.
@@ -95,173 +81,6 @@ impl OciClient {
             Arc::default()
         };
         Self { http: self.http.with_specified_by(specified_by), auth_cache, ..self.clone() }
-    }
-
-    /// The tags of a repository; `None` if it does not exist.
-    ///
-    /// Fails if a request fails or is refused, a page is malformed, or there are too many tags.
-    pub async fn list_tags(
-        &self,
-        repository: &OciRepository,
-    ) -> Result<Option<Vec<String>>, OciError> {
-        let mut tags = Vec::new();
-        let mut next = Some(repository_url(repository, "tags/list?n=1000"));
-        while tags.len() < MAX_LIST_ENTRIES {
-            let Some(url) = next else {
-                return Ok(Some(tags));
-            };
-
-            let before = tags.len();
-            let request = self.request(Method::GET, repository, "");
-            let request = OciRequest {
-                url,
-                operation: Operation::ListTags,
-                max_size: MAX_PAGE_SIZE,
-                ..request
-            };
-            let response = self.send_authenticated(request).await?;
-            match response.status {
-                200 => {}
-                404 => return Ok(None),
-                _ => return Err(OciError::from_response("to list tags", &response)),
-            }
-
-            let page = parse_json::<TagsResponse>(&response)?.tags.unwrap_or_default();
-            tags.extend(page.into_iter().filter(|tag| tag.len() <= MAX_TAG_LEN));
-            // Stop at a page that adds nothing, or a registry could send empty pages forever.
-            next = if tags.len() > before { next_page(&response) } else { None };
-        }
-
-        Err(OciError::too_many_tags(repository))
-    }
-
-    /// The manifest with this digest; `None` if it does not exist.
-    ///
-    /// Fails like [`Self::pull_manifest`], and if the content has another digest.
-    pub async fn pull_manifest_by_digest(
-        &self,
-        repository: &OciRepository,
-        digest: Sha256Digest,
-    ) -> Result<Option<PulledManifest>, OciError> {
-        let reference = format!("sha256:{digest}");
-        let manifest = self.pull_manifest(repository, &reference).await?;
-
-        match manifest {
-            Some(manifest) if manifest.digest != digest => Err(OciError::mismatch(
-                &repository_url(repository, &format!("manifests/{reference}")),
-            )),
-            manifest => Ok(manifest),
-        }
-    }
-
-    /// The manifest with this tag or digest; `None` if it does not exist. The digest is not
-    /// verified.
-    ///
-    /// Fails if the request fails or is refused, or the manifest is too large. An invalid manifest
-    /// is not an error; the result then has only its digest.
-    pub async fn pull_manifest(
-        &self,
-        repository: &OciRepository,
-        reference: &str,
-    ) -> Result<Option<PulledManifest>, OciError> {
-        let accept = [ArtifactType::Provider, ArtifactType::Target].map(ArtifactType::media_type);
-        let oci_request = OciRequest {
-            headers: vec![("accept", accept.join(", "))],
-            ..self.request(Method::GET, repository, &format!("manifests/{reference}"))
-        };
-
-        let response = self
-            .send_authenticated(OciRequest { max_size: MAX_MANIFEST_BYTES, ..oci_request })
-            .await?;
-        match response.status {
-            200 => {}
-            404 => return Ok(None),
-            _ => return Err(OciError::from_response("to send a manifest", &response)),
-        }
-
-        let manifest = OciManifest::parse(&response.body);
-        if let Err(error) = &manifest {
-            tracing::info!(
-                "`{}` is not a valid manifest: {error}",
-                RedactedUrl::new(&response.final_url)
-            );
-        }
-
-        let digest = Sha256Digest::compute(&response.body);
-        Ok(Some(PulledManifest { digest, manifest: manifest.ok().flatten() }))
-    }
-
-    /// Stores a manifest, under a tag if there is one. The blobs and manifests that it refers to
-    /// must exist already.
-    ///
-    /// Fails if the request fails, or the registry refuses the login or the manifest.
-    pub async fn push_manifest(
-        &self,
-        repository: &OciRepository,
-        tag: Option<&str>,
-        manifest: &OciManifest,
-    ) -> Result<PulledManifest, OciError> {
-        let bytes = manifest.render();
-        let digest = Sha256Digest::compute(&bytes);
-
-        let reference = tag.map_or_else(|| format!("sha256:{digest}"), str::to_owned);
-        let media_type = manifest.artifact_type.media_type();
-        let oci_request = OciRequest {
-            headers: vec![("content-type", media_type.to_owned())],
-            content: RequestBody::Bytes(bytes.into()),
-            ..self.request(Method::PUT, repository, &format!("manifests/{reference}"))
-        };
-
-        let mut attempts = 0;
-        loop {
-            let response = self.send_authenticated(oci_request.clone()).await?;
-            if response.is_success() {
-                break;
-            }
-
-            attempts += 1;
-            // Docker's registry returns this code if another process stores the same manifest at
-            // this moment.
-            let error = OciError::from_refused_manifest(manifest.artifact_type, &response);
-            let is_collision =
-                matches!(&error, OciError::Rejected { code, .. } if code == "DIGEST_INVALID");
-            if is_collision && attempts < MAX_ATTEMPTS {
-                continue;
-            }
-
-            // Registries have no common code for an immutable tag, so look whether the tag exists.
-            let may_be_immutable =
-                !is_collision && matches!(response.status, 400 | 403 | 405 | 409 | 412);
-            if may_be_immutable
-                && let Ok(Some(old)) = Box::pin(self.pull_manifest(repository, &reference)).await
-                && old.digest != digest
-            {
-                return Err(OciError::from_response(MOVE_TAG, &response));
-            }
-            return Err(error);
-        }
-
-        let manifest = Some(manifest.clone());
-        Ok(PulledManifest { digest, manifest })
-    }
-
-    /// Deletes a tag, or the manifest with a digest and all its tags. Most registries accept only one
-    /// kind of `reference`. A missing manifest is not an error.
-    ///
-    /// Fails if the request fails, or the registry refuses the login or the deletion.
-    pub async fn delete_manifest(
-        &self,
-        repository: &OciRepository,
-        reference: &str,
-    ) -> Result<(), OciError> {
-        let oci_request =
-            self.request(Method::DELETE, repository, &format!("manifests/{reference}"));
-        let response = self.send_authenticated(oci_request).await?;
-
-        if response.is_success() || response.status == 404 {
-            return Ok(());
-        }
-        Err(OciError::from_response("to delete a manifest", &response))
     }
 
     pub(super) fn request<'a>(
@@ -333,7 +152,7 @@ impl OciClient {
 }
 
 /// The server of a repository. `docker.io` is only the name of Docker Hub, and leads to a web site.
-pub(super) fn registry_host(repository: &OciRepository) -> &str {
+fn registry_host(repository: &OciRepository) -> &str {
     match repository.registry() {
         "docker.io" => "registry-1.docker.io",
         host => host,
@@ -345,24 +164,319 @@ pub(super) fn repository_url(repository: &OciRepository, path: &str) -> Url {
     text.parse().expect("a repository has a valid registry and name")
 }
 
+// Authenticates to an OCI registry, with a password or with a token from its token server.
+
+const MAX_TOKEN_RESPONSE_SIZE: u64 = 1 << 20;
+const CLIENT_ID: &str = "provender";
+
+/// What a request does. A token server may grant a separate scope for each, so a token for one must
+/// not displace that for another.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Operation {
+    Pull,
+    ListTags,
+    Push,
+    Delete,
+}
+
+impl Operation {
+    fn from_method(method: &Method) -> Self {
+        match *method {
+            Method::GET | Method::HEAD => Self::Pull,
+            Method::DELETE => Self::Delete,
+            _ => Self::Push,
+        }
+    }
+}
+
+/// The content of an `Authorization` header.
+#[derive(Debug, Clone, PartialEq, Eq)]
+enum Authorization {
+    Password { username: String, password: Secret },
+    Token(Secret),
+}
+
+/// An authorization, and the login that it comes from.
+#[derive(Debug, Clone, PartialEq, Eq)]
+struct Grant {
+    authorization: Authorization,
+    /// The position of that login among the user's logins, from 1; 0 for an anonymous token.
+    login_number: usize,
+}
+
+/// The latest grant for one repository and operation. It is locked during authentication.
+type GrantSlot = Arc<Mutex<Option<Grant>>>;
+
+/// The grants of a client.
+#[derive(Debug, Default)]
+struct AuthCache(SyncMutex<BTreeMap<(OciRepository, Operation), GrantSlot>>);
+
+impl AuthCache {
+    fn slot(&self, repository: &OciRepository, operation: Operation) -> GrantSlot {
+        Arc::clone(self.0.lock().entry((repository.clone(), operation)).or_default())
+    }
+
+    /// The grant for `operation`, or else another one of the repository, which often covers it.
+    async fn find(&self, repository: &OciRepository, operation: Operation) -> Option<Grant> {
+        for operation in [operation, Operation::Push, Operation::Pull, Operation::ListTags] {
+            if let Some(grant) = self.slot(repository, operation).lock().await.clone() {
+                return Some(grant);
+            }
+        }
+        None
+    }
+}
+
+/// The authentication state of one request. Each 401 leads to a new token, or to the next login.
+pub(super) struct AuthAttempts<'a> {
+    client: &'a OciClient,
+    repository: &'a OciRepository,
+    operation: Operation,
+    current: Option<Grant>,
+    /// How many logins this request has tried itself.
+    attempts: usize,
+    /// Whether a read asks for permission to push; see [`OciClient::with_writing`].
+    asks_to_push: bool,
+}
+
+impl<'a> AuthAttempts<'a> {
+    /// Starts with the grant of an earlier request, if there is one.
+    pub(super) async fn new(
+        client: &'a OciClient,
+        repository: &'a OciRepository,
+        operation: Operation,
+    ) -> Self {
+        let current = client.auth_cache.find(repository, operation).await;
+        Self { client, repository, operation, current, attempts: 0, asks_to_push: false }
+    }
+
+    /// The URL and the bearer token for the next attempt.
+    pub(super) fn apply(&self, mut url: Url) -> (Url, Option<&Secret>) {
+        match self.current.as_ref().map(|grant| &grant.authorization) {
+            Some(Authorization::Token(token)) => return (url, Some(token)),
+            Some(Authorization::Password { username, password }) => {
+                set_userinfo(&mut url, username, password)
+            }
+            None => {}
+        }
+        (url, None)
+    }
+
+    /// Prepares the next attempt, after the registry has responded with the 401 `refusal`.
+    ///
+    /// Fails if all logins have been tried, or the token server fails.
+    pub(super) async fn renew(&mut self, refusal: &ResponseDetails) -> Result<(), OciError> {
+        // Concurrent requests wait for the lock and reuse the result. That counts as no attempt,
+        // because another request's token may expire before this one uses it.
+        let slot = self.client.auth_cache.slot(self.repository, self.operation);
+        let mut cached = slot.lock().await;
+        if cached.is_some() && *cached != self.current && self.attempts == 0 {
+            self.current.clone_from(&cached);
+            return Ok(());
+        }
+
+        loop {
+            let logins = self.next_logins(refusal).await?;
+            let authorization = self.authenticate(refusal, logins.last()).await?;
+
+            let refused = self.current.as_ref().map(|grant| &grant.authorization);
+            if let Some(authorization) = authorization.filter(|new| Some(new) != refused) {
+                self.current = Some(Grant { authorization, login_number: logins.len() });
+                cached.clone_from(&self.current);
+                return Ok(());
+            }
+        }
+    }
+
+    /// Counts an attempt. Returns the logins that were tried before, and last the one to try now.
+    async fn next_logins(&mut self, refusal: &ResponseDetails) -> Result<Vec<OciLogin>, OciError> {
+        self.attempts += 1;
+        let mut logins = self.client.find_logins(self.repository, self.attempts).await?;
+
+        // Without a login, there is one attempt to get an anonymous token.
+        if self.attempts <= logins.len().max(1) {
+            return Ok(logins);
+        }
+
+        let is_read = matches!(self.operation, Operation::Pull | Operation::ListTags);
+        let may_create = self.client.is_writer && is_read && !logins.is_empty();
+        if !may_create || self.asks_to_push {
+            return Err(self.client.unauthorized_error(self.repository, refusal, &logins));
+        }
+
+        self.asks_to_push = true;
+        self.attempts = 1;
+        logins.truncate(1);
+        Ok(logins)
+    }
+
+    /// Responds to the challenge in `refusal`. `None` if `login` gives no authorization.
+    async fn authenticate(
+        &self,
+        refusal: &ResponseDetails,
+        login: Option<&OciLogin>,
+    ) -> Result<Option<Authorization>, OciError> {
+        let credential = login.map(|login| login.credential.clone());
+
+        Ok(match (token_challenge(refusal), credential) {
+            (Some(_), Some(OciCredential::Token { access: Some(token), .. })) => {
+                Some(Authorization::Token(token))
+            }
+            (Some(challenge), credential) => {
+                let scope = self.scope(challenge);
+                let token = self.client.fetch_token(self.repository, challenge, &scope, credential);
+                token.await?.map(Authorization::Token)
+            }
+            (_, Some(OciCredential::Password { username, password })) => {
+                Some(Authorization::Password { username, password })
+            }
+            (_, _) => None,
+        })
+    }
+
+    fn scope(&self, challenge: &Challenge) -> String {
+        let name = self.repository.name();
+        if self.asks_to_push {
+            return format!("repository:{name}:pull,push");
+        }
+        challenge
+            .parameter("scope")
+            .map_or_else(|| format!("repository:{name}:pull"), str::to_owned)
+    }
+
+    /// Records the source of the login in `response.details` for hints, and masks the login's
+    /// secret in the body. An error response may repeat the secret that was sent to the token
+    /// server.
+    async fn record_logins(&self, response: &mut Response) -> Result<(), OciError> {
+        let Some(grant) = &self.current else { return Ok(()) };
+        let logins = self.client.find_logins(self.repository, grant.login_number).await?;
+
+        response.details.sent = SentAuthentication::Nothing;
+        for OciLogin { credential, source } in logins {
+            response.details.sent = SentAuthentication::Login(source);
+            if let OciCredential::Password { password: secret, .. }
+            | OciCredential::Token { refresh: Some(secret), .. } = credential
+            {
+                response.body = secret.redact_bytes(std::mem::take(&mut response.body));
+            }
+        }
+        Ok(())
+    }
+}
+
+impl OciClient {
+    /// The user's first `count` logins for `repository`. Empty if the access rules deny them, since
+    /// a third party could otherwise get a private package mirrored (promise 6).
+    async fn find_logins(
+        &self,
+        repository: &OciRepository,
+        count: usize,
+    ) -> Result<Vec<OciLogin>, OciError> {
+        if self.http.denies_credentials(&repository_url(repository, "")) {
+            return Ok(Vec::new());
+        }
+        Ok(self.credentials.find(repository.registry(), repository.name(), count).boxed().await?)
+    }
+
+    /// The error for a registry that rejects all `logins`, or requires a missing one.
+    fn unauthorized_error(
+        &self,
+        repository: &OciRepository,
+        refusal: &ResponseDetails,
+        logins: &[OciLogin],
+    ) -> OciError {
+        let registry = repository.registry();
+        let error = |problem| ErrorKind::Authentication.error(format!("`{registry}` {problem}"));
+        let log_in = self.credentials.login_hint(registry, repository.name());
+
+        OciError::Unauthorized(if self.http.denies_credentials(&repository_url(repository, "")) {
+            error("requires a login, which is sent only to registries that you specified")
+                .hint(allow_host_hint(registry_host(repository)))
+        } else if refusal.challenges.are_unsupported() {
+            error("accepts neither passwords nor tokens").hint(refusal.unsupported_login_hint())
+        } else if logins.is_empty() {
+            error("requires a login").hint(log_in)
+        } else {
+            let sources: Vec<_> = logins.iter().map(|login| login.source.as_str()).collect();
+            let sources = sources.join(" and ");
+            error("does not accept the login")
+                .hint(format!("the login from {sources} may have expired or lack access; {log_in}"))
+        })
+    }
+
+    /// A token from the server that the registry names; `None` if the server refuses.
+    async fn fetch_token(
+        &self,
+        repository: &OciRepository,
+        challenge: &Challenge,
+        scope: &str,
+        credential: Option<OciCredential>,
+    ) -> Result<Option<Secret>, OciError> {
+        let realm = challenge.parameter("realm").unwrap_or_default();
+        let Some(mut url) = Url::parse(realm).ok().filter(|url| url.scheme() == "https") else {
+            let url = RedactedUrl::new(&repository_url(repository, ""));
+            let message = format!("the token server of `{url}` does not have an https address");
+            let hint = "logins are only sent over TLS; ask the operator of the registry to change its `realm`";
+            return Err(ErrorKind::Authentication.error(message).hint(hint).into());
+        };
+
+        let http = self.http.on_behalf_of(repository_url(repository, ""));
+        let service = challenge.parameter("service").unwrap_or_default();
+
+        let response =
+            if let Some(OciCredential::Token { refresh: Some(refresh), .. }) = &credential {
+                let fields = [
+                    ("grant_type", "refresh_token"),
+                    ("service", service),
+                    ("client_id", CLIENT_ID),
+                    ("scope", scope),
+                    ("refresh_token", refresh.expose()),
+                ];
+                let max_size = MAX_TOKEN_RESPONSE_SIZE;
+                let request = PostRequest { url, fields: &fields, client_login: None, max_size };
+                let response = http.post_form(&request).await?;
+                if response.is_success() {
+                    response
+                } else {
+                    Response { body: refresh.redact_bytes(response.body), ..response }
+                }
+            } else {
+                url.query_pairs_mut().append_pair("service", service).append_pair("scope", scope);
+                if let Some(OciCredential::Password { username, password }) = credential {
+                    set_userinfo(&mut url, &username, &password);
+                }
+                let request = DocumentRequest {
+                    retry: self.retry,
+                    ..DocumentRequest::new(url, MAX_TOKEN_RESPONSE_SIZE)
+                };
+                http.get(&request).await?
+            };
+
+        match response.status {
+            200 => {
+                // The parser's error is dropped, because it could quote the token.
+                let parsed = json::from_slice::<TokenResponse>(&response.body);
+                let parsed =
+                    parsed.map_err(|_| OciError::from_response("to issue a token", &response))?;
+                let token = parsed.token.or(parsed.access_token);
+                Ok(token.filter(|token| !token.is_empty()).map(Secret::new))
+            }
+            400..=403 => Ok(None),
+            _ => Err(OciError::from_response("to issue a token", &response)),
+        }
+    }
+}
+
+/// The challenge that names a token server. It also works without a password, unlike `Basic`.
+fn token_challenge(refusal: &ResponseDetails) -> Option<&Challenge> {
+    let mut challenges = refusal.challenges.iter();
+    challenges.find(|offer| offer.scheme == Scheme::Bearer && offer.parameter("realm").is_some())
+}
+
 #[derive(Deserialize)]
-struct TagsResponse {
-    tags: Option<Vec<String>>,
-}
-
-fn parse_json<'a, T: Deserialize<'a>>(response: &'a Response) -> Result<T, OciError> {
-    json::from_slice(&response.body).map_err(|cause| {
-        let url = RedactedUrl::new(&response.final_url);
-        let message = format!("the registry's response from `{url}` is not valid");
-        ErrorKind::Remote.error(message).caused_by(&cause).into()
-    })
-}
-
-/// The next page of a list: `Link: </v2/…>; rel="next"`. It has to be on the same server.
-fn next_page(response: &Response) -> Option<Url> {
-    let (url, rest) = response.header("link")?.trim().strip_prefix('<')?.split_once('>')?;
-    let next = response.final_url.join(url).ok()?;
-    (rest.contains("next") && is_same_origin(&next, &response.final_url)).then_some(next)
+struct TokenResponse {
+    token: Option<String>,
+    access_token: Option<String>,
 }
 
 #[cfg(test)]

@@ -3,7 +3,6 @@
 use serde::Deserialize;
 use url::Url;
 
-use provender_foundation::address::OciRepository;
 use provender_foundation::diagnostic::{
     Classification, Classify, Diagnostic, ErrorKind, Hint, hint, shell,
 };
@@ -112,11 +111,6 @@ impl OciError {
         );
         let message = format!("`{url}` sent content that differs from what was requested");
         ErrorKind::Verification.error(message).hint(hint).into()
-    }
-
-    /// The error for a repository whose listing exceeds a limit.
-    pub(crate) fn too_many_tags(repository: &OciRepository) -> Self {
-        ErrorKind::Remote.error(format!("`{repository}` has too many tags")).into()
     }
 }
 

@@ -1,7 +1,7 @@
 //! A client for OCI registries (the distribution protocol, version 1.1).
 //!
-//! `client` and `blobs` make the requests, `manifest` has OpenTofu's artifact formats,
-//! `credentials` finds logins, and `auth` uses them. The `oci-client` crate is not used because it
+//! `tags` and `blobs` make the requests, `manifest` has OpenTofu's artifact formats,
+//! `credentials` finds logins, and `client` uses them. The `oci-client` crate is not used because it
 //! brings its own HTTP client, which would ignore this program's certificates, proxies, limits and
 //! `--offline`.
 //!
@@ -16,16 +16,17 @@
 //! Specification:
 //! <https://github.com/opencontainers/distribution-spec/blob/v1.1.0/spec.md>
 
-mod auth;
 mod blobs;
 mod client;
 mod credentials;
 mod error;
 mod manifest;
 mod mirror_location;
+mod tags;
 
-pub use client::{OciClient, PulledManifest};
+pub use client::OciClient;
 pub use credentials::OciCredentialStore;
 pub use error::OciError;
 pub use manifest::{ArtifactType, Descriptor, EMPTY_CONFIG, OciManifest};
 pub use mirror_location::OciMirrorLocation;
+pub use tags::PulledManifest;

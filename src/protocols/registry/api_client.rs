@@ -20,6 +20,7 @@ use crate::http::{
     Client, DocumentRequest, RequestedResource, Response, RetryPolicy, SpecifiedBy,
     allow_host_hint, host_and_port, is_permanent_status, is_same_origin, may_be_expired,
 };
+use crate::registry::discovery::blocked::{reject_firewall_response, reject_public_refusal};
 use crate::registry::discovery::{DiscoveryClient, RegistryKind};
 use crate::registry::providers::{ProviderRegistryError, protocol_violation};
 
@@ -34,20 +35,6 @@ pub(crate) struct ApiClient {
     /// A hint that suggests another package source. It is added to the error if the registry cannot
     /// be reached.
     pub(crate) alternative: Option<String>,
-}
-
-#[derive(Debug)]
-pub(crate) struct ApiRequest<'a> {
-    /// The host whose registry is called.
-    pub(crate) host: &'a Hostname,
-    /// The path of the request, relative to the URL of the service.
-    pub(crate) path: String,
-    /// The query string, already encoded and without the `?`.
-    pub(crate) query: Option<String>,
-    /// A description of the requested document, for messages.
-    pub(crate) description: String,
-    /// The maximum size of the response in bytes.
-    pub(crate) max_size: u64,
 }
 
 /// A response, with the context that error messages about it need.
@@ -66,12 +53,14 @@ pub(crate) struct ApiResponse {
 }
 
 /// The URL of `path` below the URL of a service. Resolved as a relative reference: it replaces the
-/// last segment of a URL without a final slash, and drops a query string (facts/providers 1.14).
+/// last segment of a URL without a final slash, and drops its query (facts/providers 1.14).
 fn join_service_url(service: &Url, path: &str) -> Url {
+    let (path, query) =
+        path.split_once('?').map_or((path, None), |(path, query)| (path, Some(query)));
     let mut url = service.clone();
     let (dir, _) = service.path().rsplit_once('/').unwrap_or_default();
     url.set_path(&format!("{dir}/{path}"));
-    url.set_query(None);
+    url.set_query(query);
     url
 }
 
@@ -85,25 +74,20 @@ impl ApiClient {
         Self { http, discovery, retry, kind, alternative: None }
     }
 
-    /// Like [`Self::send`], for a request without a query.
-    pub(super) async fn get_path(
-        &self,
-        host: &Hostname,
+    /// Sends a `GET` request with the token of `host`. The caller checks the status.
+    ///
+    /// `path` is relative to the URL of the service, and may have an encoded query. `description` names
+    /// the document in messages.
+    pub(super) fn send<'a>(
+        &'a self,
+        host: &'a Hostname,
         path: String,
         description: String,
         max_size: u64,
-    ) -> Result<ApiResponse, Diagnostic> {
-        self.send(ApiRequest { host, path, query: None, description, max_size }).await
-    }
-
-    /// Sends a `GET` request with the host's token. The caller checks the status.
-    pub(crate) fn send<'a>(
-        &'a self,
-        request: ApiRequest<'a>,
     ) -> BoxFuture<'a, Result<ApiResponse, Diagnostic>> {
         // Boxed, because the nested futures would otherwise exceed the compiler's limit for type
         // depth.
-        self.send_unboxed(request).boxed()
+        self.send_unboxed(host, path, description, max_size).boxed()
     }
 
     /// Advises the other source first if the registry is unreachable, or if a `host` block leaves
@@ -117,49 +101,49 @@ impl ApiClient {
         }
     }
 
-    async fn send_unboxed(&self, api_request: ApiRequest<'_>) -> Result<ApiResponse, Diagnostic> {
-        let (base, specified_by) = self.service_url(api_request.host).await.map_err(|error| {
+    async fn send_unboxed(
+        &self,
+        host: &Hostname,
+        path: String,
+        description: String,
+        max_size: u64,
+    ) -> Result<ApiResponse, Diagnostic> {
+        let (base, specified_by) = self.service_url(host).await.map_err(|error| {
             let kind = self.kind.noun();
-            let host = api_request.host;
             self.suggest_alternative(error)
                 .with_scope(ErrorScope::Host)
                 .with_reason(ReasonKind::Host(host.to_string()).with([]))
                 .context(format!("cannot find the {kind} registry of `{host}`"))
         })?;
 
-        let mut request_url = join_service_url(&base, &api_request.path);
-        request_url.set_query(api_request.query.as_deref());
+        let request_url = join_service_url(&base, &path);
         if specified_by == SpecifiedBy::User {
             self.http.access_rules().add_user_origin(&base);
         }
 
-        let token = self.discovery.token(api_request.host, &request_url).await;
+        let token = self.discovery.token(host, &request_url).await;
         let request = DocumentRequest {
             accept: Some("application/json"),
             bearer: token.as_ref(),
-            ..DocumentRequest::new(request_url.clone(), api_request.max_size)
+            ..DocumentRequest::new(request_url.clone(), max_size)
         };
-        let response = self.get(request, specified_by, &api_request.description).await;
+        let response = self.get(request, specified_by, &description).await;
         let response = response.map_err(|error| self.suggest_alternative(error))?;
-        self.reject_blocked(api_request.host, &response)
-            .map_err(|error| error.with_hints(self.alternative.clone()))?;
+        let with_alternative = |error: Diagnostic| error.with_hints(self.alternative.clone());
+        if !self.discovery.has_override(host) {
+            reject_public_refusal(host, &response).map_err(with_alternative)?;
+        }
+        reject_firewall_response(host, &response).map_err(with_alternative)?;
 
         Ok(ApiResponse {
-            is_unencrypted: self.discovery.exposes_token(api_request.host, &request_url),
+            is_unencrypted: self.discovery.exposes_token(host, &request_url),
             request_url,
             response,
-            host: api_request.host.clone(),
-            description: api_request.description,
+            host: host.clone(),
+            description,
             credentials: Arc::clone(&self.discovery.credentials),
-            allows_token: self.http.access_rules().allows_token(&api_request.host.url("/")),
+            allows_token: self.http.access_rules().allows_token(&host.url("/")),
         })
-    }
-
-    fn reject_blocked(&self, host: &Hostname, response: &Response) -> Result<(), Diagnostic> {
-        if !self.discovery.has_override(host) {
-            reject_public_refusal(host, response)?;
-        }
-        reject_firewall_response(host, response)
     }
 
     /// Fetches a document outside the registry's API, such as SHA256SUMS. No token is sent.
@@ -329,50 +313,4 @@ fn unexpected_status(
         return error.hint("if Terragrunt runs with `--provider-cache` or `TG_PROVIDER_CACHE`, leave that out; `provender` has its own cache");
     }
     error.with_hints(response.details.hints(resource))
-}
-
-// Errors for a blocked registry, which responds to every request with 403 or 404. These do not
-// mean that a login or a package is missing.
-
-/// Terraform's public registry sends this header to the regions that it does not serve.
-const FIREWALL_HEADER: &str = "x-amzn-waf-reason";
-
-/// Fails for a 404 that comes from the firewall in front of a registry.
-pub(super) fn reject_firewall_response(
-    host: &Hostname,
-    response: &Response,
-) -> Result<(), Diagnostic> {
-    if response.status != 404 || response.header(FIREWALL_HEADER).is_none() {
-        return Ok(());
-    }
-
-    Err(ErrorKind::Remote
-        .error(format!("`{host}` blocks your network or region (status 404)"))
-        .hint("set `HTTPS_PROXY` to a proxy that can reach it, or use a mirror")
-        .with_scope(ErrorScope::Host))
-}
-
-/// Fails for a 403 from a public registry, which has no login. The response must not come from the
-/// server of a `host` block, which may have one.
-pub(super) fn reject_public_refusal(
-    host: &Hostname,
-    response: &Response,
-) -> Result<(), Diagnostic> {
-    if response.status != 403 || !host.is_public_registry() {
-        return Ok(());
-    }
-
-    Err(ErrorKind::Remote
-        .error(format!("`{host}` is blocked for your network or region (status 403)"))
-        .hint(response.details.web_page_hint())
-        .with_request_failure(response.details.request_failure())
-        .with_scope(ErrorScope::Host))
-}
-
-/// The error for a known registry that lacks even its discovery document.
-pub(super) fn blocked_error(host: &Hostname) -> Diagnostic {
-    ErrorKind::Remote
-        .error(format!("`{host}` seems to be blocked or down: it responds only with status 404"))
-        .hint("try again later, or check whether a proxy or a firewall blocks it")
-        .with_scope(ErrorScope::Host)
 }

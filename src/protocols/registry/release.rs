@@ -9,6 +9,7 @@ use provender_foundation::json;
 use provender_foundation::secret::sanitize_server_text;
 
 use crate::registry::api_client::ApiClient;
+use crate::registry::discovery::RegistryKind;
 
 /// A registry's reason for advising against a version. Terraform and OpenTofu do not read it.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -43,16 +44,6 @@ pub struct ReleaseResponse {
     pub published_at: Option<Timestamp>,
 }
 
-/// How to treat a 404 for the publication date of a release that the registry lists.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum MissingDatePolicy {
-    /// The date counts as unknown. This is for providers, whose signatures also have a date.
-    Unknown,
-    /// The request fails. This is for modules, which would otherwise escape the minimum release
-    /// age.
-    Error,
-}
-
 impl ApiClient {
     /// When the release at `path` was published; `None` if the registry of `host` does not report
     /// it.
@@ -61,14 +52,13 @@ impl ApiClient {
         host: &Hostname,
         path: String,
         release: &str,
-        missing: MissingDatePolicy,
     ) -> Result<Option<Timestamp>, Diagnostic> {
         if host.for_comparison() != Tool::Terraform.default_host() {
             return Ok(None);
         }
 
         let description = format!("the publication date of {release}");
-        let response = self.get_path(host, path, description, MAX_RESPONSE_SIZE).await?;
+        let response = self.send(host, path, description, MAX_RESPONSE_SIZE).await?;
         let time = json::from_first_value(&response.response.body)
             .map(|document: ReleaseResponse| document.published_at);
 
@@ -78,7 +68,9 @@ impl ApiClient {
         if self.discovery.has_override(host) && response.response.status < 500 {
             return Ok(time.unwrap_or_default());
         }
-        if response.response.status == 404 && missing == MissingDatePolicy::Unknown {
+        // The signature of a provider has a date, too. A module without one would escape the minimum
+        // release age.
+        if response.is_not_found() && self.kind == RegistryKind::Providers {
             return Ok(None);
         }
 

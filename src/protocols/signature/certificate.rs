@@ -15,7 +15,6 @@
 //! - endless signatures: each certificate is validated once, and `WorkLimit` counts the
 //!   verifications.
 
-use std::cell::Cell;
 use std::time::SystemTime;
 
 use pgp::packet::{Signature, SignatureType, SubpacketData};
@@ -27,6 +26,7 @@ use crate::signature::packet::{
     Validity, expiry_time, format_key_id, is_acceptable_binding, is_in_force, validity,
 };
 use crate::signature::parse_keys::{Certificate, Subkey};
+use crate::signature::work_limit::WorkLimit;
 
 /// Why a listed key cannot have made a signature although its id matches.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -329,43 +329,4 @@ fn key_expiry(key: &impl KeyDetails, signature: &Signature) -> Option<SystemTime
 
 fn key_validity(key: &impl KeyDetails, signature: &Signature, now: SystemTime) -> Validity {
     validity(key.created_at().into(), signature.key_expiration_time(), now)
-}
-
-// A limit on the computations for one signed document.
-//
-// A registry lists the keys. A key may carry thousands of different signatures, or numbers so
-// large that each takes seconds. No timeout interrupts such a computation, so its steps are
-// counted.
-
-/// The maximum number of keys read and signatures verified. Published keys need a few dozen.
-pub(crate) const MAX_STEPS: usize = 500;
-
-/// Counts the keys parsed and signatures verified for one document, so that hostile keys cannot
-/// take unbounded time.
-#[derive(Debug, Default)]
-pub(crate) struct WorkLimit(Cell<usize>);
-
-impl WorkLimit {
-    /// Counts a step and returns whether it is allowed.
-    pub(crate) fn try_step(&self) -> bool {
-        self.0.set(self.0.get() + 1);
-        !self.is_exhausted()
-    }
-
-    /// Counts the steps for hashing a large document.
-    pub(crate) fn charge_hashing(&self, document: &[u8]) {
-        const BYTES_PER_STEP: usize = 64 << 10;
-        self.0.set(self.0.get() + document.len() / BYTES_PER_STEP);
-    }
-
-    /// Whether the limit was exceeded. No verification result can be trusted then, since a
-    /// revocation may be among the unchecked signatures.
-    pub(crate) fn is_exhausted(&self) -> bool {
-        self.0.get() > MAX_STEPS
-    }
-
-    /// Whether a signature is valid. Returns `false` once the limit is exceeded.
-    pub(crate) fn verify<E>(&self, check: impl FnOnce() -> Result<(), E>) -> bool {
-        self.try_step() && check().is_ok()
-    }
 }

@@ -38,23 +38,18 @@ pub struct KnownSigners {
     revoked: FirstSeenByFingerprint,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("line {line} is not `ADDRESS FINGERPRINT... since DATE`")]
-pub(crate) struct KnownSignersError {
-    /// The number of the malformed line, counted from 1.
-    pub(crate) line: usize,
-}
-
 impl KnownSigners {
     /// Parses the list. Fails at the first malformed line.
-    pub(crate) fn parse(text: &str) -> Result<Self, KnownSignersError> {
+    pub(crate) fn parse(text: &str) -> Result<Self, Diagnostic> {
         let mut known = Self::default();
         for (index, line) in text::lines(text).enumerate() {
             if line.trim().is_empty() || line.starts_with('#') {
                 continue;
             }
-            let parsed = known.parse_line(line);
-            parsed.ok_or(KnownSignersError { line: index + 1 })?;
+            if known.parse_line(line).is_none() {
+                let problem = "is not `ADDRESS FINGERPRINT... since DATE`";
+                return Err(ErrorKind::Local.error(format!("line {} {problem}", index + 1)));
+            }
         }
 
         Ok(known)
@@ -338,7 +333,7 @@ mod tests {
         ] {
             let text = format!("# a comment\n\n{line}\n");
             let error = KnownSigners::parse(&text).unwrap_err();
-            assert_eq!(error.line, 3, "{line}");
+            assert!(error.to_string().starts_with("line 3 is not"), "{line}");
         }
     }
 

@@ -23,6 +23,7 @@ mod packet;
 mod parse_keys;
 mod shasums;
 mod verified_checksums;
+mod work_limit;
 
 use serde::{Deserialize, Serialize};
 

@@ -29,14 +29,13 @@ use pgp::packet::{Packet, PacketParser, Signature, SignatureType, SignatureVersi
 use pgp::types::Tag;
 
 use crate::signature::SigningKey;
-use crate::signature::certificate::{
-    ComponentKey, InvalidKeyReason, MAX_STEPS, ValidSigningKey, WorkLimit,
-};
+use crate::signature::certificate::{ComponentKey, InvalidKeyReason, ValidSigningKey};
 use crate::signature::error::SignatureError;
 use crate::signature::packet::{
     Validity, created_at, find_unknown_critical, is_accepted_digest, issuer_ids, signature_validity,
 };
 use crate::signature::parse_keys::{Certificate, KeyParseError, parse_certificates};
+use crate::signature::work_limit::{MAX_STEPS, WorkLimit};
 
 const MAX_SIGNATURE_SIZE: usize = 1 << 20;
 const MAX_SIGNATURES: usize = 64;
@@ -214,14 +213,7 @@ impl SignerSearch {
 
             let candidates = self.candidates(signature, certificates);
             if !candidates.is_empty() {
-                return verify_with_candidates(
-                    document,
-                    signature,
-                    &candidates,
-                    now,
-                    &self.work_limit,
-                )
-                .map(Some);
+                return self.verify_with(&candidates, document, signature, now).map(Some);
             }
         }
 
@@ -268,6 +260,31 @@ impl SignerSearch {
         }
 
         candidates
+    }
+
+    fn verify_with(
+        &self,
+        candidates: &[CandidateKey<'_>],
+        document: &[u8],
+        signature: &Signature,
+        now: SystemTime,
+    ) -> Result<Signer, SignatureError> {
+        let key_id =
+            candidates.first().map(|candidate| candidate.certificate.key_id()).unwrap_or_default();
+        if !matches!(signature.typ(), Some(SignatureType::Binary | SignatureType::Text)) {
+            return Err(SignatureError::WrongSignatureType { key_id });
+        }
+        if signature.created().is_none() {
+            return Err(SignatureError::Malformed);
+        }
+
+        match candidates
+            .iter()
+            .find(|candidate| candidate.verify_signature(signature, document, &self.work_limit))
+        {
+            Some(candidate) => candidate.validate(signature, now),
+            None => Err(SignatureError::Mismatch { key_id }),
+        }
     }
 
     fn into_error(self, signatures: &Signatures) -> SignatureError {
@@ -357,31 +374,6 @@ impl CandidateKey<'_> {
             expired,
             expires_at: self.signing_key.expires_at(self.certificate),
         })
-    }
-}
-
-fn verify_with_candidates(
-    document: &[u8],
-    signature: &Signature,
-    candidates: &[CandidateKey<'_>],
-    now: SystemTime,
-    work_limit: &WorkLimit,
-) -> Result<Signer, SignatureError> {
-    let key_id =
-        candidates.first().map(|candidate| candidate.certificate.key_id()).unwrap_or_default();
-    if !matches!(signature.typ(), Some(SignatureType::Binary | SignatureType::Text)) {
-        return Err(SignatureError::WrongSignatureType { key_id });
-    }
-    if signature.created().is_none() {
-        return Err(SignatureError::Malformed);
-    }
-
-    match candidates
-        .iter()
-        .find(|candidate| candidate.verify_signature(signature, document, work_limit))
-    {
-        Some(candidate) => candidate.validate(signature, now),
-        None => Err(SignatureError::Mismatch { key_id }),
     }
 }
 

@@ -29,12 +29,11 @@ use pgp::packet::{
     Packet, PacketParser, PublicKey, PublicSubkey, Signature, SignatureType, UserId,
 };
 use pgp::types::{Mpi, Tag};
-
 use provender_foundation::secret::sanitize_server_text;
 
-use crate::signature::certificate::WorkLimit;
 use crate::signature::lenient_key::LenientKey;
 use crate::signature::packet::is_malformed;
+use crate::signature::work_limit::WorkLimit;
 
 /// The start of the first line of an armor block.
 const BEGIN_PREFIX: &str = "-----BEGIN ";

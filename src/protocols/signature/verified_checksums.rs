@@ -43,16 +43,9 @@ impl SigningPolicy {
     /// The policy of a tool for a provider's host. OpenTofu makes an exception for its own registry
     /// (facts/providers 3.9).
     pub fn for_host(tool: Tool, host: &Hostname, enforcement: GpgEnforcement) -> Self {
-        match (tool, enforcement) {
-            (Tool::Tofu, GpgEnforcement::Lenient)
-                if host.for_comparison() == Tool::Tofu.default_host() =>
-            {
-                Self::OptionalWithoutKeys
-            }
-            (Tool::Tofu | Tool::Terraform, GpgEnforcement::Lenient | GpgEnforcement::Strict) => {
-                Self::Required
-            }
-        }
+        let is_own_registry = tool == Tool::Tofu && host.for_comparison() == tool.default_host();
+        let is_exempt = is_own_registry && enforcement == GpgEnforcement::Lenient;
+        if is_exempt { Self::OptionalWithoutKeys } else { Self::Required }
     }
 }
 

@@ -65,8 +65,7 @@ impl CredentialsHelper {
             )));
         };
 
-        let args = setting.args.clone();
-        Ok(Self { name, program, args })
+        Ok(Self { name, program, args: setting.args.clone() })
     }
 
     /// The label of the `credentials_helper` block.

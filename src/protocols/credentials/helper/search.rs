@@ -1,6 +1,7 @@
 //! Finds `terraform-credentials-NAME` in the same directories as the tools (facts/login 4.8), and
 //! installs this program there.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
@@ -8,43 +9,27 @@ use provender_foundation::fs;
 use provender_foundation::version::Version;
 use provender_settings::HelperInstallDir;
 
-use crate::credentials::token_storage::TokenStorage;
-
 const PREFIX: &str = "terraform-credentials-";
 
 /// The program for the helper `name` with the highest version in any directory. If several have
 /// this version, the first directory is used. A program without a version in its name has version
 /// 0.0.0.
 pub(crate) fn find_helper(name: &str, dirs: &[PathBuf]) -> Option<PathBuf> {
-    let mut best: Option<(Version, PathBuf)> = None;
-    for dir in dirs {
-        for (version, path) in list_candidates(name, dir) {
-            if best.as_ref().is_none_or(|(best_version, _)| version > *best_version) {
-                best = Some((version, path));
-            }
-        }
-    }
-
-    best.map(|(_, path)| path)
+    let candidates = dirs.iter().flat_map(|dir| list_candidates(name, dir));
+    let (_, path) = candidates.min_by(|(one, _), (other, _)| other.cmp(one))?;
+    Some(path)
 }
 
 /// The programs in `dir` for the helper `name`, with their versions. A missing or unreadable
 /// directory counts as empty.
 fn list_candidates(name: &str, dir: &Path) -> Vec<(Version, PathBuf)> {
-    let Ok(entries) = std::fs::read_dir(dir) else {
-        return Vec::new();
-    };
-
-    let mut candidates: Vec<(Version, PathBuf)> = entries
-        .filter_map(|entry| {
-            let path = entry.ok()?.path();
-            let version = parse_version(path.file_name()?.to_str()?, name)?;
-            path.is_file().then_some((version, path))
-        })
-        .collect();
-
-    candidates.sort_by(|(_, one), (_, other)| one.cmp(other));
-    candidates
+    let entries = std::fs::read_dir(dir).into_iter().flatten().flatten();
+    let paths: BTreeSet<PathBuf> = entries.map(|entry| entry.path()).collect();
+    let candidates = paths.into_iter().filter_map(|path| {
+        let version = parse_version(path.file_name()?.to_str()?, name)?;
+        path.is_file().then_some((version, path))
+    });
+    candidates.collect()
 }
 
 /// The version in a file name, if it belongs to the helper `name`. The tools compare the lower-case
@@ -71,9 +56,9 @@ pub const HELPER_PROGRAM: &str = "terraform-credentials-provender";
 /// Fails if another file has that name, or if creating the directory would hide files from `tofu`.
 pub(crate) fn install_helper(
     program: &Path,
-    location: Option<HelperInstallDir>,
+    location: HelperInstallDir,
 ) -> Result<PathBuf, Diagnostic> {
-    let HelperInstallDir { dir, shadowed_dir } = location.ok_or_else(TokenStorage::no_home)?;
+    let HelperInstallDir { dir, shadowed_dir } = location;
     if let Some(shadowed) = shadowed_dir {
         let dir = dir.user_display();
         let shadowed = shadowed.user_display();

@@ -39,11 +39,6 @@ pub(crate) struct HashingWriter {
 }
 
 impl HashingWriter {
-    /// Starts with an empty `target`.
-    pub(crate) fn start(target: &TempFile) -> Result<Self, DiskError> {
-        Self::resume(target, 0).map(|(writer, _)| writer)
-    }
-
     /// Continues at the end of `target`, and returns its current size. If it has more than
     /// `max_size` bytes, it cannot be the beginning of the package, so it is emptied first.
     pub(crate) fn resume(target: &TempFile, max_size: u64) -> Result<(Self, u64), DiskError> {
@@ -121,7 +116,9 @@ fn stopped_error() -> io::Error {
 /// Hashes the existing contents of the file, then processes the commands.
 fn run_worker(mut file: File, mut queue: Receiver<WriterCommand>) -> io::Result<Sha256Digest> {
     let mut hasher = Sha256Hasher::new();
-    hash_rest(&mut file, &mut hasher)?;
+    if file.metadata()?.len() > 0 {
+        ReadBuffer::new(ReadBuffer::DEFAULT_SIZE).hash(&mut file, &mut hasher)?;
+    }
 
     let mut writer = BufWriter::with_capacity(WRITE_SIZE, file);
     let mut batch = Vec::with_capacity(QUEUE_LEN);
@@ -140,7 +137,8 @@ fn run_worker(mut file: File, mut queue: Receiver<WriterCommand>) -> io::Result<
                 WriterCommand::Restart => {
                     hasher = Sha256Hasher::new();
                     writer.flush()?;
-                    truncate(writer.get_mut())?;
+                    writer.get_mut().set_len(0)?;
+                    writer.get_mut().rewind()?;
                 }
             }
         }
@@ -148,18 +146,6 @@ fn run_worker(mut file: File, mut queue: Receiver<WriterCommand>) -> io::Result<
 
     writer.flush()?;
     Ok(Sha256Digest(hasher.finalize().into()))
-}
-
-fn hash_rest(file: &mut File, hasher: &mut Sha256Hasher) -> io::Result<()> {
-    if file.metadata()?.len() == 0 {
-        return Ok(());
-    }
-    ReadBuffer::new(ReadBuffer::DEFAULT_SIZE).hash(file, hasher)
-}
-
-fn truncate(file: &mut File) -> io::Result<()> {
-    file.set_len(0)?;
-    file.rewind()
 }
 
 #[cfg(test)]
@@ -177,7 +163,7 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         let target =
             TempFile::create_beside(&ConfinedPath::new(root.path()).join("package")).unwrap();
-        let mut writer = HashingWriter::start(&target).unwrap();
+        let (mut writer, _) = HashingWriter::resume(&target, 0).unwrap();
 
         writer.append(Bytes::from(vec![1; 3 * WRITE_SIZE])).await.unwrap();
         writer.append(Bytes::from_static(b"wrong")).await.unwrap();

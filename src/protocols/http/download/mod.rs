@@ -166,20 +166,18 @@ impl Client {
         progress: &dyn DownloadProgress,
     ) -> Result<DownloadedFile, HttpError> {
         if let Some(digest) = request.digest {
-            let transfer = Transfer::resume(self, request, target, progress)?;
+            let transfer = Transfer::new(self, request, target, progress, true)?;
             let TransferOutcome { downloaded, is_multipart } = transfer.run().await?;
             if !is_multipart || downloaded.digest == digest {
                 return Ok(downloaded);
             }
 
-            tracing::info!(
-                "the parts of `{}` do not match, starting over",
-                RedactedUrl::new(&request.url)
-            );
+            let url = RedactedUrl::new(&request.url);
+            tracing::info!("the parts of `{url}` do not match, starting over");
             progress.restart();
         }
 
-        let transfer = Transfer::start(self, request, target, progress)?;
+        let transfer = Transfer::new(self, request, target, progress, false)?;
         Ok(transfer.run().await?.downloaded)
     }
 }

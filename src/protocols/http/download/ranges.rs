@@ -30,12 +30,11 @@ use url::Url;
 
 use provender_foundation::secret::{RedactedUrl, Secret};
 
-use crate::http::attempt::{
-    AttemptError, OutgoingRequest, ResponseStream, send_following_redirects,
-};
-use crate::http::client::Client;
+use crate::http::attempt::{OutgoingRequest, ResponseStream, send_following_redirects};
+use crate::http::client::{Client, Pool};
 use crate::http::download::resume::{ContentRange, Validator};
 use crate::http::download::speed_monitor::SpeedMonitor;
+use crate::http::error::HttpError;
 use crate::http::response_details::SentAuthentication;
 use crate::http::retry::rate_limiter::RateLimiter;
 use crate::http::transport_error::TransportError;
@@ -75,14 +74,11 @@ impl RangeSource {
         validator: &Validator,
         total: u64,
     ) -> Self {
+        let is_sent = stream.details.sent == SentAuthentication::Token;
         Self {
             client: client.with_specified_by(stream.specified_by),
             url: stream.url.clone(),
-            bearer: if stream.details.sent == SentAuthentication::Token {
-                bearer.cloned()
-            } else {
-                None
-            },
+            bearer: bearer.filter(|_| is_sent).cloned(),
             validator: validator.clone(),
             total,
         }
@@ -101,11 +97,8 @@ impl RangeSource {
 
         let tail = self.fetch(self.total.saturating_sub(count)..self.total).await;
         let tail = tail.inspect_err(|error| {
-            tracing::info!(
-                "cannot fetch the end of `{}`: {}",
-                RedactedUrl::new(&self.url),
-                error.reason()
-            );
+            let url = RedactedUrl::new(&self.url);
+            tracing::info!("cannot fetch the end of `{url}`: {}", error.reason());
             self.rate_limiter().disable_ranges();
         });
         tail.ok()
@@ -115,7 +108,7 @@ impl RangeSource {
         self.client.rate_limiter(&self.url)
     }
 
-    async fn fetch(&self, range: Range<u64>) -> Result<Bytes, AttemptError> {
+    async fn fetch(&self, range: Range<u64>) -> Result<Bytes, HttpError> {
         // Fail instead of waiting for a permit, so that a rate-limited host gets no extra range
         // requests.
         let _permit =
@@ -125,8 +118,7 @@ impl RangeSource {
         self.validator.request_range(&mut headers, &range);
         let bearer = self.bearer.as_ref();
         let outgoing = OutgoingRequest::get(&self.url, headers, bearer, 0);
-        let stream =
-            send_following_redirects(&self.client, self.client.package_pool(), &outgoing).await?;
+        let stream = send_following_redirects(&self.client, Pool::Packages, &outgoing).await?;
 
         let headers = stream.response.headers();
         let requested =
@@ -143,13 +135,13 @@ impl RangeSource {
         }
     }
 
-    async fn read(&self, mut stream: ResponseStream, size: u64) -> Result<Bytes, AttemptError> {
-        let stall_timeout = self.client.timeouts().stall;
+    async fn read(&self, mut stream: ResponseStream, size: u64) -> Result<Bytes, HttpError> {
+        let stall_timeout = self.client.stall_timeout();
         let mut monitor = SpeedMonitor::start(0);
         let mut buffer = BytesMut::with_capacity(usize::try_from(size).unwrap_or_default());
 
         loop {
-            let chunk = stream.chunk(stall_timeout).await?;
+            let chunk = stream.chunk().await?;
             buffer.extend_from_slice(chunk.as_deref().unwrap_or_default());
 
             let received = buffer.len() as u64;
@@ -165,17 +157,14 @@ impl RangeSource {
         }
     }
 
-    fn wrong_range_error(&self) -> AttemptError {
-        AttemptError::Transport {
-            url: RedactedUrl::new(&self.url),
-            source: TransportError::wrong_range(),
-        }
+    fn wrong_range_error(&self) -> HttpError {
+        HttpError::transport(&self.url, TransportError::wrong_range())
     }
 }
 
 /// A request for a range. Dropping it ends the request.
 struct RangeRequest {
-    task: JoinHandle<Result<Bytes, AttemptError>>,
+    task: JoinHandle<Result<Bytes, HttpError>>,
     is_complete: Arc<AtomicBool>,
 }
 
@@ -225,10 +214,8 @@ impl RangeDownload {
         }
         let permit = source.client.try_acquire_memory(RANGE_DOWNLOAD_PERMITS)?;
 
-        tracing::info!(
-            "fetching `{}` over {CONNECTIONS} connections",
-            RedactedUrl::new(&source.url)
-        );
+        let url = RedactedUrl::new(&source.url);
+        tracing::info!("fetching `{url}` over {CONNECTIONS} connections");
         let mut download = Self {
             source: Arc::new(source),
             start,
@@ -264,7 +251,7 @@ impl RangeDownload {
     }
 
     /// The next bytes, or `None` at the end of the package.
-    pub(crate) async fn next_chunk(&mut self) -> Result<Option<Bytes>, AttemptError> {
+    pub(crate) async fn next_chunk(&mut self) -> Result<Option<Bytes>, HttpError> {
         if self.current.is_empty() {
             self.fill_queue(CONNECTIONS);
             let Some(mut request) = self.queue.pop_front() else { return Ok(None) };

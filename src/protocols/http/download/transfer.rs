@@ -10,10 +10,8 @@ use url::Url;
 use provender_foundation::fs::TempFile;
 use provender_foundation::secret::{RedactedUrl, Secret};
 
-use crate::http::attempt::{
-    AttemptError, OutgoingRequest, ResponseStream, send_following_redirects,
-};
-use crate::http::client::Client;
+use crate::http::attempt::{OutgoingRequest, ResponseStream, send_following_redirects};
+use crate::http::client::{Client, Pool};
 use crate::http::download::hashing_writer::HashingWriter;
 use crate::http::download::ranges::{RangeDownload, RangeSource};
 use crate::http::download::resume::{ContentRange, Validator, request_from_offset};
@@ -21,7 +19,6 @@ use crate::http::download::speed_monitor::SpeedMonitor;
 use crate::http::download::{DownloadProgress, DownloadRequest, DownloadedFile};
 use crate::http::error::HttpError;
 use crate::http::get::{MAX_ERROR_BODY_SIZE, OverflowPolicy, ends_with_connection, read_response};
-use crate::http::response::header_str;
 use crate::http::response_details::{refusal_reason, sent_secrets};
 use crate::http::retry::Attempts;
 use crate::http::retry::rate_limiter::Permit;
@@ -79,40 +76,22 @@ pub(crate) struct TransferOutcome {
 }
 
 impl<'a> Transfer<'a> {
-    pub(crate) fn start(
+    /// With `is_verified`, the caller compares the result with a known digest. Only then does the
+    /// transfer continue the existing contents of `target`, and use ranges.
+    pub(crate) fn new(
         client: &'a Client,
         request: &'a DownloadRequest,
         target: &TempFile,
         progress: &'a dyn DownloadProgress,
-    ) -> Result<Self, HttpError> {
-        let sink = HashingWriter::start(target)?;
-        Ok(Self::new(client, request, progress, sink, 0))
-    }
-
-    /// Continues with the existing contents of the file.
-    pub(crate) fn resume(
-        client: &'a Client,
-        request: &'a DownloadRequest,
-        target: &TempFile,
-        progress: &'a dyn DownloadProgress,
+        is_verified: bool,
     ) -> Result<Self, HttpError> {
         let max_size = request.expected_size.unwrap_or(request.max_size);
-        let (sink, offset) = HashingWriter::resume(target, max_size)?;
+        let (sink, offset) = HashingWriter::resume(target, if is_verified { max_size } else { 0 })?;
         if offset > 0 {
             progress.resume(offset);
         }
 
-        Ok(Self { allows_ranges: true, ..Self::new(client, request, progress, sink, offset) })
-    }
-
-    fn new(
-        client: &'a Client,
-        request: &'a DownloadRequest,
-        progress: &'a dyn DownloadProgress,
-        sink: HashingWriter,
-        offset: u64,
-    ) -> Self {
-        Self {
+        Ok(Self {
             client,
             request,
             progress,
@@ -124,12 +103,12 @@ impl<'a> Transfer<'a> {
             progress_offset: offset,
             restarts: 0,
             is_from_earlier_run: offset > 0,
-            allows_ranges: false,
+            allows_ranges: is_verified,
             is_multipart: false,
             validator: None,
             total: None,
             final_url: request.url.clone(),
-        }
+        })
     }
 
     /// Tries until the package is complete or there are no retries left.
@@ -172,7 +151,7 @@ impl<'a> Transfer<'a> {
                 attempts.reset_failures(self.restarts);
             }
             let Some(delay) = attempts.record_failure(&permit, &error) else {
-                return Err(error.into_error(attempts.count));
+                return Err(error.after_attempts(attempts.count));
             };
 
             drop(permit);
@@ -236,7 +215,7 @@ impl<'a> Transfer<'a> {
     }
 
     /// Downloads the package or the rest of it, in ranges if one connection is slow.
-    async fn attempt(&mut self, permit: &Permit) -> Result<(), AttemptError> {
+    async fn attempt(&mut self, permit: &Permit) -> Result<(), HttpError> {
         loop {
             let stream = self.send_request().await?;
             let _download = permit.start_download();
@@ -254,7 +233,7 @@ impl<'a> Transfer<'a> {
     }
 
     /// Requests the package or the rest of it.
-    async fn send_request(&mut self) -> Result<ResponseStream, AttemptError> {
+    async fn send_request(&mut self) -> Result<ResponseStream, HttpError> {
         let mut headers = HeaderMap::new();
         match &self.validator {
             _ if self.offset == 0 => self.restart().await?,
@@ -266,30 +245,25 @@ impl<'a> Transfer<'a> {
 
         let outgoing =
             OutgoingRequest::get(&self.url, headers, self.bearer(), self.request.max_redirects);
-        let mut stream =
-            send_following_redirects(self.client, self.client.package_pool(), &outgoing).await?;
+        let mut stream = send_following_redirects(self.client, Pool::Packages, &outgoing).await?;
 
         match stream.response.status().as_u16() {
             200 => {
-                stream.reject_web_page(self.client.timeouts().stall).await?;
+                stream.reject_web_page().await?;
                 self.accept_full_response(&stream).await?;
             }
             206 if is_range_request => self.accept_partial_response(&stream)?,
             416 if is_range_request => return Err(self.reject_range(&stream.url)),
             403 => return Err(Box::pin(self.read_refusal(stream)).await),
-            _ => {
-                let retry_after = header_str(stream.response.headers(), "retry-after");
-                return Err(AttemptError::from_status(&stream.url, &stream.details, retry_after));
-            }
+            _ => return Err(HttpError::from_status(&stream.url, &stream.details)),
         }
 
         Ok(stream)
     }
 
     /// The error for a response with status 403, with the reason in its body.
-    async fn read_refusal(&self, stream: ResponseStream) -> AttemptError {
-        let timeouts = self.client.timeouts();
-        let read = read_response(stream, MAX_ERROR_BODY_SIZE, OverflowPolicy::Truncate, timeouts);
+    async fn read_refusal(&self, stream: ResponseStream) -> HttpError {
+        let read = read_response(stream, MAX_ERROR_BODY_SIZE, OverflowPolicy::Truncate);
         let mut response = match read.await {
             Ok(response) => response,
             Err(error) => return error,
@@ -298,14 +272,11 @@ impl<'a> Transfer<'a> {
         // Any value in the query of a signed URL may be its signature.
         let mut secrets = sent_secrets(&response, &self.url, self.bearer());
         let query = [&self.url, &response.final_url].into_iter().flat_map(Url::query_pairs);
-        secrets.extend(
-            query
-                .filter(|(_, value)| value.len() >= MIN_SIGNATURE_LEN)
-                .map(|(_, value)| Secret::new(value)),
-        );
+        let signatures = query.filter(|(_, value)| value.len() >= MIN_SIGNATURE_LEN);
+        secrets.extend(signatures.map(|(_, value)| Secret::new(value)));
 
         response.details.reason = refusal_reason(&response, &secrets);
-        AttemptError::from_status(&response.final_url, &response.details, None)
+        HttpError::from_status(&response.final_url, &response.details)
     }
 
     /// Discards everything received so far.
@@ -326,7 +297,7 @@ impl<'a> Transfer<'a> {
     }
 
     /// Processes the headers of a response with the whole package.
-    async fn accept_full_response(&mut self, stream: &ResponseStream) -> Result<(), AttemptError> {
+    async fn accept_full_response(&mut self, stream: &ResponseStream) -> Result<(), HttpError> {
         self.restart().await?;
 
         let headers = stream.response.headers();
@@ -338,7 +309,7 @@ impl<'a> Transfer<'a> {
         if let Some(total) = self.total {
             self.check_size(total)?;
             if let Some(expected) = self.request.expected_size.filter(|size| *size != total) {
-                return Err(self.size_mismatch(expected, total).into());
+                return Err(self.size_mismatch(expected, total));
             }
             self.progress.set_total(total);
         }
@@ -347,7 +318,7 @@ impl<'a> Transfer<'a> {
     }
 
     /// Processes the headers of a response with the rest of a package.
-    fn accept_partial_response(&mut self, stream: &ResponseStream) -> Result<(), AttemptError> {
+    fn accept_partial_response(&mut self, stream: &ResponseStream) -> Result<(), HttpError> {
         let headers = stream.response.headers();
         let total = self.total.or(self.request.expected_size);
         let range = ContentRange::from_headers(headers)
@@ -359,11 +330,8 @@ impl<'a> Transfer<'a> {
 
         match range {
             Some(range) if is_same && !stream.is_compressed() => {
-                tracing::info!(
-                    "resuming `{}` at byte {}",
-                    RedactedUrl::new(&stream.url),
-                    self.offset
-                );
+                let url = RedactedUrl::new(&stream.url);
+                tracing::info!("resuming `{url}` at byte {}", self.offset);
 
                 self.is_multipart = true;
                 let total = range.last + 1;
@@ -380,21 +348,17 @@ impl<'a> Transfer<'a> {
     }
 
     /// Makes the next attempt request the whole package.
-    fn reject_range(&mut self, url: &Url) -> AttemptError {
+    fn reject_range(&mut self, url: &Url) -> HttpError {
         self.validator = None;
         self.is_from_earlier_run = false;
-        AttemptError::Transport {
-            url: RedactedUrl::new(url),
-            source: TransportError::wrong_range(),
-        }
+        HttpError::transport(url, TransportError::wrong_range())
     }
 
     /// Writes the body to the sink, up to its end or to ranges that have already arrived.
     async fn write_body(
         &mut self,
         mut stream: ResponseStream,
-    ) -> Result<Option<RangeDownload>, AttemptError> {
-        let stall_timeout = self.client.timeouts().stall;
+    ) -> Result<Option<RangeDownload>, HttpError> {
         let mut monitor = SpeedMonitor::start(self.offset);
         let mut prefetched: Option<RangeDownload> = None;
 
@@ -405,7 +369,7 @@ impl<'a> Transfer<'a> {
             && self.request.expected_size.is_none();
 
         loop {
-            let mut bytes = match stream.chunk(stall_timeout).await {
+            let mut bytes = match stream.chunk().await {
                 Ok(Some(bytes)) => bytes,
                 Ok(None) => return Ok(None),
                 Err(error) if may_end_abruptly && error.is_unexpected_eof() => return Ok(None),
@@ -424,20 +388,13 @@ impl<'a> Transfer<'a> {
             }
 
             self.write_chunk(bytes).await?;
-            self.check_speed(&mut monitor)?;
+            if monitor.is_too_slow(self.offset, self.client.stall_timeout()) {
+                return Err(HttpError::transport(&self.final_url, TransportError::too_slow()));
+            }
             if prefetched.is_none() {
                 prefetched = self.start_ranges_if_slow(&stream, &monitor);
             }
         }
-    }
-
-    fn check_speed(&self, monitor: &mut SpeedMonitor) -> Result<(), AttemptError> {
-        if !monitor.is_too_slow(self.offset, self.client.timeouts().stall) {
-            return Ok(());
-        }
-
-        let url = RedactedUrl::new(&self.final_url);
-        Err(AttemptError::Transport { url, source: TransportError::too_slow() })
     }
 
     /// Requests the ranges that come next if the connection is slow.
@@ -446,11 +403,8 @@ impl<'a> Transfer<'a> {
         stream: &ResponseStream,
         monitor: &SpeedMonitor,
     ) -> Option<RangeDownload> {
-        if !monitor.would_take_longer_than(
-            self.offset,
-            self.total?,
-            self.client.parallel_threshold(),
-        ) {
+        let threshold = self.client.options().parallel_threshold;
+        if !monitor.would_take_longer_than(self.offset, self.total?, threshold) {
             return None;
         }
 
@@ -470,7 +424,7 @@ impl<'a> Transfer<'a> {
 
     /// Writes the ranges to the sink. Returns whether all of them arrived. Each range has checked its
     /// own speed.
-    async fn write_ranges(&mut self, mut ranges: RangeDownload) -> Result<bool, AttemptError> {
+    async fn write_ranges(&mut self, mut ranges: RangeDownload) -> Result<bool, HttpError> {
         self.is_multipart = true;
         loop {
             match ranges.next_chunk().await {
@@ -504,21 +458,19 @@ impl<'a> Transfer<'a> {
             return Err(self.size_mismatch(expected, size));
         }
         if size > max_size {
-            return Err(HttpError::TooLarge { url: RedactedUrl::new(&self.final_url), max_size });
+            return Err(HttpError::too_large(&self.final_url, max_size));
         }
         Ok(())
     }
 
     /// Fails if fewer bytes have arrived than expected. A body without an announced length can end
     /// early without a network error.
-    fn check_complete(&self) -> Result<(), AttemptError> {
-        match self.expected_total() {
-            Some(expected) if self.offset < expected => Err(AttemptError::Transport {
-                url: RedactedUrl::new(&self.final_url),
-                source: TransportError::truncated(self.offset, expected),
-            }),
-            _ => Ok(()),
+    fn check_complete(&self) -> Result<(), HttpError> {
+        let expected = self.expected_total().unwrap_or_default();
+        if self.offset >= expected {
+            return Ok(());
         }
+        Err(HttpError::transport(&self.final_url, TransportError::truncated(self.offset, expected)))
     }
 
     fn expected_total(&self) -> Option<u64> {

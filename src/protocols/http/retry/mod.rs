@@ -14,8 +14,8 @@ use provender_foundation::task::WaitGuard;
 use provender_settings::RetrySettings;
 
 use crate::http::access::host_and_port;
-use crate::http::attempt::AttemptError;
 use crate::http::client::Client;
+use crate::http::error::HttpError;
 use crate::http::retry::rate_limiter::{Permit, RateLimiter};
 
 // The limits and delays of retries, and which statuses are retried (facts/providers 2.6, 2.7).
@@ -208,7 +208,7 @@ impl<'a> Attempts<'a> {
     pub(crate) fn record_failure(
         &mut self,
         permit: &Permit,
-        error: &AttemptError,
+        error: &HttpError,
     ) -> Option<Duration> {
         if self.counts_as_failure(error) {
             self.failures += 1;
@@ -217,14 +217,15 @@ impl<'a> Attempts<'a> {
         }
         self.accepted_before_previous = permit.accepted_before;
 
-        let retry_after = error.retry_after();
+        let retry_after = error.status_details().and_then(|details| details.retry_after);
         let is_final = self.failures > self.retry.retries || !error.is_transient();
         if is_final || self.retry.exceeds_max_retry_after(self.url, retry_after) {
             return None;
         }
 
         let delay = self.retry.next_delay(self.url, self.failures, &error.reason(), retry_after);
-        if error.is_rate_limit() {
+        if retry_after.is_some() || matches!(error, HttpError::UnexpectedStatus { status: 429, .. })
+        {
             self.rate_limiter.record_rate_limit(delay);
         }
 
@@ -239,12 +240,12 @@ impl<'a> Attempts<'a> {
 
     /// Whether `error` uses up a retry, and so doubles the wait. The first failure always does, so
     /// that a request without retries is sent only once.
-    fn counts_as_failure(&self, error: &AttemptError) -> bool {
+    fn counts_as_failure(&self, error: &HttpError) -> bool {
         if self.failures == 0 || self.uncounted_refusals == MAX_UNCOUNTED_REFUSALS {
             return true;
         }
 
-        let is_busy = matches!(error, AttemptError::Status { status: 429 | 503, .. });
+        let is_busy = matches!(error, HttpError::UnexpectedStatus { status: 429 | 503, .. });
         !is_busy || !self.rate_limiter.has_served_since(self.accepted_before_previous)
     }
 }
@@ -321,7 +322,7 @@ mod tests {
     async fn waits(status: u16, retries: u32, successes: usize) -> Vec<Duration> {
         let url = "https://example.com/".parse().unwrap();
         let details = ResponseDetails::new(status, &HeaderMap::new(), &url);
-        let error = AttemptError::from_status(&url, &details, None);
+        let error = HttpError::from_status(&url, &details);
         let policy = RetryPolicy { base_delay: BASE_DELAY, ..RetryPolicy::new(retries) };
         let mut attempts = Attempts::new(&client(), &url, policy);
 

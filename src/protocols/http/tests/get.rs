@@ -38,7 +38,7 @@ async fn response_has_status_headers_and_body() {
     assert_eq!((response.status, response.is_success()), (404, false));
     assert_eq!(response.final_url, server.url("/a?b=c"));
     assert_eq!(response.content_type.as_deref(), Some("text/plain"));
-    assert_eq!(response.content_length, Some(4));
+    assert_eq!(response.header("content-length"), Some("4"));
     assert_eq!(response.header("x-terraform-get"), Some("./a"));
     assert_eq!(
         (response.body.as_slice(), response.details.had_credentials()),

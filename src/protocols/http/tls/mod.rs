@@ -9,7 +9,6 @@ mod verifier;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use parking_lot::Mutex;
 use rustls::ClientConfig;
 use rustls_pki_types::pem::PemObject;
 use rustls_pki_types::{CertificateDer, PrivateKeyDer};
@@ -23,22 +22,7 @@ use crate::http::options::{ClientIdentity, ClientOptions};
 use crate::http::tls::algorithms::crypto_provider;
 use crate::http::tls::verifier::CertificateVerifier;
 
-/// Loads the certificates at the first request, since that takes longer than a whole run without
-/// requests.
-#[derive(Debug, Default)]
-pub(crate) struct LazyTlsConfigs(Mutex<Option<TlsConfigs>>);
-
-impl LazyTlsConfigs {
-    pub(crate) fn get(&self, options: &ClientOptions) -> Result<TlsConfigs, HttpError> {
-        let mut loaded = self.0.lock();
-        if let Some(loaded) = &*loaded {
-            return Ok(loaded.clone());
-        }
-        Ok(loaded.insert(TlsConfigs::load(options)?).clone())
-    }
-}
-
-#[derive(Debug, Clone)]
+#[derive(Debug)]
 pub(crate) struct TlsConfigs {
     /// The TLS configuration for servers that may see the client certificate.
     pub(crate) with_identity: ClientConfig,
@@ -48,7 +32,7 @@ pub(crate) struct TlsConfigs {
 
 impl TlsConfigs {
     /// Trusts the system's certificates and the user's CA files.
-    fn load(options: &ClientOptions) -> Result<Self, HttpError> {
+    pub(super) fn load(options: &ClientOptions) -> Result<Self, HttpError> {
         let verifier = Arc::new(build_verifier(options)?);
         let anonymous = build_config(&verifier, None)?;
         let with_identity = match &options.client_identity {

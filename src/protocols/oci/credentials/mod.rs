@@ -11,63 +11,16 @@ use std::fmt;
 use tokio::sync::OnceCell;
 
 use provender_foundation::diagnostic::{Diagnostic, UserDisplay, shell};
-use provender_foundation::secret::Secret;
 use provender_foundation::task::{SingleFlightCache, run_blocking};
 use provender_settings::{Environment, OciAuthMethod, OciSettings, SettingLocation, environment};
 
 use crate::credentials::usable_token;
 use crate::oci::credentials::docker::{
-    DockerCredentialHelper, read_configured_entries, read_default_entries, read_variable_entries,
+    CredentialEntry, DockerCredentialHelper, EntrySource, read_configured_entries,
+    read_default_entries, read_variable_entries,
 };
 
-/// A login for an OCI registry. It is sent only to this registry and to its token server.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum OciCredential {
-    Password {
-        username: String,
-        password: Secret,
-    },
-    /// `refresh` is exchanged for an access token at the registry's token server.
-    Token {
-        access: Option<Secret>,
-        refresh: Option<Secret>,
-    },
-}
-
-/// The placeholder user name with which Docker marks a secret as an identity token.
-const IDENTITY_TOKEN_USERNAME: &str = "<token>";
-
-impl OciCredential {
-    /// Converts a login as Docker stores it.
-    fn from_docker(username: String, secret: Secret) -> Self {
-        if username == IDENTITY_TOKEN_USERNAME {
-            return Self::Token { access: None, refresh: Some(secret) };
-        }
-        Self::Password { username, password: secret }
-    }
-}
-
-/// A credential and where it was found.
-#[derive(Debug, Clone)]
-pub(crate) struct OciLogin {
-    pub(crate) credential: OciCredential,
-    /// The file or helper that has the credential, as the words after "the login from" in a hint.
-    pub(crate) source: String,
-}
-
-/// A login, and the repositories that it is for.
-#[derive(Debug, Clone)]
-struct CredentialEntry {
-    /// `DOMAIN` or `DOMAIN/PATH`. `None` for all registries.
-    prefix: Option<String>,
-    source: EntrySource,
-}
-
-#[derive(Debug, Clone)]
-enum EntrySource {
-    Static(OciLogin),
-    Helper(DockerCredentialHelper),
-}
+pub(super) use docker::{OciCredential, OciLogin};
 
 /// The variables that name files with logins. `tofu` ignores them.
 const VARIABLES: [&str; 2] = [environment::REGISTRY_AUTH_FILE, environment::DOCKER_CONFIG];

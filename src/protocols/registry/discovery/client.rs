@@ -6,8 +6,9 @@
 //! itself.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
+use regex::Regex;
 use url::Url;
 
 use provender_foundation::address::{Hostname, Tool};
@@ -21,7 +22,9 @@ use crate::http::{
     Client, DocumentRequest, RequestedResource, Response, RetryPolicy, SpecifiedBy,
     TransportErrorKind, allow_host_hint, is_https_or_loopback,
 };
-use crate::registry::api_client::{blocked_error, reject_firewall_response, reject_public_refusal};
+use crate::registry::discovery::blocked::{
+    blocked_error, reject_firewall_response, reject_public_refusal,
+};
 use crate::registry::discovery::services::{
     LOGIN_SERVICE, ServiceId, Services, bad_discovery, service_to_json,
 };
@@ -164,8 +167,9 @@ impl DiscoveryClient {
 
             let values =
                 services.services.iter().map(|(id, value)| (id.clone(), string_value(value)));
-            let login = services.services.get(LOGIN_SERVICE).map(service_to_json);
-            return Ok(Services::new(host.clone(), url, values.collect()).with_login(login));
+            let mut configured = Services::new(host.clone(), url, values.collect());
+            configured.login = services.services.get(LOGIN_SERVICE).map(service_to_json);
+            return Ok(configured);
         }
 
         let response = self.fetch_document(host, url).await?;
@@ -282,59 +286,20 @@ pub(crate) fn check_json_type(response: &Response) -> Result<(), String> {
 // The media type of a `Content-Type` header, parsed as strictly as in `terraform` and `tofu`
 // (facts/providers 1.8).
 
+/// The part after the first semicolon: a possibly empty list of `name=value` (RFC 9110, 5.6.6).
+static PARAMETER_LIST: LazyLock<Regex> = LazyLock::new(|| {
+    let space = r"[ \t]*";
+    let token = "[-!#$%&'*+.^_`{|}~0-9A-Za-z]+";
+    let quoted = r#""(?:[^"\\]|\\.)*""#;
+    let parameter = format!("{token}{space}={space}(?:{token}|{quoted})");
+    Regex::new(&format!("^(?:{space}{parameter}{space}(?:;|$))*{space}$"))
+        .expect("the pattern is valid")
+});
+
 /// The media type in `value` without its parameters; `None` if the header is malformed.
 fn parse_media_type(value: &str) -> Option<&str> {
     let (media_type, parameters) = value.split_once(';').unwrap_or((value, ""));
-    is_parameter_list(parameters).then(|| media_type.trim())
-}
-
-/// Whether `text`, the part after a semicolon, is a possibly empty list of `name=value`.
-fn is_parameter_list(mut text: &str) -> bool {
-    loop {
-        text = text.trim_start();
-        if text.is_empty() {
-            return true;
-        }
-
-        let Some(rest) = skip_parameter(text) else {
-            return false;
-        };
-        let rest = rest.trim_start();
-        match rest.strip_prefix(';') {
-            Some(next) => text = next,
-            None => return rest.is_empty(),
-        }
-    }
-}
-
-/// The rest of `text` after its first parameter.
-fn skip_parameter(text: &str) -> Option<&str> {
-    let value = skip_token(text)?.trim_start().strip_prefix('=')?;
-    let value = value.trim_start();
-    match value.strip_prefix('"') {
-        Some(quoted) => skip_quoted_string(quoted),
-        None => skip_token(value),
-    }
-}
-
-fn skip_token(text: &str) -> Option<&str> {
-    let is_token = |c: char| c.is_ascii_graphic() && !"()<>@,;:\\\"/[]?=".contains(c);
-    let rest = text.trim_start_matches(is_token);
-    (rest.len() < text.len()).then_some(rest)
-}
-
-fn skip_quoted_string(text: &str) -> Option<&str> {
-    let mut characters = text.char_indices();
-    while let Some((at, character)) = characters.next() {
-        match character {
-            '"' => return Some(&text[at + 1..]),
-            '\\' => {
-                characters.next()?;
-            }
-            _ => {}
-        }
-    }
-    None
+    (parameters.is_empty() || PARAMETER_LIST.is_match(parameters)).then(|| media_type.trim())
 }
 
 #[cfg(test)]
@@ -347,7 +312,6 @@ mod tests {
             final_url: "https://example.com/.well-known/terraform.json".parse().unwrap(),
             redirect_chain: Vec::new(),
             content_type: content_type.map(str::to_owned),
-            content_length: None,
             headers: Vec::new(),
             body: body.as_bytes().to_vec(),
             details: crate::http::ResponseDetails { status, ..Default::default() },

@@ -17,7 +17,7 @@ use provender_foundation::json;
 use provender_foundation::secret::RedactedUrl;
 
 use crate::http::is_https_or_loopback;
-use crate::registry::discovery::services::{ServiceUrlError, resolve_service_url};
+use crate::registry::discovery::services::{ServiceUrlError, Services, resolve_service_url};
 
 /// Lower ports are reserved for system services.
 const MIN_PORT: u16 = 1024;
@@ -204,12 +204,10 @@ fn parse_endpoint(
     base: &Url,
     is_required: bool,
 ) -> Result<Option<Url>, LoginServiceError> {
-    let Some(text) = text else {
-        return if is_required {
-            Err(LoginServiceError::MissingEndpoint { member })
-        } else {
-            Ok(None)
-        };
+    let text = match text {
+        Some(text) => text,
+        None if is_required => return Err(LoginServiceError::MissingEndpoint { member }),
+        None => return Ok(None),
     };
 
     let url = resolve_service_url(base, text)
@@ -232,14 +230,10 @@ fn parse_ports(elements: Option<&[Value]>) -> Result<RangeInclusive<u16>, LoginS
         return Err(LoginServiceError::PortsNotPair);
     };
 
-    let (Some(lowest), Some(highest)) = (parse_port(lowest), parse_port(highest)) else {
-        return Err(LoginServiceError::PortsOutOfRange);
-    };
-    if lowest > highest {
-        return Err(LoginServiceError::PortsOutOfRange);
+    match (parse_port(lowest), parse_port(highest)) {
+        (Some(lowest), Some(highest)) if lowest <= highest => Ok(lowest..=highest),
+        (_, _) => Err(LoginServiceError::PortsOutOfRange),
     }
-
-    Ok(lowest..=highest)
 }
 
 fn parse_port(value: &Value) -> Option<u16> {
@@ -247,11 +241,18 @@ fn parse_port(value: &Value) -> Option<u16> {
 }
 
 fn parse_scopes(elements: &[Value]) -> Result<Vec<String>, LoginServiceError> {
-    let texts = elements.iter().map(|element| {
-        let text = element.as_str().ok_or(LoginServiceError::ScopesNotStrings)?;
-        Ok(text.to_owned())
-    });
-    texts.collect()
+    let texts = elements.iter().map(|element| element.as_str().map(str::to_owned));
+    texts.collect::<Option<_>>().ok_or(LoginServiceError::ScopesNotStrings)
+}
+
+impl Services {
+    /// How to log in to the host, if it announces `login.v1`.
+    ///
+    /// Fails if [`LoginService::parse`] refuses the announced value.
+    pub fn login(&self) -> Result<Option<LoginService>, LoginServiceError> {
+        let value = self.login.as_ref();
+        value.map(|value| LoginService::parse(value, &self.base)).transpose()
+    }
 }
 
 #[cfg(test)]

@@ -13,7 +13,6 @@ use provender_settings::ServiceValue;
 use provender_settings::hcl1::{Value as Setting, ValueKind};
 
 use crate::http::{is_https_or_loopback, is_safe_reference, upgrade_reference};
-use crate::registry::discovery::login_service::{LoginService, LoginServiceError};
 
 /// The id of the login service, the only service whose value is an object instead of a URL.
 pub(crate) const LOGIN_SERVICE: &str = "login.v1";
@@ -32,11 +31,6 @@ impl ServiceId {
     /// A service with the given key in discovery documents, which is matched literally.
     pub const fn new(key: &'static str) -> Self {
         Self(key)
-    }
-
-    /// The key in the discovery document.
-    fn as_str(self) -> &'static str {
-        self.0
     }
 
     /// The id without its version.
@@ -81,10 +75,11 @@ impl RegistryKind {
 #[derive(Debug, Clone)]
 pub struct Services {
     host: Hostname,
-    base: Url,
+    pub(super) base: Url,
     values: BTreeMap<String, Option<String>>,
     redirect_chain: Vec<RedactedUrl>,
-    login: Option<Value>,
+    /// The value of `login.v1`, the only service that is not just a URL.
+    pub(super) login: Option<Value>,
 }
 
 impl Services {
@@ -106,20 +101,6 @@ impl Services {
         &self.redirect_chain
     }
 
-    /// Adds the value of `login.v1`, the only service that is not just a URL.
-    #[must_use]
-    pub(crate) fn with_login(self, login: Option<Value>) -> Self {
-        Self { login, ..self }
-    }
-
-    /// How to log in to the host, if it announces `login.v1`.
-    ///
-    /// Fails if [`LoginService::parse`] refuses the announced value.
-    pub fn login(&self) -> Result<Option<LoginService>, LoginServiceError> {
-        let value = self.login.as_ref();
-        value.map(|value| LoginService::parse(value, &self.base)).transpose()
-    }
-
     /// The announced versions of a service, usable or not. For example, `tfe` finds `tfe.v2` and
     /// `tfe.v2.1`.
     pub(crate) fn service_versions(&self, name: &str) -> Vec<String> {
@@ -139,12 +120,12 @@ impl Services {
 
         let login = members.get(LOGIN_SERVICE).cloned();
         let values = members.into_iter().map(|(id, value)| (id, value.as_str().map(str::to_owned)));
-        Ok(Self::new(host, base, values.collect()).with_login(login))
+        Ok(Self { login, ..Self::new(host, base, values.collect()) })
     }
 
     /// Whether the host announces a URL for `service`, valid or not.
     pub fn offers(&self, service: ServiceId) -> bool {
-        matches!(self.values.get(service.as_str()), Some(Some(_)))
+        matches!(self.values.get(service.0), Some(Some(_)))
     }
 
     /// Whether the host is more than a registry: it announces `tfe.v2` or `login.v1`, for example.
@@ -158,7 +139,7 @@ impl Services {
     /// Fails with kind `NotFound` if the host does not offer it, and `Remote` if the URL is
     /// invalid.
     pub fn url(&self, service: ServiceId) -> Result<Url, Diagnostic> {
-        match self.values.get(service.as_str()) {
+        match self.values.get(service.0) {
             Some(Some(value)) => self.resolve(service, value),
             Some(None) | None => Err(self.not_offered_error(service)),
         }
@@ -168,11 +149,9 @@ impl Services {
         let url_error = |reason: &str| {
             let host = &self.host;
             let value = redact(value);
-            let id = service.as_str();
-            bad_discovery(
-                host,
-                format!("`{host}` has the invalid URL `{value}` for `{id}`: {reason}"),
-            )
+            let id = service.0;
+            let message = format!("`{host}` has the invalid URL `{value}` for `{id}`: {reason}");
+            bad_discovery(host, message)
         };
 
         // A user may configure a service without TLS in a `host` block. A document received over
@@ -194,7 +173,7 @@ impl Services {
         let other_versions = self.service_versions(service.name());
 
         let host = &self.host;
-        let id = service.as_str();
+        let id = service.0;
         let message = if self.values.contains_key(id) {
             format!("host `{host}` offers `{id}`, but not as a URL")
         } else if other_versions.is_empty() {

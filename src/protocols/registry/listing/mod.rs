@@ -30,17 +30,7 @@ use crate::registry::listing::names::{ListedName, parse_names};
 use crate::registry::listing::paged::PagedListing;
 
 pub use names::Listing;
-pub use paged::{ListingEntry, ListingPage, PageMeta};
-
-/// The host, and optionally the namespace, whose providers or modules are to be listed.
-#[derive(Clone, Copy)]
-pub struct ListingRequest<'a> {
-    pub host: &'a Hostname,
-    /// A valid namespace, or `None` for all of them.
-    pub namespace: Option<&'a str>,
-    /// Called after each page with the number of names so far.
-    pub on_progress: &'a (dyn Fn(usize) + Sync),
-}
+pub use paged::{ListingEntry, ListingPage, ListingRequest, PageMeta};
 
 /// Why a registry's providers or modules cannot be listed completely.
 #[derive(Debug, Clone, thiserror::Error)]
@@ -227,12 +217,10 @@ fn parse_index(document: &[u8], kind: RegistryKind) -> Result<Listing<ListedName
     };
     let entries = entries.ok_or_else(|| JsonError::invalid(field, &"the list is missing"))?;
 
-    let mut available = BTreeSet::new();
-    let mut blocked = BTreeSet::new();
+    let mut listing = Listing { available: BTreeSet::new(), blocked: BTreeSet::new() };
     for entry in entries {
-        let names = if entry.is_blocked { &mut blocked } else { &mut available };
+        let names = if entry.is_blocked { &mut listing.blocked } else { &mut listing.available };
         names.insert(entry.addr);
     }
-
-    Ok(Listing { available, blocked })
+    Ok(listing)
 }

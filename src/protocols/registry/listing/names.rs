@@ -8,8 +8,6 @@ use serde::Deserialize;
 use provender_foundation::address::{Hostname, ModuleAddr, ProviderAddr, Tool};
 use provender_foundation::secret::{excerpt, sanitize_server_text};
 
-use crate::registry::listing::paged::ListingEntry;
-
 /// The providers or modules of a host, or of one of its namespaces.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Listing<A> {
@@ -22,10 +20,10 @@ pub struct Listing<A> {
 /// An address without its host, as a registry has sent it.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
 pub(super) struct ListedName {
-    namespace: String,
-    name: String,
+    pub(super) namespace: String,
+    pub(super) name: String,
     /// The target system of a module.
-    target: Option<String>,
+    pub(super) target: Option<String>,
 }
 
 impl ListedName {
@@ -42,12 +40,6 @@ impl ListedName {
 
     fn is_in(&self, namespace: Option<&str>) -> bool {
         namespace.is_none_or(|expected| expected.to_lowercase() == self.namespace.to_lowercase())
-    }
-}
-
-impl From<ListingEntry> for ListedName {
-    fn from(entry: ListingEntry) -> Self {
-        Self { namespace: entry.namespace, name: entry.name, target: entry.provider }
     }
 }
 

@@ -5,12 +5,12 @@ use std::hash::{BuildHasher, RandomState};
 
 use serde::{Deserialize, Deserializer, Serialize};
 
+use provender_foundation::address::Hostname;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, warning};
 use provender_foundation::json::{self, JsonError, invalid_as_none, null_as_default};
 
-use crate::registry::api_client::{ApiClient, ApiRequest, ApiResponse};
+use crate::registry::api_client::{ApiClient, ApiResponse};
 use crate::registry::discovery::RegistryKind;
-use crate::registry::listing::ListingRequest;
 use crate::registry::listing::names::ListedName;
 
 /// The number of entries to request. A registry may send fewer, or more.
@@ -28,6 +28,16 @@ const MAX_EMPTY_PAGES: usize = 100;
 /// How often a listing is read again to catch names that moved between pages. If the last pass
 /// still finds new names, the listing fails.
 const MAX_REPEATS: usize = 4;
+
+/// The host, and optionally the namespace, whose providers or modules are to be listed.
+#[derive(Clone, Copy)]
+pub struct ListingRequest<'a> {
+    pub host: &'a Hostname,
+    /// A valid namespace, or `None` for all of them.
+    pub namespace: Option<&'a str>,
+    /// Called after each page with the number of names so far.
+    pub on_progress: &'a (dyn Fn(usize) + Sync),
+}
 
 /// The paged listing of a host, or of one of its namespaces.
 pub(super) struct PagedListing<'a> {
@@ -128,14 +138,10 @@ impl PagedListing<'_> {
 
     async fn send(&self, offset: usize, limit: usize) -> Result<ApiResponse, Diagnostic> {
         let position = if offset == 0 { String::new() } else { format!(" at offset {offset}") };
-        let request = ApiRequest {
-            host: self.request.host,
-            path: self.request.namespace.unwrap_or_default().to_owned(),
-            query: Some(format!("limit={limit}&offset={offset}")),
-            description: format!("the list of {}{position}", self.api.kind.plural()),
-            max_size: MAX_PAGE_SIZE,
-        };
-        self.api.send(request).await
+        let description = format!("the list of {}{position}", self.api.kind.plural());
+        let namespace = self.request.namespace.unwrap_or_default();
+        let path = format!("{namespace}?limit={limit}&offset={offset}");
+        self.api.send(self.request.host, path, description, MAX_PAGE_SIZE).await
     }
 
     fn parse(&self, response: &ApiResponse) -> Result<Page, Diagnostic> {
@@ -299,6 +305,12 @@ where
     D: Deserializer<'de>,
 {
     null_as_default(deserializer).map(Some)
+}
+
+impl From<ListingEntry> for ListedName {
+    fn from(entry: ListingEntry) -> Self {
+        Self { namespace: entry.namespace, name: entry.name, target: entry.provider }
+    }
 }
 
 #[cfg(test)]

@@ -33,7 +33,6 @@ use crate::registry::api_client::ApiClient;
 use crate::registry::discovery::{DiscoveryClient, RegistryKind};
 use crate::registry::modules::{AvailableModuleVersions, ModuleDownloadResponse, SpecifiedModule};
 use crate::registry::providers::protocol_violation;
-use crate::registry::release::MissingDatePolicy;
 
 /// The size limit for a `versions` response. Real ones have a few hundred kilobytes, including the
 /// readme texts.
@@ -191,8 +190,7 @@ impl ModuleRegistryClient {
     ) -> Result<AvailableModuleVersions, Diagnostic> {
         let description = format!("the versions of module `{addr}`");
         let path = module_path(addr, "versions");
-        let response =
-            self.api.get_path(addr.hostname(), path, description, MAX_VERSIONS_SIZE).await?;
+        let response = self.api.send(addr.hostname(), path, description, MAX_VERSIONS_SIZE).await?;
         if response.is_not_found() {
             let host = addr.hostname();
             let url = response.url();
@@ -229,10 +227,7 @@ impl ModuleRegistryClient {
     ) -> Result<Option<Timestamp>, Diagnostic> {
         let path = module_path(addr, &version.to_string());
         let release = format!("module `{addr}` {version}");
-        let published = self
-            .api
-            .published_at(addr.hostname(), path, &release, MissingDatePolicy::Error)
-            .await?;
+        let published = self.api.published_at(addr.hostname(), path, &release).await?;
 
         let versions = self.available_versions(addr).await?;
         Ok(published.max(versions.discovered.get(&version.normalized()).copied()))
@@ -246,10 +241,8 @@ impl ModuleRegistryClient {
     ) -> Result<ModuleLocation, Diagnostic> {
         let description = format!("the location of module `{addr}` {version}");
         let path = module_path(addr, &format!("{version}/download"));
-        let response = self
-            .api
-            .get_path(addr.hostname(), path, description, MAX_DOWNLOAD_RESPONSE_SIZE)
-            .await?;
+        let response =
+            self.api.send(addr.hostname(), path, description, MAX_DOWNLOAD_RESPONSE_SIZE).await?;
         if response.is_not_found() {
             let message = format!("the registry has no package of module `{addr}` {version}");
             return Err(ErrorKind::NotFound.error(message).hint(hint!(

@@ -26,8 +26,8 @@ use provender_foundation::task::SingleFlightCache;
 
 use crate::credentials::Credentials;
 use crate::http::{
-    Client, DocumentRequest, RequestedResource, Response, RetryPolicy, is_safe_reference,
-    upgrade_reference,
+    Client, DocumentRequest, RequestedResource, Response, RetryPolicy, host_and_port,
+    is_safe_reference, upgrade_reference,
 };
 use crate::registry::discovery::check_json_type;
 use crate::registry::network_mirror::{ArchiveEntry, MirrorIndex, VersionDocument};
@@ -145,10 +145,8 @@ impl NetworkMirrorClient {
         let description = format!("the versions of `{addr}`");
         let response = self.get(addr, "index.json", &description, MAX_INDEX_SIZE).await?;
         if response.status == 404 {
-            return Err(ProviderRegistryError::NotFound(not_found(
-                &format!("`{addr}`"),
-                &response.final_url,
-            )));
+            let error = not_found(&format!("`{addr}`"), &response.final_url);
+            return Err(ProviderRegistryError::NotFound(error));
         }
 
         require_json_success(&response, &description, &self.credentials)?;
@@ -244,11 +242,8 @@ impl NetworkMirrorClient {
 
 /// The hostname under which the mirror's token is stored.
 pub fn mirror_host(base: &Url) -> Option<Hostname> {
-    let host = base.host_str()?;
-    let port = base.port().map(|port| format!(":{port}"));
-    let text = format!("{host}{}", port.unwrap_or_default());
     // Hostnames are written in Unicode, but URLs contain the encoded form.
-    Hostname::lenient_display(&text).parse().ok()
+    Hostname::lenient_display(&host_and_port(base)?).parse().ok()
 }
 
 /// Checks a mirror's response for the document that `description` names in errors.

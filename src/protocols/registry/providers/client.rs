@@ -27,7 +27,6 @@ use crate::registry::providers::response::{
     is_supported, newest_supported,
 };
 use crate::registry::providers::{ProviderRegistryError, protocol_violation};
-use crate::registry::release::MissingDatePolicy;
 use crate::signature::{Shasums, SigningKey};
 
 /// The size limit for a `versions` response. Real ones stay below 1 MiB; 10,000 releases for ten
@@ -125,10 +124,8 @@ impl ProviderRegistryClient {
             id.platform.arch()
         );
 
-        let response = self
-            .api
-            .get_path(id.addr.hostname(), path, description, MAX_PACKAGE_RESPONSE_SIZE)
-            .await?;
+        let response =
+            self.api.send(id.addr.hostname(), path, description, MAX_PACKAGE_RESPONSE_SIZE).await?;
         let parsed = PackageResponse::parse(&response.response.body);
 
         // For a platform that they lack, Terrakube sends nulls, a bucket 403, and others 400. These
@@ -179,10 +176,7 @@ impl ProviderRegistryClient {
     ) -> Result<Option<Timestamp>, ProviderRegistryError> {
         let path = format!("{}/{}/{version}", addr.namespace(), addr.ty());
         let release = format!("`{addr}` {version}");
-        let published = self
-            .api
-            .published_at(addr.hostname(), path, &release, MissingDatePolicy::Unknown)
-            .await?;
+        let published = self.api.published_at(addr.hostname(), path, &release).await?;
 
         let versions = self.available_versions(addr).await?;
         let discovered = versions.get(version).and_then(|entry| entry.discovered);
@@ -207,8 +201,7 @@ impl ProviderRegistryClient {
     ) -> Result<AvailableVersions, ProviderRegistryError> {
         let description = format!("the versions of `{addr}`");
         let path = format!("{}/{}/versions", addr.namespace(), addr.ty());
-        let response =
-            self.api.get_path(addr.hostname(), path, description, MAX_VERSIONS_SIZE).await?;
+        let response = self.api.send(addr.hostname(), path, description, MAX_VERSIONS_SIZE).await?;
         if response.is_not_found() {
             return Err(no_such_provider(addr, &response));
         }
@@ -272,12 +265,9 @@ impl ProviderRegistryClient {
         };
 
         let newest_where = |predicate: &dyn Fn(&AvailableVersion) -> bool| {
-            let is_stable = |entry: &&AvailableVersion| !entry.version.is_prerelease();
-            let entries = || versions.versions.iter().filter(|entry| predicate(entry));
-            entries()
-                .rfind(is_stable)
-                .or_else(|| entries().next_back())
-                .map(|entry| entry.version.clone())
+            let entries = versions.versions.iter().filter(|entry| predicate(entry));
+            // The list is sorted, and the last of several maxima is chosen.
+            entries.map(|entry| &entry.version).max_by_key(|it| !it.is_prerelease()).cloned()
         };
         let is_requested = |entry: &AvailableVersion| entry.version == id.version;
 
@@ -390,7 +380,8 @@ fn validate_package(
         )));
     }
 
-    let download_url = resolve_url(id, base, "download_url", &response.download_url)?;
+    let resolve = |field, value: &str| resolve_url(id, base, field, value);
+    let download_url = resolve("download_url", &response.download_url)?;
     let digest = response.shasum.parse::<Sha256Digest>().map_err(|_| {
         let got = &response.shasum;
         protocol_violation(format!(
@@ -402,13 +393,8 @@ fn validate_package(
         id: id.clone(),
         download_url,
         digest,
-        shasums_url: resolve_url(id, base, "shasums_url", &response.shasums_url)?,
-        signature_url: resolve_url(
-            id,
-            base,
-            "shasums_signature_url",
-            &response.shasums_signature_url,
-        )?,
+        shasums_url: resolve("shasums_url", &response.shasums_url)?,
+        signature_url: resolve("shasums_signature_url", &response.shasums_signature_url)?,
         protocols: response.protocols,
         filename: response.filename,
         signing_keys: response.signing_keys.into(),
@@ -417,12 +403,7 @@ fn validate_package(
     })
 }
 
-fn resolve_url(
-    id: &PackageId,
-    base: &Url,
-    field: &'static str,
-    value: &str,
-) -> Result<Url, Diagnostic> {
+fn resolve_url(id: &PackageId, base: &Url, field: &str, value: &str) -> Result<Url, Diagnostic> {
     // A missing URL would resolve to the response itself, which `terraform` and `tofu` then treat
     // as an archive. Refuse it early instead.
     if !value.is_empty()

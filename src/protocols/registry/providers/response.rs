@@ -316,19 +316,10 @@ pub fn is_supported(protocols: &[String]) -> Result<bool, String> {
 /// The newest of `offered` that lists a supported protocol. Prereleases count only if no other
 /// version does.
 pub(crate) fn newest_supported(offered: &[AvailableVersion]) -> Option<&Version> {
-    let usable = |entry: &&AvailableVersion| {
-        !entry.protocols.is_empty() && is_supported(&entry.protocols).unwrap_or(false)
-    };
-    let newest = |prereleases: bool| {
-        offered
-            .iter()
-            .filter(|entry| entry.version.is_prerelease() == prereleases)
-            .filter(usable)
-            .map(|entry| &entry.version)
-            .max()
-    };
-
-    newest(false).or_else(|| newest(true))
+    let usable = offered
+        .iter()
+        .filter(|entry| !entry.protocols.is_empty() && is_supported(&entry.protocols) == Ok(true));
+    usable.map(|entry| &entry.version).max_by_key(|version| (!version.is_prerelease(), *version))
 }
 
 #[cfg(test)]

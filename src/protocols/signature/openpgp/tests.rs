@@ -18,10 +18,11 @@ use rand::SeedableRng as _;
 use rand::rngs::StdRng;
 
 use crate::signature::SigningKey;
-use crate::signature::certificate::{InvalidKeyReason, MAX_STEPS, WorkLimit};
+use crate::signature::certificate::InvalidKeyReason;
 use crate::signature::error::SignatureError;
 use crate::signature::openpgp::{KeyExpiry, Signatures, Signer, revoked_keys, verify_detached};
 use crate::signature::parse_keys::{KeyParseError, parse_certificates};
+use crate::signature::work_limit::{MAX_STEPS, WorkLimit};
 
 const DOCUMENT: &[u8] = b"00  terraform-provider-net_1.0.0_linux_amd64.zip\n";
 const KEY_CREATED: u32 = 1_600_000_000;

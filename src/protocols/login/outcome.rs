@@ -1,11 +1,50 @@
-//! The JSON form of the results of `login`, `logout` and `auth status`. None has a token.
+//! The results of `login`, `logout` and `auth status`, and their JSON form. None has a token.
 
 use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::{Serialize, Serializer};
 
+use provender_foundation::address::Hostname;
+use provender_foundation::diagnostic::Diagnostic;
+
 use crate::credentials::{CredentialsSource, TokenStorage};
-use crate::login::{HostStatus, LoginOutcome, LogoutOutcome};
+
+/// The result of a successful login, without the token.
+#[derive(Debug, Clone, PartialEq, Eq, JsonSchema)]
+#[schemars(with = "LoginDocument")]
+pub struct LoginOutcome {
+    pub host: Hostname,
+    /// Where the token is stored.
+    pub storage: TokenStorage,
+    /// The user name, if the host returns it.
+    pub account: Option<String>,
+    /// The lifetime of the token in seconds, if the host returns it.
+    pub expires_in: Option<u64>,
+}
+
+/// Where a token was deleted, and whether the host still has another one.
+#[derive(Debug, Clone, PartialEq, Eq, JsonSchema)]
+#[schemars(with = "LogoutDocument")]
+pub struct LogoutOutcome {
+    pub host: Hostname,
+    /// The storage from which the token was deleted; `None` if there was no token.
+    pub removed_from: Option<TokenStorage>,
+    /// Another source that still provides a token for the host.
+    pub remaining: Option<CredentialsSource>,
+}
+
+/// Describes a host's credentials, but never contains the token.
+#[derive(Debug, JsonSchema)]
+#[schemars(with = "HostRow")]
+pub struct HostStatus {
+    pub host: Hostname,
+    /// The source that takes precedence, if any has the host.
+    pub source: Option<CredentialsSource>,
+    /// Whether the source has a usable token.
+    pub has_token: bool,
+    /// Why the credentials helper could not be asked.
+    pub failure: Option<Diagnostic>,
+}
 
 /// Where a token is stored, as the JSON output shows it.
 #[derive(Serialize, JsonSchema)]
@@ -40,7 +79,7 @@ impl TokenLocation {
 }
 
 #[derive(Serialize, JsonSchema)]
-pub(super) struct LoginDocument {
+struct LoginDocument {
     host: String,
     #[serde(flatten)]
     stored: TokenLocation,
@@ -64,7 +103,7 @@ impl Serialize for LoginOutcome {
 }
 
 #[derive(Serialize, JsonSchema)]
-pub(super) struct LogoutDocument {
+struct LogoutDocument {
     host: String,
     removed_from: Option<TokenLocation>,
     /// What still provides a token.
@@ -83,7 +122,7 @@ impl Serialize for LogoutOutcome {
 }
 
 #[derive(Serialize, JsonSchema)]
-pub(super) struct HostRow {
+struct HostRow {
     host: String,
     /// `variable`, `file` or `helper`.
     source: Option<&'static str>,
