@@ -6,7 +6,7 @@ use serde::Serialize;
 use provender_foundation::address::{Hostname, Platform, ProviderRequest};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::version::Version;
-use provender_packages::context::{FetchRules, NetworkMode, PackageSources, RunContext};
+use provender_packages::context::{FetchRules, PackageSources, RunContext};
 use provender_packages::provider::{
     ChainedSource, ExplainRequest, ExplainedHost, SourceExplanation, SourceFilter, explain,
     explain_host,
@@ -117,7 +117,7 @@ fn queried_host(link: &ChainedSource, provider_host: &Hostname) -> Option<Querie
 }
 
 async fn host_report(sources: &PackageSources, queried: QueriedHost) -> HostReport {
-    let discovered = if queried.uses_discovery && sources.network_mode == NetworkMode::Online {
+    let discovered = if queried.uses_discovery && !sources.is_offline {
         explain_host(&sources.discovery, &queried.host).await
     } else {
         ExplainedHost::default()

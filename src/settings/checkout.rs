@@ -8,7 +8,7 @@
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
-use provender_foundation::fs::normalize_path;
+use provender_foundation::fs::{self, normalize_path};
 
 /// The maximum size of a file `.git`, which contains one path.
 const MAX_GIT_FILE_BYTES: u64 = 16 << 10;
@@ -28,8 +28,8 @@ impl UntrustedDirs {
     /// Finds the untrusted directories for a command that works in `dirs`. `home` is the user's
     /// home directory.
     pub fn from_working_dirs(dirs: &[&Path], home: Option<&Path>) -> Self {
-        let home = home.and_then(|home| provender_foundation::fs::canonicalize(home).ok());
-        let dirs = dirs.iter().filter_map(|dir| provender_foundation::fs::canonicalize(dir).ok());
+        let home = home.and_then(|home| fs::canonicalize(home).ok());
+        let dirs = dirs.iter().filter_map(|dir| fs::canonicalize(dir).ok());
         let mut checkout = Self { home, is_home_a_repository: false, non_git_roots: Vec::new() };
 
         for dir in dirs {
@@ -63,7 +63,7 @@ impl UntrustedDirs {
 
         // Drop a trailing separator, which would make a symlink look like its target.
         for ancestor in path.components().collect::<PathBuf>().ancestors() {
-            let real = match provender_foundation::fs::canonicalize(ancestor) {
+            let real = match fs::canonicalize(ancestor) {
                 Ok(real) => real,
                 // Once the missing directory is created, the rest of the path can lead anywhere.
                 Err(_) if ancestor.ends_with("..") => return true,
@@ -87,9 +87,8 @@ impl UntrustedDirs {
 /// The nearest directory at or above `dir` that contains `.git`, as a canonical path. `home` is
 /// skipped, because some users keep their home directory in git.
 pub fn find_repository_root(dir: &Path, home: Option<&Path>) -> Option<PathBuf> {
-    let home = home.and_then(|home| provender_foundation::fs::canonicalize(home).ok());
-    nearest_repository_root(&provender_foundation::fs::canonicalize(dir).ok()?, home.as_deref())
-        .map(Path::to_owned)
+    let home = home.and_then(|home| fs::canonicalize(home).ok());
+    nearest_repository_root(&fs::canonicalize(dir).ok()?, home.as_deref()).map(Path::to_owned)
 }
 
 /// Like [`find_repository_root`], for paths without links.
@@ -100,10 +99,10 @@ fn nearest_repository_root<'a>(dir: &'a Path, home: Option<&Path>) -> Option<&'a
 /// A path that is meaningful on other machines: the name of the repository's directory, followed by
 /// the path inside it. Without a repository, the current directory takes its place if it contains `path`.
 pub fn display_path_in_repository(path: &Path) -> String {
-    let path = provender_foundation::fs::canonicalize(path).unwrap_or_else(|_| path.to_owned());
+    let path = fs::canonicalize(path).unwrap_or_else(|_| path.to_owned());
     let dir = if path.is_dir() { &path } else { path.parent().unwrap_or(&path) };
     let current_dir = || {
-        let current = provender_foundation::fs::canonicalize(Path::new(".")).ok();
+        let current = fs::canonicalize(Path::new(".")).ok();
         current.filter(|current| dir.starts_with(current))
     };
 
@@ -135,8 +134,7 @@ pub fn may_be_sparse(root: &Path) -> bool {
 
 /// The directory that the file `.git` in `root` names.
 fn linked_git_dir(root: &Path) -> Option<PathBuf> {
-    let file =
-        provender_foundation::fs::read_capped(&root.join(".git"), MAX_GIT_FILE_BYTES).ok()?;
+    let file = fs::read_capped(&root.join(".git"), MAX_GIT_FILE_BYTES).ok()?;
     let text = String::from_utf8_lossy(&file);
     Some(normalize_path(&root.join(text.strip_prefix("gitdir:")?.trim())))
 }

@@ -4,7 +4,7 @@
 //! - `cli_config` reads `.terraformrc` and related files, and [`hcl1`] parses their syntax.
 //! - `project_file` reads `provender.hcl`, with its rules for denied and too new releases.
 //! - `netrc` reads `.netrc`.
-//! - `user_dirs` and `implied_mirrors` know the default directories.
+//! - `user_dirs` knows the default directories.
 //! - `checkout` decides whether a path is inside an untrusted checkout.
 //! - `terragrunt_names` has the names of the directories that Terragrunt fills.
 //!
@@ -18,7 +18,6 @@ mod cli_config;
 mod duration;
 pub mod environment;
 pub mod hcl1;
-mod implied_mirrors;
 mod netrc;
 mod project_file;
 mod requester;
@@ -39,7 +38,6 @@ pub use cli_config::{
 };
 pub use duration::parse_duration;
 pub use environment::{Environment, TF_TOKEN_PREFIX};
-pub use implied_mirrors::{implied_mirror_dirs, system_data_dirs};
 pub use netrc::{NetrcEntry, netrc_passwords, read_netrc};
 pub use project_file::{
     AgeLimit, BlockReason, BlockedRelease, DirectSources, IN_THIS_MIRROR, KnownProviders,
@@ -48,4 +46,7 @@ pub use project_file::{
 };
 pub use requester::Requester;
 pub use retry::{RetrySettings, find_invalid_duration_variable};
-pub use user_dirs::{default_cache_dir, home_dir, implied_mirror_dir, temp_dir, user_data_dir};
+pub use user_dirs::{
+    default_cache_dir, home_dir, implied_mirror_dir, implied_mirror_dirs, system_data_dirs,
+    temp_dir, user_data_dir,
+};

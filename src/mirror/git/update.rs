@@ -379,7 +379,7 @@ pub async fn refresh_repository(
     let writer = RepositoryWriter {
         git,
         mirror,
-        rules: &ReleaseRules::none(),
+        rules: &ReleaseRules::default(),
         overwrite: Overwrite::Refuse,
         mode: WriteMode::Write,
     };

@@ -127,7 +127,7 @@ impl MirrorModuleReader {
 
         let copy = self.open_copy(&mut slot, &catalog).await?;
         if let Some(reference) = &source.reference {
-            copy.check_tag(&catalog, source, &ReleaseRules::none()).await?;
+            copy.check_tag(&catalog, source, &ReleaseRules::default()).await?;
             if copy.find_commit(source).await?.is_none() {
                 return Err(self.not_mirrored(&format!("{name}?ref={reference}")));
             }
@@ -152,7 +152,7 @@ impl MirrorModuleReader {
 
             let copy = self.open_copy(&mut slot, &catalog).await?;
             if !job.is_submodule() {
-                copy.check_tag(&catalog, &job.source, &ReleaseRules::none()).await?;
+                copy.check_tag(&catalog, &job.source, &ReleaseRules::default()).await?;
             }
             let commit = self.find_commit(copy, &job.source).await?;
             checkout.check_out(&job, &copy.repository, &commit).await?;
@@ -216,7 +216,7 @@ impl MirrorModuleReader {
     }
 
     fn require_listed(&self, catalog: &Catalog, name: &str) -> Result<(), Diagnostic> {
-        check_denied(catalog, &EntryId::Source, &ReleaseRules::none())?;
+        check_denied(catalog, &EntryId::Source, &ReleaseRules::default())?;
 
         match catalog.get(&EntryId::Source).map(Entry::status) {
             Some(Status::Listed) => Ok(()),

@@ -193,7 +193,7 @@ mod tests {
     }
 
     fn receive(rules: &RecordedRules, source: &RecordedRules) -> RecordedRules {
-        rules.updated(source, &ReleaseRules::none()).unwrap()
+        rules.updated(source, &ReleaseRules::default()).unwrap()
     }
 
     /// `x` for each of 1.0.0, 2.0.0 and 3.0.0 that is denied, `d` if deprecated, and otherwise `-`.

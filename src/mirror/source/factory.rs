@@ -7,7 +7,7 @@ use std::sync::Arc;
 use provender_foundation::diagnostic::UserDisplay;
 use provender_foundation::fs::file_names;
 use provender_packages::context::{
-    MirrorAccess, MirrorLocation, MirrorSourceFactory, NetworkMode, PackageSources, Sources,
+    MirrorAccess, MirrorLocation, MirrorSourceFactory, PackageSources, Sources,
 };
 use provender_packages::provider::{
     AcceptedLayouts, FilesystemMirrorSource, HashTrust, OfflineSource, PackageSource,
@@ -43,7 +43,7 @@ impl MirrorSourceFactory for OpenMirrors {
             MirrorLocation::Http(url) => sources.network_mirror(url.clone(), HashTrust::Matching),
         };
 
-        if sources.network_mode == NetworkMode::Offline {
+        if sources.is_offline {
             let providers = Box::new(OfflineSource::for_network_mirror(sources.cache_limitation));
             return Sources { providers, modules: None };
         }

@@ -304,7 +304,7 @@ impl PackageSource for MirrorSource {
     ) -> Result<Option<Box<BlockedRelease>>, SourceError> {
         let catalog = self.catalog(addr).await?;
         let entry = EntryId::Provider(version.clone());
-        Ok(check_denied(&catalog, &entry, &ReleaseRules::none()).err())
+        Ok(check_denied(&catalog, &entry, &ReleaseRules::default()).err())
     }
 
     /// A mirror need not have signatures, so any cached verdict is at least as good.

@@ -10,7 +10,6 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use crate::cache::error::CacheError;
 use crate::cache::modules::CachedModule;
 use crate::cache::packages::{CachedProvider, PackageCache};
-use crate::cache::verify::CacheFinding;
 use crate::report::{Action, ModuleOutcome, PackageOutcome, Summary, WriteMode, pluralize};
 
 /// The cache that a command works on.
@@ -65,16 +64,6 @@ pub struct CacheListing {
     summary: Summary,
     #[serde(skip)]
     pub contents: CacheContents,
-}
-
-/// The result of `cache verify`.
-#[derive(Debug, Serialize, JsonSchema)]
-pub struct CacheVerifyReport {
-    /// The entries that were checked.
-    pub cache: CacheTotals,
-    pub findings: Vec<CacheFinding>,
-    #[serde(skip)]
-    pub failure: Option<Diagnostic>,
 }
 
 /// The result of `cache gc`.

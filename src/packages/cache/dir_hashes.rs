@@ -14,10 +14,10 @@ use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
 use provender_foundation::archive::hash_directory;
-use provender_foundation::fs::{ConfinedPath, DiskError, FileFingerprint};
+use provender_foundation::fs::{self, ConfinedPath, DiskError, FileFingerprint};
 use provender_foundation::hash::{PackageHash, Sha256Digest};
 
-use crate::cache::lifecycle::{read_json, write_json};
+use crate::cache::layout::{read_json, write_json};
 
 #[derive(Debug, Serialize, Deserialize)]
 struct DirHashEntry {
@@ -40,7 +40,7 @@ impl DirHashCache {
     pub(crate) fn new(dir: ConfinedPath) -> Self {
         // Removes the temporary files of killed runs. The directory may be missing or read-only.
         static CLEANUP: Once = Once::new();
-        CLEANUP.call_once(|| provender_foundation::fs::try_remove_stale_temps(&dir));
+        CLEANUP.call_once(|| fs::try_remove_stale_temps(&dir));
 
         Self { dir, hashes: Arc::default() }
     }
@@ -71,7 +71,7 @@ impl DirHashCache {
 
     /// Stores the hash of `dir` under its fingerprint `key`. A failure is only logged.
     pub(crate) fn insert(&self, dir: &Path, key: Sha256Digest, h1: &PackageHash) {
-        let path = provender_foundation::fs::canonicalize(dir).unwrap_or_else(|_| dir.to_owned());
+        let path = fs::canonicalize(dir).unwrap_or_else(|_| dir.to_owned());
 
         // Paths that are not text cannot be stored, and the cache may be read-only.
         if path.to_str().is_some()
@@ -90,7 +90,7 @@ impl DirHashCache {
         mut files: BTreeMap<String, FileFingerprint>,
         h1: &PackageHash,
     ) {
-        let Ok(dirs) = provender_foundation::fs::list_dirs_recursively(dir) else { return };
+        let Ok(dirs) = fs::list_dirs_recursively(dir) else { return };
         for file in files.values_mut() {
             file.changed_ns = 0;
         }
@@ -105,14 +105,14 @@ impl DirHashCache {
 
     /// Removes the entries of directories that have changed or no longer exist.
     pub(crate) fn remove_orphans(&self) {
-        for name in provender_foundation::fs::file_names(self.dir.unchecked()).unwrap_or_default() {
+        for name in fs::file_names(self.dir.unchecked()).unwrap_or_default() {
             let entry_path = self.dir.join(&name);
             let is_current = |entry: DirHashEntry| {
                 fingerprint_dir(&entry.path)
                     .is_ok_and(|key| key.is_some_and(|key| self.entry_path(key) == entry_path))
             };
             if !read_json(&entry_path).is_some_and(is_current)
-                && let Err(error) = provender_foundation::fs::remove_dir_all(&entry_path)
+                && let Err(error) = fs::remove_dir_all(&entry_path)
             {
                 tracing::debug!("{error}: {}", error.source);
             }
@@ -122,10 +122,8 @@ impl DirHashCache {
     /// Removes all entries, so that each directory is read again.
     pub(crate) fn clear(&self) -> Result<(), DiskError> {
         self.hashes.lock().clear();
-        let names = provender_foundation::fs::file_names(self.dir.unchecked()).unwrap_or_default();
-        names
-            .iter()
-            .try_for_each(|name| provender_foundation::fs::remove_dir_all(&self.dir.join(name)))
+        let names = fs::file_names(self.dir.unchecked()).unwrap_or_default();
+        names.iter().try_for_each(|name| fs::remove_dir_all(&self.dir.join(name)))
     }
 
     fn entry_path(&self, key: Sha256Digest) -> ConfinedPath {
@@ -136,8 +134,8 @@ impl DirHashCache {
 /// Identifies the content of a directory without reading it; `None` if it could change without
 /// notice. Fails if it contains anything but files and directories.
 fn fingerprint_dir(dir: &Path) -> Result<Option<Sha256Digest>, DiskError> {
-    let files = provender_foundation::fs::fingerprint_files(dir)?;
-    let dirs = provender_foundation::fs::list_dirs_recursively(dir)?;
+    let files = fs::fingerprint_files(dir)?;
+    let dirs = fs::list_dirs_recursively(dir)?;
 
     let is_reliable = files.values().all(FileFingerprint::is_reliable);
     Ok(is_reliable.then(|| entry_key(&files, &dirs)))
@@ -154,7 +152,7 @@ fn has_fingerprint(dir: &Path, expected: Sha256Digest) -> bool {
 /// The fingerprint of a directory that was just written. Waits for the next clock tick, so that a
 /// later change gives another fingerprint. `None` if there is no reliable one.
 pub(crate) fn fingerprint_new_dir(dir: &Path) -> Option<Sha256Digest> {
-    provender_foundation::fs::wait_for_clock_tick();
+    fs::wait_for_clock_tick();
     fingerprint_dir(dir).ok().flatten()
 }
 

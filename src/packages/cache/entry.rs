@@ -8,16 +8,14 @@ use std::time::SystemTime;
 
 use provender_foundation::address::PackageId;
 use provender_foundation::archive::hash_directory;
-use provender_foundation::fs;
 use provender_foundation::fs::{
-    ConfinedPath, DiskError, Durability, FileFingerprint, FileLock, TempDir, TempFile,
+    self, ConfinedPath, DiskError, Durability, FileFingerprint, FileLock, TempDir, TempFile,
 };
 use provender_foundation::hash::{PackageHash, Sha256Digest};
 use provender_protocols::signature::Verdict;
 
 use crate::cache::error::CacheError;
-use crate::cache::layout::CacheLayout;
-use crate::cache::lifecycle::write_json;
+use crate::cache::layout::{CacheLayout, write_json};
 use crate::cache::packages::PackageCache;
 use crate::cache::record::CacheRecord;
 use crate::cache::unpacked::UnpackedFiles;

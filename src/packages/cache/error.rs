@@ -1,8 +1,6 @@
 //! The errors of the package cache and of install directories, and why a cache cannot serve
 //! `--offline`.
 
-use std::fmt;
-
 use provender_foundation::archive::{ArchiveError, DirectoryHashError};
 use provender_foundation::diagnostic::{Classification, Classify, Diagnostic, ErrorKind};
 use provender_foundation::fs::DiskError;
@@ -42,28 +40,20 @@ impl Classify for CacheError {
 }
 
 /// The reason why the package cache cannot replace the network in an offline run.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum CacheLimitation {
-    /// Set by `--no-cache`.
+    #[error("`--no-cache` turns the package cache off")]
     Disabled,
     /// The cache has no directory, or the directory cannot be opened.
+    #[error("the package cache cannot be opened")]
     Unavailable,
+    #[error("the package cache is untrusted: it is inside the repository")]
     InCheckout,
+    #[error("the package cache is untrusted: every user can write to it")]
     WorldWritable,
-    /// The command has to ask the source, as `mirror` does for a signature.
+    /// As `mirror` has to for a signature.
+    #[error("this command has to ask the source, also for a cached package")]
     NeedsSource,
-}
-
-impl fmt::Display for CacheLimitation {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::Disabled => "`--no-cache` turns the package cache off",
-            Self::Unavailable => "the package cache cannot be opened",
-            Self::InCheckout => "the package cache is untrusted: it is inside the repository",
-            Self::WorldWritable => "the package cache is untrusted: every user can write to it",
-            Self::NeedsSource => "this command has to ask the source, also for a cached package",
-        })
-    }
 }
 
 impl CacheLimitation {

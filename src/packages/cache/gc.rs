@@ -136,7 +136,9 @@ impl CacheDir {
 
         if let Some(cache) = &self.packages {
             // Compact first, so that more packages fit into the size limit.
-            compacted_bytes = compact_all(cache, &mut kept.archives, write_mode)?;
+            for provider in &mut kept.archives {
+                compacted_bytes += cache.compact(provider, write_mode)?;
+            }
             keep_hashes_of_used_versions(&mut kept.archives);
             removed = evict(cache, &mut kept, request)?;
 
@@ -159,22 +161,6 @@ impl CacheDir {
             failure: None,
         })
     }
-}
-
-/// Compacts the entry of each provider, and returns the number of freed bytes.
-fn compact_all(
-    cache: &PackageCache,
-    providers: &mut [CachedProvider],
-    write_mode: WriteMode,
-) -> Result<u64, CacheError> {
-    let mut freed = 0;
-    for provider in providers {
-        let before = provider.bytes();
-        cache.compact(provider, write_mode)?;
-        freed += before - provider.bytes();
-    }
-
-    Ok(freed)
 }
 
 /// Treats an entry that has only hashes as used whenever its version was used on any platform. Such
@@ -240,35 +226,33 @@ enum StorageForm {
 }
 
 impl PackageCache {
-    /// Deletes the redundant part of `provider`, and updates its sizes. Skips an entry that another
-    /// process is using. Blocks the thread.
+    /// Deletes the redundant part of `provider`, updates its sizes, and returns the freed bytes.
+    /// Skips an entry that another process is using. Blocks the thread.
     pub(crate) fn compact(
         &self,
         provider: &mut CachedProvider,
         write_mode: WriteMode,
-    ) -> Result<(), CacheError> {
+    ) -> Result<u64, CacheError> {
         let digest = provider.digest;
         let entry = match write_mode {
             WriteMode::Write => self.try_lock_for_removal(digest)?,
             WriteMode::DryRun => None,
         };
         if write_mode == WriteMode::Write && entry.is_none() {
-            return Ok(());
+            return Ok(0);
         }
 
         match self.redundant_part(digest) {
             Some(StorageForm::Archive) => {
                 entry.map_or(Ok(()), |entry| entry.remove_archive())?;
-                provider.archive_bytes = 0;
+                Ok(std::mem::take(&mut provider.archive_bytes))
             }
             Some(StorageForm::Files) => {
                 entry.map_or(Ok(()), |entry| entry.remove_files())?;
-                provider.unpacked_bytes = 0;
+                Ok(std::mem::take(&mut provider.unpacked_bytes))
             }
-            None => {}
+            None => Ok(0),
         }
-
-        Ok(())
     }
 
     fn redundant_part(&self, digest: Sha256Digest) -> Option<StorageForm> {
@@ -295,7 +279,7 @@ mod tests {
     use provender_foundation::hash::{PackageIdentity, Sha256Digest};
 
     use super::*;
-    use crate::cache::module_sources::ModuleCacheKey;
+    use crate::cache::modules::ModuleCacheKey;
 
     #[test]
     fn modules_have_their_own_size_limit() {

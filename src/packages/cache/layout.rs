@@ -1,4 +1,4 @@
-//! The layout of the package cache.
+//! The layout of the package cache, and the access to its lists and JSON files.
 //!
 //! ```text
 //! v1/archives/SHA256.zip            archives
@@ -8,7 +8,7 @@
 //!                                   empty files: the known archives of a package
 //! v1/installed/SHA256.json          hashes of installed directories, see `dir_hashes`
 //! v1/modules/SHA256/                the files of modules, see `modules`
-//! v1/module-sources/                pointers to them, see `module_sources`
+//! v1/module-sources/                pointers to them, see `modules`
 //! v1/module-releases/               the sources of registry versions, see `module_releases`
 //! v1/tools/SHA256.json              versions of `terraform` and `tofu`, see `tool_versions`
 //! v1/locks/SHA256.lock              locks of entries; the modification time is the last use
@@ -18,11 +18,15 @@
 
 use std::path::{Path, PathBuf};
 
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
 use provender_foundation::address::{PackageId, ProviderAddr};
-use provender_foundation::fs;
-use provender_foundation::fs::ConfinedPath;
+use provender_foundation::fs::{self, ConfinedPath, Durability};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::version::Version;
+
+use crate::cache::error::CacheError;
 
 /// The version of the layout. Other versions would use a directory of their own.
 const VERSION: &str = "v1";
@@ -150,7 +154,45 @@ impl CacheLayout {
     }
 }
 
-/// Parses a file name that consists of a digest and `suffix`.
-pub(crate) fn parse_digest(name: &str, suffix: &str) -> Option<Sha256Digest> {
-    name.strip_suffix(suffix)?.parse().ok()
+/// The names in `dir` that `parse` accepts; none if `dir` does not exist. Blocks the thread.
+pub(super) fn list_names<T>(
+    dir: &ConfinedPath,
+    parse: impl Fn(&str) -> Option<T>,
+) -> Result<Vec<T>, CacheError> {
+    if !dir.unchecked().is_dir() {
+        return Ok(Vec::new());
+    }
+    Ok(fs::file_names(dir.unchecked())?.iter().filter_map(|name| parse(name)).collect())
+}
+
+/// The digests in the names in `dir` that consist of a digest and `suffix`.
+pub(super) fn list_digests(
+    dir: &ConfinedPath,
+    suffix: &str,
+) -> Result<Vec<Sha256Digest>, CacheError> {
+    list_names(dir, |name| name.strip_suffix(suffix)?.parse().ok())
+}
+
+/// The size limit for a JSON file in the cache. A record of thousands of files has a few hundred
+/// kilobytes.
+const MAX_RECORD_BYTES: u64 = 64 << 20;
+
+/// Reads a JSON file of the cache. An invalid one counts as absent, since everything in it can be
+/// determined again. Blocks the thread.
+pub(crate) fn read_json<T: DeserializeOwned>(path: &ConfinedPath) -> Option<T> {
+    let bytes = fs::read_capped(path.unchecked(), MAX_RECORD_BYTES).ok()?;
+    serde_json::from_slice(&bytes).ok()
+}
+
+/// Writes a JSON file of the cache atomically, unless it already has this content. Blocks the
+/// thread.
+pub(crate) fn write_json(path: &ConfinedPath, value: &impl Serialize) -> Result<(), CacheError> {
+    let bytes = serde_json::to_vec_pretty(value).expect("texts and numbers make JSON");
+
+    let current = fs::read_capped(path.unchecked(), MAX_RECORD_BYTES);
+    if current.is_ok_and(|current| current == bytes) {
+        return Ok(());
+    }
+
+    Ok(fs::write_atomically(path, &bytes, Durability::Unsynced)?)
 }

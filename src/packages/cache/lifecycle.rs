@@ -10,25 +10,19 @@
 //!
 //! The only difference in an untrusted cache is that lookups do not rely on its records.
 
-use std::collections::BTreeSet;
 use std::time::SystemTime;
 
 use serde::Serialize;
-use serde::de::DeserializeOwned;
 
 use provender_foundation::address::{ModuleSource, PackageId, Tool};
-use provender_foundation::fs;
-use provender_foundation::fs::{ConfinedPath, Durability};
+use provender_foundation::fs::{self, ConfinedPath};
 use provender_foundation::hash::{PackageIdentity, Sha256Digest};
 use provender_foundation::version::ModuleVersion;
 
 use crate::cache::error::CacheError;
-use crate::cache::module_sources::ModuleCacheKey;
+use crate::cache::layout::write_json;
+use crate::cache::modules::ModuleCacheKey;
 use crate::cache::packages::PackageCache;
-
-/// The size limit for a JSON file in the cache. A record of thousands of files has a few hundred
-/// kilobytes.
-const MAX_RECORD_BYTES: u64 = 64 << 20;
 
 impl PackageCache {
     /// Writes the record of an entry whose files are in place. That counts as a use. Blocks the
@@ -53,37 +47,7 @@ impl PackageCache {
     pub(crate) fn last_used(&self, digest: Sha256Digest) -> Option<SystemTime> {
         self.layout().lock(digest).unchecked().symlink_metadata().ok()?.modified().ok()
     }
-}
 
-/// Reads a JSON file of the cache. An invalid one counts as absent, since everything in it can be
-/// determined again. Blocks the thread.
-pub(crate) fn read_json<T: DeserializeOwned>(path: &ConfinedPath) -> Option<T> {
-    let bytes = fs::read_capped(path.unchecked(), MAX_RECORD_BYTES).ok()?;
-    serde_json::from_slice(&bytes).ok()
-}
-
-/// Writes a JSON file of the cache atomically, unless it already has this content. Blocks the
-/// thread.
-pub(crate) fn write_json(path: &ConfinedPath, value: &impl Serialize) -> Result<(), CacheError> {
-    let bytes = serde_json::to_vec_pretty(value).expect("texts and numbers make JSON");
-
-    let current = fs::read_capped(path.unchecked(), MAX_RECORD_BYTES);
-    if current.is_ok_and(|current| current == bytes) {
-        return Ok(());
-    }
-
-    Ok(fs::write_atomically(path, &bytes, Durability::Unsynced)?)
-}
-
-/// The packages that this run has marked as used, so that each is marked once. Thousands of root
-/// modules may keep the same ones.
-#[derive(Debug, Default)]
-pub(crate) struct PackagesInUse {
-    providers: BTreeSet<PackageId>,
-    modules: BTreeSet<(ModuleSource, Option<ModuleVersion>, Option<PackageIdentity>)>,
-}
-
-impl PackageCache {
     /// Marks the entries of package `id` as used. Blocks at the first call for a package.
     pub fn keep_provider(&self, id: &PackageId) {
         if !self.kept().providers.insert(self.real_id(id)) {
@@ -109,7 +73,7 @@ impl PackageCache {
 
         let keys = match (source, version) {
             (ModuleSource::Registry(module), Some(version)) => {
-                let releases = self.module_releases().find_anywhere(&module.addr, tool, version);
+                let releases = self.modules().find_releases(&module.addr, tool, version);
                 releases.into_iter().map(|release| release.key).collect()
             }
             (ModuleSource::Remote(module), _) => {

@@ -4,8 +4,8 @@
 //! - `lifecycle` inserts entries of all kinds, and marks them as used.
 //! - Providers: `entry` reads and changes one archive under a lock, `record` is its JSON record,
 //!   `unpacked` checks its files, and `link_mode` says how files are installed.
-//! - Modules: `modules` stores their files, `module_sources` maps sources to them, and
-//!   `module_releases` maps registry versions to sources.
+//! - Modules: `modules` stores their files and maps sources to them, and `module_releases` maps
+//! registry versions to sources.
 //! - `dir_hashes` caches the `h1:` hashes of installed directories, and `tool_versions` the output
 //!   of the tools' `version`.
 //! - `commands` has the `cache` commands, which use `gc` and `verify`.
@@ -19,7 +19,6 @@ mod layout;
 mod lifecycle;
 mod link_mode;
 mod module_releases;
-mod module_sources;
 mod modules;
 mod packages;
 mod record;
@@ -29,7 +28,6 @@ mod verify;
 
 pub use commands::{
     CacheContents, CacheDir, CacheGcReport, CacheListing, CacheLocation, CacheTotals,
-    CacheVerifyReport,
 };
 pub(crate) use dir_hashes::fingerprint_new_dir;
 pub use entry::{CacheEntry, CachedPackage, NeededContent};
@@ -37,11 +35,8 @@ pub use error::{CacheError, CacheLimitation};
 pub use gc::CacheGcRequest;
 pub(crate) use gc::trim_cache;
 pub use link_mode::LinkMode;
-pub use module_releases::ModuleReleaseIndex;
 pub(crate) use module_releases::{CachedRelease, ReleaseScope};
-pub use module_sources::ModuleCacheKey;
-pub(crate) use module_sources::ModulePointer;
-pub use modules::CachedModule;
-pub(crate) use modules::ModuleCache;
+pub(crate) use modules::ModulePointer;
+pub use modules::{CachedModule, ModuleCache, ModuleCacheKey};
 pub use packages::{CachedProvider, PackageCache};
-pub use verify::{CacheFinding, remove_damaged_packages};
+pub use verify::{CacheFinding, CacheVerifyReport, remove_damaged_packages};

@@ -13,15 +13,13 @@
 use serde::{Deserialize, Serialize};
 
 use provender_foundation::address::{ModuleAddr, PackageSubdir, Tool};
-use provender_foundation::fs;
 use provender_foundation::fs::ConfinedPath;
-use provender_foundation::hash::{PackageIdentity, Sha256Digest};
+use provender_foundation::hash::Sha256Digest;
 use provender_foundation::version::ModuleVersion;
 
 use crate::cache::error::CacheError;
-use crate::cache::lifecycle::{read_json, write_json};
-use crate::cache::module_sources::ModuleCacheKey;
-use crate::cache::packages::PackageCache;
+use crate::cache::layout::{list_names, read_json, write_json};
+use crate::cache::modules::{ModuleCache, ModuleCacheKey};
 
 /// The location of a module version's package, as its registry last returned it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -42,12 +40,6 @@ pub(crate) struct ReleaseScope {
     pub(crate) mirror: Option<Sha256Digest>,
 }
 
-/// An index on disk from module address, scope and version to a `CachedRelease`.
-#[derive(Debug, Clone)]
-pub struct ModuleReleaseIndex {
-    cache: PackageCache,
-}
-
 #[derive(Debug, Serialize, Deserialize)]
 struct IndexEntry {
     address: String,
@@ -57,14 +49,7 @@ struct IndexEntry {
     mirror: Option<Sha256Digest>,
 }
 
-impl PackageCache {
-    /// The index from versions of registry modules to their cached packages.
-    pub(crate) fn module_releases(&self) -> ModuleReleaseIndex {
-        ModuleReleaseIndex { cache: self.clone() }
-    }
-}
-
-impl ModuleReleaseIndex {
+impl ModuleCache {
     /// The versions of a module whose packages are cached; none in an untrusted cache. Blocks the
     /// thread.
     pub(crate) fn versions(
@@ -76,44 +61,38 @@ impl ModuleReleaseIndex {
             return Ok(Vec::new());
         }
 
-        let modules = self.cache.modules();
-        let mut entries = self.entries(addr, scope.tool)?;
+        let mut entries = self.releases(addr, scope.tool)?;
         entries.retain(|entry| {
-            entry.mirror == scope.mirror && modules.latest(entry.release.key, None).is_some()
+            entry.mirror == scope.mirror && self.latest(entry.release.key, None).is_some()
         });
         Ok(entries.into_iter().map(|entry| entry.version).collect())
     }
 
     /// The package of a version according to its registry or mirror, even if it is not cached.
     /// Blocks the thread.
-    pub(crate) fn find(
+    pub(crate) fn find_release(
         &self,
         addr: &ModuleAddr,
         scope: ReleaseScope,
         version: &ModuleVersion,
     ) -> Option<CachedRelease> {
-        let entry = read_entry(&self.path(addr, scope, version), addr)?;
+        let entry = read_entry(&self.release_path(addr, scope, version), addr)?;
         (entry.version == *version).then_some(entry.release)
     }
 
-    /// Like [`Self::find`], for the registry and all mirrors.
-    pub(crate) fn find_anywhere(
+    /// Like [`Self::find_release`], for the registry and all mirrors.
+    pub(crate) fn find_releases(
         &self,
         addr: &ModuleAddr,
         tool: Tool,
         version: &ModuleVersion,
     ) -> Vec<CachedRelease> {
-        let entries = self.entries(addr, tool).unwrap_or_default().into_iter();
+        let entries = self.releases(addr, tool).unwrap_or_default().into_iter();
         entries.filter(|entry| entry.version == *version).map(|entry| entry.release).collect()
     }
 
-    /// Whether the package of a release is recorded in the cache. Blocks the thread.
-    pub(crate) fn is_cached(&self, release: &CachedRelease, identity: &PackageIdentity) -> bool {
-        self.cache.modules().find(release.key, identity).is_some()
-    }
-
     /// Records which package a registry returned for a version. Blocks the thread.
-    pub(crate) fn insert(
+    pub(crate) fn insert_release(
         &self,
         addr: &ModuleAddr,
         scope: ReleaseScope,
@@ -126,20 +105,15 @@ impl ModuleReleaseIndex {
             release: release.clone(),
             mirror: scope.mirror,
         };
-        write_json(&self.path(addr, scope, version), &entry)
+        write_json(&self.release_path(addr, scope, version), &entry)
     }
 
-    fn entries(&self, addr: &ModuleAddr, tool: Tool) -> Result<Vec<IndexEntry>, CacheError> {
-        let dir = self.dir(addr, tool);
-        if !dir.unchecked().is_dir() {
-            return Ok(Vec::new());
-        }
-
-        let names = fs::file_names(dir.unchecked())?;
-        Ok(names.iter().filter_map(|name| read_entry(&dir.join(name), addr)).collect())
+    fn releases(&self, addr: &ModuleAddr, tool: Tool) -> Result<Vec<IndexEntry>, CacheError> {
+        let dir = self.release_dir(addr, tool);
+        list_names(&dir, |name| read_entry(&dir.join(name), addr))
     }
 
-    fn path(
+    fn release_path(
         &self,
         addr: &ModuleAddr,
         scope: ReleaseScope,
@@ -149,10 +123,10 @@ impl ModuleReleaseIndex {
             Some(mirror) => format!("{version}.{mirror}.json"),
             None => format!("{version}.json"),
         };
-        self.dir(addr, scope.tool).join(name)
+        self.release_dir(addr, scope.tool).join(name)
     }
 
-    fn dir(&self, addr: &ModuleAddr, tool: Tool) -> ConfinedPath {
+    fn release_dir(&self, addr: &ModuleAddr, tool: Tool) -> ConfinedPath {
         // Colons have a special meaning in Windows file names.
         let host = addr.hostname().for_comparison().replace(':', "_");
         let releases = self.cache.layout().module_releases();

@@ -3,12 +3,18 @@
 //! ```text
 //! v1/modules/DIGEST/              a tree as downloaded, named by its own digest
 //! v1/modules/DIGEST.json          its size, and the package that first had these files
-//! v1/locks/DIGEST.lock            locked while either changes
+//! v1/module-sources/KEY.IDENTITY  the tree that the source has supplied for a commit or archive
+//! v1/module-sources/KEY.latest    the same for the last known package of the source
+//! v1/module-sources/KEY.MIRROR    the same, according to a mirror
+//! v1/locks/DIGEST.lock            locked while a tree or its record changes
 //! v1/locks/module-readers.lock    shared by the processes that read trees in place
 //! ```
 //!
 //! A commit or an archive's digest cannot name a tree: a redirect may select a part of the package,
-//! and a server must not replace what another one has supplied. `module_sources` has the pointers.
+//! and a server must not replace what another one has supplied. So a source has pointers, and reaches
+//! only trees that were downloaded from it: it cannot claim the files of another source by naming
+//! their commit. A mirror may have another commit for a tag than the origin, so each has its own
+//! last known package. A pointer whose tree is gone counts as absent.
 //!
 //! Threats and mitigations:
 //! - *files that were changed, by accident or on purpose*: all bytes are hashed when they leave the
@@ -21,23 +27,20 @@ use std::time::SystemTime;
 
 use serde::{Deserialize, Serialize};
 
-use provender_foundation::fs;
-use provender_foundation::fs::{ConfinedPath, Durability, FileLock, FileModes, TempDir};
+use provender_foundation::fs::{self, ConfinedPath, Durability, FileLock, FileModes, TempDir};
 use provender_foundation::hash::{PackageIdentity, Sha256Digest};
 
 use crate::cache::entry::CacheCorruption;
 use crate::cache::error::CacheError;
-use crate::cache::layout::{CacheLayout, parse_digest};
-use crate::cache::lifecycle::read_json;
-use crate::cache::module_sources::{ModuleCacheKey, ModulePointer};
-use crate::cache::packages::{PackageCache, list_names};
+use crate::cache::layout::{CacheLayout, list_digests, read_json, write_json};
+use crate::cache::packages::PackageCache;
 
 const RECORD_SUFFIX: &str = ".json";
 
 /// The part of the package cache for modules.
 #[derive(Debug, Clone)]
-pub(crate) struct ModuleCache {
-    cache: PackageCache,
+pub struct ModuleCache {
+    pub(super) cache: PackageCache,
 }
 
 /// The metadata of a cached tree, and the package that first had its files.
@@ -149,7 +152,7 @@ impl ModuleCache {
 
         let tree = self.insert_tree(source, identity, dir)?;
         let pointer = ModulePointer { key, identity: identity.clone(), tree, modes };
-        self.write_pointer(&pointer)?;
+        write_json(&self.pointer_path(key, identity), &pointer)?;
         Ok(pointer)
     }
 
@@ -181,7 +184,7 @@ impl ModuleCache {
 
     /// Lists all trees, sorted by source and identity. Blocks the thread.
     pub(crate) fn list(&self) -> Result<Vec<CachedModule>, CacheError> {
-        let digests = self.digests(RECORD_SUFFIX)?.into_iter();
+        let digests = list_digests(&self.layout().modules(), RECORD_SUFFIX)?.into_iter();
         let mut modules: Vec<_> = digests.filter_map(|digest| self.stat(digest)).collect();
 
         modules.sort_by(|a, b| (&a.source, &a.identity).cmp(&(&b.source, &b.identity)));
@@ -228,7 +231,7 @@ impl ModuleCache {
             fs::remove_stale_temps(&dir)?;
         }
 
-        for digest in self.digests("")? {
+        for digest in list_digests(&dir, "")? {
             let _lock = self.lock(digest)?;
             if !self.has_record(digest) {
                 self.remove_while_locked(digest)?;
@@ -238,7 +241,7 @@ impl ModuleCache {
         self.remove_stale_pointers()
     }
 
-    pub(super) fn has_record(&self, digest: Sha256Digest) -> bool {
+    fn has_record(&self, digest: Sha256Digest) -> bool {
         read_json::<TreeRecord>(&self.record_path(digest)).is_some()
     }
 
@@ -257,7 +260,7 @@ impl ModuleCache {
         Ok(Some(fs::hash_tree(tree.unchecked())?.digest))
     }
 
-    pub(super) fn layout(&self) -> &CacheLayout {
+    fn layout(&self) -> &CacheLayout {
         self.cache.layout()
     }
 
@@ -267,12 +270,6 @@ impl ModuleCache {
 
     fn record_path(&self, digest: Sha256Digest) -> ConfinedPath {
         self.layout().modules().join(format!("{digest}{RECORD_SUFFIX}"))
-    }
-
-    /// The digests in the names that end in `suffix`.
-    fn digests(&self, suffix: &str) -> Result<Vec<Sha256Digest>, CacheError> {
-        let names = list_names(self.layout().modules().unchecked())?;
-        Ok(names.iter().filter_map(|name| parse_digest(name, suffix)).collect())
     }
 
     fn stat(&self, digest: Sha256Digest) -> Option<CachedModule> {
@@ -294,4 +291,108 @@ impl ModuleCache {
 
 fn warn_about_waiting() {
     tracing::warn!("waiting for another process that uses the package cache");
+}
+
+/// The SHA-256 of a module source's text. The text itself may have secrets (promise 5).
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct ModuleCacheKey(Sha256Digest);
+
+impl ModuleCacheKey {
+    /// The key for a source's exact text, including secrets.
+    pub(crate) fn from_source(source: &str) -> Self {
+        Self(Sha256Digest::compute(source.as_bytes()))
+    }
+
+    /// The digest of the source's text.
+    pub(crate) fn digest(self) -> Sha256Digest {
+        self.0
+    }
+}
+
+/// Maps a module source and a commit or archive digest to the cached directory tree with its files.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct ModulePointer {
+    key: ModuleCacheKey,
+    pub(crate) identity: PackageIdentity,
+    tree: Sha256Digest,
+    /// The modes in an archive. Older releases have not recorded them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) modes: Option<FileModes>,
+}
+
+impl ModuleCache {
+    /// The package `identity` of a source, if it is cached. Does not check its files. Blocks the
+    /// thread.
+    pub(crate) fn find(
+        &self,
+        key: ModuleCacheKey,
+        identity: &PackageIdentity,
+    ) -> Option<ModulePointer> {
+        self.read_pointer(&self.pointer_path(key, identity))
+            .filter(|pointer| pointer.key == key && pointer.identity == *identity)
+    }
+
+    /// The last known package of a source at its origin, or in the `mirror` with that digest, if it
+    /// is cached. Blocks the thread.
+    pub(crate) fn latest(
+        &self,
+        key: ModuleCacheKey,
+        mirror: Option<Sha256Digest>,
+    ) -> Option<ModulePointer> {
+        self.read_pointer(&self.latest_path(key, mirror)).filter(|pointer| pointer.key == key)
+    }
+
+    /// Records a package as the result of [`Self::latest`]. Blocks the thread.
+    pub(crate) fn set_latest(
+        &self,
+        pointer: &ModulePointer,
+        mirror: Option<Sha256Digest>,
+    ) -> Result<(), CacheError> {
+        write_json(&self.latest_path(pointer.key, mirror), pointer)
+    }
+
+    /// Takes the lock that tells other processes that this source is being downloaded. Returns
+    /// `None` if another process holds it.
+    pub(crate) fn try_lock_download(
+        &self,
+        key: ModuleCacheKey,
+    ) -> Result<Option<FileLock>, CacheError> {
+        Ok(FileLock::try_exclusive(&self.layout().lock(key.0))?)
+    }
+
+    /// Removes the pointers whose trees are gone, and leftovers of killed processes.
+    fn remove_stale_pointers(&self) -> Result<(), CacheError> {
+        let dir = self.layout().module_sources();
+        if !dir.checked()?.is_dir() {
+            return Ok(());
+        }
+
+        fs::remove_stale_temps(&dir)?;
+        for name in fs::file_names(dir.unchecked())? {
+            let path = dir.join(&name);
+            if !fs::is_temp_name(&name) && self.read_pointer(&path).is_none() {
+                fs::remove_dir_all(&path)?;
+            }
+        }
+
+        Ok(())
+    }
+
+    fn read_pointer(&self, path: &ConfinedPath) -> Option<ModulePointer> {
+        read_json::<ModulePointer>(path).filter(|pointer| self.has_record(pointer.tree))
+    }
+
+    fn pointer_path(&self, key: ModuleCacheKey, identity: &PackageIdentity) -> ConfinedPath {
+        let name = match identity {
+            PackageIdentity::Commit(commit) => format!("commit-{commit}"),
+            PackageIdentity::Archive(digest) => format!("sha256-{digest}"),
+            PackageIdentity::Directory => "directory".to_owned(),
+        };
+        self.layout().module_sources().join(format!("{}.{name}", key.0))
+    }
+
+    fn latest_path(&self, key: ModuleCacheKey, mirror: Option<Sha256Digest>) -> ConfinedPath {
+        let name = mirror.map_or("latest".to_owned(), |mirror| mirror.to_string());
+        self.layout().module_sources().join(format!("{}.{name}", key.0))
+    }
 }

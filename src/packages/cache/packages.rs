@@ -20,6 +20,7 @@
 //! - a record or directory from another program: parsed strictly, links refused, paths built only
 //!   from digests and validated values.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -27,17 +28,17 @@ use std::time::SystemTime;
 
 use parking_lot::{Mutex, MutexGuard};
 
-use provender_foundation::address::{Hostname, PackageId, Platform, ProviderAddr};
-use provender_foundation::fs::{ConfinedPath, DiskError, Durability, TempDir};
-use provender_foundation::hash::Sha256Digest;
-use provender_foundation::version::Version;
+use provender_foundation::address::{Hostname, ModuleSource, PackageId, Platform, ProviderAddr};
+use provender_foundation::fs::{self, ConfinedPath, DiskError, Durability, TempDir};
+use provender_foundation::hash::{PackageHash, PackageIdentity, Sha256Digest};
+use provender_foundation::version::{ModuleVersion, Version};
 use provender_protocols::signature::{GpgEnforcement, RevokedKeys, Verdict};
 
 use crate::cache::dir_hashes::DirHashCache;
 use crate::cache::error::{CacheError, CacheLimitation};
-use crate::cache::layout::{CacheLayout, parse_digest};
-use crate::cache::lifecycle::{PackagesInUse, read_json};
+use crate::cache::layout::{CacheLayout, list_digests, list_names, read_json};
 use crate::cache::record::CacheRecord;
+use crate::provider::verify::ContentHashes;
 
 /// Backup programs skip directories that contain this file.
 const CACHEDIR_TAG_NAME: &str = "CACHEDIR.TAG";
@@ -54,7 +55,9 @@ const CACHEDIR_TAG: &[u8] = b"Signature: 8a477f597d28d172789f06886806bc55\n";
 pub struct PackageCache {
     layout: CacheLayout,
     dir_hashes: DirHashCache,
-    trust: CacheTrust,
+    /// Whether every user, or the author of the surrounding repository, can write to the cache, so
+    /// that its records may be forged.
+    is_untrusted: bool,
     /// Revoked signing keys. A cached package that one of them signed is not used.
     revocations: RevokedKeys,
     /// Whether packages from OpenTofu's registry are accepted without a signature.
@@ -66,16 +69,6 @@ pub struct PackageCache {
     kept: Arc<Mutex<PackagesInUse>>,
     /// The directory of a temporary cache, which is deleted with the last handle.
     temporary: Option<Arc<TempDir>>,
-}
-
-/// Who can write to a cache.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum CacheTrust {
-    /// Only the cache's owner, and users whom the owner has allowed, can write to it.
-    Trusted,
-    /// Every user, or the author of the surrounding repository, can write to the cache, so its
-    /// records may be forged.
-    Untrusted,
 }
 
 /// The metadata of a provider archive in the cache.
@@ -117,8 +110,8 @@ impl PackageCache {
     }
 
     fn from_layout(layout: CacheLayout) -> Self {
-        let trust = detect_trust(&layout);
-        if trust == CacheTrust::Untrusted {
+        let is_untrusted = is_world_writable(&layout);
+        if is_untrusted {
             tracing::info!(
                 "every user can write to the package cache `{}`, so its packages are copied and hashed before use, \
                  and its records are ignored",
@@ -129,7 +122,7 @@ impl PackageCache {
         Self {
             dir_hashes: DirHashCache::new(layout.installed()),
             layout,
-            trust,
+            is_untrusted,
             revocations: RevokedKeys::default(),
             enforcement: GpgEnforcement::default(),
             backend_host: None,
@@ -147,7 +140,7 @@ impl PackageCache {
     /// Marks the cache as untrusted, because it is in a repository whose author may have filled it.
     #[must_use]
     pub(crate) fn in_checkout(self) -> Self {
-        Self { trust: CacheTrust::Untrusted, ..self }
+        Self { is_untrusted: true, ..self }
     }
 
     /// Sets which keys are revoked and whether signatures are enforced. Packages that do not meet
@@ -198,7 +191,7 @@ impl PackageCache {
     /// Whether every user or the author of the repository can write to the cache, so that its files
     /// must be copied and hashed before use.
     pub(crate) fn is_untrusted(&self) -> bool {
-        self.trust == CacheTrust::Untrusted
+        self.is_untrusted
     }
 
     /// Creates a cache in a new hidden directory in `dir`, which is created if it is missing. It is
@@ -219,7 +212,7 @@ impl PackageCache {
             return Some(CacheLimitation::Unavailable);
         }
 
-        (detect_trust(&layout) == CacheTrust::Untrusted).then_some(CacheLimitation::WorldWritable)
+        is_world_writable(&layout).then_some(CacheLimitation::WorldWritable)
     }
 
     /// The cache in `dir`, if it exists.
@@ -250,8 +243,7 @@ impl PackageCache {
 
     /// The known archives of package `id`. Blocks the thread.
     pub(crate) fn archive_digests(&self, id: &PackageId) -> Result<Vec<Sha256Digest>, CacheError> {
-        let names = list_names(self.layout.index(&self.real_id(id)).unchecked())?;
-        Ok(names.iter().filter_map(|name| parse_digest(name, "")).collect())
+        list_digests(&self.layout.index(&self.real_id(id)), "")
     }
 
     /// The platforms for which the cache has packages of this version. Blocks the thread.
@@ -261,27 +253,15 @@ impl PackageCache {
         version: &Version,
     ) -> Result<Vec<Platform>, CacheError> {
         let addr = addr.resolve_alias(self.backend_host.as_ref());
-        let names = list_names(self.layout.version_index(&addr, version).unchecked())?;
-        Ok(names.iter().filter_map(|name| name.parse().ok()).collect())
+        list_names(&self.layout.version_index(&addr, version), |name| name.parse().ok())
     }
 
     /// Lists the provider archives, sorted by digest. Blocks the thread.
     pub(crate) fn list_archives(&self) -> Result<Vec<CachedProvider>, CacheError> {
-        let mut digests = Vec::new();
-        for (dir, suffix) in [
-            (self.layout.records(), ".json"),
-            (self.layout.archives(), ".zip"),
-            (self.layout.unpacked_dirs(), ""),
-        ] {
-            let names = list_names(dir.unchecked())?;
-            digests.extend(names.iter().filter_map(|name| parse_digest(name, suffix)));
-        }
-
-        let archives = list_names(self.layout.archives().unchecked())?;
-        digests.extend(
-            archives.iter().filter_map(|name| provender_foundation::fs::parse_partial_name(name)),
-        );
-
+        let mut digests = list_digests(&self.layout.records(), ".json")?;
+        digests.extend(list_digests(&self.layout.archives(), ".zip")?);
+        digests.extend(list_digests(&self.layout.unpacked_dirs(), "")?);
+        digests.extend(list_names(&self.layout.archives(), fs::parse_partial_name)?);
         digests.sort();
         digests.dedup();
         Ok(digests.into_iter().map(|digest| self.stat(digest)).collect())
@@ -303,7 +283,7 @@ impl PackageCache {
             [layout.root().clone(), layout.archives(), layout.unpacked_dirs(), layout.records()];
 
         for dir in dirs {
-            provender_foundation::fs::remove_stale_temps(&dir)?;
+            fs::remove_stale_temps(&dir)?;
         }
         Ok(())
     }
@@ -328,8 +308,7 @@ impl PackageCache {
         let size = |path: &Path| path.symlink_metadata().map_or(0, |metadata| metadata.len());
         let record = self.read_record(digest);
         let files =
-            provender_foundation::fs::fingerprint_files(self.layout.unpacked(digest).unchecked())
-                .unwrap_or_default();
+            fs::fingerprint_files(self.layout.unpacked(digest).unchecked()).unwrap_or_default();
 
         CachedProvider {
             digest,
@@ -346,30 +325,76 @@ impl PackageCache {
 }
 
 fn create_layout(layout: &CacheLayout) -> Result<(), DiskError> {
-    layout
-        .subdirs()
-        .iter()
-        .try_for_each(|dir| provender_foundation::fs::create_private_dir_all(dir.unchecked()))?;
+    layout.subdirs().iter().try_for_each(|dir| fs::create_private_dir_all(dir.unchecked()))?;
 
     let tag = layout.root().join(CACHEDIR_TAG_NAME);
     if tag.unchecked().exists() {
         Ok(())
     } else {
-        provender_foundation::fs::write_atomically(&tag, CACHEDIR_TAG, Durability::Unsynced)
+        fs::write_atomically(&tag, CACHEDIR_TAG, Durability::Unsynced)
     }
 }
 
-fn detect_trust(layout: &CacheLayout) -> CacheTrust {
-    let is_untrusted = provender_foundation::fs::is_world_writable(layout.dir())
-        || provender_foundation::fs::is_world_writable(layout.root().unchecked())
-        || layout
-            .subdirs()
-            .iter()
-            .any(|part| provender_foundation::fs::is_world_writable(part.unchecked()));
-    if is_untrusted { CacheTrust::Untrusted } else { CacheTrust::Trusted }
+fn is_world_writable(layout: &CacheLayout) -> bool {
+    fs::is_world_writable(layout.dir())
+        || fs::is_world_writable(layout.root().unchecked())
+        || layout.subdirs().iter().any(|part| fs::is_world_writable(part.unchecked()))
 }
 
-/// The names in a directory; empty if it does not exist.
-pub(super) fn list_names(dir: &Path) -> Result<Vec<String>, DiskError> {
-    if dir.is_dir() { provender_foundation::fs::file_names(dir) } else { Ok(Vec::new()) }
+/// The packages that this run has marked as used, so that each is marked once. Thousands of root
+/// modules may keep the same ones.
+#[derive(Debug, Default)]
+pub(crate) struct PackagesInUse {
+    pub(super) providers: BTreeSet<PackageId>,
+    pub(super) modules: BTreeSet<(ModuleSource, Option<ModuleVersion>, Option<PackageIdentity>)>,
+}
+
+impl PackageCache {
+    /// The known contents of all cached archives of package `id`. Blocks the thread.
+    fn known_contents(&self, id: &PackageId) -> Result<Vec<ContentHashes>, CacheError> {
+        let digests = self.archive_digests(id)?.into_iter();
+        Ok(digests
+            .filter_map(|digest| self.trusted_record(digest)?.contents_for(id).cloned())
+            .collect())
+    }
+
+    /// The platforms that these locked `hashes` of a provider cover, as far as the cache knows its
+    /// packages, each with its locked `h1:` hashes. Blocks the thread.
+    ///
+    /// Fails if the cache cannot be read.
+    pub fn locked_platforms(
+        &self,
+        addr: &ProviderAddr,
+        version: &Version,
+        hashes: &[PackageHash],
+    ) -> Result<BTreeMap<Platform, Vec<PackageHash>>, CacheError> {
+        let mut locked = BTreeMap::new();
+        for platform in self.platforms(addr, version)? {
+            let id = PackageId { addr: addr.clone(), version: version.clone(), platform };
+            let known = self.known_contents(&id)?.into_iter().map(|known| known.h1_directory);
+            let known: Vec<_> = known.filter(|hash| hashes.contains(hash)).collect();
+            if !known.is_empty() {
+                locked.insert(id.platform, known);
+            }
+        }
+
+        Ok(locked)
+    }
+
+    /// The `h1:` hashes of the cached archives that have one of these `zh:` hashes. Blocks the
+    /// thread.
+    pub fn content_hashes(&self, archives: &[PackageHash]) -> Vec<PackageHash> {
+        archives
+            .iter()
+            .filter_map(|hash| hash.as_str().strip_prefix("zh:")?.parse().ok())
+            .filter_map(|digest| self.trusted_record(digest)?.contents)
+            .flat_map(|contents| [contents.h1_zip, contents.h1_directory])
+            .collect()
+    }
+
+    /// The `h1:` of an installed directory. Its files are read only if they changed since the last
+    /// time. Returns `None` if the directory contains anything but files. Blocks the thread.
+    pub fn hash_installed_dir(&self, dir: &Path) -> Option<PackageHash> {
+        self.dir_hashes()?.hash_dir(dir)
+    }
 }

@@ -1,18 +1,13 @@
-//! The package cache's record of an archive (`v1/records/SHA256.json`), and the queries for the hashes
-//! that it has recorded.
+//! The package cache's record of an archive (`v1/records/SHA256.json`).
 
 use std::collections::BTreeMap;
-use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 
-use provender_foundation::address::{PackageId, Platform, ProviderAddr};
+use provender_foundation::address::PackageId;
 use provender_foundation::fs::{FileFingerprint, PortableFingerprint};
-use provender_foundation::hash::{PackageHash, Sha256Digest};
-use provender_foundation::version::Version;
+use provender_foundation::hash::Sha256Digest;
 
-use crate::cache::error::CacheError;
-use crate::cache::packages::PackageCache;
 use crate::provider::verify::{CachedVerification, ContentHashes, VerifiedPackage};
 
 /// The fingerprints, hashes and verification results of a provider archive.
@@ -70,55 +65,5 @@ impl CacheRecord {
             Some(_) => {}
             None => self.verifications.push((id.clone(), new)),
         }
-    }
-}
-
-impl PackageCache {
-    /// The known contents of all cached archives of package `id`. Blocks the thread.
-    fn known_contents(&self, id: &PackageId) -> Result<Vec<ContentHashes>, CacheError> {
-        let digests = self.archive_digests(id)?.into_iter();
-        Ok(digests
-            .filter_map(|digest| self.trusted_record(digest)?.contents_for(id).cloned())
-            .collect())
-    }
-
-    /// The platforms that these locked `hashes` of a provider cover, as far as the cache knows its
-    /// packages, each with its locked `h1:` hashes. Blocks the thread.
-    ///
-    /// Fails if the cache cannot be read.
-    pub fn locked_platforms(
-        &self,
-        addr: &ProviderAddr,
-        version: &Version,
-        hashes: &[PackageHash],
-    ) -> Result<BTreeMap<Platform, Vec<PackageHash>>, CacheError> {
-        let mut locked = BTreeMap::new();
-        for platform in self.platforms(addr, version)? {
-            let id = PackageId { addr: addr.clone(), version: version.clone(), platform };
-            let known = self.known_contents(&id)?.into_iter().map(|known| known.h1_directory);
-            let known: Vec<_> = known.filter(|hash| hashes.contains(hash)).collect();
-            if !known.is_empty() {
-                locked.insert(id.platform, known);
-            }
-        }
-
-        Ok(locked)
-    }
-
-    /// The `h1:` hashes of the cached archives that have one of these `zh:` hashes. Blocks the
-    /// thread.
-    pub fn content_hashes(&self, archives: &[PackageHash]) -> Vec<PackageHash> {
-        archives
-            .iter()
-            .filter_map(|hash| hash.as_str().strip_prefix("zh:")?.parse().ok())
-            .filter_map(|digest| self.trusted_record(digest)?.contents)
-            .flat_map(|contents| [contents.h1_zip, contents.h1_directory])
-            .collect()
-    }
-
-    /// The `h1:` of an installed directory. Its files are read only if they changed since the last
-    /// time. Returns `None` if the directory contains anything but files. Blocks the thread.
-    pub fn hash_installed_dir(&self, dir: &Path) -> Option<PackageHash> {
-        self.dir_hashes()?.hash_dir(dir)
     }
 }

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use provender_foundation::fs::{FileFingerprint, FileLock};
 
-use crate::cache::lifecycle::{read_json, write_json};
+use crate::cache::layout::{read_json, write_json};
 use crate::cache::packages::PackageCache;
 
 #[derive(Deserialize, Serialize)]

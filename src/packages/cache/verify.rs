@@ -9,7 +9,7 @@ use provender_foundation::address::PackageId;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::task::run_blocking;
 
-use crate::cache::commands::{CacheDir, CacheVerifyReport};
+use crate::cache::commands::{CacheDir, CacheTotals};
 use crate::cache::dir_hashes::DirHashCache;
 use crate::cache::entry::CacheCorruption;
 use crate::cache::error::CacheError;
@@ -157,4 +157,14 @@ fn verify_archive(
     let finding =
         |corruption| CacheFinding { packages: packages.clone(), module: None, corruption };
     Ok(corruptions.into_iter().map(finding).collect())
+}
+
+/// The result of `cache verify`.
+#[derive(Debug, Serialize, JsonSchema)]
+pub struct CacheVerifyReport {
+    /// The entries that were checked.
+    pub cache: CacheTotals,
+    pub findings: Vec<CacheFinding>,
+    #[serde(skip)]
+    pub failure: Option<Diagnostic>,
 }

@@ -12,9 +12,9 @@ use provender_foundation::fs::ConfinedPath;
 use provender_protocols::credentials::Credentials;
 use provender_protocols::git::{GitClient, LfsPointers, secrets_in_address};
 use provender_protocols::http::{AccessRules, AllowedHosts, Client, RetryPolicy};
-use provender_protocols::registry::ListingClient;
+use provender_protocols::registry::{ListingClient, ModuleRegistryClient};
 use provender_protocols::signature::{ExpiredKeyPolicy, GpgEnforcement};
-use provender_settings::{CliConfig, environment, home_dir, netrc_passwords};
+use provender_settings::{CliConfig, environment, home_dir, implied_mirror_dirs, netrc_passwords};
 
 use crate::cache::{CacheLimitation, PackageCache};
 use crate::context::fetch_rules::{FetchRules, IgnoredSettings, SentCredentials, SourceKind};
@@ -28,7 +28,7 @@ use crate::module::{
 };
 use crate::provider::{
     NetworkMirrorMethods, PackageSizes, PackageSource, PluginCache, PolicySource,
-    ProviderDownloader, ReleasePolicy, SignaturePolicy, UnlockedEntryPolicy,
+    ProviderDownloader, ReleasePolicy, SignaturePolicy,
 };
 use crate::report::Reporter;
 
@@ -103,6 +103,7 @@ impl RunContext<'_> {
         let discovery =
             self.discovery(sources.tool, &http, &sources.config, Credentials::default());
 
+        let listing = ListingClient::new(&sources.http, &sources.discovery, sources.retry);
         Ok(Clients {
             source: Box::new(PolicySource::new(
                 providers,
@@ -117,7 +118,7 @@ impl RunContext<'_> {
                 policy,
                 ..self.module_resolver(sources, modules)
             },
-            listing: self.is_online().then(|| sources.listing()),
+            listing: self.is_online().then_some(listing),
             http: if omits_netrc { sources.http.without_netrc() } else { sources.http.clone() },
             package_retry: RetryPolicy::for_packages(&self.settings.retry),
             expired_keys: self.expired_keys(sources.tool),
@@ -199,7 +200,10 @@ impl RunContext<'_> {
             uncataloged: UncatalogedModules::Fail,
             is_behind_mirror: sources.is_behind_mirror(),
             cache_limitation: sources.cache_limitation,
-            registry: sources.module_registry(),
+            registry: (!sources.is_offline).then(|| {
+                let discovery = Arc::clone(&sources.discovery);
+                ModuleRegistryClient::new(sources.http.clone(), discovery, sources.retry)
+            }),
             downloader: ModuleDownloader {
                 http: self.is_online().then(|| sources.http.clone()),
                 oci: self.is_online().then(|| sources.remote.registry(&sources.http)),
@@ -304,7 +308,7 @@ impl RunContext<'_> {
             revocations: self.shared.revocations.clone(),
             file_names: self.settings.file_names,
             expired_keys: self.expired_keys(tool),
-            network_mode: self.settings.network_mode,
+            is_offline: !self.is_online(),
             cache_limitation,
             dir: self.dir.clone(),
             backend_host: self.backend_host.clone(),
@@ -312,7 +316,11 @@ impl RunContext<'_> {
             mirrors: Arc::clone(&self.shared.mirrors),
             checkout: self.settings.checkout.clone(),
             plugin_dirs: plugin_dirs(environment),
-            implied_dirs: PackageSources::implied_dirs(&config, tool, environment, &self.start_dir),
+            implied_dirs: if config.provider_installations.is_empty() {
+                implied_mirror_dirs(tool, environment, &self.start_dir)
+            } else {
+                Vec::new()
+            },
             config,
         })
     }
@@ -339,11 +347,7 @@ impl RunContext<'_> {
     /// The tools' plugin cache, if configured. A relative path starts from `--chdir`, as in the
     /// tools.
     fn plugin_cache(&self, config: &CliConfig, tool: Tool) -> Option<PluginCache> {
-        let unlocked = if config.plugin_cache_may_break_dependency_lock_file {
-            UnlockedEntryPolicy::Accept
-        } else {
-            UnlockedEntryPolicy::Reject
-        };
+        let accepts_unlocked = config.plugin_cache_may_break_dependency_lock_file;
 
         // Removes redundant components, because links will contain the path.
         let dir: PathBuf = self.dir.join(config.plugin_cache_dir.as_ref()?).components().collect();
@@ -356,6 +360,10 @@ impl RunContext<'_> {
             .and_then(Path::parent)
             .unwrap_or(&dir);
 
-        Some(PluginCache::new(ConfinedPath::new(root).join_descendant(&dir), tool, unlocked))
+        Some(PluginCache::new(
+            ConfinedPath::new(root).join_descendant(&dir),
+            tool,
+            accepts_unlocked,
+        ))
     }
 }

@@ -153,13 +153,9 @@ impl<'a> FetchRules<'a> {
     pub fn only_from(mirror: &'a MirrorLocation) -> Self {
         Self {
             sources: SourceChoice::Mirror(mirror),
-            credentials: SentCredentials::All,
             download_purpose: DownloadPurpose::LocalUse,
             ignored_settings: IgnoredSettings::MinAge,
-            obeys_direct: false,
-            follows_network_mirror: false,
-            works_from_cache: false,
-            allows_missing_mirror: false,
+            ..Self::MIRROR
         }
     }
 

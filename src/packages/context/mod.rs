@@ -39,4 +39,4 @@ pub use package_sources::{MirrorSourceFactory, PackageSources, Sources};
 pub use project_search::discover_project_files;
 pub use remote_access::RemoteAccess;
 pub use run_context::{Console, RunContext};
-pub use settings::{NetworkMode, parse_platforms};
+pub use settings::parse_platforms;

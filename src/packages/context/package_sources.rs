@@ -9,27 +9,24 @@ use url::Url;
 
 use provender_foundation::address::{Hostname, ProviderAddr, RepositoryTemplate, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ShellWords, UserDisplay, shell};
+use provender_foundation::fs;
 use provender_foundation::secret::RedactedUrl;
 use provender_protocols::credentials::Credentials;
 use provender_protocols::git::UrlRewrites;
 use provender_protocols::http::{Client, DownloadPurpose, RetryPolicy};
-use provender_protocols::registry::{
-    DiscoveryClient, ListingClient, ModuleRegistryClient, NetworkMirrorClient,
-    ProviderRegistryClient,
-};
+use provender_protocols::registry::{DiscoveryClient, NetworkMirrorClient, ProviderRegistryClient};
 use provender_protocols::signature::{
     ExpiredKeyPolicy, FilenamePolicy, GpgEnforcement, RevokedKeys,
 };
 use provender_settings::{
-    CliConfig, DirectSources, Environment, InstallationMethod, InstallationMethodKind,
-    ProviderInstallation, UntrustedDirs, implied_mirror_dirs,
+    CliConfig, DirectSources, InstallationMethod, InstallationMethodKind, ProviderInstallation,
+    UntrustedDirs,
 };
 
 use crate::cache::CacheLimitation;
 use crate::context::fetch_rules::SourceKind;
 use crate::context::mirror_location::MirrorLocation;
 use crate::context::remote_access::RemoteAccess;
-use crate::context::settings::NetworkMode;
 use crate::module::ModuleMirror;
 use crate::provider::{
     AcceptedLayouts, AliasSource, ChainedSource, HashTrust, NetworkMirrorMethods,
@@ -79,7 +76,7 @@ pub struct PackageSources {
     pub expired_keys: ExpiredKeyPolicy,
     pub file_names: FilenamePolicy,
     pub revocations: RevokedKeys,
-    pub network_mode: NetworkMode,
+    pub is_offline: bool,
     /// Why the cache cannot replace the network. Only set for `--offline`.
     pub cache_limitation: Option<CacheLimitation>,
     /// Base of the relative paths in installation methods: the directory of the root module.
@@ -87,6 +84,7 @@ pub struct PackageSources {
     /// The host that `localterraform.com` stands for. Installation methods see the alias, as in the
     /// tools.
     pub(super) backend_host: Option<Hostname>,
+    /// The implied local mirrors. Empty if installation methods are configured.
     pub(crate) implied_dirs: Vec<PathBuf>,
     /// The directories of `-plugin-dir`, or the name of the variable that cannot be parsed.
     pub(crate) plugin_dirs: Result<Vec<PathBuf>, &'static str>,
@@ -96,20 +94,6 @@ pub struct PackageSources {
 }
 
 impl PackageSources {
-    /// The implied local mirrors. Empty if installation methods are configured.
-    pub(crate) fn implied_dirs(
-        config: &CliConfig,
-        tool: Tool,
-        environment: &Environment,
-        working_dir: &Path,
-    ) -> Vec<PathBuf> {
-        if config.provider_installations.is_empty() {
-            implied_mirror_dirs(tool, environment, working_dir)
-        } else {
-            Vec::new()
-        }
-    }
-
     /// Builds the sources of this [`SourceKind`]. The providers that `methods` leave to their
     /// registries bypass a mirror.
     ///
@@ -289,20 +273,6 @@ impl PackageSources {
         self.installation().map_or_else(BTreeMap::new, |block| block.dev_overrides.clone())
     }
 
-    /// A client for module registries, unless offline.
-    pub(crate) fn module_registry(&self) -> Option<ModuleRegistryClient> {
-        if self.network_mode == NetworkMode::Offline {
-            return None;
-        }
-
-        let discovery = Arc::clone(&self.discovery);
-        Some(ModuleRegistryClient::new(self.http.clone(), discovery, self.retry))
-    }
-
-    pub(super) fn listing(&self) -> ListingClient {
-        ListingClient::new(&self.http, &self.discovery, self.retry)
-    }
-
     pub(super) fn registries(&self) -> Box<dyn PackageSource> {
         self.registries_with(self.http.clone(), Arc::clone(&self.discovery))
     }
@@ -313,7 +283,7 @@ impl PackageSources {
         http: Client,
         discovery: Arc<DiscoveryClient>,
     ) -> Box<dyn PackageSource> {
-        if self.network_mode == NetworkMode::Offline {
+        if self.is_offline {
             return Box::new(OfflineSource::for_origin(
                 self.tool,
                 self.enforcement,
@@ -344,7 +314,7 @@ impl PackageSources {
 
     /// A source for the network mirror at `url`. When offline, all its queries fail.
     pub fn network_mirror(&self, url: Url, trust: HashTrust) -> Box<dyn PackageSource> {
-        if self.network_mode == NetworkMode::Offline {
+        if self.is_offline {
             return Box::new(OfflineSource::for_network_mirror(self.cache_limitation));
         }
 
@@ -353,7 +323,7 @@ impl PackageSources {
 
     /// Like [`Self::network_mirror`], with the dates and denials in the mirror's catalogs.
     fn network_mirror_with_catalogs(&self, url: &Url, trust: HashTrust) -> Box<dyn PackageSource> {
-        if self.network_mode == NetworkMode::Offline {
+        if self.is_offline {
             return self.network_mirror(url.clone(), trust);
         }
 
@@ -370,7 +340,7 @@ impl PackageSources {
 
     /// A source for the OCI repositories that `template` names. When offline, all its queries fail.
     pub fn oci_mirror(&self, template: &RepositoryTemplate) -> Box<dyn PackageSource> {
-        if self.network_mode == NetworkMode::Offline {
+        if self.is_offline {
             return Box::new(OfflineSource::for_network_mirror(self.cache_limitation));
         }
 
@@ -407,10 +377,11 @@ impl PackageSources {
 
     fn chain_link(&self, method: &InstallationMethod) -> ChainedSource {
         let name = format!("{} ({})", method.kind, method.location);
-        let source: Box<dyn PackageSource> = match &method.kind {
+        let filter = SourceFilter::Patterns(method.clone());
+        let source = match &method.kind {
             InstallationMethodKind::Direct => self.registries(),
             InstallationMethodKind::FilesystemMirror { path } => {
-                self.mirrors.directory(self, self.dir.join(path))
+                return self.dir_link(name, filter, self.dir.join(path));
             }
             InstallationMethodKind::NetworkMirror { url, trust_all_hashes } => {
                 let trust = if *trust_all_hashes { HashTrust::All } else { HashTrust::Matching };
@@ -419,17 +390,13 @@ impl PackageSources {
             InstallationMethodKind::OciMirror { template } => self.oci_mirror(template),
         };
 
-        let trust = if let InstallationMethodKind::FilesystemMirror { path } = &method.kind {
-            self.dir_trust(&self.dir.join(path))
-        } else {
-            SourceTrust::Trusted
-        };
-
-        ChainedSource { name, filter: SourceFilter::Patterns(method.clone()), source, trust }
+        ChainedSource { name, filter, source, trust: SourceTrust::Trusted }
     }
 
-    fn dir_trust(&self, dir: &Path) -> SourceTrust {
-        if self.checkout.contains(dir) { SourceTrust::Checkout } else { SourceTrust::Trusted }
+    fn dir_link(&self, name: String, filter: SourceFilter, dir: PathBuf) -> ChainedSource {
+        let trust =
+            if self.checkout.contains(&dir) { SourceTrust::Checkout } else { SourceTrust::Trusted };
+        ChainedSource { name, filter, source: self.mirrors.directory(self, dir), trust }
     }
 
     /// The sources for the directories of `-plugin-dir`, which replace all installation methods
@@ -437,11 +404,9 @@ impl PackageSources {
     fn plugin_dir_chain(&self, dirs: &[PathBuf]) -> SourceChain {
         const VARIABLES: &str = "`TF_CLI_ARGS` or `TF_CLI_ARGS_init`";
 
-        let link = |dir: &PathBuf| ChainedSource {
-            name: format!("{} in {VARIABLES}", shell::option("-plugin-dir", dir.display())),
-            filter: SourceFilter::PluginDir,
-            source: self.mirrors.directory(self, self.dir.join(dir)),
-            trust: self.dir_trust(&self.dir.join(dir)),
+        let link = |dir: &PathBuf| {
+            let name = format!("{} in {VARIABLES}", shell::option("-plugin-dir", dir.display()));
+            self.dir_link(name, SourceFilter::PluginDir, self.dir.join(dir))
         };
         SourceChain::new(dirs.iter().map(link).collect(), VARIABLES.to_owned())
     }
@@ -449,11 +414,9 @@ impl PackageSources {
     /// Without configured methods: the implied local mirrors, then the registry for providers that
     /// are in none of these mirrors (facts/providers 6.7).
     fn implied_chain(&self) -> SourceChain {
-        let mirror = |dir: &PathBuf| ChainedSource {
-            name: format!("the implied local mirror `{}`", dir.user_display()),
-            filter: SourceFilter::All,
-            source: self.mirrors.directory(self, dir.clone()),
-            trust: self.dir_trust(dir),
+        let mirror = |dir: &PathBuf| {
+            let name = format!("the implied local mirror `{}`", dir.user_display());
+            self.dir_link(name, SourceFilter::All, dir.clone())
         };
         let mut links: Vec<ChainedSource> = self.implied_dirs.iter().map(mirror).collect();
 
@@ -482,11 +445,5 @@ pub(super) fn is_network_mirror_at(method: &InstallationMethod, mirror: &Url) ->
 
 /// Whether two paths lead to the same directory, following links. False if one of them is missing.
 pub(crate) fn is_same_dir(one: &Path, other: &Path) -> bool {
-    match (
-        provender_foundation::fs::canonicalize(one),
-        provender_foundation::fs::canonicalize(other),
-    ) {
-        (Ok(one), Ok(other)) => one == other,
-        (Ok(_) | Err(_), Ok(_) | Err(_)) => false,
-    }
+    fs::canonicalize(one).is_ok_and(|one| fs::canonicalize(other).is_ok_and(|other| one == other))
 }

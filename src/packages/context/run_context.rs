@@ -25,7 +25,7 @@ use crate::context::mirror_location::MirrorLocation;
 use crate::context::options::{RunOptions, not_a_directory};
 use crate::context::package_sources::MirrorSourceFactory;
 use crate::context::remote_access::RemoteAccess;
-use crate::context::settings::{NetworkMode, Settings};
+use crate::context::settings::Settings;
 use crate::context::temp_dir::TempLocation;
 use crate::provider::ReleasePolicy;
 use crate::report::Reporter;
@@ -368,7 +368,7 @@ impl<'e> RunContext<'e> {
 
     /// Whether the run may use the network, which `--offline` forbids.
     pub fn is_online(&self) -> bool {
-        self.settings.network_mode == NetworkMode::Online
+        !self.settings.is_offline
     }
 
     /// The directory in which to create private temporary directories.

@@ -25,14 +25,6 @@ const DEFAULT_JOBS: usize = 24;
 /// The upper limit for `--jobs`. More jobs would only exhaust the limit on open files.
 const MAX_JOBS: usize = 1000;
 
-/// Whether a run may use the network.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum NetworkMode {
-    Online,
-    /// Set by `--offline`.
-    Offline,
-}
-
 /// A mirror that `PROVENDER_MIRROR` or a project file names.
 pub(super) struct ConfiguredMirror {
     pub(super) location: MirrorLocation,
@@ -77,6 +69,7 @@ impl SourceOption {
 /// The options, environment variables and project files of a run, resolved in that order of
 /// precedence. `RunContext::new` creates the settings, and they never change.
 #[derive(Clone)]
+#[expect(clippy::struct_excessive_bools, reason = "each is a setting of its own")]
 pub struct Settings {
     pub working_dir: PathBuf,
     pub checkout: UntrustedDirs,
@@ -118,7 +111,7 @@ pub struct Settings {
     pub jobs: usize,
     /// `--jobs`, if given.
     pub explicit_jobs: Option<usize>,
-    pub(super) network_mode: NetworkMode,
+    pub(super) is_offline: bool,
     pub retry: RetrySettings,
     pub(super) ca_files: Vec<PathBuf>,
     pub(super) client_identity: Option<ClientIdentity>,
@@ -177,11 +170,7 @@ impl Settings {
             expired_keys: options.expired_keys,
             jobs: options.jobs.map_or(DEFAULT_JOBS, |jobs| jobs.get().min(MAX_JOBS)),
             explicit_jobs: options.jobs.map(NonZeroUsize::get),
-            network_mode: if options.is_offline {
-                NetworkMode::Offline
-            } else {
-                NetworkMode::Online
-            },
+            is_offline: options.is_offline,
             retry: RetrySettings::from_environment(environment),
             ca_files: options.ca_files.iter().map(|file| dir.join(file)).collect(),
             client_identity: client_identity(options, dir),

@@ -15,6 +15,7 @@ use crate::module::install::manifest_format::ModulesManifest;
 use crate::module::lock::entries::{
     find_counterpart_entry, find_entry_of_source, find_lock_entry, pins_package,
 };
+use crate::report::{Action, ModuleOutcome};
 
 /// A module call whose package has to be fetched.
 pub struct ModuleJob {
@@ -94,6 +95,14 @@ impl ModuleJob {
     /// The version of the [`Self::previous`] entry.
     pub(crate) fn previous_version(&self) -> Option<&ModuleVersion> {
         self.previous.as_ref()?.version.as_ref()
+    }
+
+    /// The outcome of the call. Names the previous version if another one is selected.
+    pub(crate) fn outcome(&self, action: Action) -> ModuleOutcome {
+        let version = self.version.as_ref();
+        let previous = self.previous_version().filter(|previous| Some(*previous) != version);
+        let previous = previous.map(ToString::to_string);
+        ModuleOutcome { previous, ..ModuleOutcome::for_call(&self.call, version, action) }
     }
 
     /// The lock entry, if it identifies a package.

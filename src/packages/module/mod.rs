@@ -25,7 +25,7 @@ pub use download::{
     verify_checksum,
 };
 pub use error::ModuleInstallError;
-pub use fetch::cached_fetcher::{CachedModuleFetcher, FetchedModulePackage};
+pub use fetch::cached_fetcher::{CachedModuleFetcher, FetchedModulePackage, check_current_package};
 pub use fetch::package_source::ModulePackageSource;
 pub use fetch::scratch_dir::ScratchDir;
 pub use install::by_address::{InstallModuleRequest, copy_module, install_module};
@@ -46,16 +46,15 @@ pub use lock::entries::{
 };
 pub use lock::mismatch::{ModuleMismatch, describe_identity, relock_command};
 pub use lock::verify::{
-    UnverifiedModule, check_current_package, check_directory, check_downloaded, check_files,
-    is_locked_package,
+    UnverifiedModule, check_directory, check_downloaded, check_files, is_locked_package,
 };
 pub use mirror::{CatalogSource, MirroredRelease, ModuleMirror, TagStatuses, UncatalogedModules};
 pub use resolve::admission::{tags_after_ref, tags_of_commit};
 pub use resolve::location::FetchedRelease;
 pub use resolve::releases::{OfflineVersions, VersionListingMirror};
-pub use resolve::resolver::ModuleResolver;
 pub(crate) use resolve::resolver::ModuleVersionCache;
+pub use resolve::resolver::{ModuleResolver, RefsCache};
 pub use resolve::selection::prerelease_syntax;
-pub use resolve::tags::{GitModule, RefsCache};
+pub use resolve::tags::GitModule;
 pub use resolve::versions::{list_module_versions, list_tags, module_versions_error};
 pub use visitor::{ModuleVisitor, VisitDriver, fetch_each, visit_modules};

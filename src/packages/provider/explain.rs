@@ -118,11 +118,11 @@ pub async fn explain(chain: &SourceChain, request: &ExplainRequest) -> SourceExp
 }
 
 async fn explain_method(chained: &ChainedSource, addr: &ProviderAddr) -> ExplainedMethod {
-    let decision = chained.filter.evaluate(addr).await;
+    let (is_applicable, reason) = chained.filter.evaluate(addr).await;
     let mut method = ExplainedMethod {
         name: chained.name.clone(),
-        is_applicable: decision.is_served,
-        reason: decision.reason,
+        is_applicable,
+        reason,
         version_count: None,
         failure: None,
         package_location: None,

@@ -22,33 +22,31 @@ pub use error::PackageError;
 pub use explain::{
     ExplainRequest, ExplainedHost, ExplainedMethod, SourceExplanation, explain, explain_host,
 };
-pub use fetch::cached_fetcher::{
-    CachedProviderFetcher, FetchedProviderPackage, tolerate_cache_error, warn_cache_unusable,
-};
+pub use fetch::cached_fetcher::{CachedProviderFetcher, FetchedProviderPackage};
 pub use fetch::downloader::{
     PackageSizes, ProviderDownloader, SignaturePolicy, VerifiedDownload, claim_download_file,
-    open_download_file,
+    open_download_file, tolerate_cache_error, warn_cache_unusable,
 };
 pub use fetch::scheduler::{PreparedWork, WorkerSlot, run_largest_first, run_unsized};
 pub use fetch::signer_files::{add_signers, today};
 pub use fetch::streaming_unpack::UnpackMode;
-pub use install::plugin_cache::{PluginCache, PluginCacheLock, StagedEntry, UnlockedEntryPolicy};
+pub use install::plugin_cache::{PluginCache, PluginCacheLock, StagedEntry};
 pub use install::providers_dir::{HardLinks, HardlinkPool, ProvidersDir, StagedPackage};
 pub use locked_hashes::{LockMode, LockedHashes, has_checksums};
-pub use select::release_policy::ReleasePolicy;
-pub use select::requirement::{ProviderRequirement, RequirementKind, VersionLimit};
+pub(crate) use select::release_policy::with_min_age_hint;
+pub use select::release_policy::{ReleaseDate, ReleasePolicy};
+pub use select::requirement::{ProviderRequirement, RequirementKind, VersionChoice, VersionLimit};
 pub use select::resolution::{PlatformChoice, Resolution, RetainedVersions, SkipReason, resolve};
-pub(crate) use select::version_selection::with_min_age_hint;
 pub use select::version_selection::{
-    Eligibility, VersionCandidates, VersionChoice, VersionSelection, select_latest, versions_error,
+    Eligibility, VersionCandidates, VersionSelection, select_latest, versions_error,
 };
 pub use select::versions::{list_versions, report_registry_warnings};
 pub use source::{
     AcceptedLayouts, ChainedSource, DownloadUrl, ExpectedChecksums, FilesystemMirrorSource,
     HashTrust, MirrorUse, NetworkMirrorSource, OfflineSource, OriginPolicy, OriginSource,
-    PackageLocation, PackageMeta, PackageSource, ReleaseChecksums, ReleaseDate, SourceChain,
-    SourceError, SourceFilter, SourceTrust, StoredArchive, Supplier, add_to_mirror_hint,
-    attribute_to_mirror, find_packages, restore_hint,
+    PackageLocation, PackageMeta, PackageSource, ReleaseChecksums, SourceChain, SourceError,
+    SourceFilter, SourceTrust, StoredArchive, Supplier, add_to_mirror_hint, attribute_to_mirror,
+    restore_hint,
 };
 pub(crate) use source::{
     AliasSource, NetworkMirrorMethods, OciMirrorSource, PolicySource, RoutingSource,

@@ -3,12 +3,13 @@
 
 use std::path::{Path, PathBuf};
 
+use schemars::JsonSchema;
+use serde::{Serialize, Serializer};
+
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
 use provender_foundation::diagnostic::{ErrorKind, Hint, LockSuggestion, Suggestion, hint, shell};
 use provender_foundation::version::Version;
-use schemars::JsonSchema;
 
-use crate::report::document::FindingRow;
 use crate::report::reasons::update_locks_hint;
 
 /// One problem that `verify` found.
@@ -384,6 +385,45 @@ impl Finding {
             version: self.subject.version.clone()?,
             platform: self.subject.platform.clone()?,
         })
+    }
+}
+
+#[derive(Serialize, JsonSchema)]
+struct FindingRow<'f> {
+    kind: &'static str,
+    address: Option<String>,
+    version: Option<String>,
+    platform: Option<String>,
+    /// The call of a module, whose source is the `address`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    key: Option<String>,
+    path: Option<String>,
+    got: Option<&'f str>,
+    expected: Option<&'f str>,
+    explanation: Option<&'f str>,
+    /// Whether `--fix` has repaired it.
+    fixed: bool,
+    /// Only with several lock files.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    root: Option<String>,
+}
+
+impl Serialize for Finding {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let row = FindingRow {
+            kind: self.kind.name(),
+            address: self.subject.address(),
+            version: self.subject.version_text(),
+            platform: self.subject.platform.as_ref().map(ToString::to_string),
+            key: self.subject.module_key().cloned(),
+            path: self.path.as_ref().map(|path| path.to_string_lossy().into_owned()),
+            got: self.actual.as_deref(),
+            expected: self.expected.as_deref(),
+            explanation: self.explanation.as_deref(),
+            fixed: self.fixed,
+            root: self.lock_name.clone(),
+        };
+        row.serialize(serializer)
     }
 }
 

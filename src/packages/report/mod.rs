@@ -1,29 +1,28 @@
 //! The progress and the results of a run, independent of how they are displayed.
 //!
 //! `reporter` receives progress events, and labels log lines. `outcome` and `module_outcome` hold the
-//! result for each package. `finding` and `verification` hold the results of `verify`. `document`
-//! serializes them all, and `format` words counts, sizes and revisions.
+//! result for each package, and `summary` that of a command. `finding` and `verification` hold the
+//! results of `verify`, and `format` words counts, sizes and revisions.
 
-mod document;
 mod finding;
 mod format;
 mod module_outcome;
 mod outcome;
 mod reasons;
 mod reporter;
+mod summary;
 mod verification;
 
 use provender_configuration::RootModule;
 
-pub use document::{ErrorRow, PackageRow, SummaryDocument, Totals};
 pub use finding::{Finding, FindingKind, FindingSubject, Fixability, ModuleSubject};
 pub use format::{
     compared_revisions, format_bytes, format_names, git_ref, git_revision, pluralize,
 };
 pub use module_outcome::ModuleOutcome;
 pub use outcome::{
-    Action, MatchedReleases, PackageOutcome, PolicyDecision, PolicyOutcome, Releases, Summary,
-    deny_hint, is_broken_release, package_error,
+    Action, MatchedReleases, PackageOutcome, PolicyDecision, PolicyOutcome, Releases, deny_hint,
+    is_broken_release, package_error,
 };
 pub(crate) use reasons::{attribute_to_host, attribute_to_registry};
 pub use reasons::{
@@ -34,6 +33,7 @@ pub use reporter::{
     PackageStage, Reporter, SilentReporter, WarningMode, labelled_span, package_span,
     provider_span, release_span,
 };
+pub use summary::{ErrorRow, PackageRow, Summary, SummaryDocument, Totals};
 pub use verification::{CheckedDetails, CheckedPackage, FixState, VerifiedAgainst, VerifyReport};
 
 /// Whether a command writes its changes or only reports them.

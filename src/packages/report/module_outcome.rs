@@ -8,7 +8,6 @@ use provender_foundation::hash::{CommitId, PackageIdentity};
 use provender_foundation::version::ModuleVersion;
 use provender_protocols::git::parse_pinned_commit;
 
-use crate::module::ModuleJob;
 use crate::report::finding::{FindingSubject, ModuleSubject};
 use crate::report::format::{compared_revisions, git_revision};
 use crate::report::outcome::Action;
@@ -69,17 +68,6 @@ impl ModuleOutcome {
     ) -> Self {
         let is_pinned = names_commit(&call.source);
         Self { is_pinned, ..Self::new(&*call.key, call.source.redacted(), version, action) }
-    }
-
-    /// The outcome of the call of `job`. Names the previous version if the job has selected another.
-    pub(crate) fn for_job(job: &ModuleJob, action: Action) -> Self {
-        let version = job.version.as_ref();
-        let previous = job.previous_version().filter(|previous| Some(*previous) != version);
-
-        Self {
-            previous: previous.map(ToString::to_string),
-            ..Self::for_call(&job.call, version, action)
-        }
     }
 
     /// The outcome of an entry in the module lock.

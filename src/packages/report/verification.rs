@@ -2,19 +2,21 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use schemars::JsonSchema;
+use serde::{Serialize, Serializer};
+
 use provender_foundation::address::{PackageId, ProviderAddr};
 use provender_foundation::diagnostic::{
     Diagnostic, ErrorKind, Hint, LockSuggestion, ReasonDetail, Suggestion, hint,
 };
 use provender_foundation::version::Version;
 use provender_protocols::signature::Verdict;
-use schemars::JsonSchema;
 
-use crate::report::document::VerifyDocument;
 use crate::report::finding::{Finding, FindingKind, Fixability};
 use crate::report::format::pluralize;
-use crate::report::outcome::{Action, PackageOutcome, Summary};
+use crate::report::outcome::{Action, PackageOutcome};
 use crate::report::reasons::{module_fact, outdated_lock_error, update_locks_hint};
+use crate::report::summary::Summary;
 
 /// The checked packages and the findings of one `verify` run.
 #[derive(Debug, Default, JsonSchema)]
@@ -96,10 +98,7 @@ impl VerifyReport {
         Self {
             summary: Summary { packages, failures, ..Summary::default() },
             findings,
-            fix_state: FixState::default(),
-            verified_against: VerifiedAgainst::default(),
-            is_recursive: false,
-            has_nothing_installed: false,
+            ..Self::default()
         }
     }
 
@@ -298,4 +297,17 @@ fn hint_for(finding: &Finding, fix_state: FixState) -> Option<Hint> {
     }
 
     finding.hint.clone().or_else(|| finding.kind.hint(&finding.subject))
+}
+
+#[derive(Serialize, JsonSchema)]
+struct VerifyDocument<'r> {
+    #[serde(flatten)]
+    summary: &'r Summary,
+    findings: &'r [Finding],
+}
+
+impl Serialize for VerifyReport {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        VerifyDocument { summary: &self.summary, findings: &self.findings }.serialize(serializer)
+    }
 }

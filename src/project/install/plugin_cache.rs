@@ -10,7 +10,7 @@ use provender_foundation::task::{poll_until_ready, run_blocking, run_cpu_bound};
 use provender_packages::cache::{CacheError, PackageCache};
 use provender_packages::provider::{
     FetchedProviderPackage, LockedHashes, PackageError, PluginCache, PluginCacheLock,
-    ProviderDownloader, ProvidersDir, UnlockedEntryPolicy, warn_cache_unusable,
+    ProviderDownloader, ProvidersDir, warn_cache_unusable,
 };
 use provender_packages::report::WriteMode;
 use provender_protocols::signature::Verdict;
@@ -130,7 +130,7 @@ enum AcceptedHashes {
 impl AcceptedHashes {
     fn for_locked_hashes(locked_hashes: LockedHashes<'_>, cache: &PluginCache) -> Option<Self> {
         let is_known = |hash: &PackageHash| hash.scheme() != HashScheme::Other;
-        let accepts_any = cache.unlocked_policy() == UnlockedEntryPolicy::Accept;
+        let accepts_any = cache.accepts_unlocked;
 
         match locked_hashes {
             LockedHashes::Locked(locked) | LockedHashes::Required(locked)

@@ -20,10 +20,7 @@ pub(super) fn expand_strictly(text: &str, environment: &Environment) -> Result<S
         })
     });
 
-    match unset {
-        Some(name) => Err(name),
-        None => Ok(expanded),
-    }
+    unset.map_or(Ok(expanded), Err)
 }
 
 fn replace_references<'v>(text: &str, mut lookup: impl FnMut(&str) -> &'v str) -> String {

@@ -12,10 +12,9 @@ use crate::cli_config::decode::{
     type_error, type_mismatch_message,
 };
 use crate::cli_config::installation::ProviderInstallation;
-use crate::cli_config::oci_reader::OciBlock;
 use crate::cli_config::setting::{
-    CredentialsEntry, HelperSetting, HostServices, ServiceValue, SettingLocation, TofuSetting,
-    UnsupportedSetting,
+    CredentialsEntry, HelperSetting, HostServices, OciBlock, ServiceValue, SettingLocation,
+    TofuSetting, UnsupportedSetting,
 };
 use crate::cli_config::warning::{CliConfigProblem, CliConfigWarning};
 use crate::environment::Environment;
@@ -107,21 +106,13 @@ impl Reader<'_> {
                 });
                 Ok(())
             }
+            (name, _) if IGNORED_SETTINGS.contains(&name) => Ok(()),
             (_, _) => {
-                self.warn_unknown(&name, item);
+                let name = item.keys[0].text.clone();
+                self.warn(item.position(), CliConfigProblem::UnknownSetting { name });
                 Ok(())
             }
         }
-    }
-
-    /// Warns about an unknown top-level name, unless it is obsolete or belongs to the other tool.
-    fn warn_unknown(&mut self, name: &str, item: &Item) {
-        if IGNORED_SETTINGS.contains(&name) {
-            return;
-        }
-
-        let name = item.keys[0].text.clone();
-        self.warn(item.position(), CliConfigProblem::UnknownSetting { name });
     }
 
     pub(super) fn warn(&mut self, position: Position, problem: impl Into<CliConfigProblem>) {
@@ -151,10 +142,8 @@ impl Reader<'_> {
             );
         };
 
-        self.settings.plugin_cache_dir = None;
-        if !path.is_empty() {
-            self.settings.plugin_cache_dir = Some((path.to_owned(), item.position()));
-        }
+        self.settings.plugin_cache_dir =
+            (!path.is_empty()).then(|| (path.to_owned(), item.position()));
         Ok(())
     }
 
@@ -178,8 +167,9 @@ impl Reader<'_> {
                 let location = self.location(block.position);
                 let earlier = self.settings.credentials.remove(&host).and_then(|entry| entry.token);
                 let token = match token {
-                    Member::Absent => earlier,
-                    Member::Present(token) => token,
+                    None => earlier,
+                    Some(ValueKind::String(text)) => Some(Secret::new(text.clone())),
+                    Some(_) => None,
                 };
                 self.settings.credentials.insert(host, CredentialsEntry { token, location });
             }
@@ -224,13 +214,10 @@ fn read_services(body: &Body) -> Result<BTreeMap<String, ServiceValue>, TypeErro
         services.clear();
         for object in objects(&item.value, "`services`")? {
             for service in &object.items {
-                let value = match &service.value.kind {
-                    ValueKind::String(text) => ServiceValue::Url(text.clone()),
-                    ValueKind::Null
-                    | ValueKind::Bool(_)
-                    | ValueKind::Number(_)
-                    | ValueKind::List(_)
-                    | ValueKind::Object(_) => ServiceValue::Other(service.value.clone()),
+                let value = if let ValueKind::String(text) = &service.value.kind {
+                    ServiceValue::Url(text.clone())
+                } else {
+                    ServiceValue::Other(service.value.clone())
                 };
                 services.insert(service.keys[0].text.clone(), value);
             }
@@ -240,16 +227,10 @@ fn read_services(body: &Body) -> Result<BTreeMap<String, ServiceValue>, TypeErro
     Ok(services)
 }
 
-/// A member that may be absent, which differs from being present without a usable value.
-enum Member<T> {
-    Absent,
-    Present(T),
-}
-
 /// The `token` of a credentials block. Other members are ignored, except that an object among them
 /// is an error, because it crashes the tools (facts/login 4.3).
-fn read_token(body: &Body) -> Result<Member<Option<Secret>>, TypeError> {
-    let mut token = Member::Absent;
+fn read_token(body: &Body) -> Result<Option<&ValueKind>, TypeError> {
+    let mut token = None;
     for item in &body.items {
         if item.keys.len() > 1 || contains_object(&item.value) {
             return shape_error(
@@ -259,14 +240,7 @@ fn read_token(body: &Body) -> Result<Member<Option<Secret>>, TypeError> {
         }
 
         if item.keys[0].text == "token" {
-            token = Member::Present(match &item.value.kind {
-                ValueKind::String(text) => Some(Secret::new(text.clone())),
-                ValueKind::Null
-                | ValueKind::Bool(_)
-                | ValueKind::Number(_)
-                | ValueKind::List(_)
-                | ValueKind::Object(_) => None,
-            });
+            token = Some(&item.value.kind);
         }
     }
 
@@ -274,11 +248,8 @@ fn read_token(body: &Body) -> Result<Member<Option<Secret>>, TypeError> {
 }
 
 fn contains_object(value: &Value) -> bool {
-    match &value.kind {
-        ValueKind::Object(_) => true,
-        ValueKind::List(values) => values.iter().any(contains_object),
-        ValueKind::Null | ValueKind::Bool(_) | ValueKind::Number(_) | ValueKind::String(_) => false,
-    }
+    value.kind.as_object().is_some()
+        || value.kind.as_list().is_some_and(|values| values.iter().any(contains_object))
 }
 
 fn read_helper_args(body: &Body) -> Result<Vec<String>, TypeError> {
@@ -292,16 +263,11 @@ fn read_helper_args(body: &Body) -> Result<Vec<String>, TypeError> {
             return type_error(item.value.position, message);
         };
 
-        arguments = values
-            .iter()
-            .map(|value| match as_string(value) {
-                Some(text) => Ok(text.to_owned()),
-                None => type_error(
-                    value.position,
-                    type_mismatch_message("args", "a list of strings", value),
-                ),
-            })
-            .collect::<Result<_, _>>()?;
+        if let Some(value) = values.iter().find(|value| as_string(value).is_none()) {
+            let message = type_mismatch_message("args", "a list of strings", value);
+            return type_error(value.position, message);
+        }
+        arguments = values.iter().filter_map(as_string).map(str::to_owned).collect();
     }
 
     Ok(arguments)

@@ -60,61 +60,30 @@ pub enum InstallationMethodKind {
     },
 }
 
-/// Why a method does or does not serve a provider.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum MatchReason<'m> {
-    NoPatterns,
-    /// This `include` pattern matches, and no `exclude` pattern does.
-    Included(&'m ProviderPattern),
-    /// There is no `include`, and no `exclude` pattern matches.
-    NotExcluded,
-    /// This `exclude` pattern matches.
-    Excluded(&'m ProviderPattern),
-    /// There is an `include`, and none of its patterns matches.
-    NotIncluded,
-}
-
 impl InstallationMethod {
-    /// Whether the method serves `addr`, and why.
-    pub fn match_reason(&self, addr: &ProviderAddr) -> MatchReason<'_> {
-        let find_match = |patterns: &'_ [ProviderPattern]| {
-            patterns.iter().position(|pattern| pattern.matches(addr))
-        };
-        match (find_match(&self.exclude), find_match(&self.include)) {
-            (Some(index), _) => MatchReason::Excluded(&self.exclude[index]),
-            (None, Some(index)) => MatchReason::Included(&self.include[index]),
-            (None, None) if !self.include.is_empty() => MatchReason::NotIncluded,
-            (None, None) if self.exclude.is_empty() => MatchReason::NoPatterns,
-            (None, None) => MatchReason::NotExcluded,
-        }
-    }
-
     /// Whether the `include` and `exclude` patterns admit `addr`.
     pub fn serves(&self, addr: &ProviderAddr) -> bool {
-        self.match_reason(addr).is_served()
+        let is_included = self.include.is_empty() || find_match(&self.include, addr).is_some();
+        is_included && find_match(&self.exclude, addr).is_none()
     }
-}
 
-impl MatchReason<'_> {
-    /// Whether the method's `include` and `exclude` patterns let it serve the provider.
-    pub fn is_served(self) -> bool {
-        match self {
-            Self::NoPatterns | Self::Included(_) | Self::NotExcluded => true,
-            Self::Excluded(_) | Self::NotIncluded => false,
+    /// Why the method does or does not serve `addr`, for messages.
+    pub fn match_reason(&self, addr: &ProviderAddr) -> String {
+        match (find_match(&self.exclude, addr), find_match(&self.include, addr)) {
+            (Some(pattern), _) => format!("`exclude` has `{pattern}`"),
+            (None, Some(pattern)) => format!("`include` has `{pattern}`"),
+            _ if !self.include.is_empty() => "`include` has no pattern for it".to_owned(),
+            _ if self.exclude.is_empty() => "it serves every provider".to_owned(),
+            (None, None) => "`exclude` has no pattern for it".to_owned(),
         }
     }
 }
 
-impl fmt::Display for MatchReason<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::NoPatterns => f.write_str("it serves every provider"),
-            Self::Included(pattern) => write!(f, "`include` has `{pattern}`"),
-            Self::NotExcluded => f.write_str("`exclude` has no pattern for it"),
-            Self::Excluded(pattern) => write!(f, "`exclude` has `{pattern}`"),
-            Self::NotIncluded => f.write_str("`include` has no pattern for it"),
-        }
-    }
+fn find_match<'p>(
+    patterns: &'p [ProviderPattern],
+    addr: &ProviderAddr,
+) -> Option<&'p ProviderPattern> {
+    patterns.iter().find(|pattern| pattern.matches(addr))
 }
 
 impl fmt::Display for InstallationMethodKind {

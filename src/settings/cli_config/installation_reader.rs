@@ -10,22 +10,19 @@ use std::path::{Path, PathBuf};
 
 use url::Url;
 
-use provender_foundation::address::{
-    OciNameError, ProviderAddr, ProviderAddrError, ProviderPattern, ProviderPatternError,
-    RepositoryTemplate, Tool,
-};
+use provender_foundation::address::{ProviderAddr, ProviderPattern, RepositoryTemplate, Tool};
 use provender_foundation::diagnostic::Position;
 use provender_foundation::fs::normalize_path;
 use provender_foundation::secret::{RedactedUrl, register_address};
 
-use crate::cli_config::arguments::{BlockArguments, IgnoredSetting};
-use crate::cli_config::decode::{as_string, type_mismatch_message};
+use crate::cli_config::decode::{BlockArguments, IgnoredSetting, as_string, type_mismatch_message};
 use crate::cli_config::env_expansion::expand_strictly;
 use crate::cli_config::file_settings::Reader;
 use crate::cli_config::installation::{
     InstallationMethod, InstallationMethodKind, ProviderInstallation,
 };
 use crate::cli_config::setting::{TofuSetting, UnsupportedSetting};
+use crate::cli_config::warning::InstallationProblem;
 use crate::hcl1::{Body, Dialect, Item, Value};
 
 impl Reader<'_> {
@@ -263,55 +260,6 @@ fn parse_https_url(text: &str) -> Result<Url, InstallationProblem> {
         Some(url) => Err(InstallationProblem::NotHttps { url: RedactedUrl::new(&url).to_string() }),
         None => Err(InstallationProblem::NotHttps { url: text.chars().take(200).collect() }),
     }
-}
-
-/// A mistake in `provider_installation`. Its message says what is ignored because of it.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum InstallationProblem {
-    /// `provider_installation` or one of its methods is written with `=`, or is not an object.
-    #[error("`{0}` must be a block without `=`; it is ignored")]
-    NotABlock(String),
-    #[error("`{0}` does not take a label; the label is ignored")]
-    UnexpectedLabel(String),
-    /// In JSON, if all methods are plain objects, the tools misread them as labels.
-    #[error(
-        "in JSON, each method of `provider_installation` must be a list of objects, e.g. `\"direct\": [{{}}]`; the tools ignore these methods"
-    )]
-    JsonMethodsNotLists,
-    #[error(
-        "the installation method `{0}` is not understood, and is ignored; `provender` knows the stable features of {known}",
-        known = Tool::NEWEST_KNOWN
-    )]
-    UnknownMethod(String),
-    #[error("`filesystem_mirror` needs a `path`; it is ignored")]
-    NoPath,
-    #[error("`network_mirror` needs a `url`; it is ignored")]
-    NoUrl,
-    #[error("`oci_mirror` needs a `repository_template`; it is ignored")]
-    NoTemplate,
-    #[error("only `tofu` and `provender` use `oci_mirror`; `terraform` reports it as an error")]
-    TofuOnly,
-    #[error("{0}; this `oci_mirror` is ignored")]
-    Template(#[from] OciNameError),
-    #[error("`{url}` is not an absolute https URL; this `network_mirror` is ignored")]
-    NotHttps {
-        /// The URL, with secrets masked.
-        url: String,
-    },
-    /// An argument of the wrong type.
-    #[error(transparent)]
-    Type(#[from] IgnoredSetting),
-    #[error("{problem}; this `{method}` is ignored")]
-    Pattern { method: String, problem: ProviderPatternError },
-    #[error("`dev_overrides` must come before all installation methods; it is ignored")]
-    OverridesNotFirst,
-    #[error("`{path}` uses the environment variable `{variable}`, which is not set; it is ignored")]
-    UnsetVariable { path: String, variable: String },
-    #[error("{0}; this entry of `dev_overrides` is ignored")]
-    InvalidOverrideAddress(ProviderAddrError),
-    /// An argument that the tools ignore without a warning.
-    #[error("`{method}` has no argument `{name}`; it is ignored")]
-    UnknownArgument { method: String, name: String },
 }
 
 #[cfg(test)]

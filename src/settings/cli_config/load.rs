@@ -11,16 +11,14 @@ use provender_foundation::fs;
 use crate::cli_config::env_expansion::expand;
 use crate::cli_config::file_settings::{FileSettings, decode_settings};
 use crate::cli_config::installation::ProviderInstallation;
-use crate::cli_config::oci_reader::OciSettings;
-use crate::cli_config::paths::{CliConfigSearch, OsFamily, list_tfrc_files};
+use crate::cli_config::paths::{CliConfigSearch, list_tfrc_files};
 use crate::cli_config::setting::{
-    CredentialsEntry, HelperSetting, HostServices, UnsupportedSetting,
+    CredentialsEntry, HelperSetting, HostServices, OciSettings, UnsupportedSetting,
 };
 use crate::cli_config::tool_dirs::credentials_file;
 use crate::cli_config::warning::{CliConfigProblem, CliConfigWarning};
-use crate::environment::Environment;
-use crate::hcl1::Dialect;
-use crate::{environment, hcl1};
+use crate::environment::{self, Environment};
+use crate::hcl1::{self, Dialect};
 
 /// The CLI configuration of one tool, merged from all files and variables.
 ///
@@ -67,7 +65,7 @@ impl CliConfig {
     /// names in the environment start from `cwd`, the directory before `--chdir`. Never fails:
     /// problems are collected in [`Self::warnings`].
     pub fn load(tool: Tool, environment: &Environment, home: Option<&Path>, cwd: &Path) -> Self {
-        let search = CliConfigSearch { tool, os: OsFamily::current(), environment, home, cwd };
+        let search = CliConfigSearch { cwd, ..CliConfigSearch::new(tool, environment, home) };
         let location = search.locate(Path::exists);
 
         let mut loader = ConfigLoader { tool, environment, config: Self::default() };
@@ -171,22 +169,15 @@ impl<'e> ConfigLoader<'e> {
                 }
                 return;
             }
-            // The tools have no size limit, and also read from a named pipe.
-            Err(error)
-                if matches!(
-                    error.kind(),
-                    io::ErrorKind::FileTooLarge | io::ErrorKind::InvalidInput
-                ) =>
-            {
-                let problem = CliConfigProblem::NotUnderstood { message: error.to_string() };
-                return self.warn(path, None, problem);
-            }
             Err(error) => {
-                return self.warn(
-                    path,
-                    None,
-                    CliConfigProblem::Unreadable { reason: error.to_string() },
-                );
+                let problem = match (error.kind(), error.to_string()) {
+                    // The tools have no size limit, and also read from a named pipe.
+                    (io::ErrorKind::FileTooLarge | io::ErrorKind::InvalidInput, message) => {
+                        CliConfigProblem::NotUnderstood { message }
+                    }
+                    (_, reason) => CliConfigProblem::Unreadable { reason },
+                };
+                return self.warn(path, None, problem);
             }
         };
         self.config.files.push(path.to_owned());
@@ -256,9 +247,7 @@ impl<'e> ConfigLoader<'e> {
         if self.plugin_cache_dir_from_env().is_none() {
             self.warn_if_cache_dir_missing(file, Some(position), &path);
         }
-        if self.config.plugin_cache_dir.is_none() {
-            self.config.plugin_cache_dir = Some(PathBuf::from(path));
-        }
+        self.config.plugin_cache_dir.get_or_insert(PathBuf::from(path));
     }
 
     fn plugin_cache_dir_from_env(&self) -> Option<&'e str> {

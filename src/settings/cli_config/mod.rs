@@ -10,7 +10,6 @@
 //! `paths` finds the files, `file_settings` decodes one, and `load` merges them into [`CliConfig`].
 //! `tool_dirs` has the paths of the credentials file and of credentials helpers.
 
-mod arguments;
 mod decode;
 mod env_expansion;
 mod file_settings;
@@ -24,14 +23,14 @@ mod tool_dirs;
 mod warning;
 
 pub use installation::{InstallationMethod, InstallationMethodKind, ProviderInstallation};
-pub use installation_reader::InstallationProblem;
 pub use load::CliConfig;
-pub use oci_reader::{OciAuthMethod, OciSettings, is_safe_helper_name};
+pub use oci_reader::is_safe_helper_name;
 pub use setting::{
-    CredentialsEntry, HelperSetting, HostServices, ServiceValue, SettingLocation, TofuSetting,
+    CredentialsEntry, HelperSetting, HostServices, OciAuthMethod, OciSettings, ServiceValue,
+    SettingLocation, TofuSetting,
 };
 pub use tool_dirs::{
     HelperInstallDir, credentials_file, helper_dirs, helper_install_dir, tofu_only_config_file,
     tofu_xdg_config_dir,
 };
-pub use warning::{CliConfigProblem, CliConfigWarning};
+pub use warning::{CliConfigProblem, CliConfigWarning, InstallationProblem};

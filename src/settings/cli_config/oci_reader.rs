@@ -3,18 +3,20 @@
 //!
 //! As in `tofu`, a mistake drops only the block or the argument that it is in.
 
-use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use url::Url;
 
 use provender_foundation::diagnostic::Position;
 use provender_foundation::secret::Secret;
 
-use crate::cli_config::arguments::{BlockArguments, IgnoredSetting};
-use crate::cli_config::decode::{LabelledBlock, labelled_blocks, objects};
+use crate::cli_config::decode::{
+    BlockArguments, IgnoredSetting, LabelledBlock, labelled_blocks, objects,
+};
 use crate::cli_config::file_settings::Reader;
-use crate::cli_config::setting::SettingLocation;
+use crate::cli_config::setting::{
+    OciAuthMethod, OciBlock, OciCredentials, OciDefaults, OciSettings, SettingLocation,
+};
 use crate::cli_config::warning::CliConfigWarning;
 use crate::hcl1::{Dialect, Item};
 
@@ -22,13 +24,6 @@ const CREDENTIALS: &str = "oci_credentials";
 const DEFAULTS: &str = "oci_default_credentials";
 const HELPER: &str = "docker_credentials_helper";
 const FILES: &str = "docker_style_config_files";
-
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum OciBlock {
-    /// An `oci_credentials` block with its label.
-    Credentials(String, OciCredentials),
-    Defaults(OciDefaults),
-}
 
 impl OciBlock {
     /// Adds the block to the merged `settings`. Returns a warning if an earlier block wins.
@@ -196,48 +191,6 @@ fn warning(location: SettingLocation, problem: IgnoredSetting) -> CliConfigWarni
         position: Some(location.position),
         problem: problem.into(),
     }
-}
-
-/// The OCI blocks of all files. Of two blocks for the same thing, the first is kept.
-#[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub struct OciSettings {
-    /// `oci_credentials` blocks by label, which is `DOMAIN` or `DOMAIN/PATH`.
-    pub credentials: BTreeMap<String, OciCredentials>,
-    /// The `oci_default_credentials` block.
-    pub defaults: Option<OciDefaults>,
-}
-
-/// An `oci_credentials` block of the CLI configuration (facts/providers 10.9).
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct OciCredentials {
-    pub auth: OciAuthMethod,
-    pub location: SettingLocation,
-}
-
-/// How an `oci_credentials` block authenticates.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum OciAuthMethod {
-    Password {
-        username: String,
-        password: Secret,
-    },
-    Tokens {
-        access: Secret,
-        refresh: Secret,
-    },
-    /// The name of a helper, see [`is_safe_helper_name`].
-    Helper(String),
-}
-
-/// The `oci_default_credentials` block, which says where to look for credentials that no
-/// `oci_credentials` block has (facts/providers 10.9).
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct OciDefaults {
-    /// The files of Docker and similar programs to read. `None` for those at the default paths.
-    pub files: Option<Vec<PathBuf>>,
-    /// The name of the helper for all other registries.
-    pub helper: Option<String>,
-    pub location: SettingLocation,
 }
 
 /// Whether `docker-credential-NAME` can be a program in `PATH`.

@@ -16,12 +16,6 @@ pub(super) enum OsFamily {
     Windows,
 }
 
-impl OsFamily {
-    pub(super) fn current() -> Self {
-        if cfg!(windows) { Self::Windows } else { Self::Unix }
-    }
-}
-
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(super) struct CliConfigPaths {
     /// The main file, or `None` if the home directory is unknown.
@@ -43,14 +37,16 @@ pub(super) struct CliConfigSearch<'s> {
     pub(super) cwd: &'s Path,
 }
 
-impl CliConfigSearch<'_> {
+impl<'s> CliConfigSearch<'s> {
+    /// A search on this system, in which relative names stay relative.
+    pub(super) fn new(tool: Tool, environment: &'s Environment, home: Option<&'s Path>) -> Self {
+        let os = if cfg!(windows) { OsFamily::Windows } else { OsFamily::Unix };
+        Self { tool, os, environment, home, cwd: Path::new("") }
+    }
     /// Finds the files. `exists` checks whether a path exists.
     pub(super) fn locate(&self, exists: impl Fn(&Path) -> bool) -> CliConfigPaths {
-        let explicit = self
-            .environment
-            .non_empty(environment::TF_CLI_CONFIG_FILE)
-            .or_else(|| self.environment.non_empty(environment::TERRAFORM_CONFIG));
-        if let Some(file) = explicit {
+        let variables = [environment::TF_CLI_CONFIG_FILE, environment::TERRAFORM_CONFIG];
+        if let Some((_, file)) = self.environment.first_non_empty(&variables) {
             // Only this file is read, not the configuration directory or the credentials file in
             // it.
             return CliConfigPaths {
@@ -60,36 +56,29 @@ impl CliConfigSearch<'_> {
             };
         }
 
+        let (main_file, directory) = self.default_paths(exists).unzip();
+        CliConfigPaths { main_file, is_explicit: false, directory }
+    }
+
+    /// The main file and the directory, if no variable selects a file; `None` if the home directory
+    /// is unknown.
+    pub(super) fn default_paths(
+        &self,
+        exists: impl Fn(&Path) -> bool,
+    ) -> Option<(PathBuf, PathBuf)> {
+        let home = self.environment.non_empty(environment::HOME).map(Path::new).or(self.home);
         match (self.os, self.tool) {
-            (OsFamily::Unix, Tool::Terraform) => self.unix_terraform(),
-            (OsFamily::Unix, Tool::Tofu) => self.unix_tofu(exists),
-            (OsFamily::Windows, tool) => self.windows(tool, exists),
-        }
-    }
-
-    fn home(&self) -> Option<PathBuf> {
-        let home = self.environment.non_empty(environment::HOME).map(Path::new).or(self.home)?;
-        Some(home.to_owned())
-    }
-
-    fn unix_terraform(&self) -> CliConfigPaths {
-        let Some(home) = self.home() else {
-            return CliConfigPaths::default();
-        };
-        CliConfigPaths {
-            main_file: Some(home.join(".terraformrc")),
-            is_explicit: false,
-            directory: Some(home.join(".terraform.d")),
+            (OsFamily::Unix, Tool::Terraform) => {
+                home.map(|home| (home.join(".terraformrc"), home.join(".terraform.d")))
+            }
+            (OsFamily::Unix, Tool::Tofu) => Some(self.unix_tofu(home?, exists)),
+            (OsFamily::Windows, _) => self.windows(exists),
         }
     }
 
     /// A file in the home directory takes precedence over the XDG one, and an existing
     /// `~/.terraform.d` over the XDG directory.
-    fn unix_tofu(&self, exists: impl Fn(&Path) -> bool) -> CliConfigPaths {
-        let Some(home) = self.home() else {
-            return CliConfigPaths::default();
-        };
-
+    fn unix_tofu(&self, home: &Path, exists: impl Fn(&Path) -> bool) -> (PathBuf, PathBuf) {
         let xdg = self.environment.non_empty(environment::XDG_CONFIG_HOME);
         let xdg = xdg.map(|directory| Path::new(directory).join("opentofu"));
 
@@ -107,30 +96,25 @@ impl CliConfigSearch<'_> {
             Some(xdg) if !exists(&home_config_dir) => xdg,
             _ => home_config_dir,
         };
-
-        CliConfigPaths { main_file: Some(main), is_explicit: false, directory: Some(directory) }
+        (main, directory)
     }
 
     /// The tools ask the system for the roaming data directory, which is also in `APPDATA`.
-    fn windows(&self, tool: Tool, exists: impl Fn(&Path) -> bool) -> CliConfigPaths {
+    fn windows(&self, exists: impl Fn(&Path) -> bool) -> Option<(PathBuf, PathBuf)> {
         let data = match self.environment.non_empty(environment::APPDATA) {
-            Some(data) => Some(PathBuf::from(data)),
-            None => self.home.map(|home| home.join("AppData").join("Roaming")),
-        };
-        let Some(data) = data else {
-            return CliConfigPaths::default();
+            Some(data) => PathBuf::from(data),
+            None => self.home?.join("AppData").join("Roaming"),
         };
 
         let terraform_file = data.join("terraform.rc");
         let tofu_file = data.join("tofu.rc");
-        let main = match tool {
+        let main = match self.tool {
             Tool::Terraform => terraform_file,
             Tool::Tofu if !exists(&tofu_file) && exists(&terraform_file) => terraform_file,
             Tool::Tofu => tofu_file,
         };
 
-        let directory = data.join("terraform.d");
-        CliConfigPaths { main_file: Some(main), is_explicit: false, directory: Some(directory) }
+        Some((main, data.join("terraform.d")))
     }
 }
 

@@ -4,25 +4,16 @@ use std::path::{Path, PathBuf};
 
 use provender_foundation::address::{Platform, Tool};
 
-use crate::cli_config::paths::{CliConfigSearch, OsFamily, list_tfrc_files};
-use crate::environment;
-use crate::environment::Environment;
+use crate::cli_config::paths::{CliConfigSearch, list_tfrc_files};
+use crate::environment::{self, Environment};
 
 /// The credentials file in the tool's configuration directory.
 const CREDENTIALS_FILE: &str = "credentials.tfrc.json";
 
 /// The configuration file that `tofu` reads and `terraform` does not, if it exists.
 pub fn tofu_only_config_file(environment: &Environment, home: Option<&Path>) -> Option<PathBuf> {
-    let config_file = |tool| {
-        let search = CliConfigSearch {
-            tool,
-            os: OsFamily::current(),
-            environment,
-            home,
-            cwd: Path::new(""),
-        };
-        search.locate(Path::exists).main_file
-    };
+    let config_file =
+        |tool| CliConfigSearch::new(tool, environment, home).locate(Path::exists).main_file;
 
     let file = config_file(Tool::Tofu)?;
     (config_file(Tool::Terraform).as_ref() != Some(&file) && file.is_file()).then_some(file)
@@ -31,19 +22,9 @@ pub fn tofu_only_config_file(environment: &Environment, home: Option<&Path>) -> 
 /// The tool's configuration directory. Variables that select another configuration file are
 /// ignored, because `login` writes to this directory anyway.
 fn config_dir(tool: Tool, environment: &Environment, home: Option<&Path>) -> Option<PathBuf> {
-    let others = environment
-        .clone()
-        .with(environment::TF_CLI_CONFIG_FILE, "")
-        .with(environment::TERRAFORM_CONFIG, "");
-
-    let search = CliConfigSearch {
-        tool,
-        os: OsFamily::current(),
-        environment: &others,
-        home,
-        cwd: Path::new(""),
-    };
-    search.locate(Path::exists).directory
+    let (_, directory) =
+        CliConfigSearch::new(tool, environment, home).default_paths(Path::exists)?;
+    Some(directory)
 }
 
 /// The path of the tool's credentials file, which may not exist. `None` if the home directory is
@@ -105,10 +86,7 @@ pub fn helper_install_dir(
 /// `terraform` looks in its configuration directory. `tofu` looks in `~/.terraform.d` and then in
 /// its data directory, but not in its configuration directory.
 pub fn helper_dirs(tool: Tool, environment: &Environment, home: Option<&Path>) -> Vec<PathBuf> {
-    let mut bases: Vec<PathBuf> = match tool {
-        Tool::Terraform => config_dir(tool, environment, home).into_iter().collect(),
-        Tool::Tofu => config_dir(Tool::Terraform, environment, home).into_iter().collect(),
-    };
+    let mut bases = Vec::from_iter(config_dir(Tool::Terraform, environment, home));
     let data = environment.non_empty(environment::XDG_DATA_HOME);
     if tool == Tool::Tofu && !cfg!(windows) {
         bases.extend(data.map(|data| Path::new(data).join("opentofu")));

@@ -1,6 +1,6 @@
 //! Escapes in quoted strings. Both syntaxes have those of Go, and JSON also has surrogate pairs.
 
-use crate::hcl1::lexer::Dialect;
+use crate::hcl1::tree::Dialect;
 
 /// Why a string cannot be decoded.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

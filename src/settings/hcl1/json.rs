@@ -5,33 +5,17 @@
 //! The tools also read what comes before a missing comma or the end of a truncated file. That is an
 //! error here, because the rest of the file is lost.
 
-use crate::hcl1::lexer::{Dialect, SyntaxError, Token};
+use crate::hcl1::lexer::{SyntaxError, Token};
 use crate::hcl1::parser::Parser;
-use crate::hcl1::tree::{Body, Item, Key, Value, ValueKind};
+use crate::hcl1::tree::{Body, Dialect, Item, Key, ValueKind};
 
 /// Reads a text whose first non-blank character is `{`. Text after the closing brace is ignored.
 pub(super) fn parse(text: &str) -> Result<Body, SyntaxError> {
     let mut parser = Parser::new(text, Dialect::Json)?;
-    match value(&mut parser)?.kind {
-        ValueKind::Object(body) => Ok(body),
-        ValueKind::Null
-        | ValueKind::Bool(_)
-        | ValueKind::Number(_)
-        | ValueKind::String(_)
-        | ValueKind::List(_) => parser.expected("an object"),
-    }
-}
-
-fn value(parser: &mut Parser<'_>) -> Result<Value, SyntaxError> {
-    let position = parser.position;
-    let kind = if parser.token == Token::OpenBrace {
-        parser.nested(object)?
-    } else if parser.token == Token::OpenBracket {
-        parser.nested(list)?
-    } else {
-        parser.scalar()?
+    let ValueKind::Object(body) = parser.value(object, list)?.kind else {
+        return parser.expected("an object");
     };
-    Ok(Value { kind, position })
+    Ok(body)
 }
 
 fn object(parser: &mut Parser<'_>) -> Result<ValueKind, SyntaxError> {
@@ -56,7 +40,7 @@ fn object(parser: &mut Parser<'_>) -> Result<ValueKind, SyntaxError> {
             return expected_in_object(parser, "a value");
         }
 
-        let value = value(parser)?;
+        let value = parser.value(object, list)?;
         body.items.push(Item { keys: vec![Key { text, position }], value, assigned: true });
 
         if parser.token == Token::Comma {
@@ -89,7 +73,7 @@ fn list(parser: &mut Parser<'_>) -> Result<ValueKind, SyntaxError> {
         if parser.token == Token::Comma {
             parser.advance()?;
         } else {
-            values.push(value(parser)?);
+            values.push(parser.value(object, list)?);
         }
     }
 

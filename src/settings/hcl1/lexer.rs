@@ -4,6 +4,7 @@ use provender_foundation::diagnostic::{Position, SourceText};
 
 use crate::hcl1::escape::{EscapeError, unescape};
 use crate::hcl1::heredoc;
+use crate::hcl1::tree::Dialect;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Token {
@@ -43,13 +44,6 @@ impl Token {
             Self::CloseBracket => "`]`",
         }
     }
-}
-
-/// The syntax of a file.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Dialect {
-    Native,
-    Json,
 }
 
 /// Splits a text into tokens.

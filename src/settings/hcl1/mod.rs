@@ -25,7 +25,7 @@ mod parser;
 mod tests;
 mod tree;
 
-pub(crate) use lexer::Dialect;
+pub(crate) use tree::Dialect;
 pub use tree::{Body, Item, Key, Value, ValueKind};
 
 use provender_foundation::diagnostic::Position;

@@ -2,8 +2,8 @@
 
 use provender_foundation::diagnostic::Position;
 
-use crate::hcl1::lexer::{Dialect, Lexer, SyntaxError, Token};
-use crate::hcl1::tree::{Body, Item, Key, Value, ValueKind};
+use crate::hcl1::lexer::{Lexer, SyntaxError, Token};
+use crate::hcl1::tree::{Body, Dialect, Item, Key, Value, ValueKind};
 
 /// The maximum nesting of objects and lists.
 pub(super) const MAX_DEPTH: usize = 64;
@@ -36,7 +36,7 @@ impl<'t> Parser<'t> {
     }
 
     /// Runs `inner` one level deeper.
-    pub(super) fn nested<T>(
+    fn nested<T>(
         &mut self,
         inner: impl FnOnce(&mut Self) -> Result<T, SyntaxError>,
     ) -> Result<T, SyntaxError> {
@@ -91,7 +91,7 @@ impl<'t> Parser<'t> {
             return self.expected("`=` or `{`");
         }
 
-        let value = self.value().map_err(|error| self.classify(error))?;
+        let value = self.value(Self::object, Self::list).map_err(|error| self.classify(error))?;
         Ok(Some(Item { keys, value, assigned }))
     }
 
@@ -122,21 +122,13 @@ impl<'t> Parser<'t> {
         let mut keys = Vec::new();
         loop {
             let position = self.position;
-            let text = match &self.token {
-                Token::Identifier(text) | Token::String(text) => text.clone(),
+            let text = if let Token::Identifier(text) | Token::String(text) = &self.token {
+                text.clone()
+            } else if let Token::Bool(value) = self.token {
                 // `true` and `false` are valid names too.
-                Token::Bool(value) => value.to_string(),
-                Token::End
-                | Token::Heredoc(_)
-                | Token::Number(_)
-                | Token::Null
-                | Token::Assign
-                | Token::Colon
-                | Token::Comma
-                | Token::OpenBrace
-                | Token::CloseBrace
-                | Token::OpenBracket
-                | Token::CloseBracket => break,
+                value.to_string()
+            } else {
+                break;
             };
 
             self.advance()?;
@@ -146,30 +138,16 @@ impl<'t> Parser<'t> {
         if keys.is_empty() { self.expected("a name") } else { Ok(keys) }
     }
 
-    fn value(&mut self) -> Result<Value, SyntaxError> {
+    /// Parses a value, with the syntax's own rules for an `object` and a `list`.
+    pub(super) fn value(
+        &mut self,
+        object: impl FnOnce(&mut Self) -> Result<ValueKind, SyntaxError>,
+        list: impl FnOnce(&mut Self) -> Result<ValueKind, SyntaxError>,
+    ) -> Result<Value, SyntaxError> {
         let position = self.position;
-        let kind = match self.token {
-            Token::OpenBrace => self.nested(Self::object)?,
-            Token::OpenBracket => self.nested(Self::list)?,
-            Token::String(_) | Token::Heredoc(_) | Token::Number(_) | Token::Bool(_) => {
-                self.scalar()?
-            }
-            Token::End
-            | Token::Identifier(_)
-            | Token::Null
-            | Token::Assign
-            | Token::Colon
-            | Token::Comma
-            | Token::CloseBrace
-            | Token::CloseBracket => return self.expected("a value"),
-        };
-
-        Ok(Value { kind, position })
-    }
-
-    /// Parses a string, number, boolean or null.
-    pub(super) fn scalar(&mut self) -> Result<ValueKind, SyntaxError> {
         let kind = match &self.token {
+            Token::OpenBrace => return Ok(Value { kind: self.nested(object)?, position }),
+            Token::OpenBracket => return Ok(Value { kind: self.nested(list)?, position }),
             Token::String(text) | Token::Heredoc(text) => ValueKind::String(text.clone()),
             Token::Number(text) => ValueKind::Number(text.clone()),
             Token::Bool(value) => ValueKind::Bool(*value),
@@ -179,14 +157,11 @@ impl<'t> Parser<'t> {
             | Token::Assign
             | Token::Colon
             | Token::Comma
-            | Token::OpenBrace
             | Token::CloseBrace
-            | Token::OpenBracket
             | Token::CloseBracket => return self.expected("a value"),
         };
-
         self.advance()?;
-        Ok(kind)
+        Ok(Value { kind, position })
     }
 
     fn object(&mut self) -> Result<ValueKind, SyntaxError> {
@@ -212,7 +187,7 @@ impl<'t> Parser<'t> {
 
             // The tools need no comma after a nested list.
             let needs_comma = self.token != Token::OpenBracket;
-            values.push(self.value()?);
+            values.push(self.value(Self::object, Self::list)?);
             if needs_comma && !matches!(self.token, Token::Comma | Token::CloseBracket) {
                 return self.expected("`,` or `]`");
             }

@@ -74,3 +74,10 @@ impl ValueKind {
         if let Self::Object(body) = self { Some(body) } else { None }
     }
 }
+
+/// The syntax of a file.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Dialect {
+    Native,
+    Json,
+}

@@ -52,10 +52,6 @@ impl AgeOverride {
 }
 
 impl AgeRules {
-    pub(super) const fn none() -> Self {
-        Self { min_age: None, min_age_overrides: Vec::new(), not_after: None }
-    }
-
     /// The limit for a release; `None` if it may have any age.
     pub(super) fn limit(&self, is_match: impl Fn(&AgeOverride) -> bool) -> Option<AgeLimit> {
         // An exact label wins, and among equals the last one.

@@ -75,10 +75,11 @@ impl Classify for MissingHost {
     }
 }
 
-/// The rule that blocks a release.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+/// The rule that blocks a release. Its text completes the sentence "RELEASE is …".
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, thiserror::Error)]
 pub enum BlockReason {
     /// A `deny` block matches.
+    #[error("denied{} ({file})", reason.as_ref().map_or_else(String::new, |text| format!(": {text}")))]
     Denied {
         reason: Option<String>,
         /// The path of the project file.
@@ -86,12 +87,19 @@ pub enum BlockReason {
     },
     /// `mirror delete` has removed a release that was published to this mirror. No rule allows it
     /// again.
+    #[error("deleted from this mirror, and cannot be added again")]
     Deleted,
     /// Younger than the minimum age.
+    #[error("held back until {}, because it is too new", format_utc_minute(*until))]
     TooNew { until: Timestamp, scope: AgeScope },
-    /// Released after `not_after`.
+    #[error(
+        "held back, because it was released on {}, after {} (`not_after`)",
+        format_utc_minute(*released),
+        format_utc_minute(*not_after)
+    )]
     AfterCutoff { released: Timestamp, not_after: Timestamp },
     /// An age rule applies to a public package, and its date cannot be found.
+    #[error("held back, because neither its source nor its registry has given its date")]
     Undated,
 }
 
@@ -166,31 +174,6 @@ impl fmt::Display for BlockedRelease {
             Remedy::OtherVersion | Remedy::Exception => {
                 write!(f, "{} is {}", self.name, self.reason)
             }
-        }
-    }
-}
-
-/// Completes the sentence "RELEASE is …".
-impl fmt::Display for BlockReason {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Denied { reason: Some(explanation), file } => {
-                write!(f, "denied: {explanation} ({file})")
-            }
-            Self::Denied { reason: None, file } => write!(f, "denied ({file})"),
-            Self::Deleted => f.write_str("deleted from this mirror, and cannot be added again"),
-            Self::TooNew { until, .. } => {
-                write!(f, "held back until {}, because it is too new", format_utc_minute(*until))
-            }
-            Self::Undated => f.write_str(
-                "held back, because neither its source nor its registry has given its date",
-            ),
-            Self::AfterCutoff { released, not_after } => write!(
-                f,
-                "held back, because it was released on {}, after {} (`not_after`)",
-                format_utc_minute(*released),
-                format_utc_minute(*not_after)
-            ),
         }
     }
 }

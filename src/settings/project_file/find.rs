@@ -23,8 +23,7 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay, shell
 use provender_foundation::fs::to_slash_string;
 
 use crate::checkout::may_be_sparse;
-use crate::project_file::file::PROJECT_FILE_NAME;
-use crate::project_file::loaded::LoadedProjectFile;
+use crate::project_file::file::{LoadedProjectFile, PROJECT_FILE_NAME};
 use crate::project_file::nested::{ProjectSettings, canonical};
 use crate::project_file::scope::{SearchScope, is_downloaded, shared_dir};
 

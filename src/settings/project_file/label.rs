@@ -3,13 +3,15 @@
 //! `github.com/acme/net` has the shape of a provider's address, and is also the name of a
 //! repository. Such a label names both.
 
+use std::str::FromStr;
+
 use provender_foundation::address::{
     Hostname, ModuleAddr, ModulePattern, PathPattern, PerTool, ProviderPattern, Tool, split_subdir,
     split_versions,
 };
+use provender_foundation::diagnostic::Classify;
 use provender_foundation::hcl::HclMessage;
 
-use crate::project_file::read::{parse, with_hcl_errors};
 use crate::project_file::release_pattern::ReleasePattern;
 use crate::project_file::source_pattern::SourcePattern;
 
@@ -88,4 +90,15 @@ pub(super) fn read_releases(
         let constraints = constraints.map(parse).transpose()?;
         ReleasePattern::Provider(pattern, constraints.unwrap_or_default())
     })
+}
+
+pub(super) fn parse<T: FromStr<Err: Classify>>(text: &str) -> Result<T, HclMessage> {
+    text.parse().map_err(|error| HclMessage::from_error(&error))
+}
+
+/// Wraps `parse` so that its errors become `HclMessage`s.
+pub(super) fn with_hcl_errors<T, E: Classify>(
+    parse: fn(&str, Tool) -> Result<T, E>,
+) -> impl Fn(&str, Tool) -> Result<T, HclMessage> {
+    move |text, tool| parse(text, tool).map_err(|error| HclMessage::from_error(&error))
 }

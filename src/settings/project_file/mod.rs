@@ -1,6 +1,6 @@
 //! The project file, `provender.hcl`: default options, packages to mirror, and rules for releases.
 //!
-//! `find` locates the file within its `scope`, `loaded` reads it from disk, and `read` parses it into a
+//! `find` locates the file within its `scope`, `file` reads it from disk, and `read` parses it into a
 //! [`ProjectFile`]. `release_rules` applies its `allow` and `deny` blocks, and `age_rules` its
 //! `min_age` and `not_after`. `nested` combines the files of a directory and its parents.
 //! `label` reads what a block names, and `rule` matches it with a release.
@@ -10,7 +10,6 @@ mod blocked_release;
 mod file;
 mod find;
 mod label;
-mod loaded;
 mod nested;
 mod partly_known_source;
 mod read;
@@ -24,9 +23,8 @@ mod suggestion;
 
 pub use age_rules::AgeLimit;
 pub use blocked_release::{BlockReason, BlockedRelease, IN_THIS_MIRROR, format_utc_minute};
-pub use file::{PROJECT_FILE_NAME, ProjectFile};
+pub use file::{LoadedProjectFile, PROJECT_FILE_NAME, ProjectFile};
 pub use find::{ProjectFiles, RunStart};
-pub use loaded::LoadedProjectFile;
 pub use nested::ProjectSettings;
 pub use partly_known_source::PartlyKnownSource;
 pub use recorded::RuleScope;

@@ -7,8 +7,7 @@ use std::time::Duration;
 
 use provender_foundation::address::{DirPattern, Platform, Tool};
 
-use crate::project_file::file::ProjectFile;
-use crate::project_file::loaded::LoadedProjectFile;
+use crate::project_file::file::{LoadedProjectFile, ProjectFile};
 use crate::project_file::release_rules::ReleaseRules;
 
 /// The project files that apply to one directory, and their combined settings. The default has no
@@ -85,7 +84,7 @@ impl ProjectSettings {
     /// mark a version as denied or deprecated in a mirror. A file nested below them only limits
     /// which versions its own root modules select.
     pub fn rules(&self, min_age: Option<Duration>, run: &Self) -> ReleaseRules {
-        let mut combined = ReleaseRules::none();
+        let mut combined = ReleaseRules::default();
 
         for (depth, loaded) in self.files.iter().enumerate() {
             // Skip empty rules, so that root modules with the same effective rules compare equal

@@ -7,7 +7,7 @@ use provender_foundation::version::ModuleConstraints;
 
 use crate::project_file::release_pattern::ReleasePattern;
 use crate::project_file::release_rules::ReleaseRules;
-use crate::project_file::rule::{Rule, RuleAction};
+use crate::project_file::rule::{Rule, RuleAction, may_be_denied};
 
 /// What is known about a module that cannot be named exactly.
 #[derive(Debug, Clone, Copy)]
@@ -38,11 +38,6 @@ impl ReleaseRules {
 
         Ok(())
     }
-}
-
-/// The message for a source that the `deny` block `rule` of `file` may match.
-pub(super) fn may_be_denied(file: &str, rule: &Rule) -> String {
-    format!("it may be denied by the rule for `{}` ({file})", rule.label.escape_debug())
 }
 
 impl PartlyKnownSource<'_> {

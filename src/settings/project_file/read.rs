@@ -27,7 +27,7 @@ use provender_foundation::version::{LatestVersions, ModuleConstraints, VersionGr
 use crate::duration::parse_duration;
 use crate::project_file::age_rules::AgeOverride;
 use crate::project_file::file::{MirrorEntry, ProjectFile};
-use crate::project_file::label::{Label, read_label, read_releases};
+use crate::project_file::label::{Label, parse, read_label, read_releases, with_hcl_errors};
 use crate::project_file::release_pattern::{DirectSources, ReleasePattern};
 use crate::project_file::release_rules::ReleaseRules;
 use crate::project_file::rule::{Rule, RuleAction};
@@ -55,7 +55,7 @@ impl ProjectFile {
             text,
             "resolve the conflict by keeping one side or both".into(),
             |body, problems| {
-                let rules = ReleaseRules { file: path.to_owned(), ..ReleaseRules::none() };
+                let rules = ReleaseRules { file: path.to_owned(), ..ReleaseRules::default() };
                 let mut reader = ProjectReader { file: Self::default(), rules, problems };
 
                 for argument in &body.attributes {
@@ -318,17 +318,6 @@ fn source_label(block: &Block<'_>) -> Option<Label> {
     }
 
     read_label(text).ok().filter(|label| label.sources.is_some())
-}
-
-pub(super) fn parse<T: FromStr<Err: Classify>>(text: &str) -> Result<T, HclMessage> {
-    text.parse().map_err(|error| HclMessage::from_error(&error))
-}
-
-/// Wraps `parse` so that its errors become `HclMessage`s.
-pub(super) fn with_hcl_errors<T, E: Classify>(
-    parse: fn(&str, Tool) -> Result<T, E>,
-) -> impl Fn(&str, Tool) -> Result<T, HclMessage> {
-    move |text, tool| parse(text, tool).map_err(|error| HclMessage::from_error(&error))
 }
 
 /// Reads a pattern of `direct`. All versions of a package must have the same source.

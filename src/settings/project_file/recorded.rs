@@ -26,7 +26,7 @@ impl Rule {
 impl ReleaseRules {
     /// The rules of a file with these `blocks`. `origin` stands for its path in messages.
     pub fn from_blocks(origin: &str, blocks: Vec<Rule>) -> Self {
-        Self { file: origin.to_owned(), rules: blocks, ..Self::none() }
+        Self { file: origin.to_owned(), rules: blocks, ..Self::default() }
     }
 
     /// The blocks that a mirror records, in the order of their file.

@@ -12,9 +12,8 @@ use provender_foundation::version::{ModuleVersion, Version};
 
 use crate::project_file::age_rules::{AgeLimit, AgeRules};
 use crate::project_file::blocked_release::{BlockReason, BlockedRelease, MissingHost, Remedy};
-use crate::project_file::partly_known_source::may_be_denied;
 use crate::project_file::release_pattern::{DirectSources, KnownProviders, ReleasePattern};
-use crate::project_file::rule::{Rule, RuleAction};
+use crate::project_file::rule::{Rule, RuleAction, may_be_denied};
 use crate::project_file::source_pattern::SourcePattern;
 
 /// Limits the search for typos. It compares each rule with all providers, and an untrusted file can
@@ -47,19 +46,6 @@ pub struct ReleaseRules {
 }
 
 impl ReleaseRules {
-    /// Rules that allow all releases.
-    pub const fn none() -> Self {
-        Self {
-            file: String::new(),
-            rules: Vec::new(),
-            age: AgeRules::none(),
-            is_selection_only: false,
-            nested: Vec::new(),
-            backend_host: None,
-            direct: DirectSources(Vec::new()),
-        }
-    }
-
     /// The same rules for a root module whose backend is on this host.
     #[must_use]
     pub fn with_backend_host(self, backend_host: Option<Hostname>) -> Self {
@@ -73,7 +59,7 @@ impl ReleaseRules {
 
     /// Whether this file has no rule of any kind.
     pub(super) fn is_empty(&self) -> bool {
-        self.rules.is_empty() && self.age == AgeRules::none() && self.direct.is_empty()
+        self.rules.is_empty() && self.age == AgeRules::default() && self.direct.is_empty()
     }
 
     /// The rules of all project files, one for each block.
@@ -83,15 +69,13 @@ impl ReleaseRules {
 
     /// Whether any file has a block that a mirror records.
     pub fn can_change_mirror(&self) -> bool {
-        self.files().any(|file| !file.is_selection_only && !file.rules.is_empty())
+        self.recordable_blocks().next().is_some()
     }
 
     /// The denials of one exact address and version that a mirror records, unless a later block
     /// overrides them. An address without a host stands for both public registries.
     pub fn exact_denials(&self) -> Vec<BlockedRelease> {
-        let files = self.files().filter(|file| !file.is_selection_only);
-        let blocks =
-            files.flat_map(|file| &file.rules).filter(|rule| rule.action == RuleAction::Deny);
+        let blocks = self.recordable_blocks().filter(|rule| rule.action == RuleAction::Deny);
         let names: BTreeSet<_> = blocks
             .flat_map(|rule| Tool::ALL.map(|tool| rule.exact_release(tool)))
             .flatten()
@@ -123,7 +107,7 @@ impl ReleaseRules {
     #[must_use]
     pub fn without_age_limits(&self) -> Self {
         let nested = self.nested.iter().map(Self::without_age_limits).collect();
-        Self { age: AgeRules::none(), nested, ..self.clone() }
+        Self { age: AgeRules::default(), nested, ..self.clone() }
     }
 
     /// Applies the `allow` and `deny` blocks to a release, but not its age. A git release passes if
@@ -300,10 +284,8 @@ impl ReleaseRules {
         let mut names = vec![release.clone()];
         match release {
             Release::Provider(addr, version) => {
-                names.insert(
-                    0,
-                    Release::provider(&addr.resolve_alias(self.backend_host()), version),
-                );
+                let real = addr.resolve_alias(self.backend_host());
+                names.insert(0, Release::provider(&real, version));
                 names.dedup();
             }
             Release::Module(addr, version) if self.backend_host() == Some(addr.hostname()) => {

@@ -143,3 +143,8 @@ impl Rule {
         self.action == RuleAction::Allow && (self.versions().is_some() || !self.label.contains('*'))
     }
 }
+
+/// The message for a source that the `deny` block `rule` of `file` may match.
+pub(super) fn may_be_denied(file: &str, rule: &Rule) -> String {
+    format!("it may be denied by the rule for `{}` ({file})", rule.label.escape_debug())
+}

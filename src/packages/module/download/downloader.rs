@@ -126,8 +126,7 @@ impl ModuleDownloader {
             return Ok(None);
         }
 
-        let downloader = self.http_downloader(module.specified_by)?;
-        downloader.resolve_redirect(source.url(), self.tool).await
+        self.http_downloader(module.specified_by)?.resolve_redirect(source.url()).await
     }
 
     async fn fetch_subdir(
@@ -167,14 +166,9 @@ impl ModuleDownloader {
     ) -> Result<ModuleDownload, ModuleDownloadError> {
         let source = &module.module;
         match source.getter() {
-            Getter::Http | Getter::Https => {
-                let downloader = self.http_downloader(module.specified_by)?;
-                let digest = downloader.fetch_and_unpack(source.url(), dest, self.tool).await?;
-                Ok(ModuleDownload::Files(PackageIdentity::Archive(digest)))
-            }
-            Getter::S3 | Getter::Gcs => {
-                let downloader = self.archive_downloader(module).await?;
-                let digest = downloader.fetch_objects(source.url(), dest, self.tool).await?;
+            Getter::Http | Getter::Https | Getter::S3 | Getter::Gcs => {
+                let digest =
+                    self.archive_downloader(module).await?.fetch(source.url(), dest).await?;
                 Ok(ModuleDownload::Files(PackageIdentity::Archive(digest)))
             }
             Getter::Oci => {
@@ -189,24 +183,17 @@ impl ModuleDownloader {
                     self.git.fetch_module(source, dest, self.limits).await?,
                 ))
             }
-            Getter::File => self.fetch_local(source, dest).await,
+            Getter::File => match file::resolve_file_url(source.url(), self.tool)? {
+                LocalModule::Directory(dir) => Ok(ModuleDownload::Symlink(dir)),
+                LocalModule::Archive(archive) => {
+                    let dest = dest.to_owned();
+                    let limits = self.limits;
+                    let digest =
+                        run_blocking(move || file::unpack(&archive, &dest, limits)).await?;
+                    Ok(ModuleDownload::Files(PackageIdentity::Archive(digest)))
+                }
+            },
             getter @ (Getter::Hg | Getter::Unknown(_)) => Err(unsupported_getter(&getter)),
-        }
-    }
-
-    async fn fetch_local(
-        &self,
-        module: &RemoteModule,
-        dest: &ConfinedPath,
-    ) -> Result<ModuleDownload, ModuleDownloadError> {
-        match file::resolve_file_url(module.url(), self.tool)? {
-            LocalModule::Directory(dir) => Ok(ModuleDownload::Symlink(dir)),
-            LocalModule::Archive(archive) => {
-                let dest = dest.to_owned();
-                let limits = self.limits;
-                let digest = run_blocking(move || file::unpack(&archive, &dest, limits)).await?;
-                Ok(ModuleDownload::Files(PackageIdentity::Archive(digest)))
-            }
         }
     }
 
@@ -231,9 +218,7 @@ impl ModuleDownloader {
         module: &SpecifiedModule,
         near: &ConfinedPath,
     ) -> Result<(TempFile, Sha256Digest), ModuleDownloadError> {
-        let downloader = self.archive_downloader(module).await?;
-        let url = module.module.url();
-        downloader.fetch_archive(url, near, self.tool).await
+        self.archive_downloader(module).await?.fetch_archive(module.module.url(), near).await
     }
 
     /// Unpacks `archive`, the archive of `module`, into the empty directory `dest`. Blocks the
@@ -259,6 +244,7 @@ impl ModuleDownloader {
         Ok(HttpModuleDownloader {
             http: http.with_specified_by(specified_by),
             retry: self.retry,
+            tool: self.tool,
             limits: self.limits,
             bucket: None,
         })

@@ -2,7 +2,7 @@
 //! archive (facts/modules 4.4).
 
 use std::io;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use provender_foundation::address::{ModuleSource, Tool, query_pairs, split_query};
 use provender_foundation::archive::{
@@ -10,8 +10,7 @@ use provender_foundation::archive::{
     unpack_module,
 };
 use provender_foundation::diagnostic::ErrorKind;
-use provender_foundation::fs;
-use provender_foundation::fs::{ConfinedPath, DiskError};
+use provender_foundation::fs::{self, ConfinedPath, DiskError};
 use provender_foundation::hash::Sha256Digest;
 use provender_protocols::git::source_errors;
 
@@ -74,25 +73,15 @@ pub(super) fn resolve_file_url(url: &str, tool: Tool) -> Result<LocalModule, Mod
     }
 
     match url_format {
-        UrlFormat::Archive(format) => local_archive(&path, format, checksum),
+        UrlFormat::Archive(format) if path.is_file() => {
+            let path = fs::real_path(&path).map_err(DiskError::wrap("read", &path))?;
+            Ok(LocalModule::Archive(ArchiveFile { path, format, checksum }))
+        }
         UrlFormat::SingleFile => Err(ModuleDownloadError::single_file()),
         UrlFormat::None if checksum.is_some() => Err(source_errors::checksum_of_directory().into()),
         UrlFormat::None if path.is_dir() => Ok(LocalModule::Directory(path)),
-        UrlFormat::None => Err(ModuleDownloadError::no_local(&path)),
+        UrlFormat::Archive(_) | UrlFormat::None => Err(ModuleDownloadError::no_local(&path)),
     }
-}
-
-fn local_archive(
-    path: &Path,
-    format: ModuleFormat,
-    checksum: Option<ModuleChecksum>,
-) -> Result<LocalModule, ModuleDownloadError> {
-    if !path.is_file() {
-        return Err(ModuleDownloadError::no_local(path));
-    }
-
-    let path = fs::real_path(path).map_err(DiskError::wrap("read", path))?;
-    Ok(LocalModule::Archive(ArchiveFile { path, format, checksum }))
 }
 
 /// Unpacks a local archive and returns its SHA-256. A source can name any file, so errors never

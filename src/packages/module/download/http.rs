@@ -46,6 +46,7 @@ const MAX_REDIRECTS: usize = 10;
 pub(super) struct HttpModuleDownloader {
     pub(super) http: Client,
     pub(super) retry: RetryPolicy,
+    pub(super) tool: Tool,
     pub(super) limits: ModuleLimits,
     /// Set if the package is in a bucket.
     pub(super) bucket: Option<BucketModuleDownloader>,
@@ -64,9 +65,8 @@ impl HttpModuleDownloader {
     pub(super) async fn resolve_redirect(
         &self,
         url: &str,
-        tool: Tool,
     ) -> Result<Option<SpecifiedModule>, ModuleDownloadError> {
-        let source = SourceUrl::parse(url, tool)?;
+        let source = SourceUrl::parse(url, self.tool)?;
         if source.is_archive()? {
             return Ok(None);
         }
@@ -74,7 +74,7 @@ impl HttpModuleDownloader {
         let mut url = self.http.url_with_credentials(&source.url);
         let (location, final_url) = self.fetch_location(&mut url).await?;
 
-        let module = RemoteModule::parse_url(&upgrade_reference(&final_url, &location), tool);
+        let module = RemoteModule::parse_url(&upgrade_reference(&final_url, &location), self.tool);
         let module = module.map_err(|_| {
             let to = redact_and_truncate(&location);
             ErrorKind::Remote
@@ -121,32 +121,20 @@ impl HttpModuleDownloader {
         })
     }
 
-    /// Fetches an archive or a directory in a bucket into `dest`.
-    pub(super) async fn fetch_objects(
+    /// Unpacks the archive at `url` into `dest`, or fetches a directory in a bucket there.
+    pub(super) async fn fetch(
         &self,
         url: &str,
         dest: &ConfinedPath,
-        tool: Tool,
     ) -> Result<Sha256Digest, ModuleDownloadError> {
-        match &self.bucket {
-            Some(bucket) if !SourceUrl::parse(url, tool)?.is_archive()? => {
-                bucket.fetch_directory(dest, self.limits).await
-            }
-            Some(_) | None => self.fetch_and_unpack(url, dest, tool).await,
+        if let Some(bucket) = &self.bucket
+            && !SourceUrl::parse(url, self.tool)?.is_archive()?
+        {
+            return bucket.fetch_directory(dest, self.limits).await;
         }
-    }
 
-    /// Downloads the archive at `url`, checks it, and unpacks it into `dest`.
-    pub(super) async fn fetch_and_unpack(
-        &self,
-        url: &str,
-        dest: &ConfinedPath,
-        tool: Tool,
-    ) -> Result<Sha256Digest, ModuleDownloadError> {
-        let (source, format) = SourceUrl::parse_archive(url, tool)?;
-        let checksum = self.expected_checksum(&source).await?;
-        let (file, digest) = self.download(&source.url, None, dest).await?;
-        self.unpack(file, format, checksum, dest).await?;
+        let (file, digest) = self.fetch_archive(url, dest).await?;
+        self.unpack(file, archive_format(url, self.tool)?, dest).await?;
         Ok(digest)
     }
 
@@ -155,30 +143,21 @@ impl HttpModuleDownloader {
         &self,
         url: &str,
         near: &ConfinedPath,
-        tool: Tool,
     ) -> Result<(TempFile, Sha256Digest), ModuleDownloadError> {
-        let (source, _) = SourceUrl::parse_archive(url, tool)?;
-        let checksum = self.expected_checksum(&source).await?;
+        let (source, _) = SourceUrl::parse_archive(url, self.tool)?;
+        let checksum = match source.checksum {
+            None => None,
+            Some(ChecksumSource::Digest(checksum)) => Some(checksum),
+            Some(ChecksumSource::File(file)) => {
+                Some(self.fetch_checksum(&source.url, &file).await?)
+            }
+        };
         let (file, digest) = self.download(&source.url, None, near).await?;
         run_blocking(move || {
             verify_checksum(file.path(), checksum.as_ref())?;
             Ok((file, digest))
         })
         .await
-    }
-
-    /// The expected checksum, if the source has one.
-    async fn expected_checksum(
-        &self,
-        source: &SourceUrl,
-    ) -> Result<Option<ModuleChecksum>, ModuleDownloadError> {
-        match &source.checksum {
-            None => Ok(None),
-            Some(ChecksumSource::Digest(checksum)) => Ok(Some(checksum.clone())),
-            Some(ChecksumSource::File(checksum_file)) => {
-                self.fetch_checksum(&source.url, checksum_file).await.map(Some)
-            }
-        }
     }
 
     /// Downloads an archive whose content determines its format, as `tofu` does for some
@@ -191,7 +170,7 @@ impl HttpModuleDownloader {
         let bearer = archive.bearer.clone();
         let (file, digest) = self.download(&archive.url, bearer, dest).await?;
         let format = detect_format(file.path())?;
-        self.unpack(file, format, None, dest).await?;
+        self.unpack(file, format, dest).await?;
         Ok(digest)
     }
 
@@ -249,22 +228,13 @@ impl HttpModuleDownloader {
         &self,
         file: TempFile,
         format: ModuleFormat,
-        checksum: Option<ModuleChecksum>,
         dest: &ConfinedPath,
     ) -> Result<(), ModuleDownloadError> {
         let dest = dest.to_owned();
         let limits = self.limits;
 
-        run_blocking(move || {
-            let result = verify_checksum(file.path(), checksum.as_ref()).and_then(|()| {
-                unpack_module(file.path(), format, &dest, limits)
-                    .map(drop)
-                    .map_err(ModuleDownloadError::from)
-            });
-            file.discard();
-            result
-        })
-        .await
+        run_blocking(move || unpack_module(file.path(), format, &dest, limits)).await?;
+        Ok(())
     }
 
     /// The checksum for the archive at `url` from a checksum file.

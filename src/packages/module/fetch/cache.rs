@@ -20,17 +20,21 @@ use parking_lot::Mutex;
 use tokio::sync::OnceCell;
 
 use provender_configuration::lockfile::LockedModule;
-use provender_foundation::address::{Getter, contains_git_dir, split_query};
+use provender_foundation::address::{
+    Getter, ModuleAddr, PackageSubdir, contains_git_dir, split_query,
+};
 use provender_foundation::archive::{ModuleChecksum, check_hash_coverage, hash_installable};
 use provender_foundation::diagnostic::warning;
-use provender_foundation::fs;
-use provender_foundation::fs::{ConfinedPath, FileLock};
+use provender_foundation::fs::{self, ConfinedPath, FileLock};
 use provender_foundation::hash::PackageIdentity;
 use provender_foundation::task::{run_blocking, run_cpu_bound};
+use provender_foundation::version::ModuleVersion;
 use provender_protocols::git::{GitError, GitSource};
 use provender_protocols::registry::SpecifiedModule;
 
-use crate::cache::{CacheError, ModuleCache, ModuleCacheKey, ModulePointer, PackageCache};
+use crate::cache::{
+    CacheError, CachedRelease, ModuleCache, ModuleCacheKey, ModulePointer, PackageCache,
+};
 use crate::module::download::ModuleDownloader;
 use crate::module::error::ModuleInstallError;
 use crate::module::fetch::package_source::ModulePackageSource;
@@ -48,14 +52,24 @@ const POLL_INTERVAL: Duration = Duration::from_millis(25);
 /// An async wrapper around the optional module cache. Cache errors never fail a run.
 pub(crate) struct ModuleCacheClient<'r> {
     resolver: &'r ModuleResolver,
-    cache: Option<ModuleCache>,
+    pub(super) cache: Option<ModuleCache>,
     /// Whether locked packages may come from an untrusted cache.
     pub(super) accepts_untrusted: bool,
+    /// The locked packages that the run reads where they are in the cache.
+    in_place: Mutex<BTreeMap<(ModuleCacheKey, PackageIdentity), PackageCell>>,
+    /// Keeps `cache gc` from deleting them; `None` if it cannot be taken, as in a read-only cache.
+    read_lock: OnceCell<Option<FileLock>>,
 }
 
 impl<'r> ModuleCacheClient<'r> {
     pub(crate) fn new(cache: Option<&PackageCache>, resolver: &'r ModuleResolver) -> Self {
-        Self { resolver, cache: cache.map(PackageCache::modules), accepts_untrusted: false }
+        Self {
+            resolver,
+            cache: cache.map(PackageCache::modules),
+            accepts_untrusted: false,
+            in_place: Mutex::default(),
+            read_lock: OnceCell::new(),
+        }
     }
 
     pub(crate) fn is_trusted(&self) -> bool {
@@ -217,6 +231,93 @@ impl<'r> ModuleCacheClient<'r> {
         copy
     }
 
+    /// The locked package of a job where it is in the cache, if that has exactly its files.
+    ///
+    /// Each is hashed once in a run, and used only if it matches the lock entry (promise 4). Otherwise
+    /// the caller falls back to a copy, which repairs the cache or reports the problem.
+    pub(crate) async fn find_in_place(
+        &self,
+        ResolvedModuleJob { job, package, .. }: &ResolvedModuleJob,
+        origin: &ModulePackageSource,
+    ) -> Option<UnverifiedModule> {
+        // Files in an untrusted cache could change after they have been hashed.
+        let cache = self.cache.as_ref().filter(|cache| cache.is_trusted())?;
+        let locked = job.locked_package()?;
+
+        // A module with a local source may only read files of the repository, and never a cache, so
+        // it needs a copy.
+        if matches!(origin, ModulePackageSource::Source(source) if source.module.is_local_path()) {
+            return None;
+        }
+
+        let key = origin.cache_key(package);
+        let identity = &locked.identity;
+        let cell = Arc::clone(self.in_place.lock().entry((key, identity.clone())).or_default());
+        let open = || async {
+            // Without the read lock, `cache gc` could delete the files while they are in use.
+            self.read_lock.get_or_init(|| lock_for_reading(cache.clone())).await.as_ref()?;
+            let (cache, identity) = (cache.clone(), identity.clone());
+            run_cpu_bound(move || hash_cached(&cache, key, identity)).await
+        };
+        let package = cell.get_or_init(open).await.clone()?;
+        check_package(&package, Some(locked)).await.is_ok().then_some(package)
+    }
+
+    /// The package of a version, and the module's directory in it, if the cache is enough to get it:
+    /// because it has the locked package, or because the run is offline.
+    pub(crate) async fn lookup_release(
+        &self,
+        job: &ModuleJob,
+        addr: &ModuleAddr,
+        version: &ModuleVersion,
+    ) -> Option<(ModulePackageSource, PackageSubdir)> {
+        // A mirror is always asked, since it may deny the version.
+        let cache = self.for_job(job).filter(|_| self.resolver.registry_mirror(addr).is_none())?;
+        let scope = self.resolver.release_scope(addr);
+        let is_offline = self.resolver.is_offline_for(addr);
+        let identity = job.locked_package().map(|locked| locked.identity.clone());
+        let (cache, addr, version) = (cache.clone(), addr.clone(), version.clone());
+
+        let release = run_blocking(move || {
+            let is_locked = |release: &CachedRelease| {
+                identity.as_ref().is_some_and(|locked| cache.find(release.key, locked).is_some())
+            };
+            let own = cache.find_release(&addr, scope, &version);
+            if own.as_ref().is_some_and(is_locked) {
+                return own;
+            }
+            if !is_offline {
+                return None;
+            }
+
+            // The lock verifies a package, whichever mirror it has come from.
+            cache.find_releases(&addr, scope.tool, &version).into_iter().find(is_locked).or(own)
+        });
+        let CachedRelease { key, source, subdir } = release.await?;
+        Some((ModulePackageSource::Cached { key, source }, subdir))
+    }
+
+    /// Records the registry's response for later runs with `--offline`. A failure to write it is only
+    /// logged.
+    pub(crate) async fn record_release(
+        &self,
+        addr: &ModuleAddr,
+        version: &ModuleVersion,
+        (origin, subdir): &(ModulePackageSource, PackageSubdir),
+    ) {
+        let Some(cache) = self.cache.clone() else { return };
+        let package = ModulePackage::Release(addr.clone(), version.clone());
+        let release = CachedRelease {
+            key: origin.cache_key(&package),
+            source: origin.cache_label(&package),
+            subdir: subdir.clone(),
+        };
+        let scope = self.resolver.release_scope(addr);
+        let (addr, version) = (addr.clone(), version.clone());
+        let inserted = run_blocking(move || cache.insert_release(&addr, scope, &version, &release));
+        inserted.await.unwrap_or_else(|error| tracing::info!("{error}"));
+    }
+
     /// Adds a fetched package to the cache.
     pub(crate) async fn insert(
         &self,
@@ -228,9 +329,7 @@ impl<'r> ModuleCacheClient<'r> {
         if !origin.is_cacheable() || identity == PackageIdentity::Directory {
             return;
         }
-        let Some(cache) = self.cache.clone() else {
-            return;
-        };
+        let Some(cache) = self.cache.clone() else { return };
 
         let key = origin.cache_key(&resolved.package);
         let source = origin.cache_label(&resolved.package);
@@ -350,83 +449,20 @@ async fn git_commit(
             None => downloader.git.current_commit(&source).await,
         }
     };
-    let commit: Result<_, GitError> = commit.await;
-
-    match commit {
-        Ok(commit) => commit.map(PackageIdentity::Commit),
-        Err(error) => {
-            // The clone that follows reports the problem.
-            let source = module.module.redacted();
-            tracing::info!("cannot find the current commit of `{source}`: {error}");
-            None
-        }
-    }
+    let commit = commit.await.inspect_err(|error: &GitError| {
+        // The clone that follows reports the problem.
+        let source = module.module.redacted();
+        tracing::info!("cannot find the current commit of `{source}`: {error}");
+    });
+    commit.ok()?.map(PackageIdentity::Commit)
 }
 
 /// A package once it has been looked up; `None` if it cannot be read in place.
 type PackageCell = Arc<OnceCell<Option<UnverifiedModule>>>;
 
-/// The locked packages that a run reads where they are in the cache. `cache gc` keeps them as long as
-/// this value exists.
-///
-/// Each is hashed once in a run, and used only if it matches the lock entry (promise 4). Otherwise
-/// the caller falls back to a copy, which repairs the cache or reports the problem.
-pub(crate) struct InPlacePackages {
-    cache: ModuleCache,
-    /// The cache's read lock; `None` if it cannot be taken, as in a read-only cache.
-    lock: OnceCell<Option<FileLock>>,
-    packages: Mutex<BTreeMap<(ModuleCacheKey, PackageIdentity), PackageCell>>,
-}
-
-impl InPlacePackages {
-    pub(crate) fn new(cache: &PackageCache) -> Self {
-        Self { cache: cache.modules(), lock: OnceCell::new(), packages: Mutex::default() }
-    }
-
-    /// The package `locked` from `origin`, if the cache has exactly its files.
-    pub(crate) async fn find(
-        &self,
-        origin: &ModulePackageSource,
-        package: &ModulePackage,
-        locked: &LockedModule,
-    ) -> Option<UnverifiedModule> {
-        // Files in an untrusted cache could change after they have been hashed.
-        if !self.cache.is_trusted() {
-            return None;
-        }
-
-        // A module with a local source may only read files of the repository, and never a cache, so
-        // it needs a copy.
-        if matches!(origin, ModulePackageSource::Source(source) if source.module.is_local_path()) {
-            return None;
-        }
-
-        let key = origin.cache_key(package);
-        let identity = &locked.identity;
-        let cell = Arc::clone(self.packages.lock().entry((key, identity.clone())).or_default());
-        let package = cell.get_or_init(|| self.open(key, identity.clone())).await.clone()?;
-
-        let matches_lock = check_package(&package, Some(locked)).await.is_ok();
-        matches_lock.then_some(package)
-    }
-
-    async fn open(
-        &self,
-        key: ModuleCacheKey,
-        identity: PackageIdentity,
-    ) -> Option<UnverifiedModule> {
-        // Without the read lock, `cache gc` could delete the files while they are in use.
-        self.lock.get_or_init(|| self.lock_cache()).await.as_ref()?;
-
-        let cache = self.cache.clone();
-        run_cpu_bound(move || hash_cached(&cache, key, identity)).await
-    }
-
-    async fn lock_cache(&self) -> Option<FileLock> {
-        let cache = self.cache.clone();
-        let lock = run_blocking(move || cache.lock_for_reading()).await;
-        lock.inspect_err(|error| tracing::info!("{error}")).ok()
-    }
+async fn lock_for_reading(cache: ModuleCache) -> Option<FileLock> {
+    let lock = run_blocking(move || cache.lock_for_reading()).await;
+    lock.inspect_err(|error| tracing::info!("{error}")).ok()
 }
 
 fn hash_cached(

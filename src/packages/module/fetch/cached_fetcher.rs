@@ -8,29 +8,31 @@ use std::sync::Arc;
 use parking_lot::Mutex as SyncMutex;
 use tokio::sync::Mutex;
 
+use provender_configuration::UnresolvedCall;
 use provender_configuration::lockfile::LockedModule;
 use provender_foundation::address::{Getter, ModuleAddr, PackageSubdir};
 use provender_foundation::archive::check_installable;
-use provender_foundation::fs;
 use provender_foundation::fs::{
-    ConfinedPath, CopyOptions, Durability, FileModes, RepeatedCopy, TempDir,
+    self, ConfinedPath, CopyOptions, Durability, FileModes, RepeatedCopy, TempDir,
 };
 use provender_foundation::hash::PackageIdentity;
 use provender_foundation::task::run_blocking;
 use provender_foundation::version::ModuleVersion;
 use provender_protocols::git::{GitSource, LockedCommit};
 
-use crate::cache::{ModuleReleaseIndex, PackageCache};
+use crate::cache::PackageCache;
 use crate::module::download::{ModuleDownload, Subdir};
 use crate::module::error::ModuleInstallError;
-use crate::module::fetch::cache::{InPlacePackages, ModuleCacheClient};
+use crate::module::fetch::cache::ModuleCacheClient;
 use crate::module::fetch::package_source::ModulePackageSource;
 use crate::module::fetch::scratch_dir::ScratchDir;
-use crate::module::install::changes::SharedFileList;
+use crate::module::install::modules_dir::SharedFileList;
 use crate::module::job::{ModuleJob, ModulePackage, ResolvedModuleJob};
 use crate::module::lock::mismatch::ModuleMismatch;
-use crate::module::lock::verify::{UnverifiedModule, check_directory, check_package_of_job};
-use crate::module::resolve::releases::{OfflineVersions, lookup_release, record_release};
+use crate::module::lock::verify::{
+    UnverifiedModule, check_directory, check_files, check_package, check_package_of_job,
+};
+use crate::module::resolve::releases::OfflineVersions;
 use crate::module::resolve::resolver::ModuleResolver;
 
 /// A copy of a package that this run has written.
@@ -97,9 +99,7 @@ pub(crate) struct InstalledPackage {
 /// for one download, and a failure of the cache never fails a fetch.
 pub struct CachedModuleFetcher<'g> {
     resolver: &'g ModuleResolver,
-    releases: Option<ModuleReleaseIndex>,
     cache: ModuleCacheClient<'g>,
-    in_place: Option<InPlacePackages>,
     /// The first copy in each modules directory, by `ModulePackageSource::key`.
     copies: SyncMutex<BTreeMap<String, PackageCopies>>,
     /// The packages that this run has downloaded.
@@ -114,9 +114,7 @@ impl<'g> CachedModuleFetcher<'g> {
     pub fn new(resolver: &'g ModuleResolver, cache: Option<&PackageCache>) -> Self {
         Self {
             resolver,
-            releases: cache.map(PackageCache::module_releases),
             cache: ModuleCacheClient::new(cache, resolver),
-            in_place: cache.map(InPlacePackages::new),
             copies: SyncMutex::default(),
             downloads: SyncMutex::default(),
             mismatches: SyncMutex::default(),
@@ -158,7 +156,15 @@ impl<'g> CachedModuleFetcher<'g> {
 
     /// The versions in the cache, for selecting one under `--offline`.
     pub fn offline_versions(&self) -> OfflineVersions<'_> {
-        OfflineVersions::Cache(self.releases.as_ref())
+        OfflineVersions::Cache(self.cache.cache.as_ref())
+    }
+
+    /// Selects the version of a single call, and finds its package.
+    pub(crate) async fn resolve(
+        &self,
+        job: ModuleJob,
+    ) -> Result<ResolvedModuleJob, ModuleInstallError> {
+        self.resolver.resolve(job, self.offline_versions()).await.map_err(|(_, error)| error)
     }
 
     /// The repository and ref of a call, if git will have to fetch them from their origin.
@@ -218,10 +224,7 @@ impl<'g> CachedModuleFetcher<'g> {
     ) -> Result<FetchedModulePackage, ModuleInstallError> {
         let (origin, subdir) = self.locate(resolved).await?;
 
-        if let Some(in_place) = &self.in_place
-            && let Some(locked) = resolved.job.locked_package()
-            && let Some(downloaded) = in_place.find(&origin, &resolved.package, locked).await
-        {
+        if let Some(downloaded) = self.cache.find_in_place(resolved, &origin).await {
             scratch.add_cached_package(&downloaded.root_dir);
             return Ok(FetchedModulePackage { downloaded, subdir });
         }
@@ -245,26 +248,12 @@ impl<'g> CachedModuleFetcher<'g> {
             }
         };
 
-        let scope = self.resolver.release_scope(addr);
-        let is_offline = self.resolver.is_offline_for(addr);
-        let locked = job.locked_package();
-        // A mirror is always asked, since it may deny the version.
-        let cached = match &self.releases {
-            Some(releases)
-                if self.resolver.registry_mirror(addr).is_none()
-                    && self.cache.for_job(job).is_some() =>
-            {
-                lookup_release(releases, (addr, version), scope, locked, is_offline).await
-            }
-            Some(_) | None => None,
-        };
-
         let is_locked_dir = |dir: &PackageSubdir| {
-            locked.is_some_and(|locked| {
+            job.locked_package().is_some_and(|locked| {
                 subdir.with_prefix(dir) == Subdir::Literal(locked.directory.clone())
             })
         };
-        let (origin, registry_subdir) = match cached {
+        let (origin, registry_subdir) = match self.cache.lookup_release(job, addr, version).await {
             Some((origin, dir)) if self.cache.is_trusted() || is_locked_dir(&dir) => (origin, dir),
             Some(_) | None => self.query_registry(addr, version).await?,
         };
@@ -278,13 +267,9 @@ impl<'g> CachedModuleFetcher<'g> {
         addr: &ModuleAddr,
         version: &ModuleVersion,
     ) -> Result<(ModulePackageSource, PackageSubdir), ModuleInstallError> {
-        let (origin, registry_subdir) = self.resolver.locate(addr, version).await?;
-        if let Some(releases) = &self.releases {
-            let scope = self.resolver.release_scope(addr);
-            record_release(releases, (addr, version), scope, &origin, &registry_subdir).await;
-        }
-
-        Ok((origin, registry_subdir))
+        let location = self.resolver.locate(addr, version).await?;
+        self.cache.record_release(addr, version, &location).await;
+        Ok(location)
     }
 
     fn copies_for(&self, origin: &ModulePackageSource) -> PackageCopies {
@@ -507,12 +492,10 @@ impl<'g> CachedModuleFetcher<'g> {
             return Ok((self.resolver.fetch(origin, locked.as_ref(), content).await?, None));
         };
 
-        let release = (addr, version);
         let fetched =
-            self.resolver.fetch_release(release, origin, locked.as_ref(), content).await?;
-        if let (Some(releases), Some((origin, subdir))) = (&self.releases, &fetched.renewed) {
-            record_release(releases, release, self.resolver.release_scope(addr), origin, subdir)
-                .await;
+            self.resolver.fetch_release((addr, version), origin, locked.as_ref(), content).await?;
+        if let Some(location) = &fetched.renewed {
+            self.cache.record_release(addr, version, location).await;
         }
 
         Ok((fetched.module, fetched.renewed.map(|(origin, _)| origin)))
@@ -619,4 +602,37 @@ async fn copy_package(
         staged.persist(&target)
     });
     Ok(copied.await?)
+}
+
+/// Downloads the package that the source of `call` serves for the locked version now, without the
+/// cache.
+///
+/// Fails if that is not the package `locked`, or cannot be downloaded. If `locked` is in the other
+/// tool's registry, only its files and its directory count.
+pub async fn check_current_package(
+    resolver: &ModuleResolver,
+    scratch: &ScratchDir,
+    call: &UnresolvedCall,
+    locked: &LockedModule,
+) -> Result<(), ModuleInstallError> {
+    // Pass only the version. Given the lock entry, git would fetch the locked commit and not the
+    // current one.
+    let previous = Some(Box::new(locked.clone()));
+    let job = ModuleJob {
+        version: locked.version.clone(),
+        previous,
+        ..ModuleJob::new(call.clone(), None)
+    };
+    let fetcher = CachedModuleFetcher::new(resolver, None);
+    let job = fetcher.resolve(job).await?;
+
+    let package = Box::pin(fetcher.fetch(&job, scratch)).await?;
+    let downloaded = &package.downloaded;
+    if locked.source.is_counterpart_of(&call.source.id()) {
+        check_files(downloaded, downloaded.hash().await?, locked, &call.source)?;
+    } else {
+        check_package(downloaded, Some(locked)).await?;
+    }
+
+    check_directory(locked, &package.subdir.locate(&downloaded.root_dir).await?)
 }

@@ -109,9 +109,7 @@ async fn install(
     dir: &Path,
 ) -> Result<Option<ModuleVersion>, ModuleInstallError> {
     let module_fetcher = CachedModuleFetcher::new(resolver, cache);
-    let resolved =
-        resolver.resolve(ModuleJob::new(call, None), module_fetcher.offline_versions()).await;
-    let resolved = resolved.map_err(|(_, error)| error)?;
+    let resolved = module_fetcher.resolve(ModuleJob::new(call, None)).await?;
 
     let staged = create_staging_dir(dir).await?;
     let package = staged.path().join("package");

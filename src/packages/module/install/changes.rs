@@ -7,21 +7,18 @@
 use std::collections::BTreeSet;
 use std::fmt;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, OnceLock};
 
 use provender_configuration::lockfile::{LockedModule, ModuleLock};
 use provender_configuration::{UnresolvedCall, is_configuration_file};
 use provender_foundation::archive::{FileChanges, FileList, HiddenFiles};
-use provender_foundation::fs;
-use provender_foundation::fs::ResolvedPath;
-use provender_foundation::hash::{PackageHash, Sha256Digest};
+use provender_foundation::fs::{self, ResolvedPath};
 use provender_foundation::task::run_blocking;
 
 use crate::module::error::ModuleInstallError;
 use crate::module::fetch::cached_fetcher::{CachedModuleFetcher, FetchedModulePackage};
 use crate::module::fetch::scratch_dir::ScratchDir;
 use crate::module::install::decision::ModuleDifference;
-use crate::module::install::modules_dir::ModulesDir;
+use crate::module::install::modules_dir::{ModulesDir, saved_file_list};
 use crate::module::job::ModuleJob;
 use crate::module::lock::verify::check_package;
 
@@ -176,11 +173,12 @@ impl ChangeFinder<'_> {
         locked: &LockedModule,
         call: &UnresolvedCall,
     ) -> Result<ModuleChanges, ModuleInstallError> {
-        let expected = match saved_file_list(self.modules_dir, &locked.hash.all) {
-            Some(saved) => saved,
-            None => read_file_list(self.fetch(call, locked).await?, locked).await?,
-        };
-
+        if let Some(saved) = saved_file_list(self.modules_dir, &locked.hash.all) {
+            return self.compare(dir, locked, saved).await;
+        }
+        let package = self.fetch(call, locked).await?;
+        let identity = locked.identity.clone();
+        let expected = run_blocking(move || FileList::read(&package, &identity)).await?;
         self.compare(dir, locked, expected).await
     }
 
@@ -226,57 +224,11 @@ impl ChangeFinder<'_> {
         locked: Option<&LockedModule>,
     ) -> Result<FetchedModulePackage, ModuleInstallError> {
         let job = ModuleJob::new(call.clone(), locked.cloned());
-        let resolved = self.fetcher.resolver().resolve(job, self.fetcher.offline_versions()).await;
-        let resolved = resolved.map_err(|(_, error)| error)?;
+        let resolved = self.fetcher.resolve(job).await?;
 
         let package = Box::pin(self.fetcher.fetch(&resolved, self.scratch)).await?;
         check_package(&package.downloaded, locked).await?;
 
         Ok(package)
     }
-}
-
-/// The list of a package's files. Clones share it, so that it is read once for all copies.
-#[derive(Debug, Clone, Default)]
-pub(crate) struct SharedFileList(Arc<OnceLock<FileList>>);
-
-impl SharedFileList {
-    /// Saves the list, if the files in `dir` or those of an earlier copy are exactly the package
-    /// `locked`. Blocks the thread.
-    pub(crate) fn save(&self, modules_dir: &ModulesDir, dir: &Path, locked: &LockedModule) {
-        let hash = &locked.hash.all;
-        let read = || FileList::read(dir, &locked.identity).ok();
-
-        if saved_file_list(modules_dir, hash).is_none()
-            && let Some(files) = self.0.get().cloned().or_else(read)
-            && files.matches(hash)
-        {
-            modules_dir.write_private(&file_list_name(hash), &files.to_json());
-            self.0.get_or_init(|| files);
-        }
-    }
-}
-
-/// Saves the list of the files in `dir`, if they are exactly the package `locked`.
-pub(crate) async fn save_file_list(modules_dir: &ModulesDir, dir: &Path, locked: &LockedModule) {
-    let (modules_dir, dir, locked) = (modules_dir.clone(), dir.to_owned(), locked.clone());
-    run_blocking(move || SharedFileList::default().save(&modules_dir, &dir, &locked)).await;
-}
-
-/// The saved list of the files that have this `hash`.
-pub(crate) fn saved_file_list(modules_dir: &ModulesDir, hash: &PackageHash) -> Option<FileList> {
-    let bytes = modules_dir.read_private(&file_list_name(hash))?;
-    FileList::from_json(&bytes).filter(|files| files.matches(hash))
-}
-
-fn file_list_name(hash: &PackageHash) -> String {
-    format!("files/{}.json", Sha256Digest::compute(hash.to_string().as_bytes()))
-}
-
-async fn read_file_list(
-    dir: PathBuf,
-    locked: &LockedModule,
-) -> Result<FileList, ModuleInstallError> {
-    let identity = locked.identity.clone();
-    Ok(run_blocking(move || FileList::read(&dir, &identity)).await?)
 }

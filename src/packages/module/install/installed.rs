@@ -14,20 +14,18 @@ use provender_foundation::address::CallKey;
 use provender_foundation::diagnostic::{
     Classify, Diagnostic, ErrorKind, Hint, Suggestion, UserDisplay, hint, warning, with_causes,
 };
-use provender_foundation::fs;
-use provender_foundation::fs::ResolvedPath;
+use provender_foundation::fs::{self, ResolvedPath};
 use provender_foundation::hash::{CommitId, PackageHash};
 use provender_foundation::version::ModuleVersion;
 use provender_protocols::git::checked_out_commit;
 
 use crate::module::error::ModuleInstallError;
-use crate::module::install::changes::{
-    ChangeFinder, ModuleChanges, save_file_list, saved_file_list,
-};
+use crate::module::install::changes::{ChangeFinder, ModuleChanges};
 use crate::module::install::decision::{
     ChangedFiles, InstallDecision, InstallOrigin, ModuleDifference, ObservedModule, decide,
 };
 use crate::module::install::manifest_format::{ModuleRecord, ModulesManifest};
+use crate::module::install::modules_dir::{save_file_list, saved_file_list};
 use crate::module::install::records::{
     ConflictingClone, InstallRecord, InstallRecords, RecordedPackage, read_fingerprint,
     read_other_clones,

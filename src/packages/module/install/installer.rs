@@ -376,8 +376,7 @@ impl ModuleVisitor for TreeInstaller<'_, '_> {
 
     async fn record(&mut self, job: ModuleJob, result: Result<NewModule, ModuleInstallError>) {
         let is_unlocked = self.unlocked_reason(&job.call).is_some();
-        let outcome =
-            ModuleOutcome { is_unlocked, ..ModuleOutcome::for_job(&job, Action::Installed) };
+        let outcome = ModuleOutcome { is_unlocked, ..job.outcome(Action::Installed) };
         let ModuleJob { call, version, .. } = job;
         match result {
             Ok(NewModule { package, dir, commit, record, action }) => {
@@ -595,7 +594,7 @@ impl TreeInstaller<'_, '_> {
             .await;
         }
 
-        let outcome = ModuleOutcome::for_job(&resolved.job, Action::Installed);
+        let outcome = resolved.job.outcome(Action::Installed);
         let commit = installed.identity.commit().cloned();
         self.installer.reporter.on_module_change(&outcome.at_commit(commit.as_ref()));
         Ok(NewModule {

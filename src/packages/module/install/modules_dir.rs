@@ -1,14 +1,20 @@
-//! `.terraform/modules` of a root module, with the module packages and the module manifest.
+//! `.terraform/modules` of a root module, with the module packages, the module manifest, and the
+//! saved lists of the packages' files.
 
 use std::collections::BTreeSet;
 use std::io::{ErrorKind, Write};
 use std::path::{Path, PathBuf};
+use std::sync::{Arc, OnceLock};
 
+use provender_configuration::lockfile::LockedModule;
 use provender_configuration::{RootModule, UnresolvedCall};
 use provender_foundation::address::{CallKey, ModuleSource, PackageSubdir, Tool, clean_path};
+use provender_foundation::archive::FileList;
 use provender_foundation::diagnostic::{Diagnostic, ResultExt, UserDisplay};
-use provender_foundation::fs;
-use provender_foundation::fs::{ConfinedPath, DiskError, Durability, FileLock, ReadRoot, TempFile};
+use provender_foundation::fs::{
+    self, ConfinedPath, DiskError, Durability, FileLock, ReadRoot, TempFile,
+};
+use provender_foundation::hash::{PackageHash, Sha256Digest};
 use provender_foundation::task::{poll_until_ready, run_blocking};
 
 use crate::module::download::local_directory;
@@ -336,4 +342,41 @@ async fn wait_for_lock(locks_dir: &Path, name: &str, reporter: &dyn Reporter) ->
     // Continue if locking fails, because each write is atomic even without the lock.
     let locked = poll_until_ready(attempt, on_wait).await;
     locked.inspect_err(|error: &DiskError| tracing::info!("{error}: {}", error.source)).ok()
+}
+
+/// The list of a package's files. Clones share it, so that it is read once for all copies.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct SharedFileList(Arc<OnceLock<FileList>>);
+
+impl SharedFileList {
+    /// Saves the list, if the files in `dir` or those of an earlier copy are exactly the package
+    /// `locked`. Blocks the thread.
+    pub(crate) fn save(&self, modules_dir: &ModulesDir, dir: &Path, locked: &LockedModule) {
+        let hash = &locked.hash.all;
+        let read = || FileList::read(dir, &locked.identity).ok();
+
+        if saved_file_list(modules_dir, hash).is_none()
+            && let Some(files) = self.0.get().cloned().or_else(read)
+            && files.matches(hash)
+        {
+            modules_dir.write_private(&file_list_name(hash), &files.to_json());
+            self.0.get_or_init(|| files);
+        }
+    }
+}
+
+/// Saves the list of the files in `dir`, if they are exactly the package `locked`.
+pub(crate) async fn save_file_list(modules_dir: &ModulesDir, dir: &Path, locked: &LockedModule) {
+    let (modules_dir, dir, locked) = (modules_dir.clone(), dir.to_owned(), locked.clone());
+    run_blocking(move || SharedFileList::default().save(&modules_dir, &dir, &locked)).await;
+}
+
+/// The saved list of the files that have this `hash`.
+pub(crate) fn saved_file_list(modules_dir: &ModulesDir, hash: &PackageHash) -> Option<FileList> {
+    let bytes = modules_dir.read_private(&file_list_name(hash))?;
+    FileList::from_json(&bytes).filter(|files| files.matches(hash))
+}
+
+fn file_list_name(hash: &PackageHash) -> String {
+    format!("files/{}.json", Sha256Digest::compute(hash.to_string().as_bytes()))
 }

@@ -1,7 +1,6 @@
 //! The difference between a module package and its lock entry, and the message for it.
 
 use std::collections::BTreeMap;
-use std::fmt;
 
 use provender_configuration::lockfile::{LockedModule, ModuleLock};
 use provender_foundation::address::{CallKey, Hostname};
@@ -13,7 +12,8 @@ use provender_foundation::hash::{ModuleHash, PackageIdentity};
 use crate::report::{Finding, module_fact};
 
 /// A package that differs from the locked one.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("{} {}: {}", .locked.label(), self.problem(), self.details().join("; "))]
 pub struct ModuleMismatch {
     pub locked: LockedModule,
     /// The actual commit or archive digest; `None` for an installed copy, whose origin is unknown.
@@ -176,14 +176,6 @@ impl ModuleMismatch {
         }
     }
 }
-
-impl fmt::Display for ModuleMismatch {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} {}: {}", self.locked.label(), self.problem(), self.details().join("; "))
-    }
-}
-
-impl std::error::Error for ModuleMismatch {}
 
 /// "commit `ID`", "archive `sha256:DIGEST`" or "a directory", for messages.
 pub fn describe_identity(identity: &PackageIdentity) -> String {

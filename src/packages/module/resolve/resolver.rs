@@ -1,8 +1,10 @@
 //! Resolves a module call to its package, and decides whether the mirror or the origin supplies it.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use jiff::Timestamp;
+use tokio::sync::Mutex;
 use url::Url;
 
 use provender_configuration::UnresolvedCall;
@@ -14,7 +16,7 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::task::SingleFlightCache;
 use provender_foundation::version::ModuleVersion;
-use provender_protocols::git::{GitClient, GitSource};
+use provender_protocols::git::{GitClient, GitSource, Refs};
 use provender_protocols::http::{RetryPolicy, SpecifiedBy};
 use provender_protocols::registry::{ModuleRegistryClient, SpecifiedModule};
 use provender_settings::{DirectSources, Environment};
@@ -26,7 +28,6 @@ use crate::module::error::ModuleInstallError;
 use crate::module::job::{ModuleJob, ModulePackage, ResolvedModuleJob};
 use crate::module::mirror::{CatalogSource, ModuleMirror, UncatalogedModules};
 use crate::module::resolve::releases::OfflineVersions;
-use crate::module::resolve::tags::RefsCache;
 use crate::provider::ReleasePolicy;
 
 /// Selects the version of a module call, locates its package, and downloads it without the cache.
@@ -246,4 +247,24 @@ impl ModuleResolver {
             (None, _) | (_, None) => {}
         }
     }
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(super) struct RefsKey {
+    pub(super) url: String,
+    /// Who named the repository, which decides whether the user's logins are sent.
+    pub(super) specified_by: SpecifiedBy,
+    /// The memory address of the mirror that is asked, and the ref for which it may have to peel the
+    /// tags. That is empty for all commit ids.
+    pub(super) mirror: Option<(usize, Option<String>)>,
+}
+
+/// The tags whose dates were requested; `None` for one that has no date.
+pub(super) type KnownDates = BTreeMap<String, Option<Timestamp>>;
+
+/// Lists the branches and tags of each repository once, and fetches each tag's date once.
+#[derive(Debug, Default)]
+pub struct RefsCache {
+    pub(super) refs: SingleFlightCache<RefsKey, Result<Arc<Refs>, Diagnostic>>,
+    pub(super) dates: SingleFlightCache<RefsKey, Mutex<Result<KnownDates, Diagnostic>>>,
 }

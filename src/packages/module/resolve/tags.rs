@@ -1,6 +1,5 @@
 //! The versions of a module in a git repository: its tags, or the commits of a branch.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use jiff::Timestamp;
@@ -13,12 +12,10 @@ use provender_foundation::address::{
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::hash::CommitId;
 use provender_foundation::secret::redact_url;
-use provender_foundation::task::SingleFlightCache;
 use provender_protocols::git::{GitSource, Refs, TagDates};
-use provender_protocols::http::SpecifiedBy;
 
 use crate::module::mirror::{CatalogSource, ModuleMirror, TagStatuses};
-use crate::module::resolve::resolver::ModuleResolver;
+use crate::module::resolve::resolver::{KnownDates, ModuleResolver, RefsCache, RefsKey};
 use crate::provider::with_min_age_hint;
 
 /// How many tags the first request for dates fetches. One of the newest is usually old enough.
@@ -82,26 +79,6 @@ impl GitModule {
     pub fn pinned_commit(&self) -> Option<CommitId> {
         self.0.commit()
     }
-}
-
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
-struct RefsKey {
-    url: String,
-    /// Who named the repository, which decides whether the user's logins are sent.
-    specified_by: SpecifiedBy,
-    /// The memory address of the mirror that is asked, and the ref for which it may have to peel the
-    /// tags. That is empty for all commit ids.
-    mirror: Option<(usize, Option<String>)>,
-}
-
-/// The tags whose dates were requested; `None` for one that has no date.
-type KnownDates = BTreeMap<String, Option<Timestamp>>;
-
-/// Lists the branches and tags of each repository once, and fetches each tag's date once.
-#[derive(Debug, Default)]
-pub struct RefsCache {
-    refs: SingleFlightCache<RefsKey, Result<Arc<Refs>, Diagnostic>>,
-    dates: SingleFlightCache<RefsKey, Mutex<Result<KnownDates, Diagnostic>>>,
 }
 
 impl RefsCache {

@@ -15,9 +15,9 @@ use crate::module::download::ModuleDownloadError;
 use crate::module::error::ModuleInstallError;
 use crate::module::resolve::errors::no_matching_module_version;
 use crate::module::resolve::releases::OfflineVersions;
-use crate::module::resolve::resolver::ModuleResolver;
+use crate::module::resolve::resolver::{ModuleResolver, RefsCache};
 use crate::module::resolve::selection::prerelease_syntax;
-use crate::module::resolve::tags::{GitModule, RefsCache};
+use crate::module::resolve::tags::GitModule;
 
 /// Versions of a module, newest first.
 #[derive(Debug)]

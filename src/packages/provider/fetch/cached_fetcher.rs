@@ -4,17 +4,16 @@
 use std::sync::Arc;
 
 use provender_foundation::address::PackageId;
-use provender_foundation::diagnostic::with_causes;
-use provender_foundation::fs;
-use provender_foundation::fs::{ConfinedPath, TempFile};
+use provender_foundation::fs::{self, ConfinedPath, TempFile};
 use provender_foundation::hash::Sha256Digest;
-use provender_foundation::task::{poll_until_ready, run_blocking};
+use provender_foundation::task::run_blocking;
 
 use crate::cache::{CacheEntry, CacheError, NeededContent, PackageCache};
 use crate::gate::{Admitted, Purpose, admit_provider};
 use crate::provider::error::PackageError;
 use crate::provider::fetch::downloader::{
-    ProviderDownloader, VerifiedDownload, open_download_file,
+    ProviderDownloader, VerifiedDownload, lock_entry, open_download_file, tolerate_cache_error,
+    warn_cache_unusable,
 };
 use crate::provider::fetch::scheduler::WorkerSlot;
 use crate::provider::fetch::streaming_unpack::UnpackMode;
@@ -23,7 +22,6 @@ use crate::provider::source::{
     PackageLocation, PackageMeta, PackageSource, SourceError, SourceTrust, Supplier,
 };
 use crate::provider::verify::{PublishedHashes, TrustSource, VerifiedPackage};
-use crate::report::Reporter;
 
 /// Gets verified packages of one source, from the package cache if possible.
 ///
@@ -304,46 +302,4 @@ async fn expected_digest(meta: &PackageMeta) -> Result<Option<Sha256Digest>, Pac
     };
 
     Ok(Some(run_blocking(move || fs::sha256_file(&path)).await?))
-}
-
-/// Locks the entry of `digest`, the archive of package `id`, and waits while another process fills
-/// it. Returns `None` if the cache cannot be used.
-pub(crate) async fn lock_entry(
-    cache: &PackageCache,
-    digest: Sha256Digest,
-    id: &PackageId,
-    reporter: &dyn Reporter,
-) -> Result<Option<Arc<CacheEntry>>, CacheError> {
-    let try_lock = || {
-        let cache = cache.clone();
-        move || cache.try_lock_entry(digest)
-    };
-    let on_wait =
-        || reporter.note(&format!("waiting for another process that is downloading {id}"));
-    Ok(tolerate_cache_error(poll_until_ready(try_lock, on_wait).await)?.map(Arc::new))
-}
-
-/// The result of work in the cache. If the cache's disk fails, this prints a warning and returns
-/// `None`, and the package is obtained without the cache. A read-only cache needs no warning.
-///
-/// Fails if `result` has an error that is not about the disk, such as an invalid archive.
-pub fn tolerate_cache_error<T>(result: Result<T, CacheError>) -> Result<Option<T>, CacheError> {
-    match result {
-        Ok(value) => Ok(Some(value)),
-        Err(CacheError::Disk(error)) if error.is_access_denied() => {
-            tracing::info!("continuing without the package cache: {}", with_causes(&error));
-            Ok(None)
-        }
-        Err(error) if error.is_about_disk() => {
-            warn_cache_unusable("package cache", &error);
-            Ok(None)
-        }
-        Err(error) => Err(error),
-    }
-}
-
-/// Warns that a cache is not used for a package.
-pub fn warn_cache_unusable(cache: &str, error: &dyn std::error::Error) {
-    let text = with_causes(error);
-    tracing::warn!("continuing without the {cache}: {text}");
 }

@@ -10,6 +10,7 @@ use parking_lot::Mutex;
 use provender_foundation::address::{PackageId, ProviderAddr};
 use provender_foundation::diagnostic::{ErrorKind, with_causes};
 use provender_foundation::fs::{ConfinedPath, DiskError, TempFile, copy_hashed_to};
+use provender_foundation::hash::Sha256Digest;
 use provender_foundation::task::{poll_until_ready, run_blocking};
 use provender_protocols::http::{
     Client, DownloadProgress, DownloadPurpose, DownloadRequest, RangeSource, RetryPolicy,
@@ -17,9 +18,8 @@ use provender_protocols::http::{
 };
 use provender_protocols::signature::{ExpiredKeyPolicy, GpgEnforcement, Verdict};
 
-use crate::cache::{CacheError, PackageCache};
+use crate::cache::{CacheEntry, CacheError, PackageCache};
 use crate::provider::error::PackageError;
-use crate::provider::fetch::cached_fetcher::{lock_entry, tolerate_cache_error};
 use crate::provider::fetch::scheduler::WorkerSlot;
 use crate::provider::fetch::streaming_unpack::{StreamingUnpack, UnpackMode};
 use crate::provider::source::{PackageLocation, PackageMeta, SourceError};
@@ -438,4 +438,46 @@ impl DownloadProgress for PackageProgress<'_> {
     fn while_waiting<'a>(&'a self, wait: BoxFuture<'a, ()>) -> BoxFuture<'a, ()> {
         self.slot.release_during(wait)
     }
+}
+
+/// Locks the entry of `digest`, the archive of package `id`, and waits while another process fills
+/// it. Returns `None` if the cache cannot be used.
+pub(crate) async fn lock_entry(
+    cache: &PackageCache,
+    digest: Sha256Digest,
+    id: &PackageId,
+    reporter: &dyn Reporter,
+) -> Result<Option<Arc<CacheEntry>>, CacheError> {
+    let try_lock = || {
+        let cache = cache.clone();
+        move || cache.try_lock_entry(digest)
+    };
+    let on_wait =
+        || reporter.note(&format!("waiting for another process that is downloading {id}"));
+    Ok(tolerate_cache_error(poll_until_ready(try_lock, on_wait).await)?.map(Arc::new))
+}
+
+/// The result of work in the cache. If the cache's disk fails, this prints a warning and returns
+/// `None`, and the package is obtained without the cache. A read-only cache needs no warning.
+///
+/// Fails if `result` has an error that is not about the disk, such as an invalid archive.
+pub fn tolerate_cache_error<T>(result: Result<T, CacheError>) -> Result<Option<T>, CacheError> {
+    match result {
+        Ok(value) => Ok(Some(value)),
+        Err(CacheError::Disk(error)) if error.is_access_denied() => {
+            tracing::info!("continuing without the package cache: {}", with_causes(&error));
+            Ok(None)
+        }
+        Err(error) if error.is_about_disk() => {
+            warn_cache_unusable("package cache", &error);
+            Ok(None)
+        }
+        Err(error) => Err(error),
+    }
+}
+
+/// Warns that a cache is not used for a package.
+pub fn warn_cache_unusable(cache: &str, error: &dyn std::error::Error) {
+    let text = with_causes(error);
+    tracing::warn!("continuing without the {cache}: {text}");
 }

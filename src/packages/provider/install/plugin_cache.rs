@@ -14,7 +14,7 @@
 //!   itself.
 
 use provender_foundation::address::{PackageId, Tool};
-use provender_foundation::fs::{ConfinedPath, FcntlLock, TempDir, copy_tree};
+use provender_foundation::fs::{self, ConfinedPath, FcntlLock, TempDir, copy_tree};
 use provender_foundation::hash::PackageHash;
 
 use crate::cache::{CacheEntry, CacheError, LinkMode, PackageCache, fingerprint_new_dir};
@@ -23,21 +23,14 @@ use crate::provider::fetch::streaming_unpack::UnpackMode;
 use crate::provider::install::providers_dir::{ProvidersDir, copy_verified};
 use crate::provider::verify::{VerifiedPackage, find_plugin};
 
-/// How to treat an entry if the lock file has no hash to check it with.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum UnlockedEntryPolicy {
-    /// Ignore the entry in the plugin cache.
-    Reject,
-    /// Use the entry without verification (`plugin_cache_may_break_dependency_lock_file`).
-    Accept,
-}
-
 /// The directory in which `terraform` and `tofu` share packages. All operations block.
 #[derive(Debug, Clone)]
 pub struct PluginCache {
     entries: ProvidersDir,
     tool: Tool,
-    unlocked_policy: UnlockedEntryPolicy,
+    /// Whether an entry is used without verification if the lock file has no hash to check it with
+    /// (`plugin_cache_may_break_dependency_lock_file`).
+    pub accepts_unlocked: bool,
 }
 
 /// A package that is ready to be moved into the plugin cache. Dropping it deletes the temporary
@@ -67,13 +60,8 @@ pub struct PluginCacheLock {
 
 impl PluginCache {
     /// The plugin cache of `tool` in `dir`, an absolute path that need not exist.
-    pub(crate) fn new(dir: ConfinedPath, tool: Tool, unlocked_policy: UnlockedEntryPolicy) -> Self {
-        Self { entries: ProvidersDir::new(dir), tool, unlocked_policy }
-    }
-
-    /// How to treat an entry if the lock file has no hash for it.
-    pub fn unlocked_policy(&self) -> UnlockedEntryPolicy {
-        self.unlocked_policy
+    pub(crate) fn new(dir: ConfinedPath, tool: Tool, accepts_unlocked: bool) -> Self {
+        Self { entries: ProvidersDir::new(dir), tool, accepts_unlocked }
     }
 
     /// The `h1:` hash of the entry of package `id`; `None` if it is missing or cannot be read. Its
@@ -103,8 +91,7 @@ impl PluginCache {
         }
 
         let path = self.lock_path(id);
-        let created =
-            path.parent_dir().map_or(Ok(()), |dir| provender_foundation::fs::create_dir_all(&dir));
+        let created = path.parent_dir().map_or(Ok(()), |dir| fs::create_dir_all(&dir));
         match created.and_then(|()| FcntlLock::try_exclusive(&path)) {
             Err(error) if error.is_access_denied() => Ok(Some(PluginCacheLock { _lock: None })),
             lock => Ok(lock?.map(|lock| PluginCacheLock { _lock: Some(lock) })),
@@ -194,7 +181,7 @@ impl PluginCache {
 
         // After a failure, `ProvidersDir::make_executable` replaces the link with a copy.
         if let Some(plugin) = self.entries.non_executable_plugin(id)
-            && let Err(error) = provender_foundation::fs::make_executable(&plugin)
+            && let Err(error) = fs::make_executable(&plugin)
         {
             tracing::info!("{error}: {}", error.source);
         }
@@ -203,7 +190,7 @@ impl PluginCache {
             return Ok(());
         }
 
-        if let Err(error) = provender_foundation::fs::link_dir(entry.unchecked(), &target) {
+        if let Err(error) = fs::link_dir(entry.unchecked(), &target) {
             let cause = &error.source;
             tracing::info!("{error} ({cause}): copying {id} instead");
             let staged = providers_dir.create_staging_dir(id)?;

@@ -23,7 +23,9 @@ use crate::provider::verify::{UnpackedPackage, VerifiedPackage, find_plugin};
 #[derive(Debug, Clone)]
 pub struct ProvidersDir {
     root: ConfinedPath,
-    links: LinkPolicy,
+    /// Whether packages may be symlinks to those of a filesystem mirror, as in `terraform` and `tofu`.
+    /// That takes a lock file that verifies them.
+    allows_symlinks: bool,
     /// The rules for hard links; `None` if no file may be a hard link.
     hard_links: Option<HardLinks>,
 }
@@ -66,16 +68,6 @@ impl HardlinkPool {
     }
 }
 
-/// Whether packages may be symlinks to those of a filesystem mirror.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum LinkPolicy {
-    /// Packages are symlinked, as in `terraform` and `tofu`, because a lock file verifies the
-    /// packages.
-    Allow,
-    /// Each package is copied.
-    Copy,
-}
-
 /// A package that is ready to be moved into its providers directory. If it is dropped before
 /// [`StagedPackage::install`], nothing remains.
 #[derive(Debug)]
@@ -104,12 +96,12 @@ impl ProvidersDir {
     /// A providers directory whose packages are checked with a lock file. `root` need not
     /// exist.
     pub fn new(root: ConfinedPath) -> Self {
-        Self { root, links: LinkPolicy::Allow, hard_links: None }
+        Self { root, allows_symlinks: true, hard_links: None }
     }
 
     /// Creates a filesystem mirror in `root`, which does not depend on other mirrors.
     pub fn for_mirror(root: ConfinedPath) -> Self {
-        Self { root, links: LinkPolicy::Copy, hard_links: None }
+        Self { root, allows_symlinks: false, hard_links: None }
     }
 
     /// Allows hard links to the package cache and to other root modules.
@@ -300,7 +292,7 @@ impl ProvidersDir {
         // With `-plugin-dir=.terraform/providers`, a link would replace its own target.
         let parent = |dir: &Path| dir.parent().and_then(|parent| fs::real_path(parent).ok());
         let is_installed = parent(package.path()) == parent(self.dir(package.id()).unchecked());
-        let is_linked = self.links == LinkPolicy::Allow
+        let is_linked = self.allows_symlinks
             && !is_installed
             && staged.path().join(STAGED_LINK_NAME).symlink_to_dir(package.path()).is_ok();
         if is_linked {

@@ -14,7 +14,7 @@ use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::version::Version;
 use provender_settings::{AgeLimit, BlockReason, BlockedRelease, ReleaseRules};
 
-use crate::provider::source::{PackageMeta, ReleaseDate, SourceError};
+use crate::provider::source::{PackageMeta, SourceError};
 use crate::report::WarningMode;
 
 /// How long a package that is already on this machine waits for its mirror to deny it.
@@ -46,25 +46,9 @@ pub struct ReleasePolicy {
 }
 
 impl ReleasePolicy {
-    /// Allows all releases.
-    pub(crate) const fn allow_all() -> Self {
-        Self::new(ReleaseRules::none())
-    }
-
     /// Creates a policy with no recorded decisions. It warns about skipped releases.
-    pub const fn new(rules: ReleaseRules) -> Self {
-        Self {
-            rules,
-            undated_hosts: Mutex::new(BTreeSet::new()),
-            rejected: Mutex::new(BTreeSet::new()),
-            refused: Mutex::new(BTreeMap::new()),
-            recorded: Mutex::new(Vec::new()),
-            skipped: Mutex::new(BTreeSet::new()),
-            accepted: Mutex::new(BTreeMap::new()),
-            locked: Mutex::new(BTreeMap::new()),
-            hides_warnings: AtomicBool::new(false),
-            is_mirror_unreachable: AtomicBool::new(false),
-        }
+    pub fn new(rules: ReleaseRules) -> Self {
+        Self { rules, ..Self::default() }
     }
 
     /// Why a release of this `date` is held back; `None` if it is old enough, or has no date. If a
@@ -89,7 +73,7 @@ impl ReleasePolicy {
         };
 
         let rejected = BlockedRelease::new(release.clone(), reason);
-        self.record_rejected(&rejected);
+        self.rejected.lock().insert(BlockedRelease::clone(&rejected));
         Some(rejected)
     }
 
@@ -176,9 +160,8 @@ impl ReleasePolicy {
 
     /// Records denied versions that a registry offers, so that a mirror can store their status.
     pub fn record_denied(&self, denied: impl Iterator<Item = Box<BlockedRelease>>) {
-        denied
-            .filter(|denied| !denied.is_ambiguous())
-            .for_each(|denied| self.record_rejected(&denied));
+        let certain: Vec<_> = denied.filter(|denied| !denied.is_ambiguous()).collect();
+        self.rejected.lock().extend(certain.into_iter().map(|denied| *denied));
     }
 
     /// Makes version selection skip `releases`, which the destination mirror does not accept.
@@ -223,11 +206,6 @@ impl ReleasePolicy {
         &self.rejected_releases() | &self.skipped.lock()
     }
 
-    fn record_rejected(&self, rejected: &BlockedRelease) {
-        let mut all = self.rejected.lock();
-        all.insert(rejected.clone());
-    }
-
     /// Turns off the warnings about skipped releases, for a command whose summary names them.
     pub fn hide_warnings(&self) {
         self.hides_warnings.store(true, Ordering::Relaxed);
@@ -260,4 +238,24 @@ impl ReleasePolicy {
             hosts.join(", ")
         ))
     }
+}
+
+/// Adds the hint for a release whose date is needed for the minimum age, but cannot be found.
+pub(crate) fn with_min_age_hint(error: impl Into<Diagnostic>) -> Diagnostic {
+    let error = error.into();
+    if error.kind() == ErrorKind::Verification {
+        return error;
+    }
+
+    error.hint("to select releases of any age, pass `--min-age 0d`")
+}
+
+/// What is known about the date of a release.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ReleaseDate {
+    Known(Timestamp),
+    /// The package has no date anywhere, as on a private host.
+    Undated,
+    /// A mirror has no date, and the public registry cannot be reached, or no longer has the version.
+    Unavailable,
 }

@@ -5,8 +5,6 @@ use provender_foundation::hash::PackageHash;
 use provender_foundation::version::{LatestVersions, Version, VersionConstraints};
 use provender_protocols::http::SpecifiedBy;
 
-use crate::provider::select::version_selection::VersionChoice;
-
 /// A provider, and which of its versions to resolve.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ProviderRequirement {
@@ -87,5 +85,52 @@ impl VersionLimit {
             Self::Default => VersionChoice::Newest,
             Self::Latest(latest) => VersionChoice::Latest(latest),
         }
+    }
+}
+
+/// Which of the matching versions to take.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum VersionChoice {
+    /// The version that the tools select, even if they cannot run it.
+    Newest,
+    /// The newest versions that the tools can run.
+    Latest(LatestVersions),
+    /// This version, whatever else is available.
+    Exactly(Version),
+    /// The version that is locked for the other tool, or else the newest with its major version, or else
+    /// the newest.
+    Nearest(Version),
+}
+
+impl VersionChoice {
+    /// The versions among `matching` that may be chosen, in their order, and how many of them.
+    pub(super) fn candidates<'v>(
+        &'v self,
+        matching: impl IntoIterator<Item = &'v Version>,
+    ) -> (Vec<&'v Version>, LatestVersions) {
+        let mut matching = Vec::from_iter(matching);
+        match self {
+            Self::Newest => {}
+            Self::Latest(latest) => return (matching, *latest),
+            Self::Exactly(version) => matching = vec![version],
+            Self::Nearest(previous) => {
+                let distance =
+                    |version: &Version| (version.major() != previous.major(), version != previous);
+                let least = matching.iter().map(|version| distance(version)).min();
+                matching.retain(|version| Some(distance(version)) == least);
+            }
+        }
+        (matching, LatestVersions::ONE)
+    }
+
+    /// Chooses among versions that are all eligible, and sorted from newest to oldest.
+    pub fn choose<'v>(
+        &'v self,
+        eligible: impl IntoIterator<Item = &'v Version>,
+    ) -> Vec<&'v Version> {
+        let (mut chosen, latest) = self.candidates(eligible);
+        let mut quota = latest.quota();
+        chosen.retain(|version| quota.try_take(*version));
+        chosen
     }
 }

@@ -13,9 +13,9 @@ use provender_foundation::version::{Prereleases, Version};
 use provender_protocols::registry::{AvailableVersion, AvailableVersions};
 use provender_settings::{BlockedRelease, ReleaseRules};
 
-use crate::provider::select::requirement::{ProviderRequirement, RequirementKind};
+use crate::provider::select::requirement::{ProviderRequirement, RequirementKind, VersionChoice};
 use crate::provider::select::version_selection::{
-    ChoiceError, ChosenVersions, VersionCandidates, VersionChoice, versions_error,
+    ChoiceError, ChosenVersions, VersionCandidates, versions_error,
 };
 use crate::provider::select::versions::report_registry_warnings;
 use crate::provider::source::{PackageSource, SourceError};

@@ -10,57 +10,10 @@ use provender_settings::{BlockReason, BlockedRelease};
 
 use crate::gate::{Admission, Admitted, Purpose, admit_provider};
 use crate::provider::select::release_policy::ReleasePolicy;
-use crate::provider::select::requirement::RequirementKind;
+use crate::provider::select::requirement::{RequirementKind, VersionChoice};
 use crate::provider::source::{MirrorUse, PackageSource, SourceError};
 use crate::provider::{add_to_mirror_hint, attribute_to_mirror};
 use crate::report::{WarningMode, attribute_to_registry, deny_hint};
-
-/// Which of the matching versions to take.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum VersionChoice {
-    /// The version that the tools select, even if they cannot run it.
-    Newest,
-    /// The newest versions that the tools can run.
-    Latest(LatestVersions),
-    /// This version, whatever else is available.
-    Exactly(Version),
-    /// The version that is locked for the other tool, or else the newest with its major version, or else
-    /// the newest.
-    Nearest(Version),
-}
-
-impl VersionChoice {
-    /// The versions among `matching` that may be chosen, in their order, and how many of them.
-    fn candidates<'v>(
-        &'v self,
-        matching: impl IntoIterator<Item = &'v Version>,
-    ) -> (Vec<&'v Version>, LatestVersions) {
-        let mut matching = Vec::from_iter(matching);
-        match self {
-            Self::Newest => {}
-            Self::Latest(latest) => return (matching, *latest),
-            Self::Exactly(version) => matching = vec![version],
-            Self::Nearest(previous) => {
-                let distance =
-                    |version: &Version| (version.major() != previous.major(), version != previous);
-                let least = matching.iter().map(|version| distance(version)).min();
-                matching.retain(|version| Some(distance(version)) == least);
-            }
-        }
-        (matching, LatestVersions::ONE)
-    }
-
-    /// Chooses among versions that are all eligible, and sorted from newest to oldest.
-    pub fn choose<'v>(
-        &'v self,
-        eligible: impl IntoIterator<Item = &'v Version>,
-    ) -> Vec<&'v Version> {
-        let (mut chosen, latest) = self.candidates(eligible);
-        let mut quota = latest.quota();
-        chosen.retain(|version| quota.try_take(*version));
-        chosen
-    }
-}
 
 /// The versions of a provider that a source has.
 pub struct VersionCandidates<'a> {
@@ -112,25 +65,16 @@ pub(crate) struct ChosenVersions {
 }
 
 /// Why no version can be chosen.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
 pub(crate) enum ChoiceError {
     /// The rules do not allow the versions that match.
-    Refused(Box<BlockedRelease>),
+    #[error(transparent)]
+    Refused(#[from] Box<BlockedRelease>),
     /// No version meets the constraints.
+    #[error(transparent)]
     NoMatch(Diagnostic),
-    Other(Diagnostic),
-}
-
-impl From<Box<BlockedRelease>> for ChoiceError {
-    fn from(rejected: Box<BlockedRelease>) -> Self {
-        Self::Refused(rejected)
-    }
-}
-
-impl From<Diagnostic> for ChoiceError {
-    fn from(error: Diagnostic) -> Self {
-        Self::Other(error)
-    }
+    #[error(transparent)]
+    Other(#[from] Diagnostic),
 }
 
 impl From<ChoiceError> for Diagnostic {
@@ -388,16 +332,6 @@ pub fn versions_error(addr: &ProviderAddr, cause: SourceError) -> Diagnostic {
         .context(format!("cannot find the versions of `{addr}`"))
 }
 
-/// Adds the hint for a release whose date is needed for the minimum age, but cannot be found.
-pub(crate) fn with_min_age_hint(error: impl Into<Diagnostic>) -> Diagnostic {
-    let error = error.into();
-    if error.kind() == ErrorKind::Verification {
-        return error;
-    }
-
-    error.hint("to select releases of any age, pass `--min-age 0d`")
-}
-
 /// The error for constraints whose matches all have an unsupported plugin protocol.
 fn only_unsupported_versions(addr: &ProviderAddr, newest: &Version) -> Diagnostic {
     let message = format!(
@@ -594,7 +528,7 @@ mod tests {
                 }
 
                 let date = async { Ok(ReleaseDate::Undated) };
-                let policy = ReleasePolicy::allow_all();
+                let policy = ReleasePolicy::default();
                 policy.admit(name, Purpose::Select, async { Ok(None) }, date).await
             };
 

@@ -63,14 +63,6 @@ pub enum SourceFilter {
     NotInLocalMirrors(Vec<PathBuf>),
 }
 
-/// Whether a source serves a provider, and why.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct FilterDecision {
-    pub(crate) is_served: bool,
-    /// Why the source serves the provider or not, as shown in messages.
-    pub(crate) reason: String,
-}
-
 /// Queries several sources as if they were one.
 #[derive(Debug)]
 pub struct SourceChain {
@@ -96,7 +88,7 @@ impl SourceChain {
     ) -> Result<Vec<&ChainedSource>, SourceError> {
         let mut matching = Vec::new();
         for source in &self.sources {
-            if source.filter.evaluate(addr).await.is_served {
+            if let (true, _) = source.filter.evaluate(addr).await {
                 matching.push(source);
             }
         }
@@ -124,20 +116,23 @@ impl SourceChain {
 
 impl SourceFilter {
     /// Whether the method serves `addr`, and why. May search the implied local mirrors.
-    pub(crate) async fn evaluate(&self, addr: &ProviderAddr) -> FilterDecision {
+    pub(crate) async fn evaluate(&self, addr: &ProviderAddr) -> (bool, String) {
         match self {
-            Self::Patterns(method) => {
-                let reason = method.match_reason(addr);
-                FilterDecision { is_served: reason.is_served(), reason: reason.to_string() }
+            Self::Patterns(method) => (method.serves(addr), method.match_reason(addr)),
+            Self::All => (true, "it serves every provider".to_owned()),
+            Self::PluginDir => (true, "it replaces all other methods".to_owned()),
+            Self::NotInLocalMirrors(dirs) => {
+                for dir in dirs {
+                    if FilesystemMirrorSource::new(dir, AcceptedLayouts::Any)
+                        .has_provider(addr)
+                        .await
+                    {
+                        let dir = dir.user_display();
+                        return (false, format!("the implied local mirror `{dir}` has it"));
+                    }
+                }
+                (true, "no implied local mirror has it".to_owned())
             }
-            Self::All => {
-                FilterDecision { is_served: true, reason: "it serves every provider".to_owned() }
-            }
-            Self::PluginDir => FilterDecision {
-                is_served: true,
-                reason: "it replaces all other methods".to_owned(),
-            },
-            Self::NotInLocalMirrors(dirs) => check_local_mirrors(dirs, addr).await,
         }
     }
 }
@@ -152,20 +147,6 @@ fn warn_unreachable_method(id: &PackageId, source: &ChainedSource) {
     )
     .hint("move that method to the end, or exclude the provider from it")
     .warn();
-}
-
-async fn check_local_mirrors(dirs: &[PathBuf], addr: &ProviderAddr) -> FilterDecision {
-    for dir in dirs {
-        let mirror = FilesystemMirrorSource::new(dir, AcceptedLayouts::Any);
-        if mirror.has_provider(addr).await {
-            return FilterDecision {
-                is_served: false,
-                reason: format!("the implied local mirror `{}` has it", dir.user_display()),
-            };
-        }
-    }
-
-    FilterDecision { is_served: true, reason: "no implied local mirror has it".to_owned() }
 }
 
 /// The union of the versions of several sources.
@@ -265,13 +246,10 @@ fn single_cause(
     // nothing else shows why the registry was not queried.
     let is_single_source =
         matches!(matching, [source] if !matches!(source.filter, SourceFilter::PluginDir));
-    match not_found.pop() {
-        Some(only) if is_single_source => Ok(only),
-        last => {
-            not_found.extend(last);
-            Err(not_found)
-        }
+    if is_single_source && let Some(only) = not_found.pop() {
+        return Ok(only);
     }
+    Err(not_found)
 }
 
 /// The error for a provider or package, described by `what`, that none of the sources has.

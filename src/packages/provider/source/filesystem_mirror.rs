@@ -1,25 +1,33 @@
 //! A filesystem mirror as a source: a directory of archives and unpacked packages (facts/providers
 //! 6).
+//!
+//! Hostile input: the mirror may be shared with others. Names are normalised before they are
+//! compared, and only names that parse as a version and a platform count. Links are not followed,
+//! so that a search cannot leave the mirror or loop. As in `terraform` and `tofu`, the mirror's
+//! root and the packages themselves may be links.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use async_trait::async_trait;
 
-use provender_foundation::address::{PackageId, ProviderAddr};
+use provender_foundation::address::{
+    Hostname, PackageId, Platform, ProviderAddr, parse_packed_name,
+};
 use provender_foundation::diagnostic::{ErrorKind, UserDisplay};
-use provender_foundation::fs::ReadRoot;
+use provender_foundation::fs::{self, ConfinedPath, DiskError, ReadRoot};
 use provender_foundation::task::run_blocking;
+use provender_foundation::version::Version;
 use provender_protocols::registry::AvailableVersions;
 use provender_protocols::signature::Verdict;
 
 use crate::provider::attribute_to_mirror;
 use crate::provider::source::error::SourceError;
-use crate::provider::source::filesystem_search::{LocalLayout, LocalPackage, find_packages};
 use crate::provider::source::package_meta::{
     ExpectedChecksums, PackageLocation, PackageMeta, SourceTrust,
 };
 use crate::provider::source::package_source::PackageSource;
+use crate::provider::tree_entry::{TreeEntry, dir_entries};
 use crate::provider::verify::TrustSource;
 
 /// Which layouts the caller can use.
@@ -77,23 +85,13 @@ impl FilesystemMirrorSource {
     }
 }
 
-fn package_location(layout: &LocalLayout) -> PackageLocation {
-    match layout {
-        LocalLayout::Packed(file) => PackageLocation::Archive(file.clone()),
-        LocalLayout::Unpacked(path) => PackageLocation::Directory(path.clone()),
-    }
-}
-
 /// The archive of a package, possibly next to its unpacked form. Our own mirrors keep an archive
 /// there if `terraform` and `tofu` would misread its name.
-fn find_archive(layout: &LocalLayout, id: &PackageId) -> Option<PathBuf> {
-    let unpacked = match layout {
-        LocalLayout::Packed(file) => return Some(file.clone()),
-        LocalLayout::Unpacked(path) => path,
-    };
-
-    let dir = unpacked.parent()?;
-    let path = dir.join(id.archive_name());
+fn find_archive(package: &LocalPackage, id: &PackageId) -> Option<PathBuf> {
+    if !package.is_unpacked {
+        return Some(package.path.clone());
+    }
+    let path = package.path.parent()?.join(id.archive_name());
     path.is_file().then_some(path)
 }
 
@@ -124,18 +122,19 @@ impl PackageSource for FilesystemMirrorSource {
         let is_requested = |package: &&LocalPackage| {
             package.version == id.version && package.platform == id.platform
         };
-        let layouts: Vec<LocalLayout> =
-            packages.iter().filter(is_requested).map(|package| package.layout.clone()).collect();
-
-        let Some(first) = layouts.first() else {
+        let mut requested = packages.iter().filter(is_requested).peekable();
+        let Some(&first) = requested.peek() else {
             let has_version = packages.iter().any(|package| package.version == id.version);
             return Err(SourceError::not_mirrored(id, &self.root.user_display(), has_version));
         };
 
         let location = match self.layouts {
-            AcceptedLayouts::Any => package_location(first),
+            AcceptedLayouts::Any if first.is_unpacked => {
+                PackageLocation::Directory(first.path.clone())
+            }
+            AcceptedLayouts::Any => PackageLocation::Archive(first.path.clone()),
             AcceptedLayouts::Archives => {
-                let archive = layouts.iter().find_map(|layout| find_archive(layout, id));
+                let archive = requested.find_map(|package| find_archive(package, id));
                 let archive = archive.ok_or_else(|| SourceError::only_unpacked(id, &self.root))?;
                 PackageLocation::Archive(self.resolve_within_root(id, &archive)?)
             }
@@ -152,14 +151,99 @@ impl PackageSource for FilesystemMirrorSource {
     }
 
     /// A filesystem mirror publishes no checksums, so any cached verdict is at least as good.
-    fn accepts_cached_verdict(
-        &self,
-        _id: &PackageId,
-        _verdict: &Verdict,
-        _trust_source: &TrustSource,
-    ) -> bool {
+    fn accepts_cached_verdict(&self, _: &PackageId, _: &Verdict, _: &TrustSource) -> bool {
         true
     }
+}
+
+/// An archive or an unpacked directory of a provider in a filesystem mirror.
+struct LocalPackage {
+    version: Version,
+    platform: Platform,
+    path: PathBuf,
+    is_unpacked: bool,
+}
+
+/// All packages of `addr` in a mirror, in the order in which `terraform` and `tofu` find them.
+/// Blocks the thread.
+fn find_packages(root: &Path, addr: &ProviderAddr) -> Result<Vec<LocalPackage>, DiskError> {
+    let root =
+        fs::canonicalize(root).map_err(DiskError::wrap("search the filesystem mirror", root))?;
+    let root = &ConfinedPath::new(root);
+
+    let is_host = |name: &str| name.parse::<Hostname>().is_ok_and(|host| host == *addr.hostname());
+    let is_namespace = |host: &str, name: &str| {
+        ProviderAddr::from_parts(host, name, addr.ty()).is_ok_and(|parsed| parsed == *addr)
+    };
+
+    let mut packages = Vec::new();
+    for host in matching_dirs(root, Path::new(""), is_host)? {
+        for dir in matching_dirs(root, &host.path, |name| is_namespace(&host.name, name))? {
+            let is_type = |name: &str| {
+                ProviderAddr::from_parts(&host.name, &dir.name, name)
+                    .is_ok_and(|parsed| parsed == *addr)
+            };
+            for dir in matching_dirs(root, &dir.path, is_type)? {
+                packages.extend(list_provider_packages(root, &dir.path, addr.ty())?);
+            }
+        }
+    }
+
+    Ok(packages)
+}
+
+/// The packages in a provider's directory, in both layouts.
+fn list_provider_packages(
+    root: &ConfinedPath,
+    dir: &Path,
+    ty: &str,
+) -> Result<Vec<LocalPackage>, DiskError> {
+    let mut packages = Vec::new();
+    for entry in dir_entries(root, dir)? {
+        let path = root.unchecked().join(&entry.path);
+        if entry.is_directory() {
+            if let Ok(version) = entry.name.parse::<Version>() {
+                packages.extend(list_version_packages(root, &entry.path, &version)?);
+            }
+        } else if let Some((version, platform)) = parse_packed_name(&entry.name, ty)
+            && path.is_file()
+        {
+            packages.push(LocalPackage { version, platform, path, is_unpacked: false });
+        }
+    }
+
+    Ok(packages)
+}
+
+/// The `OS_ARCH` directories of a version. Links to directories count, too.
+fn list_version_packages(
+    root: &ConfinedPath,
+    dir: &Path,
+    version: &Version,
+) -> Result<Vec<LocalPackage>, DiskError> {
+    let package = |entry: TreeEntry| {
+        let platform = entry.name.parse().ok()?;
+        let path = root.unchecked().join(&entry.path);
+        path.is_dir().then(|| LocalPackage {
+            version: version.clone(),
+            platform,
+            path,
+            is_unpacked: true,
+        })
+    };
+
+    Ok(dir_entries(root, dir)?.into_iter().filter_map(package).collect())
+}
+
+/// The real directories in `dir` whose names match.
+fn matching_dirs(
+    root: &ConfinedPath,
+    dir: &Path,
+    is_match: impl Fn(&str) -> bool,
+) -> Result<Vec<TreeEntry>, DiskError> {
+    let mut entries = dir_entries(root, dir)?;
+    entries.retain(|entry| is_match(&entry.name) && entry.is_directory());
+    Ok(entries)
 }
 
 #[cfg(test)]

@@ -10,7 +10,6 @@
 mod chain;
 mod error;
 mod filesystem_mirror;
-mod filesystem_search;
 mod network_mirror;
 mod oci_mirror;
 mod offline;
@@ -23,7 +22,6 @@ mod routing_source;
 pub use chain::{ChainedSource, SourceChain, SourceFilter};
 pub use error::{SourceError, add_to_mirror_hint, attribute_to_mirror, restore_hint};
 pub use filesystem_mirror::{AcceptedLayouts, FilesystemMirrorSource};
-pub use filesystem_search::find_packages;
 pub use network_mirror::NetworkMirrorSource;
 pub(crate) use oci_mirror::OciMirrorSource;
 pub use offline::OfflineSource;
@@ -32,6 +30,6 @@ pub use package_meta::{
     DownloadUrl, ExpectedChecksums, HashTrust, PackageLocation, PackageMeta, ReleaseChecksums,
     SourceTrust, StoredArchive, Supplier,
 };
-pub use package_source::{MirrorUse, PackageSource, ReleaseDate};
+pub use package_source::{MirrorUse, PackageSource};
 pub(crate) use policy_source::PolicySource;
 pub(crate) use routing_source::{AliasSource, NetworkMirrorMethods, RoutingSource};

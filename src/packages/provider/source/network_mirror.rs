@@ -134,12 +134,7 @@ impl PackageSource for NetworkMirrorSource {
     }
 
     /// A mirror need not list any hashes, so any cached verdict is at least as good.
-    fn accepts_cached_verdict(
-        &self,
-        _id: &PackageId,
-        _verdict: &Verdict,
-        _trust_source: &TrustSource,
-    ) -> bool {
+    fn accepts_cached_verdict(&self, _: &PackageId, _: &Verdict, _: &TrustSource) -> bool {
         true
     }
 }

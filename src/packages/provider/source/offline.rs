@@ -19,14 +19,9 @@ use crate::provider::verify::TrustSource;
 /// Fails every query with [`SourceError::Offline`].
 #[derive(Debug)]
 pub struct OfflineSource {
-    replaces: ReplacedSource,
+    /// The signing rules of the origin registries that this replaces; `None` for a network mirror.
+    origin: Option<(Tool, GpgEnforcement)>,
     limitation: Option<CacheLimitation>,
-}
-
-#[derive(Debug)]
-enum ReplacedSource {
-    Origin { tool: Tool, enforcement: GpgEnforcement },
-    NetworkMirror,
 }
 
 impl OfflineSource {
@@ -36,14 +31,12 @@ impl OfflineSource {
         enforcement: GpgEnforcement,
         limitation: Option<CacheLimitation>,
     ) -> Self {
-        let replaces = ReplacedSource::Origin { tool, enforcement };
-        Self { replaces, limitation }
+        Self { origin: Some((tool, enforcement)), limitation }
     }
 
     /// Replaces a network mirror.
     pub fn for_network_mirror(limitation: Option<CacheLimitation>) -> Self {
-        let replaces = ReplacedSource::NetworkMirror;
-        Self { replaces, limitation }
+        Self { origin: None, limitation }
     }
 
     /// The offline error. It names the cache's limitation if there is one, and otherwise `reason`.
@@ -72,10 +65,7 @@ impl PackageSource for OfflineSource {
     }
 
     async fn mirror_use(&self, _addr: &ProviderAddr) -> MirrorUse {
-        match self.replaces {
-            ReplacedSource::Origin { .. } => MirrorUse::Never,
-            ReplacedSource::NetworkMirror => MirrorUse::Always,
-        }
+        if self.origin.is_some() { MirrorUse::Never } else { MirrorUse::Always }
     }
 
     fn accepts_cached_verdict(
@@ -84,11 +74,8 @@ impl PackageSource for OfflineSource {
         verdict: &Verdict,
         trust_source: &TrustSource,
     ) -> bool {
-        match self.replaces {
-            ReplacedSource::Origin { tool, enforcement } => {
-                origin_accepts_cached_verdict(tool, enforcement, id, (verdict, trust_source))
-            }
-            ReplacedSource::NetworkMirror => true,
-        }
+        self.origin.is_none_or(|(tool, enforcement)| {
+            origin_accepts_cached_verdict(tool, enforcement, id, (verdict, trust_source))
+        })
     }
 }

@@ -163,12 +163,8 @@ impl PackageMeta {
 
     /// The SHA256SUMS document, if the source has one.
     pub fn shasums(&self) -> Option<&ReleaseChecksums> {
-        match &self.checksums {
-            ExpectedChecksums::Registry { shasums, .. } => Some(shasums),
-            ExpectedChecksums::Mirror { .. }
-            | ExpectedChecksums::Recorded(_)
-            | ExpectedChecksums::Nothing => None,
-        }
+        let ExpectedChecksums::Registry { shasums, .. } = &self.checksums else { return None };
+        Some(shasums)
     }
 
     /// When the registry's document that lists the package was signed. `None` if the document is

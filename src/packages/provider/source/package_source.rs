@@ -1,7 +1,7 @@
 //! The trait that registries and mirrors implement as sources of provider packages.
 
 use std::fmt;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 use async_trait::async_trait;
 use jiff::Timestamp;
@@ -12,7 +12,7 @@ use provender_protocols::registry::AvailableVersions;
 use provender_protocols::signature::Verdict;
 use provender_settings::BlockedRelease;
 
-use crate::provider::select::release_policy::ReleasePolicy;
+use crate::provider::select::release_policy::{ReleaseDate, ReleasePolicy};
 use crate::provider::source::error::SourceError;
 use crate::provider::source::package_meta::PackageMeta;
 use crate::provider::verify::TrustSource;
@@ -28,16 +28,6 @@ pub enum MirrorUse {
     InsteadOfRegistry,
     /// The source is a single mirror, as with `--mirror`.
     Always,
-}
-
-/// What is known about the date of a release.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum ReleaseDate {
-    Known(Timestamp),
-    /// The package has no date anywhere, as on a private host.
-    Undated,
-    /// A mirror has no date, and the public registry cannot be reached, or no longer has the version.
-    Unavailable,
 }
 
 /// A registry or mirror that lists the versions of providers and describes their packages.
@@ -132,7 +122,7 @@ pub trait PackageSource: Send + Sync + fmt::Debug {
 
     /// The rules for which releases may be selected; by default, all.
     fn policy(&self) -> &ReleasePolicy {
-        static NONE: ReleasePolicy = ReleasePolicy::allow_all();
+        static NONE: LazyLock<ReleasePolicy> = LazyLock::new(ReleasePolicy::default);
         &NONE
     }
 }

@@ -15,10 +15,10 @@ use provender_foundation::task::SingleFlightCache;
 use provender_foundation::version::Version;
 use provender_protocols::registry::AvailableVersions;
 
-use crate::provider::select::release_policy::ReleasePolicy;
+use crate::provider::select::release_policy::{ReleaseDate, ReleasePolicy};
 use crate::provider::source::error::SourceError;
 use crate::provider::source::package_meta::PackageMeta;
-use crate::provider::source::package_source::{MirrorUse, PackageSource, ReleaseDate};
+use crate::provider::source::package_source::{MirrorUse, PackageSource};
 
 /// How long to wait for a registry behind a mirror, since the firewall of an air gap may drop packets.
 const REGISTRY_TIMEOUT: Duration = Duration::from_secs(5);
