@@ -19,7 +19,7 @@
 
 #![cfg_attr(all(test, unix), expect(clippy::disallowed_methods, reason = "tests are exempt"))]
 
-mod serde_string;
+mod macros;
 
 pub mod address;
 pub mod archive;

@@ -9,9 +9,6 @@
 //! - *A name that cannot be part of a URL, to crash the program later*: the URL is built when the
 //!   name is parsed.
 
-use std::cmp::Ordering;
-use std::fmt;
-use std::hash::{Hash, Hasher};
 use std::str::FromStr;
 use std::sync::Arc;
 
@@ -20,7 +17,7 @@ use url::Url;
 
 use crate::address::Tool;
 use crate::diagnostic::{Classification, Classify, ErrorKind};
-use crate::serde_string::serialize_as_string;
+use crate::macros::{compare_by, display_field, serialize_as_string};
 
 /// The host names that stand for the host of a root module's `cloud` or `remote` backend. The
 /// second is OpenTofu's.
@@ -186,39 +183,11 @@ fn check_labels(text: &str, name: &str) -> Result<(), HostnameError> {
     Ok(())
 }
 
-impl fmt::Display for Hostname {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.display)
-    }
-}
+display_field!(Hostname, display);
 
 serialize_as_string!(Hostname);
 
-impl PartialEq for Hostname {
-    fn eq(&self, other: &Self) -> bool {
-        self.comparison == other.comparison
-    }
-}
-
-impl Eq for Hostname {}
-
-impl PartialOrd for Hostname {
-    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
-        Some(self.cmp(other))
-    }
-}
-
-impl Ord for Hostname {
-    fn cmp(&self, other: &Self) -> Ordering {
-        self.comparison.cmp(&other.comparison)
-    }
-}
-
-impl Hash for Hostname {
-    fn hash<H: Hasher>(&self, state: &mut H) {
-        self.comparison.hash(state);
-    }
-}
+compare_by!(Hostname, comparison);
 
 /// Why a text is not a host name. Each variant holds the text as given.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]

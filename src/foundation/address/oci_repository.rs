@@ -11,6 +11,7 @@ use url::Url;
 
 use crate::address::provider::ProviderAddr;
 use crate::diagnostic::{Classification, Classify, ErrorKind};
+use crate::macros::display_field;
 use crate::secret::redact_url;
 
 const MAX_NAME_LEN: usize = 255;
@@ -195,11 +196,7 @@ impl RepositoryTemplate {
     }
 }
 
-impl fmt::Display for RepositoryTemplate {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
-}
+display_field!(RepositoryTemplate, 0);
 
 #[cfg(test)]
 mod tests {

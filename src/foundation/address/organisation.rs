@@ -7,30 +7,10 @@
 
 use url::Url;
 
-use crate::address::module::{Getter, ModuleSource};
+use crate::address::getter::Getter;
+use crate::address::module::ModuleSource;
 use crate::address::repository_name::RepositoryName;
-use crate::address::source_path::SourcePath;
-
-/// Leading path segments that belong to the protocol: ssh on Azure DevOps, https on Bitbucket
-/// Server.
-const PROTOCOL_PREFIXES: [&str; 2] = ["v3", "scm"];
-
-/// Leading path segments that all organisations of a server usually share.
-const SHARED_PREFIXES: [&str; 13] = [
-    "a",
-    "bitbucket",
-    "git",
-    "gitea",
-    "gitlab",
-    "p",
-    "projects",
-    "r",
-    "repos",
-    "stash",
-    "tfs",
-    "users",
-    "v1",
-];
+use crate::address::source_path::{PROTOCOL_PREFIXES, SourcePath, organisation_segments};
 
 /// The owner of a repository or registry module, such as `github.com/acme`.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -94,17 +74,6 @@ impl Organisation {
         let Some(path) = SourcePath::from_git_url(url) else { return String::new() };
         organisation_segments(path.segments()).iter().flat_map(|segment| ["/", segment]).collect()
     }
-}
-
-/// The segments of a repository's path up to and including the organisation, e.g. `scm` and `acme`.
-/// The repository's name is never included.
-pub(super) fn organisation_segments(segments: &[String]) -> &[String] {
-    let Some((_, directories)) = segments.split_last() else { return &[] };
-
-    let is_prefix =
-        |name: &str| PROTOCOL_PREFIXES.contains(&name) || SHARED_PREFIXES.contains(&name);
-    let prefixes = directories.iter().take_while(|segment| is_prefix(segment)).count();
-    directories.get(..=prefixes).unwrap_or(directories)
 }
 
 #[cfg(test)]

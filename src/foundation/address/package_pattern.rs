@@ -3,11 +3,10 @@
 use std::fmt;
 
 use crate::address::hostname::Hostname;
-use crate::address::module::{ModuleAddr, ModulePattern, invalid_constraint, parse_constraint};
+use crate::address::module::{ModuleAddr, ModulePattern};
 use crate::address::provider::{ProviderAddr, ProviderPattern, WILDCARD};
 use crate::address::tool::Tool;
 use crate::diagnostic::{Diagnostic, ErrorKind, shell};
-use crate::version::{ModuleConstraints, VersionConstraints};
 
 /// The last part of a pattern for both providers and modules.
 const ANY_PACKAGE: &str = "**";
@@ -20,16 +19,8 @@ const FORMS_HINT: &str =
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PackagePattern {
     host: Hostname,
-    providers: Option<ProviderPattern>,
-    modules: Option<ModulePattern>,
-}
-
-/// A pattern, and the requested versions of its matches. Empty constraints mean any version.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct PatternRequest {
-    pub pattern: PackagePattern,
-    pub provider_constraints: VersionConstraints,
-    pub module_constraints: ModuleConstraints,
+    pub(super) providers: Option<ProviderPattern>,
+    pub(super) modules: Option<ModulePattern>,
 }
 
 impl PackagePattern {
@@ -180,42 +171,6 @@ impl fmt::Display for PackagePattern {
     }
 }
 
-impl PatternRequest {
-    /// Requests any version.
-    pub fn new(pattern: PackagePattern) -> Self {
-        Self {
-            pattern,
-            provider_constraints: VersionConstraints::default(),
-            module_constraints: ModuleConstraints::default(),
-        }
-    }
-
-    /// Parses `PATTERN[@CONSTRAINT]` with the default host of `tool`.
-    ///
-    /// Fails if the pattern is invalid, or the constraint is invalid for a kind that it matches.
-    pub fn parse(text: &str, tool: Tool) -> Result<Self, Diagnostic> {
-        let Some((address, constraint)) = text.split_once('@') else {
-            return PackagePattern::parse(text, tool).map(Self::new);
-        };
-
-        let mut request = Self::new(PackagePattern::parse(address, tool)?);
-        if constraint.trim().is_empty() {
-            return Err(ErrorKind::Usage
-                .error(invalid_constraint(text))
-                .hint("remove the `@` to allow any version"));
-        }
-
-        if request.pattern.providers.is_some() {
-            request.provider_constraints = parse_constraint(constraint, text)?;
-        }
-        if request.pattern.modules.is_some() {
-            request.module_constraints = parse_constraint(constraint, text)?;
-        }
-
-        Ok(request)
-    }
-}
-
 fn invalid(text: &str) -> Diagnostic {
     ErrorKind::Usage.error(format!("`{text}` is not a valid pattern")).hint(FORMS_HINT)
 }
@@ -232,6 +187,7 @@ fn missing_host(text: &str, namespace: &str, tool: Tool) -> Diagnostic {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::address::PatternRequest;
 
     #[test]
     fn pattern_has_the_kinds_that_its_names_allow() {

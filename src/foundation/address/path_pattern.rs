@@ -6,7 +6,6 @@
 //! read in different ways is ambiguous: only `**` and a pattern for its whole host are certain to
 //! match it.
 
-use std::fmt;
 use std::path::{Path, PathBuf};
 
 use globset::GlobBuilder;
@@ -15,6 +14,7 @@ use regex::bytes::{Regex, RegexBuilder};
 use crate::address::module::short_repository;
 use crate::address::repository_name::RepositoryName;
 use crate::fs::{normalize_path, to_slash_string};
+use crate::macros::{compare_by, display_field};
 use crate::secret::redact_url;
 
 /// The hosts that the tools take for git repositories, even without a scheme.
@@ -109,13 +109,7 @@ impl PathPattern {
     }
 }
 
-impl PartialEq for PathPattern {
-    fn eq(&self, other: &Self) -> bool {
-        self.glob == other.glob
-    }
-}
-
-impl Eq for PathPattern {}
+compare_by!(PathPattern, glob);
 
 fn names(package: &str) -> Vec<String> {
     RepositoryName::parse(package).map(|name| name.names()).unwrap_or_default()
@@ -200,17 +194,9 @@ impl DirPattern {
     }
 }
 
-impl PartialEq for DirPattern {
-    fn eq(&self, other: &Self) -> bool {
-        self.text == other.text
-    }
-}
+compare_by!(DirPattern, text);
 
-impl fmt::Display for DirPattern {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.text)
-    }
-}
+display_field!(DirPattern, text);
 
 #[cfg(test)]
 mod tests {

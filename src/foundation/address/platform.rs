@@ -11,7 +11,7 @@ use std::str::FromStr;
 use std::sync::{Arc, LazyLock};
 
 use crate::diagnostic::{Classification, Classify, ErrorKind};
-use crate::serde_string::{deserialize_from_string, serialize_as_string};
+use crate::macros::{deserialize_from_string, serialize_as_string};
 
 /// An operating system and an architecture, in Go's names. `Display` prints exactly the text that
 /// was parsed.

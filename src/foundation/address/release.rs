@@ -4,12 +4,13 @@
 //! moves, or its commit id. [`SourceAddr`] makes the spellings equal, and [`release_tags`] leads
 //! from the other names to the tag.
 
-use std::cmp::Ordering;
 use std::fmt;
 
+use crate::address::getter::Getter;
 use crate::address::git_name::commit_prefix;
-use crate::address::module::{Getter, ModuleAddr, ModuleSource, RemoteModule, short_repository};
+use crate::address::module::{ModuleAddr, ModuleSource, RemoteModule, short_repository};
 use crate::address::{Hostname, ProviderAddr, RepositoryName};
+use crate::macros::compare_by;
 use crate::secret::redact_url;
 use crate::version::{ModuleVersion, Version, VersionTag, tag_name};
 
@@ -199,25 +200,7 @@ impl SourceAddr {
     }
 }
 
-impl PartialEq for SourceAddr {
-    fn eq(&self, other: &Self) -> bool {
-        self.identity() == other.identity()
-    }
-}
-
-impl Eq for SourceAddr {}
-
-impl Ord for SourceAddr {
-    fn cmp(&self, other: &Self) -> Ordering {
-        self.identity().cmp(&other.identity())
-    }
-}
-
-impl PartialOrd for SourceAddr {
-    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
-        Some(self.cmp(other))
-    }
-}
+compare_by!(SourceAddr, identity());
 
 impl fmt::Display for SourceAddr {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

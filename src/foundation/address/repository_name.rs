@@ -9,10 +9,9 @@
 use percent_encoding::percent_decode_str;
 use url::{Host, Url};
 
+use crate::address::getter::{Getter, split_forced_getter};
 use crate::address::go_url::{split_query, unescape};
-use crate::address::module::{Getter, split_forced_getter};
-use crate::address::organisation::organisation_segments;
-use crate::address::source_path::SourcePath;
+use crate::address::source_path::{SourcePath, organisation_segments};
 
 /// The scheme of the git helper of AWS `CodeCommit`.
 const CODECOMMIT: &str = "codecommit";

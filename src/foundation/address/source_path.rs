@@ -19,6 +19,27 @@ const PUNCTUATION: &str = " !$%&'()*+,-.:=@[]_{}~\u{2013}\u{2014}";
 /// (facts/modules 1.6).
 const GIT_QUERY_KEYS: [&str; 5] = ["archive", "checksum", "depth", "ref", "sshkey"];
 
+/// Leading path segments that belong to the protocol: ssh on Azure DevOps, https on Bitbucket
+/// Server.
+pub(super) const PROTOCOL_PREFIXES: [&str; 2] = ["v3", "scm"];
+
+/// Leading path segments that all organisations of a server usually share.
+const SHARED_PREFIXES: [&str; 13] = [
+    "a",
+    "bitbucket",
+    "git",
+    "gitea",
+    "gitlab",
+    "p",
+    "projects",
+    "r",
+    "repos",
+    "stash",
+    "tfs",
+    "users",
+    "v1",
+];
+
 /// The decoded segments of a path, in lower case. None is empty. Only the path of a bucket keeps a
 /// final `.git`.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -93,6 +114,17 @@ fn is_unambiguous(segment: &str) -> bool {
         segment.trim() == segment && !segment.starts_with("..") && !segment.ends_with('.');
 
     has_known_characters && is_normalized && has_plain_ends
+}
+
+/// The segments of a repository's path up to and including the organisation, e.g. `scm` and `acme`.
+/// The repository's name is never included.
+pub(super) fn organisation_segments(segments: &[String]) -> &[String] {
+    let Some((_, directories)) = segments.split_last() else { return &[] };
+
+    let is_prefix =
+        |name: &str| PROTOCOL_PREFIXES.contains(&name) || SHARED_PREFIXES.contains(&name);
+    let prefixes = directories.iter().take_while(|segment| is_prefix(segment)).count();
+    directories.get(..=prefixes).unwrap_or(directories)
 }
 
 #[cfg(test)]

@@ -18,13 +18,11 @@ use std::{fs, io};
 
 use sha2::Digest as _;
 
+use crate::archive::ArchiveError;
+use crate::archive::zip_reader::{MAX_ENTRIES, MAX_UNPACKED_SIZE, ZipEntry, ZipReader};
 use crate::diagnostic::{Classification, Classify, ErrorKind, UserDisplay};
 use crate::fs::{DiskError, ReadBuffer, SafePath, WalkLimits, open_file, real_path, walk};
 use crate::hash::{PackageHash, Sha256Digest, Sha256Hasher};
-
-use crate::archive::ArchiveError;
-use crate::archive::zip_extract::DiscardSink;
-use crate::archive::zip_reader::{MAX_ENTRIES, MAX_UNPACKED_SIZE, ZipEntry, ZipReader};
 
 /// Why a directory has no `h1:` hash.
 #[derive(Debug, thiserror::Error)]
@@ -67,7 +65,7 @@ impl Classify for DirectoryHashError {
 /// has an entry that cannot be extracted.
 pub fn hash_zip(path: &Path) -> Result<PackageHash, ArchiveError> {
     let archive = ZipReader::open_provider(path)?;
-    let digests = archive.extract(&mut DiscardSink)?;
+    let digests = archive.extract(&|_| None)?;
     Ok(hash_entries(archive.entries(), &digests))
 }
 

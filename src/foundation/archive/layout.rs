@@ -16,12 +16,11 @@ use std::collections::HashSet;
 
 use unicode_normalization::UnicodeNormalization as _;
 
+use crate::archive::h1::hash_lines;
+use crate::archive::zip_reader::{MAX_ENTRIES, ZipEntry, ZipReader};
+use crate::archive::{ArchiveError, display_name};
 use crate::fs::{SafePath, UnsafePathReason};
 use crate::hash::{PackageHash, Sha256Digest};
-
-use crate::archive::ArchiveError;
-use crate::archive::h1::hash_lines;
-use crate::archive::zip_reader::{MAX_ENTRIES, ZipEntry, ZipReader, display_name};
 
 const ANY_EXECUTE: u32 = 0o111;
 

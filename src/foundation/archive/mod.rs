@@ -145,3 +145,15 @@ impl Classify for ArchiveError {
 fn describe_size(got: u64, declared: u64) -> String {
     if got > declared { "more".to_owned() } else { got.to_string() }
 }
+
+/// Escapes a name from an archive for messages and cuts it after 100 characters.
+fn display_name(name: &[u8]) -> String {
+    const MAX_CHARS: usize = 100;
+
+    let text = String::from_utf8_lossy(name);
+    let mut escaped: String = text.chars().take(MAX_CHARS).flat_map(char::escape_debug).collect();
+    if text.chars().nth(MAX_CHARS).is_some() {
+        escaped.push('…');
+    }
+    escaped
+}

@@ -6,17 +6,15 @@
 //! nothing outside it can be written (promise 2).
 
 use std::fs::{self, File};
-use std::io::{self, Write};
+use std::io;
 use std::path::{Path, PathBuf};
-
-use crate::fs::{ConfinedPath, DiskError, create_new_file};
-use crate::hash::{PackageHash, Sha256Digest};
 
 use crate::archive::ArchiveError;
 use crate::archive::h1::{hash_directory, hash_entries};
 use crate::archive::layout::{ItemKind, LayoutItem, PackageLayout};
-use crate::archive::zip_extract::{DiscardSink, EntrySink};
 use crate::archive::zip_reader::ZipReader;
+use crate::fs::{ConfinedPath, DiskError, create_new_file};
+use crate::hash::{PackageHash, Sha256Digest};
 
 /// The hashes of a provider package, computed in one pass over its archive.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -43,7 +41,7 @@ pub(crate) fn inspect_archive(
     ty: &str,
 ) -> Result<PackageContents, ArchiveError> {
     let layout = PackageLayout::from_archive(archive, ty)?;
-    let digests = archive.extract(&mut DiscardSink)?;
+    let digests = archive.extract(&|_| None)?;
     Ok(summarize_contents(archive, &layout, &digests))
 }
 
@@ -70,8 +68,7 @@ pub(crate) fn unpack_archive(
         create_item_dir(dest, item)?;
     }
 
-    let mut sink = DirectorySink { dest, items: &layout.items };
-    let digests = archive.extract(&mut sink)?;
+    let digests = archive.extract(&|index| create_item_file(dest, &layout.items[index]))?;
 
     let mut contents = summarize_contents(archive, &layout, &digests);
     if layout.has_similar_names {
@@ -126,37 +123,13 @@ fn create_item_dir(dest: &Path, item: &LayoutItem<'_>) -> Result<(), ArchiveErro
         .map_err(|source| ArchiveError::Write { path: directory.to_owned(), source })
 }
 
-/// The new directory that contents are written to.
-struct DirectorySink<'a> {
-    dest: &'a Path,
-    items: &'a [LayoutItem<'a>],
-}
-
-impl EntrySink for DirectorySink<'_> {
-    type Writer = Box<dyn Write + Send>;
-
-    fn open(&mut self, index: usize) -> Result<Self::Writer, ArchiveError> {
-        let item = &self.items[index];
-        let path = self.path(index);
-        if !item.is_file() {
-            return Ok(Box::new(io::sink()));
-        }
-
-        let file = match create_new_file(&path, item.kind == ItemKind::Executable) {
-            // The file system treats this name as equal to that of an earlier entry.
-            Err(error) if error.kind() == io::ErrorKind::AlreadyExists => File::create(&path),
-            created => created,
-        };
-        Ok(Box::new(file.map_err(|source| self.write_error(index, source))?))
-    }
-
-    fn write_error(&self, index: usize, source: io::Error) -> ArchiveError {
-        ArchiveError::Write { path: self.path(index), source }
-    }
-}
-
-impl DirectorySink<'_> {
-    fn path(&self, index: usize) -> PathBuf {
-        self.items[index].path.to_path(self.dest)
-    }
+/// Creates the file for an item, unless it is a directory or is replaced.
+fn create_item_file(dest: &Path, item: &LayoutItem<'_>) -> Option<(io::Result<File>, PathBuf)> {
+    let path = item.is_file().then(|| item.path.to_path(dest))?;
+    let file = match create_new_file(&path, item.kind == ItemKind::Executable) {
+        // The file system treats this name as equal to that of an earlier entry.
+        Err(error) if error.kind() == io::ErrorKind::AlreadyExists => File::create(&path),
+        created => created,
+    };
+    Some((file, path))
 }

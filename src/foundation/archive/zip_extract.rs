@@ -1,6 +1,7 @@
 //! Extracts the entries of a zip archive in one pass, and hashes them. For threats see
 //! `zip_reader`.
 
+use std::fs::File;
 use std::io::{self, Read, Write};
 use std::path::PathBuf;
 
@@ -8,82 +9,58 @@ use flate2::bufread::DeflateDecoder;
 use sha2::{Digest as _, Sha256};
 use zip::CompressionMethod;
 
-use crate::fs::{AlignedReader, ReadBuffer};
-use crate::hash::Sha256Digest;
-
 use crate::archive::ArchiveError;
 use crate::archive::content_writer::ContentWriter;
 use crate::archive::zip_reader::{ZipEntry, ZipReader};
+use crate::fs::{AlignedReader, ReadBuffer};
+use crate::hash::Sha256Digest;
 
 /// The size of the extraction buffer: large enough to make system calls cheap, small enough to fit
 /// the processor's cache.
 const BUFFER_SIZE: usize = 128 << 10;
 
-/// The destination of extracted entries.
-pub(crate) trait EntrySink {
-    type Writer: Write + Send + 'static;
-
-    /// Opens the destination for the entry with this index, which has content.
-    fn open(&mut self, index: usize) -> Result<Self::Writer, ArchiveError>;
-
-    /// The error for a failed write to the destination of the entry with this index.
-    fn write_error(&self, index: usize, source: io::Error) -> ArchiveError;
-}
-
-/// Discards all content.
-pub(crate) struct DiscardSink;
-
-impl EntrySink for DiscardSink {
-    type Writer = io::Sink;
-
-    fn open(&mut self, _: usize) -> Result<io::Sink, ArchiveError> {
-        Ok(io::sink())
-    }
-
-    fn write_error(&self, _: usize, source: io::Error) -> ArchiveError {
-        ArchiveError::Write { path: PathBuf::new(), source }
-    }
-}
+/// Opens the file for the entry with an index, and returns it with its path. `None` discards the
+/// content.
+type OpenFile<'f> = &'f dyn Fn(usize) -> Option<(io::Result<File>, PathBuf)>;
 
 impl ZipReader {
-    /// Reads every content once, writes it to `sink`, and returns the digests in entry order.
-    pub(crate) fn extract(
-        &self,
-        sink: &mut impl EntrySink,
-    ) -> Result<Vec<Sha256Digest>, ArchiveError> {
+    /// Reads every content once, writes it to its file, and returns the digests in entry order.
+    pub(crate) fn extract(&self, open: OpenFile<'_>) -> Result<Vec<Sha256Digest>, ArchiveError> {
         let largest = self.entries().iter().map(|entry| entry.size).max();
         let size = usize::try_from(largest.unwrap_or_default()).unwrap_or(BUFFER_SIZE);
         let mut buffer = ReadBuffer::new(size.clamp(1, BUFFER_SIZE));
 
         let entries = self.entries().iter().enumerate();
-        entries.map(|(index, entry)| self.extract_entry(index, entry, sink, &mut buffer)).collect()
+        entries.map(|(index, entry)| self.extract_entry(index, entry, open, &mut buffer)).collect()
     }
 
-    /// Writes the content of an entry to `sink`, compares it with the central directory, and
+    /// Writes the content of an entry to its file, compares it with the central directory, and
     /// returns its digest.
     fn extract_entry(
         &self,
         index: usize,
         entry: &ZipEntry,
-        sink: &mut impl EntrySink,
+        open: OpenFile<'_>,
         buffer: &mut ReadBuffer,
     ) -> Result<Sha256Digest, ArchiveError> {
         if !entry.has_content() {
             return Ok(Sha256Digest(Sha256::digest([]).into()));
         }
 
-        let writer = sink.open(index)?;
-        let written =
-            self.read_content(entry, |content| copy_content(entry, content, writer, buffer))?;
-        let (digest, got) = written.map_err(|source| sink.write_error(index, source))?;
+        let (file, path) = open(index).unzip();
+        let write_error =
+            |source| ArchiveError::Write { path: path.clone().unwrap_or_default(), source };
+        let writer: Box<dyn Write + Send> = match file {
+            Some(file) => Box::new(file.map_err(write_error)?),
+            None => Box::new(io::sink()),
+        };
 
+        let copy =
+            |content: &mut dyn Read| copy_content(entry, content, writer, buffer, write_error);
+        let (digest, got) = self.read_content(entry, copy)?;
         if got != entry.crc {
-            let declared = entry.crc;
-            return Err(ArchiveError::ChecksumMismatch {
-                entry: entry.escaped_name(),
-                got,
-                declared,
-            });
+            let (entry, declared) = (entry.escaped_name(), entry.crc);
+            return Err(ArchiveError::ChecksumMismatch { entry, got, declared });
         }
 
         Ok(digest)
@@ -123,18 +100,15 @@ impl ZipReader {
     }
 }
 
-/// Writes all content of an entry, and returns its digest and CRC-32. The inner result reports
-/// write errors.
+/// Writes all content of an entry, and returns its digest and CRC-32.
 fn copy_content(
     entry: &ZipEntry,
     content: &mut dyn Read,
     writer: impl Write + Send + 'static,
     buffer: &mut ReadBuffer,
-) -> Result<io::Result<(Sha256Digest, u32)>, ArchiveError> {
-    let mut sink = match ContentWriter::start(writer, entry.size, buffer) {
-        Ok(sink) => sink,
-        Err(error) => return Ok(Err(error)),
-    };
+    write_error: impl Fn(io::Error) -> ArchiveError,
+) -> Result<(Sha256Digest, u32), ArchiveError> {
+    let mut sink = ContentWriter::start(writer, entry.size, buffer).map_err(&write_error)?;
 
     let mut size = 0;
     loop {
@@ -153,13 +127,11 @@ fn copy_content(
         if size > entry.size {
             break;
         }
-        if let Err(error) = sink.append(buffer, count) {
-            return Ok(Err(error));
-        }
+        sink.append(buffer, count).map_err(&write_error)?;
     }
 
     check_size(entry, size)?;
-    Ok(sink.finish())
+    sink.finish().map_err(write_error)
 }
 
 fn check_size(entry: &ZipEntry, got: u64) -> Result<(), ArchiveError> {

@@ -28,11 +28,10 @@ use zip::result::ZipError;
 use zip::unstable::read::ZipIterable;
 use zip::{CompressionMethod, HasZipMetadata as _};
 
-use crate::fs::SafePath;
-
 use crate::archive::archive_bytes::ArchiveBytes;
 use crate::archive::zip_records::{CentralHeader, DeclaredDirectory, EndRecordError};
-use crate::archive::{ArchiveError, ZipAmbiguity};
+use crate::archive::{ArchiveError, ZipAmbiguity, display_name};
+use crate::fs::SafePath;
 
 const TYPE_MASK: u32 = 0o170_000;
 const DIRECTORY: u32 = 0o040_000;
@@ -309,16 +308,4 @@ fn classify_zip_error(path: &Path, error: ZipError) -> ArchiveError {
         };
     }
     ArchiveError::InvalidZip { path, source: error.into() }
-}
-
-/// Escapes a name from an archive for messages and cuts it after 100 characters.
-pub(crate) fn display_name(name: &[u8]) -> String {
-    const MAX_CHARS: usize = 100;
-
-    let text = String::from_utf8_lossy(name);
-    let mut escaped: String = text.chars().take(MAX_CHARS).flat_map(char::escape_debug).collect();
-    if text.chars().nth(MAX_CHARS).is_some() {
-        escaped.push('…');
-    }
-    escaped
 }

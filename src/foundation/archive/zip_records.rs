@@ -16,9 +16,8 @@ use zip::unstable::format::blocks::{
     Zip32CentralDirectoryEnd, Zip64CentralDirectoryEndLocator, ZipCentralEntryBlock,
 };
 
-use crate::archive::ZipAmbiguity;
 use crate::archive::archive_bytes::ArchiveBytes;
-use crate::archive::zip_reader::display_name;
+use crate::archive::{ZipAmbiguity, display_name};
 
 const END_SIGNATURE: &[u8] = b"PK\x05\x06";
 const ZIP64_END_SIGNATURE: &[u8] = b"PK\x06\x06";

@@ -9,15 +9,15 @@ use crate::diagnostic::hint::Hint;
 use crate::diagnostic::value::Diagnostic;
 
 /// The error kind and the hints of a typed error.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Classification {
     /// The error kind.
     pub(crate) kind: ErrorKind,
     pub hints: Vec<Hint>,
-    reason: Option<Reason>,
-    denied_package: Option<String>,
-    request_failure: Option<RequestFailure>,
-    is_permanent: bool,
+    pub(super) reason: Option<Reason>,
+    pub(super) denied_package: Option<String>,
+    pub(super) request_failure: Option<RequestFailure>,
+    pub(super) is_permanent: bool,
 }
 
 impl Classification {
@@ -43,17 +43,6 @@ impl Classification {
     #[must_use]
     pub fn with_request_failure(self, failure: impl Into<Option<RequestFailure>>) -> Self {
         Self { request_failure: failure.into(), ..self }
-    }
-
-    /// A diagnostic with the message and the causes of `error`.
-    pub fn into_diagnostic(self, error: &dyn Error) -> Diagnostic {
-        let diagnostic = Diagnostic::from_error(self.kind, error);
-        diagnostic
-            .with_hints(self.hints)
-            .with_reason(self.reason)
-            .with_denied_package(self.denied_package)
-            .with_request_failure(self.request_failure)
-            .with_permanence(self.is_permanent)
     }
 }
 
@@ -126,18 +115,6 @@ impl<E: Classify> Classify for Arc<E> {
 
     fn to_diagnostic(&self) -> Diagnostic {
         E::to_diagnostic(self)
-    }
-}
-
-impl Diagnostic {
-    /// Error kind and hints, for a typed error that wraps this one.
-    pub fn classify(&self) -> Classification {
-        let classification = self.kind().hints(self.hints());
-        classification
-            .with_reason(self.reason().cloned())
-            .with_denied_package(self.denied_package().map(str::to_owned))
-            .with_request_failure(self.request_failure().cloned())
-            .with_permanence(self.is_marked_permanent())
     }
 }
 

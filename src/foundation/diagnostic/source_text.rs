@@ -1,9 +1,9 @@
 //! Lines and columns in the text of a file, and the line that an error shows.
 
-use std::cmp::Ordering;
 use std::fmt;
-use std::hash::{Hash, Hasher};
 use std::sync::Arc;
+
+use crate::macros::compare_by;
 
 /// Beyond this many bytes of a line, a column counts bytes. A generated file can be a single line
 /// with thousands of blocks.
@@ -110,31 +110,7 @@ impl Snippet {
     }
 }
 
-impl PartialEq for Snippet {
-    fn eq(&self, other: &Self) -> bool {
-        self.position == other.position
-    }
-}
-
-impl Eq for Snippet {}
-
-impl Hash for Snippet {
-    fn hash<H: Hasher>(&self, state: &mut H) {
-        self.position.hash(state);
-    }
-}
-
-impl PartialOrd for Snippet {
-    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
-        Some(self.cmp(other))
-    }
-}
-
-impl Ord for Snippet {
-    fn cmp(&self, other: &Self) -> Ordering {
-        self.position.cmp(&other.position)
-    }
-}
+compare_by!(Snippet, position);
 
 #[cfg(test)]
 mod tests {

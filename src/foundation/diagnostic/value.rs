@@ -7,7 +7,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use crate::diagnostic::causes::{Problem, Problems, Reason, ReasonKind, RequestFailure};
-use crate::diagnostic::classify::ErrorKind;
+use crate::diagnostic::classify::{Classification, ErrorKind};
 use crate::diagnostic::hint::Hint;
 use crate::diagnostic::source_text::Snippet;
 use crate::diagnostic::user_path::UserDisplay;
@@ -25,13 +25,8 @@ pub struct Diagnostic(Box<DiagnosticData>);
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 struct DiagnosticData {
-    /// The error kind. Like the hints, it is ignored if this error is the cause of another.
-    kind: ErrorKind,
-    hints: Vec<Hint>,
-    reason: Option<Reason>,
-    denied_package: Option<String>,
-    request_failure: Option<RequestFailure>,
-    is_permanent: bool,
+    /// The error kind and the hints are ignored if this error is the cause of another.
+    class: Classification,
     /// The message without its location.
     message: String,
     cause: Option<Diagnostic>,
@@ -98,12 +93,7 @@ impl ErrorKind {
     /// A diagnostic of this kind. The message is lower case and has no final period.
     pub fn error(self, message: impl Into<String>) -> Diagnostic {
         Diagnostic(Box::new(DiagnosticData {
-            kind: self,
-            hints: Vec::new(),
-            reason: None,
-            denied_package: None,
-            request_failure: None,
-            is_permanent: false,
+            class: self.into(),
             message: message.into(),
             cause: None,
             problems: Vec::new(),
@@ -112,6 +102,15 @@ impl ErrorKind {
             citation: None,
             scope: None,
         }))
+    }
+}
+
+impl Classification {
+    /// A diagnostic with the message and the causes of `error`.
+    pub fn into_diagnostic(self, error: &dyn Error) -> Diagnostic {
+        let mut diagnostic = Diagnostic::from_error(self.kind, error);
+        diagnostic.0.class = self;
+        diagnostic
     }
 }
 
@@ -129,7 +128,7 @@ impl Diagnostic {
     #[must_use]
     pub fn caused_by(mut self, cause: &(dyn Error + 'static)) -> Self {
         let known = cause.downcast_ref::<Self>().cloned();
-        let mut copy = known.unwrap_or_else(|| Self::from_error(self.0.kind, cause));
+        let mut copy = known.unwrap_or_else(|| Self::from_error(self.0.class.kind, cause));
         if let Some(problems) = cause.downcast_ref::<Problems>() {
             copy.0.problems.clone_from(&problems.0);
         }
@@ -141,11 +140,11 @@ impl Diagnostic {
     /// Wraps this error in a new error with `message` and the same error kind, reason and hints.
     #[must_use]
     pub fn context(mut self, message: impl Into<String>) -> Self {
-        let mut outer = self.0.kind.error(message);
-        outer.0.hints = std::mem::take(&mut self.0.hints);
-        outer.0.reason = self.0.reason.take();
-        outer.0.denied_package = self.0.denied_package.take();
-        outer.0.is_permanent = self.0.is_permanent;
+        let mut outer = self.0.class.kind.error(message);
+        outer.0.class.hints = std::mem::take(&mut self.0.class.hints);
+        outer.0.class.reason = self.0.class.reason.take();
+        outer.0.class.denied_package = self.0.class.denied_package.take();
+        outer.0.class.is_permanent = self.0.class.is_permanent;
         outer.0.cause = Some(self);
         outer
     }
@@ -164,10 +163,9 @@ impl Diagnostic {
     pub fn about_roots<'d>(self, dirs: impl IntoIterator<Item = &'d String>) -> Self {
         let dirs: BTreeSet<_> = dirs.into_iter().cloned().collect();
         if dirs.is_empty() {
-            self
-        } else {
-            self.with_scope(ErrorScope::Roots(Vec::from_iter(dirs)))
+            return self;
         }
+        self.with_scope(ErrorScope::Roots(Vec::from_iter(dirs)))
     }
 
     /// Adds a hint after the others.
@@ -179,28 +177,28 @@ impl Diagnostic {
     /// Adds hints after the others. Takes an `Option`, too.
     #[must_use]
     pub fn with_hints(mut self, hints: impl IntoIterator<Item: Into<Hint>>) -> Self {
-        self.0.hints.extend(hints.into_iter().map(Into::into));
+        self.0.class.hints.extend(hints.into_iter().map(Into::into));
         self
     }
 
     /// Adds a hint before the others.
     #[must_use]
     pub fn hint_first(mut self, hint: impl Into<Hint>) -> Self {
-        self.0.hints.insert(0, hint.into());
+        self.0.class.hints.insert(0, hint.into());
         self
     }
 
     /// Replaces all hints with `hint`.
     #[must_use]
     pub fn with_only_hint(mut self, hint: impl Into<Hint>) -> Self {
-        self.0.hints = vec![hint.into()];
+        self.0.class.hints = vec![hint.into()];
         self.with_denied_package(None)
     }
 
     /// Replaces each hint.
     #[must_use]
     pub fn map_hints(mut self, change: impl FnMut(Hint) -> Hint) -> Self {
-        self.0.hints = self.0.hints.drain(..).map(change).collect();
+        self.0.class.hints = self.0.class.hints.drain(..).map(change).collect();
         self
     }
 
@@ -208,38 +206,38 @@ impl Diagnostic {
     /// Takes an `Option`, too.
     #[must_use]
     pub fn with_reason(mut self, reason: impl Into<Option<Reason>>) -> Self {
-        self.0.reason = reason.into();
+        self.0.class.reason = reason.into();
         self
     }
 
     /// The reason for this error. Errors whose reasons have the same kind are printed as one.
     pub fn reason(&self) -> Option<&Reason> {
-        self.0.reason.as_ref()
+        self.0.class.reason.as_ref()
     }
 
     /// Records that the error is the denial of a release of the package with this address, and that
     /// another release may replace it. `cli` then looks for one, and adds the first hint.
     #[must_use]
     pub fn with_denied_package(mut self, address: Option<String>) -> Self {
-        self.0.denied_package = address;
+        self.0.class.denied_package = address;
         self
     }
 
     /// See [`Self::with_denied_package`].
     pub fn denied_package(&self) -> Option<&str> {
-        self.0.denied_package.as_deref()
+        self.0.class.denied_package.as_deref()
     }
 
     /// Records the failed request that has caused this error. Takes an `Option`, too.
     #[must_use]
     pub fn with_request_failure(mut self, failure: impl Into<Option<RequestFailure>>) -> Self {
-        self.0.request_failure = failure.into();
+        self.0.class.request_failure = failure.into();
         self
     }
 
     /// The failed request that has caused this error or one of its causes.
     pub fn request_failure(&self) -> Option<&RequestFailure> {
-        self.chain().find_map(|error| error.0.request_failure.as_ref())
+        self.chain().find_map(|error| error.0.class.request_failure.as_ref())
     }
 
     /// Whether the only problem is that `lock` has to run.
@@ -252,14 +250,14 @@ impl Diagnostic {
     /// Changes the error kind.
     #[must_use]
     pub fn with_kind(mut self, kind: ErrorKind) -> Self {
-        self.0.kind = kind;
+        self.0.class.kind = kind;
         self
     }
 
     /// Sets whether a server will respond in the same way later, as with status 404 but not 503.
     #[must_use]
     pub fn with_permanence(mut self, is_permanent: bool) -> Self {
-        self.0.is_permanent = is_permanent;
+        self.0.class.is_permanent = is_permanent;
         self
     }
 
@@ -287,30 +285,31 @@ impl Diagnostic {
 
     /// The error kind.
     pub fn kind(&self) -> ErrorKind {
-        self.0.kind
+        self.0.class.kind
     }
 
     /// Whether retrying later is pointless: verification has failed, something was not found, or
     /// the error is marked as permanent.
     pub fn is_permanent(&self) -> bool {
-        self.0.is_permanent || matches!(self.0.kind, ErrorKind::Verification | ErrorKind::NotFound)
+        self.0.class.is_permanent
+            || matches!(self.0.class.kind, ErrorKind::Verification | ErrorKind::NotFound)
     }
 
     /// Whether the network or a server has failed, and nothing shows that it will fail again.
     pub fn may_be_transient(&self) -> bool {
-        self.0.kind == ErrorKind::Remote
-            && !self.0.is_permanent
+        self.0.class.kind == ErrorKind::Remote
+            && !self.0.class.is_permanent
             && self.request_failure().is_none_or(|failure| failure.is_transient)
     }
 
-    /// Whether [`Self::with_permanence`] has marked the error as permanent, whatever its kind.
-    pub(crate) fn is_marked_permanent(&self) -> bool {
-        self.0.is_permanent
+    /// Error kind and hints, for a typed error that wraps this one.
+    pub fn classify(&self) -> Classification {
+        self.0.class.clone().with_request_failure(self.request_failure().cloned())
     }
 
     /// The hints as they were written; the printer completes their commands.
     pub fn hints(&self) -> Vec<Hint> {
-        self.0.hints.clone()
+        self.0.class.hints.clone()
     }
 
     /// The location of this message; a cause may have its own.

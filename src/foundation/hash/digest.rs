@@ -8,7 +8,7 @@ use sha2::digest::consts::U32;
 use sha2::digest::{FixedOutput, HashMarker, Output, OutputSizeUser, Update};
 
 use crate::diagnostic::{Classification, Classify, ErrorKind};
-use crate::serde_string::{deserialize_from_string, serialize_as_string};
+use crate::macros::{deserialize_from_string, serialize_as_string};
 
 /// A SHA-256 digest. `Display` prints lower-case hex digits; `FromStr` accepts 64 digits in either
 /// case.

@@ -1,7 +1,6 @@
 //! The hashes of providers and modules, as written in lock files and mirror indexes (facts/providers
 //! 4.1 to 4.3).
 
-use std::fmt;
 use std::str::FromStr;
 use std::sync::Arc;
 
@@ -10,7 +9,7 @@ use base64::engine::general_purpose::STANDARD;
 
 use crate::diagnostic::{Classification, Classify, ErrorKind};
 use crate::hash::digest::Sha256Digest;
-use crate::serde_string::{deserialize_from_string, serialize_as_string};
+use crate::macros::{deserialize_from_string, display_field, serialize_as_string};
 
 /// A package hash: `SCHEME:VALUE`. The value is not checked, and hashes are compared as text. They
 /// are ordered bytewise, as in lock files. `Display` prints exactly the text that was parsed.
@@ -93,11 +92,7 @@ impl FromStr for PackageHash {
     }
 }
 
-impl fmt::Display for PackageHash {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
-}
+display_field!(PackageHash, 0);
 
 serialize_as_string!(PackageHash);
 deserialize_from_string!(PackageHash);

@@ -6,7 +6,7 @@ use std::str::FromStr;
 use serde::{Deserialize, Serialize};
 
 use crate::hash::digest::Sha256Digest;
-use crate::serde_string::{deserialize_from_string, serialize_as_string};
+use crate::macros::{deserialize_from_string, display_field, serialize_as_string};
 
 /// Distinguishes a downloaded package from others with the same name.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -71,11 +71,7 @@ impl FromStr for CommitId {
     }
 }
 
-impl fmt::Display for CommitId {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
-}
+display_field!(CommitId, 0);
 
 serialize_as_string!(CommitId);
 deserialize_from_string!(CommitId);

@@ -7,7 +7,7 @@
 use std::net::Ipv4Addr;
 
 use crate::secret::path_token::{irregular_len, is_random};
-use crate::secret::redact::{
+use crate::secret::syntax::{
     AUTHORITY_ENDS, getter_length, is_definitely_host, is_host, is_name_char, scheme_length,
 };
 

@@ -9,13 +9,12 @@ mod known;
 mod malformed;
 mod path_token;
 mod redact;
+mod syntax;
 mod value;
-
-use std::fmt;
 
 use url::Url;
 
-use crate::serde_string::serialize_as_string;
+use crate::macros::{display_field, serialize_as_string};
 
 pub use known::{
     excerpt, redact_known_secrets, register_address, register_path_tokens, sent_path_tokens,
@@ -40,11 +39,7 @@ impl RedactedUrl {
     }
 }
 
-impl fmt::Display for RedactedUrl {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
-}
+display_field!(RedactedUrl, 0);
 
 serialize_as_string!(RedactedUrl);
 

@@ -4,11 +4,14 @@
 //! or changes its host, and such URLs are exactly those that appear in errors. If a character could
 //! belong to the password or to the path, it is treated as part of the password.
 
-use std::fmt;
-
 use url::form_urlencoded;
 
+use crate::macros::display_field;
 use crate::secret::known::{object_secret_ranges, redact_address_secrets, redact_known_secrets};
+use crate::secret::syntax::{
+    AUTHORITY_ENDS, getter_length, is_definitely_host, is_host, is_name_char, name_length,
+    scheme_length,
+};
 use crate::secret::value::redact_ranges;
 
 /// Query keys whose values are not secret. Module locks have these values, so adding a key here
@@ -34,9 +37,6 @@ const PUBLIC_QUERY_KEYS: [&str; 14] = [
 const CREDENTIAL_QUERY_KEYS: [&str; 4] =
     ["sshkey", "aws_access_key_id", "aws_access_key_secret", "aws_access_token"];
 
-/// The characters that end the host part of a URL. A backslash does so only for some parsers.
-pub(super) const AUTHORITY_ENDS: [char; 3] = ['/', '?', '#'];
-
 /// Limits on the length of `USER:PASSWORD`, and on the quotation marks in a password. They keep the
 /// run time linear for hostile text.
 const MAX_USERINFO_LEN: usize = 1000;
@@ -54,11 +54,7 @@ const MIN_BYTE_LIST_LEN: usize = 100;
 #[derive(Debug, Clone)]
 pub struct Redacted(pub(crate) String);
 
-impl fmt::Display for Redacted {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
-}
+display_field!(Redacted, 0);
 
 impl From<Redacted> for String {
     fn from(text: Redacted) -> Self {
@@ -175,16 +171,6 @@ fn is_pair(text: &str) -> bool {
     name > 0 && text[name..].starts_with('=')
 }
 
-/// Whether the character can be part of a scheme, user or host name.
-pub(super) fn is_name_char(c: char) -> bool {
-    c.is_ascii_alphanumeric() || "+-._%".contains(c)
-}
-
-/// The length of the name at the start of `text`.
-fn name_length(text: &str) -> usize {
-    text.find(|c| !is_name_char(c)).unwrap_or(text.len())
-}
-
 /// The start of the name at the end of `text`.
 fn name_start(text: &str) -> usize {
     text.trim_end_matches(is_name_char).len()
@@ -251,38 +237,6 @@ fn is_url_terminator(c: char) -> bool {
     c.is_whitespace() || c.is_control() || "`\"<>".contains(c)
 }
 
-/// The length of all getters, such as `git::`, before a URL.
-pub(super) fn getter_length(url: &str) -> usize {
-    let mut length = 0;
-    loop {
-        let name = name_length(&url[length..]);
-        if name == 0 || !url[length + name..].starts_with("::") {
-            return length;
-        }
-        length += name + 2;
-    }
-}
-
-/// The length of `SCHEME://` or `//`, or 0 if there is none. After `https:`, URL parsers accept any
-/// number of slashes and backslashes.
-pub(super) fn scheme_length(url: &str) -> usize {
-    let name = name_length(url);
-    let after_colon = if name > 0 { url[name..].strip_prefix(':') } else { None };
-    let Some(rest) = after_colon else {
-        return if url.starts_with("//") { 2 } else { 0 };
-    };
-
-    let slashes = rest.len() - rest.trim_start_matches(['/', '\\']).len();
-    if ["http", "https"].contains(&url[..name].to_ascii_lowercase().as_str()) {
-        name + 1 + slashes
-    } else if slashes >= 2 {
-        // `file:///a` has no host, and the third slash starts the path.
-        name + 3
-    } else {
-        0
-    }
-}
-
 /// The position of the `@` after user name and password, or the end of a login that was cut off.
 fn userinfo_end(rest: &str) -> Option<usize> {
     let authority = &rest[..rest.find(AUTHORITY_ENDS).unwrap_or(rest.len())];
@@ -300,31 +254,6 @@ fn userinfo_end(rest: &str) -> Option<usize> {
     // a real host follow.
     let may_be_token = inner.is_some() || !(host.is_empty() || is_definitely_host(host));
     last.filter(|at| may_be_token && is_definitely_host_and_path(&rest[at + 1..])).or(inner)
-}
-
-/// Whether the text could be a host with an optional port.
-pub(super) fn is_host(text: &str) -> bool {
-    let port = match text.strip_prefix('[') {
-        Some(address) => address.split_once(']').map(|(_, port)| port),
-        None => Some(text.find(':').map_or("", |at| &text[at..])),
-    };
-
-    port.is_some_and(|port| {
-        port.is_empty()
-            || port
-                .strip_prefix(':')
-                .is_some_and(|port| port.bytes().all(|byte| byte.is_ascii_digit()))
-    })
-}
-
-/// Whether the text is clearly a host, and not just possibly one.
-pub(super) fn is_definitely_host(text: &str) -> bool {
-    let name = text.rsplit_once(':').map_or(text, |(name, _)| name);
-    let (_, last) = name.rsplit_once('.').unwrap_or_default();
-    let is_top_level = last.len() > 1 && last.bytes().all(|byte| byte.is_ascii_alphabetic());
-    let is_address = name.starts_with('[') || name.parse::<std::net::Ipv4Addr>().is_ok();
-
-    is_host(text) && (is_top_level || is_address || name == "localhost")
 }
 
 fn is_definitely_host_and_path(text: &str) -> bool {

@@ -8,6 +8,7 @@ use std::panic::resume_unwind;
 use std::sync::LazyLock;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread::{self, Scope, ScopedJoinHandle, available_parallelism};
+use std::time::Duration;
 
 use futures_util::{Stream, StreamExt, stream};
 use parking_lot::Mutex;
@@ -20,11 +21,7 @@ use crate::task::waiting::WaitGuard;
 
 /// Runs `work` on the blocking pool, in the current span. A panic in it is passed on: it is a bug,
 /// and hiding it would produce a wrong result.
-pub async fn run_blocking<T, F>(work: F) -> T
-where
-    T: Send + 'static,
-    F: FnOnce() -> T + Send + 'static,
-{
+pub async fn run_blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
     start_blocking(work).await
 }
 
@@ -99,11 +96,7 @@ impl CpuPermit {
 
 /// Like [`run_blocking`], but with limited concurrency, for unpacking and hashing packages. This
 /// bounds memory when many downloads finish together.
-pub async fn run_cpu_bound<T, F>(work: F) -> T
-where
-    T: Send + 'static,
-    F: FnOnce() -> T + Send + 'static,
-{
+pub async fn run_cpu_bound<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
     // The semaphore is never closed.
     let _permit = CPU_PERMITS.acquire().await;
     let _waiting = WaitGuard::new("reading packages");
@@ -201,9 +194,45 @@ fn for_each_index(count: usize, work: &(dyn Fn(usize) + Sync)) {
     });
 }
 
+/// The pause between attempts to take a lock. Polling is used because a blocking system call could
+/// not be interrupted. The pause is short, because parallel units wait for each other's downloads.
+pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(10);
+
+/// The number of checks before the user is informed, which take about a second.
+pub(crate) const POLLS_BEFORE_NOTICE: usize = 100;
+
+/// Runs the closures that `poll` returns on the blocking pool, until one returns a value. Calls
+/// `on_wait` once if that takes longer than a second. Dropping the future ends the wait.
+///
+/// Fails if a closure does. There is no timeout.
+pub async fn poll_until_ready<T, E, L>(poll: impl Fn() -> L, on_wait: impl FnOnce()) -> Result<T, E>
+where
+    T: Send + 'static,
+    E: Send + 'static,
+    L: FnOnce() -> Result<Option<T>, E> + Send + 'static,
+{
+    let _waiting = WaitGuard::new("waiting for another process");
+    for _ in 0..POLLS_BEFORE_NOTICE {
+        if let Some(value) = run_blocking(poll()).await? {
+            return Ok(value);
+        }
+        tokio::time::sleep(POLL_INTERVAL).await;
+    }
+
+    on_wait();
+    loop {
+        if let Some(value) = run_blocking(poll()).await? {
+            return Ok(value);
+        }
+        tokio::time::sleep(POLL_INTERVAL).await;
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+    use std::sync::Arc;
+    use std::sync::atomic::{AtomicUsize, Ordering};
 
     #[test]
     fn nested_calls_reuse_the_large_stack_thread() {
@@ -221,5 +250,33 @@ mod tests {
             let items: Vec<usize> = (0..count).collect();
             assert_eq!(parallel_map(&items, |item| *item), items);
         }
+    }
+
+    async fn count_notices(busy_polls: usize) -> (Result<usize, ()>, usize) {
+        let polls = Arc::new(AtomicUsize::new(0));
+        let notices = Cell::new(0);
+        let poll = || {
+            let polls = Arc::clone(&polls);
+            move || {
+                let poll = polls.fetch_add(1, Ordering::Relaxed);
+                Ok((poll == busy_polls).then_some(poll))
+            }
+        };
+
+        let value = poll_until_ready(poll, || notices.set(notices.get() + 1)).await;
+        (value, notices.get())
+    }
+
+    #[tokio::test]
+    async fn long_waits_are_reported_once() {
+        for (busy_polls, expected) in [(0, 0), (2, 0), (POLLS_BEFORE_NOTICE + 1, 1)] {
+            assert_eq!(count_notices(busy_polls).await, (Ok(busy_polls), expected), "{busy_polls}");
+        }
+    }
+
+    #[tokio::test]
+    async fn failed_poll_ends_the_wait() {
+        let failed: Result<(), _> = poll_until_ready(|| || Err("broken"), || {}).await;
+        assert_eq!(failed, Err("broken"));
     }
 }

@@ -4,7 +4,7 @@
 //!   work.
 //! - `single_flight_cache` computes a value once for all tasks that request it.
 //! - [`contain_panic`] turns a panic in one future into its error.
-//! - `waiting` polls for another process, and records the reason for the progress display.
+//! - `waiting` records what the process waits for, for the progress display.
 
 mod blocking;
 mod single_flight_cache;
@@ -17,13 +17,13 @@ use futures_util::{FutureExt, TryFutureExt};
 
 use crate::diagnostic::{Diagnostic, ErrorKind};
 
-pub(crate) use blocking::CpuPermit;
+pub(crate) use blocking::{CpuPermit, POLL_INTERVAL, POLLS_BEFORE_NOTICE};
 pub use blocking::{
-    parallel_map, read_ahead, run_blocking, run_cpu_bound, share_large_stack, with_large_stack,
+    parallel_map, poll_until_ready, read_ahead, run_blocking, run_cpu_bound, share_large_stack,
+    with_large_stack,
 };
 pub use single_flight_cache::SingleFlightCache;
-pub(crate) use waiting::{POLL_INTERVAL, POLLS_BEFORE_NOTICE};
-pub use waiting::{WaitGuard, poll_until_ready};
+pub use waiting::WaitGuard;
 
 /// Runs `future`, and fails with a [`bug_error`] if it panics. Like any other error, a panic leaves
 /// the work of `future` half done.

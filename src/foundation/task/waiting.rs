@@ -9,8 +9,6 @@ use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 
-use crate::task::run_blocking;
-
 static WAITS: Mutex<BTreeMap<(WaitPriority, u64), (Instant, String)>> = Mutex::new(BTreeMap::new());
 
 /// Decides which of several waits the progress display shows. Earlier variants win.
@@ -54,76 +52,5 @@ impl WaitGuard {
 impl Drop for WaitGuard {
     fn drop(&mut self) {
         WAITS.lock().remove(&self.0);
-    }
-}
-
-/// The pause between attempts to take a lock. Polling is used because a blocking system call could
-/// not be interrupted. The pause is short, because parallel units wait for each other's downloads.
-pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(10);
-
-/// The number of checks before the user is informed, which take about a second.
-pub(crate) const POLLS_BEFORE_NOTICE: usize = 100;
-
-/// Runs the closures that `poll` returns on the blocking pool, until one returns a value. Calls
-/// `on_wait` once if that takes longer than a second. Dropping the future ends the wait.
-///
-/// Fails if a closure does. There is no timeout.
-pub async fn poll_until_ready<T, E, L>(poll: impl Fn() -> L, on_wait: impl FnOnce()) -> Result<T, E>
-where
-    T: Send + 'static,
-    E: Send + 'static,
-    L: FnOnce() -> Result<Option<T>, E> + Send + 'static,
-{
-    let _waiting = WaitGuard::new("waiting for another process");
-    for _ in 0..POLLS_BEFORE_NOTICE {
-        if let Some(value) = run_blocking(poll()).await? {
-            return Ok(value);
-        }
-        tokio::time::sleep(POLL_INTERVAL).await;
-    }
-
-    on_wait();
-    loop {
-        if let Some(value) = run_blocking(poll()).await? {
-            return Ok(value);
-        }
-        tokio::time::sleep(POLL_INTERVAL).await;
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use std::cell::Cell;
-    use std::sync::Arc;
-    use std::sync::atomic::{AtomicUsize, Ordering};
-
-    use super::*;
-
-    async fn count_notices(busy_polls: usize) -> (Result<usize, ()>, usize) {
-        let polls = Arc::new(AtomicUsize::new(0));
-        let notices = Cell::new(0);
-        let poll = || {
-            let polls = Arc::clone(&polls);
-            move || {
-                let poll = polls.fetch_add(1, Ordering::Relaxed);
-                Ok((poll == busy_polls).then_some(poll))
-            }
-        };
-
-        let value = poll_until_ready(poll, || notices.set(notices.get() + 1)).await;
-        (value, notices.get())
-    }
-
-    #[tokio::test]
-    async fn long_waits_are_reported_once() {
-        for (busy_polls, expected) in [(0, 0), (2, 0), (POLLS_BEFORE_NOTICE + 1, 1)] {
-            assert_eq!(count_notices(busy_polls).await, (Ok(busy_polls), expected), "{busy_polls}");
-        }
-    }
-
-    #[tokio::test]
-    async fn failed_poll_ends_the_wait() {
-        let failed: Result<(), _> = poll_until_ready(|| || Err("broken"), || {}).await;
-        assert_eq!(failed, Err("broken"));
     }
 }

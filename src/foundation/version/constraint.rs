@@ -8,6 +8,17 @@ use semver::{BuildMetadata, Prerelease};
 
 use crate::version::provider_version::{Version, write_suffix};
 
+/// The operators of constraints. The first match wins, so `>=` comes before `>`.
+const OPERATORS: [(&str, ConstraintOp); 7] = [
+    (">=", ConstraintOp::GreaterOrEqual),
+    ("<=", ConstraintOp::LessOrEqual),
+    ("!=", ConstraintOp::NotEqual),
+    ("~>", ConstraintOp::PessimisticMinor),
+    (">", ConstraintOp::Greater),
+    ("<", ConstraintOp::Less),
+    ("=", ConstraintOp::Equal),
+];
+
 /// One term as written: an operator and one to three numbers.
 ///
 /// `Display` prints the canonical text used in lock files.
@@ -29,25 +40,25 @@ pub struct Constraint {
     pub meta: BuildMetadata,
 }
 
-/// The operator of a [`Constraint`].
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+/// The operator of a [`Constraint`], in the order of terms with the same boundary in lock files.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum ConstraintOp {
-    /// `=`, or no operator.
-    Equal,
-    /// `!=`
-    NotEqual,
     /// `>`
     Greater,
     /// `>=`
     GreaterOrEqual,
-    /// `<`
-    Less,
-    /// `<=`
-    LessOrEqual,
-    /// `~>` with one or two numbers.
-    PessimisticMinor,
+    /// `=`, or no operator.
+    Equal,
     /// `~>` with three numbers.
     PessimisticPatch,
+    /// `~>` with one or two numbers.
+    PessimisticMinor,
+    /// `<=`
+    LessOrEqual,
+    /// `<`
+    Less,
+    /// `!=`
+    NotEqual,
 }
 
 /// Whether a range can match a prerelease.
@@ -74,18 +85,9 @@ impl Constraint {
     /// matches `2.0.0-beta1`. An explicit `< 2.0.0` does match it, because its precedence is lower.
     pub(super) fn matches(&self, version: &Version, prereleases: Prereleases) -> bool {
         let boundary = self.boundary();
-        let order = version.cmp_precedence(&boundary);
-        match self.op {
-            ConstraintOp::Equal => *version == boundary,
-            ConstraintOp::NotEqual => *version != boundary,
-            ConstraintOp::Greater => order == Ordering::Greater,
-            ConstraintOp::GreaterOrEqual => order != Ordering::Less,
-            ConstraintOp::Less => order == Ordering::Less,
-            ConstraintOp::LessOrEqual => order != Ordering::Greater,
-            ConstraintOp::PessimisticMinor | ConstraintOp::PessimisticPatch => {
-                order != Ordering::Less && self.is_below_upper_bound(version, prereleases)
-            }
-        }
+        let compare = if self.op.is_range() { Version::cmp_precedence } else { Version::cmp };
+        self.op.accepts(compare(version, &boundary))
+            && (!self.op.is_pessimistic() || self.is_below_upper_bound(version, prereleases))
     }
 
     /// Whether `version` is below the upper bound of `~>` (facts/providers 11.5). If the bound
@@ -108,34 +110,35 @@ impl Constraint {
         }
         Some(Version::new(self.major.checked_add(1)?, 0, 0))
     }
-
-    /// The order of terms in lock files: by boundary, metadata, then operator
-    /// (facts/providers 11.8).
-    pub(super) fn cmp_canonical(&self, other: &Self) -> Ordering {
-        let left = self.boundary();
-        let right = other.boundary();
-        left.cmp(&right).then_with(|| self.op.rank().cmp(&other.op.rank()))
-    }
-
-    /// Whether both terms are equal once missing numbers are filled in.
-    pub(super) fn is_equivalent(&self, other: &Self) -> bool {
-        self.op == other.op && self.boundary() == other.boundary()
-    }
 }
 
 impl ConstraintOp {
-    /// The rank of the operator among terms with the same boundary.
-    fn rank(self) -> u8 {
+    /// Splits a term after its operator. Every `~>` is [`Self::PessimisticMinor`].
+    pub(super) fn split(term: &str) -> (Self, &str) {
+        let mut operators = OPERATORS.into_iter();
+        let found = operators.find_map(|(symbol, op)| Some((op, term.strip_prefix(symbol)?)));
+        found.unwrap_or((Self::Equal, term))
+    }
+
+    /// Whether the operator accepts a version with this `order` to the boundary. For `~>`, that is
+    /// only its lower bound.
+    pub(super) fn accepts(self, order: Ordering) -> bool {
         match self {
-            Self::Greater => 0,
-            Self::GreaterOrEqual => 1,
-            Self::Equal => 2,
-            Self::PessimisticPatch => 3,
-            Self::PessimisticMinor => 4,
-            Self::LessOrEqual => 5,
-            Self::Less => 6,
-            Self::NotEqual => 7,
+            Self::Equal => order.is_eq(),
+            Self::NotEqual => order.is_ne(),
+            Self::Greater => order.is_gt(),
+            Self::GreaterOrEqual | Self::PessimisticMinor | Self::PessimisticPatch => order.is_ge(),
+            Self::Less => order.is_lt(),
+            Self::LessOrEqual => order.is_le(),
         }
+    }
+
+    pub(super) fn is_range(self) -> bool {
+        !matches!(self, Self::Equal | Self::NotEqual)
+    }
+
+    pub(super) fn is_pessimistic(self) -> bool {
+        matches!(self, Self::PessimisticMinor | Self::PessimisticPatch)
     }
 
     /// The operator in canonical text, with the space after it.

@@ -1,6 +1,7 @@
 //! Version constraints: parsing, canonical text, matching and selection (facts/providers 11.3 to
 //! 11.9).
 
+use std::collections::BTreeSet;
 use std::fmt;
 use std::str::FromStr;
 
@@ -8,17 +9,6 @@ use crate::diagnostic::{Classification, Classify, ErrorKind};
 use crate::version::constraint::{Constraint, ConstraintOp, Prereleases};
 use crate::version::provider_version::Version;
 use crate::version::scan::{ScanError, VersionParts, scan};
-
-/// The operators of constraints. The first match wins, so `>=` comes before `>`.
-const OPERATORS: [(&str, ConstraintOp); 7] = [
-    (">=", ConstraintOp::GreaterOrEqual),
-    ("<=", ConstraintOp::LessOrEqual),
-    ("!=", ConstraintOp::NotEqual),
-    ("~>", ConstraintOp::PessimisticMinor),
-    (">", ConstraintOp::Greater),
-    ("<", ConstraintOp::Less),
-    ("=", ConstraintOp::Equal),
-];
 
 /// The maximum number of terms in one text. A lock file combines the terms of all modules.
 const MAX_TERMS: usize = 1000;
@@ -211,12 +201,8 @@ fn parse_term(term: &str) -> Result<Constraint, TermErrorKind> {
         return Err(TermErrorKind::Empty);
     }
 
-    let (op, number) = OPERATORS
-        .into_iter()
-        .find_map(|(symbol, op)| Some((op, term.strip_prefix(symbol)?)))
-        .map_or((ConstraintOp::Equal, term), |(op, rest)| {
-            (op, rest.strip_prefix(' ').unwrap_or(rest))
-        });
+    let (op, rest) = ConstraintOp::split(term);
+    let number = rest.strip_prefix(' ').unwrap_or(rest);
     let scanned =
         scan(number).map_err(|problem| TermErrorKind::from_scan_error(term, number, problem))?;
     Ok(build_term(op, &scanned))
@@ -244,17 +230,12 @@ fn build_term(op: ConstraintOp, scanned: &VersionParts) -> Constraint {
 
 impl fmt::Display for VersionConstraints {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let mut terms: Vec<&Constraint> = self.terms.iter().collect();
-        terms.sort_by(|one, other| one.cmp_canonical(other));
-        terms.dedup_by(|one, other| one.is_equivalent(other));
-
-        for (index, term) in terms.into_iter().enumerate() {
-            if index > 0 {
-                f.write_str(", ")?;
-            }
-            write!(f, "{term}")?;
-        }
-        Ok(())
+        // Terms are ordered by boundary, then by operator (facts/providers 11.8). Those that are equal
+        // once missing numbers are filled in have one text.
+        let terms = self.terms.iter().map(|term| (term.boundary(), term.op, term.to_string()));
+        let texts: Vec<_> =
+            terms.collect::<BTreeSet<_>>().into_iter().map(|(_, _, text)| text).collect();
+        f.write_str(&texts.join(", "))
     }
 }
 

@@ -4,40 +4,19 @@
 
 use std::cmp::Ordering;
 use std::collections::BTreeSet;
-use std::fmt;
 use std::str::FromStr;
 
 use crate::diagnostic::{Classification, Classify, ErrorKind};
-use crate::version::constraint::Prereleases;
+use crate::macros::display_field;
+use crate::version::constraint::{ConstraintOp, Prereleases};
 use crate::version::module_version::ModuleVersion;
 
 /// The maximum number of terms. A tree can have thousands of calls, and keeps the terms of each.
 const MAX_TERMS: usize = 100;
 
-const OPERATORS: [(&str, Operator); 7] = [
-    (">=", Operator::GreaterOrEqual),
-    ("<=", Operator::LessOrEqual),
-    ("!=", Operator::NotEqual),
-    ("~>", Operator::Pessimistic),
-    (">", Operator::Greater),
-    ("<", Operator::Less),
-    ("=", Operator::Equal),
-];
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-enum Operator {
-    Equal,
-    NotEqual,
-    Greater,
-    GreaterOrEqual,
-    Less,
-    LessOrEqual,
-    Pessimistic,
-}
-
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 struct Term {
-    operator: Operator,
+    operator: ConstraintOp,
     version: ModuleVersion,
 }
 
@@ -72,12 +51,12 @@ impl ModuleConstraints {
 
     /// Whether a term allows only one version.
     pub fn is_exact(&self) -> bool {
-        self.terms.iter().any(|term| term.operator == Operator::Equal)
+        self.terms.iter().any(|term| term.operator == ConstraintOp::Equal)
     }
 
     /// The only version that is allowed, if a term names one with `=`.
     pub fn exact_version(&self) -> Option<&ModuleVersion> {
-        let term = self.terms.iter().find(|term| term.operator == Operator::Equal)?;
+        let term = self.terms.iter().find(|term| term.operator == ConstraintOp::Equal)?;
         self.allows(&term.version).then_some(&term.version)
     }
 
@@ -145,22 +124,12 @@ impl ModuleConstraints {
 
 impl Term {
     fn matches(&self, version: &ModuleVersion) -> bool {
-        let is_range = !matches!(self.operator, Operator::Equal | Operator::NotEqual);
-        self.spans(version) && (!is_range || self.is_comparable(version))
+        self.spans(version) && (!self.operator.is_range() || self.is_comparable(version))
     }
 
     fn spans(&self, version: &ModuleVersion) -> bool {
-        let order = version.cmp_precedence(&self.version);
-
-        match self.operator {
-            Operator::Equal => order == Ordering::Equal,
-            Operator::NotEqual => order != Ordering::Equal,
-            Operator::Greater => order == Ordering::Greater,
-            Operator::GreaterOrEqual => order != Ordering::Less,
-            Operator::Less => order == Ordering::Less,
-            Operator::LessOrEqual => order != Ordering::Greater,
-            Operator::Pessimistic => order != Ordering::Less && self.is_within_pessimistic(version),
-        }
+        self.operator.accepts(version.cmp_precedence(&self.version))
+            && (!self.operator.is_pessimistic() || self.is_within_pessimistic(version))
     }
 
     /// Prereleases are only comparable with prereleases of the same numbers.
@@ -207,21 +176,13 @@ impl FromStr for ModuleConstraints {
 }
 
 fn parse_term(text: &str) -> Option<Term> {
-    let text = text.trim();
-    let (operator, number) = OPERATORS
-        .iter()
-        .find_map(|(symbol, operator)| Some((*operator, text.strip_prefix(symbol)?)))
-        .unwrap_or((Operator::Equal, text));
+    let (operator, number) = ConstraintOp::split(text.trim());
 
     let version = number.trim_start().parse().ok()?;
     Some(Term { operator, version })
 }
 
-impl fmt::Display for ModuleConstraints {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.text)
-    }
-}
+display_field!(ModuleConstraints, text);
 
 /// The `version` of a module call has a term that cannot be parsed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]

@@ -10,7 +10,7 @@ use std::fmt;
 use std::str::FromStr;
 
 use crate::diagnostic::{Classification, Classify, ErrorKind};
-use crate::serde_string::{deserialize_from_string, serialize_as_string};
+use crate::macros::{deserialize_from_string, serialize_as_string};
 
 /// The minimum count of numbers in the normal form.
 const MIN_SEGMENTS: usize = 3;

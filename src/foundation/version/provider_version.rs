@@ -7,7 +7,7 @@ use std::str::FromStr;
 use semver::{BuildMetadata, Prerelease};
 
 use crate::diagnostic::{Classification, Classify, ErrorKind};
-use crate::serde_string::{deserialize_from_string, serialize_as_string};
+use crate::macros::{deserialize_from_string, serialize_as_string};
 use crate::version::scan;
 use crate::version::scan::{ScanError, compare_prereleases};
 

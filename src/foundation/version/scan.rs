@@ -126,42 +126,21 @@ fn is_suffix_char(c: char) -> bool {
 
 /// Compares two prereleases. An empty text is a release, which is highest.
 pub(super) fn compare_prereleases(one: &str, other: &str) -> Ordering {
-    match (one.is_empty(), other.is_empty()) {
-        (true, true) => Ordering::Equal,
-        (true, false) => Ordering::Greater,
-        (false, true) => Ordering::Less,
-        (false, false) => sort_keys(one).cmp(sort_keys(other)),
+    if one.is_empty() || other.is_empty() {
+        return one.is_empty().cmp(&other.is_empty());
     }
+    sort_keys(one).cmp(sort_keys(other))
 }
 
-/// One step of the comparison. Whether more parts follow is compared before the part itself.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
-struct SortKey<'t> {
-    has_more: bool,
-    part: PrereleasePart<'t>,
-}
-
+/// The steps of the comparison. Whether more parts follow is compared before the part itself.
 /// Numbers are lower than words, and are compared by length, then as text.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
-enum PrereleasePart<'t> {
-    Number(usize, &'t str),
-    Alphanumeric(&'t str),
-}
-
-fn sort_keys(text: &str) -> impl Iterator<Item = SortKey<'_>> {
+fn sort_keys(text: &str) -> impl Iterator<Item = impl Ord + '_> {
     let mut parts = text.split('.').peekable();
     std::iter::from_fn(move || {
         let part = parts.next()?;
-        Some(SortKey { has_more: parts.peek().is_some(), part: classify(part) })
+        let is_number = !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_digit());
+        Some((parts.peek().is_some(), !is_number, is_number.then_some(part.len()), part))
     })
-}
-
-fn classify(part: &str) -> PrereleasePart<'_> {
-    if !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_digit()) {
-        PrereleasePart::Number(part.len(), part)
-    } else {
-        PrereleasePart::Alphanumeric(part)
-    }
 }
 
 #[cfg(test)]

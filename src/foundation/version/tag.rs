@@ -1,9 +1,9 @@
 //! Git tags that contain a version, such as `v1.2.3`, `vpc/1.2` or `1.2.3-aws`, and those that a user
 //! selects with the text after `REPOSITORY@`.
 
-use std::fmt;
 use std::ops::Range;
 
+use crate::macros::display_field;
 use crate::version::module_constraints::ModuleConstraints;
 use crate::version::module_version::ModuleVersion;
 
@@ -148,11 +148,7 @@ pub(crate) fn tag_name(reference: &str) -> &str {
     name.split(['~', '^']).next().unwrap_or_default()
 }
 
-impl fmt::Display for VersionTag {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.text)
-    }
-}
+display_field!(VersionTag, text);
 
 /// The length to which git abbreviates a commit id.
 const MIN_COMMIT_ID_LEN: usize = 7;
@@ -198,11 +194,7 @@ impl TagConstraint {
     }
 }
 
-impl fmt::Display for TagConstraint {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.text)
-    }
-}
+display_field!(TagConstraint, text);
 
 #[cfg(test)]
 mod tests {

@@ -7,20 +7,21 @@
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::time::SystemTime;
 
+use async_trait::async_trait;
 use jiff::Timestamp;
-use provender_foundation::json;
 use serde::Deserialize;
 use url::Url;
 
-use provender_foundation::fs;
 use provender_foundation::secret::Secret;
+use provender_foundation::{fs, json};
 use provender_settings::{Environment, environment};
 
-use crate::bucket::aws_credentials::{AwsKey, BoxError};
+use crate::bucket::aws_login::{AwsKey, AwsLogin, BoxError, has_aws_credential_variables};
 use crate::bucket::connector::check_metadata_access;
-use crate::bucket::location::is_endpoint_url;
+use crate::bucket::names::is_endpoint_url;
 use crate::http::{Client, DocumentRequest, RetryPolicy, resolve_host};
 
 /// The size limit for the file with the token and for the response, far above any real one.
@@ -60,9 +61,14 @@ impl ContainerSettings {
         }
     }
 
-    /// Whether a variable names an endpoint, whether that is valid or not.
-    pub(super) fn has_endpoint(&self) -> bool {
-        self.url.is_some()
+    /// The login of the container, since `object_store` would ignore a full URI without a token file.
+    ///
+    /// `None` if no variable names an endpoint, or if the environment has a key or a web identity,
+    /// which take precedence.
+    pub(super) fn login(environment: &Environment) -> Option<Arc<dyn AwsLogin>> {
+        let settings = Self::new(environment);
+        let is_used = settings.url.is_some() && !has_aws_credential_variables(environment);
+        if is_used { Some(Arc::new(settings)) } else { None }
     }
 
     /// The value of the `Authorization` header. The file is read for each request, because its token
@@ -70,6 +76,18 @@ impl ContainerSettings {
     fn read_token(&self) -> Result<Option<Secret>, BoxError> {
         let Some(file) = &self.token_file else { return Ok(self.token.clone()) };
         Ok(Some(Secret::new(String::from_utf8_lossy(&fs::read_capped(file, MAX_BYTES)?))))
+    }
+}
+
+#[async_trait]
+impl AwsLogin for ContainerSettings {
+    fn profile(&self) -> Option<&str> {
+        None
+    }
+
+    async fn log_in(&self, http: &Client) -> Result<AwsKey, BoxError> {
+        tracing::info!("getting the container's AWS credentials");
+        ContainerCredentials { settings: self.clone(), http: http.clone() }.fetch().await
     }
 }
 

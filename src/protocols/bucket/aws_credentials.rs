@@ -1,7 +1,6 @@
 //! Gets and keeps the AWS credentials of a profile or a container.
 
 use std::collections::BTreeMap;
-use std::error::Error;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
@@ -12,11 +11,8 @@ use tokio::sync::Mutex;
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::secret::Secret;
-use provender_settings::Environment;
 
-use crate::bucket::aws_container::{ContainerCredentials, ContainerSettings};
-use crate::bucket::aws_profile::has_aws_credential_variables;
-use crate::bucket::aws_sdk::ProfileLogin;
+use crate::bucket::aws_login::{AwsKey, AwsLogin, BoxError, describe_error};
 use crate::http::{Client, HttpError, SpecifiedBy};
 
 /// The time limit for getting credentials. It is long because a `credential_process` may wait for
@@ -31,70 +27,11 @@ const EXPIRY_MARGIN: Duration = Duration::from_mins(2);
 /// once for each module.
 static CACHE: Mutex<BTreeMap<(Option<String>, bool), AwsKey>> = Mutex::const_new(BTreeMap::new());
 
-pub(super) type BoxError = Box<dyn Error + Send + Sync>;
-
-/// The result of a login.
-#[derive(Debug, Clone)]
-pub(super) struct AwsKey {
-    pub(super) id: String,
-    pub(super) secret: Secret,
-    pub(super) token: Option<Secret>,
-    pub(super) expiry: Option<SystemTime>,
-}
-
-/// A source of credentials that `object_store` does not support. If it fails, no other source is
-/// tried, since that would be another identity.
-#[derive(Debug, Clone)]
-pub(super) enum AwsLogin {
-    Profile(ProfileLogin),
-    /// The endpoint in `AWS_CONTAINER_CREDENTIALS_RELATIVE_URI` or `_FULL_URI`.
-    Container(ContainerSettings),
-}
-
-impl AwsLogin {
-    /// The login of a container. `object_store` would ignore a full URI without a token file.
-    ///
-    /// `None` if the environment has a key or a web identity, which take precedence.
-    pub(super) fn for_container(environment: &Environment) -> Option<Self> {
-        let settings = ContainerSettings::new(environment);
-        let is_used = settings.has_endpoint() && !has_aws_credential_variables(environment);
-        is_used.then_some(Self::Container(settings))
-    }
-
-    async fn log_in(&self, http: &Client) -> Result<AwsKey, BoxError> {
-        match self {
-            Self::Profile(login) => login.log_in(http).await,
-            Self::Container(settings) => {
-                tracing::info!("getting the container's AWS credentials");
-                ContainerCredentials { settings: settings.clone(), http: http.clone() }
-                    .fetch()
-                    .await
-            }
-        }
-    }
-
-    /// The error for a login that has failed because of `source`.
-    fn error(&self, source: &BoxError) -> Diagnostic {
-        let cause = describe_error(&**source, |_| true);
-
-        match self {
-            // The hint says `NAME`, because the profile's name may come from an untrusted module
-            // source, and users paste hints into a shell.
-            Self::Profile(login) => ErrorKind::Authentication
-                .error(format!("cannot get credentials for the AWS profile `{}`: {cause}", login.name()))
-                .hint("test the profile with `aws sts get-caller-identity --profile NAME`; for SSO, run `aws sso login --profile NAME`"),
-            Self::Container(_) => ErrorKind::Authentication
-                .error(format!("cannot get the container's AWS credentials: {cause}"))
-                .hint("check the variables that start with `AWS_CONTAINER_`, or unset them to use the machine's role"),
-        }
-    }
-}
-
 /// Supplies the S3 store of `object_store` with the credentials of a login. Logs in at the first
 /// request.
 #[derive(Debug)]
 pub(super) struct LoginCredentials {
-    pub(super) login: AwsLogin,
+    pub(super) login: Arc<dyn AwsLogin>,
     pub(super) http: Client,
 }
 
@@ -112,18 +49,6 @@ impl CredentialProvider for NoCredentials {
     }
 }
 
-/// An error and its relevant causes in one line.
-pub(super) fn describe_error(
-    error: &(dyn Error + 'static),
-    is_relevant: fn(&(dyn Error + 'static)) -> bool,
-) -> String {
-    let causes = std::iter::successors(Some(error), |cause| (*cause).source());
-    let specific = causes.filter(|cause| is_relevant(*cause));
-
-    let parts = specific.map(|cause| cause.to_string().trim().replace(char::is_control, " "));
-    parts.collect::<Vec<_>>().join(": ")
-}
-
 #[async_trait]
 impl CredentialProvider for LoginCredentials {
     type Credential = AwsCredential;
@@ -131,7 +56,7 @@ impl CredentialProvider for LoginCredentials {
     async fn get_credential(&self) -> object_store::Result<Arc<AwsCredential>> {
         let key = self.current().await.map_err(|source| object_store::Error::Generic {
             store: "S3",
-            source: self.login.error(&source).into(),
+            source: self.error(&source).into(),
         })?;
 
         Ok(Arc::new(AwsCredential {
@@ -146,11 +71,24 @@ impl CredentialProvider for LoginCredentials {
 }
 
 impl LoginCredentials {
+    /// The error for a login that has failed because of `source`.
+    fn error(&self, source: &BoxError) -> Diagnostic {
+        let cause = describe_error(&**source, |_| true);
+
+        match self.login.profile() {
+            // The hint says `NAME`, because the profile's name may come from an untrusted module
+            // source, and users paste hints into a shell.
+            Some(name) => ErrorKind::Authentication
+                .error(format!("cannot get credentials for the AWS profile `{name}`: {cause}"))
+                .hint("test the profile with `aws sts get-caller-identity --profile NAME`; for SSO, run `aws sso login --profile NAME`"),
+            None => ErrorKind::Authentication
+                .error(format!("cannot get the container's AWS credentials: {cause}"))
+                .hint("check the variables that start with `AWS_CONTAINER_`, or unset them to use the machine's role"),
+        }
+    }
+
     async fn current(&self) -> Result<AwsKey, BoxError> {
-        let profile = match &self.login {
-            AwsLogin::Profile(login) => Some(login.name().to_owned()),
-            AwsLogin::Container(_) => None,
-        };
+        let profile = self.login.profile().map(str::to_owned);
         let key = (profile, self.http.specified_by() == SpecifiedBy::User);
 
         let mut cache = CACHE.lock().await;

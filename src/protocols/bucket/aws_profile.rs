@@ -7,15 +7,11 @@
 use std::path::{Path, PathBuf};
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
-use provender_foundation::fs;
-use provender_foundation::text;
+use provender_foundation::{fs, text};
 use provender_settings::{Environment, environment, home_dir};
 
-use crate::bucket::aws_sdk::{ProfileLogin, read_profile};
-use crate::bucket::location::fits_in_host;
-
-/// The region of AWS hostnames that name none, such as `s3.amazonaws.com`.
-pub(super) const DEFAULT_REGION: &str = "us-east-1";
+use crate::bucket::aws_login::{AwsProfile, has_aws_credential_variables, region_variable};
+use crate::bucket::aws_sdk::read_profile;
 
 /// The profile that is used if no variable names one. It need not exist.
 const DEFAULT_PROFILE: &str = "default";
@@ -29,18 +25,6 @@ const FILES: [(&str, &str); 2] = [
     (environment::AWS_CONFIG_FILE, ".aws/config"),
     (environment::AWS_SHARED_CREDENTIALS_FILE, ".aws/credentials"),
 ];
-
-/// The S3 settings from a profile of the AWS CLI, which supplement the environment variables. The
-/// default value has no settings.
-#[derive(Debug, Default)]
-pub struct AwsProfile {
-    pub(super) region: Option<String>,
-    /// The URL of the S3 server, if it is not Amazon's.
-    pub endpoint: Option<String>,
-    /// The path of a PEM file with CA certificates, from `AWS_CA_BUNDLE` or else from the profile.
-    pub(super) ca_bundle: Option<String>,
-    pub(super) login: Option<ProfileLogin>,
-}
 
 impl AwsProfile {
     /// The profile in `AWS_PROFILE` or `AWS_DEFAULT_PROFILE`, or else `default`, without the
@@ -125,24 +109,6 @@ impl AwsProfile {
         let ca_bundle = self.ca_bundle.as_deref().map(|path| (environment::AWS_CA_BUNDLE, path));
         region.into_iter().chain(endpoint).chain(ca_bundle)
     }
-}
-
-/// Whether the environment has a key, or a token that is exchanged for one.
-pub fn has_aws_credential_variables(environment: &Environment) -> bool {
-    let names = [environment::AWS_ACCESS_KEY_ID, environment::AWS_WEB_IDENTITY_TOKEN_FILE];
-    names.iter().any(|name| environment.non_empty(name).is_some())
-}
-
-/// Whether a region is safe to put into the hostname of a server that gets credentials. With the
-/// region `s3`, the token service would get the hostname of a bucket that anyone may own.
-pub(crate) fn is_valid_aws_region(text: &str) -> bool {
-    let is_plain = text.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-');
-    is_plain && fits_in_host(text) && !text.to_ascii_lowercase().starts_with("s3")
-}
-
-pub(super) fn region_variable(environment: &Environment) -> Option<&str> {
-    let names = [environment::AWS_REGION, environment::AWS_DEFAULT_REGION];
-    names.iter().find_map(|name| environment.non_empty(name))
 }
 
 /// A missing or unreadable file counts as empty.

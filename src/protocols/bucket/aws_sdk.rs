@@ -7,6 +7,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use async_trait::async_trait;
 use aws_config::Region;
 use aws_config::profile::{ProfileFileCredentialsProvider, ProfileSet};
 use aws_config::provider_config::ProviderConfig;
@@ -27,11 +28,11 @@ use provender_foundation::secret::Secret;
 use provender_settings::{Environment, environment};
 
 use crate::bucket::aws_container::{ContainerCredentials, ContainerSettings};
-use crate::bucket::aws_credentials::{AwsKey, BoxError, describe_error};
-use crate::bucket::aws_profile::{
-    AwsProfile, DEFAULT_REGION, is_valid_aws_region, region_variable,
+use crate::bucket::aws_login::{
+    AwsKey, AwsLogin, AwsProfile, BoxError, describe_error, region_variable,
 };
 use crate::bucket::connector::send_login_request;
+use crate::bucket::names::{DEFAULT_REGION, is_valid_aws_region};
 use crate::http::{Client, HttpError};
 
 /// A profile with one of these settings says where its credentials come from.
@@ -50,7 +51,7 @@ const RETRY_DELAY: Duration = Duration::from_secs(1);
 
 /// The inputs that the AWS SDK needs to get the credentials of a profile.
 #[derive(Debug, Clone)]
-pub(super) struct ProfileLogin {
+struct ProfileLogin {
     name: String,
     /// The contents of the AWS `config` and `credentials` files. `Debug` does not print them.
     files: EnvConfigFiles,
@@ -86,6 +87,7 @@ pub(super) async fn read_profile(
         container: ContainerSettings::new(environment),
     });
 
+    let login = login.map(|login| Arc::new(login) as Arc<dyn AwsLogin>);
     let ca_bundle = environment.non_empty(environment::AWS_CA_BUNDLE);
     let ca_bundle = ca_bundle.or_else(|| profiles.get("ca_bundle")).map(str::to_owned);
 
@@ -148,12 +150,13 @@ fn unindent(text: &str) -> String {
     lines.join("\n")
 }
 
-impl ProfileLogin {
-    pub(super) fn name(&self) -> &str {
-        &self.name
+#[async_trait]
+impl AwsLogin for ProfileLogin {
+    fn profile(&self) -> Option<&str> {
+        Some(&self.name)
     }
 
-    pub(super) async fn log_in(&self, http: &Client) -> Result<AwsKey, BoxError> {
+    async fn log_in(&self, http: &Client) -> Result<AwsKey, BoxError> {
         let Self { name, files, region, container } = self.clone();
         tracing::info!("getting credentials for the AWS profile `{name}`");
 

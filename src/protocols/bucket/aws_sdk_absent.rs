@@ -1,29 +1,13 @@
 //! Takes the place of `aws_sdk` in a build without the cargo feature `aws-profiles`.
 
-#![expect(clippy::unused_async, reason = "the functions of `aws_sdk` are async")]
+#![expect(clippy::unused_async, reason = "the function of `aws_sdk` is async")]
 
 use std::path::PathBuf;
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_settings::Environment;
 
-use crate::bucket::aws_credentials::{AwsKey, BoxError};
-use crate::bucket::aws_profile::AwsProfile;
-use crate::http::Client;
-
-/// No profile is ever read, so there is no login.
-#[derive(Debug, Clone)]
-pub(super) enum ProfileLogin {}
-
-impl ProfileLogin {
-    pub(super) fn name(&self) -> &str {
-        match *self {}
-    }
-
-    pub(super) async fn log_in(&self, _: &Client) -> Result<AwsKey, BoxError> {
-        match *self {}
-    }
-}
+use crate::bucket::aws_login::AwsProfile;
 
 /// Fails if a file has any text. To ignore it could mean to sign with another identity.
 pub(super) async fn read_profile(

@@ -12,16 +12,17 @@ use object_store::azure::MicrosoftAzureBuilder;
 use object_store::gcp::GoogleCloudStorageBuilder;
 use object_store::path::Path as Key;
 use object_store::{BackoffConfig, ObjectStore, RetryConfig};
-use url::{Host, Url};
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_settings::{Environment, environment};
 
-use crate::bucket::aws_credentials::{AwsLogin, LoginCredentials, NoCredentials};
-use crate::bucket::aws_profile::AwsProfile;
+use crate::bucket::aws_container::ContainerSettings;
+use crate::bucket::aws_credentials::{LoginCredentials, NoCredentials};
+use crate::bucket::aws_login::{AwsLogin, AwsProfile};
 use crate::bucket::connector::BucketConnector;
 use crate::bucket::google_credentials::GoogleCredentials;
 use crate::bucket::google_login::GoogleLogin;
+use crate::bucket::names::{fits_in_host, is_bucket_name, is_endpoint_url};
 use crate::http::Client;
 
 /// `s3://BUCKET/PREFIX`, `gs://BUCKET/PREFIX` or `az://CONTAINER/PREFIX`.
@@ -59,7 +60,7 @@ pub enum BucketLocationError {
 pub struct BucketSettings {
     /// Variables such as `AWS_REGION`, with upper-case names.
     variables: BTreeMap<String, String>,
-    aws_login: Option<AwsLogin>,
+    aws_login: Option<Arc<dyn AwsLogin>>,
     google_login: Option<Arc<GoogleLogin>>,
 }
 
@@ -74,7 +75,8 @@ impl BucketSettings {
         Ok(match kind {
             BucketKind::S3 => {
                 let settings = settings.with_profile(AwsProfile::selected(environment).await?);
-                let aws_login = settings.aws_login.or_else(|| AwsLogin::for_container(environment));
+                let aws_login =
+                    settings.aws_login.or_else(|| ContainerSettings::login(environment));
                 check_web_identity(environment)?;
                 Self { aws_login, ..settings }
             }
@@ -105,7 +107,7 @@ impl BucketSettings {
     #[must_use]
     pub fn with_profile(self, profile: AwsProfile) -> Self {
         let settings = self.with_variables(profile.variables());
-        Self { aws_login: profile.login.map(AwsLogin::Profile), ..settings }
+        Self { aws_login: profile.login, ..settings }
     }
 
     /// The client for a store of this kind, and for its logins.
@@ -227,19 +229,6 @@ impl FromStr for BucketLocation {
     }
 }
 
-/// Whether `text` means the same bucket in the host of a URL and in its path. The access rules read
-/// the name in one place, and the request may have it in the other (promise 6).
-pub(crate) fn is_bucket_name(text: &str) -> bool {
-    fits_in_host(text) && !text.trim_matches('.').is_empty()
-}
-
-/// Whether `labels` has only letters, digits, `.`, `_` and `-`, and a host name may start with it.
-/// The library cannot use a URL that does not parse, such as one with invalid Punycode.
-pub(super) fn fits_in_host(labels: &str) -> bool {
-    let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"._-".contains(&byte);
-    labels.bytes().all(is_allowed) && Host::parse(&format!("{labels}.example")).is_ok()
-}
-
 /// Formats the location as a URL without a final slash.
 impl fmt::Display for BucketLocation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -347,16 +336,6 @@ fn check_variable(name: &str, value: &str) -> object_store::Result<()> {
 
     let source = format!("`{name}` {problem}").into();
     Err(object_store::Error::Generic { store: "", source })
-}
-
-/// Whether `text` is a URL with a host, and has only characters that need no escaping. The library
-/// reads it with two parsers, of which only one repairs `https:/HOST`.
-pub(super) fn is_endpoint_url(text: &str) -> bool {
-    let is_url_char = |c: char| c.is_ascii_alphanumeric() || "-._~:/?#[]@!$&'()*+,;=%".contains(c);
-
-    text.chars().all(is_url_char)
-        && text.parse::<Url>().is_ok_and(|url| url.has_host())
-        && text.parse::<hyper::Uri>().is_ok_and(|uri| uri.scheme().is_some())
 }
 
 /// Refuses a web identity without a role. `object_store` would sign with the role of the instance,

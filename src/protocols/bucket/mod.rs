@@ -7,7 +7,8 @@
 //! - `location`: the URL of a bucket (`BucketLocation`), and opening it.
 //! - `object_address`, `object_reader`: parse and download `s3::` and `gcs::` module sources.
 //! - `transfer`: uploads and downloads.
-//! - `aws_credentials`: the logins of an `aws_container`, and of an `aws_profile` through the `aws_sdk`.
+//! - `aws_credentials`: keeps the key of an `aws_login`, which is that of an `aws_container`, or of an
+//!   `aws_profile` through the `aws_sdk`.
 //! - `google_login`, `google_credentials`: Google's logins without a key.
 //!
 //! Specifications:
@@ -18,6 +19,7 @@
 
 mod aws_container;
 mod aws_credentials;
+mod aws_login;
 mod aws_profile;
 #[cfg_attr(not(feature = "aws-profiles"), path = "aws_sdk_absent.rs")]
 mod aws_sdk;
@@ -26,11 +28,12 @@ mod error;
 mod google_credentials;
 mod google_login;
 mod location;
+mod names;
 mod object_address;
 mod object_reader;
 mod transfer;
 
-pub use aws_profile::{AwsProfile, has_aws_credential_variables};
+pub use aws_login::{AwsProfile, has_aws_credential_variables};
 pub use error::{
     config_error, is_full, is_not_found, is_not_implemented, is_transient_for_key, store_error,
     transfer_error,

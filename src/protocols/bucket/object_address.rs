@@ -16,8 +16,8 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::secret::Secret;
 use provender_settings::environment;
 
-use crate::bucket::aws_profile::{DEFAULT_REGION, is_valid_aws_region};
-use crate::bucket::location::{BucketKind, BucketLocation, is_bucket_name};
+use crate::bucket::location::{BucketKind, BucketLocation};
+use crate::bucket::names::{DEFAULT_REGION, is_bucket_name, is_valid_aws_region};
 use crate::http::without_userinfo;
 
 /// The domains of Amazon's servers. The second one is that of China.

@@ -10,11 +10,12 @@
 //! - *A name of megabytes*, which the search for modules would keep many times: refused.
 
 use std::borrow::Borrow;
-use std::fmt;
 use std::ops::Deref;
 use std::str::FromStr;
 
 use unicode_normalization::UnicodeNormalization;
+
+use crate::macros::display_field;
 
 /// The tools' module manifest, which is in the same directory as the packages.
 const MANIFEST_FILE_NAME: &str = "modules.json";
@@ -148,11 +149,7 @@ impl FromStr for CallKey {
     }
 }
 
-impl fmt::Display for CallKey {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
-}
+display_field!(CallKey, 0);
 
 impl Deref for CallKey {
     type Target = str;

@@ -19,11 +19,9 @@ use crate::diagnostic::{Classification, Classify, ErrorKind};
 
 pub(crate) use call_key::identifier_length;
 pub use call_key::{CallKey, is_identifier};
-pub use registry::{ModuleAddr, ModulePattern, ModuleRequest};
-pub(crate) use registry::{invalid_constraint, parse_constraint};
-pub(super) use remote::split_forced_getter;
-pub use remote::{Getter, RefusedLocation, RemoteModule};
-pub use repository::{RepositoryRequest, short_repository, short_source, split_versions};
+pub use registry::{ModuleAddr, ModulePattern};
+pub use remote::{RefusedLocation, RemoteModule};
+pub use repository::{short_repository, short_source};
 pub use source::{ModuleSource, RegistryModule, SourceAuthor};
 pub use source_id::ModuleSourceId;
 pub use subdir::{

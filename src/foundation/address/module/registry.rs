@@ -1,18 +1,14 @@
 //! The address of a module package in a registry, `HOST/NAMESPACE/NAME/SYSTEM` (facts/modules 1.3),
-//! and the arguments and patterns that select such addresses.
+//! and the patterns that select such addresses.
 //!
 //! All parts end up in URLs and paths, so none of them may contain a separator or a dot.
 
 use std::fmt;
-use std::str::FromStr;
 
 use crate::address::hostname::Hostname;
 use crate::address::module::ModuleSourceError;
-use crate::address::package_pattern::PackagePattern;
-use crate::address::provider::{PatternPart, WILDCARD};
+use crate::address::provider::{join_parts, parse_part};
 use crate::address::tool::Tool;
-use crate::diagnostic::{Diagnostic, ErrorKind, ResultExt};
-use crate::version::ModuleConstraints;
 
 /// The maximum length of a namespace, name or target system.
 const MAX_PART_LEN: usize = 64;
@@ -56,11 +52,6 @@ impl ModuleAddr {
         Self { hostname: hostname.clone(), ..self.clone() }
     }
 
-    /// The module with another namespace and name. Both must be valid.
-    fn with_names(&self, namespace: &str, name: &str) -> Self {
-        Self { namespace: namespace.to_owned(), name: name.to_owned(), ..self.clone() }
-    }
-
     /// Whether an address looks like that of a module and not of a provider: it has four parts, or
     /// three of which the first is not a host name (`docs/concepts/projects.md`).
     pub fn looks_like(text: &str) -> bool {
@@ -78,22 +69,11 @@ impl ModuleAddr {
     pub fn parse(text: &str, tool: Tool) -> Result<Self, ModuleSourceError> {
         let [host, namespace, name, system] = split_parts(text, tool)?;
 
-        let hostname = parse_registry_host(text, host)?;
-        if !is_valid_name(namespace) {
-            return Err(namespace_error(text, namespace));
-        }
-        if !is_valid_name(name) {
-            return Err(name_error(text, name));
-        }
-        if !is_valid_target_system(system) {
-            return Err(target_system_error(text, system));
-        }
-
         Ok(Self {
-            hostname,
-            namespace: namespace.to_owned(),
-            name: name.to_owned(),
-            target_system: system.to_owned(),
+            hostname: parse_registry_host(text, host)?,
+            namespace: parse_namespace(text, namespace)?,
+            name: parse_name(text, name)?,
+            target_system: parse_target_system(text, system)?,
         })
     }
 }
@@ -107,8 +87,11 @@ fn split_parts(text: &str, tool: Tool) -> Result<[&str; 4], ModuleSourceError> {
     }
 }
 
-fn name_error(text: &str, name: &str) -> ModuleSourceError {
-    ModuleSourceError::InvalidName { text: text.to_owned(), name: name.to_owned() }
+fn parse_name(text: &str, name: &str) -> Result<String, ModuleSourceError> {
+    if is_valid_name(name) {
+        return Ok(name.to_owned());
+    }
+    Err(ModuleSourceError::InvalidName { text: text.to_owned(), name: name.to_owned() })
 }
 
 fn parse_registry_host(text: &str, host: &str) -> Result<Hostname, ModuleSourceError> {
@@ -134,20 +117,27 @@ fn parse_registry_host(text: &str, host: &str) -> Result<Hostname, ModuleSourceE
     Ok(hostname)
 }
 
-fn namespace_error(text: &str, namespace: &str) -> ModuleSourceError {
-    let text = text.to_owned();
-    if namespace.contains('.') {
-        return ModuleSourceError::TooFewAfterHost(text);
+fn parse_namespace(text: &str, part: &str) -> Result<String, ModuleSourceError> {
+    let namespace = part.to_owned();
+    if is_valid_name(part) {
+        return Ok(namespace);
     }
-    ModuleSourceError::InvalidNamespace { text, namespace: namespace.to_owned() }
+    if part.contains('.') {
+        return Err(ModuleSourceError::TooFewAfterHost(text.to_owned()));
+    }
+    Err(ModuleSourceError::InvalidNamespace { text: text.to_owned(), namespace })
 }
 
-fn target_system_error(text: &str, system: &str) -> ModuleSourceError {
-    let text = text.to_owned();
-    if system.contains('?') {
-        return ModuleSourceError::HasQuery(text);
+fn parse_target_system(text: &str, part: &str) -> Result<String, ModuleSourceError> {
+    let system = part.to_owned();
+    let is_allowed = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit();
+    if (1..=MAX_PART_LEN).contains(&part.len()) && part.bytes().all(is_allowed) {
+        return Ok(system);
     }
-    ModuleSourceError::InvalidTargetSystem { text, system: system.to_owned() }
+    if part.contains('?') {
+        return Err(ModuleSourceError::HasQuery(text.to_owned()));
+    }
+    Err(ModuleSourceError::InvalidTargetSystem { text: text.to_owned(), system })
 }
 
 fn is_valid_name(part: &str) -> bool {
@@ -161,11 +151,6 @@ fn is_valid_name(part: &str) -> bool {
         && is_valid_end(bytes.last())
 }
 
-fn is_valid_target_system(part: &str) -> bool {
-    (1..=MAX_PART_LEN).contains(&part.len())
-        && part.bytes().all(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit())
-}
-
 impl fmt::Display for ModuleAddr {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { hostname, namespace, name, target_system } = self;
@@ -173,66 +158,14 @@ impl fmt::Display for ModuleAddr {
     }
 }
 
-/// A module and the requested versions.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct ModuleRequest {
-    pub addr: ModuleAddr,
-    /// The requested versions; `None` means any version.
-    pub constraints: Option<ModuleConstraints>,
-}
-
-impl ModuleRequest {
-    /// Whether an argument is the address of a module, with or without a constraint.
-    pub fn looks_like_module(text: &str) -> bool {
-        ModuleAddr::looks_like(text.split_once('@').map_or(text, |(address, _)| address))
-    }
-
-    /// Parses `ADDRESS[@CONSTRAINT]` with the default host of `tool`.
-    ///
-    /// Fails if the address is not that of a registry module, or the constraint is invalid.
-    pub fn parse(text: &str, tool: Tool) -> Result<Self, Diagnostic> {
-        PackagePattern::reject(text)?;
-
-        let (address, constraints) = match text.split_once('@') {
-            Some((address, constraints)) => (address, Some(constraints)),
-            None => (text, None),
-        };
-
-        let addr = ModuleAddr::parse(address, tool)
-            .with_context(|| format!("`{text}` is not a module address"))?;
-        let constraints =
-            constraints.map(|constraint| parse_constraint(constraint, text)).transpose()?;
-
-        Ok(Self { addr, constraints })
-    }
-}
-
-/// Parses the `constraint` that follows the `@` in the argument `text`.
-pub(crate) fn parse_constraint<C>(constraint: &str, text: &str) -> Result<C, Diagnostic>
-where
-    C: FromStr<Err: Into<Diagnostic>>,
-{
-    if constraint == "latest" {
-        return Err(ErrorKind::Usage
-            .error(invalid_constraint(text))
-            .hint("remove `@latest`; the newest version is the default"));
-    }
-
-    constraint.parse().with_context(|| invalid_constraint(text))
-}
-
-/// The message for an argument with an invalid constraint.
-pub(crate) fn invalid_constraint(text: &str) -> String {
-    format!("`{text}` has no valid version constraint after the `@`")
-}
-
-/// A module address in which whole parts may be `*`. Ignores the case of names, as registries do.
+/// A module address in which whole parts may be `*`, for which `None` stands. Ignores the case of
+/// names, as registries do.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ModulePattern {
-    host: PatternPart<Hostname>,
-    namespace: PatternPart<String>,
-    name: PatternPart<String>,
-    target_system: PatternPart<String>,
+    host: Option<Hostname>,
+    namespace: Option<String>,
+    name: Option<String>,
+    target_system: Option<String>,
 }
 
 impl ModulePattern {
@@ -241,24 +174,19 @@ impl ModulePattern {
         let [host, namespace, name, system] = split_parts(text, tool)?;
 
         Ok(Self {
-            host: match host {
-                WILDCARD => PatternPart::Any,
-                host => PatternPart::Exactly(parse_registry_host(text, host)?),
-            },
-            namespace: parse_part(namespace, is_valid_name)
-                .ok_or_else(|| namespace_error(text, namespace))?,
-            name: parse_part(name, is_valid_name).ok_or_else(|| name_error(text, name))?,
-            target_system: parse_part(system, is_valid_target_system)
-                .ok_or_else(|| target_system_error(text, system))?,
+            host: parse_part(host, |host| parse_registry_host(text, host))?,
+            namespace: parse_part(namespace, |namespace| parse_namespace(text, namespace))?,
+            name: parse_part(name, |name| parse_name(text, name))?,
+            target_system: parse_part(system, |system| parse_target_system(text, system))?,
         })
     }
 
     pub(crate) fn host(&self) -> Option<&Hostname> {
-        self.host.literal()
+        self.host.as_ref()
     }
 
     pub(crate) fn namespace(&self) -> Option<&str> {
-        self.namespace.literal().map(String::as_str)
+        self.namespace.as_deref()
     }
 
     /// Whether each part is `*` or equals that of `addr`, ignoring case.
@@ -268,35 +196,28 @@ impl ModulePattern {
             (&self.name, addr.name()),
             (&self.target_system, addr.target_system()),
         ];
-        let is_match = |(part, name): (&PatternPart<String>, &str)| {
-            part.literal().is_none_or(|expected| expected.eq_ignore_ascii_case(name))
+        let is_match = |(part, name): (&Option<String>, &str)| {
+            part.as_ref().is_none_or(|expected| expected.eq_ignore_ascii_case(name))
         };
 
-        self.host.matches(addr.hostname()) && names.into_iter().all(is_match)
+        self.host().is_none_or(|host| host == addr.hostname()) && names.into_iter().all(is_match)
     }
 
     /// Rewrites `addr`, which this pattern matches, with the pattern's upper and lower case in the
     /// namespace and name.
     pub(crate) fn respell(&self, addr: &ModuleAddr) -> ModuleAddr {
-        let namespace = self.namespace().unwrap_or(addr.namespace());
-        let name = self.name.literal().map_or(addr.name(), String::as_str);
-        addr.with_names(namespace, name)
+        let namespace = self.namespace().unwrap_or(addr.namespace()).to_owned();
+        let name = self.name.as_deref().unwrap_or(addr.name()).to_owned();
+        ModuleAddr { namespace, name, ..addr.clone() }
     }
 }
 
 impl fmt::Display for ModulePattern {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { host, namespace, name, target_system } = self;
-        write!(f, "{host}/{namespace}/{name}/{target_system}")
+        let host = self.host().map(Hostname::for_display);
+        let parts = [host, self.namespace(), self.name.as_deref(), self.target_system.as_deref()];
+        f.write_str(&join_parts(&parts))
     }
-}
-
-/// The wildcard, or a valid name.
-fn parse_part(text: &str, is_valid: fn(&str) -> bool) -> Option<PatternPart<String>> {
-    if text == WILDCARD {
-        return Some(PatternPart::Any);
-    }
-    is_valid(text).then(|| PatternPart::Exactly(text.to_owned()))
 }
 
 #[cfg(test)]
@@ -320,29 +241,6 @@ mod tests {
         for text in ["a/../b", "../a/b", "a/b/..", "example.com/../b/c", "a/b\\c/d", "a/b/c%2f"] {
             assert!(ModuleAddr::parse(text, Tool::Terraform).is_err(), "{text}");
         }
-    }
-
-    #[test]
-    fn module_addresses_are_recognized_by_their_parts() {
-        for (text, expected) in [
-            ("a/b/c", true),
-            ("a/b/c@~>1.0", true),
-            ("example.com/a/b/c", true),
-            ("example.com/a/b", false),
-            ("localhost/a/b", false),
-            ("a/b@1.0/2", false),
-        ] {
-            assert_eq!(ModuleRequest::looks_like_module(text), expected, "{text}");
-        }
-    }
-
-    #[test]
-    fn constraints_use_the_module_grammar() {
-        let parse = |text: &str| ModuleRequest::parse(text, Tool::Terraform);
-        let request = parse("a/b/c@v1.0").unwrap();
-        assert_eq!(request.constraints.unwrap().to_string(), "v1.0");
-        assert_eq!(parse("a/b/c@").unwrap_err().to_string(), invalid_constraint("a/b/c@"));
-        assert_eq!(parse("a/b/C").unwrap_err().to_string(), "`a/b/C` is not a module address");
     }
 
     #[test]

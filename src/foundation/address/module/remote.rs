@@ -9,6 +9,7 @@ use std::fmt;
 use url::Url;
 
 use crate::address::RepositoryName;
+use crate::address::getter::{Getter, split_forced_getter};
 use crate::address::go_url::{self, query_pairs};
 use crate::address::module::subdir::{self, PackageSubdir, SplitSource};
 use crate::address::module::{ModuleSourceError, detect};
@@ -179,12 +180,7 @@ impl RemoteModule {
         let pairs = query_pairs(query).unwrap_or_default();
         let mut values = pairs.iter().filter(|(name, _)| name == key);
         // If there are two values, the getter may use a different one from the one checked here.
-        let Some((_, value)) = values.next() else {
-            return false;
-        };
-        if values.next().is_some() {
-            return false;
-        }
+        let (Some((_, value)), None) = (values.next(), values.next()) else { return false };
 
         value.strip_prefix(scheme).is_some_and(|hash| {
             lengths.contains(&hash.len()) && hash.bytes().all(|byte| byte.is_ascii_hexdigit())
@@ -214,20 +210,6 @@ impl fmt::Display for RemoteModule {
     }
 }
 
-/// Splits `GETTER::REST`. The getter is compared later, with its case (facts/modules 1.4).
-pub(crate) fn split_forced_getter(text: &str) -> (Option<&str>, &str) {
-    match text.split_once("::") {
-        Some((getter, rest))
-            if !getter.is_empty()
-                && !rest.is_empty()
-                && getter.bytes().all(|byte| byte.is_ascii_alphanumeric()) =>
-        {
-            (Some(getter), rest)
-        }
-        _ => (None, text),
-    }
-}
-
 /// The package with a scheme: as written if it has one, otherwise the full form of its shorthand.
 fn expand_shorthand(package: &str, tool: Tool) -> Result<String, ModuleSourceError> {
     let (forced, rest) = split_forced_getter(package);
@@ -243,59 +225,6 @@ fn expand_shorthand(package: &str, tool: Tool) -> Result<String, ModuleSourceErr
         Some(getter) => format!("{getter}::{}", detected.url),
         None => detected.url,
     })
-}
-
-/// The prefix of a source before `::`, or else the scheme of its URL (facts/modules 1.4).
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Getter {
-    Http,
-    Https,
-    Git,
-    Hg,
-    S3,
-    Gcs,
-    /// An OCI registry. Only OpenTofu has this getter.
-    Oci,
-    File,
-    /// A getter that neither tool has. The names are case-sensitive, so `GIT` is unknown, too.
-    Unknown(String),
-}
-
-impl Getter {
-    const KNOWN: [Self; 8] =
-        [Self::Http, Self::Https, Self::Git, Self::Hg, Self::S3, Self::Gcs, Self::Oci, Self::File];
-
-    /// The getter with this case-sensitive name, or else [`Self::Unknown`].
-    pub fn from_name(name: &str) -> Self {
-        let known = Self::KNOWN.into_iter().find(|getter| getter.name() == name);
-        known.unwrap_or_else(|| Self::Unknown(name.to_owned()))
-    }
-
-    /// The name as written before `::`, e.g. `git`.
-    pub fn name(&self) -> &str {
-        match self {
-            Self::Http => "http",
-            Self::Https => "https",
-            Self::Git => "git",
-            Self::Hg => "hg",
-            Self::S3 => "s3",
-            Self::Gcs => "gcs",
-            Self::Oci => "oci",
-            Self::File => "file",
-            Self::Unknown(name) => name,
-        }
-    }
-
-    /// Whether the getter is `http` or `https`. Git over HTTP does not count.
-    pub fn is_http(&self) -> bool {
-        matches!(self, Self::Http | Self::Https)
-    }
-}
-
-impl fmt::Display for Getter {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.name())
-    }
 }
 
 #[cfg(test)]

@@ -1,10 +1,9 @@
 //! [`ModuleSourceId`]: a module source without its secrets, as the module lock stores it.
 
-use std::fmt;
-
 use crate::address::Tool;
 use crate::address::module::source::ModuleSource;
 use crate::address::module::split_subdir;
+use crate::macros::display_field;
 use crate::secret::without_credentials;
 
 /// Identifies a module source in files that are committed or shared, where a secret would leak
@@ -51,11 +50,7 @@ impl ModuleSourceId {
     }
 }
 
-impl fmt::Display for ModuleSourceId {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
-}
+display_field!(ModuleSourceId, 0);
 
 impl ModuleSource {
     /// The source without its secrets, which identifies it in the module lock.

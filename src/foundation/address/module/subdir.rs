@@ -6,12 +6,11 @@
 //! valid source, because manifests may contain it, but it is not a
 //! [`PackageSubdir`](crate::address::module::subdir::PackageSubdir).
 
-use std::fmt;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
 use crate::address::git_name::contains_git_dir;
-use crate::serde_string::{deserialize_from_string, serialize_as_string};
+use crate::macros::{deserialize_from_string, display_field, serialize_as_string};
 
 /// A source split into the package with its query, and the cleaned subdirectory, which may be
 /// empty.
@@ -157,11 +156,7 @@ impl FromStr for PackageSubdir {
 serialize_as_string!(PackageSubdir);
 deserialize_from_string!(PackageSubdir);
 
-impl fmt::Display for PackageSubdir {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
-}
+display_field!(PackageSubdir, 0);
 
 #[cfg(test)]
 mod tests {

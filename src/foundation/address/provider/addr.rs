@@ -14,7 +14,7 @@ use crate::address::provider::{
     ProviderAddrError, normalize_type, parse_host, parse_namespace, parse_type,
 };
 use crate::address::tool::Tool;
-use crate::serde_string::{deserialize_from_string, serialize_as_string};
+use crate::macros::{deserialize_from_string, serialize_as_string};
 
 const LEGACY_NAMESPACE: &str = "-";
 const DEFAULT_NAMESPACE: &str = "hashicorp";
@@ -172,10 +172,7 @@ impl ProviderAddr {
         }
 
         // The default hosts are valid names.
-        let hostname = tool.default_host().parse().ok()?;
-        let namespace = self.0.namespace.clone();
-        let ty = self.0.ty.clone();
-        Some(Self::from_normalized_parts(hostname, namespace, ty))
+        Some(self.with_hostname(&tool.default_host().parse().ok()?))
     }
 
     /// Replaces the host with `backend_host` if it is a [backend
@@ -205,8 +202,7 @@ impl ProviderAddr {
 
     /// Whether this is an address that the tools assume for a provider without `source`.
     pub fn is_implied(&self) -> bool {
-        let is_default = |tool: &Tool| self.hostname().for_comparison() == tool.default_host();
-        self.namespace() == "hashicorp" && Tool::ALL.iter().any(is_default)
+        self.namespace() == DEFAULT_NAMESPACE && self.hostname().is_public_registry()
     }
 
     pub(crate) fn is_built_in(&self, tool: Tool) -> bool {
@@ -278,7 +274,11 @@ impl ProviderSource {
         let ty = parse_type(text, ty)?;
         if namespace == LEGACY_NAMESPACE {
             let hostname = parse_host(text, host)?;
-            return Self::from_legacy(text, &hostname, &ty, tool);
+            // The legacy namespace exists only on the default host. On other hosts `-` is an invalid
+            // namespace (facts/providers 12.4).
+            if hostname.for_display() == tool.default_host() {
+                return Ok(Self::Legacy(format!("{hostname}/{LEGACY_NAMESPACE}/{ty}")));
+            }
         }
 
         let namespace = parse_namespace(text, namespace, tool)?;
@@ -289,24 +289,6 @@ impl ProviderSource {
             return Ok(Self::BuiltIn(addr.to_string()));
         }
         Ok(Self::Installable(addr))
-    }
-
-    /// The legacy namespace exists only on the default host. On other hosts `-` is an invalid
-    /// namespace (facts/providers 12.4).
-    fn from_legacy(
-        text: &str,
-        hostname: &Hostname,
-        ty: &str,
-        tool: Tool,
-    ) -> Result<Self, ProviderAddrError> {
-        if hostname.for_display() == tool.default_host() {
-            return Ok(Self::Legacy(format!("{hostname}/{LEGACY_NAMESPACE}/{ty}")));
-        }
-
-        Err(ProviderAddrError::InvalidNamespace {
-            text: text.to_owned(),
-            namespace: LEGACY_NAMESPACE.to_owned(),
-        })
     }
 }
 

@@ -1,4 +1,4 @@
-//! What provider source addresses (`addr`) share with the patterns and arguments that select them
+//! What provider source addresses (`addr`) share with the patterns that select them
 //! (`pattern`): their parts, and their errors.
 
 mod addr;
@@ -9,8 +9,8 @@ use crate::address::tool::Tool;
 use crate::diagnostic::{Classification, Classify, ErrorKind};
 
 pub use addr::{ProviderAddr, ProviderSource};
-pub(crate) use pattern::{PatternPart, WILDCARD};
-pub use pattern::{ProviderPattern, ProviderPatternError, ProviderRequest};
+pub use pattern::{ProviderPattern, ProviderPatternError};
+pub(crate) use pattern::{WILDCARD, join_parts, parse_part};
 
 // The parts of provider addresses: namespace, type and host (facts/providers 12.2).
 

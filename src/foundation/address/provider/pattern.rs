@@ -4,29 +4,20 @@
 use std::fmt;
 
 use crate::address::hostname::{Hostname, HostnameError};
-use crate::address::module::{ModuleRequest, parse_constraint};
-use crate::address::package_pattern::PackagePattern;
-use crate::address::provider::addr::{ProviderAddr, ProviderSource};
+use crate::address::provider::addr::ProviderAddr;
 use crate::address::provider::{normalize_namespace, normalize_type};
 use crate::address::tool::Tool;
-use crate::diagnostic::{Classification, Classify, Diagnostic, ErrorKind, ResultExt};
-use crate::version::VersionConstraints;
+use crate::diagnostic::{Classification, Classify, ErrorKind};
 
 pub(crate) const WILDCARD: &str = "*";
 
-/// A provider address in which whole parts may be `*`. `Display` always prints the host.
+/// A provider address in which whole parts may be `*`. `None` stands for that. `Display` always
+/// prints the host.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ProviderPattern {
-    host: PatternPart<Hostname>,
-    namespace: PatternPart<String>,
-    ty: PatternPart<String>,
-}
-
-/// One part of a pattern: `*` or a name.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum PatternPart<T> {
-    Any,
-    Exactly(T),
+    host: Option<Hostname>,
+    namespace: Option<String>,
+    ty: Option<String>,
 }
 
 impl ProviderPattern {
@@ -42,96 +33,57 @@ impl ProviderPattern {
             _ => return Err(ProviderPatternError::Malformed(text.to_owned())),
         };
 
-        let host = match host {
-            WILDCARD => PatternPart::Any,
-            name => PatternPart::Exactly(name.parse().map_err(|reason| {
-                ProviderPatternError::InvalidHost { text: text.to_owned(), reason }
-            })?),
+        let host = parse_part(host, str::parse).map_err(|reason| {
+            ProviderPatternError::InvalidHost { text: text.to_owned(), reason }
+        })?;
+        let invalid = |part: &str| ProviderPatternError::InvalidName {
+            text: text.to_owned(),
+            part: part.to_owned(),
         };
-        let pattern = Self {
-            host,
-            namespace: parse_part(text, namespace, |part| normalize_namespace(part, tool))?,
-            ty: parse_part(text, ty, normalize_type)?,
-        };
-        pattern.check_wildcards(text)?;
+        let namespace = parse_part(namespace, |part| {
+            normalize_namespace(part, tool).ok_or_else(|| invalid(part))
+        })?;
+        let ty = parse_part(ty, |part| normalize_type(part).ok_or_else(|| invalid(part)))?;
 
-        Ok(pattern)
-    }
-
-    fn check_wildcards(&self, text: &str) -> Result<(), ProviderPatternError> {
-        let any_host = self.host == PatternPart::Any;
-        let any_namespace = self.namespace == PatternPart::Any;
-        let any_type = self.ty == PatternPart::Any;
-
-        let has_name_after_wildcard = (any_host && !any_namespace) || (any_namespace && !any_type);
-        if has_name_after_wildcard {
+        if (host.is_none() && namespace.is_some()) || (namespace.is_none() && ty.is_some()) {
             return Err(ProviderPatternError::NameAfterWildcard(text.to_owned()));
         }
-        Ok(())
+        Ok(Self { host, namespace, ty })
     }
 
     pub(crate) fn host(&self) -> Option<&Hostname> {
-        self.host.literal()
+        self.host.as_ref()
     }
 
     pub(crate) fn namespace(&self) -> Option<&str> {
-        self.namespace.literal().map(String::as_str)
+        self.namespace.as_deref()
     }
 
     /// Whether each part is `*` or equals that of `addr`.
     pub fn matches(&self, addr: &ProviderAddr) -> bool {
-        self.host.matches(addr.hostname())
-            && self.namespace.matches(addr.namespace())
-            && self.ty.matches(addr.ty())
+        self.host().is_none_or(|host| host == addr.hostname())
+            && self.namespace().is_none_or(|namespace| namespace == addr.namespace())
+            && self.ty.as_ref().is_none_or(|ty| ty == addr.ty())
     }
 }
 
-impl<T> PatternPart<T> {
-    pub(crate) fn literal(&self) -> Option<&T> {
-        match self {
-            Self::Any => None,
-            Self::Exactly(name) => Some(name),
-        }
-    }
-
-    pub(crate) fn matches<U: ?Sized>(&self, other: &U) -> bool
-    where
-        T: PartialEq<U>,
-    {
-        match self {
-            Self::Any => true,
-            Self::Exactly(expected) => expected == other,
-        }
-    }
-}
-
-/// The wildcard, or a normalised namespace or type.
-fn parse_part(
-    text: &str,
+/// Parses a part of a pattern; `None` for the wildcard.
+pub(crate) fn parse_part<T, E>(
     part: &str,
-    normalize: impl Fn(&str) -> Option<String>,
-) -> Result<PatternPart<String>, ProviderPatternError> {
-    if part == WILDCARD {
-        return Ok(PatternPart::Any);
-    }
-    normalize(part).map(PatternPart::Exactly).ok_or_else(|| ProviderPatternError::InvalidName {
-        text: text.to_owned(),
-        part: part.to_owned(),
-    })
+    parse: impl FnOnce(&str) -> Result<T, E>,
+) -> Result<Option<T>, E> {
+    (part != WILDCARD).then(|| parse(part)).transpose()
 }
 
-impl<T: fmt::Display> fmt::Display for PatternPart<T> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Any => f.write_str(WILDCARD),
-            Self::Exactly(expected) => expected.fmt(f),
-        }
-    }
+/// Joins the parts of a pattern, with the wildcard for `None`.
+pub(crate) fn join_parts(parts: &[Option<&str>]) -> String {
+    parts.iter().map(|part| part.unwrap_or(WILDCARD)).collect::<Vec<_>>().join("/")
 }
 
 impl fmt::Display for ProviderPattern {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}/{}/{}", self.host, self.namespace, self.ty)
+        let host = self.host().map(Hostname::for_display);
+        f.write_str(&join_parts(&[host, self.namespace(), self.ty.as_deref()]))
     }
 }
 
@@ -151,66 +103,6 @@ pub enum ProviderPatternError {
 impl Classify for ProviderPatternError {
     fn classify(&self) -> Classification {
         ErrorKind::Usage.into()
-    }
-}
-
-/// A provider and the requested versions.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct ProviderRequest {
-    pub addr: ProviderAddr,
-    /// The requested versions. Empty constraints allow any version.
-    pub constraints: VersionConstraints,
-}
-
-impl ProviderRequest {
-    /// Parses `ADDRESS[@CONSTRAINT]` with the default host of `tool`.
-    ///
-    /// Fails if the address or the constraint is invalid, or if the address is that of a module or
-    /// of a provider without packages.
-    pub fn parse(text: &str, tool: Tool) -> Result<Self, Diagnostic> {
-        PackagePattern::reject(text)?;
-
-        let (address, constraint) = match text.split_once('@') {
-            Some((address, constraint)) => (address, Some(constraint)),
-            None => (text, None),
-        };
-        let refused = |problem: &str, hint: &str| {
-            Err(ErrorKind::Usage.error(format!("`{text}` {problem}")).hint(hint))
-        };
-
-        if ModuleRequest::looks_like_module(address) {
-            return refused(
-                "is a module address, but this command only accepts providers",
-                "the host name in a provider address must contain a dot, e.g. `example.com/acme/net`",
-            );
-        }
-
-        let source = ProviderSource::parse(address, tool);
-        let addr = match source.with_context(|| format!("`{text}` is not a provider address"))? {
-            ProviderSource::Installable(addr) => addr,
-            ProviderSource::BuiltIn(_) => {
-                return refused(
-                    "is built into the tool and has no package",
-                    "remove it; it does not need to be installed",
-                );
-            }
-            ProviderSource::Legacy(_) => {
-                return refused(
-                    "is a legacy address without a namespace",
-                    "use the provider's namespace, e.g. `hashicorp/aws` instead of `-/aws`",
-                );
-            }
-        };
-
-        if constraint.is_some_and(|text| text.trim().is_empty()) {
-            return refused(
-                "has nothing after the `@`",
-                "remove the `@` to allow any version, or add a constraint, e.g. `@~>5.0`",
-            );
-        }
-        let constraints = parse_constraint(constraint.unwrap_or_default(), text)?;
-
-        Ok(Self { addr, constraints })
     }
 }
 
@@ -261,39 +153,5 @@ mod tests {
         assert!(matches!(pattern(" acme/demo"), Err(InvalidName { .. })));
         assert!(matches!(pattern("acme/de*"), Err(InvalidName { .. })));
         assert!(matches!(pattern("xn--80akhbyknj4f.com/*/*"), Err(InvalidHost { .. })));
-    }
-
-    fn parse(text: &str) -> Result<(String, String), Diagnostic> {
-        ProviderRequest::parse(text, Tool::Terraform)
-            .map(|request| (request.addr.to_string(), request.constraints.to_string()))
-    }
-
-    #[test]
-    fn addresses_and_constraints_are_parsed() {
-        for (text, addr, constraints) in [
-            ("random", "registry.terraform.io/hashicorp/random", ""),
-            ("hashicorp/random@~>5.0", "registry.terraform.io/hashicorp/random", "~> 5.0"),
-            ("example.com/acme/net@1.2.3", "example.com/acme/net", "1.2.3"),
-            ("localhost:8443/acme/net", "localhost:8443/acme/net", ""),
-            ("localhost/acme/net@>= 1, != 2.0.0", "localhost/acme/net", ">= 1.0.0, != 2.0.0"),
-        ] {
-            assert_eq!(parse(text), Ok((addr.to_owned(), constraints.to_owned())), "{text}");
-        }
-    }
-
-    #[test]
-    fn invalid_arguments_have_specific_errors() {
-        for (text, problem) in [
-            ("terraform-aws-modules/vpc/aws", "is a module address"),
-            ("example.com/acme/vpc/aws", "is a module address"),
-            ("hashicorp/aws@x", "has no valid version constraint"),
-            ("hashicorp/aws@ ", "has nothing after"),
-            ("terraform.io/builtin/terraform", "is built into the tool"),
-            ("-/aws", "is a legacy address"),
-            ("", "is not a provider address"),
-        ] {
-            let error = parse(text).unwrap_err();
-            assert!(error.to_string().starts_with(&format!("`{text}` {problem}")), "{error}");
-        }
     }
 }

@@ -14,7 +14,6 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use crate::address::{contains_git_dir, normalize_file_name};
-use crate::archive::module::pack::FileFilter;
 use crate::diagnostic::{Classification, Classify, ErrorKind, UserDisplay};
 use crate::fs::{DiskError, SafePath, WalkLimits, walk};
 
@@ -50,6 +49,10 @@ impl Classify for ModuleFilesError {
         }
     }
 }
+
+/// Returns whether to pack a path. It receives the path relative to the module's directory, with
+/// links in its parents resolved, and whether the path is a directory.
+pub(super) type FileFilter<'f> = &'f dyn Fn(&Path, bool) -> bool;
 
 /// A file or link of a package.
 pub(super) struct ModuleFile {

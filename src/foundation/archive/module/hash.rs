@@ -26,15 +26,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
+use crate::archive::h1::{DirectoryHashError, digest_lines, hash_lines, read_file, relative_name};
+use crate::archive::module::files::{FileFilter, ModuleFiles, ModuleFilesError, ModuleLimits};
+use crate::archive::module::line_endings::TextHasher;
+use crate::archive::module::pack::{PackedFile, PackedFiles};
 use crate::diagnostic::{Classification, Classify, Diagnostic, ErrorKind};
 use crate::fs::{ReadBuffer, is_owner_executable, open_file, read_capped, real_path};
 use crate::hash::{ModuleHash, PackageHash, PackageIdentity, Sha256Digest};
 use crate::hcl::MAX_CONFIG_BYTES;
-
-use crate::archive::h1::{DirectoryHashError, digest_lines, hash_lines, read_file, relative_name};
-use crate::archive::module::files::{ModuleFiles, ModuleFilesError, ModuleLimits};
-use crate::archive::module::line_endings::TextHasher;
-use crate::archive::module::pack::{FileFilter, PackedFile, PackedFiles};
 
 /// Why a module package cannot be hashed.
 #[derive(Debug, thiserror::Error)]

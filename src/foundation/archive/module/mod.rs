@@ -2,6 +2,7 @@
 //!
 //! - `unpack` extracts an archive through `writer`, within the limits of `files`; `tar` reads that
 //!   format.
+//! - `format` finds the format of an archive in its URL.
 //! - `pack` creates the zip archive for a mirror.
 //! - `hash` computes the hash in the module lock, with `files` and `line_endings`.
 //! - `file_list` finds the files in which an installed package differs from that hash.
@@ -10,6 +11,7 @@
 mod checksum;
 mod file_list;
 mod files;
+mod format;
 mod hash;
 mod line_endings;
 mod pack;
@@ -29,12 +31,13 @@ use crate::fs;
 pub use checksum::{ChecksumSource, ModuleChecksum};
 pub use file_list::{FileChanges, FileList, HiddenFiles};
 pub use files::{ModuleFilesError, ModuleLimits, check_installable, check_size, is_within_limits};
+pub use format::{ModuleFormat, UrlFormat};
 pub use hash::{
     ModuleHashError, ModuleHashes, check_hash_coverage, digest_module, hash_installable,
     hash_module, is_visible_copy,
 };
 pub use pack::{PackedFiles, pack_module};
-pub use unpack::{ModuleFormat, SkippedEntries, UrlFormat, unpack_module};
+pub use unpack::{SkippedEntries, unpack_module};
 pub use writer::ModuleWriter;
 
 /// Why a module archive cannot be unpacked. Entry names are escaped and shortened.

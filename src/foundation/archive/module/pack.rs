@@ -19,7 +19,7 @@ use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, DateTime, System, ZIP64_BYTES_THR, ZipWriter};
 
 use crate::address::contains_git_dir;
-use crate::archive::module::files::{GIT_DIR_NAME, ModuleLimits};
+use crate::archive::module::files::{FileFilter, GIT_DIR_NAME, ModuleLimits};
 use crate::diagnostic::{Diagnostic, ErrorKind};
 use crate::fs::{ConfinedPath, DiskError, SafePath, open_file};
 
@@ -45,10 +45,6 @@ pub fn pack_module(
     files.write(out)?;
     Ok(files.unresolved_links())
 }
-
-/// Returns whether to pack a path. It receives the path relative to the module's directory, with
-/// links in its parents resolved, and whether the path is a directory.
-pub(super) type FileFilter<'f> = &'f dyn Fn(&Path, bool) -> bool;
 
 /// The files of an archive, by their names with `/`.
 pub struct PackedFiles(pub(super) BTreeMap<String, PackedFile>);
@@ -382,7 +378,8 @@ fn validate_name(name: &str, path: &Path) -> Result<(), Diagnostic> {
 #[cfg(unix)]
 mod tests {
     use super::*;
-    use crate::archive::module::unpack::{ModuleFormat, unpack_module};
+    use crate::archive::module::format::ModuleFormat;
+    use crate::archive::module::unpack::unpack_module;
     use std::fs;
     use std::os::unix::fs::{PermissionsExt, symlink};
 

@@ -11,10 +11,10 @@ use flate2::bufread::MultiGzDecoder;
 use lzma_rust2::XzReader;
 use tar::{Archive, Entry, Header};
 
+use crate::archive::display_name;
 use crate::archive::module::ModuleArchiveError;
-use crate::archive::module::unpack::ModuleFormat;
+use crate::archive::module::format::ModuleFormat;
 use crate::archive::module::writer::ModuleWriter;
-use crate::archive::zip_reader::display_name;
 use crate::fs::open_file;
 
 /// The memory limit for an xz stream in KiB. Its highest level needs 65 MiB.

@@ -4,7 +4,8 @@ use std::io::Write as _;
 
 use crate::archive::module::ModuleArchiveError;
 use crate::archive::module::files::ModuleLimits;
-use crate::archive::module::unpack::{ModuleFormat, unpack_module};
+use crate::archive::module::format::ModuleFormat;
+use crate::archive::module::unpack::unpack_module;
 use crate::fs::ConfinedPath;
 
 /// A tar archive of entries `(name, kind, mode, content)`.

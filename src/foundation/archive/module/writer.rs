@@ -6,9 +6,9 @@ use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
 
 use crate::address::contains_git_dir;
+use crate::archive::display_name;
 use crate::archive::module::ModuleArchiveError;
 use crate::archive::module::files::{GIT_DIR_NAME, ModuleLimits};
-use crate::archive::zip_reader::display_name;
 use crate::fs::{ConfinedPath, SafePath, UnsafePathReason, create_new_file, set_permission_bits};
 
 /// Writes files and directories, and counts them against the limits.
