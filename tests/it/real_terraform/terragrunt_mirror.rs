@@ -632,7 +632,7 @@ fn terragrunt_without_the_token_is_sent_to_the_public_registry() {
     ");
 }
 
-/// The manual lists these differences, in `shims.md`.
+/// The manual lists these differences, in `docs/reference/support.md`.
 #[test]
 fn hooks_provisioners_and_wrappers_get_the_environment_of_the_user() {
     let Some(mut origins) = Origins::new() else { return };
