@@ -62,6 +62,17 @@ const FOREIGN_OPTIONS: &[&str] = &[
     "--tf-path",
 ];
 
+/// The pages whose output `guides::root_modules` compares with that of the real commands.
+const COMPARED_PAGES: &[&str] = &[
+    "concepts/lock-files.md",
+    "concepts/projects.md",
+    "concepts/release-rules.md",
+    "concepts/security.md",
+    "concepts/shims.md",
+    "concepts/units-and-stacks.md",
+    "concepts/upgrades.md",
+];
+
 fn read(page: &Path) -> String {
     fs::read_to_string(page).unwrap()
 }
@@ -134,6 +145,10 @@ fn shown_output_comes_from_snapshots() {
 
     let mut unknown = Vec::new();
     for page in pages() {
+        if COMPARED_PAGES.iter().any(|name| page.ends_with(name)) {
+            continue;
+        }
+
         let text = read(&page).replace("\\\n", "");
         let blocks = text.split("```console\n").skip(1).filter_map(|rest| rest.split("```").next());
         let output = blocks.flat_map(str::lines).filter(|line| !line.starts_with("$ "));

@@ -11,6 +11,8 @@ mod network;
 mod page;
 mod recipe;
 mod skipped;
+#[cfg(target_arch = "x86_64")]
+mod transcript;
 
 mod adopt;
 mod air_gap;
@@ -24,4 +26,6 @@ mod login;
 mod mirror;
 mod readme;
 mod recovery;
+#[cfg(target_arch = "x86_64")]
+mod root_modules;
 mod spoilt;

@@ -159,7 +159,7 @@ impl Page {
     }
 }
 
-fn text_until(events: &mut Parser<'_>, end: TagEnd) -> String {
+pub(super) fn text_until(events: &mut Parser<'_>, end: TagEnd) -> String {
     let mut text = String::new();
     for event in events.take_while(|event| *event != Event::End(end)) {
         if let Event::Text(part) | Event::Code(part) = event {

@@ -1,0 +1,174 @@
+//! Runs the examples of a page, and compares their output with what the page shows.
+
+use std::sync::LazyLock;
+
+use provender_test_support::module::versioned_call;
+use provender_test_support::repository::git_init;
+use provender_test_support::terraform::RealTool;
+use pulldown_cmark::{CodeBlockKind, Event, HeadingLevel, Parser, Tag, TagEnd};
+use regex::Regex;
+
+use super::machine::Machine;
+use super::network::{Network, VPC_MODULE};
+use super::page::{INTRODUCTION, read_text, text_until};
+
+const GITIGNORE: &str = ".terraform/\n.terragrunt-cache/\n.terragrunt-stack/\n*_override.tf\n";
+
+/// Makes `github.com/acme/vpc` a local repository. `v2` points to the newer of its two releases.
+const CREATE_GIT_MODULE: &str = r#"
+git init --quiet ~/vpc.git
+for version in 2.4.0 2.5.0; do
+  echo "output \"release\" { value = \"$version\" }" >~/vpc.git/main.tf
+  git -C ~/vpc.git add main.tf
+  git -C ~/vpc.git commit --quiet --message "$version"
+  git -C ~/vpc.git tag "v$version"
+done
+git -C ~/vpc.git tag v2
+git config --global "url.file://$HOME/.insteadOf" https://github.com/acme/
+"#;
+
+/// The line that stands for output that a page leaves out.
+const ELLIPSIS: &str = "...";
+
+/// What differs between runs: hashes, commits, sizes, durations, times and absolute paths.
+static VARIABLE_TEXT: LazyLock<Regex> = LazyLock::new(|| {
+    let patterns = [
+        r"h1:\S+",
+        r"\b[0-9a-f]{7,}\b",
+        r"[0-9.]+ (B|KiB|MiB|s)\b",
+        r"[0-9-]+ [0-9:]+ UTC",
+        r"`/[^`]*`",
+    ];
+    Regex::new(&patterns.join("|")).unwrap()
+});
+
+/// A fenced code block.
+#[derive(Debug)]
+struct Block {
+    /// The heading above it; empty below the title of the page.
+    section: String,
+    language: String,
+    text: String,
+}
+
+/// Somebody who tries the examples of a page in a new repository.
+pub(super) struct Reader<'a> {
+    laptop: Machine<'a>,
+    /// The blocks that the test has not taken yet.
+    blocks: Vec<Block>,
+}
+
+impl<'a> Reader<'a> {
+    pub(super) fn new(network: &'a Network, tool: &RealTool, page: &str) -> Self {
+        let laptop = Machine::new(network, tool);
+        git_init(&laptop.context.work_dir());
+        laptop.context.write(".gitignore", GITIGNORE);
+        laptop.run(CREATE_GIT_MODULE);
+
+        Self { laptop, blocks: parse_blocks(&read_text(page)) }
+    }
+
+    /// Runs a command that prepares the next example, and must succeed.
+    #[track_caller]
+    pub(super) fn run(&self, command: &str) {
+        self.laptop.run(command);
+    }
+
+    pub(super) fn write(&self, path: &str, text: &str) {
+        self.laptop.context.write(path, text);
+    }
+
+    /// Writes a `main.tf` into `dir` that requires only this provider.
+    pub(super) fn require(&self, dir: &str, address: &str, constraint: &str) {
+        let (_, name) = address.split_once('/').unwrap();
+        let arguments = format!("      source  = \"{address}\"\n      version = \"{constraint}\"");
+        let block = format!("  required_providers {{\n    {name} = {{\n{arguments}\n    }}\n  }}");
+
+        self.write(&format!("{dir}/main.tf"), &format!("terraform {{\n{block}\n}}\n"));
+    }
+
+    /// Writes a `vpc.tf` that calls the registry's module.
+    pub(super) fn call_vpc(&self, constraint: &str) {
+        self.write("vpc.tf", &versioned_call("vpc", VPC_MODULE, constraint));
+    }
+
+    /// Saves the next HCL block of a section as a file.
+    #[track_caller]
+    pub(super) fn save(&mut self, section: &str, path: &str) {
+        let text = self.take(section, "hcl");
+        self.write(path, &text);
+    }
+
+    /// Runs the next `sh` block of a section, which must succeed.
+    #[track_caller]
+    pub(super) fn follow(&mut self, section: &str) {
+        let script = self.take(section, "sh");
+        self.run(&script);
+    }
+
+    /// Runs the next `console` block of a section. Each command must print the lines below it, in
+    /// that order, and must fail if and only if they include an error.
+    #[track_caller]
+    pub(super) fn compare(&mut self, section: &str) {
+        let text = format!("\n{}", self.take(section, "console"));
+
+        for example in text.split("\n$ ").skip(1) {
+            let (command, shown) = example.split_once('\n').unwrap_or((example, ""));
+            let outcome = self.laptop.try_run(&format!("exec 2>&1\n{command}"));
+
+            let mut printed = outcome.stdout.lines().map(mask);
+            for line in shown.lines().filter(|line| !line.is_empty() && *line != ELLIPSIS) {
+                let expected = mask(line);
+                assert!(printed.any(|own| own == expected), "no `{line}` in\n{outcome}");
+            }
+
+            let shows_error = shown.lines().any(|line| line.starts_with("error: "));
+            assert_eq!(outcome.code != 0, shows_error, "`{command}`\n{outcome}");
+        }
+    }
+
+    /// Leaves the next `console` block of a section to another test.
+    #[track_caller]
+    pub(super) fn skip(&mut self, section: &str) {
+        self.take(section, "console");
+    }
+
+    /// Asserts that the test has taken every block that shows output.
+    #[track_caller]
+    pub(super) fn finish(mut self) {
+        self.blocks.retain(|block| block.language == "console");
+        assert!(self.blocks.is_empty(), "no test runs {:#?}", self.blocks);
+    }
+
+    #[track_caller]
+    fn take(&mut self, section: &str, language: &str) -> String {
+        let is_next = |block: &Block| block.section == section && block.language == language;
+        let Some(index) = self.blocks.iter().position(is_next) else {
+            panic!("no further `{language}` block in `{section}`")
+        };
+        self.blocks.remove(index).text
+    }
+}
+
+fn mask(line: &str) -> String {
+    VARIABLE_TEXT.replace_all(line, "*").into_owned()
+}
+
+fn parse_blocks(page: &str) -> Vec<Block> {
+    let mut blocks = Vec::new();
+    let mut section = INTRODUCTION.to_owned();
+    let mut events = Parser::new(page);
+
+    while let Some(event) = events.next() {
+        if let Event::Start(Tag::Heading { level, .. }) = event {
+            let heading = text_until(&mut events, TagEnd::Heading(level));
+            if level != HeadingLevel::H1 {
+                section = heading;
+            }
+        } else if let Event::Start(Tag::CodeBlock(CodeBlockKind::Fenced(language))) = event {
+            let text = text_until(&mut events, TagEnd::CodeBlock);
+            blocks.push(Block { section: section.clone(), language: language.to_string(), text });
+        }
+    }
+    blocks
+}
