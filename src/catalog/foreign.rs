@@ -74,17 +74,15 @@ impl Catalog {
 
     /// The external archive of a package.
     pub fn external(&self, id: &PackageId) -> Option<&ExternalArchive> {
-        self.get(&EntryId::Provider(id.version.clone()))?.release()?.external.get(&id.platform)
+        self.release(&id.version)?.external.get(&id.platform)
     }
 
     /// Returns `file` with the path at which it is really stored. That path differs if the archive
     /// was adopted under a non-standard name, or is named after the subdirectory of its module.
     pub fn stored_file(&self, file: &PackageFile) -> PackageFile {
         let foreign_path = || {
-            let entry = self.get(&file.entry)?;
-            entry.release()?.packages.get(file.platform.as_ref()?)?.foreign_name.as_ref()?;
-
-            let mut files = entry.files(&self.id).into_iter();
+            self.provider_package(file)?.foreign_name.as_ref()?;
+            let mut files = self.files_of(&file.entry).into_iter();
             files.find(|stored| stored.platform == file.platform).map(|stored| stored.path)
         };
 

@@ -45,8 +45,7 @@ impl CatalogId {
     /// Whether `provender publish` can release under this address: it is a provider or module on a
     /// host other than the two public registries.
     pub fn may_have_own_releases(&self) -> bool {
-        self.registry()
-            .is_some_and(|host| !Tool::ALL.map(Tool::default_host).contains(&host.for_comparison()))
+        self.registry().is_some_and(|host| !host.is_public_registry())
     }
 
     /// The registry of a provider or module.

@@ -50,7 +50,8 @@ pub use foreign::{AdoptedArchivePath, ExternalArchive, contradicts};
 pub use id::{CatalogId, EntryId};
 pub use keys::{PinnedKey, PinnedKeys, VerifiedKey};
 pub use layout::{MirrorPath, PackageFile};
-pub use merge::{Overwrite, REPLACE_HINT, replaced_error};
+pub use merge::{REPLACE_HINT, replaced_error};
+pub use merge_release::Overwrite;
 pub use module::{Archive, Bundle, KEPT_TAG_PREFIX, ModulePackage, ModuleRelease, Repository};
 pub use origin::{EntryOrigin, Provenance, ReleaseSource, UpstreamChanges};
 pub use provider::{ProviderPackage, ProviderRelease};
@@ -161,35 +162,26 @@ impl Catalog {
     /// Fails if the JSON is invalid, has another format version, or has an entry that is unsafe to
     /// read.
     pub fn parse(document: &[u8]) -> Result<Self, JsonError> {
-        let (document, unknown) = unknown::read(document)?;
-        let CatalogDocument::<PinnedKeys, Vec<Entry>, Entry> {
-            format,
-            id,
-            host_has_other_services,
-            has_rules: _,
-            keys,
-            entries,
-            evicted,
-            reserved,
-        } = document;
+        let (document, unknown) = unknown::read::<CatalogDocument<_, Vec<Entry>, Entry>>(document)?;
+        let CatalogDocument { format, id, host_has_other_services, keys, .. } = document;
         if format != FORMAT {
             return Err(JsonError::FormatVersion { found: format.to_string() });
         }
 
         let mut catalog = Self { host_has_other_services, keys, unknown, ..Self::new(id) };
-        for entry in entries {
+        for entry in document.entries {
             let checked = entry.contents.check_readable(&catalog.id);
             checked.map_err(|reason| JsonError::invalid("entries", &reason))?;
             catalog.insert(entry);
         }
 
-        for entry in evicted {
+        for entry in document.evicted {
             let checked = entry.contents.check_readable(&catalog.id);
             checked.map_err(|reason| JsonError::invalid("evicted", &reason))?;
             catalog.evicted.insert(entry.id(), Arc::new(entry));
         }
 
-        for reservation in reserved {
+        for reservation in document.reserved {
             let checked = reservation.entry.contents.check_readable(&catalog.id);
             checked.map_err(|reason| JsonError::invalid("reserved", &reason))?;
             catalog.reserved.insert(reservation.entry.id(), reservation);

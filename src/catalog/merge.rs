@@ -4,21 +4,12 @@ use std::mem;
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 
-use crate::merge_release::add_release;
+use crate::merge_release::{Overwrite, add_release};
 use crate::{Catalog, Entry, EntryContents, ModulePackage, Status, UpstreamChanges};
 
 /// What to do about a release that differs from the mirror's. `mirror verify --fix` and `serve` report
 /// that, too, and have no `--replace`.
 pub const REPLACE_HINT: &str = "after finding the cause, add `--replace` to the command that fills the mirror, as in `provender mirror --replace`";
-
-/// What to do if a package exists with other bytes.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Overwrite {
-    /// Fail with kind `Verification`.
-    Refuse,
-    /// Replace the stored package, for a repair.
-    Replace,
-}
 
 impl Catalog {
     /// Adds verified `contents` to their entry, or creates it as listed. Returns whether the

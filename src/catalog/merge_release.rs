@@ -7,7 +7,16 @@ use provender_foundation::address::Platform;
 use provender_foundation::hash::PackageHash;
 use provender_protocols::signature::Shasums;
 
-use crate::{Checksums, ChecksumsLayout, Overwrite, ProviderRelease, contradicts};
+use crate::{Checksums, ChecksumsLayout, ProviderRelease, contradicts};
+
+/// What to do if a package exists with other bytes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Overwrite {
+    /// Fail with kind `Verification`.
+    Refuse,
+    /// Replace the stored package, for a repair.
+    Replace,
+}
 
 /// Merges `new` into `old`. If the two conflict, `new` wins, and the conflict is described.
 pub(crate) fn add_release(

@@ -299,54 +299,30 @@ impl From<ProviderRelease> for ReleaseDocument {
 
 impl PackageDocument {
     fn new(package: ProviderPackage, checksums: Option<Checksums>) -> Self {
-        let ProviderPackage {
-            filename,
-            foreign_name,
-            sha256,
-            size,
-            h1,
-            h1_reported,
-            from_directory,
-            verdict,
-        } = package;
-        let checksums = checksums.map(Box::new);
-
         Self {
-            filename,
-            foreign_name,
-            sha256,
-            size,
-            h1,
-            h1_reported,
-            from_directory,
-            verdict,
-            checksums,
+            filename: package.filename,
+            foreign_name: package.foreign_name,
+            sha256: package.sha256,
+            size: package.size,
+            h1: package.h1,
+            h1_reported: package.h1_reported,
+            from_directory: package.from_directory,
+            verdict: package.verdict,
+            checksums: checksums.map(Box::new),
         }
     }
 
     fn split(self) -> (ProviderPackage, Option<Checksums>) {
-        let Self {
-            filename,
-            foreign_name,
-            sha256,
-            size,
-            h1,
-            h1_reported,
-            from_directory,
-            verdict,
-            checksums,
-        } = self;
         let package = ProviderPackage {
-            filename,
-            foreign_name,
-            sha256,
-            size,
-            h1,
-            h1_reported,
-            from_directory,
-            verdict,
+            filename: self.filename,
+            foreign_name: self.foreign_name,
+            sha256: self.sha256,
+            size: self.size,
+            h1: self.h1,
+            h1_reported: self.h1_reported,
+            from_directory: self.from_directory,
+            verdict: self.verdict,
         };
-
-        (package, checksums.map(|checksums| *checksums))
+        (package, self.checksums.map(|checksums| *checksums))
     }
 }

@@ -29,8 +29,7 @@ impl Catalog {
             return Ok(());
         };
 
-        let name =
-            format!("{} {}", Self::new(address.clone()).name(), id.version().unwrap_or_default());
+        let name = format!("{} {}", address.name(), id.version().unwrap_or_default());
         let conflict =
             format!("clients would take it for {}, which has other files", self.entry_name(stored));
         Err(replaced_error(&name, &conflict))

@@ -52,7 +52,7 @@ pub use catalog::{
     Catalog, CatalogId, Entry, EntryContents, EntryId, EntryOrigin, Overwrite, Status,
 };
 pub use layout::{MirrorPath, PackageFile};
-pub use list::{ListRequest, list};
+pub use list::list;
 pub use omitted::{MatchCount, OmissionGroup, OmissionReason, OmittedPackages, PackageName};
 pub use plan::{IndexScope, MirrorPlan};
 pub use policy::RecordedRules;

@@ -72,22 +72,12 @@ pub struct ListedEntry {
     pub required_by: BTreeSet<String>,
 }
 
-/// Which mirror `mirror list` reads.
-#[derive(Debug)]
-pub struct ListRequest<'a> {
-    /// The location of the mirror; `None` to use the configured mirror.
-    pub mirror: Option<&'a str>,
-}
-
-/// Lists all entries of a mirror, whatever their status.
+/// Lists all entries of the mirror at `location`, or of the configured one, whatever their status.
 ///
 /// Fails if no mirror is named or configured, it cannot be listed, or it is not a mirror. The errors of
 /// single catalogs are in the listing.
-pub async fn list(
-    context: &RunContext<'_>,
-    request: &ListRequest<'_>,
-) -> Result<Listing, Diagnostic> {
-    let location = context.required_mirror(request.mirror, MirrorAccess::Read, "--mirror")?;
+pub async fn list(context: &RunContext<'_>, location: Option<&str>) -> Result<Listing, Diagnostic> {
+    let location = context.required_mirror(location, MirrorAccess::Read, "--mirror")?;
     let mirror = existing_mirror(context, &location).await?;
 
     let mut listing = Listing::default();

@@ -3,7 +3,6 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::mem;
-use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::{FutureExt as _, StreamExt as _, stream};
@@ -34,13 +33,9 @@ pub(crate) enum ActivityMode {
     PullThrough,
 }
 
-/// Collects the times at which clients use catalog entries, and writes them to the mirror in the
-/// background. Clones share their state.
-#[derive(Debug, Clone)]
-pub(crate) struct ActivityRecorder(Arc<ActivityState>);
-
+/// Collects the times at which clients use catalog entries, and writes them to the mirror in the background.
 #[derive(Debug)]
-struct ActivityState {
+pub(crate) struct ActivityRecorder {
     mirror: Mirror,
     mode: ActivityMode,
     log: Mutex<UseLog>,
@@ -69,23 +64,23 @@ struct LastUse {
 
 impl ActivityRecorder {
     pub(crate) fn new(mirror: Mirror, mode: ActivityMode) -> Self {
-        Self(Arc::new(ActivityState {
+        Self {
             mirror,
             mode,
             log: Mutex::default(),
             has_pending: Notify::new(),
             writing: tokio::sync::Mutex::default(),
-        }))
+        }
     }
 
     /// Records that a client downloads a stored entry.
     pub(super) fn record_request(&self, catalog: &CatalogId, entry: &Entry) {
-        if self.0.mode == ActivityMode::ReadOnly {
+        if self.mode == ActivityMode::ReadOnly {
             return;
         }
 
         let now = Timestamp::now();
-        let mut log = self.0.log.lock();
+        let mut log = self.log.lock();
         let max_delay = log.max_delay;
 
         let stored = entry.used().filter(|used| entry.requested() >= Some(day(*used)));
@@ -96,7 +91,7 @@ impl ActivityRecorder {
         if is_due(last.written.max(stored), now, max_delay) {
             last.written = Some(now);
             log.pending.insert(catalog.clone());
-            self.0.has_pending.notify_one();
+            self.has_pending.notify_one();
         }
     }
 
@@ -105,7 +100,7 @@ impl ActivityRecorder {
     pub(super) fn record_list(&self, cached: &CachedCatalog) {
         let catalog = &cached.catalog;
         let own = {
-            let log = self.0.log.lock();
+            let log = self.log.lock();
             let uses = log.catalogs.get(&catalog.id).into_iter().flatten();
             let last = uses.max_by_key(|(_, last)| last.time);
             last.and_then(|(id, last)| Some((last.time, catalog.get(id)?)))
@@ -123,7 +118,7 @@ impl ActivityRecorder {
 
     /// The latest use of an entry, according to the shared catalog and this server's own log.
     pub(super) fn last_use(&self, catalog: &CatalogId, entry: &Entry) -> Option<Timestamp> {
-        let log = self.0.log.lock();
+        let log = self.log.lock();
         let own = log.catalogs.get(catalog).and_then(|uses| uses.get(&entry.id()));
 
         entry.used().max(own.map(|last| last.time))
@@ -131,13 +126,13 @@ impl ActivityRecorder {
 
     /// Sets how old the stored time of use may be before a new use is written.
     pub(super) fn set_max_delay(&self, delay: SignedDuration) {
-        self.0.log.lock().max_delay = Some(delay);
+        self.log.lock().max_delay = Some(delay);
     }
 
     /// Writes the recorded uses to the mirror as they become due. Never returns.
-    pub(super) async fn keep_writing(self) {
+    pub(super) async fn keep_writing(&self) {
         loop {
-            self.0.has_pending.notified().await;
+            self.has_pending.notified().await;
             self.write_pending().await;
             tokio::time::sleep(WRITE_INTERVAL).await;
         }
@@ -146,7 +141,7 @@ impl ActivityRecorder {
     /// Writes all recorded uses to the mirror, including uses that are not due yet.
     pub(super) async fn flush(&self) {
         {
-            let mut log = self.0.log.lock();
+            let mut log = self.log.lock();
             let UseLog { catalogs, pending, .. } = &mut *log;
             for (id, uses) in &*catalogs {
                 if uses.values().any(|last| last.written < Some(last.time)) {
@@ -159,9 +154,9 @@ impl ActivityRecorder {
     }
 
     async fn write_pending(&self) {
-        let _guard = self.0.writing.lock().await;
+        let _guard = self.writing.lock().await;
 
-        let pending = mem::take(&mut self.0.log.lock().pending);
+        let pending = mem::take(&mut self.log.lock().pending);
         let write = |id: CatalogId| async move {
             // A failure deserves no warning, since many servers have read-only access to their
             // mirror.
@@ -173,7 +168,7 @@ impl ActivityRecorder {
     }
 
     async fn write_uses(&self, id: &CatalogId) -> Result<(), Diagnostic> {
-        let ActivityState { mirror, mode, log, .. } = &*self.0;
+        let Self { mirror, mode, log, .. } = self;
 
         // Without conditional writes, this could overwrite a concurrent change by `mirror` or
         // `import` (promise 10).

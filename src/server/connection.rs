@@ -71,7 +71,8 @@ impl Server {
     /// Serves until `stop` resolves, then waits for the running requests.
     pub(crate) async fn run(self, stop: impl Future<Output = ()>) {
         let mut tasks = JoinSet::new();
-        tasks.spawn(self.state.activity.clone().keep_writing());
+        let state = Arc::clone(&self.state);
+        tasks.spawn(async move { state.activity.keep_writing().await });
         tasks.spawn(keep_checking(Arc::clone(&self.state)));
         tasks.spawn(keep_reading(Arc::clone(&self.state)));
         self.state.policy.watch(&mut tasks);

@@ -15,9 +15,8 @@ use provender_packages::provider::{
 
 use crate::backend::DirectoryStore;
 use crate::layout::CATALOGS_DIR;
-use crate::source::{
-    ListedArchives, MirrorModules, MirrorReader, MirrorSource, SourceOptions, UncatalogedLookup,
-};
+use crate::source::providers::{ListedArchives, MirrorSource, SourceOptions, UncatalogedLookup};
+use crate::source::{MirrorModules, MirrorReader};
 use crate::trust::TrustPolicy;
 use crate::{OpenMirrors, ReadOnlyMirror};
 

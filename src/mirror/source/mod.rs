@@ -7,10 +7,7 @@ mod factory;
 mod modules;
 mod providers;
 mod reader;
-mod uncataloged;
 
 pub use modules::MirrorDownloads;
 pub(crate) use modules::MirrorModules;
-pub(crate) use providers::{MirrorSource, SourceOptions};
 pub(crate) use reader::MirrorReader;
-pub(crate) use uncataloged::{ListedArchives, UncatalogedLookup};

@@ -17,11 +17,10 @@ use crate::store::mirror::{MAX_ATTEMPTS, backoff};
 use crate::{CatalogId, Mirror, ReadOnlyMirror, RecordedRules};
 
 /// The rules that a mirror's handle has last read; `None` before the first read.
-#[derive(Debug, Default)]
-pub(crate) struct RulesCache(Mutex<Option<RulesSnapshot>>);
+pub(crate) type RulesCache = Mutex<Option<RulesSnapshot>>;
 
 #[derive(Debug, Clone, Default)]
-struct RulesSnapshot {
+pub(crate) struct RulesSnapshot {
     rules: Arc<RecordedRules>,
     revision: Option<Revision>,
 }
@@ -37,7 +36,7 @@ impl ReadOnlyMirror {
 
     /// Like [`Self::recorded_rules`], but makes no request if they were read before.
     pub(crate) async fn known_rules(&self) -> Result<Arc<RecordedRules>, Diagnostic> {
-        let known = self.rules.0.lock().clone();
+        let known = self.rules.lock().clone();
         match known {
             Some(known) => Ok(known.rules),
             None => self.recorded_rules().await,
@@ -45,7 +44,7 @@ impl ReadOnlyMirror {
     }
 
     async fn read_rules(&self) -> Result<RulesSnapshot, Diagnostic> {
-        let known = self.rules.0.lock().clone();
+        let known = self.rules.lock().clone();
         if let Some(known) = known
             && self.backend().revision(&CatalogId::RULES).await? == known.revision
         {
@@ -58,7 +57,7 @@ impl ReadOnlyMirror {
             snapshot = RulesSnapshot { rules: Arc::new(rules), revision: Some(revision) };
         }
 
-        *self.rules.0.lock() = Some(snapshot.clone());
+        *self.rules.lock() = Some(snapshot.clone());
         Ok(snapshot)
     }
 
@@ -111,7 +110,7 @@ impl Mirror {
             let revision =
                 self.backend().write_document(&CatalogId::RULES, rules.render(), expected).await?;
             if revision.is_some() {
-                *self.rules.0.lock() = Some(RulesSnapshot { rules: Arc::new(rules), revision });
+                *self.rules.lock() = Some(RulesSnapshot { rules: Arc::new(rules), revision });
                 return Ok(());
             }
 

@@ -24,9 +24,8 @@ use crate::trust::{NewKeyPolicy, TrustPolicy};
 use crate::verify::catalog::VerifyMirrorRequest;
 use crate::verify::fix::{MirrorRepairer, Repairs};
 use crate::verify::lock_files::{LockVerifier, verify_mirrored};
-use crate::verify::roots::CheckedRequirements;
+use crate::verify::roots::{CheckedRequirements, CoverageVerifier};
 use crate::verify::run::verify_mirror;
-use crate::verify::selection::CoverageVerifier;
 use crate::verify::unusable::unrunnable_errors;
 use crate::{
     AddRequest, Destination, LockFileRule, Mirror, MirrorTargets, Overwrite, UpdateMode,

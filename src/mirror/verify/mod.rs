@@ -4,8 +4,7 @@
 //! - `run` verifies a mirror by itself, offline. For each `catalog`, that is the plan, the hashes
 //!   of the packages and the signatures. `uncataloged` covers the rest of a directory.
 //! - `fix` applies the repairs that `run` has collected.
-//! - `roots` checks the requirements of targets, and `selection` finds the provider packages among
-//!   them. `unusable` finds the packages that may be absent.
+//! - `roots` checks the requirements of targets. `unusable` finds the packages that may be absent.
 //! - `lock_files` compares lock files with the packages that a mirror serves, and with its catalogs.
 
 mod catalog;
@@ -14,7 +13,6 @@ mod fix;
 mod lock_files;
 mod roots;
 mod run;
-mod selection;
 mod uncataloged;
 mod unusable;
 

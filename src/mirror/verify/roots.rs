@@ -1,17 +1,26 @@
 //! `mirror verify` with targets: the mirror must have all packages in their [`MirrorRequirements`].
 //!
-//! Modules are read as `install --mirror` reads them. `selection` finds the packages of providers,
-//! and `lock_files` checks them.
+//! Modules are read as `install --mirror` reads them. Provider packages are selected without a registry, and
+//! `lock_files` checks them. A locked or exact version is required whatever the mirror has. For a version
+//! range, the newest stored match is enough. The publisher's checksums say which platforms a release has.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::sync::Arc;
 
+use futures_util::{StreamExt, stream};
+
 use provender_configuration::UnresolvedCall;
-use provender_foundation::address::{ModuleSource, PackageId, PackagePattern};
+use provender_foundation::address::{
+    ModuleSource, PackageId, PackagePattern, Platform, ProviderAddr,
+};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, warning, with_causes};
-use provender_foundation::version::ModuleVersion;
-use provender_packages::context::{FetchRules, RunContext};
+use provender_foundation::version::{ModuleVersion, Version};
+use provender_packages::context::{FetchRules, MirrorLocation, RunContext};
+use provender_packages::provider::{
+    PackageSource, PlatformChoice, ProviderRequirement, RequirementKind, VersionCandidates,
+    VersionChoice,
+};
 use provender_packages::report::{
     Action, Finding, FindingKind, FindingSubject, ModuleOutcome, Summary,
 };
@@ -19,16 +28,26 @@ use provender_project::{
     CachedPackageLoader, CallPackage, NamedRoot, ParsedLockFile, ResolvedCall,
 };
 
+use crate::catalog::ProviderRelease;
 use crate::modules::{MirroredModules, ModuleMirrorRun, ModuleOptions};
 use crate::requirements::{
     MirrorRequirements, NameSource, NamedPackages, RequirementOptions, StoredNames, TargetGroup,
+    TargetGroups,
 };
 use crate::source::{MirrorModules, MirrorReader};
-use crate::verify::selection::{CoverageVerifier, StoredProviderSelector};
 use crate::verify::unusable::{CandidateEntries, exact_version, note_unusable};
-use crate::{CatalogId, EntryId, OpenMirrors};
+use crate::{Catalog, CatalogId, EntryId, MirrorTargets, OpenMirrors};
 
 const VERB: &str = "verify";
+
+/// A mirror, and the targets that it must serve.
+pub(super) struct CoverageVerifier<'a> {
+    pub(super) location: &'a MirrorLocation,
+    pub(super) targets: MirrorTargets<'a>,
+    pub(super) all: TargetGroups<'a>,
+    /// The platforms that the mirror has; `None` if it cannot be listed.
+    pub(super) mirrored: Option<BTreeSet<Platform>>,
+}
 
 /// The provider packages that still have to be checked, and the results of checking modules and
 /// selecting versions.
@@ -111,15 +130,13 @@ impl CheckedRequirements {
         self.add_named_modules(requirements.modules, &group.context, reader).await;
 
         let stored = StoredProviderSelector { check, group, source: &*clients.source, reader };
-        let selected = stored.select(&requirements.providers).await;
-        self.findings.extend(selected.findings);
-        self.summary.failures.extend(selected.failures);
+        let selected = stored.select(&requirements.providers, self).await;
 
         self.direct.extend(requirements.direct);
 
         let first = self.locks.len();
         self.locks.extend(requirements.locks);
-        for id in selected.packages {
+        for id in selected {
             let catalog = CatalogId::Provider(id.addr.clone());
             let entry = EntryId::Provider(id.version.clone());
             if CandidateEntries::Exact(catalog, entry).report_denial(&group.context, reader).await {
@@ -250,4 +267,176 @@ fn reason(error: &Diagnostic) -> String {
 
 fn is_on_local_disk(module: &ResolvedCall) -> bool {
     matches!(&module.call.source, ModuleSource::Remote(source) if source.is_local_path())
+}
+
+/// Selects, from the providers in a mirror, the packages that one target group requires.
+struct StoredProviderSelector<'a> {
+    check: &'a CoverageVerifier<'a>,
+    group: &'a TargetGroup<'a>,
+    source: &'a dyn PackageSource,
+    reader: &'a MirrorReader,
+}
+
+impl StoredProviderSelector<'_> {
+    /// Adds the failures to `found`, and a finding for each version constraint that no stored version meets.
+    async fn select(
+        &self,
+        requirements: &[ProviderRequirement],
+        found: &mut CheckedRequirements,
+    ) -> BTreeSet<PackageId> {
+        let releases = self.select_versions(requirements, found).await;
+        let choice = self.required_platforms(requirements).await;
+
+        let mut packages = BTreeSet::new();
+        for ((addr, version), is_only_matched) in releases {
+            let id =
+                |platform| PackageId { addr: addr.clone(), version: version.clone(), platform };
+            match self.release_platforms(addr, &version, &choice, is_only_matched).await {
+                Ok(platforms) => packages.extend(platforms.into_iter().map(id)),
+                Err(error) => found.summary.failures.push(error),
+            }
+        }
+        packages
+    }
+
+    /// Selects a release for each requirement. The map's value says whether only patterns require
+    /// that release.
+    async fn select_versions<'r>(
+        &self,
+        requirements: &'r [ProviderRequirement],
+        found: &mut CheckedRequirements,
+    ) -> BTreeMap<(&'r ProviderAddr, Version), bool> {
+        let results = stream::iter(requirements).map(|required| self.select_version(required));
+        let results: Vec<_> = results.buffered(self.group.context.settings.jobs).collect().await;
+
+        let first = found.findings.len();
+        let mut releases = BTreeMap::new();
+        for (ProviderRequirement { addr, constraints, kind, .. }, result) in
+            requirements.iter().zip(results)
+        {
+            match result {
+                Ok(Some(version)) => {
+                    *releases.entry((addr, version)).or_insert(true) &= kind.is_from_pattern();
+                }
+                Ok(None) => {}
+                Err(error) if error.kind() == ErrorKind::NotFound => {
+                    let candidates = CandidateEntries::for_provider(addr, constraints);
+                    let needs_manual_fix =
+                        candidates.report_denial(&self.group.context, self.reader).await;
+
+                    let missing =
+                        Finding::new(FindingKind::Missing, FindingSubject::provider(addr));
+                    let finding =
+                        Finding { needs_manual_fix, ..missing.because(with_causes(&error)) };
+                    if !found.findings[first..].contains(&finding) {
+                        found.findings.push(finding);
+                    }
+                }
+                Err(error) => found.summary.failures.push(error),
+            }
+        }
+
+        releases
+    }
+
+    /// Selects the version that the mirror must have. `None` if the provider is optional, and all
+    /// its matching versions are denied, held back or deleted.
+    async fn select_version(
+        &self,
+        required: &ProviderRequirement,
+    ) -> Result<Option<Version>, Diagnostic> {
+        let ProviderRequirement { addr, constraints, choice, previous, .. } = required;
+        let context = &self.group.context;
+        let entries = CandidateEntries::for_provider(addr, constraints);
+        if required.kind != RequirementKind::Required
+            && entries.are_unusable(context, self.reader).await
+        {
+            note_unusable(context, &addr.to_string());
+            return Ok(None);
+        }
+
+        if let Some(exact) = choice.choose(&constraints.exact_version()).first() {
+            return Ok(Some(Version::clone(exact)));
+        }
+
+        let stored = self.source.available_versions(addr).await?;
+        let candidates = VersionCandidates::new(self.source, addr, &stored, previous.as_ref());
+        let choice =
+            if let VersionChoice::Latest(_) = choice { &VersionChoice::Newest } else { choice };
+        candidates.select_one(constraints, choice).await.map(Some)
+    }
+
+    /// Chooses the platforms to verify. If none are configured and the mirror cannot be listed,
+    /// takes them from the catalogs of the required providers.
+    async fn required_platforms(&self, requirements: &[ProviderRequirement]) -> PlatformChoice {
+        let CoverageVerifier { targets, all, mirrored, .. } = self.check;
+        let context = &self.group.context;
+
+        let mut platforms = mirrored.clone().unwrap_or_default();
+        if mirrored.is_some() || context.named_platforms().is_some() || requirements.is_empty() {
+            return targets.platforms(self.group, all, &platforms);
+        }
+
+        for addr in requirements.iter().map(|required| &required.addr).collect::<BTreeSet<_>>() {
+            let catalog = self.catalog(addr).await;
+            platforms.extend(catalog.releases().flat_map(ProviderRelease::stored_platforms));
+        }
+
+        let choice = targets.platforms(self.group, all, &platforms);
+        if let PlatformChoice::Listed(platforms) = &choice {
+            let names = quote(platforms);
+            context
+                .note(&format!("note: checking {names}; name other platforms with `--platform`"));
+        }
+        choice
+    }
+
+    async fn release_platforms(
+        &self,
+        addr: &ProviderAddr,
+        version: &Version,
+        choice: &PlatformChoice,
+        is_only_matched: bool,
+    ) -> Result<BTreeSet<Platform>, Diagnostic> {
+        let catalog = self.catalog(addr).await;
+        let published =
+            catalog.release(version).and_then(|release| release.published_platforms(addr));
+
+        match (choice, published) {
+            (PlatformChoice::Listed(listed), Some(published)) => {
+                if listed.is_disjoint(&published) && !is_only_matched {
+                    return Ok(listed.clone());
+                }
+
+                let mut skipped = listed - &published;
+                skipped.retain(Platform::has_go_names);
+                if !skipped.is_empty() {
+                    let addr = addr.for_display(self.group.context.tool);
+                    tracing::warn!("`{addr}` {version} is not published for {}", quote(&skipped));
+                }
+                Ok(listed - &skipped)
+            }
+            (PlatformChoice::Listed(listed), None) => Ok(listed.clone()),
+            (PlatformChoice::All, Some(published)) => Ok(published),
+            (PlatformChoice::All, None) => Err(ErrorKind::Difference
+                .error(format!(
+                    "the mirror lacks the checksums that list the platforms of `{addr}` {version}"
+                ))
+                .hint("add the release with `provender mirror`, or name each platform")),
+        }
+    }
+
+    /// Reads a provider's catalog. Returns an empty catalog on an error, which the later check of
+    /// the packages reports.
+    async fn catalog(&self, addr: &ProviderAddr) -> Arc<Catalog> {
+        let id = CatalogId::Provider(addr.clone());
+        self.reader.catalog(&id).await.unwrap_or_else(|error| {
+            tracing::info!("{}", with_causes(&error));
+            Arc::new(Catalog::new(id.clone()))
+        })
+    }
+}
+
+fn quote(platforms: &BTreeSet<Platform>) -> String {
+    platforms.iter().map(|platform| format!("`{platform}`")).collect::<Vec<_>>().join(", ")
 }

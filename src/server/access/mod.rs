@@ -7,13 +7,16 @@
 //! For a signed-in user, the key belongs to their name and the signing secret.
 
 pub(super) mod host_check;
-mod live;
 mod signed_url;
 mod token;
+
+use std::sync::Arc;
 
 use axum::http::request::Parts;
 use axum::http::{Method, StatusCode};
 use jiff::Timestamp;
+use parking_lot::RwLock;
+use tokio::task::JoinSet;
 
 use provender_foundation::address::Hostname;
 use provender_foundation::secret::Secret;
@@ -21,11 +24,11 @@ use provender_foundation::secret::Secret;
 use crate::access::signed_url::Signature;
 use crate::error::RequestError;
 use crate::monitoring::access_log::{record_token, record_user};
+use crate::reload::{Reloadable, StaleValue};
 use crate::routing::routes::Route;
 use crate::sign_in::session::sessions;
-use crate::sign_in::{JwtError, SignIn, TokenPurpose, User};
+use crate::sign_in::{Issuer, JwtError, Keys, SignIn, TokenPurpose, User};
 
-pub(crate) use live::{AccessSources, ReloadableAccess};
 pub(super) use signed_url::UrlSigner;
 pub(crate) use token::{Token, TokenFile, TokenLine};
 
@@ -180,6 +183,88 @@ impl Identity<'_> {
         match self {
             Self::Token(token) => token.for_host(host),
             Self::User(user) => user.token(TokenPurpose::Registry(host)),
+        }
+    }
+}
+
+/// The reloadable tokens and secrets from which an [`AccessControl`] is built.
+pub(crate) struct AccessSources {
+    /// The lines of the token file; `None` without `--token-file`.
+    pub(crate) tokens: Option<Reloadable<Vec<TokenLine>>>,
+    /// The secret that signs logins and download URLs; empty if the server has none.
+    pub(crate) signing_secret: Reloadable<Vec<u8>>,
+    /// The issuer, and the client secret.
+    pub(crate) sign_in: Option<(Arc<Issuer>, Reloadable<Secret>)>,
+    pub(crate) opens_public_packages: bool,
+}
+
+/// The current [`AccessControl`], which is rebuilt whenever a token or secret file changes. Clones share it.
+///
+/// Each file is reloaded separately, so that one invalid file cannot block a revocation in another file.
+#[derive(Clone)]
+pub(crate) struct ReloadableAccess {
+    sources: Arc<AccessSources>,
+    current: Arc<RwLock<Arc<AccessControl>>>,
+}
+
+impl ReloadableAccess {
+    pub(crate) fn new(sources: AccessSources) -> Self {
+        let current = Arc::new(RwLock::new(Arc::new(sources.combine())));
+        Self { sources: Arc::new(sources), current }
+    }
+
+    pub(crate) fn current(&self) -> Arc<AccessControl> {
+        Arc::clone(&self.current.read())
+    }
+
+    /// Starts the tasks that rebuild the access control when one of its files changes.
+    pub(crate) fn watch(&self, tasks: &mut JoinSet<()>) {
+        let update = || {
+            let access = self.clone();
+            move || access.update()
+        };
+
+        self.sources.signing_secret.watch(tasks, update());
+        if let Some(tokens) = &self.sources.tokens {
+            tokens.watch(tasks, update());
+        }
+        if let Some((_, client_secret)) = &self.sources.sign_in {
+            client_secret.watch(tasks, update());
+        }
+    }
+
+    /// The secrets whose files are invalid.
+    pub(crate) fn stale(&self) -> Vec<StaleValue> {
+        let AccessSources { tokens, signing_secret, sign_in, .. } = &*self.sources;
+        let tokens = tokens.as_ref().and_then(Reloadable::stale);
+        let client_secret = sign_in.as_ref().and_then(|(_, secret)| secret.stale());
+
+        [tokens, signing_secret.stale(), client_secret].into_iter().flatten().collect()
+    }
+
+    fn update(&self) {
+        // Take the lock before reading the sources, or a slower task could bring back a revoked
+        // token.
+        let mut current = self.current.write();
+        *current = Arc::new(self.sources.combine());
+    }
+}
+
+impl AccessSources {
+    fn combine(&self) -> AccessControl {
+        let secret = self.signing_secret.current();
+        let lines = self.tokens.as_ref().map(Reloadable::current).unwrap_or_default();
+        let sign_in = self.sign_in.as_ref().map(|(issuer, client_secret)| SignIn {
+            issuer: Arc::clone(issuer),
+            client_secret: Secret::clone(&client_secret.current()),
+            keys: Keys::new(&secret),
+        });
+
+        AccessControl {
+            requires_token: self.tokens.is_some() || sign_in.is_some(),
+            tokens: lines.iter().map(|line| Token::new(line, &secret)).collect(),
+            sign_in,
+            opens_public_packages: self.opens_public_packages,
         }
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! The size is the sum of the packages in all catalogs, so servers that share a mirror agree on it.
 //!
-//! - `pull` wraps every pull, and reserves space once a package is verified.
+//! - [`Pull`] wraps every pull, and reserves space once a package is verified.
 //! - `decision` selects the entries to evict. `eviction` collects its input, such as the entries in
 //!   use, and applies its result.
 //! - `maintenance` finishes interrupted work, and applies the limit between pulls.
@@ -10,28 +10,30 @@
 mod decision;
 mod eviction;
 mod maintenance;
-mod pull;
 
 use std::collections::{BTreeSet, HashMap};
+use std::fmt;
 use std::num::NonZeroUsize;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
+use async_trait::async_trait;
+use axum::http::StatusCode;
 use futures_util::{FutureExt as _, StreamExt as _, stream};
 use lru::LruCache;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
-use provender_foundation::diagnostic::{Diagnostic, with_causes};
-use provender_mirror::{Catalog, CatalogId, EntryId, MirrorPath, PackageFile};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
+use provender_mirror::{Catalog, CatalogId, EntryId, Mirror, MirrorPath, PackageFile, Quota};
 
-use crate::capacity::eviction::{EntryKey, UseCounts, UseGuard};
+use crate::capacity::eviction::{EntryKey, SpaceRequest, UseCounts, UseGuard, free_space};
+use crate::error::RequestError;
 use crate::state::ServerState;
 
 pub(super) use decision::InsufficientSpace;
 pub(super) use maintenance::maintain;
-pub(super) use pull::Pull;
 
 /// How long a measured size is shown, unless this server changes the mirror.
 const REUSE_PERIOD: Duration = Duration::from_secs(10);
@@ -183,4 +185,125 @@ async fn read_catalogs(state: &ServerState) -> Result<Vec<Arc<Catalog>>, Diagnos
 
 fn total_size(files: impl IntoIterator<Item = PackageFile>) -> u64 {
     files.into_iter().map(|file| file.size).fold(0, u64::saturating_add)
+}
+
+/// A running download of one catalog entry from its upstream. The entry's space in the mirror stays
+/// reserved until this value is dropped.
+pub(crate) struct Pull {
+    state: Arc<ServerState>,
+    key: EntryKey,
+    reserved: Mutex<Vec<MirrorPath>>,
+    insufficient_space: Mutex<Option<InsufficientSpace>>,
+    _in_use: UseGuard,
+}
+
+impl Pull {
+    /// Starts a pull.
+    ///
+    /// Fails with 507 if the entry did not fit earlier, and still does not.
+    pub(crate) async fn begin(
+        state: &Arc<ServerState>,
+        catalog: CatalogId,
+        entry: EntryId,
+    ) -> Result<Arc<Self>, RequestError> {
+        let capacity = &state.capacity;
+        let in_use = capacity.protect(&catalog, &entry);
+        let key = (catalog, entry);
+
+        // Wait for any running eviction, which may have selected this entry before it was
+        // protected.
+        drop(capacity.deleting.lock().await);
+
+        let known_size = capacity.refused.lock().get(&key).copied();
+        if let Some(size) = known_size
+            && state.catalog_or_empty(&key.0).await?.get(&key.1).is_none()
+            && let Some(insufficient_space) =
+                Box::pin(free_space(state, SpaceRequest::Bytes(size))).await?
+        {
+            return Err(no_space(&insufficient_space));
+        }
+
+        Ok(Arc::new(Self {
+            state: Arc::clone(state),
+            key,
+            reserved: Mutex::default(),
+            insufficient_space: Mutex::default(),
+            _in_use: in_use,
+        }))
+    }
+
+    /// The mirror to write to. It obeys the size limit, and marks new entries as pulled.
+    pub(crate) fn mirror(self: &Arc<Self>) -> Mirror {
+        self.state.mirror.for_pull(Arc::<Self>::clone(self))
+    }
+
+    /// Ends the pull, whose error is `failure`.
+    ///
+    /// Fails with 507 if its package did not fit.
+    pub(crate) async fn finish(&self, failure: Option<&Diagnostic>) -> Result<(), RequestError> {
+        let ServerState { capacity, mirror, .. } = &*self.state;
+        let (catalog, entry) = &self.key;
+        capacity.has_changed.store(true, Ordering::Relaxed);
+
+        let insufficient_space = self.insufficient_space.lock().take();
+        if let Some(insufficient_space) = insufficient_space {
+            capacity.refused.lock().put(self.key.clone(), insufficient_space.needed);
+            return Err(no_space(&insufficient_space));
+        }
+
+        let has_stored = !self.reserved.lock().is_empty();
+        if failure.is_some() {
+            if has_stored {
+                capacity.unfinished.lock().insert(catalog.clone());
+            }
+            return Ok(());
+        }
+
+        if capacity.limit.is_some() {
+            capacity.refused.lock().pop(&self.key);
+
+            // Another server may have used the same space, or evicted this entry.
+            if has_stored {
+                capacity.needs_maintenance.notify_one();
+            }
+
+            let mut snapshot = mirror.read(catalog).await?;
+            Box::pin(mirror.forget_missing(&mut snapshot, entry)).await?;
+        }
+
+        Ok(())
+    }
+}
+
+#[async_trait]
+impl Quota for Pull {
+    async fn reserve(&self, file: &PackageFile) -> Result<(), Diagnostic> {
+        let Some(insufficient_space) = free_space(&self.state, SpaceRequest::Package(file)).await?
+        else {
+            self.reserved.lock().push(file.path.clone());
+            return Ok(());
+        };
+
+        let error =
+            ErrorKind::Local.error(insufficient_space.to_string()).hint(InsufficientSpace::REMEDY);
+        *self.insufficient_space.lock() = Some(insufficient_space);
+        Err(error)
+    }
+}
+
+impl Drop for Pull {
+    fn drop(&mut self) {
+        let own = self.reserved.get_mut();
+        self.state.capacity.reserved.lock().retain(|path, _| !own.contains(path));
+    }
+}
+
+impl fmt::Debug for Pull {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Pull").field("key", &self.key).finish_non_exhaustive()
+    }
+}
+
+fn no_space(insufficient_space: &InsufficientSpace) -> RequestError {
+    RequestError::new(StatusCode::INSUFFICIENT_STORAGE, insufficient_space.to_string())
 }

@@ -19,14 +19,8 @@ const REMOTE_MAX_AGE: Duration = Duration::from_secs(1);
 /// Tests the storage. Concurrent requests share one probe.
 #[derive(Debug, Default)]
 pub(crate) struct Readiness {
-    last: Mutex<Option<ReadinessProbe>>,
-}
-
-#[derive(Debug, Clone, Copy)]
-struct ReadinessProbe {
-    is_ready: bool,
-    /// Requests that arrive before this time get this result.
-    expires: Instant,
+    /// The last result, and the time before which requests get it.
+    last: Mutex<Option<(bool, Instant)>>,
 }
 
 impl Readiness {
@@ -34,10 +28,10 @@ impl Readiness {
     pub(crate) async fn is_ready(&self, mirror: &Mirror) -> bool {
         let arrived = Instant::now();
         let mut last = self.last.lock().await;
-        if let Some(probe) = *last
-            && arrived < probe.expires
+        if let Some((is_ready, expires)) = *last
+            && arrived < expires
         {
-            return probe.is_ready;
+            return is_ready;
         }
 
         let failure = match timeout(PROBE_TIMEOUT, mirror.check_readable()).await {
@@ -45,7 +39,7 @@ impl Readiness {
             Err(_) => Some(format!("`{}` does not respond", mirror.backend().location())),
         };
 
-        let was_ready = last.is_none_or(|probe| probe.is_ready);
+        let was_ready = last.is_none_or(|(is_ready, _)| is_ready);
         match &failure {
             Some(cause) if was_ready => tracing::warn!("the server is not ready: {cause}"),
             None if !was_ready => tracing::info!("the server is ready again"),
@@ -55,7 +49,7 @@ impl Readiness {
         let is_ready = failure.is_none();
         let is_local = mirror.backend().local_dir().is_some();
         let max_age = if is_local { Duration::ZERO } else { REMOTE_MAX_AGE };
-        *last = Some(ReadinessProbe { is_ready, expires: Instant::now() + max_age });
+        *last = Some((is_ready, Instant::now() + max_age));
         is_ready
     }
 }

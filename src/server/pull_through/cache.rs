@@ -11,11 +11,15 @@ use parking_lot::Mutex;
 
 use crate::error::RequestError;
 use crate::pull_through::tasks::{SharedTasks, UpstreamWait};
+use crate::pull_through::upstream_timeout;
 
 const MAX_ENTRIES: NonZeroUsize = NonZeroUsize::new(1000).unwrap();
 const MAX_REQUESTS: usize = 64;
 
 type Fetch<V> = BoxFuture<'static, Result<V, RequestError>>;
+
+/// A response, and when it was received.
+type Cached<V> = (Arc<V>, Instant);
 
 /// Caches responses, which stay fresh for a time to live. "Not found" is never cached.
 #[derive(Debug)]
@@ -25,18 +29,6 @@ pub(super) struct ResponseCache<K: Eq + Hash, V> {
     entries: Arc<Mutex<LruCache<K, Cached<V>>>>,
     requests: SharedTasks<K, Result<Arc<V>, RequestError>>,
     ttl: Duration,
-}
-
-#[derive(Debug)]
-struct Cached<V> {
-    value: Arc<V>,
-    received: Instant,
-}
-
-impl<V> Cached<V> {
-    fn new(value: Arc<V>) -> Self {
-        Self { value, received: Instant::now() }
-    }
 }
 
 impl<K, V> ResponseCache<K, V>
@@ -57,29 +49,26 @@ where
         }
 
         let response = self.refresh(key.clone(), UpstreamWait::Full, fetch).await;
-        response.or_else(|error| self.last(&key).ok_or(error))
+        let stale = || self.entries.lock().peek(&key).map(|(value, _)| Arc::clone(value));
+        response.or_else(|error| stale().ok_or(error))
     }
 
     pub(super) fn fresh(&self, key: &K) -> Option<Arc<V>> {
         let entries = self.entries.lock();
-        let cached = entries.peek(key)?;
-
-        (cached.received.elapsed() < self.ttl).then(|| Arc::clone(&cached.value))
-    }
-
-    fn last(&self, key: &K) -> Option<Arc<V>> {
-        self.entries.lock().peek(key).map(|cached| Arc::clone(&cached.value))
+        let (value, received) = entries.peek(key)?;
+        (received.elapsed() < self.ttl).then(|| Arc::clone(value))
     }
 
     pub(super) fn insert(&self, key: K, value: V) {
-        self.entries.lock().put(key, Cached::new(Arc::new(value)));
+        self.entries.lock().put(key, (Arc::new(value), Instant::now()));
     }
 
     pub(super) fn remove(&self, key: &K) {
         self.entries.lock().pop(key);
     }
 
-    /// Runs `fetch` in a shared task, which caches its response even if the caller stops waiting.
+    /// Runs `fetch` in a shared task, which caches its response even if the caller stops waiting. Fails
+    /// with status 504 after the `wait`.
     pub(super) async fn refresh(
         &self,
         key: K,
@@ -91,14 +80,16 @@ where
         let work = async move {
             let response = fetch.await.map(Arc::new);
             match &response {
-                Ok(value) => drop(entries.lock().put(key, Cached::new(Arc::clone(value)))),
+                Ok(value) => drop(entries.lock().put(key, (Arc::clone(value), Instant::now()))),
                 Err(error) if error.is_unknown_path() => drop(entries.lock().pop(&key)),
                 Err(_) => {}
             }
             response
         };
 
-        self.requests.run_within(task_key, wait, work).await?
+        let timeout = self.requests.timeout(&task_key, wait)?;
+        let result = tokio::time::timeout(timeout, self.requests.run(task_key, work)).await;
+        result.unwrap_or_else(|_| Err(upstream_timeout()))?
     }
 }
 

@@ -149,7 +149,7 @@ fn warn_about_ignored_config(
         .warn();
     }
 
-    for host in upstreams.registries() {
+    for host in &upstreams.registries {
         let is_allowed = context.settings.allowed_hosts.names_host(&host.url("/"));
 
         if !is_allowed && sources.credentials.configured_token(host).is_some() {

@@ -99,7 +99,8 @@ pub(super) async fn send(
     let PullProgress { result, restarts, total, .. } = wait_for(&mut download, can_respond).await?;
 
     let response = if result.transpose()?.is_some() {
-        send_stored(provider, id, request).await?
+        let stored = provider.state.catalogs.get(&provider.catalog.id).await?;
+        send_listed(provider.state, &stored.catalog, &entry, &provider_archive(id), request).await?
     } else {
         let reader = DownloadReader { download, restarts, offset: 0 };
         let chunks = stream::try_unfold(reader, DownloadReader::next_chunk);
@@ -107,17 +108,6 @@ pub(super) async fn send(
     };
 
     Ok(mark_miss(response))
-}
-
-async fn send_stored(
-    provider: &Provider<'_>,
-    id: &PackageId,
-    request: &Parts,
-) -> Result<Response, RequestError> {
-    let catalog = &provider.state.catalogs.get(&provider.catalog.id).await?.catalog;
-    let entry = EntryId::Provider(id.version.clone());
-
-    send_listed(provider.state, catalog, &entry, &provider_archive(id), request).await
 }
 
 /// Waits until a package is in the mirror.
@@ -218,7 +208,9 @@ struct DownloadReader {
 impl DownloadReader {
     async fn next_chunk(mut self) -> io::Result<Option<(Bytes, Self)>> {
         loop {
-            let progress = self.current()?;
+            let progress = self.download.borrow_and_update().clone();
+            self.check(progress.as_ref())?;
+            let progress = progress.unwrap_or_default();
             let len = progress.readable().saturating_sub(self.offset).min(CHUNK_BYTES);
             let (Some(file), 1..) = (progress.file.clone(), len) else {
                 if progress.result.is_some() {
@@ -253,12 +245,6 @@ impl DownloadReader {
             changed = self.download.changed() => changed.map_err(io::Error::other),
             () = tokio::time::sleep(POLL_INTERVAL), if is_writer_behind => Ok(()),
         }
-    }
-
-    fn current(&mut self) -> io::Result<PullProgress> {
-        let progress = self.download.borrow_and_update().clone();
-        self.check(progress.as_ref())?;
-        Ok(progress.unwrap_or_default())
     }
 
     fn check(&self, progress: Option<&PullProgress>) -> io::Result<()> {

@@ -64,26 +64,13 @@ where
         wait_for(&mut self.join(key, |_| work)?, |_| true).await
     }
 
-    /// Like [`Self::run`], but fails with status 504 after the `wait`. The task goes on.
-    pub(super) async fn run_within(
-        &self,
-        key: K,
-        wait: UpstreamWait,
-        work: impl Future<Output = V> + Send + 'static,
-    ) -> Result<V, RequestError> {
-        let timeout = self.timeout(&key, wait)?;
-
-        let result = tokio::time::timeout(timeout, self.run(key, work)).await;
-        result.unwrap_or_else(|_| Err(upstream_timeout()))
-    }
-
     /// How long a client waits for the task `key`.
     ///
     /// Fails with status 504 for a brief wait if the task is already running.
     pub(super) fn timeout(&self, key: &K, wait: UpstreamWait) -> Result<Duration, RequestError> {
         match wait {
             UpstreamWait::Full => Ok(FULL_WAIT),
-            UpstreamWait::Brief if self.tasks.lock().contains_key(key) => Err(upstream_timeout()),
+            UpstreamWait::Brief if self.is_running(key) => Err(upstream_timeout()),
             UpstreamWait::Brief => Ok(BRIEF_WAIT),
         }
     }

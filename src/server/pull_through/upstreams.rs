@@ -16,8 +16,8 @@ const DEFAULT_GIT_HOST: &str = "github.com";
 /// The two public registries, GitHub, and the hosts that the operator names.
 #[derive(Debug, Clone)]
 pub(crate) struct Upstreams {
-    registries: BTreeSet<Hostname>,
-    git_hosts: BTreeSet<Hostname>,
+    pub(crate) registries: BTreeSet<Hostname>,
+    pub(crate) git_hosts: BTreeSet<Hostname>,
 }
 
 impl Upstreams {
@@ -58,14 +58,6 @@ impl Upstreams {
     pub(crate) fn is_default(host: &Hostname) -> bool {
         let defaults = Self::new(&[]);
         defaults.has_registry(host) || defaults.has_git_host(host)
-    }
-
-    pub(crate) fn registries(&self) -> &BTreeSet<Hostname> {
-        &self.registries
-    }
-
-    pub(crate) fn git_hosts(&self) -> &BTreeSet<Hostname> {
-        &self.git_hosts
     }
 
     pub(crate) fn has_registry(&self, host: &Hostname) -> bool {

@@ -94,12 +94,12 @@ impl ClientSettings {
 
         let Some(pull) = &state.pull_through else { return Ok(settings) };
 
-        for host in pull.upstreams.registries() {
+        for host in &pull.upstreams.registries {
             let kind =
                 if host.is_public_registry() { HostKind::Registry } else { HostKind::Unknown };
             settings.registries.entry(host.clone()).or_insert(kind);
         }
-        for host in pull.upstreams.git_hosts() {
+        for host in &pull.upstreams.git_hosts {
             settings.git.add_host(host.for_comparison());
         }
 
@@ -111,7 +111,7 @@ impl ClientSettings {
     pub(crate) async fn discover_upstreams(&mut self, state: &ServerState) {
         let Some(pull) = &state.pull_through else { return };
 
-        let mut hosts: Vec<&Hostname> = pull.upstreams.registries().iter().collect();
+        let mut hosts: Vec<&Hostname> = pull.upstreams.registries.iter().collect();
         hosts.retain(|host| !host.is_public_registry());
         let requests: Vec<_> = hosts.iter().map(|host| pull.services(host)).collect();
         let responses = join_all(requests).await;

@@ -10,8 +10,8 @@
 //!    to `token`, and a browser has one in a cookie.
 //!
 //! `tool` has the handlers for tools, and `session` those for browsers, which can also use a token of the
-//! token file. `issuer` talks to the issuer, and `claims` decides who may
-//! sign in. `jwt` makes the tokens of a [`User`].  
+//! token file. `issuer` talks to the issuer, and `claims` decides who may sign in. `jwt` makes the tokens
+//! of a [`User`].
 //!
 //! Specifications:
 //!

@@ -1,11 +1,16 @@
-//! The startup checks of `provender serve`, which report a problem before a client runs into it.
+//! The arguments of `provender serve`, and the checks that report a problem with them before a client runs
+//! into it.
 //!
-//! The results are warnings, since the server can still serve its stored packages.
+//! Most results are warnings, since the server can still serve its stored packages.
 
 use std::collections::BTreeSet;
+use std::net::SocketAddr;
+use std::path::PathBuf;
+use std::time::Duration;
 
 use url::Url;
 
+use provender_foundation::address::Hostname;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, shell, warning, with_causes};
 use provender_mirror::{CatalogId, Entry, Mirror};
 use provender_packages::context::RunContext;
@@ -14,10 +19,52 @@ use provender_protocols::http::{is_https_or_loopback, is_loopback, is_private_ip
 use provender_settings::Environment;
 
 use crate::access::host_check::HostPolicy;
+use crate::connection::TlsFiles;
+use crate::monitoring::access_log::LogFormat;
 use crate::pull_through::Upstreams;
 use crate::routing::routes::parse_host;
 use crate::settings::BaseUrl;
-use crate::startup::{PullThroughRequest, ServeRequest};
+use crate::startup::access::AccessOptions;
+
+/// The arguments of `serve`.
+pub struct ServeRequest {
+    /// The mirror's location as the user wrote it; `None` for the configured or default mirror.
+    pub mirror: Option<String>,
+    pub listen: SocketAddr,
+    pub tls: Option<TlsFiles>,
+    /// Where clients reach the proxy in front of the server.
+    pub public_url: Option<BaseUrl>,
+    pub access: AccessOptions,
+    pub access_log: Option<LogFormat>,
+    /// The file with the signing keys of providers, relative to `--chdir`.
+    pub keys: Option<PathBuf>,
+    /// The largest release that a client may publish, in bytes.
+    pub max_upload_size: u64,
+    pub has_public_fallback: bool,
+    pub pull: PullThroughRequest,
+    /// The environment variables that look like options, but are misspelt or empty.
+    pub unused_variables: Vec<String>,
+}
+
+/// The options for pull-through.
+pub struct PullThroughRequest {
+    /// Whether `--pull-through` is given.
+    pub is_explicit: bool,
+    /// The hosts that `--upstream` names.
+    pub upstreams: Vec<Hostname>,
+    pub has_default_upstreams: bool,
+    pub list_ttl: Option<Duration>,
+    /// The limit for the total size of the mirror's packages, in bytes.
+    pub max_size: Option<u64>,
+}
+
+impl PullThroughRequest {
+    /// Whether the options turn on pull-through. The default mirror in the user's data directory
+    /// gets pull-through without any option.
+    pub(super) fn is_enabled(&self) -> bool {
+        self.is_explicit || !self.upstreams.is_empty()
+    }
+}
 
 /// Warns about the options that a server without pull-through ignores.
 pub(super) fn warn_about_unused_options(context: &RunContext<'_>, pull: &PullThroughRequest) {

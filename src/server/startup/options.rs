@@ -25,9 +25,8 @@ use crate::protocol::discovery::Namespaces;
 use crate::protocol::git::Repositories;
 use crate::pull_through::{PullThrough, Upstreams};
 use crate::routing::routes::parse_host;
-use crate::startup::ServeRequest;
 use crate::startup::access::load_access;
-use crate::startup::checks::{check_exposure, warn_about_unused_options};
+use crate::startup::checks::{ServeRequest, check_exposure, warn_about_unused_options};
 use crate::state::ServerState;
 use crate::upload::PublishingOptions;
 

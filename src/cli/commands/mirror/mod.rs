@@ -13,7 +13,6 @@ pub(crate) use add::parse_address;
 pub(super) use args::new_key_policy;
 
 use provender_foundation::diagnostic::Diagnostic;
-use provender_mirror::ListRequest;
 
 use crate::args::{CACHE, HOSTS, JOBS, MirrorOperand, SIGNATURES, TLS, shared_options};
 use crate::help::HelpAttributes as _;
@@ -142,8 +141,9 @@ impl MirrorArgs {
 
         match command {
             MirrorCommand::List(mirror) => {
-                let request = ListRequest { mirror: mirror.location() };
-                Box::pin(provender_mirror::list(session, &request)).await.map(AnyReport::new)
+                Box::pin(provender_mirror::list(session, mirror.location()))
+                    .await
+                    .map(AnyReport::new)
             }
             MirrorCommand::Verify(args) => args.run(session).await.map(AnyReport::new),
             MirrorCommand::Prune(args) => args.run(session).await.map(AnyReport::new),

@@ -11,7 +11,6 @@
 //! | | `quarantine_DIGEST` | a doubtful package that `mirror verify --fix` has set aside |
 
 mod plan;
-mod pushes;
 mod repository;
 mod tags;
 
@@ -33,8 +32,7 @@ use provender_protocols::oci::{OciClient, OciError, OciManifest, OciMirrorLocati
 
 use crate::backend::emulated_swap::EmulatedSwap;
 use crate::backend::local::{RemoteStagingDir, stream_opened};
-use crate::backend::oci::pushes::OwnPushes;
-use crate::backend::oci::repository::{Repository, try_map};
+use crate::backend::oci::repository::{OwnPushes, Repository, try_map};
 use crate::backend::oci::tags::{catalog_tag, is_catalog_tag, package_manifest, package_tag};
 use crate::backend::{
     ByteStream, LocalCopy, MirrorRead, MirrorWrite, Revision, Storage, StoredFile,

@@ -1,12 +1,11 @@
-//! The documentation of a registry module, from its stored package.
+//! The documentation of a registry module, from its stored package. It is rendered once for all requests,
+//! and kept in a least-recently-used cache.
 //!
 //! - `contents` reads the README and the configuration from the archive, within limits.
 //! - `markdown` converts the README, with its `raw_html` and its `links`. `sections` renders
 //!   everything.
-//! - `cache` runs these steps once for all requests, and keeps the result.
 //! - `submodules` lists the submodules of all modules, for the search.
 
-mod cache;
 mod contents;
 mod links;
 mod markdown;
@@ -14,15 +13,24 @@ mod raw_html;
 mod sections;
 mod submodules;
 
-pub(crate) use cache::DocumentationCache;
 pub(crate) use submodules::SubmoduleIndex;
 
+use std::num::NonZeroUsize;
+use std::path::Path;
 use std::sync::Arc;
 
+use lru::LruCache;
 use maud::{Markup, html};
+use parking_lot::Mutex;
 
-use provender_mirror::{Catalog, CatalogId, Entry};
+use provender_foundation::diagnostic::{Diagnostic, with_causes};
+use provender_foundation::hash::Sha256Digest;
+use provender_foundation::task::run_blocking;
+use provender_mirror::{Catalog, CatalogId, Entry, PackageFile};
 
+use crate::page::module::contents::ModuleContents;
+use crate::page::module::sections::Documentation;
+use crate::pull_through::SharedTasks;
 use crate::state::ServerState;
 
 /// Renders the documentation of `entry`, or of its `submodule` if that is not empty.
@@ -46,7 +54,7 @@ pub(super) async fn render(
     };
     let subdir = package.subdir.as_deref().unwrap_or_default();
 
-    let root = match cache::get(state, &file, subdir, "").await {
+    let root = match documentation(state, &file, subdir, "").await {
         Ok(root) => root,
         Err(reason) => return submodule.is_empty().then(|| notice(reason)),
     };
@@ -54,7 +62,7 @@ pub(super) async fn render(
     let selected = if submodule.is_empty() {
         Ok(Arc::clone(&root))
     } else if root.submodules.contains(submodule) {
-        cache::get(state, &file, subdir, submodule).await
+        documentation(state, &file, subdir, submodule).await
     } else {
         return None;
     };
@@ -68,4 +76,146 @@ pub(super) async fn render(
 
 fn notice(reason: &str) -> Markup {
     html! { section.notice.warn { h2 { "No documentation" } p { (reason) } } }
+}
+
+const MAX_ENTRIES: NonZeroUsize = NonZeroUsize::new(64).unwrap();
+const MAX_CACHED_BYTES: usize = 16 << 20;
+const MAX_CONCURRENT_READS: usize = 2;
+
+/// The largest package whose documentation is shown. A package in a bucket or an OCI registry must
+/// be copied to a temporary file first.
+const MAX_PACKAGE_BYTES: u64 = 256 << 20;
+
+const TOO_LARGE: &str = "The package is too large to show. Clients can still install it.";
+
+/// Only the log has the cause, since that names the mirror's storage.
+const UNREADABLE: &str = "The server cannot read this package. Its log has the reason.";
+
+/// The documentation, or why a stored package has none.
+type Outcome = Result<Arc<Documentation>, &'static str>;
+
+/// Identifies a directory by the digest of its package, so cached entries never become stale.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+struct DocsKey {
+    package: Sha256Digest,
+    /// The module's version, which appears in the links of the rendered README.
+    version: String,
+    subdir: String,
+    submodule: String,
+}
+
+/// The rendered documentation of recently viewed modules. Failures are not cached, so a repaired
+/// package shows at once.
+#[derive(Debug)]
+pub(crate) struct DocumentationCache {
+    entries: Mutex<LruCache<DocsKey, Arc<Documentation>>>,
+    reads: SharedTasks<DocsKey, Outcome>,
+}
+
+impl Default for DocumentationCache {
+    fn default() -> Self {
+        Self {
+            entries: Mutex::new(LruCache::sparse(MAX_ENTRIES)),
+            reads: SharedTasks::new(MAX_CONCURRENT_READS),
+        }
+    }
+}
+
+impl DocumentationCache {
+    fn get(&self, key: &DocsKey) -> Option<Arc<Documentation>> {
+        self.entries.lock().get(key).cloned()
+    }
+
+    fn insert(&self, key: DocsKey, documentation: Arc<Documentation>) {
+        let mut entries = self.entries.lock();
+        entries.put(key, documentation);
+
+        while entries.iter().map(|(_, cached)| cached.size()).sum::<usize>() > MAX_CACHED_BYTES {
+            entries.pop_lru();
+        }
+    }
+}
+
+/// The documentation of the directory `subdir/submodule` of a package. Either part may be empty.
+async fn documentation(
+    state: &Arc<ServerState>,
+    file: &PackageFile,
+    subdir: &str,
+    submodule: &str,
+) -> Outcome {
+    if file.size > MAX_PACKAGE_BYTES {
+        return Err(TOO_LARGE);
+    }
+
+    let key = DocsKey {
+        package: file.sha256,
+        version: file.entry.version().unwrap_or_default(),
+        subdir: subdir.to_owned(),
+        submodule: submodule.to_owned(),
+    };
+    if let Some(documentation) = state.documentation.get(&key) {
+        return Ok(documentation);
+    }
+
+    let work = Box::pin(read_and_keep(Arc::clone(state), file.clone(), key.clone()));
+    state.documentation.reads.run(key, work).await.unwrap_or(Err(UNREADABLE))
+}
+
+async fn read_and_keep(state: Arc<ServerState>, file: PackageFile, key: DocsKey) -> Outcome {
+    let DocsKey { version, subdir, submodule, .. } = key.clone();
+    let render = move |archive: &Path| {
+        let contents = ModuleContents::read(archive, &subdir, &submodule)?;
+        Ok(Arc::new(Documentation::new(contents, &version, &submodule)))
+    };
+    let rendered = read_package(&state, &file, render).await.map_err(|error| {
+        let cause = with_causes(&error);
+        tracing::warn!("cannot show the documentation in `{}`: {cause}", file.path);
+        UNREADABLE
+    })?;
+
+    state.documentation.insert(key, Arc::clone(&rendered));
+    Ok(rendered)
+}
+
+/// Runs `read` for the verified archive of a package, on the blocking pool.
+async fn read_package<T: Send + 'static>(
+    state: &ServerState,
+    file: &PackageFile,
+    read: impl FnOnce(&Path) -> Result<T, Diagnostic> + Send + 'static,
+) -> Result<T, Diagnostic> {
+    let _in_use = state.capacity.protect(&file.catalog, &file.entry);
+    let archive = state.mirror.fetch_verified(file).await?;
+    run_blocking(move || read(&archive)).await
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn key(number: usize) -> DocsKey {
+        DocsKey {
+            package: Sha256Digest([0; 32]),
+            version: String::new(),
+            subdir: number.to_string(),
+            submodule: String::new(),
+        }
+    }
+
+    #[test]
+    fn full_cache_drops_the_least_recently_used_entry() {
+        for (size, capacity) in [(1, MAX_ENTRIES.get()), (MAX_CACHED_BYTES / 4, 4)] {
+            let mut documentation = Documentation::default();
+            documentation.submodules.insert("a".repeat(size));
+            let documentation = Arc::new(documentation);
+
+            let cache = DocumentationCache::default();
+            for number in 0..=capacity {
+                cache.insert(key(number), Arc::clone(&documentation));
+                assert!(cache.get(&key(0)).is_some());
+            }
+
+            assert!(cache.get(&key(1)).is_none());
+            assert!(cache.get(&key(2)).is_some());
+        }
+    }
 }

@@ -12,8 +12,8 @@ use provender_foundation::diagnostic::with_causes;
 use provender_foundation::hash::Sha256Digest;
 use provender_mirror::{CatalogId, PackageFile};
 
-use crate::page::module::cache::{MAX_PACKAGE_BYTES, read_package};
 use crate::page::module::contents::read_submodules;
+use crate::page::module::{MAX_PACKAGE_BYTES, read_package};
 use crate::page::widgets::{latest, newest_first};
 use crate::state::ServerState;
 
