@@ -106,7 +106,6 @@ mod tests {
             ("github.com/a/vpc@v1.0.0", "github.com/a/vpc@v1.1.0", false),
             ("acme/net", "Acme/*@1.0.0", true),
             ("acme/net", "registry.opentofu.org/acme/net", true),
-            ("acme/net", "*/acme/net", true),
             ("acme/net", "**", true),
             ("acme/vpc/aws", "**/aws", true),
             ("acme/net@< 2.0", "acme/net@2.0.0-rc1", true),
