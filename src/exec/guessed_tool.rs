@@ -1,5 +1,5 @@
-//! Replaces Terragrunt's default program with the project's tool, or else keeps it from moving the
-//! lock file of a unit to the other tool.
+//! Replaces Terragrunt's default program with the project's tool, or else keeps it from running a
+//! unit that is meant for the other tool.
 //!
 //! Terragrunt runs `tofu` wherever that is installed. That is no request for a move, unlike a tool
 //! that the user runs or names.
@@ -54,9 +54,9 @@ fn may_choose_other_program(download: &UnitDownload) -> bool {
     download.may_set_program && download.program.as_deref() != Some(Tool::Terraform.name())
 }
 
-/// Fails if `exec` has overridden the tool that `unit` chooses. Also fails if `call` would replace
-/// the other tool's entries in the lock file of `unit`, and only Terragrunt has chosen the tool.
-/// Blocks the thread.
+/// Fails if `exec` has overridden the tool that `unit` chooses. Also fails if only Terragrunt has
+/// chosen the tool, while the other one is named, or `call` would replace its entries in the lock
+/// file of `unit`. Blocks the thread.
 pub(super) fn refuse_guessed_tool(
     context: &RunContext<'_>,
     call: &ToolCall,
@@ -65,9 +65,8 @@ pub(super) fn refuse_guessed_tool(
 ) -> Result<(), Diagnostic> {
     // `exec` cannot see dependencies and the units of a new stack in advance.
     let invocation = &dir.invocation;
-    if invocation.replaced.contains(environment::TG_TF_PATH)
-        && may_choose_other_program(&unit.download)
-    {
+    let is_set_by_exec = invocation.replaced.contains(environment::TG_TF_PATH);
+    if is_set_by_exec && may_choose_other_program(&unit.download) {
         let message = format!(
             "the project's tool is `terraform`, but the unit `{}` may set another `terraform_binary`",
             unit.root.dir.user_display()
@@ -79,27 +78,38 @@ pub(super) fn refuse_guessed_tool(
 
     let tool = context.tool;
     let named = invocation.tool.as_ref().and_then(|name| name.parse().ok());
-    let is_named = !dir.is_for_terragrunt()
+    let named = named.or(context.project.tool().map(|(tool, _)| tool));
+    let is_chosen = !dir.is_for_terragrunt()
         || invocation.terragrunt.names_tool(context.environment)
-        || named.or(context.project.tool().map(|(tool, _)| tool)) == Some(tool)
+        || named == Some(tool)
         || unit.download.program.is_some();
-    if is_named
-        || !call.writes_lock_file()
-        || !has_unit_file(&dir.path)
-        || !would_move(context, dir, &unit.root)
-    {
+    if is_chosen || !has_unit_file(&dir.path) {
         return Ok(());
     }
 
     let other = tool.other();
-    let message = format!(
-        "`{}` has entries for `{other}`, but Terragrunt runs `{tool}` by default",
-        unit.root.lock_files.providers.current.user_display()
-    );
-    Err(ErrorKind::Difference
-        .error(message)
-        .hint(format!("to keep them, set {}", shell::variable("TG_TF_PATH", other)))
-        .hint(format!("to move them, set {}", shell::variable("TG_TF_PATH", tool))))
+    let [set_other, set_own] = [other, tool].map(|tool| shell::variable("TG_TF_PATH", tool));
+    if call.writes_lock_file() && would_move(context, dir, &unit.root) {
+        let message = format!(
+            "`{}` has entries for `{other}`, but Terragrunt runs `{tool}` by default",
+            unit.root.lock_files.providers.current.user_display()
+        );
+        return Err(ErrorKind::Difference
+            .error(message)
+            .hint(format!("to keep them, set {set_other}"))
+            .hint(format!("to move them, set {set_own}")));
+    }
+
+    // Even without providers, the tool would rewrite the state. A hook names its own program.
+    let is_in_hook = context.environment.get(environment::TG_CTX_HOOK_NAME).is_some();
+    if named.is_none() || is_set_by_exec || is_in_hook {
+        return Ok(());
+    }
+
+    let message =
+        format!("the project's tool is `{other}`, but Terragrunt runs `{tool}` by default");
+    let hint = format!("run Terragrunt for this unit alone, or set {set_other} for all units");
+    Err(ErrorKind::Usage.error(message).hint(hint))
 }
 
 /// Only the dependency lock file counts, because a shim never writes the module lock.

@@ -71,3 +71,29 @@ fn dependency_with_another_program_does_not_run_the_projects_tool() {
     hint: run Terragrunt for that unit alone, or set `TG_TF_PATH` to the tool for all units
     ");
 }
+
+#[test]
+fn default_program_does_not_run_a_unit_of_the_other_tool() {
+    let mut fixture = fixture();
+    fixture.cx.env_remove("PROVENDER_TOOL");
+    fixture.cx.write("b/provender.hcl", "tool = \"tofu\"\n");
+    let run = |unit: &str, command: &str, option: &str| {
+        write_program(&fixture, "bin/terragrunt", &format!("cd {unit} && tofu {command}"));
+        run_line(&fixture, &format!("exec -- terragrunt run --all {option} {command}"))
+    };
+
+    // Terragrunt runs no `init` in a working copy that has had one.
+    let outcome = run("a", "apply", "--filter ./a").expect_code(exit_code::TOOL_ERROR);
+    assert_eq!(run("a", "init", "--filter ./a").stderr, outcome.stderr);
+    assert_snapshot!(outcome, @"
+    code: 1
+    --- stdout
+    --- stderr
+    error: the project's tool is `terraform`, but Terragrunt runs `tofu` by default
+
+    hint: run Terragrunt for this unit alone, or set `TG_TF_PATH=terraform` for all units
+    ");
+
+    assert_eq!(run("a", "apply", "--tf-path tofu").expect_code(0).stdout, "started\n");
+    assert_eq!(run("b", "apply", "--filter ./b").expect_code(0).stdout, "started\n");
+}
