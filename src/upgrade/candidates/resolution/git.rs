@@ -3,12 +3,13 @@
 use std::collections::BTreeMap;
 
 use provender_foundation::address::{evident_tags, release_tags};
+use provender_foundation::diagnostic::{Hint, Suggestion, hint, warning};
 use provender_foundation::hash::CommitId;
 use provender_foundation::secret::sanitize_server_text;
 use provender_foundation::version::VersionTag;
 use provender_packages::module::TagStatuses;
 use provender_packages::report::git_ref;
-use provender_project::{ConfiguredRoot, DependencyAddr, Release, names_release};
+use provender_project::{ConfiguredRoot, DependencyAddr, Release, ReleaseKind, names_release};
 use provender_protocols::git::Refs;
 
 use crate::candidates::dependency::{Dependency, UpgradeGoal, is_patch_of};
@@ -90,9 +91,14 @@ impl<'g> GitReleases<'g> {
                 let mut all = [&written].into_iter().chain(&releases);
                 all.find(|release| release.name == *locked || release.is_tag_at(locked)).cloned()
             });
-            dependency.current = dependency.locked.clone().or(Some(written));
+            dependency.current = dependency.locked.clone().or(Some(written.clone()));
             dependency.constraints.push(constraint.clone());
             dependency.releases = releases.into();
+            if matches!(written.kind, ReleaseKind::LostTag) && !written.is_denied {
+                dependency.base = dependency.find_base();
+                let warning = warning!("the tag `{tag}` of `{}` cannot be found", self.package);
+                warning.with_hints(self.lost_tag_hint(dependency)).warn();
+            }
             return true;
         }
         false
@@ -119,14 +125,19 @@ impl<'g> GitReleases<'g> {
                 listed.is_none() && (is_tag || lost.is_denied)
             }
         };
-        if !is_lost || releases.is_empty() {
-            return None;
-        }
+        (is_lost && !releases.is_empty()).then_some(lost)
+    }
 
-        if !lost.is_denied {
-            tracing::warn!("the tag `{tag}` of `{}` cannot be found", self.package);
-        }
-        Some(lost)
+    /// The command that leaves a lost tag, unless this run can. It never goes back by itself.
+    fn lost_tag_hint(&self, dependency: &Dependency) -> Option<Hint> {
+        let is_stuck =
+            !dependency.goal.is_named() && dependency.releases_in_goal().next().is_none();
+        let key = dependency.id.key().filter(|_| is_stuck && dependency.is_own)?;
+        let nearest = dependency.nearest_releases(|release| !release.version.is_prerelease());
+
+        let target = format!("{}@{}", key.address(), nearest.first()?.version);
+        let hint = hint!("to leave it, run ", Suggestion::Upgrade(Some(target)));
+        Some(hint.for_roots(self.root.name.as_deref()))
     }
 
     /// Adds the newest commit of a branch, or of a tag such as `v1` that has moved since it was

@@ -197,6 +197,22 @@ fn deleted_tag_can_be_left() {
     }
 }
 
+#[test]
+fn deleted_newest_tag_gets_the_command_that_leaves_it() {
+    let (modules, repository) = locked_at("v1.1.0", &["v0.9.0", "v1.0.0", "v1.1.0"]);
+    git(&repository.bare, &["tag", "--delete", "v1.1.0"]);
+    git(&repository.bare, &["update-server-info"]);
+
+    let outcome = modules.base.run(["upgrade"]).expect_code(0);
+    let hint = "hint: to leave it, run `provender upgrade module.a@1.0.0`";
+    assert!(outcome.stderr.contains(hint), "{outcome}");
+    assert_eq!(written_ref(&modules), "v1.1.0");
+
+    let outcome = modules.base.run(["upgrade", "module.a@1.0.0"]).expect_code(0);
+    assert!(!outcome.stderr.contains("to leave it"), "{outcome}");
+    assert_eq!(written_ref(&modules), "v1.0.0");
+}
+
 /// Publishes `version`, and moves the tag `name` to it.
 fn release_as(repository: &Repository, version: &str, name: &str) -> String {
     let commit = repository.commit([("main.tf", &format!("# {version}"))], version);
