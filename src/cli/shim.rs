@@ -256,7 +256,7 @@ impl<'s> Shim<'s> {
 
     /// Runs the tool with the user's `args`, and exits as it does. Returns only if it cannot start.
     fn run_tool(&self, program: &RealTool, args: &[OsString], run: ToolRun) -> Diagnostic {
-        let command = program.command(&self.call.with_flags(args, &run.args), &run);
+        let command = run.command(program, &self.call.with_flags(args, &run.args));
         let ToolRun { skipped, has_new_locks, implied_mirror, checkpoint, .. } = run;
         self.name_skipped(&skipped, has_new_locks);
 

@@ -1,24 +1,34 @@
-//! What a root module has before the tool runs, and what is undone afterwards.
+//! What a root module has before the tool runs, and what is checked and undone afterwards.
+//!
+//! The audit compares what the tool has added to the lock file and to `modules.json` with the release
+//! policy and the module lock. That needs no knowledge of the configuration's syntax, so it also
+//! covers features of newer releases. After `init`, `denied` checks the older packages, too.
 //!
 //! The tools write the lock file last. An unknown option, an unreachable backend or a wrong
 //! `required_version` leaves it as it was, but by then the shim has written it. So a failed call
-//! restores it, and so does a violation that `audit` finds.
+//! restores it, and so does a violation that the audit finds.
 
 use std::fs::Permissions;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
-use provender_configuration::lockfile::{LOCK_FILE_NAME, ModuleLock};
-use provender_configuration::{RootModule, has_configuration};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
+use provender_configuration::lockfile::{LOCK_FILE_NAME, LockedModule, ModuleLock, ProviderLock};
+use provender_configuration::{RootModule, find_backend_host, has_configuration};
+use provender_foundation::address::{CallKey, ProviderAddr};
+use provender_foundation::archive::hash_module;
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint, with_causes};
 use provender_foundation::fs::{self, ConfinedPath, DiskError, Durability};
 use provender_foundation::hcl::MAX_HCL_BYTES;
-use provender_packages::module::ModulesDir;
+use provender_foundation::task::run_blocking;
+use provender_packages::context::{Clients, FetchRules, RunContext};
+use provender_packages::gate::{Purpose, admit_provider};
+use provender_packages::module::{ModuleRecord, ModulesDir, is_locked_package};
 use provender_packages::provider::ProvidersDir;
-use provender_project::read_locks;
+use provender_packages::report::WarningMode;
+use provender_project::{read_locks, root_requirements};
 
-use crate::audit::{DependencySnapshot, InstalledPackage, PostRunAudit, StateUse, Violation};
+use crate::denied::{DependencySnapshot, InstalledPackage, RecordedModule, Violation, find_denied};
 
 #[cfg(unix)]
 use std::os::unix::fs::symlink;
@@ -42,7 +52,8 @@ pub struct InstallCheckpoint {
     /// a release policy nor a module lock to check them against.
     pub(super) selections: Option<DependencySnapshot>,
     pub(super) module_lock: Option<ModuleLock>,
-    pub(super) state_use: StateUse,
+    /// Whether the tool reads the state, and installs the providers in it.
+    pub(super) reads_state: bool,
     /// Whether packages that the tool has not added are checked, too. True for `init` under `deny`
     /// rules.
     pub(super) checks_kept_packages: bool,
@@ -90,15 +101,7 @@ impl InstallCheckpoint {
         let kept = if self.checks_kept_packages { kept } else { DependencySnapshot::default() };
 
         let is_needed = !added.is_empty() || !kept.is_empty() || unreadable.is_some();
-        is_needed.then(|| PostRunAudit {
-            root: &self.root,
-            module_lock: self.module_lock.as_ref(),
-            state_use: self.state_use,
-            before,
-            added,
-            kept,
-            unreadable,
-        })
+        is_needed.then_some(PostRunAudit { checkpoint: self, before, added, kept, unreadable })
     }
 
     /// Undoes the shim's change to the lock file after the tool has failed, unless the tool or
@@ -170,6 +173,162 @@ impl InstallCheckpoint {
 
     fn providers_dir(&self) -> ProvidersDir {
         ProvidersDir::new(self.root.data_dir.join("providers"))
+    }
+}
+
+/// The check of a root module after one call of the tool.
+pub struct PostRunAudit<'a> {
+    checkpoint: &'a InstallCheckpoint,
+    before: &'a DependencySnapshot,
+    /// The providers and modules that the tool has selected by itself during the call.
+    added: DependencySnapshot,
+    /// The providers and modules that the call left unchanged. Empty unless the `deny` rules must
+    /// be applied to them.
+    kept: DependencySnapshot,
+    /// The error from reading the lock file or `modules.json` after the call.
+    unreadable: Option<Diagnostic>,
+}
+
+impl PostRunAudit<'_> {
+    /// The packages that break a rule, or whose age cannot be found out.
+    ///
+    /// Fails if the settings are invalid, or if there are `deny` rules and a file cannot be read.
+    pub async fn find_violations(
+        &self,
+        context: &RunContext<'_>,
+    ) -> Result<Vec<Violation>, Diagnostic> {
+        let InstallCheckpoint { root, module_lock, .. } = self.checkpoint;
+        let backend_host = find_backend_host(&root.dir, root.tool, context.environment);
+        let context = context.with_dir(&root.dir).with_backend_host(backend_host);
+        let clients = context.clients(FetchRules::INSTALL)?;
+
+        let rules = &clients.modules.policy.rules;
+        match &self.unreadable {
+            Some(error) if rules.can_deny() => return Err(error.clone()),
+            Some(error) => tracing::warn!("{}", with_causes(error)),
+            None => {}
+        }
+
+        let mut violations =
+            find_denied(root, module_lock.as_ref(), &clients.modules, &self.kept).await;
+        for (addr, lock) in &self.added.providers {
+            if let Err(cause) = self.check_provider(addr, lock, &clients).await {
+                let error = cause
+                    .context(format!("`{}` has selected `{addr}` {}", root.tool, lock.version));
+                let package = InstalledPackage::Provider(addr.clone(), lock.version.clone());
+                violations.push(Violation { package, error });
+            }
+        }
+
+        for (key, record) in &self.added.modules {
+            if let Err(cause) = self.check_module(key, record, &clients).await {
+                let name = key.escape_debug();
+                let error = cause.context(format!("`{}` has installed module `{name}`", root.tool));
+                violations
+                    .push(Violation { package: InstalledPackage::Module(key.clone()), error });
+            }
+        }
+
+        Ok(violations)
+    }
+
+    async fn check_provider(
+        &self,
+        addr: &ProviderAddr,
+        lock: &ProviderLock,
+        clients: &Clients,
+    ) -> Result<(), Diagnostic> {
+        let source = &*clients.source;
+        let error = match admit_provider(source, addr, &lock.version, Purpose::Add).await {
+            Ok(Ok(_)) => return Ok(()),
+            Ok(Err(blocked)) if blocked.is_denied() => {
+                let hint = "if only the state needs it, allow it until its resources are destroyed";
+                let hint = self.may_be_for_state(addr, lock).then_some(hint);
+                return Err(Diagnostic::from(blocked).with_hints(hint));
+            }
+            Ok(Err(blocked)) => {
+                let hint =
+                    hint!("run ", Suggestion::lock(), " to select a release that is old enough");
+                Diagnostic::from(blocked).hint(hint)
+            }
+            Err(error) => error,
+        };
+        if !self.may_be_for_state(addr, lock) {
+            return Err(error);
+        }
+
+        // Keep the provider, because its resources could not be destroyed without it.
+        tracing::warn!("`{addr}` stays, because only the state needs it: {}", with_causes(&error));
+        Ok(())
+    }
+
+    /// Whether a state may need the provider, and nothing shows that the configuration does. A
+    /// state has no constraints.
+    fn may_be_for_state(&self, addr: &ProviderAddr, lock: &ProviderLock) -> bool {
+        if !self.checkpoint.reads_state || !lock.constraints.is_empty() {
+            return false;
+        }
+
+        root_requirements(&self.checkpoint.root, WarningMode::Hide).is_ok_and(|required| {
+            required.state_only.contains(addr)
+                || (required.has_unread_state && !required.is_known_to_require(addr))
+        })
+    }
+
+    /// Fails if a module that the tool has installed differs from its lock entry or breaks the
+    /// release policy.
+    async fn check_module(
+        &self,
+        key: &str,
+        record: &ModuleRecord,
+        clients: &Clients,
+    ) -> Result<(), Diagnostic> {
+        let locked = self.lock_entry(key, record);
+        if let Some((key, locked)) = locked
+            && !self.is_locked_module(key, record, locked).await
+        {
+            let error =
+                ErrorKind::Verification.error(format!("it is not the locked {}", locked.label()));
+            return Err(error.hint(hint!("if the call has changed, run ", Suggestion::lock())));
+        }
+
+        let purpose = if locked.is_some() { Purpose::Keep } else { Purpose::Add };
+        let InstallCheckpoint { root, module_lock, .. } = self.checkpoint;
+        let module = RecordedModule { root, lock: module_lock.as_ref(), key, record };
+        module.admit(&clients.modules, purpose, || None).await
+    }
+
+    /// The lock entry that `record` has to match. A call with another source is not locked, unless
+    /// the locked module was installed for it before the tool ran.
+    fn lock_entry(&self, key: &str, record: &ModuleRecord) -> Option<(&CallKey, &LockedModule)> {
+        let InstallCheckpoint { root, module_lock, .. } = self.checkpoint;
+        let (key, locked) = module_lock.as_ref()?.calls.get_key_value(key)?;
+        let is_same = |record: &ModuleRecord| record.has_locked_source(&locked.source, root.tool);
+        let is_locked =
+            is_same(record) || self.before.modules.get(key.as_str()).is_some_and(is_same);
+        is_locked.then_some((key, locked))
+    }
+
+    async fn is_locked_module(
+        &self,
+        key: &CallKey,
+        record: &ModuleRecord,
+        locked: &LockedModule,
+    ) -> bool {
+        let InstallCheckpoint { root, module_lock, .. } = self.checkpoint;
+        let modules_dir = ModulesDir::for_root(root);
+        let package = modules_dir.find_package(key, &record.dir, &locked.directory);
+        let (Some(package), Some(lock)) = (package, module_lock) else { return false };
+
+        if record.version != locked.version || !record.has_locked_source(&locked.source, root.tool)
+        {
+            return false;
+        }
+
+        let files = package.clone();
+        let Ok(hashes) = run_blocking(move || hash_module(&files)).await else { return false };
+        let hash = hashes.for_package(&locked.identity);
+        is_locked_package(&package, hash, &modules_dir, lock, locked).await
     }
 }
 

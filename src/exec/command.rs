@@ -1,7 +1,7 @@
-//! Runs the user's command with the shims first on `PATH`.
+//! Runs the user's command with the shims first on `PATH`, and warns if it does not use them.
 
 use std::collections::BTreeSet;
-use std::ffi::{OsStr, OsString};
+use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitStatus};
 use std::sync::mpsc;
@@ -9,31 +9,23 @@ use std::thread;
 
 use schemars::JsonSchema;
 use serde::Serialize;
+use tempfile::{NamedTempFile, TempPath};
 use tokio::sync::oneshot;
 
 use provender_foundation::address::Tool;
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, warning};
 use provender_foundation::fs;
 use provender_foundation::process::{current_program, replace_with, run_and_exit, user_command};
 use provender_packages::context::{RunContext, resolve_mirror};
 use provender_settings::{Environment, environment};
 
-use crate::bypass::{BypassCheck, tool_path_advice, warn_about_missing_shims};
-use crate::files::{ShimLocation, ToolSearchPath, write_shims};
+use crate::files::{NamedProgram, ShimLocation, ToolSearchPath, write_shims};
 use crate::guessed_tool::needs_tool_variable;
 use crate::invocation::{Invocation, as_text};
 use crate::program::{ToolProgram, file_name, is_terragrunt};
 use crate::redirect::ToolRedirector;
 use crate::served::ServedMirror;
 use crate::terragrunt::{TerragruntRun, find_exec_command, without_provider_cache};
-
-/// The command that `exec` runs.
-pub struct ExecRequest<'a> {
-    pub program: &'a OsStr,
-    pub args: &'a [OsString],
-    /// Our own command line up to `program`, which each shim parses again.
-    pub options: &'a [OsString],
-}
 
 /// The result of `exec --shims`.
 #[derive(Debug, Serialize, JsonSchema)]
@@ -213,11 +205,17 @@ pub fn prepare_command<'e>(
 
     let advice = tool_path_advice(request.args, &context.dir, environment);
     if tools.is_empty() && shim.is_none() && !prepared.has_redirects {
-        warn_about_missing_shims(advice.as_deref());
+        warning!("neither `terraform` nor `tofu` is on `PATH`, so there are no shims")
+            .hint(advice.as_deref().unwrap_or(VERSION_MANAGER_ADVICE))
+            .warn();
     } else if ToolProgram::parse(program).is_none() {
-        prepared.bypass = BypassCheck::new(&context.temp_dir(), advice);
-        prepared.invocation.unused_marker =
-            prepared.bypass.as_ref().map(|own| as_text(&own.marker));
+        match NamedTempFile::with_prefix_in("provender-", context.temp_dir()) {
+            Ok(file) => {
+                prepared.invocation.unused_marker = Some(as_text(file.path()));
+                prepared.bypass = Some(BypassCheck { marker: file.into_temp_path(), advice });
+            }
+            Err(error) => tracing::info!("cannot check whether the command calls a shim: {error}"),
+        }
     }
     Ok(prepared)
 }
@@ -294,4 +292,67 @@ fn absolute_variables(context: &RunContext<'_>) -> Vec<(&'static str, OsString)>
 
     let name = environment::PROVENDER_MIRROR;
     paths.chain(value(name).map(|mirror| (name, resolve_mirror(base, mirror).into()))).collect()
+}
+
+const VERSION_MANAGER_ADVICE: &str =
+    "start a version manager first, as in `mise exec -- provender exec -- COMMAND`";
+
+/// The check, after a command, that it has called a shim.
+struct BypassCheck {
+    /// A file that the first shim of a tool removes.
+    marker: TempPath,
+    /// That of [`tool_path_advice`].
+    advice: Option<String>,
+}
+
+impl BypassCheck {
+    /// Returns an exit code if a unit of `terragrunt` has run past the shims.
+    fn finish(
+        self,
+        status: ExitStatus,
+        terragrunt: Option<&TerragruntRun>,
+        environment: &Environment,
+    ) -> Option<u8> {
+        self.marker.close().ok()?;
+        if terragrunt.is_none_or(TerragruntRun::runs_units) {
+            warn_about_unused_shims(status, self.advice.as_deref());
+        }
+
+        // The units of a stack may exist only now.
+        terragrunt?.refuse_unit_programs(environment).err()?.warn();
+        Some(1)
+    }
+}
+
+/// The advice for a command with the path of a real tool in an argument that is not redirected.
+fn tool_path_advice(args: &[OsString], dir: &Path, environment: &Environment) -> Option<String> {
+    args.iter().find_map(|word| {
+        let path = word.to_str()?.rsplit('=').next().filter(|path| dir.join(path).is_file())?;
+        let NamedProgram::Tool(tool, _) = NamedProgram::find(Path::new(path), dir, environment)
+        else {
+            return None;
+        };
+        Some(format!("write `{tool}` instead of `{path}`, and put its directory on `PATH`"))
+    })
+}
+
+/// Warns that the command has ended without calling a shim. `advice` is that of
+/// [`tool_path_advice`].
+fn warn_about_unused_shims(status: ExitStatus, advice: Option<&str>) {
+    let effect = "the cache, the mirror, the module lock and the release policy did not apply";
+    let bypass =
+        format!("the command did not run `terraform` or `tofu` through a shim, so {effect}");
+
+    let usual_advice = format!(
+        "{VERSION_MANAGER_ADVICE}, or replace the tool's path with one from `provender exec --shims DIR`"
+    );
+
+    match advice {
+        Some(advice) => warning!("{bypass}").hint(advice).warn(),
+        None if status.success() => warning!("{bypass}").hint(usual_advice).warn(),
+        // The command may not have got as far as the tool, and its own error says why.
+        None => tracing::warn!(
+            "the command failed without running `terraform` or `tofu` through a shim, so {effect}"
+        ),
+    }
 }

@@ -4,23 +4,27 @@
 //! about the source of a unit.
 
 use std::cell::LazyCell;
+use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use url::Url;
 
-use provender_configuration::lockfile::{LockedModule, ModuleLock};
+use provender_configuration::lockfile::{LockedModule, ModuleLock, ProviderLock, ProviderLocks};
 use provender_configuration::{
     DependencyGraph, DownloadedSource, RootModule, UnitSource, UnresolvedCall,
 };
 use provender_foundation::address::{
-    CallKey, Getter, ModuleSource, Release, RemoteModule, SourceAuthor,
+    CallKey, Getter, ModuleSource, ProviderAddr, Release, RemoteModule, SourceAuthor, Tool,
 };
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::hash::CommitId;
 use provender_foundation::task::run_blocking;
-use provender_foundation::version::ModuleVersion;
+use provender_foundation::version::{ModuleVersion, Version};
+use provender_packages::cache::PackageCache;
 use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::gate::Purpose;
 use provender_packages::module::{ModuleRecord, ModuleResolver, ModulesDir, find_lock_entry};
+use provender_packages::provider::ProvidersDir;
 use provender_packages::report::WarningMode;
 use provender_project::{
     ConfigRequirements, installed_requirements, installed_versions, read_locks_leniently,
@@ -29,13 +33,110 @@ use provender_project::{
 use provender_protocols::git::{GitSource, checked_out_commit};
 use provender_settings::{Environment, PartlyKnownSource, ReleaseRules};
 
-use crate::audit::{DependencySnapshot, InstalledPackage, Violation, recorded_source};
-use crate::gate::{ShimCheck, offline_resolver};
 use crate::served::{Question, Route, ServedMirror};
-use crate::unit::LoadedUnit;
+use crate::tool_call::ShimCheck;
+use crate::working_dir::LoadedUnit;
 
 /// The variables that send the requests of Amazon's library to another server.
 const S3_ENDPOINT_VARIABLES: [&str; 2] = ["AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"];
+
+/// The locked providers and the downloaded modules of a root module at one moment.
+#[derive(Debug, Default)]
+pub(super) struct DependencySnapshot {
+    pub(super) providers: BTreeMap<ProviderAddr, Arc<ProviderLock>>,
+    /// The records of `modules.json` by call key, including records with unsupported syntax.
+    pub(super) modules: BTreeMap<String, ModuleRecord>,
+}
+
+impl DependencySnapshot {
+    /// Reads the lock file and `modules.json`. An unreadable file counts as empty, and its error is
+    /// returned, too. Blocks the thread.
+    pub(super) fn read(root: &RootModule) -> (Self, Option<Diagnostic>) {
+        let locks = read_locks_leniently(root);
+        let manifest = ModulesDir::for_root(root).read_manifest(root.tool);
+        let error = locks.as_ref().err().or(manifest.as_ref().err()).cloned();
+
+        let ProviderLocks { providers, .. } = locks.unwrap_or_default();
+        let mut modules = manifest.unwrap_or_default().all_records();
+        modules.retain(|_, record| {
+            !record.source.is_empty() && !ModuleSource::is_local(&record.source)
+        });
+
+        let context = format!("cannot check what `{}` has installed", root.tool);
+        (Self { providers, modules }, error.map(|error| error.context(context)))
+    }
+
+    /// Returns the versions and records that `before` does not have, and then the others.
+    pub(super) fn split_added(self, before: &Self) -> (Self, Self) {
+        let mut added = Self::default();
+        let mut kept = Self::default();
+
+        (added.providers, kept.providers) = self.providers.into_iter().partition(|(addr, lock)| {
+            before.providers.get(addr).is_none_or(|old| old.version != lock.version)
+        });
+        (added.modules, kept.modules) = self
+            .modules
+            .into_iter()
+            .partition(|(key, record)| before.modules.get(key) != Some(record));
+
+        (added, kept)
+    }
+
+    /// Marks the selected packages as used in `cache`. Blocks the thread.
+    pub(super) fn mark_used(
+        self,
+        cache: &PackageCache,
+        root: &RootModule,
+        module_lock: Option<&ModuleLock>,
+        rules: &ReleaseRules,
+    ) {
+        let cache = cache.with_backend_host(rules.backend_host());
+        let providers_dir = ProvidersDir::new(root.data_dir.join("providers"));
+        for (addr, lock) in &self.providers {
+            for id in providers_dir.packages(addr, &lock.version) {
+                cache.keep_provider(&id);
+            }
+        }
+
+        for (key, record) in self.modules {
+            let Some(source) = recorded_source(&record, root.tool, rules) else { continue };
+            let locked = module_lock.and_then(|lock| lock.calls.get(key.as_str()));
+            let identity = locked.map(|locked| &locked.identity);
+            cache.keep_module(root.tool, &source, record.version.as_ref(), identity);
+        }
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.providers.is_empty() && self.modules.is_empty()
+    }
+}
+
+/// The source in `record`, with the real host in place of an alias; `None` if it is not understood.
+pub(super) fn recorded_source(
+    record: &ModuleRecord,
+    tool: Tool,
+    rules: &ReleaseRules,
+) -> Option<ModuleSource> {
+    let source = ModuleSource::parse(&record.source, tool).ok()?;
+
+    Some(match source.backend_alias() {
+        Some(_) => source.with_registry(rules.backend_host()),
+        None => source,
+    })
+}
+
+/// A package that the tool must not keep.
+pub struct Violation {
+    pub(super) package: InstalledPackage,
+    pub(super) error: Diagnostic,
+}
+
+pub(super) enum InstalledPackage {
+    /// A version of a provider, for whichever platform the tool has installed it.
+    Provider(ProviderAddr, Version),
+    /// A module, identified by its key in `modules.json`.
+    Module(String),
+}
 
 /// The errors that keep the tool from evaluating the configuration of `root`. Blocks the thread.
 ///
@@ -70,6 +171,14 @@ fn resolver_for(context: &RunContext<'_>, is_online: bool) -> Result<ModuleResol
         return Ok(context.clients(FetchRules::INSTALL)?.modules);
     }
     Ok(offline_resolver(context, context.tool))
+}
+
+/// A resolver that finds packages only in the cache and on this machine's disk.
+pub(super) fn offline_resolver(context: &RunContext<'_>, tool: Tool) -> ModuleResolver {
+    let mut resolver = ModuleResolver::offline(tool);
+    resolver.policy = context.policy();
+    resolver.downloader.git = context.local_git();
+    resolver
 }
 
 /// Which of the locked providers a check covers.
@@ -113,7 +222,7 @@ pub(super) async fn find_denied(
         if let Err(denied) = rules.check_provider(addr, &lock.version)
             && installed_versions(root, addr).contains(&lock.version)
         {
-            let package = InstalledPackage::provider(addr, lock);
+            let package = InstalledPackage::Provider(addr.clone(), lock.version.clone());
             violations.push(Violation { package, error: denied.into() });
         }
     }

@@ -21,8 +21,7 @@ use crate::files::ToolSearchPath;
 use crate::program::file_name;
 use crate::terragrunt::{TerragruntRun, predict_download};
 use crate::tool_call::ToolCall;
-use crate::unit::LoadedUnit;
-use crate::working_dir::{WorkingDir, plain_root};
+use crate::working_dir::{LoadedUnit, WorkingDir, plain_root};
 
 /// Whether all units of `run` are meant for Terraform, while Terragrunt would choose `tofu`. Blocks
 /// the thread.

@@ -2,7 +2,7 @@
 //! values of the variables that it has replaced.
 
 use std::collections::BTreeMap;
-use std::ffi::OsString;
+use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::SystemTime;
@@ -14,7 +14,6 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_packages::context::RunContext;
 use provender_settings::{Environment, RunStart, environment};
 
-use crate::command::ExecRequest;
 use crate::files::ShimLocation;
 use crate::program::{ToolProgram, is_terragrunt};
 use crate::terragrunt::TerragruntOptions;
@@ -27,6 +26,14 @@ pub(super) enum Caller {
     Terragrunt,
     #[default]
     Unknown,
+}
+
+/// The command that `exec` runs.
+pub struct ExecRequest<'a> {
+    pub program: &'a OsStr,
+    pub args: &'a [OsString],
+    /// Our own command line up to `program`, which each shim parses again.
+    pub options: &'a [OsString],
 }
 
 /// How `provender exec` was called.

@@ -3,27 +3,21 @@
 //!
 //! - `command` starts the user's command, and `invocation` passes the options on to the shims.
 //! - `program` tells which tool a program is. `files` writes shims and tells them from the real tools.
-//!   `redirect` puts them in front of a tool that is named by its path, and `bypass` warns if they
-//!   are not used.
+//!   `redirect` puts them in front of a tool that is named by its path.
 //! - `terragrunt` reads Terragrunt's command line, and `guessed_tool` handles its default program.
 //!   `served` sends its downloads to the mirror.
 //! - `tool_call` reads the tool's command line, and `real_tool` finds and starts the tool.
 //! - `install` installs packages in the `working_dir`, and decides whether the tool may run.
-//! - `unit` prepares the working copy of a Terragrunt unit: `unit_source` checks its source, and
-//!   `lock_sync` copies its lock file. `source_lock` checks the lock file that comes with the source.
-//! - `gate` compares the installed modules with the module lock, before `plan` and the like.
+//! - For a Terragrunt unit, `unit_source` checks the source, and `lock_sync` the lock file.
 //! - `denied` applies the `deny` rules to everything that would run.
-//! - `audit` checks what the tool has added. `checkpoint` undoes that, or the shim's changes if the
-//!   tool fails. `damaged` then looks for providers that have changed.
+//! - `checkpoint` checks what the tool has added. It undoes that, or the shim's changes if the tool
+//!   fails. `damaged` then looks for providers that have changed.
 
-mod audit;
-mod bypass;
 mod checkpoint;
 mod command;
 mod damaged;
 mod denied;
 mod files;
-mod gate;
 mod guessed_tool;
 mod install;
 mod invocation;
@@ -32,21 +26,17 @@ mod program;
 mod real_tool;
 mod redirect;
 mod served;
-mod source_lock;
 mod terragrunt;
 mod tool_call;
-mod unit;
 mod unit_source;
 mod working_dir;
 
-pub use audit::{PostRunAudit, Violation};
-pub use checkpoint::InstallCheckpoint;
-pub use command::{
-    ExecRequest, ShimFiles, UserCommand, create_shims, prepare_command, prepare_terragrunt,
-};
+pub use checkpoint::{InstallCheckpoint, PostRunAudit};
+pub use command::{ShimFiles, UserCommand, create_shims, prepare_command, prepare_terragrunt};
 pub use damaged::remove_damaged_providers;
+pub use denied::Violation;
 pub use install::{ImpliedMirror, NextStep, ShimProgress, ToolRun, install_for_call};
-pub use invocation::Invocation;
+pub use invocation::{ExecRequest, Invocation};
 pub use program::{ToolProgram, is_git, is_terragrunt};
 pub use real_tool::RealTool;
 pub use served::{

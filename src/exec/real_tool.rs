@@ -6,18 +6,16 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::OnceLock;
 
-use provender_foundation::address::Tool;
+use provender_foundation::address::{PackageId, Tool};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::canonicalize;
 use provender_foundation::process::{replace_with, user_command};
 use provender_packages::context::{ReattachProviders, RunContext};
 use provender_settings::{Environment, environment};
 
-use crate::files::{ToolSearchPath, shim_target};
-use crate::install::ToolRun;
+use crate::files::{ToolSearchPath, is_script, shim_target};
 use crate::invocation::Invocation;
 use crate::program::{ToolProgram, ToolVersion, file_name, version_output};
-use crate::redirect::is_script;
 use crate::served::ServedMirror;
 
 /// Each release of the tools is larger than this. The proxies of version managers are much smaller.
@@ -94,7 +92,7 @@ impl RealTool {
     /// The lines of `version` that name the tool and its platform. The cache remembers those of the
     /// tool's own binary. Blocks the thread.
     pub fn version_text(&self, context: &RunContext<'_>) -> Option<String> {
-        let ask = || version_output(self.command(&[], &ToolRun::default()));
+        let ask = || version_output(self.command(&[], &[]));
 
         match (self.real_file(), context.writable_cache()) {
             (Some(file), Some(cache)) => cache.tool_version(file, ask),
@@ -151,22 +149,19 @@ impl RealTool {
 
     /// Runs the tool in place of this process. Returns only if it cannot start.
     pub fn replace_process(&self, args: &[OsString]) -> Diagnostic {
-        replace_with(self.command(args, &ToolRun::default()))
+        replace_with(self.command(args, &[]))
     }
 
-    /// The command that starts the tool with `args`, and with the shortcuts of `run`.
-    pub fn command(&self, args: &[OsString], run: &ToolRun) -> Command {
+    /// The command that starts the tool with `args`, and lets it skip the providers `skipped`.
+    pub(super) fn command(&self, args: &[OsString], skipped: &[PackageId]) -> Command {
         let mut command = self.command_for(self.program.as_os_str());
         command.args(args);
-        if let Some(mirror) = &run.implied_mirror {
-            command.env(environment::XDG_DATA_DIRS, &mirror.data_dirs);
-        }
 
         // The tool reports an invalid variable.
         let Some(mut reattach) = ReattachProviders::from_environment(&self.environment) else {
             return command;
         };
-        for id in &run.skipped {
+        for id in skipped {
             reattach.add_checked(&id.addr);
         }
         if reattach.is_changed() {

@@ -2,15 +2,13 @@
 //! has another name.
 
 use std::ffi::{OsStr, OsString};
-use std::io::Read as _;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::fs;
 use provender_foundation::process::user_command;
 use provender_settings::{Environment, environment};
 
-use crate::files::{ShimLocation, ToolSearchPath, has_shims, is_own_program, is_program};
+use crate::files::{ShimLocation, is_program};
 use crate::program::{ToolProgram, ToolVersion, file_name, version_output};
 use crate::terragrunt::{TOOL_OPTIONS, option_name};
 
@@ -39,55 +37,6 @@ const TOOL_COMMANDS: &[&str] = &[
     "test",
     "validate",
 ];
-
-/// What a name or a path in place of the tool leads to.
-#[derive(Debug, PartialEq, Eq)]
-pub(super) enum NamedProgram {
-    /// A shim, or a script that may call one. Also a name that leads nowhere, which its caller
-    /// reports.
-    Covered,
-    /// A real tool at this path, as its name or that of its link target shows.
-    Tool(ToolProgram, PathBuf),
-    /// A compiled program at this path, which may be a tool under another name.
-    Binary(PathBuf),
-}
-
-impl NamedProgram {
-    /// Finds `name` as a caller in `dir` would. Runs nothing. Blocks the thread.
-    pub(super) fn find(name: &Path, dir: &Path, environment: &Environment) -> Self {
-        let tool = ToolProgram::parse(name);
-        let path = match name.parent() {
-            Some(parent) if !parent.as_os_str().is_empty() => name.to_owned(),
-            _ if tool.is_some() => return Self::Covered,
-            _ => match ToolSearchPath::new(environment).find(name) {
-                Some(path) => path,
-                None => return Self::Covered,
-            },
-        };
-
-        let file = dir.join(&path);
-        if file.parent().is_some_and(has_shims) || is_own_program(&file) {
-            return Self::Covered;
-        }
-
-        // A missing file counts by its name, because the command may download the tool first.
-        match tool.or_else(|| ToolProgram::parse(&fs::canonicalize(&file).ok()?)) {
-            Some(tool) => Self::Tool(tool, path),
-            None if is_program(&file) && !is_script(&file) => Self::Binary(path),
-            None => Self::Covered,
-        }
-    }
-}
-
-pub(super) fn is_script(file: &Path) -> bool {
-    let is_batch = |extension: &OsStr| {
-        ["bat", "cmd"].iter().any(|known| extension.eq_ignore_ascii_case(known))
-    };
-
-    let mut start = [0; 2];
-    let read = std::fs::File::open(file).and_then(|mut file| file.read_exact(&mut start));
-    file.extension().is_some_and(is_batch) || (read.is_ok() && start == *b"#!")
-}
 
 /// Replaces real tools with shims, for a command that runs in `dir`. All methods block the thread,
 /// and fail if a shim cannot be created.

@@ -16,7 +16,7 @@ use provender_foundation::fs::{self, WalkLimits};
 use provender_foundation::task::parallel_map;
 use provender_settings::{Environment, environment};
 
-use crate::redirect::NamedProgram;
+use crate::files::NamedProgram;
 
 /// The options that name the tool. Each list has the former names, too.
 pub(super) const TOOL_OPTIONS: [&str; 2] = ["tf-path", "terragrunt-tfpath"];

@@ -11,7 +11,6 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::ConfinedPath;
 use provender_settings::{Environment, environment};
 
-use crate::gate::ShimCheck;
 use crate::invocation::Invocation;
 
 /// The commands that are known not to evaluate the modules of a root module. Any other one may,
@@ -100,6 +99,17 @@ impl ToolCommand {
         };
         may_have_packages(dir, environment).then_some(command)
     }
+}
+
+/// How thoroughly a shim compares modules with the module lock.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum ShimCheck {
+    /// The tool loads the configuration from disk, so every locked module has to match.
+    Full,
+    /// The tool applies a saved plan, which has its own copy of the configuration, but may run the
+    /// scripts of installed modules. The check makes no request, and a module passes if it is
+    /// missing or cannot be compared.
+    SavedPlan,
 }
 
 /// A call of a tool that downloads or runs packages.

@@ -1,14 +1,17 @@
-//! The directory that a tool runs in, and where its module lock and project file are.
+//! The directory that a tool runs in, its Terragrunt unit, and where its module lock and project file
+//! are.
 
 use std::path::{Path, PathBuf};
 
 use provender_configuration::{
-    COPY_MANIFEST_FILE, DownloadedSource, RootModule, RootModuleKind, ToolChoice, data_dir,
-    enclosing_unit, has_unit_file, is_working_copy,
+    COPY_MANIFEST_FILE, DownloadedSource, RootModule, RootModuleKind, ToolChoice, Unit,
+    UnitDownload, UnitEnvironment, UnitSource, data_dir, enclosing_unit, has_unit_file,
+    is_working_copy,
 };
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay as _};
 use provender_packages::context::RunContext;
-use provender_settings::Environment;
+use provender_project::locate_lock_files;
+use provender_settings::{Environment, home_dir};
 
 use crate::invocation::{Caller, Invocation};
 
@@ -67,6 +70,41 @@ impl WorkingDir {
             Caller::Terragrunt => true,
             Caller::Unknown => self.downloaded.is_some(),
         }
+    }
+}
+
+/// A unit whose files have been read, once for all checks.
+pub(super) struct LoadedUnit {
+    pub(super) root: RootModule,
+    /// `None` if the unit's own file is unreadable or invalid.
+    pub(super) config: Option<Unit>,
+    pub(super) download: UnitDownload,
+}
+
+impl LoadedUnit {
+    /// Blocks the thread.
+    pub(super) fn read(root: RootModule, variables: &UnitEnvironment) -> Self {
+        let config = root.read_unit().ok().flatten();
+        Self { config, download: root.predict_download(variables), root }
+    }
+
+    /// The unit that `dir` belongs to, if any, with the locations of its lock files.
+    pub(super) async fn find(context: &RunContext<'_>, dir: &WorkingDir) -> Option<Self> {
+        let mut root = context.root_module(dir.unit.clone()?, context.tool_choice());
+        if let Some(top) = &dir.invocation.dir {
+            root = root.with_search_root(top, home_dir(context.environment).as_deref());
+        }
+
+        locate_lock_files(context, [&mut root]).await;
+        Some(Self::read(root, &UnitEnvironment::unrestricted(context.environment)))
+    }
+
+    pub(super) fn source(&self) -> Option<&UnitSource> {
+        self.config.as_ref().map(|config| &config.source)
+    }
+
+    pub(super) fn has_local_source(&self) -> bool {
+        matches!(self.source(), Some(UnitSource::None | UnitSource::Local { .. }))
     }
 }
 

@@ -1,19 +1,25 @@
-//! The checks before `plan` and the other commands that evaluate the configuration.
+//! The checks before `plan` and the other commands that evaluate the configuration. The tool ignores
+//! the module lock, and would evaluate stale or changed modules (promise 4).
 
 use provender_configuration::find_backend_host;
+use provender_configuration::lockfile::ModuleLock;
 use provender_foundation::diagnostic::{
     Diagnostic, ErrorKind, Hint, Suggestion, hint, shell, warning,
 };
+use provender_packages::cache::PackageCache;
 use provender_packages::context::{FetchRules, RunContext};
+use provender_packages::module::{ChangedFiles, ModuleDrift, ModuleInstaller, ModuleResolver};
 use provender_packages::provider::LockMode;
+use provender_packages::report::SilentReporter;
 use provender_project::{DependencyScope, installed_versions, read_locks};
 
-use crate::audit::DependencySnapshot;
-use crate::denied::{LockedProviders, denial_errors, provider_denials};
-use crate::gate::{ShimCheck, check_modules};
+use crate::denied::{
+    DependencySnapshot, LockedProviders, denial_errors, offline_resolver, provider_denials,
+};
 use crate::install::passes::InstallPass;
 use crate::install::{CallInstaller, NextStep};
 use crate::lock_sync::LockFileSync;
+use crate::tool_call::ShimCheck;
 use crate::unit_source::download_hint;
 use crate::working_dir::{WorkingDir, plain_root};
 
@@ -45,14 +51,12 @@ impl CallInstaller<'_> {
         let Self { dir, unit, .. } = *self;
         let mode = self.call.check_mode;
         let lock = self.module_lock.as_ref();
-        let name = self.unit_name();
-        let check = || check_modules(&self.context, &self.root, name.as_deref(), lock, mode);
-        let mut modules = check().await?;
+        let mut modules = self.check_modules().await?;
 
         // A saved plan may have been made with the installed modules, so they are not replaced.
         if unit.is_some() && mode == ShimCheck::Full && modules.needs_install() {
             let errors = self.refresh(DependencyScope::Modules, LockMode::Keep).await?;
-            modules = check().await?;
+            modules = self.check_modules().await?;
             if modules.needs_install() && !errors.is_empty() {
                 return Ok(NextStep::Stop(errors));
             }
@@ -93,30 +97,65 @@ impl CallInstaller<'_> {
             return Ok(NextStep::Stop(errors));
         }
 
-        self.mark_packages_used();
+        // Keep `cache gc` from deleting the packages of a job that only plans or applies.
+        if let Some(cache) = self.context.existing_cache() {
+            let (selections, _) = DependencySnapshot::read(&self.root);
+            selections.mark_used(&cache, &self.root, lock, &self.context.policy().rules);
+        }
         self.refresh_providers().await
     }
 
-    /// Keeps `cache gc` from deleting the packages of a job that only plans or applies. Blocks the
-    /// thread.
-    fn mark_packages_used(&self) {
-        let Some(cache) = self.context.existing_cache() else { return };
+    /// Compares the installed modules with the module lock, and names the changed files that stay.
+    /// Changes nothing in the root module.
+    ///
+    /// Fails if there is a lock and the module manifest cannot be read, or if a package is needed and
+    /// the settings are invalid.
+    async fn check_modules(&self) -> Result<ModuleDrift, Diagnostic> {
+        let Self { context, root, module_lock, .. } = self;
+        let no_lock = ModuleLock::default();
+        let check = async |resolver: &ModuleResolver, cache: Option<PackageCache>| {
+            let installer = ModuleInstaller::new(
+                resolver,
+                context.settings.jobs,
+                cache.as_ref(),
+                &SilentReporter,
+                &context.temp_dir(),
+                ChangedFiles::Keep,
+            );
+            Box::pin(installer.check(root, module_lock.as_ref().unwrap_or(&no_lock))).await
+        };
 
-        let (selections, _) = DependencySnapshot::read(&self.root);
-        selections.mark_used(
-            &cache,
-            &self.root,
-            self.module_lock.as_ref(),
-            &self.context.policy().rules,
-        );
+        // A job that only applies may have no access to the sources, and rarely needs them.
+        let offline = offline_resolver(context, root.tool);
+        let mut result = match check(&offline, context.existing_cache()).await {
+            // The tool may accept a data directory that we do not read, such as a symlink.
+            Err(_) if module_lock.is_none() => ModuleDrift::default(),
+            result => result?,
+        };
+
+        if self.call.check_mode == ShimCheck::SavedPlan {
+            result.missing.clear();
+            for (key, _) in result.uncompared.drain(..) {
+                context.note(&format!(
+                    "note: the files of module `{key}` are not compared, because its package is not in the cache"
+                ));
+            }
+        } else if !result.uncompared.is_empty() {
+            let clients = context.clients(FetchRules::INSTALL)?;
+            result = check(&clients.modules, context.writable_cache()).await?;
+        }
+
+        for warning in &result.warnings {
+            warning.clone().map_hints(|hint| self.for_unit(hint)).warn();
+        }
+        Ok(result)
     }
 
     /// Installs the providers of a lock file that the shim has copied. Terragrunt does not notice
     /// that copy, and so runs no `init`.
     async fn refresh_providers(&self) -> Result<NextStep, Diagnostic> {
-        if self
-            .unit
-            .is_some_and(|unit| LockFileSync::for_unit(unit, self.dir) != LockFileSync::Never)
+        let is_synced = |unit| LockFileSync::for_unit(unit, self.dir) != LockFileSync::Never;
+        if self.unit.is_some_and(is_synced)
             && self.root.data_dir.join("providers").unchecked().is_dir()
             && self.lacks_providers()
         {

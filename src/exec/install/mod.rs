@@ -1,44 +1,47 @@
 //! Installs the packages that `init` or `get` would download, and decides whether and how the tool
 //! runs afterwards.
 //!
-//! `passes` installs. Then `tool_args` has the arguments for the tool and `shortcuts` what it need
-//! not do again, or `failures` decides whether it may run at all.
+//! `passes` installs. Then `next_step` decides whether the tool runs and with which arguments, and
+//! `shortcuts` what it need not do again.
 //! `before_run` has the checks for commands that install nothing.
 
 mod before_run;
-mod failures;
+mod next_step;
 mod passes;
 mod shortcuts;
-mod tool_args;
 
 use std::ffi::OsString;
 use std::path::Path;
+use std::process::Command;
 use std::sync::OnceLock;
 use std::time::SystemTime;
 
 use provender_configuration::lockfile::{LOCK_FILE_NAME, LockOwner, ModuleLock, ProviderLocks};
-use provender_configuration::{RootModule, ToolChoice, find_backend_host};
+use provender_configuration::{RootModule, ToolChoice, find_backend_host, has_unit_file};
 use provender_foundation::address::{ModuleSource, PackageId, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint, ResultExt as _};
 use provender_foundation::fs::{self, ConfinedPath};
 use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::module::{copy_module, read_module_lock};
 use provender_packages::report::WarningMode;
-use provender_project::{ConfigRequirements, may_start_move, read_locks, root_requirements};
+use provender_project::{
+    ConfigRequirements, SearchMode, check_generating_stacks, may_start_move, read_locks,
+    root_requirements,
+};
+use provender_settings::environment;
 
-use crate::audit::{DependencySnapshot, StateUse};
 use crate::checkpoint::{InstallCheckpoint, LockFileState};
-use crate::denied::LockedProviders;
+use crate::denied::{DependencySnapshot, LockedProviders};
 use crate::guessed_tool::refuse_guessed_tool;
+use crate::lock_sync::{WorkingCopyLockFile, apply_release_policy, sync_lock_file};
 use crate::program::ToolVersion;
 use crate::real_tool::RealTool;
 use crate::served::ServedMirror;
-use crate::source_lock::{WorkingCopyLockFile, apply_release_policy};
 use crate::tool_call::{ToolCall, ToolCommand};
-use crate::unit::LoadedUnit;
-use crate::working_dir::{WorkingDir, plain_root};
+use crate::unit_source::check_unit_source;
+use crate::working_dir::{LoadedUnit, WorkingDir, plain_root};
 use before_run::check_providers;
-use failures::ModuleFallback;
+use next_step::ModuleFallback;
 
 pub use shortcuts::ImpliedMirror;
 
@@ -74,6 +77,17 @@ pub struct ToolRun {
     pub implied_mirror: Option<ImpliedMirror>,
     /// The state to check or restore after the tool has run.
     pub checkpoint: Option<Box<InstallCheckpoint>>,
+}
+
+impl ToolRun {
+    /// The command that starts `program` with `args`, and with the shortcuts of this run.
+    pub fn command(&self, program: &RealTool, args: &[OsString]) -> Command {
+        let mut command = program.command(args, &self.skipped);
+        if let Some(mirror) = &self.implied_mirror {
+            command.env(environment::XDG_DATA_DIRS, &mirror.data_dirs);
+        }
+        command
+    }
 }
 
 /// Whether a shim shows the progress of its installation.
@@ -133,7 +147,7 @@ pub async fn install_for_call(
 
     if let Some(unit) = unit {
         refuse_guessed_tool(context, call, dir, unit)?;
-        if let Err(error) = Box::pin(unit.prepare(context, call, dir)).await {
+        if let Err(error) = Box::pin(prepare_unit(context, call, dir, unit)).await {
             source_lock.as_ref().map(WorkingCopyLockFile::hide).transpose()?;
             return Err(error);
         }
@@ -167,6 +181,31 @@ pub async fn install_for_call(
 
     // A failure of the tool must not restore the unchecked file.
     Ok(installer.with_audit(run))
+}
+
+/// Checks the source of `unit`, and applies its lock files to `dir`. Fails if the tool must not start.
+async fn prepare_unit(
+    context: &RunContext<'_>,
+    call: &ToolCall,
+    dir: &WorkingDir,
+    unit: &LoadedUnit,
+) -> Result<(), Diagnostic> {
+    check_generating_stacks(context, std::slice::from_ref(&unit.root.dir), SearchMode::Lenient)?;
+
+    if let Some(downloaded) = &dir.downloaded {
+        let hint = call.applies_saved_plan().then_some("then make the plan again");
+        let checked = check_unit_source(context, unit, downloaded, dir, call).await;
+        checked.map_err(|error| error.with_hints(hint))?;
+    }
+
+    // A hook may run the tool in another directory of the download.
+    if !has_unit_file(&dir.path) {
+        return Ok(());
+    }
+    if dir.downloaded.is_some() {
+        unit.root.record_working_copy(&dir.path);
+    }
+    sync_lock_file(context, call, dir, unit)
 }
 
 /// Whether a call in `dir` could move lock files to the tool of `context`. Blocks the thread.
@@ -252,9 +291,8 @@ impl<'a> CallInstaller<'a> {
         let source = match parse_source(source, &dir.path, context.tool) {
             Ok(source) => source,
             Err(error) => {
-                return Ok(
-                    self.with_audit(self.leave_to_tool(vec![error], ModuleFallback::Incomplete))
-                );
+                let step = self.leave_to_tool(vec![error], ModuleFallback::Incomplete);
+                return Ok(self.with_audit(step));
             }
         };
         let resolver = context.clients(FetchRules::INSTALL)?.modules;
@@ -280,10 +318,6 @@ impl<'a> CallInstaller<'a> {
         self.locks.get_or_init(|| read_locks(&self.root).ok()).as_ref()
     }
 
-    fn unit_name(&self) -> Option<String> {
-        self.unit.map(|unit| unit.root.dir.display().to_string())
-    }
-
     /// The version of the tool; `None` for a script, which leaves that to the shim that it calls.
     fn version(&self) -> Option<&'a ToolVersion> {
         if self.program.keeps_shims() { None } else { self.program.version(&self.context) }
@@ -291,7 +325,7 @@ impl<'a> CallInstaller<'a> {
 
     /// Makes the commands in `hint` name the unit, since Terragrunt may have started elsewhere.
     fn for_unit(&self, hint: Hint) -> Hint {
-        hint.for_roots(self.unit_name())
+        hint.for_roots(self.unit.map(|unit| unit.root.dir.display().to_string()))
     }
 
     /// Saves the lock file for a later restore. `None` if it cannot be read, in which case the shim
@@ -328,11 +362,7 @@ impl<'a> CallInstaller<'a> {
             installed,
             selections: has_rules.then(|| DependencySnapshot::read(&self.root).0),
             module_lock: self.module_lock.clone(),
-            state_use: if self.call.installs_for_state() {
-                StateUse::Read
-            } else {
-                StateUse::Skipped
-            },
+            reads_state: self.call.installs_for_state(),
             checks_kept_packages: is_init && self.context.policy().rules.can_deny(),
             wrapper_start: is_wrapped.then(SystemTime::now),
         };

@@ -17,7 +17,7 @@ use provender_project::{
     unlocked_modules_note,
 };
 
-use crate::install::failures::ModuleFallback;
+use crate::install::next_step::ModuleFallback;
 use crate::install::{CallInstaller, NextStep, ShimProgress};
 use crate::tool_call::ToolCommand;
 

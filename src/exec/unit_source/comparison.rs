@@ -11,7 +11,7 @@ use provender_foundation::fs::ConfinedPath;
 use provender_packages::module::{GitModule, ModuleChanges, ModuleInstallError};
 use provender_protocols::git::checked_out_commit;
 
-use crate::gate::ShimCheck;
+use crate::tool_call::ShimCheck;
 use crate::unit_source::decision::{ChangedFileAction, FileChange, FileDifference, FileKind};
 use crate::unit_source::expected::ExpectedSource;
 use crate::unit_source::files::UnitDownloadDiffer;

@@ -4,7 +4,7 @@ use provender_configuration::lockfile::{LockedModule, ModuleLock};
 use provender_configuration::{
     DownloadedSource, RootModule, ToolChoice, UnitDownload, UnresolvedCall,
 };
-use provender_foundation::address::{CallKey, ModuleSource, SourceAuthor};
+use provender_foundation::address::{CallKey, ModuleSource};
 use provender_foundation::archive::FileList;
 use provender_foundation::diagnostic::{
     Diagnostic, ErrorKind, Location, UserDisplay, hint, with_causes,
@@ -19,8 +19,9 @@ use provender_project::{ConfiguredRoot, UnpinnedSource};
 use provender_settings::environment;
 
 use super::origin::DownloadClock;
-use crate::gate::{ShimCheck, offline_resolver};
+use crate::denied::offline_resolver;
 use crate::served::ServedMirror;
+use crate::tool_call::ShimCheck;
 
 /// Fetches from where Terragrunt does by itself. It knows no mirror, only the user's settings for git.
 const FROM_ORIGIN: FetchRules<'static> =
@@ -238,13 +239,12 @@ pub(super) fn locked_call(
 ) -> Result<UnresolvedCall, Diagnostic> {
     let version = locked.version.as_ref().map(ToString::to_string);
 
+    let source = ModuleSource::parse(locked.source.as_str(), unit.tool)?;
+    let constraints = version.as_deref().map(str::parse).transpose()?;
+
     Ok(UnresolvedCall {
         key: CallKey::unit_source(),
-        source: ModuleSource::parse(locked.source.as_str(), unit.tool)?,
-        alias: None,
-        constraints: version.as_deref().map(str::parse).transpose()?,
         location: Location::new(&unit.lock_files.modules.current, 1),
-        origin: SourceAuthor::FirstParty,
-        is_checkout_relative: false,
+        ..UnresolvedCall::from_command_line(0, source, constraints)
     })
 }

@@ -28,10 +28,8 @@ use provender_packages::context::RunContext;
 use provender_packages::module::{find_binding_entry, read_module_lock};
 
 use crate::denied::admit_unit_source;
-use crate::gate::ShimCheck;
-use crate::tool_call::{ToolCall, ToolCommand};
-use crate::unit::LoadedUnit;
-use crate::working_dir::WorkingDir;
+use crate::tool_call::{ShimCheck, ToolCall, ToolCommand};
+use crate::working_dir::{LoadedUnit, WorkingDir};
 use comparison::UnitSourceVerifier;
 use expected::{ExpectedSource, Pin, locked_call};
 use files::UnitDownloadDiffer;
@@ -119,15 +117,8 @@ pub async fn verify_unit_source(
     };
 
     let context = &context.for_root(&unit.dir, context.tool_choice())?;
-    let expected = ExpectedSource {
-        context,
-        unit,
-        downloaded,
-        download,
-        call: &call,
-        pin,
-        mode: ShimCheck::Full,
-    };
+    let mode = ShimCheck::Full;
+    let expected = ExpectedSource { context, unit, downloaded, download, call: &call, pin, mode };
     let files = UnitDownloadDiffer::new(&expected, None, Some(SystemTime::now()));
     Box::pin(UnitSourceVerifier::new(&expected, files).verify()).await
 }
@@ -166,10 +157,9 @@ fn warn_if_unlocked(
     };
 
     if has_entry {
+        let lock = hint!("run ", Suggestion::lock());
         warning!("the unit's source runs unlocked, because its lock entry does not match it")
-            .hint(
-                hint!("run ", Suggestion::lock()).for_roots([unit.root.dir.display().to_string()]),
-            )
+            .hint(lock.for_roots([unit.root.dir.display().to_string()]))
             .warn();
     } else if call.needs_lock_entry() && command != ToolCommand::Run {
         // Terragrunt runs `init` before the other commands, so once is enough.

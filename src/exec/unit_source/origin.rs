@@ -174,9 +174,8 @@ pub(super) struct VerificationRecord {
 impl VerificationRecord {
     /// Blocks the thread.
     pub(super) fn read(downloaded: &DownloadedSource) -> Option<Self> {
-        let bytes =
-            fs::read_capped(downloaded.record_path(RECORD_NAME).checked().ok()?, MAX_RECORD_BYTES)
-                .ok()?;
+        let path = downloaded.record_path(RECORD_NAME);
+        let bytes = fs::read_capped(path.checked().ok()?, MAX_RECORD_BYTES).ok()?;
         serde_json::from_slice(&bytes).ok()
     }
 
@@ -184,9 +183,8 @@ impl VerificationRecord {
     pub(super) fn write(&self, downloaded: &DownloadedSource) {
         let Ok(text) = serde_json::to_vec(self) else { return };
 
-        if let Err(error) =
-            fs::write_atomically(&downloaded.record_path(RECORD_NAME), &text, Durability::Unsynced)
-        {
+        let path = downloaded.record_path(RECORD_NAME);
+        if let Err(error) = fs::write_atomically(&path, &text, Durability::Unsynced) {
             tracing::info!("{error}: {}", error.source);
         }
     }
