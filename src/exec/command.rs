@@ -21,7 +21,7 @@ use provender_settings::{Environment, environment};
 
 use crate::files::{NamedProgram, ShimLocation, ToolSearchPath, write_shims};
 use crate::guessed_tool::needs_tool_variable;
-use crate::invocation::{Invocation, as_text};
+use crate::invocation::{ExecRequest, Invocation, as_text};
 use crate::program::{ToolProgram, file_name, is_terragrunt};
 use crate::redirect::ToolRedirector;
 use crate::served::ServedMirror;

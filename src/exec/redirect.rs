@@ -8,7 +8,7 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::process::user_command;
 use provender_settings::{Environment, environment};
 
-use crate::files::{ShimLocation, is_program};
+use crate::files::{NamedProgram, ShimLocation, is_program};
 use crate::program::{ToolProgram, ToolVersion, file_name, version_output};
 use crate::terragrunt::{TOOL_OPTIONS, option_name};
 

@@ -41,13 +41,6 @@ pub struct HostReport {
     pub discovered: ExplainedHost,
 }
 
-/// A host that an installation method contacts.
-struct QueriedHost {
-    host: Hostname,
-    /// Whether the host is found by service discovery. Network mirrors have a URL instead.
-    uses_discovery: bool,
-}
-
 /// Finds where a provider would be downloaded from, and how each host is reached.
 ///
 /// Fails if the settings are invalid. A provider that is not found is part of the report.
@@ -70,10 +63,8 @@ pub async fn explain_provider(
 
     let mut hosts = Vec::new();
     for (link, method) in chain.sources().iter().zip(&explanation.methods) {
-        if method.is_applicable
-            && let Some(queried) = queried_host(link, explanation.addr.hostname())
-        {
-            hosts.push(host_report(&sources, queried).await);
+        if method.is_applicable {
+            hosts.extend(host_report(&sources, link, explanation.addr.hostname()).await);
         }
     }
 
@@ -88,10 +79,8 @@ async fn root_version(context: &RunContext<'_>, request: &ProviderRequest) -> Op
 
     // The command also works where there is no root module, or a broken one.
     let log = |error: &Diagnostic| tracing::info!("explaining without a root module: {error}");
-    let found = SelectedRoots::find(context, SearchMode::Lenient, FetchRules::RESOLVE)
-        .await
-        .inspect_err(log)
-        .ok()?;
+    let found = SelectedRoots::find(context, SearchMode::Lenient, FetchRules::RESOLVE).await;
+    let found = found.inspect_err(log).ok()?;
     let roots = found.with_sources(context, UnlockedUnits::Skipped).await;
 
     let resolved =
@@ -99,37 +88,35 @@ async fn root_version(context: &RunContext<'_>, request: &ProviderRequest) -> Op
     resolved.inspect_err(log).ok()?.provider_version(&request.addr).cloned()
 }
 
-/// The host that an installation method contacts, if any.
-fn queried_host(link: &ChainedSource, provider_host: &Hostname) -> Option<QueriedHost> {
-    let registry = || Some(QueriedHost { host: provider_host.clone(), uses_discovery: true });
-    match &link.filter {
-        SourceFilter::All | SourceFilter::PluginDir => None,
-        SourceFilter::NotInLocalMirrors(_) => registry(),
+/// The report on the host that an installation method contacts, if any.
+async fn host_report(
+    sources: &PackageSources,
+    link: &ChainedSource,
+    registry: &Hostname,
+) -> Option<HostReport> {
+    let mirror = match &link.filter {
+        SourceFilter::All | SourceFilter::PluginDir => return None,
+        SourceFilter::NotInLocalMirrors(_) => None,
         SourceFilter::Patterns(method) => match &method.kind {
-            InstallationMethodKind::Direct => registry(),
-            InstallationMethodKind::NetworkMirror { url, .. } => {
-                Some(QueriedHost { host: mirror_host(url)?, uses_discovery: false })
-            }
+            InstallationMethodKind::Direct => None,
+            InstallationMethodKind::NetworkMirror { url, .. } => Some(mirror_host(url)?),
             InstallationMethodKind::FilesystemMirror { .. }
-            | InstallationMethodKind::OciMirror { .. } => None,
+            | InstallationMethodKind::OciMirror { .. } => return None,
         },
-    }
-}
+    };
 
-async fn host_report(sources: &PackageSources, queried: QueriedHost) -> HostReport {
-    let discovered = if queried.uses_discovery && !sources.is_offline {
-        explain_host(&sources.discovery, &queried.host).await
+    // A network mirror has a URL instead of service discovery.
+    let block = sources.config.hosts.get(registry).filter(|_| mirror.is_none());
+    let discovered = if mirror.is_none() && !sources.is_offline {
+        explain_host(&sources.discovery, registry).await
     } else {
         ExplainedHost::default()
     };
-    let block = if queried.uses_discovery { sources.config.hosts.get(&queried.host) } else { None };
 
-    HostReport {
-        credentials: describe_credentials(&sources.credentials, &queried.host).await,
-        host_block: block.map(|host| host.location.to_string()),
-        host: queried.host,
-        discovered,
-    }
+    let host = mirror.unwrap_or_else(|| registry.clone());
+    let credentials = describe_credentials(&sources.credentials, &host).await;
+    let host_block = block.map(|block| block.location.to_string());
+    Some(HostReport { host, credentials, host_block, discovered })
 }
 
 /// The credentials source that would be used for a host, never the token.

@@ -11,8 +11,7 @@ use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::report::pluralize;
 
 use crate::resolve::{LockDiff, ModuleReadMode, ResolvedRoot, UnusedEntries, resolve_for_display};
-use crate::roots::UnlockedUnits;
-use crate::roots::{ConfiguredRoot, SearchMode, SelectedRoots};
+use crate::roots::{ConfiguredRoot, SearchMode, SelectedRoots, UnlockedUnits};
 
 /// The packages of one root module.
 #[derive(Debug)]

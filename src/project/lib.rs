@@ -6,7 +6,7 @@
 //! lock files move to the other tool. `changes` describes changed versions for reviewers. `roots`
 //! has their other shared parts.
 //!
-//! Start reading at `lock/run.rs`, which shows the steps of a whole command. Then read
+//! Start reading at `lock`, whose `run` shows the steps of a whole command. Then read
 //! `ConfiguredRoot` in `roots`, and `Resolver` and `ResolvedRoot` in `resolve`.
 
 mod changes;
@@ -45,24 +45,24 @@ pub use lock::{
 };
 pub use resolve::{
     CachedPackageLoader, CallPackage, LoadedLocks, LoadedPackage, ModuleReadMode,
-    ModuleReadOptions, ModuleSelector, NamedRoot, PackageLoader, RequiredPackages,
-    RequiredProviderVersions, ResolveOptions, ResolvedCall, ResolvedRoot, Resolver, UnusedEntries,
-    VersionOverrides, conflict_reason, constraint_lines, constraint_place, downgrade_error,
-    find_required_packages, lock_again, names_release, resolve_for_display, source_version_error,
-    unknown_constraints_hint, warn_about_unchecked_upgrade,
+    ModuleReadOptions, ModuleSelector, PackageLoader, RequiredPackages, RequiredProviderVersions,
+    ResolveOptions, ResolvedCall, ResolvedRoot, Resolver, UnusedEntries, VersionOverrides,
+    conflict_reason, constraint_lines, constraint_place, downgrade_error, find_required_packages,
+    lock_again, names_release, resolve_for_display, source_version_error, unknown_constraints_hint,
+    warn_about_unchecked_upgrade,
 };
-pub(crate) use roots::discover_root_modules;
 pub use roots::{
     ConfigRequirements, ConfiguredRoot, CopyRecord, DependencyScope, FoundRoots, HashCommand,
-    LockingCommand, LockingSettings, RunSummary, SearchMode, SelectedRoots, SourceId, SymlinkMode,
-    UnlockedUnits, UnpinnedSource, UnresolvedConfig, add_root_dirs, check_generating_stacks,
-    copy_lock_file, directory_hint, exclusion_hint, find_all_ignored_files, find_readable_roots,
-    has_entry, installed_requirements, locate_lock_files, new_search, read_lock_file, read_locks,
-    read_locks_leniently, record_unit_copy, reject_directories, report_written_locks,
-    root_requirements, search_below, uncomputed_source_hint, update_copies, update_lock_file,
+    LockingCommand, LockingSettings, NamedRoot, RunSummary, SearchMode, SelectedRoots, SourceId,
+    SymlinkMode, UnlockedUnits, UnpinnedSource, UnresolvedConfig, add_root_dirs,
+    check_generating_stacks, copy_lock_file, directory_hint, exclusion_hint,
+    find_all_ignored_files, find_readable_roots, has_entry, installed_requirements,
+    locate_lock_files, new_search, read_lock_file, read_locks, read_locks_leniently,
+    record_unit_copy, reject_directories, report_moves, report_written_locks, root_requirements,
+    search_below, uncomputed_source_hint, update_copies, update_lock_file,
     warn_about_unknown_parts,
 };
-pub use tool_change::{LockedVersion, may_start_move, refuse_detected_tool, report_moves};
+pub use tool_change::{LockedVersion, may_start_move, refuse_detected_tool};
 pub use verify::{
     LockFileLocation, LockFileSet, PackageLocks, ParsedLockFile, VerifyResults, VerifyTarget,
     comparable_hashes, finding_kind, format_hashes, hashing_jobs, named_lock_files, verify,

@@ -19,7 +19,8 @@ use provender_packages::provider::{AcceptedLayouts, FilesystemMirrorSource, Prov
 use provender_packages::report::compared_revisions;
 
 use crate::roots::{
-    SearchMode, add_root_dirs, list_directories, locate_lock_files, read_locks, select_root_modules,
+    NamedRoot, SearchMode, add_root_dirs, list_directories, name_roots, read_locks,
+    select_root_modules,
 };
 
 /// What the root modules of a run have locked and installed.
@@ -85,12 +86,11 @@ pub async fn list(context: &RunContext<'_>) -> Result<ListReport, Diagnostic> {
         let found = list_directories(context).await?;
         (add_root_dirs(context, found.roots, &context.settings.roots).await?, found.directories)
     } else {
-        (select_root_modules(context, SearchMode::Lenient).await?, Vec::new())
+        (select_root_modules(context, SearchMode::Lenient).await?.0, Vec::new())
     };
 
-    let mut modules: Vec<_> =
-        roots.iter().map(|root| context.root_module(root.dir.clone(), root.tool.clone())).collect();
-    locate_lock_files(context, &mut modules).await;
+    let roots = name_roots(context, &roots).await;
+    let modules: Vec<_> = roots.iter().map(|root| root.module.clone()).collect();
 
     let listings = read_ahead(modules, |root: RootModule| share_large_stack(|| list_root(&root)));
     let listings: Vec<_> = listings.collect().await;
@@ -98,8 +98,7 @@ pub async fn list(context: &RunContext<'_>) -> Result<ListReport, Diagnostic> {
     let root_count = roots.len();
     let mut listed = Vec::new();
     let mut failures = Vec::new();
-    for (root, listing) in roots.into_iter().zip(listings) {
-        let name = context.settings.has_many_roots().then_some(root.name);
+    for (NamedRoot { name, .. }, listing) in roots.into_iter().zip(listings) {
         let in_root = |package: ListedPackage| ListedPackage { root: name.clone(), ..package };
 
         match listing {

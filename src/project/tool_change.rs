@@ -25,12 +25,12 @@ use provender_foundation::address::{ProviderAddr, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay, shell};
 use provender_foundation::fs::normalize_path;
 use provender_packages::module::read_module_lock;
-use provender_packages::report::{WarningMode, WriteMode, format_names, pluralize};
+use provender_packages::report::{WarningMode, format_names};
 
 use crate::resolve::LoadedLocks;
 use crate::roots::{
-    ConfigRequirements, LockingState, UnresolvedConfig, environment_hint, installed_requirements,
-    main_cause, read_locks_leniently,
+    ConfigRequirements, UnresolvedConfig, environment_hint, installed_requirements, main_cause,
+    read_locks_leniently,
 };
 
 /// A version in the lock files, and whose it is.
@@ -61,21 +61,14 @@ impl<V> LockedVersion<V> {
 /// What the tool of a root module means for the other tool's entries in its lock files.
 #[derive(Debug, Default)]
 pub struct ToolChange {
-    state: ToolChangeState,
+    /// Whether a command that writes the lock files would move them to the root module's tool.
+    pub is_move: bool,
+    /// Why they cannot move: we or the new tool cannot read a part that may need any of their entries.
+    pub(crate) blocker: Option<Diagnostic>,
     /// The other tool's entries that a move removes from the dependency lock file.
     replaced: BTreeSet<ProviderAddr>,
     /// The other tool's entries that stay beside their counterparts, because the tool is a guess.
     kept: BTreeSet<ProviderAddr>,
-}
-
-#[derive(Debug, Default)]
-enum ToolChangeState {
-    /// The lock files keep their tool.
-    #[default]
-    None,
-    /// The lock files would move, but we or the new tool cannot read a part of the root module.
-    Blocked(Diagnostic),
-    Move,
 }
 
 impl ToolChange {
@@ -110,25 +103,10 @@ impl ToolChange {
         let replaced = others.keys().filter(is_replaced).cloned().collect();
 
         let has_entries = replaces_entries || !others.is_empty();
-        let state = if let Some(error) = tofu_only_file_error(root, required) {
-            ToolChangeState::Blocked(error)
-        } else if has_entries && !required.unresolved.is_empty() {
-            ToolChangeState::Blocked(unread_error(root.tool, &required.unresolved))
-        } else {
-            ToolChangeState::Move
-        };
-        Ok(Self { state, replaced, ..Self::default() })
-    }
-
-    /// Whether a command that writes the lock files would move them to the root module's tool.
-    pub fn is_move(&self) -> bool {
-        matches!(self.state, ToolChangeState::Move | ToolChangeState::Blocked(_))
-    }
-
-    /// Why the lock files cannot move: a part that was not read may need any of their entries.
-    pub(crate) fn blocker(&self) -> Option<&Diagnostic> {
-        let ToolChangeState::Blocked(error) = &self.state else { return None };
-        Some(error)
+        let is_unread = has_entries && !required.unresolved.is_empty();
+        let unread = || is_unread.then(|| unread_error(root.tool, &required.unresolved));
+        let blocker = tofu_only_file_error(root, required).or_else(unread);
+        Ok(Self { is_move: true, blocker, replaced, ..Self::default() })
     }
 
     /// Whether a move removes the entry `addr`, as soon as it locks any required counterpart.
@@ -261,36 +239,6 @@ pub(crate) fn with_previous_versions(
         }
     }
     usable
-}
-
-/// Prints one line for each cause that has moved the lock files of `states`, or would move them.
-pub fn report_moves<'s, 'r: 's>(states: impl IntoIterator<Item = &'s LockingState<'r>>) {
-    let mut groups = BTreeMap::<_, Vec<_>>::new();
-    for state in states {
-        // A unit that only starts from the file of its source has had no tool before.
-        let root = &state.root.module;
-        let choice = root.tool_choice();
-        let is_from_remote_source = root.lock_files.providers.owner == LockOwner::RemoteSource;
-        if state.resolved.tool_change().is_move() && choice.is_named() && !is_from_remote_source {
-            groups.entry((choice.tool, choice.cause)).or_default().push(state);
-        }
-    }
-
-    for ((tool, cause), states) in groups {
-        let options = states[0].options;
-        let verb = match options.write_mode {
-            WriteMode::Write => "moving",
-            WriteMode::DryRun => "would move",
-        };
-        let subject = match &states[0].root.name {
-            Some(_) => pluralize(states.len(), "root module"),
-            None => "the lock files".to_owned(),
-        };
-
-        let old = tool.other();
-        let line = format!("{verb} {subject} from `{old}` to `{tool}` because of {cause}");
-        options.reporter.on_tool_change(&line);
-    }
 }
 
 /// The entries of `locks` in the other tool's registry, each with its counterpart for `tool`.

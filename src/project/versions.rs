@@ -33,6 +33,12 @@ pub struct VersionRow {
     pub platforms: Vec<String>,
 }
 
+impl VersionRow {
+    fn new(version: &impl ToString, released: Option<Timestamp>) -> Self {
+        Self { version: version.to_string(), released, ..Self::default() }
+    }
+}
+
 /// Lists the versions of the provider, registry module or repository `address`, which may end
 /// with `@CONSTRAINT`.
 ///
@@ -43,60 +49,35 @@ pub async fn available_versions(
     address: &str,
 ) -> Result<VersionsReport, Diagnostic> {
     if RepositoryRequest::looks_like(address) {
-        repository_versions(context, address).await
-    } else if ModuleRequest::looks_like_module(address) {
-        module_versions(context, address).await
-    } else {
-        provider_versions(context, address).await
-    }
-}
+        let request = RepositoryRequest::parse(address, context.tool)?;
+        let clients = context.clients(FetchRules::RESOLVE)?;
+        let tags = list_tags(&clients.modules, &request).await?;
 
-async fn provider_versions(
-    context: &RunContext<'_>,
-    address: &str,
-) -> Result<VersionsReport, Diagnostic> {
+        let versions = tags.iter().map(|(tag, released)| VersionRow::new(tag, *released)).collect();
+        let address = ModuleSource::Remote(request.module).id().to_string();
+        return Ok(VersionsReport::Repository { address, versions });
+    }
+
+    if ModuleRequest::looks_like_module(address) {
+        let request = context.parse_module(address)?;
+        let clients = context.clients(FetchRules::RESOLVE)?;
+        let listing = list_module_versions(&clients.modules, &request, context.tool).await?;
+
+        let rows = listing.versions.iter().map(|version| {
+            VersionRow::new(version, listing.dates.get(&version.normalized()).copied())
+        });
+        let address = listing.addr.to_string();
+        return Ok(VersionsReport::Module { address, versions: rows.collect() });
+    }
+
     let request = context.parse_provider(address)?;
     let clients = context.clients(FetchRules::RESOLVE)?;
     let listing = list_versions(&*clients.source, &request).await?;
 
     let rows = listing.versions.into_iter().map(|available| VersionRow {
-        version: available.version.to_string(),
-        released: available.discovered,
         platforms: available.platforms.iter().map(ToString::to_string).collect(),
         protocols: available.protocols,
+        ..VersionRow::new(&available.version, available.discovered)
     });
     Ok(VersionsReport::Provider { address: listing.addr.to_string(), versions: rows.collect() })
-}
-
-async fn module_versions(
-    context: &RunContext<'_>,
-    address: &str,
-) -> Result<VersionsReport, Diagnostic> {
-    let request = context.parse_module(address)?;
-    let clients = context.clients(FetchRules::RESOLVE)?;
-    let listing = list_module_versions(&clients.modules, &request, context.tool).await?;
-
-    let rows = listing.versions.iter().map(|version| VersionRow {
-        version: version.to_string(),
-        released: listing.dates.get(&version.normalized()).copied(),
-        ..VersionRow::default()
-    });
-    Ok(VersionsReport::Module { address: listing.addr.to_string(), versions: rows.collect() })
-}
-
-async fn repository_versions(
-    context: &RunContext<'_>,
-    address: &str,
-) -> Result<VersionsReport, Diagnostic> {
-    let request = RepositoryRequest::parse(address, context.tool)?;
-    let clients = context.clients(FetchRules::RESOLVE)?;
-    let tags = list_tags(&clients.modules, &request).await?;
-
-    let rows = tags.into_iter().map(|(tag, released)| VersionRow {
-        version: tag.to_string(),
-        released,
-        ..VersionRow::default()
-    });
-    let address = ModuleSource::Remote(request.module).id().to_string();
-    Ok(VersionsReport::Repository { address, versions: rows.collect() })
 }

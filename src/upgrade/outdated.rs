@@ -12,7 +12,6 @@ use provender_project::{
     ModuleReadMode, SearchMode, SelectedRoots, UnlockedUnits, reject_directories,
 };
 
-use crate::candidates::find_other_roots;
 use crate::candidates::{
     UpgradeCandidates, UpgradeGoal, UpgradeGoals, UpgradePlan, UpgradePlanner, UpgradeRequest,
     warn_about_unknown_constraints,
@@ -55,14 +54,12 @@ pub async fn outdated(
     reject_directories(context, options.addresses)?;
     context.note_configured_mirror();
 
-    let found =
-        SelectedRoots::find(context, SearchMode::strict_if(options.is_check), FetchRules::RESOLVE)
-            .await?;
+    let mode = SearchMode::strict_if(options.is_check);
+    let found = SelectedRoots::find(context, mode, FetchRules::RESOLVE).await?;
     let roots = found.with_sources(context, UnlockedUnits::Skipped).await;
     let named = options.addresses.iter().map(|address| (address.clone(), UpgradeGoal::Compatible));
     let goals = UpgradeGoals::new(named.collect());
-    let others = || find_other_roots(context, &roots);
-    let request = UpgradeRequest::preview(context, &roots, goals, &others);
+    let request = UpgradeRequest::preview(context, &roots, goals);
 
     let reporter = context.reporter();
     let cache = context.writable_cache();
@@ -83,7 +80,7 @@ pub async fn outdated(
 impl OutdatedReport {
     fn new(plans: &[UpgradePlan<'_>], options: &OutdatedOptions<'_>) -> Self {
         let mut rows: Vec<_> = plans.iter().flat_map(UpgradePlan::candidates).collect();
-        rows.sort_by_cached_key(|row| (row.package.address(), row.root.clone(), row.id.clone()));
+        rows.sort_by_cached_key(|row| (row.address.clone(), row.root.clone(), row.id.clone()));
 
         let mut failures: Vec<_> = plans.iter().flat_map(UpgradePlan::errors).collect();
         if options.is_check {
@@ -92,7 +89,7 @@ impl OutdatedReport {
 
         Self {
             rows,
-            unknown_sources: plans.iter().map(UpgradePlan::unknown_sources).sum(),
+            unknown_sources: plans.iter().map(|plan| plan.before.unknown_sources).sum(),
             shows_all: options.shows_all || !options.addresses.is_empty(),
             failures,
         }

@@ -244,7 +244,7 @@ fn repository_url(package: &DependencyAddr) -> Option<String> {
 
 /// The page of a release in a public registry or repository.
 fn release_url(package: &DependencyAddr, release: &Release) -> Option<String> {
-    let version = Some(release.name()).filter(|name| is_plain_path(name))?;
+    let version = Some(release.name.as_str()).filter(|name| is_plain_path(name))?;
     let (host, kind): (&Hostname, _) = match package {
         DependencyAddr::Provider(addr) => (addr.hostname(), "provider"),
         DependencyAddr::Module(addr) => (addr.hostname(), "module"),
@@ -267,7 +267,7 @@ fn compare_url(change: &VersionChange) -> Option<String> {
     let mut refs = match &change.content {
         Some(ContentChange::Replaced { field: "commit", old, new }) => [old.as_str(), new.as_str()],
         Some(_) => return None,
-        None => [change.old.as_ref()?.name(), change.new.as_ref()?.name()],
+        None => [change.old.as_ref()?.name.as_str(), change.new.as_ref()?.name.as_str()],
     };
     // These pages show what the second ref adds to the first, which is nothing for an older one.
     if change.kind() == ChangeKind::Downgrade {

@@ -142,16 +142,11 @@ impl DeletedLocks {
     pub(crate) fn replaced_providers(&self, new: &ProviderLocks) -> Vec<VersionChange> {
         let replaced = new.providers.iter().filter_map(|(addr, lock)| {
             let twins = self.providers.get(addr)?.iter().filter(|old| old.version == lock.version);
-            let content = common_change(twins.map(|old| compare_hashes(old, lock)))?;
+            let content = Some(common_change(twins.map(|old| compare_hashes(old, lock)))?);
 
             let release = Some(Release::from_provider(&lock.version));
             let package = DependencyAddr::Provider(addr.clone());
-            Some(VersionChange {
-                package,
-                old: release.clone(),
-                new: release,
-                content: Some(content),
-            })
+            Some(VersionChange { package, old: release.clone(), new: release, content })
         });
         replaced.collect()
     }
@@ -165,10 +160,8 @@ impl DeletedLocks {
 
             let changes = twins.iter().map(|old| compare_content(old, entry.locked));
             let content = Some(common_change(changes)?);
-            Some(VersionChange {
-                content,
-                ..entry.change_from(twins.first().map(Entry::new).as_ref())
-            })
+            let old = twins.first().map(Entry::new);
+            Some(VersionChange { content, ..entry.change_from(old.as_ref()) })
         });
         replaced.collect()
     }

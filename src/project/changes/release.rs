@@ -159,11 +159,6 @@ impl Release {
         Some(address::Release::Git(GitRelease { subdir: Some(source.subdir), ..git }))
     }
 
-    /// The normal form of a version, a whole `ref`, or a full commit id.
-    pub fn name(&self) -> &str {
-        &self.name
-    }
-
     /// Whether [`Self::version`] comes from the name, which a branch or a commit does not have.
     pub fn has_version(&self) -> bool {
         match self.kind {

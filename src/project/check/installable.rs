@@ -36,38 +36,31 @@ impl<'r> PendingPackages<'r> {
         roots: &'r [ConfiguredRoot<'r>],
         resolved: &[Result<ResolvedRoot, Diagnostic>],
     ) -> Self {
-        let mut pending = Self { roots, packages: BTreeMap::new(), failures: Vec::new() };
-        for (index, result) in resolved.iter().enumerate() {
-            if let Ok(resolved) = result {
-                pending.add_root(index, resolved);
+        let mut packages = BTreeMap::<_, RootsByHashes>::new();
+        let mut failures = Vec::new();
+
+        for (index, (root, result)) in roots.iter().zip(resolved).enumerate() {
+            let Ok(resolved) = result else { continue };
+            root.register(resolved.required(), &resolved.locks().usable);
+
+            let state_error = resolved.required().state_error.clone();
+            let errors =
+                state_error.into_iter().chain(check_data_dir(&root.module, resolved).err());
+            failures.extend(errors.map(|error| (index, error)));
+
+            for (addr, lock) in &resolved.locks().on_disk.providers {
+                let version = lock.version.clone();
+                if resolved.provider_version(addr) == Some(&version)
+                    && !root.dev_overrides.contains_key(addr)
+                {
+                    let id =
+                        PackageId { addr: addr.clone(), version, platform: Platform::current() };
+                    let users = packages.entry((root.source_id, id)).or_default();
+                    users.entry(lock.hashes.clone()).or_default().push(index);
+                }
             }
         }
-        pending
-    }
-
-    fn add_root(&mut self, index: usize, resolved: &ResolvedRoot) {
-        let root = &self.roots[index];
-        root.register(resolved.required(), &resolved.locks().usable);
-
-        let state_error = resolved.required().state_error.clone();
-        let errors = state_error.into_iter().chain(check_data_dir(&root.module, resolved).err());
-        self.failures.extend(errors.map(|error| (index, error)));
-
-        for (addr, lock) in &resolved.locks().on_disk.providers {
-            if resolved.provider_version(addr) != Some(&lock.version)
-                || root.dev_overrides.contains_key(addr)
-            {
-                continue;
-            }
-
-            let id = PackageId {
-                addr: addr.clone(),
-                version: lock.version.clone(),
-                platform: Platform::current(),
-            };
-            let users = self.packages.entry((root.source_id, id)).or_default();
-            users.entry(lock.hashes.clone()).or_default().push(index);
-        }
+        Self { roots, packages, failures }
     }
 
     /// Gets the packages, and adds the failures to `summary`, which has the results of

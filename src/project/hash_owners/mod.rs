@@ -44,12 +44,13 @@ pub struct HashOwners {
     has_platforms: bool,
     /// Whether the source has the publisher's `SHA256SUMS`. Only that file shows which packages
     /// exist beyond the ones that the source offers.
-    has_checksums: bool,
+    pub(crate) has_checksums: bool,
     /// Whether the packages that the caller has added come with the publisher's `SHA256SUMS`.
     has_stored_checksums: bool,
     /// The platforms that may have their own `SHA256SUMS`, including those that a mirror lacks.
     separate_platforms: BTreeSet<Platform>,
-    failures: Vec<Diagnostic>,
+    /// Why packages could not be examined, apart from those that the source does not offer.
+    pub(crate) failures: Vec<Diagnostic>,
 }
 
 /// The package for one platform, to which locked hashes may belong.
@@ -193,11 +194,6 @@ impl HashOwners {
         })
     }
 
-    /// Whether the source has the publisher's `SHA256SUMS`.
-    pub(crate) fn has_published_checksums(&self) -> bool {
-        self.has_checksums
-    }
-
     /// Whether the `locked` hashes cover every platform. If each platform has its own `SHA256SUMS`,
     /// several `zh:` hashes of the release cover only their own.
     fn covers_all_platforms(&self, locked: &[PackageHash]) -> bool {
@@ -220,11 +216,6 @@ impl HashOwners {
         let names = missing.iter().take(MAX_NAMES).map(|platform| format!("`{platform}`"));
         let more = if missing.len() > MAX_NAMES { " and other platforms" } else { "" };
         format!("the source lacks {}{more}", names.collect::<Vec<_>>().join(", "))
-    }
-
-    /// Why packages could not be examined, apart from those that the source does not offer.
-    pub(crate) fn failures(&self) -> &[Diagnostic] {
-        &self.failures
     }
 
     /// The first failure that is not just a missing file.

@@ -22,7 +22,6 @@ use provender_packages::report::{Action, PackageOutcome, Summary, package_span};
 use provender_protocols::http::SpecifiedBy;
 
 use crate::install::installer::ProviderInstaller;
-use crate::roots::HashedPackage;
 
 /// Installs the providers, or the one module, of `addresses` into `dir`. Without `platforms`,
 /// providers are installed for the current one.
@@ -160,7 +159,12 @@ async fn install_providers(
             installer.install(&admitted, &id, Some(meta), LockedHashes::Unlocked, &slot).await
         };
         match installed.await {
-            Ok(package) => finished(installed_outcome(id, package)),
+            Ok(package) => finished(PackageOutcome::new(
+                id,
+                Action::Installed,
+                Some(package.verdict),
+                package.size,
+            )),
             Err(failure) => failed(id, failure),
         }
     };
@@ -209,10 +213,6 @@ async fn is_verified(
     let locked_hashes = LockedHashes::Locked(std::slice::from_ref(&h1));
     let cached = installer.cached_fetcher.lookup(id, locked_hashes, NeededContent::Hashes).await?;
     Ok(cached.is_some())
-}
-
-fn installed_outcome(id: PackageId, package: HashedPackage) -> PackageOutcome {
-    PackageOutcome::new(id, Action::Installed, Some(package.verdict), package.size)
 }
 
 #[cfg(test)]

@@ -1,23 +1,26 @@
 //! Installs one package: fetches and unpacks it, checks it against the lock file, and moves it into
 //! a providers directory.
+//!
+//! With the tools' plugin cache, it links to entries that the tools would use, and adds packages that
+//! it had to download. If that cache cannot be written, packages are installed as if there were none.
 
 use std::path::PathBuf;
 use std::sync::Arc;
 
 use provender_foundation::address::PackageId;
-use provender_foundation::hash::PackageHash;
-use provender_foundation::task::{run_blocking, run_cpu_bound};
+use provender_foundation::hash::{HashScheme, PackageHash};
+use provender_foundation::task::{poll_until_ready, run_blocking, run_cpu_bound};
 use provender_packages::cache::{CacheError, NeededContent};
 use provender_packages::gate::Admitted;
 use provender_packages::provider::verify::UnpackedPackage;
 use provender_packages::provider::{
     CachedProviderFetcher, FetchedProviderPackage, LockedHashes, PackageError, PackageLocation,
-    PackageMeta, PluginCache, ProvidersDir, StagedPackage, Supplier, UnpackMode, WorkerSlot,
-    tolerate_cache_error,
+    PackageMeta, PluginCache, PluginCacheLock, ProviderDownloader, ProvidersDir, StagedPackage,
+    Supplier, UnpackMode, WorkerSlot, tolerate_cache_error, warn_cache_unusable,
 };
-use provender_packages::report::PackageStage;
+use provender_packages::report::{PackageStage, WriteMode};
+use provender_protocols::signature::Verdict;
 
-use crate::install::plugin_cache;
 use crate::roots::HashedPackage;
 
 /// Installs packages into one directory.
@@ -84,7 +87,7 @@ impl ProviderInstaller<'_> {
 
         let linked = match self.plugin_cache_for(supplier) {
             Some(cache) => {
-                plugin_cache::install(cache, self.providers_dir, &fetched, downloader, check)
+                install_through_cache(cache, self.providers_dir, &fetched, downloader, check)
                     .await?
             }
             None => None,
@@ -162,4 +165,111 @@ fn stage(
         }
         Err(error) => Err(error),
     }
+}
+
+/// The name of the cache in warnings.
+const CACHE_NAME: &str = "plugin cache";
+
+/// A usable entry of the plugin cache.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct PluginCacheEntry {
+    /// Hash of its files.
+    pub(super) h1: PackageHash,
+    /// `None` if the entry matches a locked hash.
+    pub(super) verdict: Option<Verdict>,
+}
+
+/// The entry of package `id` in `cache`, if the tools would use it: either the lock file has the
+/// hash of its files, or it has no hashes and the user accepts any entry (facts/providers 9.8).
+pub(super) async fn find_plugin_cache_entry(
+    cache: Option<&PluginCache>,
+    id: &PackageId,
+    locked_hashes: LockedHashes<'_>,
+    downloader: &ProviderDownloader<'_>,
+    write_mode: WriteMode,
+) -> Option<PluginCacheEntry> {
+    let cache = cache?.clone();
+    let locked = locked_hashes.hashes().unwrap_or_default().to_vec();
+    let has_hashes = locked.iter().any(|hash| hash.scheme() != HashScheme::Other);
+
+    // With `--locked`, a locked hash has to match.
+    let accepts_any = cache.accepts_unlocked && !matches!(locked_hashes, LockedHashes::Required(_));
+    if !has_hashes && !accepts_any {
+        return None;
+    }
+
+    // An entry with a matching hash is complete. Without a hash, wait for any writer.
+    let _lock = if !has_hashes && write_mode == WriteMode::Write {
+        let lock = lock_entry(&cache, id).await;
+        Some(lock.inspect_err(|error| warn_cache_unusable(CACHE_NAME, error)).ok()?)
+    } else {
+        None
+    };
+
+    let id = id.clone();
+    let package_cache = downloader.cache.cloned();
+    let find = move || {
+        let h1 = cache.hash(&id, package_cache.as_ref())?;
+        let is_usable = if has_hashes { locked.contains(&h1) } else { cache.has_plugin(&id) };
+        let verdict = (!has_hashes).then_some(Verdict::Unauthenticated);
+        is_usable.then_some(PluginCacheEntry { h1, verdict })
+    };
+    run_blocking(find).await
+}
+
+/// Unpacks a package into `cache`, and links to it in `providers_dir`. `check` gets the hash of the
+/// files before any tool can see them. Returns that hash, or `None` if the cache cannot be written.
+async fn install_through_cache(
+    cache: &PluginCache,
+    providers_dir: &ProvidersDir,
+    fetched: &FetchedProviderPackage,
+    downloader: &ProviderDownloader<'_>,
+    check: impl FnOnce(&PackageHash) -> Result<(), PackageError>,
+) -> Result<Option<PackageHash>, PackageError> {
+    let stage = {
+        let cache = cache.clone();
+        let package = Arc::clone(&fetched.package);
+        let entry = fetched.entry.clone();
+        let package_cache = downloader.cache.cloned();
+        move || cache.stage(&package, entry.as_deref(), package_cache.as_ref())
+    };
+    let staged = match run_cpu_bound(stage).await {
+        Err(error) if error.is_about_disk() => {
+            warn_cache_unusable(CACHE_NAME, &error);
+            return Ok(None);
+        }
+        staged => staged?,
+    };
+    check(staged.h1())?;
+
+    let id = fetched.package.id().clone();
+    let lock = lock_entry(cache, &id).await;
+    let cache = cache.clone();
+    let providers_dir = providers_dir.clone();
+    let package_cache = downloader.cache.cloned();
+
+    let link = move || {
+        let h1 = staged.h1().clone();
+        match lock.and_then(|lock| cache.insert(staged, package_cache.as_ref()).map(|()| lock)) {
+            Ok(_lock) => cache.link(&id, &h1, &providers_dir).map(|()| Some(h1)),
+            Err(error) => {
+                warn_cache_unusable(CACHE_NAME, &error);
+                Ok(None)
+            }
+        }
+    };
+    Ok(run_blocking(link).await?)
+}
+
+/// Locks the entry of package `id`, and waits while another process fills it.
+async fn lock_entry(cache: &PluginCache, id: &PackageId) -> Result<PluginCacheLock, CacheError> {
+    let try_lock = || {
+        let cache = cache.clone();
+        let id = id.clone();
+        move || cache.try_lock(&id)
+    };
+    let on_wait =
+        || tracing::warn!("waiting for another process that is adding {id} to the plugin cache");
+
+    poll_until_ready(try_lock, on_wait).await
 }

@@ -89,7 +89,6 @@ async fn write_provider_locks(install: &PendingInstall<'_>, changed: Option<&Pro
 
     if let Some(locks) = changed {
         install.state.record_written_locks(locks);
-        install.state.mark_written();
     }
 }
 

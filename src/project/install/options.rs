@@ -120,7 +120,9 @@ impl LockUpdate {
     /// The locked versions that a resolution has to keep.
     pub(super) fn overrides(self, lock_mode: LockMode) -> VersionOverrides {
         match (lock_mode, self) {
-            (LockMode::Upgrade, _) => VersionOverrides::unlock_all(),
+            (LockMode::Upgrade, _) => {
+                VersionOverrides { unpins_all: true, ..VersionOverrides::default() }
+            }
             (_, Self::LikeInit) => VersionOverrides::default(),
             (_, Self::LikeLock) => VersionOverrides {
                 rejected_versions: RejectedVersions::Raise,

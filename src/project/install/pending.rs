@@ -16,8 +16,8 @@ use provender_packages::cache::{CacheError, LinkMode, PackageCache};
 use provender_packages::module::InstalledModules;
 use provender_packages::provider::{HardLinks, HardlinkPool, LockMode, ProvidersDir};
 use provender_packages::report::{
-    Action, Destination, PackageOutcome, Reporter, Summary, WarningMode, format_names,
-    outdated_lock_error, update_locks_hint,
+    Destination, Reporter, Summary, WarningMode, format_names, outdated_lock_error,
+    update_locks_hint,
 };
 
 use crate::install::modules::RootWithModules;
@@ -63,9 +63,8 @@ impl<'a> PendingInstall<'a> {
             None => read_installed_requirements(root)?,
             Some(InstalledModules { walk, outcomes, would_write_manifest }) => {
                 results.modules = outcomes;
-                results
-                    .differences
-                    .extend(would_write_manifest.then(|| difference("modules.json")));
+                let manifest = would_write_manifest.then(|| difference("modules.json"));
+                results.differences.extend(manifest);
 
                 let mut required = ConfigRequirements::from_walk(walk, module, WarningMode::Show)?;
                 if options.scope == DependencyScope::Modules {
@@ -89,12 +88,9 @@ impl<'a> PendingInstall<'a> {
             ensure_locks_current(root, &resolved, &results, options.unused_entries, reporter)?;
         }
 
-        let only_for = if options.lock_mode == LockMode::Locked {
-            let locks = resolved.locks().on_disk.providers.values();
-            Some(Arc::new(locks.flat_map(|lock| lock.hashes.iter().cloned()).collect()))
-        } else {
-            None
-        };
+        let locks = resolved.locks().on_disk.providers.values();
+        let hashes = locks.flat_map(|lock| lock.hashes.iter().cloned());
+        let only_for = (options.lock_mode == LockMode::Locked).then(|| Arc::new(hashes.collect()));
         let hard_links = HardLinks { mode: options.link_mode, pool: hardlink_pool, only_for };
         let providers_dir =
             ProvidersDir::new(module.data_dir.join("providers")).with_hard_links(hard_links);
@@ -126,11 +122,8 @@ impl<'a> PendingInstall<'a> {
         {
             results.failures.extend(resolved.blocked_move_error());
         }
-        let settings = LockingSettings {
-            command: LockingCommand::Install,
-            write_mode: options.write_mode,
-            reporter,
-        };
+        let write_mode = options.write_mode;
+        let settings = LockingSettings { command: LockingCommand::Install, write_mode, reporter };
         let state = LockingState::new(root, settings, resolved, results);
 
         // This run writes the entries of the providers that it installs anew. An optional provider
@@ -187,7 +180,7 @@ impl<'a> PendingInstall<'a> {
         }
 
         self.state.add_optional_failure(error);
-        self.state.record(PackageOutcome::new(id.clone(), Action::Skipped, None, None), None);
+        self.state.record_skipped(id);
     }
 
     pub(super) fn root(&self) -> &'a ConfiguredRoot<'a> {
@@ -254,7 +247,7 @@ pub(super) fn difference(path: impl Display) -> Diagnostic {
 /// Whether a move has to wait for modules that `--providers-only` does not install. The providers
 /// are then installed, but not locked.
 pub(super) fn postpones_move(resolved: &ResolvedRoot) -> bool {
-    resolved.tool_change().blocker().is_some() && !resolved.required().not_installed.is_empty()
+    resolved.tool_change().blocker.is_some() && !resolved.required().not_installed.is_empty()
 }
 
 /// The providers that nothing requires, and whose lock entries are not written again.
@@ -271,10 +264,8 @@ fn dropped_entries(
     };
 
     let diff = LockDiff::new(resolved, unused_entries);
-    diff.removed_providers()
-        .filter(|addr| !resolved.private_overrides.may_decide(addr))
-        .cloned()
-        .collect()
+    let removed = diff.removed_providers().cloned();
+    removed.filter(|addr| !resolved.private_overrides.may_decide(addr)).collect()
 }
 
 /// The required providers, given the results for the `modules`.
@@ -450,7 +441,8 @@ fn ensure_locks_current(
 fn mismatch_error(diff: &LockDiff, resolved: &ResolvedRoot, modules: &Summary) -> Diagnostic {
     let mut changes = [diff.describe_providers(), diff.describe_modules()].concat();
     let mut facts = [diff.provider_facts(resolved), diff.module_facts(resolved)].concat();
-    let mut hints = vec![repair_hint(diff)];
+    let needs_downgrade = diff.providers.iter().any(|(_, change)| change.needs_downgrade());
+    let mut hints = vec![update_locks_hint(diff.repair_command(lock_again(needs_downgrade)))];
 
     for module in &modules.modules {
         let error = module.error.as_ref().filter(|error| error.is_outdated_lock());
@@ -463,9 +455,4 @@ fn mismatch_error(diff: &LockDiff, resolved: &ResolvedRoot, modules: &Summary) -
 
     let message = format!("the lock files do not match the configuration: {}", changes.join("; "));
     outdated_lock_error(message, facts).with_hints(Hint::merge(hints))
-}
-
-fn repair_hint(diff: &LockDiff) -> Hint {
-    let needs_downgrade = diff.providers.iter().any(|(_, change)| change.needs_downgrade());
-    update_locks_hint(diff.repair_command(lock_again(needs_downgrade)))
 }

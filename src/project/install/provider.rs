@@ -20,9 +20,8 @@ use provender_packages::provider::{
 };
 use provender_packages::report::{Action, Destination, PackageOutcome};
 
-use crate::install::installer::ProviderInstaller;
+use crate::install::installer::{PluginCacheEntry, ProviderInstaller, find_plugin_cache_entry};
 use crate::install::pending::{PendingInstall, difference};
-use crate::install::plugin_cache::{self, PluginCacheEntry};
 use crate::lock::{PackageHasher, attribute_cached_hashes};
 use crate::roots::{HashCommand, HashRules, HashedPackage, unattributed_hashes};
 
@@ -79,7 +78,8 @@ impl<'p> ProviderInRoot<'p> {
         let locked = self.locked_hashes();
 
         if install.destination == Destination::Cache {
-            let is_cached = self.find_in_cache().await?.is_some();
+            let hashes = locked.hashes().unwrap_or_default();
+            let is_cached = self.caching_hasher().lookup_cached(id, hashes).await?.is_some();
             return Ok(if is_cached { ProviderPlan::Keep } else { ProviderPlan::Download });
         }
 
@@ -93,19 +93,13 @@ impl<'p> ProviderInRoot<'p> {
         }
 
         let write_mode = install.options.write_mode;
-        let entry = plugin_cache::find_entry(root.plugin_cache, id, locked, downloader, write_mode);
+        let entry = find_plugin_cache_entry(root.plugin_cache, id, locked, downloader, write_mode);
         if let Some(entry) = entry.await {
             return Ok(ProviderPlan::Link(entry));
         }
 
         let cached = self.cached_fetcher().cached_digests(id, locked, NeededContent::Files).await?;
         Ok(if cached.is_empty() { ProviderPlan::Download } else { ProviderPlan::FromCache })
-    }
-
-    /// The cached package that a locked hash matches. Makes no requests.
-    async fn find_in_cache(&self) -> Result<Option<HashedPackage>, PackageError> {
-        let locked = self.locked_hashes().hashes().unwrap_or_default();
-        self.caching_hasher().lookup_cached(self.id, locked).await
     }
 
     /// Whether the lock file has the hash of the installed files.
@@ -140,10 +134,8 @@ impl<'p> ProviderInRoot<'p> {
             }
             ProviderPlan::Download => {
                 let meta = state.root.source.package_meta(self.id).await?;
-                self.unchanged_result(
-                    Action::WouldFetch,
-                    self.downloader.announced_size(&meta).await,
-                )
+                let size = self.downloader.announced_size(&meta).await;
+                self.unchanged_result(Action::WouldFetch, size)
             }
         })
     }
@@ -161,8 +153,20 @@ impl<'p> ProviderInRoot<'p> {
         entry: PluginCacheEntry,
     ) -> Result<PackageResult, PackageError> {
         let PendingInstall { state, providers_dir, .. } = self.install;
-        let cache = state.root.plugin_cache.expect("the entry is in this cache");
-        plugin_cache::link(cache, providers_dir, self.id, &entry).await?;
+        let id = self.id.clone();
+        if entry.verdict.is_some() {
+            tracing::warn!(
+                "{id} is used from the plugin cache without verification, as \
+                 `plugin_cache_may_break_dependency_lock_file` allows; the lock file gets no hashes for other \
+                 platforms"
+            );
+        }
+        tracing::info!("linked {id} to the plugin cache");
+
+        let cache = state.root.plugin_cache.expect("the entry is in this cache").clone();
+        let providers_dir = providers_dir.clone();
+        let h1 = entry.h1.clone();
+        run_blocking(move || cache.link(&id, &h1, &providers_dir)).await?;
         self.make_executable().await?;
 
         // The plugin cache does not have the publisher's checksums.

@@ -23,7 +23,7 @@ use crate::install::packages::{PackagesToInstall, install_providers_and_write_lo
 use crate::install::pending::PendingInstall;
 use crate::lock::{NeededPackages, PlatformDetector, hash_packages, needed_packages};
 use crate::resolve::{
-    Batch, KeptProviders, ParsePurpose, ProviderSelection, RootBatcher, select_providers,
+    Batch, ParsePurpose, ProviderSelection, note_kept_providers, run_in_batches, select_providers,
 };
 use crate::roots::{ConfiguredRoot, HashCommand, read_locks, report_written_locks};
 
@@ -49,7 +49,9 @@ pub async fn install_roots(
     // Modules come first, because they require providers, too.
     let results = install_modules_and_read_requirements(roots, options, cache, reporter).await;
     if options.lock_mode == LockMode::Locked {
-        note_kept_providers(&results, reporter);
+        let diffs: Vec<_> =
+            results.iter().flatten().map(|it| (it.root(), it.lock_diff())).collect();
+        note_kept_providers(diffs.iter().map(|(root, diff)| (*root, diff)), reporter);
     }
 
     // Select for all root modules at once, so that each version list is requested once.
@@ -89,7 +91,8 @@ pub async fn install_roots(
         }
     }
 
-    summarise(results)
+    report_written_locks(&installs.iter().map(|install| &install.state).collect::<Vec<_>>());
+    results.into_iter().map(|install| Ok(install?.state.into_summary())).collect()
 }
 
 /// Installs the modules of `roots` in batches, and reads which providers each root module requires.
@@ -116,20 +119,9 @@ async fn install_modules_and_read_requirements<'a>(
         installs
     };
 
-    let driver = RootBatcher { scope: options.scope, purpose: ParsePurpose::Install, reporter };
-    driver.run(roots, |root| &root.module, install_batch).await
-}
-
-/// Names the providers that stay in the lock files although no configuration requires them.
-fn note_kept_providers(
-    results: &[Result<PendingInstall<'_>, Diagnostic>],
-    reporter: &dyn Reporter,
-) {
-    let mut kept = KeptProviders::default();
-    for install in results.iter().flatten() {
-        kept.add(install.root(), &install.lock_diff());
-    }
-    kept.note(reporter);
+    let purpose = ParsePurpose::Install;
+    run_in_batches(roots, |root| &root.module, options.scope, purpose, reporter, install_batch)
+        .await
 }
 
 async fn select_versions(
@@ -191,7 +183,7 @@ async fn register_other_platforms<'a>(
 
     let lock_options = options.lock_options();
     let locked_platforms = PlatformDetector::new(downloader, &lock_options);
-    needed_packages(changed, Some(&options.platform), &lock_options, &locked_platforms).await
+    needed_packages(changed, Some(&options.platform), &locked_platforms).await
 }
 
 /// Adds the hashes of `packages` to the new lock entries. Writes nothing in the checkout.
@@ -218,14 +210,4 @@ async fn break_unlocked_links(root: &RootModule, cache: Option<&PackageCache>) {
     if let Err(error) = result {
         tracing::warn!("{error}: {}", error.source);
     }
-}
-
-/// Warns about the written lock files, and returns the summary of each root module.
-fn summarise(
-    results: Vec<Result<PendingInstall<'_>, Diagnostic>>,
-) -> Vec<Result<Summary, Diagnostic>> {
-    let states: Vec<_> = results.iter().flatten().map(|install| &install.state).collect();
-    report_written_locks(&states);
-
-    results.into_iter().map(|install| Ok(install?.state.into_summary())).collect()
 }

@@ -1,6 +1,6 @@
 //! Finds the hashes of a package for a lock file, with as few downloads as possible.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use provender_foundation::address::{PackageId, Tool};
@@ -8,17 +8,45 @@ use provender_foundation::fs::{ConfinedPath, TempDir};
 use provender_foundation::hash::PackageHash;
 use provender_foundation::task::{run_blocking, run_cpu_bound};
 use provender_packages::cache::NeededContent;
-use provender_packages::provider::verify::{ContentHashes, PackageExpectation, UnpackedPackage};
+use provender_packages::context::RunContext;
+use provender_packages::provider::verify::{PackageExpectation, UnpackedPackage};
 use provender_packages::provider::{
     CachedProviderFetcher, FetchedProviderPackage, LockedHashes, MirrorUse, PackageError,
     PackageLocation, PackageMeta, PackageSource, ProviderDownloader, Supplier, UnpackMode,
     WorkerSlot, tolerate_cache_error,
 };
-use provender_packages::report::PackageStage;
+use provender_packages::report::{PackageStage, WriteMode};
 use provender_protocols::signature::GpgEnforcement;
 
 use crate::hash_owners::{check_metadata, has_checksums};
 use crate::roots::{HashCommand, HashRules, HashedPackage};
+
+/// How `lock` and `upgrade` hash packages and write lock files.
+#[derive(Debug, Clone)]
+pub struct LockOptions {
+    pub write_mode: WriteMode,
+    /// `--check`: a dry run in which a difference is an error.
+    pub is_check: bool,
+    /// Whether an unpublished platform is an error, as for the tools' `providers lock`.
+    pub requires_all_platforms: bool,
+    /// How many packages are processed at once.
+    pub jobs: usize,
+    /// Directory for packages that no cache stores.
+    pub temp_dir: PathBuf,
+}
+
+impl LockOptions {
+    /// The defaults, with the settings of the run.
+    pub fn new(context: &RunContext<'_>, write_mode: WriteMode) -> Self {
+        Self {
+            write_mode,
+            is_check: false,
+            requires_all_platforms: false,
+            jobs: context.settings.jobs,
+            temp_dir: context.temp_dir(),
+        }
+    }
+}
 
 /// Gets the hashes of packages from the cache, from registry metadata or by download.
 #[derive(Clone, Copy)]
@@ -112,12 +140,9 @@ impl<'a> PackageHasher<'a> {
         };
 
         let target = scratch_dir.path().join(meta.id.platform.to_string());
-        self.hash_archive(
-            self.cached_fetcher
-                .fetch(meta, &target, slot, UnpackMode::HashesOnly, self.needed)
-                .await?,
-        )
-        .await
+        let fetching =
+            self.cached_fetcher.fetch(meta, &target, slot, UnpackMode::HashesOnly, self.needed);
+        self.hash_archive(fetching.await?).await
     }
 
     /// Hashes a package only to compare it with a lock entry, so no outcome is reported.
@@ -188,7 +213,13 @@ impl<'a> PackageHasher<'a> {
         let package = Arc::clone(&fetched.package);
         let supplier = fetched.supplier;
         let needed = self.needed;
-        let contents = run_cpu_bound(move || inspect_and_cache(fetched, needed)).await?;
+        // The cache stores the hashes of the contents with the archive, unless its disk fails.
+        let inspect = move || -> Result<_, PackageError> {
+            let contents = fetched.package.content_hashes_or_inspect()?;
+            tolerate_cache_error(fetched.keep_archive(needed))?;
+            Ok(contents)
+        };
+        let contents = run_cpu_bound(inspect).await?;
 
         Ok(HashedPackage {
             verdict: package.verdict().clone(),
@@ -258,15 +289,4 @@ pub(crate) async fn attribute_cached_hashes(
 
     let published = downloader.lockable_hashes(meta.published_hashes());
     HashedPackage { published, supplier: meta.supplier(), ..certain }
-}
-
-/// The hashes of an archive's contents. The cache stores them with the archive, unless its disk
-/// fails.
-fn inspect_and_cache(
-    fetched: FetchedProviderPackage,
-    needed: NeededContent,
-) -> Result<ContentHashes, PackageError> {
-    let contents = fetched.package.content_hashes_or_inspect()?;
-    tolerate_cache_error(fetched.keep_archive(needed))?;
-    Ok(contents)
 }

@@ -14,7 +14,9 @@ use provender_packages::report::{Action, ModuleOutcome, Summary, WriteMode, outd
 
 use crate::changes::{VersionChange, compare_modules, compare_providers};
 use crate::lock::write::{apply_module_changes, write_lock_file};
-use crate::resolve::{KeptProviders, LockDiff, ProviderConstraints, ResolvedRoot, UnusedEntries};
+use crate::resolve::{
+    LockDiff, ProviderConstraints, ResolvedRoot, UnusedEntries, note_kept_providers,
+};
 use crate::roots::{
     ConfiguredRoot, DependencyScope, LockingSettings, LockingState, WriteOutcome,
     read_locks_leniently,
@@ -123,7 +125,9 @@ impl<'r> LockPlan<'r> {
                 && self.failed_calls.is_empty()
                 && summary.failures.is_empty()
             {
-                self.record_module_changes();
+                let old = self.state.resolved.locks().modules.clone().unwrap_or_default();
+                let new = self.diff.apply_to_modules(Some(&old));
+                self.changes.borrow_mut().extend(compare_modules(&old, &new));
             }
             self.state.add_modules(summary);
         }
@@ -144,12 +148,6 @@ impl<'r> LockPlan<'r> {
             self.state.check_concurrent_providers(&new)?;
         }
         Ok(())
-    }
-
-    fn record_module_changes(&self) {
-        let old = self.state.resolved.locks().modules.clone().unwrap_or_default();
-        let new = self.diff.apply_to_modules(Some(&old));
-        self.changes.borrow_mut().extend(compare_modules(&old, &new));
     }
 
     fn record_provider_changes(&self, new: &ProviderLocks) {
@@ -192,7 +190,6 @@ impl<'r> LockPlan<'r> {
         match write_lock_file(file, state.render(&new), is_covered, write_mode, reporter).await {
             Ok(WriteOutcome::Unchanged) => {}
             Ok(WriteOutcome::Written) => {
-                state.mark_written();
                 state.record_written_locks(&new);
                 self.note_copied_hashes(&new);
                 self.record_provider_changes(&new);
@@ -253,7 +250,7 @@ impl<'r> LockPlan<'r> {
             facts.extend((!file.own.unchecked().exists()).then(|| file_fact("does not exist")));
         }
         facts.extend(missing_hash_facts(&self.state, new));
-        if facts.is_empty() && resolved.tool_change().is_move() {
+        if facts.is_empty() && resolved.tool_change().is_move {
             facts.push(file_fact("has the header of the other tool"));
         } else if facts.is_empty() {
             facts.push(file_fact(
@@ -262,10 +259,8 @@ impl<'r> LockPlan<'r> {
         }
 
         let changes = facts.iter().map(ToString::to_string).collect::<Vec<_>>().join("; ");
-        outdated_lock_error(
-            format!("the lock file `{LOCK_FILE_NAME}` would change: {changes}"),
-            facts,
-        )
+        let message = format!("the lock file `{LOCK_FILE_NAME}` would change: {changes}");
+        outdated_lock_error(message, facts)
     }
 
     /// Whether the plan adds hashes for a platform, other than by moving a provider to another
@@ -280,7 +275,11 @@ impl<'r> LockPlan<'r> {
 /// Writes or compares the lock files of all `plans`. A unit that shares the lock files of its local
 /// source is applied after that source, and stays unchanged if the source has failed.
 pub async fn apply_plans(plans: &[&LockPlan<'_>], write_mode: WriteMode) {
-    note_kept_providers(plans);
+    if let Some(first) = plans.first() {
+        let locking = plans.iter().filter(|plan| plan.locks_providers);
+        let diffs = locking.map(|plan| (plan.state.root, &plan.diff));
+        note_kept_providers(diffs, first.state.options.reporter);
+    }
 
     let (sharing, others): (Vec<&LockPlan<'_>>, Vec<_>) =
         plans.iter().partition(|plan| plan.source_dir().is_some());
@@ -301,16 +300,6 @@ pub async fn apply_plans(plans: &[&LockPlan<'_>], write_mode: WriteMode) {
             plan.apply(write_mode).await;
         }
     }
-}
-
-fn note_kept_providers(plans: &[&LockPlan<'_>]) {
-    let Some(first) = plans.first() else { return };
-
-    let mut kept = KeptProviders::default();
-    for plan in plans.iter().filter(|plan| plan.locks_providers) {
-        kept.add(plan.state.root, &plan.diff);
-    }
-    kept.note(first.state.options.reporter);
 }
 
 /// The providers that get their first entry.

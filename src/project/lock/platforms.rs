@@ -16,27 +16,23 @@ use provender_packages::provider::{PackageError, PackageMeta, ProviderDownloader
 use provender_packages::report::package_span;
 
 use crate::hash_owners::HashOwners;
-use crate::lock::command::LockOptions;
-use crate::lock::hasher::PackageHasher;
+use crate::lock::hasher::{LockOptions, PackageHasher};
 use crate::roots::{ConfiguredRoot, SourceId};
 
 /// Looks up the platforms of lock entries. One instance serves a run, and downloads each package at
 /// most once.
 pub struct PlatformDetector<'a> {
-    downloader: &'a ProviderDownloader<'a>,
-    options: &'a LockOptions,
+    pub(super) downloader: &'a ProviderDownloader<'a>,
+    pub(super) options: &'a LockOptions,
     downloads: Arc<Semaphore>,
     releases: SingleFlightCache<(SourceId, ProviderAddr, Version), Mutex<HashOwners>>,
 }
 
 impl<'a> PlatformDetector<'a> {
     pub fn new(downloader: &'a ProviderDownloader<'a>, options: &'a LockOptions) -> Self {
-        Self {
-            downloader,
-            options,
-            downloads: Arc::new(Semaphore::new(options.jobs)),
-            releases: SingleFlightCache::with_max_entries(usize::MAX),
-        }
+        let downloads = Arc::new(Semaphore::new(options.jobs));
+        let releases = SingleFlightCache::with_max_entries(usize::MAX);
+        Self { downloader, options, downloads, releases }
     }
 
     /// The platforms that a new version of `addr` gets besides the requested ones: those of the

@@ -32,8 +32,7 @@ use provender_packages::report::{
 };
 
 use crate::hash_owners::{HashOwner, HashOwners, ReleaseVerdict, has_checksums};
-use crate::lock::command::LockOptions;
-use crate::lock::hasher::{HashLookup, PackageHasher};
+use crate::lock::hasher::{HashLookup, LockOptions, PackageHasher};
 use crate::lock::plan::LockPlan;
 use crate::lock::platforms::PlatformDetector;
 use crate::roots::{
@@ -54,10 +53,9 @@ pub(crate) type NeededPackages<'a> = BTreeMap<(SourceId, PackageId), Vec<&'a Loc
 pub async fn hash_providers<'a>(
     plans: &[&'a LockPlan<'a>],
     command: HashCommand,
-    downloader: &ProviderDownloader<'_>,
-    options: &LockOptions,
     locked_platforms: &PlatformDetector<'_>,
 ) {
+    let PlatformDetector { downloader, options, .. } = *locked_platforms;
     let mut selected = Vec::new();
     for state in plans.iter().map(|&plan| &plan.state) {
         for (addr, version) in state.selected_versions() {
@@ -65,7 +63,7 @@ pub async fn hash_providers<'a>(
         }
     }
 
-    let packages = needed_packages(selected, None, options, locked_platforms).await;
+    let packages = needed_packages(selected, None, locked_platforms).await;
     downloader.reporter.on_plan(packages.values().map(Vec::len).sum());
     hash_packages(packages, command, downloader, options).await;
 }
@@ -95,13 +93,9 @@ pub(crate) async fn hash_packages(
     releases.retain(|_, release| !release.unmatched.is_empty() || !release.unattributed.is_empty());
 
     let compare = |(_, release), slot| run.compare(release, slot);
-    run_unsized(
-        releases,
-        options.jobs,
-        |((_, addr, version), _)| release_span(addr, version),
-        compare,
-    )
-    .await;
+    let jobs = options.jobs;
+    run_unsized(releases, jobs, |((_, addr, version), _)| release_span(addr, version), compare)
+        .await;
 }
 
 /// The packages of the `selected` versions for all platforms to lock, except for one that the
@@ -109,13 +103,12 @@ pub(crate) async fn hash_packages(
 pub(crate) async fn needed_packages<'a>(
     selected: Vec<(&'a LockingState<'a>, &ProviderAddr, &Version)>,
     installed: Option<&Platform>,
-    options: &LockOptions,
     locked_platforms: &PlatformDetector<'_>,
 ) -> NeededPackages<'a> {
     let lookups = stream::iter(&selected).map(|&(state, addr, version)| {
         new_version_platforms(state, addr, version, locked_platforms)
     });
-    let kept: Vec<_> = lookups.buffered(options.jobs).collect().await;
+    let kept: Vec<_> = lookups.buffered(locked_platforms.options.jobs).collect().await;
 
     let mut packages = NeededPackages::new();
     for ((state, addr, version), mut platforms) in selected.into_iter().zip(kept) {
@@ -182,12 +175,8 @@ struct HashedRelease<'a> {
     unattributed: Vec<(&'a LockingState<'a>, PackageId, Vec<PackageHash>)>,
 }
 
-/// A package whose hashes are needed, and the root modules that need them.
-struct UnhashedPackage<'a> {
-    id: PackageId,
-    states: Vec<&'a LockingState<'a>>,
-    meta: PackageMeta,
-}
+/// A package whose hashes are needed, with its metadata and the root modules that need them.
+type UnhashedPackage<'a> = (PackageId, PackageMeta, Vec<&'a LockingState<'a>>);
 
 /// A package that its publisher has not built, and the root modules that need it.
 struct UnpublishedPackage<'a> {
@@ -233,7 +222,7 @@ impl<'a> LockRun<'a, '_> {
             Some(Ok(meta)) => {
                 self.announce_many_platforms(&states, &id);
                 let size = self.downloader.estimated_size(&meta);
-                return PreparedWork::Work { size, work: UnhashedPackage { id, states, meta } };
+                return PreparedWork::Work { size, work: (id, meta, states) };
             }
             Some(Err(failure)) => self.record(&states, &id, Err(failure)).await,
             None => {}
@@ -260,14 +249,12 @@ impl<'a> LockRun<'a, '_> {
         }
     }
 
-    async fn hash(&self, package: UnhashedPackage<'a>, slot: WorkerSlot) {
-        let UnhashedPackage { id, states, meta } = package;
+    async fn hash(&self, (id, meta, states): UnhashedPackage<'a>, slot: WorkerSlot) {
         let root = states[0].root;
         let downloader = root.downloader(self.downloader);
 
-        let hashed = PackageHasher::new(root.source, &downloader, &self.options.temp_dir)
-            .hash(meta, &slot)
-            .await;
+        let hasher = PackageHasher::new(root.source, &downloader, &self.options.temp_dir);
+        let hashed = hasher.hash(meta, &slot).await;
         if let Ok(hashed) = &hashed {
             let hashes = hashed.hashes().cloned().collect();
             self.release(states[0], &id).owners.add_package(&id.platform, hashes);
@@ -348,7 +335,7 @@ impl<'a> LockRun<'a, '_> {
                     record_error(state, id, &package.error);
                 } else {
                     tracing::warn!("{}", package.warning);
-                    record_skipped(state, id);
+                    state.record_skipped(id);
                 }
             }
         }
@@ -407,7 +394,7 @@ impl<'a> LockRun<'a, '_> {
                 warning!("left out {id}, because the mirror's package matches no locked hash")
                     .hint(hint!("run ", lock, " to add it"))
                     .warn();
-                record_skipped(state, id);
+                state.record_skipped(id);
             }
             PackageMatch::Refused => {
                 let problem = "the mirror's package is not one of the archives in the lock file";
@@ -536,7 +523,11 @@ impl<'a> LockRun<'a, '_> {
                     continue;
                 }
                 if is_published.is_none() && self.options.write_mode == WriteMode::Write {
-                    warn_about_believed_mirror(&id);
+                    // The platform is not called new. A mirror can hide a replacement by offering the
+                    // locked package under another platform.
+                    let warning =
+                        warning!("believed the mirror for {id}, which matches no locked hash");
+                    warning.hint(registry_check_hint()).warn();
                 }
             }
             self.record_hashes(state, &id, &hashed, update.added);
@@ -635,7 +626,7 @@ fn record_error(state: &LockingState<'_>, id: &PackageId, error: &Diagnostic) {
         // `install` does not need this platform itself.
         tracing::info!("{}", with_causes(error));
         state.mark_needs_lock();
-        record_skipped(state, id);
+        state.record_skipped(id);
     } else if error.kind() != ErrorKind::NotFound || state.root.platforms.contains(&id.platform) {
         state.record_failure(id, error.clone());
     } else {
@@ -644,21 +635,8 @@ fn record_error(state: &LockingState<'_>, id: &PackageId, error: &Diagnostic) {
         if state.root.project_platforms.is_some() {
             tracing::warn!("{}", with_causes(error));
         }
-        record_skipped(state, id);
+        state.record_skipped(id);
     }
-}
-
-fn record_skipped(state: &LockingState<'_>, id: &PackageId) {
-    state.record(PackageOutcome::new(id.clone(), Action::Skipped, None, None), None);
-}
-
-/// Warns that an entry gains the hash of a mirror's package, which no registry has confirmed.
-///
-/// The warning never calls the platform new. A mirror can hide a replacement by offering the locked
-/// package under another platform.
-fn warn_about_believed_mirror(id: &PackageId) {
-    let warning = warning!("believed the mirror for {id}, which matches no locked hash");
-    warning.hint(registry_check_hint()).warn();
 }
 
 fn registry_check_hint() -> Hint {

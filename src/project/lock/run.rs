@@ -1,37 +1,84 @@
 //! `lock`: resolves all root modules, hashes their providers, and writes the lock files last.
 
+use std::collections::BTreeSet;
+
 use provender_foundation::address::{Platform, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, LockSuggestion, Suggestion, hint};
-use provender_foundation::fs;
-use provender_foundation::fs::ConfinedPath;
+use provender_foundation::fs::{self, ConfinedPath};
 use provender_foundation::task::run_blocking;
+use provender_packages::context::RunContext;
 use provender_packages::provider::ProviderDownloader;
-use provender_packages::report::{Reporter, update_locks_hint};
+use provender_packages::report::{Reporter, WriteMode, update_locks_hint};
 
 use crate::changes::VersionChanges;
-use crate::lock::command::LockRequest;
+use crate::lock::hasher::LockOptions;
 use crate::lock::plan::{LockPlan, ToleratedFailures, apply_plans};
 use crate::lock::platforms::PlatformDetector;
 use crate::lock::providers::hash_providers;
 use crate::lock::warnings::{
-    NeededLockFiles, warn_about_ignored_lock_files, warn_about_moving_sources,
+    needed_lock_files, warn_about_ignored_lock_files, warn_about_moving_sources,
 };
 use crate::resolve::{
-    ModuleReadMode, ModuleSelector, ProviderConstraints, ResolveOptions, ResolvedRoot, Resolver,
-    UnusedEntries,
+    ModuleReadMode, ModuleSelector, ProviderConstraints, RejectedVersions, ResolveOptions,
+    ResolvedRoot, Resolver, UnusedEntries, VersionOverrides,
 };
 use crate::roots::{
-    ConfiguredRoot, DependencyScope, LockingCommand, LockingSettings, RunSummary,
+    ConfiguredRoot, DependencyScope, HashCommand, LockingCommand, LockingSettings, RunSummary,
     report_written_locks, unlocked_provider_error, unlocked_unit_error, warn_about_ignored_roots,
 };
 
-/// Locks the modules that the root modules call, and the providers that they require.
-pub(super) async fn lock_roots(
-    downloader: &ProviderDownloader<'_>,
-    request: &LockRequest<'_>,
-) -> (RunSummary, VersionChanges) {
-    let resolved = resolve_for_lock(downloader, request, ModuleReadMode::Packages).await;
-    lock_resolved(downloader, request, resolved).await
+/// The root modules to lock, and which of their dependencies.
+#[derive(Debug)]
+pub(crate) struct LockRequest<'s> {
+    /// The root modules, in the order of reports.
+    pub(crate) roots: Vec<ConfiguredRoot<'s>>,
+    /// The providers that the user names. If nothing is named, everything is locked.
+    pub(crate) only_providers: BTreeSet<ProviderAddr>,
+    /// The modules that the user names, which needs `--upgrade`.
+    pub(crate) only_modules: Vec<ModuleSelector>,
+    pub(crate) scope: DependencyScope,
+    /// `--upgrade`: selects the newest versions that the constraints allow.
+    pub(crate) is_upgrade: bool,
+    pub(crate) unused_entries: UnusedEntries,
+    pub(crate) rejected_versions: RejectedVersions,
+    pub(crate) hash_command: HashCommand,
+    pub(crate) options: LockOptions,
+}
+
+impl<'s> LockRequest<'s> {
+    /// The request of a plain `lock --check`.
+    pub(crate) fn for_check(context: &RunContext<'_>, roots: Vec<ConfiguredRoot<'s>>) -> Self {
+        Self {
+            roots,
+            only_providers: BTreeSet::new(),
+            only_modules: Vec::new(),
+            scope: DependencyScope::All,
+            is_upgrade: false,
+            unused_entries: UnusedEntries::RemoveIfSafe,
+            rejected_versions: RejectedVersions::Raise,
+            hash_command: HashCommand::LockCheck,
+            options: LockOptions { is_check: true, ..LockOptions::new(context, WriteMode::DryRun) },
+        }
+    }
+
+    /// Whether the user names providers or modules.
+    fn has_names(&self) -> bool {
+        !self.only_providers.is_empty() || !self.only_modules.is_empty()
+    }
+
+    fn overrides(&self) -> VersionOverrides {
+        // A provider with unknown constraints stays pinned, so its version can be rejected.
+        let mut overrides = VersionOverrides {
+            rejected_versions: self.rejected_versions,
+            unpins_all: self.is_upgrade && !self.has_names(),
+            ..VersionOverrides::default()
+        };
+        if self.is_upgrade {
+            overrides.named_providers.clone_from(&self.only_providers);
+            overrides.named_modules.clone_from(&self.only_modules);
+        }
+        overrides
+    }
 }
 
 /// Hashes the providers of the `resolved` root modules, and writes or compares their lock files.
@@ -48,20 +95,13 @@ pub(crate) async fn lock_resolved(
             let error = resolved.private_change_error(is_named, &request.only_modules);
             error.map_or(Ok(resolved), Err)
         });
-        needed.extend(resolved.iter().map(|resolved| NeededLockFiles::new(root, resolved)));
+        needed.extend(resolved.iter().flat_map(|resolved| needed_lock_files(root, resolved)));
         plans.push(resolved.map(|resolved| plan(root, resolved, request, downloader.reporter)));
     }
 
     let readable: Vec<_> = plans.iter().flatten().collect();
     let locked_platforms = PlatformDetector::new(downloader, &request.options);
-    hash_providers(
-        &readable,
-        request.hash_command,
-        downloader,
-        &request.options,
-        &locked_platforms,
-    )
-    .await;
+    hash_providers(&readable, request.hash_command, &locked_platforms).await;
 
     apply_plans(&readable, request.options.write_mode).await;
     if request.options.is_check {
@@ -71,31 +111,28 @@ pub(crate) async fn lock_resolved(
     }
     report_written_locks(&readable.iter().map(|plan| &plan.state).collect::<Vec<_>>());
 
-    let changes = take_changes(&plans);
+    let mut changes = VersionChanges::default();
+    for (index, plan) in plans.iter().enumerate() {
+        let Ok(plan) = plan else { continue };
+        changes.extend(index, plan.state.root.name.as_deref(), plan.changes.take());
+    }
     let results: Vec<_> = plans.into_iter().map(|plan| plan.map(LockPlan::into_summary)).collect();
     let summary = RunSummary::new(request.options.write_mode.verb("lock"), &request.roots, results);
 
     // Skip the warning after a passed check, which should not start git, and when imitating the
     // tools' `providers lock`, which does not warn.
     let is_passed_check = request.options.is_check && summary.error_kind().is_none();
-    if !is_passed_check && !request.unused_entries.are_ignored() {
-        warn_about_ignored_lock_files(&needed).await;
+    if !is_passed_check
+        && !request.unused_entries.are_ignored()
+        && let Some(first) = request.roots.first()
+    {
+        warn_about_ignored_lock_files(&first.module_resolver.downloader.git, &needed).await;
     }
     if request.options.is_check {
         Box::pin(warn_about_ignored_roots(&request.roots, &summary)).await;
     }
 
     (summary, changes)
-}
-
-fn take_changes(plans: &[Result<LockPlan<'_>, Diagnostic>]) -> VersionChanges {
-    let mut changes = VersionChanges::default();
-    for (index, plan) in plans.iter().enumerate() {
-        if let Ok(plan) = plan {
-            changes.extend(index, plan.state.root.name.as_deref(), plan.changes.take());
-        }
-    }
-    changes
 }
 
 /// Turns the differences of a check into errors, with the command that removes them.
@@ -270,7 +307,7 @@ fn check_unit_is_locked(root: &ConfiguredRoot<'_>, resolved: &ResolvedRoot) -> O
         return None;
     }
 
-    Some(unlocked_unit_error(required, &unlocked))
+    Some(unlocked_unit_error(&required.unresolved.unit_parts, &unlocked))
 }
 
 fn calls(resolved: &ResolvedRoot, name: &ModuleSelector) -> bool {

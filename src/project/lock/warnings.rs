@@ -8,69 +8,52 @@ use std::path::Path;
 
 use futures_util::{StreamExt, stream};
 
-use provender_configuration::{STACK_LOCKS_DIR, stack_lock_dir};
-use provender_foundation::diagnostic::{Diagnostic, UserDisplay, warning};
+use provender_configuration::{RootModule, STACK_LOCKS_DIR, stack_lock_dir};
+use provender_foundation::diagnostic::{UserDisplay, warning};
 use provender_foundation::fs::ConfinedPath;
 use provender_packages::module::RefsCache;
 use provender_packages::report::pluralize;
-use provender_protocols::git::IgnoredFile;
+use provender_protocols::git::GitClient;
 
 use crate::lock::plan::LockPlan;
 use crate::resolve::ResolvedRoot;
 use crate::roots::{ConfiguredRoot, UnpinnedSource, find_ignored_files, unit_source};
 
 /// The lock files that a root module needs for itself, whether they exist or not.
-pub(super) struct NeededLockFiles<'r> {
-    root: &'r ConfiguredRoot<'r>,
-    files: Vec<ConfinedPath>,
+pub(super) fn needed_lock_files<'r>(
+    root: &'r ConfiguredRoot<'_>,
+    resolved: &ResolvedRoot,
+) -> Vec<(&'r RootModule, ConfinedPath)> {
+    let root = &root.module;
+    let mut needed = Vec::new();
+    if !resolved.constraints().is_empty() {
+        needed.push(&root.lock_files.providers);
+    }
+    if resolved.calls().values().any(|called| called.call.needs_lock_entry()) {
+        needed.push(&root.lock_files.modules);
+    }
+    needed.retain(|file| file.source_dir().is_none());
+
+    let mut files: Vec<_> = needed.into_iter().map(|file| (root, file.own.clone())).collect();
+    if !files.is_empty()
+        && root.is_unit()
+        && let Some(dir) = stack_lock_dir(&root.dir)
+    {
+        files.push((root, ConfinedPath::new(dir.root()).join(STACK_LOCKS_DIR)));
+    }
+    files
 }
 
-impl<'r> NeededLockFiles<'r> {
-    pub(super) fn new(root: &'r ConfiguredRoot<'r>, resolved: &ResolvedRoot) -> Self {
-        let lock_files = &root.module.lock_files;
-
-        let mut needed = Vec::new();
-        if !resolved.constraints().is_empty() {
-            needed.push(&lock_files.providers);
-        }
-        if resolved.calls().values().any(|called| called.call.needs_lock_entry()) {
-            needed.push(&lock_files.modules);
-        }
-        needed.retain(|file| file.source_dir().is_none());
-
-        let mut files: Vec<_> = needed.into_iter().map(|file| file.own.clone()).collect();
-        if !files.is_empty()
-            && root.module.is_unit()
-            && let Some(dir) = stack_lock_dir(&root.module.dir)
-        {
-            files.push(ConfinedPath::new(dir.root()).join(STACK_LOCKS_DIR));
-        }
-
-        Self { root, files }
-    }
-}
-
-/// Warns once if git ignores any of `needed`.
-pub(super) async fn warn_about_ignored_lock_files(needed: &[NeededLockFiles<'_>]) {
-    let Some(first) = needed.first() else { return };
-    let git = &first.root.module_resolver.downloader.git;
-
-    let mut files = Vec::new();
-    for NeededLockFiles { root, files: own } in needed {
-        files.extend(own.iter().map(|file| (&root.module, file.clone())));
-    }
-
-    let mut ignored = find_ignored_files(git, &files).await;
+/// Warns once if git ignores any of the `needed` lock files. Advises a `!` line in `.gitignore`, because
+/// the existing pattern may also be needed for `.terraform`.
+pub(super) async fn warn_about_ignored_lock_files(
+    git: &GitClient,
+    needed: &[(&RootModule, ConfinedPath)],
+) {
+    let mut ignored = find_ignored_files(git, needed).await;
     ignored.dedup_by(|a, b| a.path == b.path);
-    if let Some(warning) = describe(&ignored) {
-        warning.warn();
-    }
-}
+    let Some((first, others)) = ignored.split_first() else { return };
 
-/// The warning about `ignored` lock files. It advises a `!` line in `.gitignore`, because the
-/// existing pattern may also be needed for `.terraform`.
-fn describe(ignored: &[IgnoredFile]) -> Option<Diagnostic> {
-    let (first, others) = ignored.split_first()?;
     let first = first.path.user_display();
     let files = match others.len() {
         0 => format!("`{first}`"),
@@ -83,7 +66,7 @@ fn describe(ignored: &[IgnoredFile]) -> Option<Diagnostic> {
         join_distinct(ignored.iter().map(|file| format!("`{}`", file.gitignore.user_display())));
 
     let warning = warning!("git ignores {files}, so checks fail on a fresh clone");
-    Some(warning.hint(format!("add {lines} to the end of {rules}")))
+    warning.hint(format!("add {lines} to the end of {rules}")).warn();
 }
 
 fn join_distinct(texts: impl Iterator<Item = String>) -> String {

@@ -1,5 +1,5 @@
-//! Explains why no version can be selected: which modules have constraints that exclude each other,
-//! or that only an older version than the locked one is left.
+//! The errors for a version that cannot be selected: which modules have constraints that exclude each
+//! other, or that only an older version than the locked one is left.
 
 use std::collections::BTreeSet;
 use std::fmt::Display;
@@ -10,9 +10,10 @@ use provender_foundation::diagnostic::{
     Diagnostic, ErrorKind, Location, LockSuggestion, Problems, Reason, ReasonDetail, ReasonKind,
     Suggestion, hint,
 };
-use provender_foundation::version::VersionConstraints;
+use provender_foundation::version::{Version, VersionConstraints};
+use provender_packages::report::{outdated_lock_error, update_locks_hint};
 
-use crate::resolve::providers::lock_again;
+use crate::resolve::diff::ProviderChange;
 
 /// The maximum number of constraints that an error lists.
 const MAX_LISTED: usize = 10;
@@ -119,6 +120,46 @@ pub(super) fn explain_conflict(
     let invert =
         hint!("run ", Suggestion::ShowDependents(addr), " to see all modules that require it");
     error.hint(invert)
+}
+
+/// The command for providers whose locked versions no longer fit.
+pub fn lock_again(needs_downgrade: bool) -> LockSuggestion {
+    LockSuggestion { allows_downgrade: needs_downgrade, ..LockSuggestion::repair() }
+}
+
+/// The error for `constraints` that would lower a provider from `locked` to `selected`.
+pub fn downgrade_error(
+    addr: &ProviderAddr,
+    constraints: &VersionConstraints,
+    locked: &Version,
+    selected: &Version,
+) -> Diagnostic {
+    let message = format!(
+        "the lock file selects `{addr}` {locked}, but only older versions match `{constraints}`"
+    );
+    let change = ProviderChange::Move { locked: locked.clone(), selected: selected.clone() };
+
+    let error = outdated_lock_error(message, vec![change.fact(addr, None)]);
+    error.hint(update_locks_hint(lock_again(true)))
+}
+
+/// The error for a version that the source of a unit locks, and that `cause` rules out.
+pub fn source_version_error(
+    addr: &ProviderAddr,
+    version: &Version,
+    cause: Diagnostic,
+) -> Diagnostic {
+    // Repeat the providers that this run has named. Otherwise, the hints for two providers would
+    // each lead to the error of the other.
+    let lock = LockSuggestion::repair().upgrade(addr.to_string(), None);
+    let hint = hint!("run ").command(lock).text(" to give the unit a version of its own");
+
+    let error = cause.context(format!("the unit's source locks `{addr}` {version}"));
+    if error.denied_package().is_some() {
+        // Unlike the command that replaces a denied release, this one repeats the other providers.
+        return error.with_denied_package(None).hint_first(hint);
+    }
+    error.hint(hint)
 }
 
 /// A source that lacks a locked version, and has only older ones.

@@ -25,70 +25,47 @@ const BATCH_LEN: usize = 64;
 /// Root modules that advance together, each with its files or the reason why they are unusable.
 pub(crate) type Batch<'r, R> = Vec<(&'r R, Result<ParsedRoot, Diagnostic>)>;
 
-/// Reads root modules on all cores, and passes them to a command in batches.
-pub(crate) struct RootBatcher<'d> {
-    pub(crate) scope: DependencyScope,
-    pub(crate) purpose: ParsePurpose,
-    pub(crate) reporter: &'d dyn Reporter,
-}
-
-impl RootBatcher<'_> {
-    /// Returns the results of `follow_calls` for all batches, in the order of `roots`.
-    pub(crate) async fn run<'r, R, T>(
-        &self,
-        roots: &'r [R],
-        module: impl Fn(&'r R) -> &'r RootModule,
-        mut follow_calls: impl AsyncFnMut(Batch<'r, R>) -> Vec<T>,
-    ) -> Vec<T> {
-        let mut reader = self.start_reading(roots.iter().map(module).cloned().collect());
-
-        let mut results = Vec::new();
-        for chunk in roots.chunks(self.batch_len()) {
-            self.reporter.on_root_start(results.len(), roots.len());
-
-            let mut batch = Vec::new();
-            for root in chunk {
-                let files = reader.recv().await.expect("each root module has a result");
-                batch.push((root, files.inspect(ParsedRoot::warn_about_extended_entries)));
+/// Reads `roots` on all cores, and passes them to `follow_calls` in batches. Returns its results in
+/// the order of `roots`.
+pub(crate) async fn run_in_batches<'r, R, T>(
+    roots: &'r [R],
+    module: impl Fn(&'r R) -> &'r RootModule,
+    scope: DependencyScope,
+    purpose: ParsePurpose,
+    reporter: &dyn Reporter,
+    mut follow_calls: impl AsyncFnMut(Batch<'r, R>) -> Vec<T>,
+) -> Vec<T> {
+    // Read in the background, about one batch ahead.
+    let read =
+        move |root: RootModule| share_large_stack(|| ParsedRoot::read(&root, scope, purpose));
+    let modules: Vec<RootModule> = roots.iter().map(module).cloned().collect();
+    let mut all = read_ahead(modules, read).boxed();
+    let (sender, mut reader) = mpsc::channel(BATCH_LEN);
+    tokio::spawn(async move {
+        while let Some(files) = all.next().await {
+            if sender.send(files).await.is_err() {
+                break;
             }
-            results.extend(Box::pin(follow_calls(batch)).await);
-
-            // Reading blocks, so this gives the runtime a chance to notice an interruption.
-            tokio::task::yield_now().await;
         }
+    });
 
-        results
-    }
+    // A mirror compares a package with the locks of all root modules before it stores it.
+    let batch_len = if purpose == ParsePurpose::Mirror { usize::MAX } else { BATCH_LEN };
+    let mut results = Vec::new();
+    for chunk in roots.chunks(batch_len) {
+        reporter.on_root_start(results.len(), roots.len());
 
-    fn batch_len(&self) -> usize {
-        match self.purpose {
-            ParsePurpose::Install | ParsePurpose::Resolve => BATCH_LEN,
-            // A mirror compares a package with the locks of all root modules before it stores it.
-            ParsePurpose::Mirror => usize::MAX,
+        let mut batch = Vec::new();
+        for root in chunk {
+            let files = reader.recv().await.expect("each root module has a result");
+            batch.push((root, files.inspect(ParsedRoot::warn_about_extended_entries)));
         }
+        results.extend(Box::pin(follow_calls(batch)).await);
+
+        // Reading blocks, so this gives the runtime a chance to notice an interruption.
+        tokio::task::yield_now().await;
     }
-
-    /// Reads `roots` in the background, about one batch ahead of the receiver.
-    fn start_reading(
-        &self,
-        roots: Vec<RootModule>,
-    ) -> mpsc::Receiver<Result<ParsedRoot, Diagnostic>> {
-        let Self { scope, purpose, .. } = *self;
-        let read =
-            move |root: RootModule| share_large_stack(|| ParsedRoot::read(&root, scope, purpose));
-        let mut all = read_ahead(roots, read).boxed();
-
-        let (sender, receiver) = mpsc::channel(BATCH_LEN);
-        tokio::spawn(async move {
-            while let Some(files) = all.next().await {
-                if sender.send(files).await.is_err() {
-                    break;
-                }
-            }
-        });
-
-        receiver
-    }
+    results
 }
 
 /// The local configuration and the lock files of a root module, before any module is downloaded.
@@ -113,7 +90,7 @@ pub(crate) enum ParsePurpose {
 
 impl ParsedRoot {
     /// Warns about the lock entries that have parts which are not understood.
-    pub(super) fn warn_about_extended_entries(&self) {
+    fn warn_about_extended_entries(&self) {
         for addr in self.locks.on_disk.other_blocks.extended_providers() {
             let cause = UnsupportedSyntax::new(format!("a part of the lock entry of `{addr}`"));
             tracing::warn!("{cause}; that part stays until the version changes");
@@ -125,7 +102,7 @@ impl ParsedRoot {
     ///
     /// Fails if `root` is unreadable, invalid or empty, if a lock file is invalid, or if its tool is
     /// a guess that the dependency lock file contradicts.
-    pub(super) fn read(
+    fn read(
         root: &RootModule,
         scope: DependencyScope,
         purpose: ParsePurpose,

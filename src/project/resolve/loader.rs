@@ -11,6 +11,35 @@ use provender_packages::module::{
     OfflineVersions, ResolvedModuleJob, ScratchDir, fetch_each,
 };
 
+/// Where the files of modules are read.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ModuleReadMode {
+    /// Read each module from its package, so that every call gets an entry for the module lock.
+    Packages,
+    /// Like `Packages`, but skip a call that keeps its lock entry. `install` reads that module
+    /// afterwards.
+    ChangedPackages,
+    /// Like `Packages`, but a call without a lock entry is read where it is installed, which needs
+    /// no request. For commands that only print.
+    PackagesOrInstalled,
+    /// Read each module from its package, and ignore installed modules, which a pull request could
+    /// forge (promise 3). A locked package that is not available is a failure, even offline.
+    Published,
+    /// Read each module from a mirror. A package that is not available is a failure, even offline.
+    Mirrored,
+}
+
+impl ModuleReadMode {
+    /// Whether the result may stand for lock files that have moved to the other tool. A mirror for
+    /// that tool and a printed tree only borrow the locked versions.
+    pub(super) fn may_move_locks(self) -> bool {
+        match self {
+            Self::Packages | Self::ChangedPackages | Self::Published => true,
+            Self::PackagesOrInstalled | Self::Mirrored => false,
+        }
+    }
+}
+
 /// The package of a call. `None` if the loader lacks it and was told not to fetch it, or if
 /// another call reports why it has failed.
 pub type LoadedPackage = Result<Option<FetchedModulePackage>, ModuleInstallError>;

@@ -3,7 +3,7 @@
 //! | file | holds |
 //! |---|---|
 //! | `resolver` | [`Resolver`]: turns a root module into a [`ResolvedRoot`] |
-//! | `driver` | [`RootBatcher`]: reads root modules ahead, and groups them into batches |
+//! | `driver` | reads root modules ahead, and groups them into batches |
 //! | `modules` | the first step: follows the module calls; `loader` has their packages |
 //! | `providers` | the second step: selects provider versions; `conflict` explains failures |
 //! | `diff` | the pure comparison of a [`ResolvedRoot`] with its lock files |
@@ -27,24 +27,21 @@ mod resolver;
 mod unused;
 
 pub(crate) use conflict::{as_downgrade, contradiction_error};
-pub use conflict::{conflict_reason, constraint_lines, constraint_place};
+pub use conflict::{
+    conflict_reason, constraint_lines, constraint_place, downgrade_error, lock_again,
+    source_version_error,
+};
 pub use diff::UnusedEntries;
-pub(crate) use diff::{LockDiff, ModuleChange, ProviderChange};
-pub(crate) use driver::{Batch, ParsePurpose, ParsedRoot, RootBatcher};
-pub use loader::{CachedPackageLoader, LoadedPackage, PackageLoader};
+pub(crate) use diff::{LockDiff, ModuleChange, ProviderChange, note_kept_providers};
+pub(crate) use driver::{Batch, ParsePurpose, ParsedRoot, run_in_batches};
+pub use loader::{CachedPackageLoader, LoadedPackage, ModuleReadMode, PackageLoader};
 pub use modules::ModuleReadOptions;
 pub use old_entry::names_release;
+pub(crate) use overrides::RejectedVersions;
 pub use overrides::{ModuleSelector, VersionOverrides};
-pub(crate) use overrides::{RejectedVersions, UnlockedDependencies};
 pub(crate) use providers::{ProviderSelection, select_providers};
-pub use providers::{
-    downgrade_error, lock_again, source_version_error, unknown_constraints_hint,
-    warn_about_unchecked_upgrade,
-};
-pub use required_packages::{
-    NamedRoot, RequiredPackages, RequiredProviderVersions, find_required_packages,
-};
+pub use providers::{unknown_constraints_hint, warn_about_unchecked_upgrade};
+pub use required_packages::{RequiredPackages, RequiredProviderVersions, find_required_packages};
 pub use resolved::{CallPackage, LoadedLocks, ResolvedCall, ResolvedRoot};
 pub(crate) use resolved::{ProviderConstraints, SelectedProviders};
-pub use resolver::{ModuleReadMode, ResolveOptions, Resolver, resolve_for_display};
-pub(crate) use unused::KeptProviders;
+pub use resolver::{ResolveOptions, Resolver, resolve_for_display};

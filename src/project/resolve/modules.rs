@@ -28,11 +28,10 @@ use provender_protocols::git::CommitScope;
 
 use crate::resolve::conflict::{LackingSource, unavailable_error};
 use crate::resolve::driver::ParsedRoot;
-use crate::resolve::loader::PackageLoader;
+use crate::resolve::loader::{ModuleReadMode, PackageLoader};
 use crate::resolve::old_entry::OldEntry;
 use crate::resolve::overrides::{RejectedVersions, VersionOverrides};
 use crate::resolve::resolved::{CallPackage, LoadedLocks, ResolvedCall, ResolvedRoot};
-use crate::resolve::resolver::ModuleReadMode;
 use crate::roots::{ConfigRequirements, DependencyScope};
 
 /// How module calls are followed.
@@ -56,7 +55,6 @@ pub(super) struct ModuleTree<'t> {
     manifest: ModulesManifest,
     walk: ModuleWalk,
     calls: BTreeMap<CallKey, ResolvedCall>,
-    skips_direct: bool,
 }
 
 /// A package on disk, with its entry for the module lock.
@@ -156,22 +154,7 @@ impl<'t> ModuleTree<'t> {
         }
 
         let calls = BTreeMap::new();
-        Self {
-            root,
-            overrides,
-            locks,
-            reading,
-            modules_dir,
-            manifest,
-            walk,
-            calls,
-            skips_direct: false,
-        }
-    }
-
-    /// Leaves the modules in `direct` unread, since they may not be reachable from here.
-    pub(super) fn skipping_direct(self) -> Self {
-        Self { skips_direct: true, ..self }
+        Self { root, overrides, locks, reading, modules_dir, manifest, walk, calls }
     }
 
     /// The root module, after its calls have been followed. Blocks the thread.
@@ -194,7 +177,8 @@ impl<'t> ModuleTree<'t> {
         let locked = lock.and_then(|lock| find_lock_entry(lock, &call));
         let previous = locked.and_then(|locked| locked.version.clone());
 
-        if self.skips_direct && self.reading.is_direct(&call.source, previous.as_ref()) {
+        // The modules in `direct` stay unread, since they may not be reachable from here.
+        if self.overrides.skips_direct && self.reading.is_direct(&call.source, previous.as_ref()) {
             let job = ModuleJob::new(call, locked.cloned());
             self.record(job, Ok(None));
             return None;
@@ -224,9 +208,8 @@ impl<'t> ModuleTree<'t> {
         let mut job = ModuleJob::keeping(call, lock, Some(&self.manifest), &self.walk, rules);
         let fallback = &self.overrides.fallback_entries;
         if job.locked.is_none() && !fallback.calls.is_empty() {
-            job.locked =
-                ModuleJob::keeping(job.call.clone(), Some(fallback), None, &self.walk, rules)
-                    .locked;
+            let call = job.call.clone();
+            job.locked = ModuleJob::keeping(call, Some(fallback), None, &self.walk, rules).locked;
         }
         if self.reading.files == ModuleReadMode::Published {
             job.commit_scope = CommitScope::Branch;
@@ -336,10 +319,8 @@ impl<'t> ModuleTree<'t> {
             self.manifest.remove_subtree(&call.key);
         }
 
-        self.calls.insert(
-            call.key.clone(),
-            ResolvedCall { call, version, installed, newer: None, package, locked_commit },
-        );
+        let called = ResolvedCall { call, version, installed, newer: None, package, locked_commit };
+        self.calls.insert(called.call.key.clone(), called);
     }
 
     /// The state of a call whose package could not be fetched.

@@ -8,8 +8,8 @@ use provender_configuration::lockfile::{LockedModule, ModuleLock};
 use provender_foundation::version::ModuleVersion;
 use provender_packages::module::{GitModule, ModuleJob, entry_for_source, find_counterpart_entry};
 
+use crate::resolve::loader::ModuleReadMode;
 use crate::resolve::overrides::VersionOverrides;
-use crate::resolve::resolver::ModuleReadMode;
 
 /// The lock entry with the pin and the version that a call has selected again. In a move to the
 /// other tool, it is the entry of that version in the old tool's registry.

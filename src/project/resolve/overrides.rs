@@ -20,9 +20,14 @@ pub struct VersionOverrides {
     pub followed_branches: BTreeSet<CallKey>,
     /// Entries for the calls whose source the module lock lacks.
     pub fallback_entries: ModuleLock,
-    pub unpinned_providers: UnlockedDependencies<ProviderAddr>,
-    pub unpinned_modules: UnlockedDependencies<ModuleSelector>,
+    /// Whether every dependency gets its newest allowed version, as with `--upgrade`.
+    pub unpins_all: bool,
+    /// The dependencies that do so because the user has named them.
+    pub named_providers: BTreeSet<ProviderAddr>,
+    pub named_modules: Vec<ModuleSelector>,
     pub rejected_versions: RejectedVersions,
+    /// Whether the modules in `direct` are left out, as for a mirror.
+    pub skips_direct: bool,
 }
 
 /// What happens to a provider whose locked version the constraints no longer allow.
@@ -38,49 +43,14 @@ pub enum RejectedVersions {
     RaiseOrLower,
 }
 
-/// The dependencies that get their newest allowed version, whatever is locked.
-#[derive(Debug, Clone, Default)]
-pub enum UnlockedDependencies<T> {
-    #[default]
-    None,
-    All,
-    Only(Vec<T>),
-}
-
-impl<T> UnlockedDependencies<T> {
-    fn includes(&self, matches: impl Fn(&T) -> bool) -> bool {
-        match self {
-            Self::None => false,
-            Self::All => true,
-            Self::Only(names) => names.iter().any(matches),
-        }
-    }
-}
-
 impl VersionOverrides {
-    /// Lets every dependency move, as `--upgrade` does.
-    pub(crate) fn unlock_all() -> Self {
-        Self {
-            unpinned_providers: UnlockedDependencies::All,
-            unpinned_modules: UnlockedDependencies::All,
-            ..Self::default()
-        }
-    }
-
     pub(super) fn unpins_provider(&self, addr: &ProviderAddr) -> bool {
-        self.unpinned_providers.includes(|named| named == addr)
-    }
-
-    /// Whether the user has named this provider, and not just asked to upgrade everything.
-    pub(super) fn names_provider(&self, addr: &ProviderAddr) -> bool {
-        matches!(&self.unpinned_providers, UnlockedDependencies::Only(names) if names.contains(addr))
+        self.unpins_all || self.named_providers.contains(addr)
     }
 
     /// Whether the user has named this very call or its source, and not just a call above it.
     pub(super) fn names_call(&self, call: &UnresolvedCall) -> bool {
-        let UnlockedDependencies::Only(names) = &self.unpinned_modules else { return false };
-
-        names.iter().any(|named| match named {
+        self.named_modules.iter().any(|named| match named {
             ModuleSelector::Call(key) => *key == *call.key,
             ModuleSelector::Address(_) | ModuleSelector::Source(_) => {
                 named.matches(&call.key, call.source.id().as_str())
@@ -89,10 +59,10 @@ impl VersionOverrides {
     }
 
     pub(super) fn unpins_call(&self, call: &UnresolvedCall) -> bool {
-        self.followed_branches.contains(&call.key)
-            || self
-                .unpinned_modules
-                .includes(|named| named.matches(&call.key, call.source.id().as_str()))
+        let matches = |named: &ModuleSelector| named.matches(&call.key, call.source.id().as_str());
+        self.unpins_all
+            || self.followed_branches.contains(&call.key)
+            || self.named_modules.iter().any(matches)
     }
 }
 

@@ -56,9 +56,8 @@ impl PrivateOverrides {
 
             for provider in module.providers.iter().filter(|own| !own.constraints.is_empty()) {
                 if is_private(git, &root.module, &provider.location.file).await {
-                    found
-                        .providers
-                        .insert(provider.addr.clone(), provider.location.file.to_path_buf());
+                    let file = provider.location.file.to_path_buf();
+                    found.providers.insert(provider.addr.clone(), file);
                 }
             }
         }

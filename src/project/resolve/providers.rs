@@ -6,10 +6,9 @@ use std::collections::BTreeMap;
 use futures_util::{StreamExt, stream};
 use tracing::Instrument;
 
-use provender_configuration::DependencyGraph;
 use provender_foundation::address::ProviderAddr;
 use provender_foundation::diagnostic::{
-    Diagnostic, ErrorKind, Hint, Location, LocationStyle, LockSuggestion, Suggestion, hint, warning,
+    Diagnostic, ErrorKind, Hint, LocationStyle, Suggestion, hint, warning,
 };
 use provender_foundation::version::{Prereleases, Version, VersionConstraints};
 use provender_packages::gate::{Purpose, admit_provider};
@@ -22,13 +21,13 @@ use provender_protocols::registry::AvailableVersions;
 use provender_settings::ReleaseRules;
 
 use crate::resolve::conflict::{
-    LackingSource, as_downgrade, contradiction_error, explain_conflict, explain_missing,
-    unavailable_error,
+    LackingSource, as_downgrade, contradiction_error, downgrade_error, explain_conflict,
+    explain_missing, lock_again, source_version_error, unavailable_error,
 };
 use crate::resolve::diff::ProviderChange;
 use crate::resolve::overrides::{RejectedVersions, VersionOverrides};
 use crate::resolve::resolved::{ProviderConstraints, ResolvedRoot, SelectedProviders};
-use crate::roots::{ConfiguredRoot, SourceId, UnresolvedConfig};
+use crate::roots::{ConfigRequirements, ConfiguredRoot};
 use crate::tool_change::LockedVersion;
 
 /// A root module whose modules have been read, and whose providers are to be selected.
@@ -65,21 +64,12 @@ pub(crate) async fn select_providers(
     let held = queries.iter().filter(|query| query.is_held);
     stream::iter(held).for_each_concurrent(jobs, warn_about_held_version).await;
 
-    let selected: Vec<_> = (select_versions(queries, jobs).await.into_iter())
-        .map(|((index, addr), version)| (index, addr.clone(), version))
-        .collect();
-
-    let mut selections: Vec<_> = (roots.into_iter())
-        .map(|root| SelectedProviders {
-            constraints: root.constraints,
-            ..SelectedProviders::default()
-        })
-        .collect();
-    for (index, addr, version) in selected {
-        selections[index].versions.insert(addr, version);
-    }
-
-    selections
+    let versions = select_versions(queries, roots.len(), jobs).await;
+    let select = |(root, versions): (ProviderSelection<'_>, _)| SelectedProviders {
+        constraints: root.constraints,
+        versions,
+    };
+    roots.into_iter().zip(versions).map(select).collect()
 }
 
 impl ProviderSelection<'_> {
@@ -124,8 +114,7 @@ impl ProviderSelection<'_> {
                 root: self.root,
                 addr,
                 constraints,
-                locations: &required.locations,
-                graph: &required.graph,
+                required,
                 locked: locked_version(addr, constraints, locked, rules),
                 previous,
                 is_from_other_tool: matches!(locked_by_tool, Some(LockedVersion::OtherTool(_))),
@@ -134,8 +123,6 @@ impl ProviderSelection<'_> {
                 policy,
                 inherited,
                 is_held: is_unpinned && !may_move && previous.is_some_and(still_fits),
-                lacks_constraints: required.lacks_constraints(),
-                unresolved: &required.unresolved,
             });
         }
 
@@ -150,7 +137,7 @@ impl ProviderSelection<'_> {
         }
 
         let name = addr.for_display(self.resolved.tool());
-        let is_named = self.overrides.names_provider(addr);
+        let is_named = self.overrides.named_providers.contains(addr);
         if is_named {
             warn_about_unchecked_upgrade(&name);
         }
@@ -165,9 +152,7 @@ struct VersionQuery<'r> {
     root: &'r ConfiguredRoot<'r>,
     addr: &'r ProviderAddr,
     constraints: &'r VersionConstraints,
-    /// Where the root module requires each of its providers.
-    locations: &'r BTreeMap<ProviderAddr, Location>,
-    graph: &'r DependencyGraph,
+    required: &'r ConfigRequirements,
     /// The version that the lock file selects; `None` if the source has to be queried.
     locked: Result<Option<Version>, Diagnostic>,
     /// The version that is locked now, whether it stays or not.
@@ -183,13 +168,10 @@ struct VersionQuery<'r> {
     inherited: Option<&'r Version>,
     /// Whether an upgrade keeps the locked version, because some constraints are unknown.
     is_held: bool,
-    /// Whether a module that could not be read may have further constraints.
-    lacks_constraints: bool,
-    unresolved: &'r UnresolvedConfig,
 }
 
-/// The version of each required provider, or why there is none, by root module index and address.
-type SelectedVersions<'r> = BTreeMap<(usize, &'r ProviderAddr), Result<Version, Diagnostic>>;
+/// The version of each provider of a root module, or why there is none.
+type SelectedVersions = BTreeMap<ProviderAddr, Result<Version, Diagnostic>>;
 
 /// The version that the lock file selects, if it has one.
 fn locked_version(
@@ -232,46 +214,6 @@ pub fn unknown_constraints_hint(name: String) -> Hint {
     hint!("upgrade it there with `init -upgrade`, or anyway with ", Suggestion::relock(name))
 }
 
-/// The command for providers whose locked versions no longer fit.
-pub fn lock_again(needs_downgrade: bool) -> LockSuggestion {
-    LockSuggestion { allows_downgrade: needs_downgrade, ..LockSuggestion::repair() }
-}
-
-/// The error for `constraints` that would lower a provider from `locked` to `selected`.
-pub fn downgrade_error(
-    addr: &ProviderAddr,
-    constraints: &VersionConstraints,
-    locked: &Version,
-    selected: &Version,
-) -> Diagnostic {
-    let message = format!(
-        "the lock file selects `{addr}` {locked}, but only older versions match `{constraints}`"
-    );
-    let change = ProviderChange::Move { locked: locked.clone(), selected: selected.clone() };
-
-    let error = outdated_lock_error(message, vec![change.fact(addr, None)]);
-    error.hint(update_locks_hint(lock_again(true)))
-}
-
-/// The error for a version that the source of a unit locks, and that `cause` rules out.
-pub fn source_version_error(
-    addr: &ProviderAddr,
-    version: &Version,
-    cause: Diagnostic,
-) -> Diagnostic {
-    // Repeat the providers that this run has named. Otherwise, the hints for two providers would
-    // each lead to the error of the other.
-    let lock = LockSuggestion::repair().upgrade(addr.to_string(), None);
-    let hint = hint!("run ").command(lock).text(" to give the unit a version of its own");
-
-    let error = cause.context(format!("the unit's source locks `{addr}` {version}"));
-    if error.denied_package().is_some() {
-        // Unlike the command that replaces a denied release, this one repeats the other providers.
-        return error.with_denied_package(None).hint_first(hint);
-    }
-    error.hint(hint)
-}
-
 /// Whether the constraints reject `locked`, and `policy` lets another version replace it. A denied
 /// version is never replaced automatically.
 fn can_replace(
@@ -292,72 +234,64 @@ fn can_replace(
         && rules.check_provider(addr, locked).is_ok()
 }
 
-/// Selects a version for each query, with up to `jobs` requests at once.
-async fn select_versions<'r>(queries: Vec<VersionQuery<'r>>, jobs: usize) -> SelectedVersions<'r> {
-    let mut selected = SelectedVersions::new();
-    let mut unresolved: BTreeMap<(SourceId, &ProviderAddr), Vec<VersionQuery<'r>>> =
-        BTreeMap::new();
+/// Selects a version for each query of `root_count` root modules, with up to `jobs` requests at once.
+async fn select_versions(
+    queries: Vec<VersionQuery<'_>>,
+    root_count: usize,
+    jobs: usize,
+) -> Vec<SelectedVersions> {
+    let mut selected = vec![SelectedVersions::new(); root_count];
+    let mut unresolved = BTreeMap::<_, Vec<_>>::new();
+
     for mut query in queries {
-        let locked = std::mem::replace(&mut query.locked, Ok(None));
-        if let Some(locked) = locked.transpose() {
+        if let Some(locked) = std::mem::replace(&mut query.locked, Ok(None)).transpose() {
             let locked = locked.map_err(|error| query.explain_mismatch(error, query.previous));
-            selected.insert((query.root_index, query.addr), locked);
+            selected[query.root_index].insert(query.addr.clone(), locked);
         } else {
-            let key = (query.root.source_id, query.addr);
-            unresolved.entry(key).or_default().push(query);
+            unresolved.entry((query.root.source_id, query.addr)).or_default().push(query);
         }
     }
 
-    let results = stream::iter(unresolved)
-        .map(|((_, addr), queries)| {
-            select_for_provider(addr, queries).instrument(provider_span(addr))
-        })
-        .buffered(jobs)
-        .collect::<Vec<_>>()
-        .await;
-
-    selected.extend(results.into_iter().flatten());
+    let requests = stream::iter(&unresolved).map(|((_, addr), queries)| {
+        select_for_provider(addr, queries).instrument(provider_span(addr))
+    });
+    let versions: Vec<_> = requests.buffered(jobs).collect().await;
+    for (query, version) in unresolved.values().flatten().zip(versions.into_iter().flatten()) {
+        selected[query.root_index].insert(query.addr.clone(), version);
+    }
     selected
 }
 
-/// Makes one request for all `queries`, which have the same source.
-async fn select_for_provider<'r>(
-    addr: &'r ProviderAddr,
-    queries: Vec<VersionQuery<'r>>,
-) -> SelectedVersions<'r> {
-    let Some(first) = queries.first() else {
-        return SelectedVersions::new();
-    };
-
-    match first.root.source.available_versions(addr).await {
-        Ok(available) => {
-            report_registry_warnings(addr, &available);
-
-            let mut selected = SelectedVersions::new();
-            for query in queries {
-                let version = query.select_without_downgrade(&available).await;
-                if version.is_ok() {
-                    warn_about_unchecked_replacement(&query);
-                }
-
-                let all = available.versions.iter().map(|entry| &entry.version);
-                let version = version.map_err(|error| query.explain_mismatch(error, all));
-                selected.insert((query.root_index, addr), version);
-            }
-            selected
-        }
+/// The version for each of `queries`. They have the same source, so that takes one request.
+async fn select_for_provider(
+    addr: &ProviderAddr,
+    queries: &[VersionQuery<'_>],
+) -> Vec<Result<Version, Diagnostic>> {
+    let available = match queries[0].root.source.available_versions(addr).await {
+        Ok(available) => available,
         Err(source) => {
             let is_missing = (source.is_not_found()
                 || matches!(source, SourceError::ProviderNotFound(_)))
                 && !matches!(source, SourceError::Offline(_));
             let error = versions_error(addr, source);
-
             let failure = |query: &VersionQuery<'_>| {
-                if is_missing { query.locate(error.clone()) } else { error.clone() }
+                Err(if is_missing { query.locate(error.clone()) } else { error.clone() })
             };
-            queries.iter().map(|query| ((query.root_index, addr), Err(failure(query)))).collect()
+            return queries.iter().map(failure).collect();
         }
+    };
+    report_registry_warnings(addr, &available);
+
+    let mut selected = Vec::new();
+    for query in queries {
+        let version = query.select_without_downgrade(&available).await;
+        if version.is_ok() {
+            warn_about_unchecked_replacement(query);
+        }
+        let all = available.versions.iter().map(|entry| &entry.version);
+        selected.push(version.map_err(|error| query.explain_mismatch(error, all)));
     }
+    selected
 }
 
 /// Warns that an upgrade keeps a version, unless the known constraints allow no newer release.
@@ -377,7 +311,7 @@ async fn warn_about_held_version(query: &VersionQuery<'_>) {
 /// Warns if a locked version is replaced although some constraints are unknown. The text names no
 /// version or root module, so that it is printed once for each provider.
 fn warn_about_unchecked_replacement(query: &VersionQuery<'_>) {
-    if query.rejected.is_some() && query.unresolved.may_constrain(query.addr) {
+    if query.rejected.is_some() && query.required.unresolved.may_constrain(query.addr) {
         let name = query.addr.for_display(query.root.module.tool);
         warning!("`{name}` needs another version where some of its constraints are unknown")
             .hint("check that `init` accepts the version")
@@ -405,12 +339,8 @@ impl VersionQuery<'_> {
             }
 
             // The new tool does not know the locked versions, so it would not refuse this itself.
-            return Err(as_downgrade(downgrade_error(
-                self.addr,
-                self.constraints,
-                locked,
-                &selected,
-            )));
+            let error = downgrade_error(self.addr, self.constraints, locked, &selected);
+            return Err(as_downgrade(error));
         }
         let admission = admit_provider(self.root.source, self.addr, locked, Purpose::Keep);
         if self.nearest.is_none() && admission.await?.is_err() {
@@ -448,7 +378,7 @@ impl VersionQuery<'_> {
                 Err(downgrade_error(addr, constraints, rejected, &version))
             }
             // This comes after the selection, so that one run names all that a mirror lacks.
-            Some(rejected) if self.lacks_constraints => {
+            Some(rejected) if self.required.lacks_constraints() => {
                 let message = format!(
                     "`{addr}` {rejected} does not match `{constraints}`, but a module that could not be read may constrain its next version"
                 );
@@ -491,9 +421,9 @@ impl VersionQuery<'_> {
 
         let tool = self.root.module.tool;
         if self.constraints.is_contradictory() {
-            return contradiction_error(self.graph, self.addr, self.constraints, tool);
+            return contradiction_error(&self.required.graph, self.addr, self.constraints, tool);
         }
-        explain_conflict(error, self.graph, self.addr, tool)
+        explain_conflict(error, &self.required.graph, self.addr, tool)
     }
 
     /// Adds the place that requires the provider to a "not found" error, since the address may have
@@ -501,10 +431,10 @@ impl VersionQuery<'_> {
     fn locate(&self, error: Diagnostic) -> Diagnostic {
         let versions =
             self.inherited.map_or_else(|| self.constraints.to_string(), Version::to_string);
-        let mut error = explain_missing(error, self.graph, self.addr)
+        let mut error = explain_missing(error, &self.required.graph, self.addr)
             .map_hints(|hint| hint.with_constraints(&self.addr.to_string(), &versions));
 
-        let Some(location) = self.locations.get(self.addr) else {
+        let Some(location) = self.required.locations.get(self.addr) else {
             return error;
         };
 
@@ -519,7 +449,7 @@ impl VersionQuery<'_> {
     /// The hint for an address that the tools assume if a module gives no `source`.
     fn source_hint(&self) -> String {
         let ty = self.addr.ty();
-        match self.locations.keys().find(|other| other.ty() == ty && *other != self.addr) {
+        match self.required.locations.keys().find(|other| other.ty() == ty && *other != self.addr) {
             Some(other) => format!(
                 "if you mean `{other}`, add it to `required_providers` in this module too; modules do not inherit it"
             ),

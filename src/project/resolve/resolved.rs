@@ -222,7 +222,7 @@ impl ResolvedRoot {
 
     /// The tool for the header of the dependency lock file. Only a move changes it.
     pub(crate) fn header_tool(&self) -> Tool {
-        if self.tool_change.is_move() {
+        if self.tool_change.is_move {
             return self.tool;
         }
         self.locks.on_disk.header.unwrap_or(self.tool)
@@ -230,7 +230,7 @@ impl ResolvedRoot {
 
     /// The error for a move that cannot be whole, unless another error already gives the cause.
     pub(crate) fn blocked_move_error(&self) -> Option<Diagnostic> {
-        let blocker = self.tool_change.blocker()?;
+        let blocker = self.tool_change.blocker.as_ref()?;
         self.errors().next().is_none().then(|| blocker.clone())
     }
 

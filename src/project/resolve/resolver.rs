@@ -10,8 +10,8 @@ use provender_packages::context::RunContext;
 use provender_packages::module::CachedModuleFetcher;
 use provender_packages::report::{Reporter, WarningMode};
 
-use crate::resolve::driver::{Batch, ParsePurpose, RootBatcher};
-use crate::resolve::loader::CachedPackageLoader;
+use crate::resolve::driver::{Batch, ParsePurpose, run_in_batches};
+use crate::resolve::loader::{CachedPackageLoader, ModuleReadMode};
 use crate::resolve::modules::{ModuleReadOptions, ModuleTree, resolve_trees};
 use crate::resolve::overrides::VersionOverrides;
 use crate::resolve::providers::{ProviderSelection, select_providers};
@@ -32,35 +32,6 @@ pub struct ResolveOptions<'r> {
     pub jobs: usize,
     /// The directory for module packages that are read.
     pub temp_dir: &'r Path,
-}
-
-/// Where the files of modules are read.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum ModuleReadMode {
-    /// Read each module from its package, so that every call gets an entry for the module lock.
-    Packages,
-    /// Like `Packages`, but skip a call that keeps its lock entry. `install` reads that module
-    /// afterwards.
-    ChangedPackages,
-    /// Like `Packages`, but a call without a lock entry is read where it is installed, which needs
-    /// no request. For commands that only print.
-    PackagesOrInstalled,
-    /// Read each module from its package, and ignore installed modules, which a pull request could
-    /// forge (promise 3). A locked package that is not available is a failure, even offline.
-    Published,
-    /// Read each module from a mirror. A package that is not available is a failure, even offline.
-    Mirrored,
-}
-
-impl ModuleReadMode {
-    /// Whether the result may stand for lock files that have moved to the other tool. A mirror for
-    /// that tool and a printed tree only borrow the locked versions.
-    pub(super) fn may_move_locks(self) -> bool {
-        match self {
-            Self::Packages | Self::ChangedPackages | Self::Published => true,
-            Self::PackagesOrInstalled | Self::Mirrored => false,
-        }
-    }
 }
 
 /// Turns root modules into [`ResolvedRoot`]s: follows their module calls, and then selects provider
@@ -91,37 +62,33 @@ impl<'r> Resolver<'r> {
         Self { options, loaders, packages: ParsedPackages::default() }
     }
 
-    /// Resolves each root module with its pins, and returns the results in the same order.
-    ///
-    /// A result is an error if the configuration or a lock file is invalid, if nothing could be
-    /// read and no lock file exists, or if a detected tool would move the lock files. Failures of single dependencies are in the [`ResolvedRoot`].
-    pub async fn resolve(
-        &self,
-        roots: &[(&ConfiguredRoot<'_>, &VersionOverrides)],
-    ) -> Vec<Result<ResolvedRoot, Diagnostic>> {
-        let results = self.resolve_modules(roots).await;
-        self.resolve_providers(roots, results, &|_, resolved| resolved.constraints().clone()).await
-    }
-
-    /// Like [`Self::resolve`], with everything at its locked version.
+    /// Runs both steps, with everything at its locked version.
     pub(crate) async fn resolve_locked(
         &self,
         roots: &[ConfiguredRoot<'_>],
     ) -> Vec<Result<ResolvedRoot, Diagnostic>> {
         let overrides = VersionOverrides::default();
         let pinned: Vec<_> = roots.iter().map(|root| (root, &overrides)).collect();
-        self.resolve(&pinned).await
+        let results = self.resolve_modules(&pinned).await;
+        self.resolve_providers(&pinned, results, &|_, root| root.constraints().clone()).await
     }
 
-    /// The first step of [`Self::resolve`]: reads the lock files, the modules and the local state.
+    /// The first step: reads the lock files, the modules and the local state of each root module, and
+    /// returns the results in the same order.
+    ///
+    /// A result is an error if the configuration or a lock file is invalid, if nothing could be
+    /// read and no lock file exists, or if a detected tool would move the lock files. Failures of
+    /// single dependencies are in the [`ResolvedRoot`].
     pub async fn resolve_modules(
         &self,
         roots: &[(&ConfiguredRoot<'_>, &VersionOverrides)],
     ) -> Vec<Result<ResolvedRoot, Diagnostic>> {
         let ResolveOptions { scope, reporter, .. } = self.options;
-        let driver = RootBatcher { scope, purpose: ParsePurpose::Resolve, reporter };
+        let purpose = ParsePurpose::Resolve;
         let follow_calls = async |batch| self.resolve_batch(batch).await;
-        let mut results = driver.run(roots, |(root, _)| &root.module, follow_calls).await;
+        let mut results =
+            run_in_batches(roots, |(root, _)| &root.module, scope, purpose, reporter, follow_calls)
+                .await;
 
         for ((root, _), result) in roots.iter().zip(&mut results) {
             if let Ok(resolved) = result {
@@ -133,7 +100,7 @@ impl<'r> Resolver<'r> {
         results
     }
 
-    /// The second step of [`Self::resolve`]: selects the providers that `constraints` returns for
+    /// The second step: selects the providers that `constraints` returns for
     /// the index of a root module and its result.
     pub async fn resolve_providers(
         &self,
@@ -161,9 +128,8 @@ impl<'r> Resolver<'r> {
         let ResolveOptions { scope, files, verb, jobs, .. } = self.options;
         let batch = batch.into_iter();
         if scope == DependencyScope::Providers {
-            return batch
-                .map(|((root, _), read)| read_installed(&root.module, read?.locks))
-                .collect();
+            let results = batch.map(|((root, _), read)| read_installed(&root.module, read?.locks));
+            return results.collect();
         }
 
         let trees = batch.map(|((root, overrides), read)| {

@@ -2,16 +2,14 @@
 //! about those that stay.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
 
 use provender_configuration::lockfile::ProviderLocks;
 use provender_configuration::{RootModule, has_unread_tests, read_workspace_providers};
 use provender_foundation::address::ProviderAddr;
 use provender_foundation::diagnostic::{Hint, LockSuggestion, hint};
-use provender_packages::report::{Reporter, format_names};
+use provender_packages::report::format_names;
 
-use crate::resolve::diff::LockDiff;
-use crate::roots::{ConfigRequirements, ConfiguredRoot};
+use crate::roots::ConfigRequirements;
 
 /// Why the lock entry of a provider stays although nothing that was read requires it.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -27,16 +25,38 @@ pub(crate) enum KeepReason {
     Workspace(String),
 }
 
-/// Prints a clause that the caller completes with the provider, as in "the state may need it".
-impl fmt::Display for KeepReason {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::UnresolvedConfig => f.write_str("an unresolved part may need"),
-            Self::OtherTool => f.write_str("the other tool may need"),
-            Self::UnreadTests => f.write_str("tests in another `-test-directory` may need"),
-            Self::UnreadState => f.write_str("the state may need"),
-            Self::Workspace(name) => write!(f, "the workspace `{}` needs", name.escape_debug()),
-        }
+impl KeepReason {
+    /// The note for the `providers` that stay locked in `roots` for this reason.
+    pub(super) fn note(&self, providers: &BTreeSet<String>, roots: &BTreeSet<String>) -> Hint {
+        let [is, stays, it] =
+            if providers.len() == 1 { ["is", "stays", "it"] } else { ["are", "stay", "them"] };
+        let [providers, roots] = [format_names(providers), format_names(roots)];
+        let place = if roots.is_empty() { roots } else { format!(" in {roots}") };
+        let kept = |user: &str| format!("{stays} locked{place}, as {user} {it}");
+
+        let kept = match self {
+            // Such a provider is probably in use, so `--prune` would be bad advice.
+            Self::UnresolvedConfig => {
+                let kept = kept("an unresolved part may need");
+                return hint!("note: {providers} {kept}");
+            }
+            Self::OtherTool => {
+                let kept = kept("the other tool may need");
+                let remedy =
+                    "to keep only one tool's entries, add `--tool terraform` or `--tool tofu`";
+                return hint!("note: {providers} {kept}").and(remedy);
+            }
+            Self::UnreadTests => kept("tests in another `-test-directory` may need"),
+            Self::UnreadState => kept("the state may need"),
+            Self::Workspace(name) => {
+                kept(&format!("the workspace `{}` needs", name.escape_debug()))
+            }
+        };
+        hint!(
+            "note: {providers} {is} unused but {kept}; once nothing needs {it}, run ",
+            LockSuggestion { prunes: true, ..LockSuggestion::default() },
+            ", or `init -lockfile=readonly` will fail"
+        )
     }
 }
 
@@ -82,59 +102,5 @@ impl OtherProviderUsers {
             Self::Unknown(reason) => Some(reason.clone()),
             Self::Workspaces(providers) => providers.get(addr).cloned().map(KeepReason::Workspace),
         }
-    }
-}
-
-/// The unused providers that stay locked in the root modules of a run.
-#[derive(Default)]
-pub(crate) struct KeptProviders(BTreeMap<KeepReason, UnusedProviders>);
-
-#[derive(Default)]
-struct UnusedProviders {
-    providers: BTreeSet<String>,
-    roots: BTreeSet<String>,
-}
-
-impl KeptProviders {
-    pub(crate) fn add(&mut self, root: &ConfiguredRoot<'_>, diff: &LockDiff) {
-        for (addr, reason) in &diff.kept {
-            let group = self.0.entry(reason.clone()).or_default();
-            group.providers.insert(addr.to_string());
-            group.roots.extend(root.name.clone());
-        }
-    }
-
-    /// Prints one note for each reason.
-    pub(crate) fn note(&self, reporter: &dyn Reporter) {
-        for (reason, group) in &self.0 {
-            reporter.suggest(&group.note(reason));
-        }
-    }
-}
-
-impl UnusedProviders {
-    fn note(&self, reason: &KeepReason) -> Hint {
-        let providers = format_names(&self.providers);
-        let [is, stays, it] =
-            if self.providers.len() == 1 { ["is", "stays", "it"] } else { ["are", "stay", "them"] };
-
-        let roots = format_names(&self.roots);
-        let place = if roots.is_empty() { roots } else { format!(" in {roots}") };
-        let kept = format!("{stays} locked{place}, as {reason} {it}");
-
-        // Such a provider is probably in use, so `--prune` would be bad advice.
-        if *reason == KeepReason::UnresolvedConfig {
-            return hint!("note: {providers} {kept}");
-        }
-        if *reason == KeepReason::OtherTool {
-            let remedy = "to keep only one tool's entries, add `--tool terraform` or `--tool tofu`";
-            return hint!("note: {providers} {kept}").and(remedy);
-        }
-
-        hint!(
-            "note: {providers} {is} unused but {kept}; once nothing needs {it}, run ",
-            LockSuggestion { prunes: true, ..LockSuggestion::default() },
-            ", or `init -lockfile=readonly` will fail"
-        )
     }
 }

@@ -81,13 +81,8 @@ impl LockingState<'_> {
 
         let mut current = current.providers;
         for (addr, lock) in &mut current {
-            let old_hashes = self
-                .resolved
-                .locks()
-                .on_disk
-                .providers
-                .get(addr)
-                .map_or(&[][..], |old| &old.hashes);
+            let old = self.resolved.locks().on_disk.providers.get(addr);
+            let old_hashes = old.map_or(&[][..], |old| &old.hashes);
             Arc::make_mut(lock).hashes.retain(|hash| !old_hashes.contains(hash));
         }
 

@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use provender_configuration::{RootModule, stack_lock_dir};
-use provender_foundation::diagnostic::{Diagnostic, warning};
+use provender_foundation::diagnostic::{Diagnostic, Hint, hint, shell, warning};
 use provender_foundation::fs::{self, ConfinedPath};
 use provender_packages::report::format_names;
 use provender_protocols::git::{GitClient, IgnoredFile};
 use provender_settings::find_repository_root;
 
-use crate::roots::{ConfiguredRoot, RunSummary, exclusion_hint};
+use crate::roots::{ConfiguredRoot, RunSummary};
 
 /// Like [`find_all_ignored_files`], without the files whose whole directory is ignored.
 pub(crate) async fn find_ignored_files(
@@ -82,6 +82,20 @@ pub(crate) async fn warn_about_ignored_roots(roots: &[ConfiguredRoot<'_>], resul
     warning!("lock files cannot be committed in {names}, which git ignores")
         .with_hints(hints)
         .warn();
+}
+
+/// The hint that keeps the search from finding the root module `name`. `None` for the top directory,
+/// and for a name that `--exclude` would read as a pattern.
+pub fn exclusion_hint(name: &str) -> Option<Hint> {
+    if name == "." || name.starts_with("..") || name.contains(['*', '?', '[', '{', ',', '\\']) {
+        return None;
+    }
+
+    // Without a slash, the name would match at any depth.
+    let pattern = if name.contains('/') { name.to_owned() } else { format!("{name}/**") };
+    let hint = hint!("to skip a directory that is not one of your root modules, pass ")
+        .item(shell::option("--exclude", pattern).to_string());
+    Some(hint.or("add it to `exclude` in `provender.hcl`"))
 }
 
 /// The path that an [`IgnoredFile`] has for `file`.

@@ -11,7 +11,7 @@ use std::sync::Arc;
 
 use provender_configuration::RootModuleKind;
 use provender_configuration::lockfile::{
-    LOCK_FILE_NAME, MODULE_LOCK_NAME, ProviderLock, ProviderLocks,
+    LOCK_FILE_NAME, LockOwner, MODULE_LOCK_NAME, ProviderLock, ProviderLocks,
 };
 use provender_foundation::address::{PackageId, ProviderAddr, Tool};
 use provender_foundation::diagnostic::{
@@ -20,13 +20,12 @@ use provender_foundation::diagnostic::{
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::version::Version;
 use provender_packages::report::{
-    Action, ModuleOutcome, PackageOutcome, Reporter, Summary, WriteMode,
+    Action, ModuleOutcome, PackageOutcome, Reporter, Summary, WriteMode, pluralize,
 };
 
 use crate::resolve::{ProviderConstraints, ResolvedRoot, SelectedProviders};
 use crate::roots::configured_root::ConfiguredRoot;
 use crate::roots::lock_hashes::{HashCommand, HashRules};
-use crate::tool_change::report_moves;
 
 const INHERITED_HINT: &str = "the unit uses the `.terraform.lock.hcl` of its source; to change an entry, first copy that file into the unit";
 
@@ -76,6 +75,7 @@ pub struct LockingState<'r> {
 }
 
 /// The results so far.
+#[derive(Default)]
 struct LockingResults {
     summary: Summary,
     /// The new locks, until they are taken to be written.
@@ -90,8 +90,6 @@ struct LockingResults {
     /// The lock entries that gain checksums although one of their old hashes matches no known
     /// package.
     unattributed: BTreeSet<(ProviderAddr, Version)>,
-    /// Whether the new locks are in the lock file.
-    is_written: bool,
 }
 
 impl<'r> LockingState<'r> {
@@ -105,11 +103,7 @@ impl<'r> LockingState<'r> {
         let results = LockingResults {
             summary: label_with_root(modules, options.verb(), root),
             locks: Some(resolved.locks().on_disk.clone()),
-            pending: 0,
-            has_failed: false,
-            has_lost_platforms: false,
-            unattributed: BTreeSet::new(),
-            is_written: false,
+            ..LockingResults::default()
         };
         Self {
             root,
@@ -251,7 +245,7 @@ impl<'r> LockingState<'r> {
     /// A failed module usually does not stop the providers. In a move to the other tool, every error
     /// does.
     pub(crate) fn has_failed(&self) -> bool {
-        let is_move = self.resolved.tool_change().is_move();
+        let is_move = self.resolved.tool_change().is_move;
         self.results.borrow().has_failed || (is_move && self.has_errors())
     }
 
@@ -262,8 +256,7 @@ impl<'r> LockingState<'r> {
 
     /// Records the result for an expected package, with its new lock.
     pub(crate) fn record(&self, outcome: PackageOutcome, lock: Option<Arc<ProviderLock>>) {
-        let previous =
-            self.resolved.locks().usable.providers.get(&outcome.id.addr).map(|lock| &lock.version);
+        let previous = self.resolved.locks().provider_version(&outcome.id.addr);
         let previous = previous.filter(|version| **version != outcome.id.version).cloned();
         let was_locked = self.existing_lock(&outcome.id).is_some_and(|old| !old.hashes.is_empty());
         let outcome =
@@ -290,6 +283,11 @@ impl<'r> LockingState<'r> {
         if results.pending == 0 {
             self.options.reporter.on_root_finish();
         }
+    }
+
+    /// Records that an expected package is left out.
+    pub(crate) fn record_skipped(&self, id: &PackageId) {
+        self.record(PackageOutcome::new(id.clone(), Action::Skipped, None, None), None);
     }
 
     /// Records that an expected package failed. The lock file does not change then.
@@ -368,10 +366,8 @@ impl<'r> LockingState<'r> {
     /// The packages that have failed so far, with their errors.
     pub fn failed_packages(&self) -> Vec<(PackageId, Diagnostic)> {
         let packages = &self.results.borrow().summary.packages;
-        packages
-            .iter()
-            .filter_map(|outcome| Some((outcome.id.clone(), outcome.error.clone()?)))
-            .collect()
+        let failure = |outcome: &PackageOutcome| Some((outcome.id.clone(), outcome.error.clone()?));
+        packages.iter().filter_map(failure).collect()
     }
 
     /// The packages that `--check` would lock.
@@ -404,11 +400,6 @@ impl<'r> LockingState<'r> {
         self.results.borrow().summary.written_lock_files.iter().any(|name| path.ends_with(name))
     }
 
-    /// Records that the lock file was written.
-    pub(crate) fn mark_written(&self) {
-        self.results.borrow_mut().summary.written_lock_files.push(LOCK_FILE_NAME);
-    }
-
     /// Records that the lock entry of `id` gains checksums although one of its old hashes matches
     /// no known package.
     pub(crate) fn record_unattributed(&self, id: &PackageId) {
@@ -428,7 +419,7 @@ impl<'r> LockingState<'r> {
         }
     }
 
-    /// Notes the entries that the written `new` locks remove, and records what
+    /// Records that the `new` locks were written. Notes the entries that they remove, and keeps what
     /// [`report_written_locks`] needs to know about them.
     pub(crate) fn record_written_locks(&self, new: &ProviderLocks) {
         self.note_removed_providers(new);
@@ -437,15 +428,13 @@ impl<'r> LockingState<'r> {
         let on_disk = &self.resolved.locks().on_disk.providers;
         let has_lost_any = new.providers.iter().any(|(addr, new)| {
             let counterpart = || on_disk.get(&addr.with_default_registry(self.tool().other())?);
-            on_disk
-                .get(addr)
-                .or_else(counterpart)
-                .is_some_and(|old| platforms(old) > platforms(new))
+            let old = on_disk.get(addr).or_else(counterpart);
+            old.is_some_and(|old| platforms(old) > platforms(new))
         });
 
         let mut results = self.results.borrow_mut();
         results.has_lost_platforms |= has_lost_any;
-        results.is_written = true;
+        results.summary.written_lock_files.push(LOCK_FILE_NAME);
     }
 
     /// Whether the run has written a lock file, or a preview has found a difference.
@@ -515,17 +504,43 @@ pub fn report_written_locks(states: &[&LockingState<'_>]) {
     warn_about_unattributed_hashes(states);
 }
 
+/// Prints one line for each cause that has moved the lock files of `states`, or would move them.
+pub fn report_moves<'s, 'r: 's>(states: impl IntoIterator<Item = &'s LockingState<'r>>) {
+    let mut groups = BTreeMap::<_, Vec<_>>::new();
+    for state in states {
+        // A unit that only starts from the file of its source has had no tool before.
+        let root = &state.root.module;
+        let choice = root.tool_choice();
+        let is_from_remote_source = root.lock_files.providers.owner == LockOwner::RemoteSource;
+        if state.resolved.tool_change().is_move && choice.is_named() && !is_from_remote_source {
+            groups.entry((choice.tool, choice.cause)).or_default().push(state);
+        }
+    }
+
+    for ((tool, cause), states) in groups {
+        let options = states[0].options;
+        let verb = match options.write_mode {
+            WriteMode::Write => "moving",
+            WriteMode::DryRun => "would move",
+        };
+        let subject = match &states[0].root.name {
+            Some(_) => pluralize(states.len(), "root module"),
+            None => "the lock files".to_owned(),
+        };
+
+        let old = tool.other();
+        let line = format!("{verb} {subject} from `{old}` to `{tool}` because of {cause}");
+        options.reporter.on_tool_change(&line);
+    }
+}
+
 /// Names the new module entries that have the installed version, although a fresh `init` selects a
 /// newer one. Colleagues and CI may have deployed that one, and would now go back.
 fn note_older_installed_modules(states: &[&LockingState<'_>]) {
     let Some(first) = states.first() else { return };
 
     let mut notes = Vec::new();
-    for state in states {
-        if !state.results.borrow().summary.written_lock_files.contains(&MODULE_LOCK_NAME) {
-            continue;
-        }
-
+    for state in states.iter().filter(|state| state.has_written(Path::new(MODULE_LOCK_NAME))) {
         for (key, called) in state.resolved.calls() {
             let (Some(locked), Some(newer)) = (&called.version, &called.newer) else { continue };
             let source = called.call.source.id();
@@ -547,7 +562,7 @@ fn note_older_installed_modules(states: &[&LockingState<'_>]) {
 /// for a custom build, so this is not an error.
 fn warn_about_unattributed_hashes(states: &[&LockingState<'_>]) {
     let mut releases = BTreeSet::new();
-    for state in states.iter().filter(|state| state.results.borrow().is_written) {
+    for state in states.iter().filter(|state| state.has_written(Path::new(LOCK_FILE_NAME))) {
         releases.extend(state.results.borrow().unattributed.iter().cloned());
     }
 

@@ -1,6 +1,6 @@
 //! The parts that commands on root modules share.
 //!
-//! `search` finds root modules, `selection` chooses those of a run, and `sources`
+//! `search` finds root modules, `selection` chooses those of a run, and `configured_root`
 //! gives each its clients. `readable` is the search of the commands on mirrors.
 //!
 //! `requirements` reads their required providers, and `unresolved` lists
@@ -8,13 +8,11 @@
 //! `lock_hashes` decides which hashes to lock, and `lock_file` reads and writes the file.
 //! `concurrent` keeps the changes of other processes.
 //! `lock_location` says where the lock files of units are, for which `ignored` asks git.
-//! `lock_copy` decides between two copies of such a file.
 //! `units` has the warnings and errors for Terragrunt units that cannot be read.
 
 mod concurrent;
 mod configured_root;
 mod ignored;
-mod lock_copy;
 mod lock_file;
 mod lock_hashes;
 mod lock_location;
@@ -25,25 +23,26 @@ mod requirements;
 mod scope;
 mod search;
 mod selection;
-mod sources;
 mod tool_mismatch;
 mod units;
 mod unpinned_source;
 mod unresolved;
 
-pub use configured_root::{ConfiguredRoot, SourceId};
-pub use ignored::find_all_ignored_files;
+pub(crate) use configured_root::SourcePool;
+pub use configured_root::{ConfiguredRoot, NamedRoot, SourceId};
+pub use ignored::{exclusion_hint, find_all_ignored_files};
 pub(crate) use ignored::{find_ignored_files, warn_about_ignored_roots};
-pub use lock_copy::{CopyRecord, record_unit_copy};
 pub(crate) use lock_file::{WriteOutcome, read_locks_with};
 pub use lock_file::{read_lock_file, read_locks, read_locks_leniently, update_lock_file};
 pub use lock_hashes::HashCommand;
 pub(crate) use lock_hashes::{
     EntryUpdate, HashRules, HashedPackage, PackageMatch, replaced_error, unattributed_hashes,
 };
-pub use lock_location::{copy_lock_file, has_entry, locate_lock_files, update_copies};
+pub use lock_location::{
+    CopyRecord, copy_lock_file, has_entry, locate_lock_files, record_unit_copy, update_copies,
+};
 pub(crate) use locking_state::LockingState;
-pub use locking_state::{LockingCommand, LockingSettings, report_written_locks};
+pub use locking_state::{LockingCommand, LockingSettings, report_moves, report_written_locks};
 pub use outcome::RunSummary;
 pub use readable::{FoundRoots, SymlinkMode, find_readable_roots};
 pub use requirements::{ConfigRequirements, installed_requirements, root_requirements};
@@ -53,10 +52,9 @@ pub use search::new_search;
 pub(crate) use search::{discover_root_modules, run_search};
 pub use selection::{
     SearchMode, SelectedRoots, add_root_dirs, check_generating_stacks, directory_hint,
-    exclusion_hint, reject_directories, search_below,
+    reject_directories, search_below,
 };
-pub(crate) use selection::{list_directories, select_root_modules};
-pub(crate) use sources::SourcePool;
+pub(crate) use selection::{list_directories, name_roots, select_root_modules};
 pub(crate) use tool_mismatch::explain_other_tool;
 pub use units::{UnlockedUnits, uncomputed_source_hint, warn_about_unknown_parts};
 pub(crate) use units::{

@@ -10,8 +10,8 @@ use provender_foundation::fs::{ConfinedPath, normalize_path, real_path, to_slash
 use provender_packages::context::RunContext;
 use provender_settings::PROJECT_FILE_NAME;
 
-use crate::discover_root_modules;
 use crate::roots::ignored::{absolute_path, find_all_ignored_files};
+use crate::roots::search::discover_root_modules;
 use crate::roots::selection::{
     SearchMode, discover_directories, finish_search, hidden_dirs_error, note_libraries,
     note_possible_roots,

@@ -17,10 +17,10 @@ use provender_packages::context::{FetchRules, RunContext, not_a_directory};
 use provender_packages::provider::ProviderDownloader;
 use provender_packages::report::{Reporter, pluralize};
 
-use crate::NamedRoot;
+use crate::roots::configured_root::{ConfiguredRoot, NamedRoot, SourcePool};
+use crate::roots::lock_location::locate_lock_files;
 use crate::roots::search::{new_search, run_search};
-use crate::roots::sources::SourcePool;
-use crate::{ConfiguredRoot, UnlockedUnits, locate_lock_files, warn_about_unknown_parts};
+use crate::roots::units::{UnlockedUnits, warn_about_unknown_parts};
 
 /// At least one root module, with the clients that serve each.
 pub struct SelectedRoots {
@@ -37,7 +37,7 @@ impl SelectedRoots {
         mode: SearchMode,
         fetch_rules: FetchRules<'_>,
     ) -> Result<Self, Diagnostic> {
-        let (roots, search) = search_and_select(context, mode).await?;
+        let (roots, search) = select_root_modules(context, mode).await?;
 
         let dirs = roots.iter().map(|root| (root.dir.as_path(), root.tool.tool));
         let sources = SourcePool::new(context, dirs, fetch_rules)?;
@@ -100,16 +100,25 @@ impl SelectedRoots {
         context: &RunContext<'_>,
         unlocked: UnlockedUnits,
     ) -> Vec<ConfiguredRoot<'_>> {
-        let modules = self.roots.iter().map(|root| {
-            let name = context.settings.has_many_roots().then(|| root.name.clone());
-            NamedRoot { name, module: context.root_module(root.dir.clone(), root.tool.clone()) }
-        });
-
-        let mut configured = self.sources.attach(modules);
-        locate_lock_files(context, configured.iter_mut().map(|root| &mut root.module)).await;
+        let configured = self.sources.attach(name_roots(context, &self.roots).await);
         warn_about_unknown_parts(configured.iter().map(|root| &root.module), unlocked);
         configured
     }
+}
+
+/// The root modules with their names in messages, and the locations of their lock files.
+pub(crate) async fn name_roots(
+    context: &RunContext<'_>,
+    found: &[DiscoveredRootModule],
+) -> Vec<NamedRoot> {
+    let roots = found.iter().map(|root| NamedRoot {
+        name: context.settings.has_many_roots().then(|| root.name.clone()),
+        module: context.root_module(root.dir.clone(), root.tool.clone()),
+    });
+
+    let mut roots: Vec<_> = roots.collect();
+    locate_lock_files(context, roots.iter_mut().map(|root| &mut root.module)).await;
+    roots
 }
 
 /// The data directories from [`SelectedRoots::mark_assumed_roots`].
@@ -148,20 +157,6 @@ pub fn directory_hint(dir: &str, has_recursive_option: bool) -> Hint {
     hint!("use {root} to work on the root modules there{rest}")
 }
 
-/// The hint that keeps the search from finding the root module `name`. `None` for the top directory,
-/// and for a name that `--exclude` would read as a pattern.
-pub fn exclusion_hint(name: &str) -> Option<Hint> {
-    if name == "." || name.starts_with("..") || name.contains(['*', '?', '[', '{', ',', '\\']) {
-        return None;
-    }
-
-    // Without a slash, the name would match at any depth.
-    let pattern = if name.contains('/') { name.to_owned() } else { format!("{name}/**") };
-    let hint = hint!("to skip a directory that is not one of your root modules, pass ")
-        .item(shell::option("--exclude", pattern).to_string());
-    Some(hint.or("add it to `exclude` in `provender.hcl`"))
-}
-
 /// How the search for root modules treats a directory that it cannot read, and a stale stack.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum SearchMode {
@@ -182,15 +177,8 @@ impl SearchMode {
 }
 
 /// The root modules of `--root` and `--recursive`, or else the one in `--chdir`. Each appears once.
+/// Also returns the result of the search, if there was one.
 pub(crate) async fn select_root_modules(
-    context: &RunContext<'_>,
-    mode: SearchMode,
-) -> Result<Vec<DiscoveredRootModule>, Diagnostic> {
-    search_and_select(context, mode).await.map(|(roots, _)| roots)
-}
-
-/// Like [`select_root_modules`], with the result of the search if there was one.
-async fn search_and_select(
     context: &RunContext<'_>,
     mode: SearchMode,
 ) -> Result<(Vec<DiscoveredRootModule>, Option<DiscoveredRootModules>), Diagnostic> {
@@ -397,11 +385,8 @@ pub(super) fn hidden_dirs_error(
         names.join("`, `")
     );
     let [root, exclude] = ["--root", "--exclude"].map(|option| shell::option(option, first));
-    Some(
-        ErrorKind::Local
-            .error(message)
-            .hint(format!("add {root} for a root module, or else {exclude}")),
-    )
+    let hint = format!("add {root} for a root module, or else {exclude}");
+    Some(ErrorKind::Local.error(message).hint(hint))
 }
 
 /// Whether `--root` selects the directory that the search calls `name`.
@@ -456,8 +441,7 @@ pub(super) fn finish_search(
     }
 
     for skipped in &discovered.skipped {
-        let text = format!("skipping root modules: {skipped}");
-        tracing::warn!("{text}");
+        tracing::warn!("skipping root modules: {skipped}");
     }
     if let Some(warning) = discovered.ungenerated_warning() {
         warning.warn();

@@ -33,7 +33,7 @@ pub(crate) fn explain_other_tool(
     errors.retain(|error| error.kind() == ErrorKind::Difference);
 
     if !errors.is_empty()
-        && let Some(ToolMismatch { hint, replaces_lock }) = find_other_tool(context, root)
+        && let Some((hint, replaces_lock)) = find_other_tool(context, root)
     {
         for error in errors {
             *error = if replaces_lock && error.is_outdated_lock() {
@@ -62,14 +62,9 @@ fn warn_about_project_tool(context: &RunContext<'_>, root: &ConfiguredRoot<'_>) 
     }
 }
 
-struct ToolMismatch {
-    hint: Hint,
-    /// Whether the hint replaces the advice to run `lock`. It does if the run has several root
-    /// modules and a project file names the other tool. Otherwise the user may be switching tools.
-    replaces_lock: bool,
-}
-
-fn find_other_tool(context: &RunContext<'_>, root: &ConfiguredRoot<'_>) -> Option<ToolMismatch> {
+/// The hint, and whether it replaces the advice to run `lock`. It does if the run has several root
+/// modules and a project file names the other tool. Otherwise the user may be switching tools.
+fn find_other_tool(context: &RunContext<'_>, root: &ConfiguredRoot<'_>) -> Option<(Hint, bool)> {
     let ConfiguredRoot { name, module: root, .. } = root;
     if root.tool_choice().chosen_by != ToolChoiceOrigin::User {
         return None;
@@ -96,5 +91,5 @@ fn find_other_tool(context: &RunContext<'_>, root: &ConfiguredRoot<'_>) -> Optio
             .text(format_args!(", and check it in a second run with {own_tool}")),
         None => hint!("check it with {own_tool}"),
     });
-    Some(ToolMismatch { hint, replaces_lock: name.is_some() && project.tool().is_some() })
+    Some((hint, name.is_some() && project.tool().is_some()))
 }

@@ -1,15 +1,13 @@
 //! Warnings and errors for Terragrunt units that cannot be read completely.
 
 use std::collections::BTreeSet;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use provender_configuration::lockfile::LOCK_FILE_NAME;
 use provender_configuration::{RootModule, UnitSource, UnresolvedUnitPart};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay, hint, shell, warning};
 use provender_foundation::fs::normalize_path;
 use provender_packages::report::pluralize;
-
-use crate::roots::requirements::ConfigRequirements;
 
 /// Says that `error` is about `root`, which has this `name` if the run has several root modules.
 /// Blocks the thread.
@@ -60,11 +58,7 @@ pub(super) fn unreadable_unit_error(parts: &[UnresolvedUnitPart]) -> Diagnostic 
 /// The error of `lock` for a unit that cannot be read completely, and whose lock file is missing or
 /// lacks the providers `unlocked`. The hint does not offer to lock only those, since the unknown parts
 /// may require others.
-pub(crate) fn unlocked_unit_error(
-    required: &ConfigRequirements,
-    unlocked: &[String],
-) -> Diagnostic {
-    let parts = &required.unresolved.unit_parts;
+pub(crate) fn unlocked_unit_error(parts: &[UnresolvedUnitPart], unlocked: &[String]) -> Diagnostic {
     let problem = if unlocked.is_empty() { "has no" } else { "requires providers that are not in" };
     let reason = cause_clause(parts);
 
@@ -174,9 +168,9 @@ pub fn warn_about_unknown_parts<'r>(
     roots: impl IntoIterator<Item = &'r RootModule>,
     treatment: UnlockedUnits,
 ) {
-    let mut locked = IncompleteUnits::default();
-    let mut unlocked = IncompleteUnits::default();
-    let mut switched_off = IncompleteUnits::default();
+    let mut locked = Vec::new();
+    let mut unlocked = Vec::new();
+    let mut switched_off = Vec::new();
     for root in roots {
         // The command itself reports a unit that cannot be read.
         let Ok(Some(unit)) = root.read_unit() else { continue };
@@ -196,59 +190,38 @@ pub fn warn_about_unknown_parts<'r>(
         } else {
             &mut unlocked
         };
-        units.add(&unit.file, unit.unknown);
+        for part in &unit.unknown {
+            tracing::info!("`{}`: cannot compute {part}", unit.file.display());
+        }
+        if !unit.unknown.is_empty() {
+            units.push((normalize_path(&unit.file), unit.unknown));
+        }
     }
 
-    if let Some(description) = locked.describe() {
-        let hint = match disallowed_variables(&locked.parts) {
+    if let Some(description) = describe_units(&locked) {
+        let parts: Vec<_> = locked.into_iter().flat_map(|(_, parts)| parts).collect();
+        let hint = match disallowed_variables(&parts) {
             Some(names) => format!("allow variables with {}", shell::option("--allow-env", names)),
             None => "`-v` shows all reasons".to_owned(),
         };
         warning!("using the lock file for {description}").hint(hint).warn();
     }
-    if let Some(description) = unlocked.describe() {
-        let hint = missing_lock_hint(&unlocked.first_parts);
+    if let Some(description) = describe_units(&unlocked) {
+        let hint = missing_lock_hint(&unlocked[0].1);
         warning!("no lock file for {description}").hint(hint).warn();
     }
-    if let Some(description) = switched_off.describe() {
+    if let Some(description) = describe_units(&switched_off) {
         warning!("no lock file for {description}")
             .hint("leave out switched-off units with `--exclude GLOB`")
             .warn();
     }
 }
 
-/// The Terragrunt units with unknown parts that one warning lists.
-#[derive(Default)]
-struct IncompleteUnits {
-    files: Vec<PathBuf>,
-    /// The unknown parts of all units, in the order of `files`.
-    parts: Vec<UnresolvedUnitPart>,
-    /// The unknown parts of the first unit, which the warning describes.
-    first_parts: Vec<UnresolvedUnitPart>,
-}
-
-impl IncompleteUnits {
-    /// Adds a unit, unless it has no unknown `parts`.
-    fn add(&mut self, file: &Path, parts: Vec<UnresolvedUnitPart>) {
-        for part in &parts {
-            tracing::info!("`{}`: cannot compute {part}", file.display());
-        }
-
-        if self.files.is_empty() {
-            self.first_parts.clone_from(&parts);
-        }
-        if !parts.is_empty() {
-            self.files.push(normalize_path(file));
-        }
-        self.parts.extend(parts);
-    }
-
-    /// The number of units and the first reason; `None` if there are no units.
-    fn describe(&self) -> Option<String> {
-        let file = self.files.first()?.user_display();
-        let part = main_cause(&self.first_parts)?;
-
-        let units = pluralize(self.files.len(), "Terragrunt unit");
-        Some(format!("{units} that cannot be read completely; in `{file}`, cannot compute {part}"))
-    }
+/// The number of `units`, each a file with its unknown parts, and the reason for the first one.
+fn describe_units(units: &[(PathBuf, Vec<UnresolvedUnitPart>)]) -> Option<String> {
+    let (file, parts) = units.first()?;
+    let file = file.user_display();
+    let part = main_cause(parts)?;
+    let units = pluralize(units.len(), "Terragrunt unit");
+    Some(format!("{units} that cannot be read completely; in `{file}`, cannot compute {part}"))
 }

@@ -41,14 +41,9 @@ impl UnpinnedSource {
             return Ok(newest.cloned().map(Self::Constraint));
         }
 
-        match GitModule::from_call(call).filter(|module| module.pinned_commit().is_none()) {
-            Some(module) => Ok(refs
-                .get(resolver, &module)
-                .await?
-                .branch_head(module.reference())
-                .map(Self::Branch)),
-            None => Ok(None),
-        }
+        let module = GitModule::from_call(call).filter(|module| module.pinned_commit().is_none());
+        let Some(module) = module else { return Ok(None) };
+        Ok(refs.get(resolver, &module).await?.branch_head(module.reference()).map(Self::Branch))
     }
 
     /// The commit or version that would run, and the one that is `locked`; `None` if they are

@@ -52,126 +52,157 @@ use crate::verify::registry_hashes::hash_package;
 /// How many root modules are read at once. Their configurations stay in memory until they are checked.
 const BATCH_SIZE: usize = 64;
 
-/// The root modules whose installed packages to verify.
-#[derive(Debug)]
-pub(crate) struct VerifyInstalledRequest<'s> {
-    pub(crate) roots: Vec<ConfiguredRoot<'s>>,
+/// Compares the lock files of root modules, for providers and for modules, with what is installed.
+pub(super) struct InstalledVerifier<'s> {
+    pub(super) roots: Vec<ConfiguredRoot<'s>>,
     /// The platforms that have to be installed.
-    pub(crate) platforms: BTreeSet<Platform>,
+    pub(super) platforms: &'s BTreeSet<Platform>,
+    pub(super) downloader: ProviderDownloader<'s>,
     /// How many directories are read at once.
-    pub(crate) jobs: usize,
+    pub(super) jobs: usize,
     /// Directory for packages that no cache stores.
-    pub(crate) temp_dir: PathBuf,
+    pub(super) temp_dir: PathBuf,
 }
 
-/// Compares the lock files of each root module, for providers and for modules, with what is
-/// installed.
-pub(crate) async fn verify_installed(
-    downloader: &ProviderDownloader<'_>,
-    request: &VerifyInstalledRequest<'_>,
-) -> VerifyReport {
-    let mut has_unchecked = false;
-    let mut findings = Vec::new();
-    let mut failures = Vec::new();
-    let mut checks = Vec::new();
-    let mut modules = Vec::new();
+impl InstalledVerifier<'_> {
+    pub(super) async fn run(&self) -> VerifyReport {
+        let mut has_unchecked = false;
+        let mut findings = Vec::new();
+        let mut failures = Vec::new();
+        let mut checks = Vec::new();
+        let mut modules = Vec::new();
 
-    let configurations = request.roots.chunks(BATCH_SIZE).flat_map(read_configurations);
-    for (root_index, (lock, required)) in configurations.enumerate() {
-        let root = &request.roots[root_index];
-        downloader.reporter.on_root_start(root_index, request.roots.len());
+        let configurations = self.roots.chunks(BATCH_SIZE).flat_map(read_configurations);
+        for (root_index, (lock, required)) in configurations.enumerate() {
+            let root = &self.roots[root_index];
+            self.downloader.reporter.on_root_start(root_index, self.roots.len());
 
-        let name = root.name.as_deref();
-        let verified = verify_modules(downloader, request, root, lock).await.label(name);
-        let lacks_modules = verified.findings.iter().any(|finding| {
-            matches!(
-                finding.kind,
-                FindingKind::Missing | FindingKind::Mismatch | FindingKind::Unlocked
-            )
-        });
-        findings.extend(verified.findings);
-        failures.extend(verified.failures);
-        modules.extend(verified.outcomes);
-        has_unchecked |= verified.has_unchecked;
+            let name = root.name.as_deref();
+            let verified = self.verify_modules(root, lock).await.label(name);
+            let kinds = [FindingKind::Missing, FindingKind::Mismatch, FindingKind::Unlocked];
+            let lacks_modules = verified.findings.iter().any(|it| kinds.contains(&it.kind));
+            findings.extend(verified.findings);
+            failures.extend(verified.failures);
+            modules.extend(verified.outcomes);
+            has_unchecked |= verified.has_unchecked;
 
-        let required = RequiredProviders::new(root, required);
-        match plan_checks(root_index, root, &required, &request.platforms, lacks_modules) {
-            Ok(plan) => {
-                findings.extend(plan.findings);
-                checks.extend(plan.checks);
-                failures.extend(plan.failure.map(|error| error.in_root("verify", name)));
+            let required = RequiredProviders::new(root, required);
+            match plan_checks(root_index, root, &required, self.platforms, lacks_modules) {
+                Ok(plan) => {
+                    findings.extend(plan.findings);
+                    checks.extend(plan.checks);
+                    failures.extend(plan.failure.map(|error| error.in_root("verify", name)));
+                }
+                Err(error) => failures.push(error.in_root("verify", name)),
             }
-            Err(error) => failures.push(error.in_root("verify", name)),
+        }
+
+        if has_unchecked {
+            self.downloader.reporter.suggest(&hint!(
+                "skipped modules that are not locked; ",
+                Suggestion::lock(),
+                " locks them"
+            ));
+        }
+        let notes: BTreeSet<_> =
+            self.roots.iter().filter_map(|root| skipped_packages_note(&root.module)).collect();
+        for note in notes {
+            self.downloader.reporter.note(note);
+        }
+        warn_about_unlocked_copies(&self.roots);
+
+        let checked: Vec<_> = checks.iter().map(DirToVerify::to_checked_package).collect();
+        let groups = stream::iter(group_by_dir(checks).into_values());
+        let checking = groups.map(|group| run_blocking(move || check_group(group)));
+
+        let mut unmatched = Vec::new();
+        for result in checking.buffer_unordered(self.jobs).collect::<Vec<_>>().await {
+            findings.extend(result.findings);
+            failures.extend(result.failure);
+            unmatched.extend(result.unmatched);
+        }
+
+        // A directory without a locked `h1:` hash may still match a locked archive.
+        let compare = async |(check, h1): (DirToVerify, PackageHash), slot| {
+            self.compare_by_archive(&check, &h1, &slot).await
+        };
+        let compared =
+            run_unsized(unmatched, self.jobs, |(check, _)| package_span(&check.id), compare).await;
+        findings.extend(compared.into_iter().flatten());
+
+        let mut verification = VerifyReport::for_roots(checked, findings, failures);
+        verification.summary.modules = modules;
+        verification
+    }
+
+    async fn verify_modules(
+        &self,
+        root: &ConfiguredRoot<'_>,
+        lock: ModuleLockResult,
+    ) -> ModuleVerification {
+        let mut verified = ModuleVerification::default();
+        match lock {
+            Ok(lock) => {
+                let installer = ModuleInstaller::new(
+                    root.module_resolver,
+                    self.jobs,
+                    self.downloader.cache,
+                    self.downloader.reporter,
+                    &self.temp_dir,
+                    ChangedFiles::MoveAside,
+                );
+                return Box::pin(installer.verify(&root.module, lock.as_ref())).await;
+            }
+            Err(LockFileError::Invalid { path, source, .. }) => {
+                let problems = source.problems.iter();
+                verified.findings.extend(problems.map(|problem| parse_finding(problem, &path)));
+            }
+            Err(LockFileError::Other(error)) => verified.failures.push(error),
+        }
+        verified
+    }
+
+    /// Reports a directory whose hash `h1` is not locked. `install --locked` leaves such a directory if
+    /// the lock file only has a hash of the archive, so the archive decides whether the files or the
+    /// lock file are at fault.
+    async fn compare_by_archive(
+        &self,
+        check: &DirToVerify,
+        h1: &PackageHash,
+        slot: &WorkerSlot,
+    ) -> Vec<Finding> {
+        let root = &self.roots[check.root_index];
+        let downloader = root.downloader(&self.downloader);
+        let hasher = PackageHasher::new(root.source, &downloader, &self.temp_dir);
+
+        let locked = comparable_hashes(&check.lock, |hash| hash.scheme() == HashScheme::H1);
+        let mismatch =
+            check.finding(FindingKind::Mismatch).actual(h1).expected(&format_hashes(&locked));
+
+        match lookup_or_hash(hasher, check, slot).await {
+            Ok(package)
+                if package.h1 == *h1
+                    && package.hashes().any(|hash| check.lock.hashes.contains(hash)) =>
+            {
+                let unlocked = Finding { kind: FindingKind::Unlocked, ..mismatch }.because(
+                    "the files match a locked archive, but the tools need their `h1:` hash",
+                );
+                [unlocked].into_iter().chain(check_executable(check)).collect()
+            }
+            Ok(_) => vec![mismatch],
+            Err(failure) => {
+                let kind =
+                    if locked.is_empty() { FindingKind::Incomparable } else { mismatch.kind };
+                let cause = with_causes(&failure);
+                let explanation =
+                    format!("the files cannot be compared with the locked archive: {cause}");
+                vec![Finding { kind, ..mismatch }.because(explanation)]
+            }
         }
     }
-
-    if has_unchecked {
-        downloader.reporter.suggest(&hint!(
-            "skipped modules that are not locked; ",
-            Suggestion::lock(),
-            " locks them"
-        ));
-    }
-    let notes: BTreeSet<_> =
-        request.roots.iter().filter_map(|root| skipped_packages_note(&root.module)).collect();
-    for note in notes {
-        downloader.reporter.note(note);
-    }
-    warn_about_unlocked_copies(&request.roots);
-
-    let checked: Vec<_> = checks.iter().map(DirToVerify::to_checked_package).collect();
-    let groups = stream::iter(group_by_dir(checks).into_values());
-    let checking = groups.map(|group| run_blocking(move || check_group(group)));
-
-    let mut unmatched = Vec::new();
-    for result in checking.buffer_unordered(request.jobs).collect::<Vec<_>>().await {
-        findings.extend(result.findings);
-        failures.extend(result.failure);
-        unmatched.extend(result.unmatched);
-    }
-
-    // A directory without a locked `h1:` hash may still match a locked archive.
-    let compare = async |(check, h1): (DirToVerify, PackageHash), slot| {
-        compare_by_archive(downloader, request, &check, &h1, &slot).await
-    };
-    let compared =
-        run_unsized(unmatched, request.jobs, |(check, _)| package_span(&check.id), compare).await;
-    findings.extend(compared.into_iter().flatten());
-
-    let mut verification = VerifyReport::for_roots(checked, findings, failures);
-    verification.summary.modules = modules;
-    verification
 }
 
 type ModuleLockResult = Result<Option<ModuleLock>, LockFileError>;
-
-async fn verify_modules(
-    downloader: &ProviderDownloader<'_>,
-    request: &VerifyInstalledRequest<'_>,
-    root: &ConfiguredRoot<'_>,
-    lock: ModuleLockResult,
-) -> ModuleVerification {
-    let mut verified = ModuleVerification::default();
-    match lock {
-        Ok(lock) => {
-            let installer = ModuleInstaller::new(
-                root.module_resolver,
-                request.jobs,
-                downloader.cache,
-                downloader.reporter,
-                &request.temp_dir,
-                ChangedFiles::MoveAside,
-            );
-            return Box::pin(installer.verify(&root.module, lock.as_ref())).await;
-        }
-        Err(LockFileError::Invalid { path, source, .. }) => {
-            let problems = source.problems.iter();
-            verified.findings.extend(problems.map(|problem| parse_finding(problem, &path)));
-        }
-        Err(LockFileError::Other(error)) => verified.failures.push(error),
-    }
-    verified
-}
 
 /// Parses the modules of `roots` on all cores, since that takes longer than hashing them. Blocks the
 /// thread.
@@ -428,11 +459,8 @@ fn is_corruption(error: &DirectoryHashError) -> bool {
 
 impl DirToVerify {
     fn to_checked_package(&self) -> CheckedPackage {
-        CheckedPackage {
-            id: self.id.clone(),
-            root: self.root.clone(),
-            details: CheckedDetails::default(),
-        }
+        let details = CheckedDetails::default();
+        CheckedPackage { id: self.id.clone(), root: self.root.clone(), details }
     }
 
     fn finding(&self, kind: FindingKind) -> Finding {
@@ -445,44 +473,6 @@ fn check_executable(check: &DirToVerify) -> Option<Finding> {
     let plugin = check.providers_dir.non_executable_plugin(&check.id)?;
     let finding = check.finding(FindingKind::NotExecutable).at(plugin.unchecked());
     Some(finding.because("the files are correct, but the tools cannot start the plugin"))
-}
-
-/// Reports a directory whose hash `h1` is not locked. `install --locked` leaves such a directory if
-/// the lock file only has a hash of the archive, so the archive decides whether the files or the
-/// lock file are at fault.
-async fn compare_by_archive(
-    downloader: &ProviderDownloader<'_>,
-    request: &VerifyInstalledRequest<'_>,
-    check: &DirToVerify,
-    h1: &PackageHash,
-    slot: &WorkerSlot,
-) -> Vec<Finding> {
-    let root = &request.roots[check.root_index];
-    let downloader = root.downloader(downloader);
-    let hasher = PackageHasher::new(root.source, &downloader, &request.temp_dir);
-
-    let locked = comparable_hashes(&check.lock, |hash| hash.scheme() == HashScheme::H1);
-    let mismatch =
-        check.finding(FindingKind::Mismatch).actual(h1).expected(&format_hashes(&locked));
-
-    match lookup_or_hash(hasher, check, slot).await {
-        Ok(package)
-            if package.h1 == *h1
-                && package.hashes().any(|hash| check.lock.hashes.contains(hash)) =>
-        {
-            let unlocked = Finding { kind: FindingKind::Unlocked, ..mismatch }
-                .because("the files match a locked archive, but the tools need their `h1:` hash");
-            [unlocked].into_iter().chain(check_executable(check)).collect()
-        }
-        Ok(_) => vec![mismatch],
-        Err(failure) => {
-            let kind = if locked.is_empty() { FindingKind::Incomparable } else { mismatch.kind };
-            let cause = with_causes(&failure);
-            let explanation =
-                format!("the files cannot be compared with the locked archive: {cause}");
-            vec![Finding { kind, ..mismatch }.because(explanation)]
-        }
-    }
 }
 
 /// The hashes of the package, from the cache or its source.

@@ -98,14 +98,9 @@ impl ParsedLockFile {
                 Err(LockFileError::Other(error)) => return Err(error),
             };
 
-        let mut parsed = Self {
-            location: location.clone(),
-            locks,
-            unused: BTreeSet::new(),
-            findings: Vec::new(),
-        };
-        parsed.findings = findings.into_iter().map(|finding| parsed.label(finding)).collect();
-        Ok(parsed)
+        let label = |finding| Finding { lock_name: location.name.clone(), ..finding };
+        let findings = findings.into_iter().map(label).collect();
+        Ok(Self { location: location.clone(), locks, unused: BTreeSet::new(), findings })
     }
 
     /// A lock file that has been read already, reduced to `locks`.
@@ -131,11 +126,8 @@ impl ParsedLockFile {
         let locks = self.locks.iter().flat_map(|locks| &locks.providers);
         let packages = locks.flat_map(|(addr, lock)| {
             platforms.iter().map(move |platform| {
-                let id = PackageId {
-                    addr: addr.clone(),
-                    version: lock.version.clone(),
-                    platform: platform.clone(),
-                };
+                let version = lock.version.clone();
+                let id = PackageId { addr: addr.clone(), version, platform: platform.clone() };
                 (id, lock.as_ref())
             })
         });

@@ -86,12 +86,9 @@ async fn verify_providers(
     let verify = async |(_, release): (_, LockedRelease<'_>), slot| {
         release.verify(hasher, required, &slot).await
     };
-    let verified = run_unsized(
-        releases,
-        verifier.jobs,
-        |((addr, version), _)| release_span(addr, version),
-        verify,
-    );
+    let jobs = verifier.jobs;
+    let verified =
+        run_unsized(releases, jobs, |((addr, version), _)| release_span(addr, version), verify);
 
     for result in verified.await {
         match result {
@@ -135,11 +132,25 @@ async fn fetch_locked_releases<'l>(
     for (response, id, locks) in responses {
         match response {
             Ok(Some(meta)) => {
-                if record_published(results, &meta, &locks, downloader) {
+                let details = CheckedDetails { size: meta.size, ..CheckedDetails::default() };
+                results.checked.insert(id.clone(), details);
+                if let Err(failure) = check_metadata(&meta, downloader) {
+                    let finding = Finding::new(finding_kind(&failure), &id);
+                    record(results, id, &locks, &finding.because(with_causes(&failure)));
+                } else {
                     releases.entry((id.addr, id.version)).or_default().add(meta, locks);
                 }
             }
-            Ok(None) => record_unlisted(results, &id, &locks),
+            Ok(None) => {
+                let subject = FindingSubject::version(&id.addr, &id.version);
+                let finding = Finding::new(FindingKind::NotPublished, subject);
+                record(
+                    results,
+                    id,
+                    &locks,
+                    &finding.because("the registry or mirror does not list it"),
+                );
+            }
             Err(error) if error.is_unpublished(&id.platform) => {
                 unpublished.push((id, locks, error));
             }
@@ -206,32 +217,10 @@ async fn fetch_metadata(
     }
 }
 
-/// Records a published package, and returns whether its metadata is valid.
-fn record_published(
-    results: &mut VerifyResults,
-    meta: &PackageMeta,
-    locks: &PackageLocks<'_>,
-    downloader: &ProviderDownloader<'_>,
-) -> bool {
-    let details = CheckedDetails { size: meta.size, ..CheckedDetails::default() };
-    results.checked.insert(meta.id.clone(), details);
-    let Err(failure) = check_metadata(meta, downloader) else {
-        return true;
-    };
-
-    let finding = Finding::new(finding_kind(&failure), &meta.id).because(with_causes(&failure));
+/// Records the package `id` as checked, with `finding` for each of its lock files.
+fn record(results: &mut VerifyResults, id: PackageId, locks: &PackageLocks<'_>, finding: &Finding) {
     results.findings.extend(locks.iter().map(|(lock, _)| lock.label(finding.clone())));
-    false
-}
-
-fn record_unlisted(results: &mut VerifyResults, id: &PackageId, locks: &PackageLocks<'_>) {
-    let to_finding = |lock: &ParsedLockFile| {
-        let subject = FindingSubject::version(&id.addr, &id.version);
-        let finding = Finding::new(FindingKind::NotPublished, subject);
-        lock.label(finding.because("the registry or mirror does not list it"))
-    };
-    results.findings.extend(locks.iter().map(|(lock, _)| to_finding(lock)));
-    results.checked.insert(id.clone(), CheckedDetails::default());
+    results.checked.entry(id).or_default();
 }
 
 fn record_source_error(
@@ -260,11 +249,7 @@ fn record_source_error(
         FindingSubject::from(&id)
     };
 
-    let text = with_causes(&error);
-    let to_finding =
-        |lock: &ParsedLockFile| lock.label(Finding::new(kind, subject.clone()).because(&text));
-    results.findings.extend(locks.iter().map(|(lock, _)| to_finding(lock)));
-    results.checked.insert(id, CheckedDetails::default());
+    record(results, id, locks, &Finding::new(kind, subject).because(with_causes(&error)));
 }
 
 #[cfg(test)]

@@ -82,10 +82,10 @@ impl<'l> LockedRelease<'l> {
         });
         let findings: Vec<_> = findings.collect();
 
-        if findings.is_empty() || owners.failures().is_empty() {
+        if findings.is_empty() || owners.failures.is_empty() {
             Ok(findings)
         } else {
-            Err(owners.failures().to_vec())
+            Err(owners.failures)
         }
     }
 
@@ -163,7 +163,7 @@ fn unowned_findings(owners: &HashOwners, id: &PackageId, unowned: &[&PackageHash
 
         // Without the publisher's checksums, even a mirror with every platform cannot attribute
         // the hash of the release's manifest.
-        let hint = (!owners.has_published_checksums()).then(|| {
+        let hint = (!owners.has_checksums).then(|| {
             hint!(
                 "the hash may be forged; where the registry is reachable, check it with ",
                 Suggestion::VerifyWithoutMirror

@@ -16,8 +16,7 @@ use provender_packages::provider::LockMode;
 use provender_packages::report::{Finding, Fixability, Reporter, VerifyReport, update_locks_hint};
 
 use crate::install::{InstallOptions, LockUpdate, ensure_separate_data_dirs, install_roots};
-use crate::resolve::NamedRoot;
-use crate::roots::{DependencyScope, RunSummary, SourcePool};
+use crate::roots::{DependencyScope, NamedRoot, RunSummary, SourcePool};
 
 /// Reinstalls packages with findings.
 pub(super) struct Reinstaller<'a> {

@@ -5,24 +5,25 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use provender_configuration::lockfile::MODULE_LOCK_NAME;
+use provender_configuration::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
 use provender_configuration::{
-    DiscoveredRootModules, RootModule, STACK_LOCKS_DIR, ToolChoice, UnresolvedCall,
+    DiscoveredRootModules, GENERATED_UNITS_DIR, RootModule, STACK_LOCKS_DIR, ToolChoice,
+    UnitSource, UnresolvedCall, has_unit_file, is_working_copy,
 };
-use provender_foundation::diagnostic::{Diagnostic, ErrorScope, UserDisplay, shell};
-use provender_foundation::fs::{real_path, to_slash_string};
+use provender_foundation::address::DirPattern;
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ErrorScope, UserDisplay, shell};
+use provender_foundation::fs::{self, ReadRoot, WalkLimits, real_path, to_slash_string};
 use provender_foundation::hcl::MAX_HCL_BYTES;
 use provender_packages::context::RunContext;
 use provender_packages::module::start_walk;
 use provender_packages::report::{VerifyReport, format_names};
+use provender_settings::is_linked_worktree;
 
-use crate::resolve::NamedRoot;
 use crate::roots::{
-    SearchMode, discover_root_modules, has_entry, locate_lock_files, requires_providers,
-    select_root_modules,
+    NamedRoot, SearchMode, discover_root_modules, has_entry, locate_lock_files, name_roots,
+    requires_providers, select_root_modules,
 };
 use crate::verify::lock_file::LockFileLocation;
-use crate::verify::unit_locks::{UnitLocks, may_use_any_lock_file, missing_unit_error};
 
 /// The lock files that `verify --registry` compares with the published packages.
 pub(crate) struct PublishedTargets {
@@ -100,16 +101,8 @@ impl PublishedTargets {
 
 /// The root modules of the run.
 pub(super) async fn named_roots(context: &RunContext<'_>) -> Result<Vec<NamedRoot>, Diagnostic> {
-    let roots = select_root_modules(context, SearchMode::Strict).await?.into_iter().map(|root| {
-        let name = context.settings.has_many_roots().then_some(root.name);
-        NamedRoot { name, module: context.root_module(root.dir, root.tool) }
-    });
-    Ok(with_lock_files(context, roots.collect()).await)
-}
-
-async fn with_lock_files(context: &RunContext<'_>, mut roots: Vec<NamedRoot>) -> Vec<NamedRoot> {
-    locate_lock_files(context, roots.iter_mut().map(|root| &mut root.module)).await;
-    roots
+    let (found, _) = select_root_modules(context, SearchMode::Strict).await?;
+    Ok(name_roots(context, &found).await)
 }
 
 /// Names the root modules among `unlocked` whose remote modules cannot be verified.
@@ -246,12 +239,8 @@ async fn find_hidden_roots(
 
     let is_inside = |dir: &Path| real_path(dir).is_ok_and(|dir| settings.checkout.contains(&dir));
     let indirect = all.indirect.into_iter().filter(|root| is_inside(&root.dir));
-    let mut dirs: BTreeMap<_, _> = all
-        .roots
-        .into_iter()
-        .chain(indirect)
-        .map(|root| (root.name, (root.dir, root.tool)))
-        .collect();
+    let found = all.roots.into_iter().chain(indirect);
+    let mut dirs: BTreeMap<_, _> = found.map(|root| (root.name, (root.dir, root.tool))).collect();
 
     let repository = context.root_module(context.dir.clone(), context.tool_choice()).repository;
     let UnitLocks { unit_dirs, in_stacks, others } = UnitLocks::find(top, &repository, &below)?;
@@ -275,7 +264,8 @@ async fn find_hidden_roots(
 
     // Sort units last. A shared lock file is then verified with the source that owns it, and an
     // excluded unit is read only if it has further lock files.
-    let mut hidden = with_lock_files(context, dirs.into_iter().map(open).collect()).await;
+    let mut hidden: Vec<_> = dirs.into_iter().map(open).collect();
+    locate_lock_files(context, hidden.iter_mut().map(|root| &mut root.module)).await;
     hidden.sort_by_key(|root| root.module.is_unit());
 
     let mut files = in_stacks;
@@ -308,6 +298,99 @@ fn existing_files(root: &RootModule) -> Vec<PathBuf> {
 fn in_real_dir(file: &Path) -> PathBuf {
     let resolved = || Some(real_path(file.parent()?).ok()?.join(file.file_name()?));
     resolved().unwrap_or_else(|| file.to_owned())
+}
+
+/// The units and the lock files below a directory, relative to that. A pull request must not hide
+/// one that a unit could use (promise 3).
+///
+/// The search for root modules is not enough. Units and their sources may be in hidden directories,
+/// and the environment of a later run may choose another source, or generate other units.
+#[derive(Default)]
+struct UnitLocks {
+    unit_dirs: Vec<PathBuf>,
+    /// The provider and module lock files below a `.provender-locks` directory, where a Terragrunt
+    /// stack keeps those of its generated units.
+    in_stacks: Vec<PathBuf>,
+    /// The provider and module lock files in all other directories.
+    others: Vec<PathBuf>,
+}
+
+impl UnitLocks {
+    /// Searches `top`, except for downloads and other worktrees. Fails if a link in
+    /// `.provender-locks` may lead to further lock files. Blocks the thread.
+    fn find(
+        top: &Path,
+        repository: &ReadRoot,
+        excluded: &[DirPattern],
+    ) -> Result<Self, Diagnostic> {
+        let top = ReadRoot::new(top);
+        let mut found = Self::default();
+
+        let mut entries = fs::walk(top.dir(), WalkLimits::default());
+        while let Some(entry) = entries.next() {
+            // The search for root modules fails for unreadable directories, unless they are hidden.
+            let Ok(entry) = entry else { continue };
+            let path = entry.path();
+            let relative = top.relative_path(path);
+            let is_in_stack = relative.iter().any(|name| name == STACK_LOCKS_DIR);
+
+            if entry.file_type().is_dir() {
+                if is_excluded(relative, excluded) || (!is_in_stack && is_foreign(path, repository))
+                {
+                    entries.exclude(&entry);
+                } else if has_unit_file(path) {
+                    found.unit_dirs.push(relative.to_owned());
+                }
+            } else if path.ends_with(LOCK_FILE_NAME) || path.ends_with(MODULE_LOCK_NAME) {
+                let files = if is_in_stack { &mut found.in_stacks } else { &mut found.others };
+                files.push(relative.to_owned());
+            } else if is_in_stack && !path.is_file() && !is_excluded(relative, excluded) {
+                let message = format!("the link `{}` may hide lock files", path.user_display());
+                return Err(ErrorKind::Local.error(message).hint("replace it with a directory"));
+            }
+        }
+
+        Ok(found)
+    }
+}
+
+/// A pattern for a generated unit also excludes the directory of its lock files.
+fn is_excluded(dir: &Path, excluded: &[DirPattern]) -> bool {
+    excluded.iter().any(|pattern| {
+        let unit = dir.to_string_lossy().replace(STACK_LOCKS_DIR, GENERATED_UNITS_DIR);
+        pattern.matches(dir) || pattern.matches(Path::new(&unit))
+    })
+}
+
+/// Whether `dir` is not a part of this checkout.
+fn is_foreign(dir: &Path, repository: &ReadRoot) -> bool {
+    dir.ends_with(".git")
+        || is_working_copy(dir)
+        || repository.is_denied(dir)
+        || is_linked_worktree(dir)
+}
+
+/// Whether `root` is a unit that takes the lock file of a source which may be any directory.
+/// Blocks the thread.
+fn may_use_any_lock_file(root: &RootModule) -> bool {
+    if has_entry(&root.lock_files.providers.current) {
+        return false;
+    }
+
+    match root.read_unit() {
+        Ok(unit) => unit.is_some_and(|unit| unit.source == UnitSource::Unknown),
+        Err(_) => true,
+    }
+}
+
+/// The error for the module lock in `dir`, whose calls are unknown without its unit.
+fn missing_unit_error(dir: &str) -> Diagnostic {
+    ErrorKind::Difference
+        .error(format!(
+            "cannot verify the module lock in `{dir}`, because its unit is not generated"
+        ))
+        .hint("generate the unit, or delete its lock files if it is gone")
+        .hint(format!("if another job verifies it, add {}", shell::option("--exclude", dir)))
 }
 
 /// Why a failure may be in a directory that the project file excludes (promise 3).

@@ -12,7 +12,7 @@ use provender_packages::module::{GitModule, prerelease_syntax};
 use provender_project::{DependencyAddr, Release, ReleaseKind};
 use provender_settings::BlockedRelease;
 
-use crate::candidates::choice::UpgradeBlocker;
+use crate::candidates::blocker::UpgradeBlocker;
 use crate::candidates::files::VersionSpans;
 use crate::candidates::rewrite::{
     UpperBounds, lower_bound, lower_minimums, rewrite_constraint, without_passed_bound,
@@ -261,13 +261,9 @@ impl Dependency {
                 Requirement::Provider(all)
             }
             DependencyAddr::Module(_) => {
-                match texts.next().map(|text| text.as_ref().parse()).transpose() {
-                    Ok(parsed) => Requirement::Module(
-                        parsed.unwrap_or_default(),
-                        prerelease_syntax(self.tool),
-                    ),
-                    Err(_) => Requirement::Invalid,
-                }
+                let parsed = texts.next().map(|text| text.as_ref().parse()).transpose();
+                let Ok(parsed) = parsed else { return Requirement::Invalid };
+                Requirement::Module(parsed.unwrap_or_default(), prerelease_syntax(self.tool))
             }
             DependencyAddr::Remote(_) => {
                 Requirement::Tag(texts.next().map(|text| text.as_ref().to_owned()))

@@ -6,22 +6,22 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
+use serde::de::IgnoredAny;
+
 use provender_configuration::{
     DependencyGraph, GENERATED_UNITS_DIR, RootModule, RootModuleKind, STACK_MANIFEST_FILE,
     TemplateOriginals, UnitEnvironment, is_configuration_file,
 };
-use provender_foundation::diagnostic::Location;
-use provender_foundation::fs;
-use provender_foundation::fs::ConfinedPath;
+use provender_foundation::diagnostic::{Location, Position, SourceText};
+use provender_foundation::fs::{self, ConfinedPath};
 use provender_foundation::hcl::{ArgumentSpans, MAX_CONFIG_BYTES};
+use provender_foundation::text;
 use provender_foundation::version::VersionTag;
 use provender_project::{
     ConfiguredRoot, Release, ReleaseKind, ResolvedRoot, find_all_ignored_files,
 };
 
 use crate::candidates::generated::has_generated_marker;
-use crate::candidates::json_strings::{find_unescaped, json_literals, unescape};
-use crate::candidates::locals::LocalString;
 
 /// A byte range in a file. The path is canonical, so root modules that share a file have equal
 /// spans.
@@ -36,6 +36,15 @@ impl TextSpan {
     pub(super) fn new(file: &Path, range: Range<usize>) -> Self {
         Self { file: file.to_owned(), start: range.start, end: range.end }
     }
+}
+
+/// A version in a `locals` block.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct LocalString {
+    pub(super) span: TextSpan,
+    pub(super) line: usize,
+    /// The name of the local, followed by the keys within its value.
+    pub(super) path: Vec<String>,
 }
 
 /// Where a version is written.
@@ -308,6 +317,54 @@ pub(super) fn find_in_query(source: &str, version: &str, suffix: &str) -> Option
     let value = source[offset..].split('&').next()?;
     let start = offset + value.strip_suffix(suffix).unwrap_or(value).rfind(version)?;
     Some(start..start + version.len())
+}
+
+/// The bytes between the quotes of each string in the value at `location`.
+fn json_literals(file: &str, location: &Location) -> Option<Vec<Range<usize>>> {
+    // Locations do not count a byte order mark.
+    let source = SourceText::new(text::decode(file.as_bytes()));
+    let position = Position { line: location.line, column: location.column? };
+    let mut start = file.len() - source.as_str().len() + source.offset(position)?;
+    let end = start + value_length(file.get(start..)?)?;
+
+    let mut literals = Vec::new();
+    while let Some(offset) = file[start..end].find('"') {
+        let quote = start + offset;
+        start = quote + value_length(&file[quote..])?;
+        literals.push(quote + 1..start - 1);
+    }
+    Some(literals)
+}
+
+/// The length of the JSON value at the start of `text`.
+fn value_length(text: &str) -> Option<usize> {
+    let mut values = serde_json::Deserializer::from_str(text).into_iter::<IgnoredAny>();
+    values.next()?.ok()?;
+    Some(values.byte_offset())
+}
+
+/// The text that the bytes `literal` of a JSON string stand for.
+fn unescape(literal: &str) -> Option<String> {
+    serde_json::from_str(&format!("\"{literal}\"")).ok()
+}
+
+/// Calls `find` with the text that `literal` stands for, and returns the bytes of `literal` that
+/// spell the range that it has found. Go writes `~>` as `~\u003e`.
+fn find_unescaped(
+    literal: &str,
+    find: impl Fn(&str) -> Option<Range<usize>>,
+) -> Option<Range<usize>> {
+    let text = unescape(literal)?;
+    let range = find(&text)?;
+
+    let spelled_length = |prefix: &str| {
+        prefix.chars().fold(0, |offset, c| match literal.as_bytes()[offset..] {
+            [b'\\', b'u', ..] => offset + r"\u0000".len() * c.len_utf16(),
+            [b'\\', ..] => offset + 2,
+            _ => offset + c.len_utf8(),
+        })
+    };
+    Some(spelled_length(&text[..range.start])..spelled_length(&text[..range.end]))
 }
 
 #[cfg(test)]

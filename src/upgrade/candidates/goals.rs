@@ -42,12 +42,9 @@ impl UpgradeGoals {
     fn find_named(&self, dependency: &Dependency) -> Option<&(String, UpgradeGoal)> {
         // The version in `module.vpc@2.0.0` does not apply to the modules that `vpc` calls.
         self.named.iter().rfind(|(address, goal)| {
-            match (ModuleSelector::parse_call(address), goal) {
-                (Some(ModuleSelector::Call(key)), UpgradeGoal::Exactly(_))
-                    if dependency.is_nested() =>
-                {
-                    dependency.id.is_call(&key)
-                }
+            let is_exact = matches!(goal, UpgradeGoal::Exactly(_)) && dependency.is_nested();
+            match ModuleSelector::parse_call(address) {
+                Some(ModuleSelector::Call(key)) if is_exact => dependency.id.is_call(&key),
                 _ => names(address, dependency),
             }
         })

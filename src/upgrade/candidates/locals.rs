@@ -15,8 +15,8 @@ use provender_packages::module::start_walk;
 use provender_project::DependencyAddr;
 
 use crate::candidates::files::{
-    ConfigFile, ConfigFiles, Edits, TextSpan, VersionSpans, files_with_versions, module_dir,
-    module_files,
+    ConfigFile, ConfigFiles, Edits, LocalString, TextSpan, VersionSpans, files_with_versions,
+    module_dir, module_files,
 };
 
 /// A version that no package has.
@@ -24,15 +24,6 @@ const PROBE: &str = "987.654.321";
 
 /// The files that can refer to each other's locals: those of one module, or of one unit.
 pub(super) type Scope = Vec<Rc<ConfigFile>>;
-
-/// A version in a `locals` block.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct LocalString {
-    pub(super) span: TextSpan,
-    pub(super) line: usize,
-    /// The name of the local, followed by the keys within its value.
-    pub(super) path: Vec<String>,
-}
 
 impl ConfigFiles {
     /// The one local from which the argument at `location` gets the version `text`. `find` locates
@@ -61,10 +52,8 @@ impl ConfigFiles {
                         (None, _) => continue,
                     };
 
-                let span = TextSpan::new(
-                    &file.path,
-                    literal.start + range.start..literal.start + range.end,
-                );
+                let start = literal.start;
+                let span = TextSpan::new(&file.path, start + range.start..start + range.end);
                 let local = LocalString { span: span.clone(), line, path };
                 let is_here =
                     |(at, _): &(Location, _)| at.file == location.file && at.line == location.line;

@@ -7,28 +7,27 @@
 //! | `goals` | what the user asks for |
 //! | `dependency` | a provider or module call with its constraints, and its versions |
 //! | `choice` | the pure choice of versions and edits, also for shared constraints |
+//! | `blocker` | why a release cannot be taken |
 //! | `rewrite` | the new text of a constraint |
 //! | `conflicts` | the pure search for the new module version that causes a conflict |
 //! | `replacement` | the command that replaces denied releases |
 //! | `resolution` | the dependencies of a resolved root module |
 //! | `sources` | requests for versions and dates |
-//! | `files` | finds a version in a file; `other_roots` and `unselected_roots` find the file's other users |
+//! | `files` | finds a version in a file; `unselected_roots` finds the file's other users |
 //! | `locals` | finds a version in a local, and what else uses that |
 //! | `promotion` | the goals and the checks of `--from` |
-//! | `report` | the result as rows; `document` serializes them |
+//! | `report` | the result as rows |
 //!
 //! Nothing here writes to the checkout.
 
+mod blocker;
 mod choice;
 mod conflicts;
 mod dependency;
-mod document;
 mod files;
 mod generated;
 mod goals;
-mod json_strings;
 mod locals;
-mod other_roots;
 mod planner;
 mod promotion;
 mod replacement;
@@ -38,16 +37,14 @@ mod rewrite;
 mod sources;
 mod unselected_roots;
 
-pub use choice::{HeldBackRelease, UpgradeBlocker};
+pub use blocker::{HeldBackRelease, UpgradeBlocker};
 pub use dependency::{Leeway, UpgradeGoal};
 pub use files::EditedFile;
 pub use goals::UpgradeGoals;
 pub(crate) use goals::{names_package, not_required};
-pub(crate) use other_roots::find_other_roots;
 pub(crate) use planner::{UpgradePlan, UpgradePlanner, UpgradeRequest};
 pub(crate) use promotion::PromotionSource;
 pub use replacement::{ConfigTrust, Replacements, find_replacements};
 pub use report::{ConstraintChange, UpgradeCandidates};
 pub(crate) use report::{release_changes, warn_about_unknown_constraints};
 pub(crate) use sources::ReleaseLists;
-pub(crate) use unselected_roots::{UnselectedRoot, UnselectedRoots};

@@ -10,6 +10,7 @@ use tracing::instrument::WithSubscriber as _;
 use tracing::subscriber::NoSubscriber;
 
 use provender_configuration::DiscoveredRootModule;
+use provender_foundation::address::CallKey;
 use provender_foundation::diagnostic::{Diagnostic, Hint, Suggestion, hint};
 use provender_foundation::fs;
 use provender_foundation::version::ModuleVersion;
@@ -17,13 +18,12 @@ use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::provider::{MirrorUse, ProviderDownloader};
 use provender_packages::report::{SilentReporter, format_names};
 use provender_project::{
-    ConfiguredRoot, DependencyAddr, ModuleSelector, Release, ReleaseKind, SearchMode,
-    SelectedRoots, UnlockedUnits,
+    ConfiguredRoot, DependencyAddr, Release, ReleaseKind, SearchMode, SelectedRoots, UnlockedUnits,
 };
 
-use crate::candidates::choice::{UpgradeBlocker, UpgradeChoice};
+use crate::candidates::blocker::UpgradeBlocker;
+use crate::candidates::choice::UpgradeChoice;
 use crate::candidates::dependency::{Leeway, UpgradeGoal};
-use crate::candidates::find_other_roots;
 use crate::candidates::goals::{UpgradeGoals, names};
 use crate::candidates::planner::{UpgradePlan, UpgradePlanner, UpgradeRequest};
 
@@ -81,8 +81,7 @@ async fn search(
         }
 
         let downloader = found.downloader(&SilentReporter, cache.as_ref());
-        let others = || find_other_roots(context, &roots);
-        let request = UpgradeRequest::preview(context, &roots, goals.clone(), &others);
+        let request = UpgradeRequest::preview(context, &roots, goals.clone());
         let planner = UpgradePlanner::try_out(&downloader, &request).await?;
 
         let stuck = planner.roots.iter().flat_map(|plan| {
@@ -108,7 +107,7 @@ async fn search(
 }
 
 fn sharing_roots(planner: &UpgradePlanner<'_>) -> Vec<DiscoveredRootModule> {
-    let roots = planner.sharing_roots().into_iter().map(|root| DiscoveredRootModule {
+    let roots = planner.protected.blocking_roots().into_iter().map(|root| DiscoveredRootModule {
         name: root.name.clone(),
         dir: root.module.dir.clone(),
         tool: root.module.tool_choice(),
@@ -191,17 +190,8 @@ async fn command_hint(
     let leeway = if allows_downgrade { Leeway::Downgrade } else { Leeway::None };
     let goals = UpgradeGoals { leeway, ..UpgradeGoals::new(targets.values().cloned().collect()) };
     let roots: Vec<_> = scope.iter().map(|plan| plan.root.clone()).collect();
-    let unselected = || find_other_roots(context, &roots);
-    let request = UpgradeRequest::preview(context, &roots, goals, &unselected);
-    if UpgradePlanner::try_out(downloader, &request)
-        .await
-        .ok()?
-        .roots
-        .iter()
-        .any(UpgradePlan::has_errors)
-    {
-        return None;
-    }
+    let request = UpgradeRequest::preview(context, &roots, goals);
+    UpgradePlanner::try_out(downloader, &request).await.ok().filter(UpgradePlanner::succeeds)?;
 
     let has_other_roots = !others.is_empty();
     let targets = targets.into_keys().collect();
@@ -281,17 +271,14 @@ fn spell(plans: &[&UpgradePlan<'_>]) -> Targets {
 
     // Many root modules make the same move.
     let all = plans.iter().flat_map(|plan| moves(plan));
-    let distinct: BTreeMap<_, _> = all
-        .map(|(choice, _)| {
-            ((&choice.dependency.id, &choice.dependency.package), &choice.dependency)
-        })
-        .collect();
+    let moved = all.map(|(choice, _)| &choice.dependency);
+    let distinct: BTreeMap<_, _> = moved.map(|it| ((&it.id, &it.package), it)).collect();
 
     let mut targets = Targets::new();
     for dependency in distinct.into_values() {
         let package = dependency.package.to_string();
         let whole = dependency.denial.as_ref().map(|denial| denial.name.address());
-        let call = dependency.id.key().map(|key| ModuleSelector::Call(key.to_string()).to_string());
+        let call = dependency.id.key().map(CallKey::address);
 
         // If no address stands for one release, each user of the package takes the nearest.
         let mut addresses = whole.into_iter().chain([package.clone()]).chain(call);

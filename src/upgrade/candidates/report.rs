@@ -2,62 +2,89 @@
 
 use std::collections::BTreeMap;
 
-use provender_foundation::address::ModuleSource;
+use schemars::JsonSchema;
+use serde::Serialize;
+
 use provender_foundation::diagnostic::warning;
 use provender_foundation::hash::PackageIdentity;
 use provender_foundation::version::ModuleVersion;
 use provender_packages::module::GitModule;
-use provender_packages::report::{format_names, git_ref};
+use provender_packages::report::format_names;
 use provender_project::{
     CallPackage, DependencyAddr, Release, ReleaseKind, ResolvedCall, ResolvedRoot, VersionChange,
     unknown_constraints_hint, warn_about_unchecked_upgrade,
 };
-use schemars::JsonSchema;
 
-use crate::candidates::choice::{HeldBackRelease, UpgradeBlocker, UpgradeChoice};
+use crate::candidates::blocker::{HeldBackRelease, UpgradeBlocker};
+use crate::candidates::choice::UpgradeChoice;
 use crate::candidates::dependency::{
     Constraint, Dependency, DependencyId, Requirement, UpgradeGoal,
 };
-use crate::candidates::document::CandidatesRow;
 use crate::candidates::planner::UpgradePlan;
+use crate::candidates::resolution::ResolvedReleases;
 use crate::candidates::rewrite::lower_bound;
 
 /// The versions of a provider or a module call in one root module.
-#[derive(Debug, JsonSchema)]
-#[schemars(with = "CandidatesRow<'static>")]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct UpgradeCandidates {
+    #[serde(skip)]
     pub package: DependencyAddr,
+    #[serde(skip)]
     pub id: DependencyId,
-    /// The name of the root module; `None` if the run has only one.
+    /// `provider` or `module`.
+    kind: &'static str,
+    pub(crate) address: String,
+    /// The call of a module, as in `modules.json`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    key: Option<String>,
+    /// The root module, if there are several.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub root: Option<String>,
-    /// The version constraints: canonical for a provider, as written for a module. May be empty.
-    pub(crate) constraints: String,
-    pub(crate) locked: Option<Release>,
-    /// The locked version, or else the installed one, or else the one that `lock` would select.
+    // Canonical for a provider, as written for a module. May be empty.
+    constraints: String,
+    /// The locked version, or else the installed one, or else what `lock` would select. The
+    /// versions of a git source are its tags, or the commits of its branch.
+    #[schemars(with = "Option<String>")]
     pub current: Option<Release>,
-    /// Why `current` is deprecated.
+    /// Why the current version is deprecated.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub deprecation: Option<String>,
-    /// The newest version that the constraints allow. If some are unknown, the version that stays.
+    #[schemars(with = "Option<String>")]
+    locked: Option<Release>,
+    // If some constraints are unknown, the version that stays.
+    /// The newest version that the constraints allow.
+    #[schemars(with = "Option<String>")]
     pub allowed: Option<Release>,
-    /// The release that `upgrade` selects. `None` if no release fits, or if the upgrade removes the
-    /// dependency.
+    // `None` if no release fits, or if the upgrade removes the dependency.
+    /// What `upgrade` selects, which is `current` if nothing can move.
+    #[schemars(with = "Option<String>")]
     pub compatible: Option<Release>,
-    /// The newest version that is not a prerelease.
+    // The newest version that is not a prerelease.
+    #[schemars(with = "Option<String>")]
     pub newest: Option<Release>,
-    /// The newest prerelease, if it is newer than `newest` and `current`.
+    // The newest prerelease, if it is newer than `newest` and `current`.
+    #[schemars(with = "Option<String>")]
     pub newer_prerelease: Option<Release>,
     /// The release of a newer major version that `--major` selects.
+    #[serde(skip)]
     pub major: Option<Release>,
+    /// A newer compatible version that `upgrade` cannot take.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub held_back: Option<HeldBackRelease>,
-    /// Why the module is not checked for newer versions.
+    /// Why a module is not compared.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub unchecked: Option<&'static str>,
-    /// Whether the dependency can move to a newer version within its constraints.
+    /// Whether it fails `--check`.
+    #[serde(rename = "behind")]
     pub is_behind: bool,
     /// Whether the provider keeps its version, because some of its constraints are unknown.
+    #[serde(skip)]
     has_unknown_constraints: bool,
     /// Whether the known constraints allow a newer release than `current`.
+    #[serde(skip)]
     allows_newer: bool,
     /// How far the run may upgrade the dependency.
+    #[serde(skip)]
     pub goal: UpgradeGoal,
 }
 
@@ -123,9 +150,6 @@ pub struct ConstraintChange {
     pub new: String,
 }
 
-/// The release of each dependency in one resolution of a root module; `None` if it has none.
-pub(crate) type ResolvedReleases = BTreeMap<(DependencyId, DependencyAddr), Option<Release>>;
-
 /// The changes from one resolution of a root module to another.
 pub(crate) fn release_changes(
     mut before: ResolvedReleases,
@@ -187,11 +211,6 @@ impl UpgradePlan<'_> {
         changes
     }
 
-    /// How many module calls have a source that cannot be computed, and so have no row.
-    pub(crate) fn unknown_sources(&self) -> usize {
-        self.before.unknown_sources
-    }
-
     fn row(&self, dependency: &Dependency, choice: Option<&UpgradeChoice>) -> UpgradeCandidates {
         let newest = dependency.newest.clone();
         let is_behind = newest.allowed.as_ref().is_some_and(|allowed| {
@@ -217,10 +236,8 @@ impl UpgradePlan<'_> {
         let held_back =
             choice.filter(|choice| !is_error(choice)).and_then(UpgradeChoice::held_back);
 
-        let listed = dependency
-            .releases
-            .iter()
-            .find(|release| Some(*release) == dependency.current.as_ref());
+        let current = dependency.current.as_ref();
+        let listed = dependency.releases.iter().find(|release| Some(*release) == current);
 
         let allows_newer = newest.allowed > dependency.current;
 
@@ -234,6 +251,9 @@ impl UpgradePlan<'_> {
         UpgradeCandidates {
             package: dependency.package.clone(),
             id: dependency.id.clone(),
+            kind: if dependency.id.key().is_some() { "module" } else { "provider" },
+            address: dependency.package.address(),
+            key: dependency.id.key().map(ToString::to_string),
             root: self.root.name.clone(),
             constraints,
             locked: dependency.locked.clone(),
@@ -301,31 +321,6 @@ impl UpgradePlan<'_> {
         let old = minimum(&self.before.tool_constraints);
         old.is_none_or(|old| new.total_cmp(&old).is_gt()).then_some(new)
     }
-}
-
-/// The releases in the lock files of `resolved`.
-pub(super) fn locked_releases(resolved: &ResolvedRoot) -> ResolvedReleases {
-    let mut releases = ResolvedReleases::new();
-    for (addr, lock) in &resolved.locks().usable.providers {
-        let key = (DependencyId::Provider(addr.clone()), DependencyAddr::Provider(addr.clone()));
-        releases.insert(key, Some(Release::from_provider(&lock.version)));
-    }
-
-    for (key, entry) in resolved.locks().modules.iter().flat_map(|lock| &lock.calls) {
-        let Ok(source) = ModuleSource::parse(entry.source.as_str(), resolved.tool()) else {
-            continue;
-        };
-        let release = match &entry.version {
-            Some(version) => Some(Release::from_module(version)),
-            None => git_ref(entry.source.as_str()).map(|name| Release::from_reference(&name)),
-        };
-        releases.insert(
-            (DependencyId::Call(key.clone()), DependencyAddr::from_source(&source)),
-            release,
-        );
-    }
-
-    releases
 }
 
 /// The release that a call has resolved to. For a git source, `chosen` decides whether the release

@@ -57,9 +57,8 @@ impl ReleaseLists {
     ) -> Result<Option<Release>, Diagnostic> {
         let releases = self.get(root, package).await?;
 
-        let selection = ReleaseFilter { root, package, current, dependency: None }
-            .newest_stable(&releases)
-            .await?;
+        let filter = ReleaseFilter { root, package, current, dependency: None };
+        let selection = filter.newest_stable(&releases).await?;
         Ok(selection.newest().filter(|newest| Some(*newest) > current).cloned())
     }
 }

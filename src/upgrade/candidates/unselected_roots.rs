@@ -5,27 +5,30 @@ use std::cell::{OnceCell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use provender_configuration::{DependencyGraph, RootModule, TemplateOriginals};
+use provender_configuration::{
+    DependencyGraph, RootModule, RootModuleSearchError, TemplateOriginals, find_root_modules,
+};
 use provender_foundation::diagnostic::{Location, UserDisplay};
 use provender_foundation::fs;
-use provender_project::{ConfiguredRoot, DependencyAddr};
+use provender_packages::context::RunContext;
+use provender_project::{ConfiguredRoot, DependencyAddr, new_search};
 
-use crate::candidates::choice::UpgradeBlocker;
+use crate::candidates::blocker::UpgradeBlocker;
 use crate::candidates::files::{
-    ConfigFiles, EditedFile, VersionSpans, files_with_versions, with_originals,
+    ConfigFiles, EditedFile, LocalString, VersionSpans, files_with_versions, with_originals,
 };
 use crate::candidates::goals::is_same_package;
-use crate::candidates::locals::{LocalString, Scope, local_graph};
+use crate::candidates::locals::{Scope, local_graph};
 
 /// The root modules of the repository that are not in the run.
 #[derive(Debug, Default)]
-pub(crate) struct UnselectedRoots {
-    pub(crate) roots: Vec<UnselectedRoot>,
+struct UnselectedRoots {
+    roots: Vec<UnselectedRoot>,
     /// The directories that any other directory of the repository calls, without links.
-    pub(crate) called_dirs: BTreeSet<PathBuf>,
+    called_dirs: BTreeSet<PathBuf>,
     /// The templates of the stacks that have lock files but no current units, each with the reason
     /// not to edit it.
-    pub(crate) templates: BTreeMap<PathBuf, UpgradeBlocker>,
+    templates: BTreeMap<PathBuf, UpgradeBlocker>,
 }
 
 /// A root module that an upgrade does not lock.
@@ -35,12 +38,14 @@ pub(crate) struct UnselectedRoot {
     pub(crate) module: RootModule,
     /// Tells the user how to include this root module in the upgrade. `None` if the files that it
     /// uses may be edited anyway.
-    pub(crate) hint: Option<&'static str>,
+    hint: Option<&'static str>,
 }
 
 /// The files that must not be edited, by their paths without links, each with the reason.
 pub(super) struct ProtectedFiles<'r> {
-    find_other_roots: &'r dyn Fn() -> UnselectedRoots,
+    context: &'r RunContext<'r>,
+    /// The root modules of the run.
+    run: &'r [ConfiguredRoot<'r>],
     /// The root modules outside of the run. Finding them reads the whole repository, so that waits
     /// until a file would be edited.
     others: OnceCell<UnselectedRoots>,
@@ -59,9 +64,10 @@ pub(super) struct ProtectedFiles<'r> {
 }
 
 impl<'r> ProtectedFiles<'r> {
-    pub(super) fn new(find_other_roots: &'r dyn Fn() -> UnselectedRoots) -> Self {
+    pub(super) fn new(context: &'r RunContext<'r>, run: &'r [ConfiguredRoot<'r>]) -> Self {
         Self {
-            find_other_roots,
+            context,
+            run,
             others: OnceCell::new(),
             called_in_run: BTreeSet::new(),
             used_by_others: OnceCell::new(),
@@ -108,18 +114,15 @@ impl<'r> ProtectedFiles<'r> {
     }
 
     fn others(&self) -> &UnselectedRoots {
-        self.others.get_or_init(self.find_other_roots)
+        self.others.get_or_init(|| find_other_roots(self.context, self.run))
     }
 
     /// The names of the excluded root modules that use one of the `edited` files. Blocks the
     /// thread.
     pub(super) fn excluded_users(&self, edited: &[EditedFile]) -> Vec<&str> {
         let users = self.users(&edited.iter().map(|file| file.path.clone()).collect());
-        users
-            .into_iter()
-            .filter(|root| root.hint.is_none())
-            .map(|root| root.name.as_str())
-            .collect()
+        let excluded = users.into_iter().filter(|root| root.hint.is_none());
+        excluded.map(|root| root.name.as_str()).collect()
     }
 
     /// The root modules outside of the run that have kept a file from being edited. Blocks the
@@ -139,19 +142,19 @@ impl<'r> ProtectedFiles<'r> {
         self.others().roots.iter().filter(is_user).collect()
     }
 
-    /// Finds out whether `local` is only the version of `package`, and only in the `run`. Blocks
+    /// Finds out whether `local` is only the version of `package`, and only in the run. Blocks
     /// the thread.
     pub(super) fn check_local(
         &mut self,
         local: &LocalString,
         package: &DependencyAddr,
         files: &ConfigFiles,
-        run: &[ConfiguredRoot<'_>],
     ) {
-        let others = self.others.get_or_init(self.find_other_roots).roots.iter();
+        let others =
+            self.others.get_or_init(|| find_other_roots(self.context, self.run)).roots.iter();
         let others =
             others.filter(|other| other.hint.is_some()).map(|other| (&other.module, Some(other)));
-        let mut roots = run.iter().map(|root| (&root.module, None)).chain(others);
+        let mut roots = self.run.iter().map(|root| (&root.module, None)).chain(others);
 
         let find_blocker = |(root, outside): (&RootModule, Option<&UnselectedRoot>)| {
             let scopes = self.scopes.entry(root.dir.clone()).or_insert_with(|| files.scopes(root));
@@ -167,11 +170,8 @@ impl<'r> ProtectedFiles<'r> {
 
             let cause = format!("{user} also uses `local.{}`", local.path.join(".").escape_debug());
             let remedy = Some("give the version a local of its own, or edit it by hand");
-            Some(UpgradeBlocker::uneditable(
-                &Location::new(&local.span.file, local.line),
-                &cause,
-                remedy,
-            ))
+            let line = Location::new(&local.span.file, local.line);
+            Some(UpgradeBlocker::uneditable(&line, &cause, remedy))
         };
         self.locals.entry(local.clone()).or_insert_with(|| roots.find_map(find_blocker));
     }
@@ -233,4 +233,80 @@ fn used_files(root: &RootModule, originals: &TemplateOriginals) -> Vec<PathBuf> 
 
     let real = files.iter().filter_map(|file| fs::canonicalize(file).ok());
     real.flat_map(|file| with_originals(originals, root, file)).collect()
+}
+
+/// The root modules in the repository of `roots`, besides these. Blocks the thread.
+fn find_other_roots(context: &RunContext<'_>, roots: &[ConfiguredRoot<'_>]) -> UnselectedRoots {
+    let settings = &context.settings;
+
+    // `--root` may lead into another repository than that of `--chdir`.
+    let start = match settings.roots.first() {
+        Some(root) if !settings.is_recursive => root,
+        Some(_) | None => &context.dir,
+    };
+    let Ok(dir) = fs::canonicalize(start) else { return UnselectedRoots::default() };
+
+    let mut repositories = roots.iter().map(|root| root.module.repository.dir());
+    let top = repositories.find(|top| dir.starts_with(top)).unwrap_or(&dir);
+
+    let found = match find_root_modules(&new_search(context, top, &[])) {
+        Ok(found) => found,
+        Err(
+            RootModuleSearchError::NotFound { rest, .. }
+            | RootModuleSearchError::NotGenerated { rest, .. },
+        ) => *rest,
+        Err(error) => {
+            tracing::warn!(
+                "cannot find out whether other root modules use the same files: {error}"
+            );
+            return UnselectedRoots::default();
+        }
+    };
+
+    let in_run: BTreeSet<_> =
+        roots.iter().filter_map(|root| fs::canonicalize(&root.module.dir).ok()).collect();
+    let others = found.roots.into_iter().filter(|root| !in_run.contains(&root.dir));
+    let others = others.map(|root| {
+        let module = context.root_module(root.dir, root.tool);
+        let hint = inclusion_hint(context, &module, top);
+        UnselectedRoot { name: root.name, module, hint }
+    });
+
+    let mut templates = BTreeMap::new();
+    for stack in found.ungenerated.into_iter().filter(|stack| stack.has_lock_files) {
+        let reason = format!("the stack in `{}` has the same template", stack.name);
+        let remedy = Some("run `terragrunt stack generate` there, then upgrade both together");
+        let blocker = UpgradeBlocker::InFile { cause: reason.clone(), reason, remedy };
+        templates.extend(stack.templates.into_iter().map(|dir| (dir, blocker.clone())));
+    }
+
+    UnselectedRoots { templates, roots: others.collect(), called_dirs: found.called_dirs }
+}
+
+/// How to include `root` in an upgrade. `None` if a project file excludes it and it has no lock
+/// files that an edit could make outdated. Those of a unit may be elsewhere.
+fn inclusion_hint(context: &RunContext<'_>, root: &RootModule, top: &Path) -> Option<&'static str> {
+    let mut dirs = root.dir.ancestors().take_while(|dir| *dir != top);
+
+    if !dirs.any(|dir| is_excluded_by_project(context, dir)) {
+        Some(if context.settings.exclude_option.is_empty() {
+            "repeat the command with `--recursive` at the top of the repository"
+        } else {
+            "repeat the command at the top of the repository, without `--exclude`"
+        })
+    } else if root.is_unit() {
+        Some("remove it from `exclude` in the project file")
+    } else if root.lock_files.any_exists() {
+        Some("remove it from `exclude` in the project file, or delete its lock files")
+    } else {
+        None
+    }
+}
+
+fn is_excluded_by_project(context: &RunContext<'_>, dir: &Path) -> bool {
+    let Some((parent, name)) = dir.parent().zip(dir.file_name()) else { return false };
+
+    context.settings.project_files.for_dir(parent).is_ok_and(|project| {
+        project.excluded(parent).iter().any(|pattern| pattern.matches(Path::new(name)))
+    })
 }

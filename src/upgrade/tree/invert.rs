@@ -12,7 +12,7 @@ use provender_packages::context::RunContext;
 use provender_project::{ConfiguredRoot, DependencyAddr, Release};
 
 use crate::candidates::{ReleaseLists, names_package};
-use crate::tree::dependency::{DependencyEdge, NewerVersion, ProviderVersions};
+use crate::tree::report::{DependencyEdge, NewerVersion, ProviderVersions};
 
 /// The argument of `--invert`.
 pub(super) struct InvertTarget<'t> {

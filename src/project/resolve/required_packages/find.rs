@@ -12,7 +12,8 @@ use provender_packages::module::{
 };
 use provender_packages::report::SilentReporter;
 
-use crate::resolve::driver::{Batch, ParsePurpose, RootBatcher};
+use crate::resolve::driver::{Batch, ParsePurpose, run_in_batches};
+use crate::resolve::loader::ModuleReadMode;
 use crate::resolve::modules::{
     HashedModule, ModuleReadOptions, ModuleResult, ModuleTree, resolve_trees,
 };
@@ -20,33 +21,9 @@ use crate::resolve::overrides::VersionOverrides;
 use crate::resolve::required_packages::RequiredPackages;
 use crate::resolve::required_packages::rules::{RequirementRules, UnreachedModule};
 use crate::resolve::resolved::{CallPackage, LoadedLocks, ResolvedCall, ResolvedRoot};
-use crate::resolve::resolver::ModuleReadMode;
 use crate::roots::{
-    DependencyScope, UnresolvedConfig, root_error, unknown_source_error, unlocked_unit_error,
+    DependencyScope, NamedRoot, UnresolvedConfig, unknown_source_error, unlocked_unit_error,
 };
-
-const EXCLUDE_HINT: &str = "to leave the root module out, add it to `exclude` in `provender.hcl`, or pass `--exclude GLOB`";
-
-/// A root module, with its name in messages. The name is `None` if the run has only this one.
-#[derive(Debug, Clone)]
-pub struct NamedRoot {
-    pub name: Option<String>,
-    pub module: RootModule,
-}
-
-impl NamedRoot {
-    /// Says that `error` is about this root module.
-    pub fn error(&self, verb: &'static str, error: Diagnostic) -> Diagnostic {
-        root_error(&self.module, self.name.as_deref(), verb, error)
-    }
-
-    /// The error for a root module whose required packages are unknown because of `cause`.
-    pub fn unknown_error(&self, verb: &'static str, cause: Diagnostic) -> Diagnostic {
-        // A unit that cannot be read has one hint, for its own cause.
-        let has_hint = !cause.hints().is_empty() && self.module.is_partly_read();
-        self.error(verb, cause.with_hints((!has_hint).then_some(EXCLUDE_HINT)))
-    }
-}
 
 /// Returns the required packages of each of `roots`, in their order, and asks the loader for every
 /// module among them. With `ModuleReadMode::Mirrored`, `ModuleJob::tree_index` is the index of its
@@ -124,7 +101,7 @@ async fn resolve(
     reading: ModuleReadOptions<'_>,
 ) -> Vec<Result<ResolvedRoot, Diagnostic>> {
     let scope = DependencyScope::All;
-    let overrides = VersionOverrides::default();
+    let overrides = VersionOverrides { skips_direct: true, ..VersionOverrides::default() };
     let packages = ParsedPackages::default();
 
     let follow_calls = async |batch: Batch<'_, NamedRoot>| {
@@ -135,14 +112,13 @@ async fn resolve(
             if !root.module.is_first_party {
                 files.locks = LoadedLocks::default();
             }
-            Ok(ModuleTree::new(&root.module, files, &overrides, &packages, reading)
-                .skipping_direct())
+            Ok(ModuleTree::new(&root.module, files, &overrides, &packages, reading))
         });
         resolve_trees(trees.collect(), scope, reading.jobs).await
     };
 
-    let driver = RootBatcher { scope, purpose: ParsePurpose::Mirror, reporter: &SilentReporter };
-    driver.run(roots, |root| &root.module, follow_calls).await
+    let purpose = ParsePurpose::Mirror;
+    run_in_batches(roots, |root| &root.module, scope, purpose, &SilentReporter, follow_calls).await
 }
 
 /// Returns the required packages, and separately the needed module lock entries that no call has
@@ -177,7 +153,7 @@ fn derive_required_packages(
 
     let unit_parts = &required.unresolved.unit_parts;
     if !unit_parts.is_empty() && !has_lock_file {
-        unknown.push(unlocked_unit_error(required, &[]));
+        unknown.push(unlocked_unit_error(unit_parts, &[]));
     }
 
     let UnresolvedConfig { is_everything, calls, .. } = &required.unresolved;
@@ -258,23 +234,14 @@ fn job_for_entry(root: &RootModule, module: UnreachedModule) -> Result<ModuleJob
     let Some(source) = parse_source(entry.source.as_str(), entry.version.is_some(), root.tool)
     else {
         let message = format!("the module lock has no usable source for module `{key}`");
-        return Err(ErrorKind::Local.error(message).hint(hint!(
-            "run ",
-            Suggestion::lock(),
-            " to write it again"
-        )));
+        let hint = hint!("run ", Suggestion::lock(), " to write it again");
+        return Err(ErrorKind::Local.error(message).hint(hint));
     };
 
     let location = Location::new(&root.lock_files.modules.current, 1);
-    let call = UnresolvedCall {
-        key,
-        source,
-        alias: None,
-        constraints: entry.version.as_ref().and_then(|version| version.to_string().parse().ok()),
-        location,
-        origin,
-        is_checkout_relative: false,
-    };
+    let constraints = entry.version.as_ref().and_then(|version| version.to_string().parse().ok());
+    let call = UnresolvedCall::from_command_line(0, source, constraints);
+    let call = UnresolvedCall { key, location, origin, ..call };
     Ok(ModuleJob::new(call, Some(entry)))
 }
 

@@ -14,7 +14,7 @@ use std::sync::Arc;
 use provender_configuration::lockfile::ProviderLock;
 use provender_foundation::address::ProviderAddr;
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::version::{Version, VersionConstraints};
+use provender_foundation::version::{Prereleases, Version, VersionConstraints};
 use provender_packages::provider::{
     ProviderRequirement, RequirementKind, VersionChoice, VersionLimit,
 };
@@ -23,7 +23,7 @@ use provender_protocols::http::SpecifiedBy;
 use crate::resolve::resolved::{CallPackage, ResolvedCall};
 use crate::tool_change::LockedVersion;
 
-pub use find::{NamedRoot, find_required_packages};
+pub use find::find_required_packages;
 
 /// The providers and modules that one root module needs, including every entry that `lock` keeps.
 ///
@@ -94,6 +94,17 @@ impl RequiredPackages {
 }
 
 impl RequiredProviderVersions {
+    /// Whether no lock entry selects a version that the constraints allow.
+    pub fn needs_selection(&self) -> bool {
+        match (&self.constraints, &self.lock) {
+            (Some(constraints), Some(lock)) => {
+                !constraints.allows(&lock.version, Prereleases::ExactOnly)
+            }
+            (Some(_), None) => true,
+            (None, _) => false,
+        }
+    }
+
     /// The entry whose hashes the tool will enforce, whether it is locked or inherited.
     pub fn entry(&self) -> Option<&Arc<ProviderLock>> {
         self.lock.as_ref().or(self.inherited.as_ref())

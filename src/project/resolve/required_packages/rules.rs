@@ -4,26 +4,12 @@ use provender_configuration::UnresolvedPartKind;
 use provender_configuration::lockfile::LockedModule;
 use provender_foundation::address::{CallKey, ProviderAddr, SourceAuthor};
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::version::Prereleases;
 use provender_packages::module::{find_counterpart_entry, find_lock_entry};
 use provender_protocols::http::SpecifiedBy;
 
 use crate::resolve::diff::{LockDiff, ProviderChange, UnusedEntries};
 use crate::resolve::required_packages::RequiredProviderVersions;
 use crate::resolve::resolved::{ResolvedCall, ResolvedRoot};
-
-impl RequiredProviderVersions {
-    /// Whether no lock entry selects a version that the constraints allow.
-    pub fn needs_selection(&self) -> bool {
-        match (&self.constraints, &self.lock) {
-            (Some(constraints), Some(lock)) => {
-                !constraints.allows(&lock.version, Prereleases::ExactOnly)
-            }
-            (Some(_), None) => true,
-            (None, _) => false,
-        }
-    }
-}
 
 /// The parts of the required packages of a root module that follow from its resolution.
 pub(super) struct RequirementRules<'r> {
@@ -53,15 +39,12 @@ impl<'r> RequirementRules<'r> {
     /// The required providers, and the locked ones that something unread may need.
     pub(super) fn providers(&self) -> Vec<RequiredProviderVersions> {
         let required = &self.resolved.required;
-        let locks = &self.resolved.locks.usable.providers;
+        let loaded = &self.resolved.locks;
+        let locks = &loaded.usable.providers;
         let provider = |addr: &ProviderAddr| RequiredProviderVersions {
             addr: addr.resolve_alias(required.backend_host.as_ref()),
             lock: self.resolved.locks.on_disk.providers.get(addr).cloned(),
-            previous: self
-                .resolved
-                .locks
-                .locked_version(addr)
-                .map(|locked| locked.map(Clone::clone)),
+            previous: loaded.locked_version(addr).map(|locked| locked.map(Clone::clone)),
             constraints: required.requirements.get(addr).cloned(),
             is_unused: required.unresolved.is_empty() && !required.is_known_to_require(addr),
             inherited: required.inherited_lock(addr).cloned(),
@@ -122,15 +105,9 @@ impl<'r> RequirementRules<'r> {
 
             if !is_reached && (self.is_stale() || resolved.required.unresolved.may_contain(key)) {
                 let is_nested = lock.calls.keys().any(|other| may_call(other, key));
-                unreached.push(UnreachedModule {
-                    key: key.clone(),
-                    entry: entry.clone(),
-                    origin: if is_nested {
-                        SourceAuthor::ThirdParty
-                    } else {
-                        SourceAuthor::FirstParty
-                    },
-                });
+                let origin =
+                    if is_nested { SourceAuthor::ThirdParty } else { SourceAuthor::FirstParty };
+                unreached.push(UnreachedModule { key: key.clone(), entry: entry.clone(), origin });
             }
         }
 

@@ -5,7 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use provender_foundation::diagnostic::UserDisplay;
 use provender_project::Release;
 
-use crate::candidates::choice::{UpgradeBlocker, UpgradeChoice};
+use crate::candidates::blocker::UpgradeBlocker;
+use crate::candidates::choice::UpgradeChoice;
 use crate::candidates::dependency::Editability;
 use crate::candidates::files::TextSpan;
 
@@ -34,12 +35,8 @@ pub(super) fn move_shared_constraints(choices: &mut [&mut UpgradeChoice]) {
         let conflict = conflict.cloned();
 
         for (position, index) in group.into_iter().enumerate() {
-            move_constraints(
-                choices[index],
-                &spans[index],
-                releases.get(position),
-                conflict.as_ref(),
-            );
+            let release = releases.get(position);
+            move_constraints(choices[index], &spans[index], release, conflict.as_ref());
         }
     }
 }

@@ -4,7 +4,8 @@ use provender_foundation::address::{PackageId, Platform};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_project::{DependencyAddr, PlatformDetector, Release};
 
-use crate::candidates::choice::{UpgradeBlocker, UpgradeChoice};
+use crate::candidates::blocker::UpgradeBlocker;
+use crate::candidates::choice::UpgradeChoice;
 use crate::candidates::dependency::Dependency;
 use crate::candidates::planner::root::{CheckedReleases, UpgradePlan};
 use crate::candidates::sources::ReleaseFilter;

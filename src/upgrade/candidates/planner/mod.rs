@@ -1,17 +1,17 @@
 //! Plans an upgrade of several root modules, without changing a file.
 //!
 //! Each round chooses the newest releases that have not been rejected. `checks` applies the minimum
-//! age and the platforms to them. `trial` resolves the root modules whose modules have changed.
+//! age and the platforms to them. The root modules whose modules have changed are resolved again.
 //! `way_back` moves what stands in the way of a goal, if the run may. `root` rejects the modules that
 //! cause a conflict. The plan is final when a round finds nothing.
 
 mod checks;
 mod root;
-mod trial;
 mod way_back;
 
 use std::rc::Rc;
 
+use futures_util::future::LocalBoxFuture;
 use futures_util::{FutureExt, StreamExt, stream};
 use tracing::instrument::WithSubscriber as _;
 use tracing::subscriber::NoSubscriber;
@@ -21,19 +21,20 @@ use provender_packages::context::RunContext;
 use provender_packages::provider::ProviderDownloader;
 use provender_packages::report::{WriteMode, format_names};
 use provender_project::{
-    ConfiguredRoot, DependencyScope, LockOptions, ModuleReadMode, PlatformDetector, ResolveOptions,
-    Resolver, VersionOverrides,
+    ConfiguredRoot, DependencyScope, LockOptions, ModuleReadMode, PlatformDetector, ReleaseKind,
+    ResolveOptions, ResolvedRoot, Resolver, VersionOverrides,
 };
 
 use crate::candidates::choice::choose_all;
 use crate::candidates::conflicts::ConflictSearch;
-use crate::candidates::dependency::Dependency;
-use crate::candidates::files::{ConfigFiles, EditedFile};
+use crate::candidates::dependency::{Dependency, DependencyId};
+use crate::candidates::files::{ConfigFiles, EditedFile, Edits};
 use crate::candidates::goals::UpgradeGoals;
-use crate::candidates::planner::root::Choices;
-use crate::candidates::promotion::PromotionSource;
+use crate::candidates::planner::root::{Choices, ModuleUpgrades};
+use crate::candidates::promotion::{Partner, PromotionSource};
+use crate::candidates::resolution::{DeclaredDependency, DependencyReader};
 use crate::candidates::sources::ReleaseLists;
-use crate::candidates::unselected_roots::{ProtectedFiles, UnselectedRoot, UnselectedRoots};
+use crate::candidates::unselected_roots::ProtectedFiles;
 
 pub(crate) use root::UpgradePlan;
 
@@ -45,21 +46,18 @@ pub(crate) struct UpgradeRequest<'r> {
     /// The root modules whose locked versions replace the default goal.
     pub(crate) source: Option<&'r PromotionSource>,
     pub(crate) options: LockOptions,
-    /// Finds the root modules outside of the run, whose files must not be edited. It blocks, and is
-    /// called at most once, when a file would be edited.
-    pub(crate) find_other_roots: &'r dyn Fn() -> UnselectedRoots,
+    pub(crate) context: &'r RunContext<'r>,
 }
 
 impl<'r> UpgradeRequest<'r> {
     /// A request whose plan is not written.
     pub(crate) fn preview(
-        context: &RunContext<'_>,
+        context: &'r RunContext<'r>,
         roots: &'r [ConfiguredRoot<'r>],
         goals: UpgradeGoals,
-        find_other_roots: &'r dyn Fn() -> UnselectedRoots,
     ) -> Self {
         let options = LockOptions::new(context, WriteMode::DryRun);
-        Self { roots, goals, source: None, options, find_other_roots }
+        Self { roots, goals, source: None, options, context }
     }
 }
 
@@ -74,7 +72,7 @@ pub(crate) struct UpgradePlanner<'r> {
     request: &'r UpgradeRequest<'r>,
     resolver: Resolver<'r>,
     files: ConfigFiles,
-    protected: ProtectedFiles<'r>,
+    pub(super) protected: ProtectedFiles<'r>,
     lookup: ReleaseLists,
 }
 
@@ -105,7 +103,7 @@ impl<'r> UpgradePlanner<'r> {
             request,
             resolver: Resolver::new(request.roots, options),
             files: ConfigFiles::default(),
-            protected: ProtectedFiles::new(request.find_other_roots),
+            protected: ProtectedFiles::new(request.context, request.roots),
             lookup: ReleaseLists::default(),
         };
 
@@ -182,6 +180,11 @@ impl<'r> UpgradePlanner<'r> {
         }
     }
 
+    /// Whether `upgrade` would succeed with this plan.
+    pub(crate) fn succeeds(&self) -> bool {
+        !self.roots.iter().any(UpgradePlan::has_errors)
+    }
+
     /// Finds out what `--major` would select, as far as the modules that were read can tell.
     pub(crate) fn preview_majors(&mut self) {
         let mut rows = self.roots.iter().flat_map(UpgradePlan::candidates);
@@ -189,11 +192,6 @@ impl<'r> UpgradePlanner<'r> {
             let choices = self.choose(|dependency| Rc::new(dependency.with_major()));
             self.roots.iter_mut().zip(choices).for_each(|(plan, choices)| plan.majors = choices);
         }
-    }
-
-    /// The root modules outside of the run whose files the plan would have liked to edit.
-    pub(super) fn sharing_roots(&self) -> Vec<&UnselectedRoot> {
-        self.protected.blocking_roots()
     }
 
     /// Leaves a root module and all of its files as they are. Each of `errors` names it already.
@@ -204,6 +202,21 @@ impl<'r> UpgradePlanner<'r> {
 
         let name = plan.root.name.as_deref().unwrap_or(".");
         self.protected.add_failed_root(name, &plan.root.module);
+    }
+
+    /// Gives up a promoted call that would bring other files than the partner has locked. Returns
+    /// whether there was one.
+    pub(crate) fn reject_untested_modules(
+        &mut self,
+        index: usize,
+        resolved: &ResolvedRoot,
+    ) -> bool {
+        match self.roots[index].find_untested_module(resolved) {
+            Some((Some(call), error)) => self.roots[index].give_up(&call, error),
+            Some((None, error)) => self.fail_root(index, vec![error]),
+            None => return false,
+        }
+        true
     }
 
     /// The configuration files that the plan changes, sorted by path.
@@ -226,12 +239,7 @@ impl<'r> UpgradePlanner<'r> {
         for dependency in self.roots.iter().flat_map(|plan| plan.latest.dependencies.values()) {
             let locals = dependency.constraints.iter().filter_map(|it| it.spans()?.local.as_ref());
             for local in locals.filter(|_| dependency.with_major().may_move()) {
-                self.protected.check_local(
-                    local,
-                    &dependency.package,
-                    &self.files,
-                    self.request.roots,
-                );
+                self.protected.check_local(local, &dependency.package, &self.files);
             }
         }
     }
@@ -273,5 +281,184 @@ impl<'r> UpgradePlanner<'r> {
     /// Applies `change` to each plan. Returns whether it has changed any.
     fn change_plans(&mut self, change: impl Fn(&mut UpgradePlan<'r>) -> bool) -> bool {
         self.roots.iter_mut().map(change).filter(|has_changed| *has_changed).count() > 0
+    }
+
+    /// Resolves each root module whose chosen modules differ from those in its latest resolution.
+    /// Returns whether there was any.
+    async fn resolve_moved_modules(&mut self) -> bool {
+        let mut changed = Vec::new();
+        let mut inputs = Vec::new();
+        for (index, plan) in self.roots.iter().enumerate().filter(|(_, plan)| plan.is_active()) {
+            let moves = plan.chosen_moves();
+            if moves != plan.moves || plan.needs_resolution {
+                inputs.push(self.input(index, &moves, Edits::new()));
+                changed.push((index, moves));
+            }
+        }
+
+        if changed.is_empty() {
+            return false;
+        }
+
+        let results = self.resolve_modules(&inputs).await;
+        let mut readable = Vec::new();
+        for ((index, moves), result) in changed.into_iter().zip(results) {
+            match result {
+                Ok(resolved) => {
+                    self.roots[index].moves = moves;
+                    readable.push((index, resolved));
+                }
+                Err(error) => self.reject_invalid_module(index, moves, error).await,
+            }
+        }
+
+        self.take_resolutions(readable).await;
+        true
+    }
+
+    /// Rejects the first of `moves` with which the root module is invalid.
+    async fn reject_invalid_module(
+        &mut self,
+        index: usize,
+        moves: ModuleUpgrades,
+        error: Diagnostic,
+    ) {
+        let mut applied = ModuleUpgrades::new();
+        for (key, change) in moves {
+            applied.insert(key.clone(), change);
+
+            let inputs = [self.input(index, &applied, Edits::new())];
+            let result = self.resolve_modules(&inputs).await.pop();
+            if let Some(Err(error)) = result
+                && self.roots[index].reject_for_error(&DependencyId::Call(key), &error)
+            {
+                return;
+            }
+        }
+
+        self.fail_root(index, vec![self.roots[index].in_root(error)]);
+    }
+
+    /// Resolves the root modules that are to be locked, with all edits and chosen releases. Each
+    /// result comes with the index of its plan.
+    pub(crate) async fn resolve_upgraded(&self) -> Vec<(usize, Result<ResolvedRoot, Diagnostic>)> {
+        let active = self.roots.iter().enumerate().filter(|(_, plan)| plan.is_active());
+        let inputs = active.map(|(index, plan)| {
+            let (root, mut overrides) = self.input(index, &plan.moves, plan.edits());
+            overrides.providers = plan.provider_versions();
+            (index, (root, overrides))
+        });
+        let (indices, inputs): (Vec<_>, Vec<_>) = inputs.unzip();
+
+        let results = self.resolve_modules(&inputs).await;
+        let pinned: Vec<_> = inputs.iter().map(|(root, overrides)| (root, overrides)).collect();
+
+        // The other providers keep their entries.
+        let chosen = |index: usize, resolved: &ResolvedRoot| {
+            let (_, overrides) = &inputs[index];
+            let mut constraints = resolved.constraints().clone();
+            constraints.retain(|addr, _| overrides.providers.contains_key(addr));
+            constraints
+        };
+        let results = self.resolver.resolve_providers(&pinned, results, &chosen).await;
+
+        indices.into_iter().zip(results).collect()
+    }
+
+    /// The input for a trial resolution: the root module with `moves` and `edits` applied in
+    /// memory, and the versions that its calls must select.
+    fn input(
+        &self,
+        index: usize,
+        moves: &ModuleUpgrades,
+        mut edits: Edits,
+    ) -> (ConfiguredRoot<'r>, VersionOverrides) {
+        let fallback_entries =
+            self.roots[index].partner.map(Partner::moving_entries).unwrap_or_default();
+        let mut overrides = VersionOverrides { fallback_entries, ..VersionOverrides::default() };
+
+        for (key, (release, own_edits)) in moves {
+            edits.extend(own_edits.clone());
+
+            if matches!(release.kind, ReleaseKind::Module) {
+                overrides.modules.insert(key.clone(), release.version.clone());
+            } else if matches!(release.kind, ReleaseKind::Commit) {
+                overrides.followed_branches.insert(key.clone());
+            }
+        }
+
+        let mut root = self.roots[index].root.clone();
+        root.module = self.files.overlay(&root.module, &edits);
+        (root, overrides)
+    }
+
+    fn resolve_modules<'a>(
+        &'a self,
+        inputs: &'a [(ConfiguredRoot<'r>, VersionOverrides)],
+    ) -> LocalBoxFuture<'a, Vec<Result<ResolvedRoot, Diagnostic>>> {
+        let pinned: Vec<_> = inputs.iter().map(|(root, overrides)| (root, overrides)).collect();
+        async move { self.resolver.resolve_modules(&pinned).await }.boxed_local()
+    }
+
+    /// Replaces the latest resolution of each of these root modules.
+    async fn take_resolutions(&mut self, resolved: Vec<(usize, ResolvedRoot)>) {
+        let UpgradeRequest { goals, source, .. } = self.request;
+
+        let mut resolutions = Vec::new();
+        for (index, resolved) in resolved {
+            let plan = &mut self.roots[index];
+            let reader = DependencyReader {
+                root: &plan.root.module,
+                resolved: &resolved,
+                before: &plan.before,
+                files: &self.files,
+                goals,
+            };
+
+            let (resolution, mut declarations) = reader.read(&mut plan.own);
+            if source.is_some() {
+                for declared in &mut declarations {
+                    plan.select_for_promotion(&mut declared.dependency);
+                }
+            }
+
+            plan.is_selected |= (goals.named.is_empty() && source.is_none())
+                || declarations.iter().any(|declared| declared.dependency.is_selected());
+            resolutions.push((index, resolution, declarations));
+        }
+
+        let mut pending = Vec::new();
+        for (index, _, declarations) in &mut resolutions {
+            let plan = &self.roots[*index];
+            if plan.is_selected {
+                pending.extend(declarations.iter_mut().map(|declared| (plan, declared)));
+            }
+        }
+
+        let lookups = stream::iter(pending).map(|(plan, declared)| {
+            let is_in_way = plan.in_way.contains(&declared.dependency.id);
+            self.lookup.complete(plan.root, declared, is_in_way).boxed_local()
+        });
+        lookups.buffer_unordered(self.request.options.jobs).collect::<()>().await;
+
+        for (index, mut resolution, declarations) in resolutions {
+            let plan = &mut self.roots[index];
+            for DeclaredDependency { mut dependency, .. } in declarations {
+                if let Some(partner) = plan.partner {
+                    partner.set_goal(&mut dependency);
+                }
+
+                let is_in_way = plan.in_way.contains(&dependency.id);
+                goals.apply_to_releases(&mut dependency, &plan.root.module.dir, is_in_way);
+
+                let dependency = Rc::new(dependency);
+                if dependency.is_own {
+                    plan.own.calls.insert(dependency.id.clone(), Rc::clone(&dependency));
+                }
+                resolution.dependencies.insert(dependency.id.clone(), dependency);
+            }
+            plan.latest = Rc::new(resolution);
+            plan.needs_resolution = false;
+        }
     }
 }

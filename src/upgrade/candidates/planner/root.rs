@@ -10,14 +10,15 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
 use provender_foundation::version::{Version, VersionConstraints};
 use provender_project::{ConfiguredRoot, Release, ResolvedRoot, ToleratedFailures};
 
-use crate::candidates::choice::{RejectedReleases, UpgradeBlocker, UpgradeChoice};
+use crate::candidates::blocker::UpgradeBlocker;
+use crate::candidates::choice::{RejectedReleases, UpgradeChoice};
 use crate::candidates::conflicts::{Conflict, ConflictSearch, UpgradedCalls};
 use crate::candidates::dependency::{Constraint, Dependency, DependencyId, Editability};
 use crate::candidates::files::{Edits, TextSpan};
 use crate::candidates::promotion::Partner;
-use crate::candidates::report::{ResolvedReleases, locked_releases};
 use crate::candidates::resolution::{
-    OriginalDeclarations, ResolvedDependencies, unresolved_constraints,
+    OriginalDeclarations, ResolvedDependencies, ResolvedReleases, locked_releases,
+    unresolved_constraints,
 };
 use crate::candidates::unselected_roots::ProtectedFiles;
 
@@ -152,10 +153,8 @@ impl<'r> UpgradePlan<'r> {
 
     /// The errors for the providers that keep their entries because they would be downgraded.
     pub(crate) fn downgrade_errors(&self) -> impl Iterator<Item = Diagnostic> {
-        self.choices
-            .values()
-            .filter_map(UpgradeChoice::downgrade_error)
-            .map(|error| self.in_root(error))
+        let errors = self.choices.values().filter_map(UpgradeChoice::downgrade_error);
+        errors.map(|error| self.in_root(error))
     }
 
     /// Where the provider constraints are that an upgrade could change.
@@ -400,27 +399,17 @@ fn protect_constraints(
     protected: &ProtectedFiles<'_>,
     called: &BTreeSet<TextSpan>,
 ) -> Vec<Constraint> {
+    let may_move = dependency.may_move();
     let mut constraints = dependency.constraints.clone();
+
     for constraint in &mut constraints {
-        if let Some(spans) = constraint.spans()
-            && called.contains(&spans.version)
-        {
+        let Some(spans) = constraint.spans() else { continue };
+        let may_be_edited = may_move && dependency.may_rewrite(constraint);
+        if may_be_edited && let Some(blocker) = protected.blocker(spans) {
+            constraint.access = Editability::ReadOnly(blocker);
+        } else if called.contains(&spans.version) {
             constraint.access = Editability::EditableIfNeeded(spans.clone());
         }
     }
-
-    if !dependency.may_move() {
-        return constraints;
-    }
-
-    for constraint in &mut constraints {
-        if let Some(spans) = constraint.spans()
-            && dependency.may_rewrite(constraint)
-            && let Some(blocker) = protected.blocker(spans)
-        {
-            constraint.access = Editability::ReadOnly(blocker);
-        }
-    }
-
     constraints
 }

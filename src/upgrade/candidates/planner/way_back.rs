@@ -8,7 +8,8 @@ use std::collections::BTreeSet;
 use provender_foundation::address::CallKey;
 use provender_project::Release;
 
-use crate::candidates::choice::{UpgradeBlocker, UpgradeChoice};
+use crate::candidates::blocker::UpgradeBlocker;
+use crate::candidates::choice::UpgradeChoice;
 use crate::candidates::conflicts::with_callers;
 use crate::candidates::dependency::{Constraint, DependencyId, Leeway, UpgradeRule};
 use crate::candidates::planner::UpgradePlan;

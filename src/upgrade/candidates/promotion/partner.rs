@@ -6,14 +6,13 @@ use provender_configuration::RootModule;
 use provender_configuration::lockfile::{LockedModule, ModuleLock, ProviderLocks};
 use provender_foundation::address::{CallKey, GitRelease, ModuleSource, commit_prefix};
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::version::VersionTag;
 use provender_packages::module::read_module_lock;
 use provender_packages::report::format_names;
 use provender_project::{DependencyAddr, Release, names_release, read_locks_leniently};
 
 use crate::candidates::dependency::{Dependency, DependencyId, UpgradeGoal, UpgradeRule};
 use crate::candidates::goals::is_same_package;
-use crate::candidates::planner::UpgradePlan;
+use crate::candidates::resolution::ResolvedDependencies;
 
 /// The lock files of the root module whose versions another one takes.
 #[derive(Debug)]
@@ -67,7 +66,7 @@ impl Partner {
         calls.collect()
     }
 
-    fn has_package(&self, dependency: &Dependency) -> bool {
+    pub(super) fn has_package(&self, dependency: &Dependency) -> bool {
         match &dependency.id {
             DependencyId::Provider(addr) => self.providers.providers.contains_key(addr),
             DependencyId::Call(_) => !self.calls_of(dependency).is_empty(),
@@ -189,9 +188,9 @@ impl Partner {
         tag.map(Some).ok_or_else(|| format!("{revision}, and only version tags can be compared"))
     }
 
-    /// One sentence for each part of `plan` that does not get what this partner has.
-    pub(super) fn describe_kept(&self, plan: &UpgradePlan<'_>) -> Vec<String> {
-        let dependencies = || plan.latest.dependencies.values();
+    /// One sentence for each part of `latest` that does not get what this partner has.
+    pub(super) fn describe_kept(&self, latest: &ResolvedDependencies) -> Vec<String> {
+        let dependencies = || latest.dependencies.values();
 
         let mut texts = Vec::new();
         for dependency in dependencies() {
@@ -216,36 +215,12 @@ impl Partner {
 
 impl LockedCall {
     /// The version, or the `ref` of a git source. Other sources have neither.
-    fn release(&self) -> Option<Release> {
+    pub(super) fn release(&self) -> Option<Release> {
         match (&self.entry.version, git_release(&self.source)) {
             (Some(version), _) => Some(Release::from_module(version)),
             (None, git) => {
                 Some(Release::from_reference(git?.reference.as_deref().unwrap_or("HEAD")))
             }
-        }
-    }
-}
-
-impl UpgradePlan<'_> {
-    /// Leaves a dependency alone unless the partner has its package, or the user names its version.
-    /// One that a new module adds is promoted even if the user has named only that module.
-    pub(crate) fn select_for_promotion(&self, dependency: &mut Dependency) {
-        let is_added = !self.before.dependencies.is_empty()
-            && !self.before.dependencies.contains_key(&dependency.id)
-            && dependency.locked.is_none();
-        let calls = self.partner.map(|partner| partner.calls_of(dependency)).unwrap_or_default();
-        let tags = calls.iter().filter_map(|call| VersionTag::parse(&call.release()?.name));
-        dependency.tested_tags = tags.collect();
-
-        let is_promoted = |partner: &Partner| {
-            is_named(dependency)
-                || (partner.has_package(dependency) && (dependency.is_selected() || is_added))
-        };
-
-        if dependency.selection != UpgradeRule::Excepted {
-            let is_selected = self.partner.is_some_and(is_promoted);
-            dependency.selection =
-                if is_selected { UpgradeRule::Selected } else { UpgradeRule::IfNeeded };
         }
     }
 }

@@ -9,20 +9,35 @@ use provender_configuration::{
     DeclaredProvider, DependencyGraph, GraphCall, RootModule, UnresolvedPartKind, stack_lock_dir,
 };
 use provender_foundation::address::{CallKey, ModuleSource, ProviderAddr};
-use provender_foundation::diagnostic::{Location, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, Location, UserDisplay};
 use provender_foundation::fs::normalize_path;
-use provender_foundation::version::{VersionConstraints, VersionTag};
+use provender_foundation::version::{ModuleVersion, VersionConstraints, VersionTag};
 use provender_packages::module::{GitModule, find_counterpart_entry, find_lock_entry};
+use provender_packages::report::git_ref;
 use provender_project::{
     CallPackage, DependencyAddr, LockedVersion, Release, ResolvedCall, ResolvedRoot,
     constraint_place,
 };
 
-use crate::candidates::choice::UpgradeBlocker;
+use crate::candidates::blocker::UpgradeBlocker;
 use crate::candidates::dependency::{Constraint, Dependency, DependencyId, Editability};
 use crate::candidates::files::{ConfigFiles, VersionSpans, find_in_query};
 use crate::candidates::goals::UpgradeGoals;
-use crate::candidates::resolution::ResolvedDependencies;
+
+/// The parts of a `ResolvedRoot` that the upgrade planner keeps between its rounds.
+#[derive(Debug, Default)]
+pub(crate) struct ResolvedDependencies {
+    pub(crate) dependencies: BTreeMap<DependencyId, Rc<Dependency>>,
+    /// The version of each registry module that was read.
+    pub(crate) module_versions: BTreeMap<DependencyId, ModuleVersion>,
+    /// The `required_version` constraints of all modules.
+    pub(crate) tool_constraints: Vec<Constraint>,
+    /// The keys of the calls that were not read, with the error if a package has failed.
+    pub(crate) unresolved: BTreeMap<String, Option<Diagnostic>>,
+    /// How many unread calls have a source that cannot be computed.
+    pub(crate) unknown_sources: usize,
+    pub(crate) errors: Vec<Diagnostic>,
+}
 
 /// A dependency whose releases are not known yet.
 pub(crate) struct DeclaredDependency {
@@ -85,8 +100,8 @@ impl DependencyReader<'_> {
 
         let mut declarations = Vec::new();
         for addr in required.requirements.keys() {
-            declarations
-                .push(DeclaredDependency { dependency: self.provider(addr, own), git: None });
+            let dependency = self.provider(addr, own);
+            declarations.push(DeclaredDependency { dependency, git: None });
         }
 
         for (key, _, written) in required.graph.calls() {
@@ -350,24 +365,16 @@ impl DependencyReader<'_> {
         let line = local.map_or(line, |local| Location::new(&file.path, local.line));
         let refuse = |cause, remedy| UpgradeBlocker::uneditable(&line, cause, remedy);
         if file.is_generated && stack_lock_dir(&self.root.dir).is_some() {
-            return Err(refuse(
-                "a stack generates it",
-                Some(
-                    "edit `terragrunt.stack.hcl` or the unit's template, run `terragrunt stack generate`, then lock again",
-                ),
-            ));
+            let remedy = "edit `terragrunt.stack.hcl` or the unit's template, run `terragrunt stack generate`, then lock again";
+            return Err(refuse("a stack generates it", Some(remedy)));
         }
         if file.is_generated {
-            return Err(refuse(
-                "the file is generated",
-                Some("edit its template and generate it, then run this command again"),
-            ));
+            let remedy = "edit its template and generate it, then run this command again";
+            return Err(refuse("the file is generated", Some(remedy)));
         }
         if self.files.is_ignored(&file) {
-            return Err(refuse(
-                "git ignores the file",
-                Some("change the version where it is defined, then run this command again"),
-            ));
+            let remedy = "change the version where it is defined, then run this command again";
+            return Err(refuse("git ignores the file", Some(remedy)));
         }
 
         let spans = spans.ok_or_else(|| refuse("it is not a plain string", None))?;
@@ -429,4 +436,30 @@ pub(crate) fn unresolved_constraints(resolved: &ResolvedRoot, addr: &ProviderAdd
     }
 
     Vec::from_iter(terms).join(", ")
+}
+
+/// The release of each dependency in one resolution of a root module; `None` if it has none.
+pub(crate) type ResolvedReleases = BTreeMap<(DependencyId, DependencyAddr), Option<Release>>;
+
+/// The releases in the lock files of `resolved`.
+pub(crate) fn locked_releases(resolved: &ResolvedRoot) -> ResolvedReleases {
+    let mut releases = ResolvedReleases::new();
+    for (addr, lock) in &resolved.locks().usable.providers {
+        let key = (DependencyId::Provider(addr.clone()), DependencyAddr::Provider(addr.clone()));
+        releases.insert(key, Some(Release::from_provider(&lock.version)));
+    }
+
+    for (key, entry) in resolved.locks().modules.iter().flat_map(|lock| &lock.calls) {
+        let Ok(source) = ModuleSource::parse(entry.source.as_str(), resolved.tool()) else {
+            continue;
+        };
+        let release = match &entry.version {
+            Some(version) => Some(Release::from_module(version)),
+            None => git_ref(entry.source.as_str()).map(|name| Release::from_reference(&name)),
+        };
+        let package = DependencyAddr::from_source(&source);
+        releases.insert((DependencyId::Call(key.clone()), package), release);
+    }
+
+    releases
 }

@@ -1,14 +1,19 @@
 //! Completes a dependency with its releases.
+//!
+//! A commit id without a comment, or a tag that moves, stands for the release at its commit. An
+//! upgrade replaces such a ref only if it has to, or if the user names a full version.
 
 use std::rc::Rc;
 
 use provender_configuration::RootModule;
-use provender_foundation::address::ProviderAddr;
+use provender_foundation::address::{ProviderAddr, release_tags};
 use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::hash::CommitId;
+use provender_foundation::version::VersionTag;
 use provender_project::{ConfiguredRoot, DependencyAddr, Release, installed_versions};
+use provender_protocols::git::Refs;
 
-use crate::candidates::dependency::Dependency;
-use crate::candidates::resolution::alias::leaves_ref;
+use crate::candidates::dependency::{Constraint, Dependency, UpgradeGoal};
 use crate::candidates::resolution::declared::{DeclaredDependency, DeclaredGitSource};
 use crate::candidates::resolution::git::GitReleases;
 use crate::candidates::sources::{ReleaseLists, denial, newest_releases};
@@ -60,7 +65,8 @@ impl ReleaseLists {
         mut git: Option<&mut DeclaredGitSource>,
         is_in_way: bool,
     ) -> Result<(), Diagnostic> {
-        let must_leave = leaves_ref(dependency, is_in_way);
+        let is_named = matches!(&dependency.goal, UpgradeGoal::Exactly(version) if version.segment_count() >= 3);
+        let must_leave = is_named || is_in_way;
         if let Some(git) = git.as_mut().filter(|git| git.alias.is_some())
             && (must_leave || dependency.is_refused)
         {
@@ -92,10 +98,41 @@ impl ReleaseLists {
         }
 
         dependency.newest = newest_releases(root, dependency).await?;
-        dependency.denial = dependency
-            .denied_release()
-            .and_then(|denied| denial(root, &dependency.package, denied));
+        let denied = dependency.denied_release();
+        dependency.denial = denied.and_then(|denied| denial(root, &dependency.package, denied));
         Ok(())
+    }
+}
+
+impl DeclaredGitSource {
+    /// The full tag that the ref stands for now.
+    fn release_at_head(&self, refs: &Refs) -> Option<VersionTag> {
+        let head = self.module.pinned_commit().or_else(|| refs.tag_commit(self.module.reference()));
+        self.release_at(&head?, refs)
+    }
+
+    fn release_at(&self, commit: &CommitId, refs: &Refs) -> Option<VersionTag> {
+        let tags = release_tags(self.module.reference(), refs.tags_by_commit().get(commit)?, &[]);
+        let tags: Vec<_> = tags.iter().filter_map(|tag| VersionTag::parse(tag)).collect();
+
+        // A commit may be a release of several modules, and nothing tells which one is meant.
+        let first = tags.first().filter(|tag| tag.precision() == 3)?;
+        tags.iter().all(|tag| tag.series() == first.series()).then(|| first.clone())
+    }
+
+    /// Compares the source as the full tag that its ref stands for, if there is one.
+    fn resolve_alias(&mut self, refs: &Refs) {
+        let Some(written) = self.alias.take() else { return };
+
+        // A branch is no release, whatever its commit.
+        let is_tag = refs.tag_commit(self.module.reference()).is_some();
+        let locked = self.locked.as_ref().filter(|_| is_tag).and_then(|it| it.identity.commit());
+        let tag = locked.and_then(|commit| self.release_at(commit, refs));
+
+        if let Some(tag) = tag.or_else(|| self.release_at_head(refs)) {
+            let constraint = Constraint { text: tag.version_text().to_owned(), ..written };
+            self.tags = vec![(tag, constraint)];
+        }
     }
 }
 
