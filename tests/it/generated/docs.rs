@@ -62,13 +62,19 @@ const FOREIGN_OPTIONS: &[&str] = &[
     "--tf-path",
 ];
 
-/// The pages whose output `guides::root_modules` compares with that of the real commands.
+/// The pages whose output the tests in `guides` compare with that of the real commands.
 const COMPARED_PAGES: &[&str] = &[
+    "concepts/authentication.md",
+    "concepts/cache.md",
     "concepts/lock-files.md",
+    "concepts/mirror-contents.md",
+    "concepts/mirror-storage.md",
     "concepts/projects.md",
     "concepts/release-rules.md",
     "concepts/security.md",
+    "concepts/server.md",
     "concepts/shims.md",
+    "concepts/sources.md",
     "concepts/units-and-stacks.md",
     "concepts/upgrades.md",
 ];

@@ -24,6 +24,8 @@ mod first_steps;
 mod inner_sources;
 mod login;
 mod mirror;
+#[cfg(target_arch = "x86_64")]
+mod package_concepts;
 mod readme;
 mod recovery;
 #[cfg(target_arch = "x86_64")]

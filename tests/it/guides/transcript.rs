@@ -2,6 +2,7 @@
 
 use std::sync::LazyLock;
 
+use provender_test_support::filter::Filters;
 use provender_test_support::module::versioned_call;
 use provender_test_support::repository::git_init;
 use provender_test_support::terraform::RealTool;
@@ -30,17 +31,23 @@ git config --global "url.file://$HOME/.insteadOf" https://github.com/acme/
 /// The line that stands for output that a page leaves out.
 const ELLIPSIS: &str = "...";
 
-/// What differs between runs: hashes, commits, sizes, durations, times and absolute paths.
+/// What differs between runs: hashes, commits, key ids, sizes, durations, times, absolute paths and
+/// the URLs of downloads.
 static VARIABLE_TEXT: LazyLock<Regex> = LazyLock::new(|| {
     let patterns = [
         r"h1:\S+",
         r"\b[0-9a-f]{7,}\b",
         r"[0-9.]+ (B|KiB|MiB|s)\b",
         r"[0-9-]+ [0-9:]+ UTC",
+        r"\b\d{4}-\d\d-\d\d\b",
+        r"\b[0-9A-F]{16}\b",
         r"`/[^`]*`",
+        r"`https?://[^`]*\.zip`",
     ];
     Regex::new(&patterns.join("|")).unwrap()
 });
+
+static COLUMN_GAP: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"(\S)  +").unwrap());
 
 /// A fenced code block.
 #[derive(Debug)]
@@ -51,11 +58,58 @@ struct Block {
     text: String,
 }
 
+/// The code blocks of a page that the test has not taken yet.
+pub(super) struct Transcript {
+    blocks: Vec<Block>,
+}
+
+impl Transcript {
+    pub(super) fn read(page: &str) -> Self {
+        Self { blocks: parse_blocks(&read_text(page)) }
+    }
+
+    /// Runs the next `console` block of a section. Each command must print the lines below it, in
+    /// that order, and must fail if and only if they include an error.
+    #[track_caller]
+    pub(super) fn compare(&mut self, machine: &Machine<'_>, section: &str) {
+        let text = format!("\n{}", self.take(section, "console"));
+
+        for example in text.split("\n$ ").skip(1) {
+            let (command, shown) = example.split_once('\n').unwrap_or((example, ""));
+            let outcome = machine.try_run(&format!("exec 2>&1\n{command}"));
+
+            let mut printed = outcome.stdout.lines().map(mask);
+            for line in shown.lines().filter(|line| !line.is_empty() && *line != ELLIPSIS) {
+                let expected = mask(&adapt(machine, line));
+                assert!(printed.any(|own| own == expected), "no `{line}` in\n{outcome}");
+            }
+
+            let shows_error = shown.lines().any(|line| line.starts_with("error: "));
+            assert_eq!(outcome.code != 0, shows_error, "`{command}`\n{outcome}");
+        }
+    }
+
+    /// Asserts that the test has taken every block that shows output.
+    #[track_caller]
+    pub(super) fn finish(mut self) {
+        self.blocks.retain(|block| block.language == "console");
+        assert!(self.blocks.is_empty(), "no test runs {:#?}", self.blocks);
+    }
+
+    #[track_caller]
+    fn take(&mut self, section: &str, language: &str) -> String {
+        let is_next = |block: &Block| block.section == section && block.language == language;
+        let Some(index) = self.blocks.iter().position(is_next) else {
+            panic!("no further `{language}` block in `{section}`")
+        };
+        self.blocks.remove(index).text
+    }
+}
+
 /// Somebody who tries the examples of a page in a new repository.
 pub(super) struct Reader<'a> {
     laptop: Machine<'a>,
-    /// The blocks that the test has not taken yet.
-    blocks: Vec<Block>,
+    page: Transcript,
 }
 
 impl<'a> Reader<'a> {
@@ -65,7 +119,7 @@ impl<'a> Reader<'a> {
         laptop.context.write(".gitignore", GITIGNORE);
         laptop.run(CREATE_GIT_MODULE);
 
-        Self { laptop, blocks: parse_blocks(&read_text(page)) }
+        Self { laptop, page: Transcript::read(page) }
     }
 
     /// Runs a command that prepares the next example, and must succeed.
@@ -95,63 +149,49 @@ impl<'a> Reader<'a> {
     /// Saves the next HCL block of a section as a file.
     #[track_caller]
     pub(super) fn save(&mut self, section: &str, path: &str) {
-        let text = self.take(section, "hcl");
+        let text = self.page.take(section, "hcl");
         self.write(path, &text);
     }
 
     /// Runs the next `sh` block of a section, which must succeed.
     #[track_caller]
     pub(super) fn follow(&mut self, section: &str) {
-        let script = self.take(section, "sh");
+        let script = self.page.take(section, "sh");
         self.run(&script);
     }
 
-    /// Runs the next `console` block of a section. Each command must print the lines below it, in
-    /// that order, and must fail if and only if they include an error.
+    /// See [`Transcript::compare`].
     #[track_caller]
     pub(super) fn compare(&mut self, section: &str) {
-        let text = format!("\n{}", self.take(section, "console"));
-
-        for example in text.split("\n$ ").skip(1) {
-            let (command, shown) = example.split_once('\n').unwrap_or((example, ""));
-            let outcome = self.laptop.try_run(&format!("exec 2>&1\n{command}"));
-
-            let mut printed = outcome.stdout.lines().map(mask);
-            for line in shown.lines().filter(|line| !line.is_empty() && *line != ELLIPSIS) {
-                let expected = mask(line);
-                assert!(printed.any(|own| own == expected), "no `{line}` in\n{outcome}");
-            }
-
-            let shows_error = shown.lines().any(|line| line.starts_with("error: "));
-            assert_eq!(outcome.code != 0, shows_error, "`{command}`\n{outcome}");
-        }
+        self.page.compare(&self.laptop, section);
     }
 
     /// Leaves the next `console` block of a section to another test.
     #[track_caller]
     pub(super) fn skip(&mut self, section: &str) {
-        self.take(section, "console");
+        self.page.take(section, "console");
     }
 
-    /// Asserts that the test has taken every block that shows output.
+    /// See [`Transcript::finish`].
     #[track_caller]
-    pub(super) fn finish(mut self) {
-        self.blocks.retain(|block| block.language == "console");
-        assert!(self.blocks.is_empty(), "no test runs {:#?}", self.blocks);
-    }
-
-    #[track_caller]
-    fn take(&mut self, section: &str, language: &str) -> String {
-        let is_next = |block: &Block| block.section == section && block.language == language;
-        let Some(index) = self.blocks.iter().position(is_next) else {
-            panic!("no further `{language}` block in `{section}`")
-        };
-        self.blocks.remove(index).text
+    pub(super) fn finish(self) {
+        self.page.finish();
     }
 }
 
+/// A shown line as `machine` would print it.
+fn adapt(machine: &Machine<'_>, line: &str) -> String {
+    let line = machine
+        .adapt(line)
+        .replace("/home/ana/.cache/provender", machine.context.cache().to_str().unwrap())
+        .replace("/home/ana", machine.context.home().to_str().unwrap());
+    Filters::default().apply(&line)
+}
+
+/// `line` without its [`VARIABLE_TEXT`], and without the widths of columns, which depend on it.
 fn mask(line: &str) -> String {
-    VARIABLE_TEXT.replace_all(line, "*").into_owned()
+    let masked = VARIABLE_TEXT.replace_all(line, "*");
+    COLUMN_GAP.replace_all(&masked, "$1 ").into_owned()
 }
 
 fn parse_blocks(page: &str) -> Vec<Block> {
