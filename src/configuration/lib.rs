@@ -49,7 +49,7 @@ pub use module_walk::{
     DependencyGraph, GraphCall, GraphModule, ModuleWalk, PACKAGE_PLACEHOLDER, ParsedPackages,
     TreeModule, UnresolvedCall,
 };
-pub use root_kind::{has_configuration, has_module_files, has_unit_file};
+pub use root_kind::{has_module_files, has_unit_file};
 pub use root_module::{RootModule, RootModuleKind, data_dir};
 pub use scan::{
     CallSource, Declarations, DeclaredProvider, DeclaredValue, ModuleCall, ModuleInterface,
@@ -64,7 +64,8 @@ pub use state::{
 pub use terragrunt::{
     GENERATED_UNITS_DIR, GenerateEffect, GenerationStatus, HookScope, STACK_LOCKS_DIR,
     STACK_MANIFEST_FILE, TemplateOriginals, Unit, UnitDownload, UnitEnvironment, UnitSource,
-    UnresolvedUnitPart, generating_stacks, has_stack_file, stack_generation, stack_lock_dir,
+    UnresolvedUnitPart, generating_stacks, has_configuration, has_stack_file, stack_generation,
+    stack_lock_dir,
 };
 pub use tool_choice::{ToolChoice, ToolChoiceOrigin};
 pub use unresolved_part::{UnresolvedPart, UnresolvedPartKind, UnsupportedSyntax};

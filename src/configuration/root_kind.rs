@@ -278,13 +278,6 @@ impl RootModule {
     }
 }
 
-/// Whether `dir` has the files of any kind of root module.
-pub fn has_configuration(dir: &Path) -> bool {
-    let names = fs::file_names(dir).unwrap_or_default();
-
-    unit_file(dir).is_some() || names.iter().any(|name| is_configuration_file(name))
-}
-
 /// Whether `dir` has a lock file, or configuration other than Terragrunt's.
 pub fn has_module_files(dir: &Path) -> bool {
     let names = fs::file_names(dir).unwrap_or_default();

@@ -4,15 +4,13 @@ use std::collections::BTreeMap;
 use std::ffi::OsStr;
 use std::path::{Component, Path, PathBuf};
 
-use provender_foundation::address::{Platform, Tool};
-use provender_foundation::fs;
-use provender_foundation::fs::{ConfinedPath, ReadRoot, ResolvedPath, normalize_path};
+use provender_foundation::address::{Platform, ProviderAddr, Tool};
+use provender_foundation::fs::{self, ConfinedPath, ReadRoot, ResolvedPath, normalize_path};
 use provender_settings::{Environment, environment, find_repository_root, home_dir, user_data_dir};
 
 use crate::eval::{FileAccess, InputValue, ModuleInputs, ValueRestriction};
 use crate::init_args::{VariableArg, backend_args, clean_test_dir, test_dir};
 use crate::lockfile::LockFiles;
-use crate::state::StateAddressMode;
 use crate::terragrunt::UnitEnvironment;
 use crate::tfvars::{load_auto_tfvars, load_var_file};
 use crate::tool_choice::{ToolChoice, ToolChoiceOrigin};
@@ -428,6 +426,36 @@ pub fn data_dir(environment: &Environment) -> PathBuf {
 /// The `..` at the start of a clean path, and the rest.
 fn split_parent_dirs(path: &Path) -> (PathBuf, PathBuf) {
     path.components().partition(|part| *part == Component::ParentDir)
+}
+
+/// How provider addresses in a state are read.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum StateAddressMode {
+    /// Addresses mean exactly the provider that they name.
+    Literal,
+    /// As OpenTofu reads a state written by Terraform: a provider from Terraform's registry that
+    /// the configuration does not require stands for the provider with the same name in OpenTofu's
+    /// registry.
+    Translated,
+}
+
+impl StateAddressMode {
+    pub(crate) fn from_environment(tool: Tool, environment: &Environment) -> Self {
+        let variable = environment::OPENTOFU_STATEFILE_PROVIDER_ADDRESS_TRANSLATION;
+        match (tool, environment.get(variable)) {
+            (Tool::Terraform, _) | (Tool::Tofu, Some("0")) => Self::Literal,
+            (Tool::Tofu, Some(_) | None) => Self::Translated,
+        }
+    }
+
+    /// The provider that `addr` in a state stands for, if the configuration does not require `addr`
+    /// itself.
+    pub fn translate(self, addr: ProviderAddr) -> ProviderAddr {
+        match self {
+            Self::Literal => addr,
+            Self::Translated => addr.with_default_registry(Tool::Tofu).unwrap_or(addr),
+        }
+    }
 }
 
 #[cfg(test)]

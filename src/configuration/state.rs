@@ -25,10 +25,8 @@ use unicode_normalization::UnicodeNormalization as _;
 
 use provender_foundation::address::{ProviderAddr, ProviderSource, Tool, clean_path};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay, shell};
-use provender_foundation::fs::{ConfinedPath, ReadRoot, ReadRootError};
-use provender_foundation::json::JsonError;
-use provender_foundation::{fs, json};
-use provender_settings::{Environment, environment};
+use provender_foundation::fs::{self, ConfinedPath, ReadRoot, ReadRootError};
+use provender_foundation::json::{self, JsonError};
 
 use crate::root_module::{DEFAULT_WORKSPACE, RootModule};
 use crate::scan::StateLocation;
@@ -397,39 +395,10 @@ fn split_quoted(text: &str) -> Option<(&str, &str)> {
     text.strip_prefix('"')?.split_once('"').filter(|(inner, _)| !inner.contains('\\'))
 }
 
-/// How provider addresses in a state are read.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum StateAddressMode {
-    /// Addresses mean exactly the provider that they name.
-    Literal,
-    /// As OpenTofu reads a state written by Terraform: a provider from Terraform's registry that
-    /// the configuration does not require stands for the provider with the same name in OpenTofu's
-    /// registry.
-    Translated,
-}
-
-impl StateAddressMode {
-    pub(crate) fn from_environment(tool: Tool, environment: &Environment) -> Self {
-        let variable = environment::OPENTOFU_STATEFILE_PROVIDER_ADDRESS_TRANSLATION;
-        match (tool, environment.get(variable)) {
-            (Tool::Terraform, _) | (Tool::Tofu, Some("0")) => Self::Literal,
-            (Tool::Tofu, Some(_) | None) => Self::Translated,
-        }
-    }
-
-    /// The provider that `addr` in a state stands for, if the configuration does not require `addr`
-    /// itself.
-    pub fn translate(self, addr: ProviderAddr) -> ProviderAddr {
-        match self {
-            Self::Literal => addr,
-            Self::Translated => addr.with_default_registry(Tool::Tofu).unwrap_or(addr),
-        }
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::root_module::StateAddressMode;
     use crate::tool_choice::ToolChoice;
 
     fn state_file(dir: &Path, pairs: &[(&str, &str)]) -> PathBuf {

@@ -13,16 +13,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::path::Path;
 
-use provender_foundation::fs;
-use provender_foundation::fs::{LinkedFile, ReadRoot, ResolvedPath};
-use provender_foundation::hcl;
-use provender_foundation::hcl::MAX_CONFIG_BYTES;
+use provender_foundation::fs::{self, LinkedFile, ReadRoot, ResolvedPath};
+use provender_foundation::hcl::{self, MAX_CONFIG_BYTES};
 use provender_foundation::text;
 
-use crate::eval::{InputValue, ModuleInputs, ValueRestriction, is_state_file, parse_tfvars};
-use crate::eval::{Value, encode_json};
-use crate::root_module::RootModule;
-use crate::scan::GeneratedText;
+use crate::eval::{
+    InputValue, ModuleInputs, Value, ValueRestriction, encode_json, is_state_file, parse_tfvars,
+};
+use crate::scan::{GeneratedText, is_json};
 use crate::terragrunt::{IfExists, Unit};
 
 const FIXED_NAMES: [&str; 2] = ["terraform.tfvars", "terraform.tfvars.json"];
@@ -57,21 +55,22 @@ fn load_in_order(
     }
 }
 
-/// Like [`load_auto_tfvars`], for the working copy of the Terragrunt `unit` in `root`. It has the
+/// Like [`load_auto_tfvars`], for the working copy of the Terragrunt `unit`. It has the
 /// generated files, those of the unit, and those of the source in `source_dir`.
 pub(crate) fn load_working_copy_tfvars(
-    root: &RootModule,
+    unit_dir: &Path,
+    repository: &ReadRoot,
     unit: &Unit,
     source_dir: &Path,
     read_root: Option<&ReadRoot>,
     inputs: &mut ModuleInputs,
 ) {
-    let own = auto_tfvars_names(&root.dir);
+    let own = auto_tfvars_names(unit_dir);
     let generated = unit.generated.iter().map(|file| OsString::from(&file.path));
 
     let names = generated.chain(own.clone()).chain(auto_tfvars_names(source_dir));
     load_in_order(names, inputs, |name, inputs| {
-        let in_unit = root.dir.join(&name);
+        let in_unit = unit_dir.join(&name);
         let in_source = source_dir.join(&name);
         let generated = unit.generated_file(&in_unit);
         let generated =
@@ -80,7 +79,7 @@ pub(crate) fn load_working_copy_tfvars(
         match (generated, read_root) {
             (Some(file), _) => load_generated_tfvars(&file.path, &file.contents, inputs),
             (None, _) if own.contains(&name) => {
-                load_tfvars_in_repository(&in_unit, &root.repository, inputs);
+                load_tfvars_in_repository(&in_unit, repository, inputs);
             }
             (None, Some(read_root)) => load_tfvars_in_repository(&in_source, read_root, inputs),
             (None, None) => inputs.mark_all_unknown(ValueRestriction::UnitInputs),
@@ -190,7 +189,7 @@ fn is_auto_tfvars(name: &str) -> bool {
 
 /// The values in a file, or the reason why it is invalid.
 fn parse_values(file: &Path, bytes: &[u8]) -> Result<BTreeMap<String, InputValue>, String> {
-    let is_json = file.extension().is_some_and(|extension| extension == "json");
+    let is_json = is_json(file);
     let text = if is_json { text::decode_utf8(bytes) } else { hcl::decode(bytes) };
     let text = text.map_err(|error| format!("line {}: {error}", error.position().line))?;
     let values = parse_tfvars(&text, is_json)?;

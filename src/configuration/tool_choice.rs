@@ -102,10 +102,10 @@ impl ToolChoice {
     /// Detects the tool from `TG_TF_PATH`, the CLI configuration, or else the programs in `PATH`.
     pub fn detect_on_machine(environment: &Environment, home: Option<&Path>) -> Self {
         let settings = tofu_only_config_file(environment, home)
-            .map(|file| ToolIndicators::single(Tool::Tofu, &file));
+            .map(|file| ToolIndicators::from([(Tool::Tofu, file.display().to_string())]));
         let program = environment
             .first_non_empty(&[environment::TG_TF_PATH, environment::TERRAGRUNT_TFPATH])
-            .and_then(|(name, path)| ToolIndicators::from_program(path, name));
+            .and_then(|(name, path)| program_hints(path, name));
 
         let hints = program.or(settings).unwrap_or_else(|| installed_program_hints(environment));
         Self::from_hints(hints, "default").unwrap_or_default()
@@ -158,40 +158,22 @@ impl ToolChoice {
         )))
     }
 
-    fn from_hints(hints: ToolIndicators, subject: &str) -> Option<Self> {
-        let (tool, hint) = hints.unanimous()?;
+    /// The tool that all `hints` indicate.
+    fn from_hints(mut hints: ToolIndicators, subject: &str) -> Option<Self> {
+        let (tool, hint) = hints.pop_first().filter(|_| hints.is_empty())?;
         tracing::info!("{subject}: using `{tool}` because of `{hint}`");
         Some(Self { tool, chosen_by: ToolChoiceOrigin::Hints, cause: format!("`{hint}`").into() })
     }
 }
 
 /// The tools that one kind of evidence points to, each with the file or setting to name.
-#[derive(Debug, Default)]
-struct ToolIndicators(BTreeMap<Tool, String>);
+type ToolIndicators = BTreeMap<Tool, String>;
 
-impl ToolIndicators {
-    fn single(tool: Tool, file: &Path) -> Self {
-        Self(BTreeMap::from([(tool, file.display().to_string())]))
-    }
-
-    /// The hint of a `setting` whose value is the name or path of a program.
-    fn from_program(program: &str, setting: &str) -> Option<Self> {
-        let name = Path::new(program).file_stem()?;
-        let tool = Tool::ALL.into_iter().find(|tool| *name == *tool.to_string())?;
-        Some(Self(BTreeMap::from([(tool, setting.to_owned())])))
-    }
-
-    /// The tool that all hints indicate.
-    fn unanimous(mut self) -> Option<(Tool, String)> {
-        let first = self.0.pop_first()?;
-        self.0.is_empty().then_some(first)
-    }
-}
-
-impl FromIterator<(Tool, String)> for ToolIndicators {
-    fn from_iter<I: IntoIterator<Item = (Tool, String)>>(hints: I) -> Self {
-        Self(hints.into_iter().collect())
-    }
+/// The hint of a `setting` whose value is the name or path of a program.
+fn program_hints(program: &str, setting: &str) -> Option<ToolIndicators> {
+    let name = Path::new(program).file_stem()?;
+    let tool = Tool::ALL.into_iter().find(|tool| *name == *tool.to_string())?;
+    Some([(tool, setting.to_owned())].into())
 }
 
 /// A `*.tofu` file that replaces no `*.tf` file. It comes before the lock file, because a run for
@@ -232,7 +214,7 @@ fn unit_hints(dir: &Path) -> ToolIndicators {
     let repository = ReadRoot::for_checkout(top.as_deref().unwrap_or(dir));
     Unit::read_download(dir, &repository, &UnitEnvironment::default())
         .program
-        .and_then(|program| ToolIndicators::from_program(&program, "terraform_binary"))
+        .and_then(|program| program_hints(&program, "terraform_binary"))
         .unwrap_or_default()
 }
 
@@ -245,7 +227,7 @@ fn version_file_hints(dir: &Path) -> ToolIndicators {
 
     let ancestors = dir.ancestors().take_while(|dir| dir.starts_with(&top));
     let mut hints = ancestors.map(version_file_hints_in_dir);
-    hints.find(|hints| !hints.0.is_empty()).unwrap_or_default()
+    hints.find(|hints| !hints.is_empty()).unwrap_or_default()
 }
 
 fn version_file_hints_in_dir(dir: &Path) -> ToolIndicators {

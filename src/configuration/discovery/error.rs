@@ -1,13 +1,11 @@
-//! Errors of the search for root modules.
+//! The directories and stacks that a search for root modules has to leave out, and their errors.
 
 use std::path::{Path, PathBuf};
 
 use provender_foundation::diagnostic::{
-    Classification, Classify, Diagnostic, ErrorKind, Hint, Suggestion, UserDisplay, hint, shell,
+    Diagnostic, ErrorKind, Hint, Suggestion, UserDisplay, hint, shell,
 };
 use provender_foundation::fs::DiskError;
-
-use crate::discovery::DiscoveredRootModules;
 
 /// A directory that the tools would read but this program skips.
 #[derive(Debug, thiserror::Error)]
@@ -92,30 +90,4 @@ pub fn stale_stacks_error(dirs: &[&Path]) -> Option<Diagnostic> {
         _ => generate_hint(None),
     };
     Some(ErrorKind::Local.error(message).hint(hint))
-}
-
-/// Why the search failed: it found nothing, cannot read the top directory, or exceeded a limit.
-#[derive(Debug, thiserror::Error)]
-pub enum RootModuleSearchError {
-    #[error("there is no root module in or below `{}`", top.user_display())]
-    NotFound {
-        top: PathBuf,
-        /// The other results of the search, such as libraries and skipped directories.
-        rest: Box<DiscoveredRootModules>,
-    },
-    /// There is no root module until a Terragrunt stack is generated.
-    #[error("{error}")]
-    NotGenerated { error: Diagnostic, rest: Box<DiscoveredRootModules> },
-    #[error(transparent)]
-    Other(#[from] Diagnostic),
-}
-
-impl Classify for RootModuleSearchError {
-    fn classify(&self) -> Classification {
-        match self {
-            Self::NotFound { .. } => ErrorKind::Local
-                .hint("choose a directory that contains `*.tf` files or a lock file, at any depth, with `--chdir DIR`"),
-            Self::NotGenerated { error, .. } | Self::Other(error) => error.classify(),
-        }
-    }
 }

@@ -8,16 +8,14 @@ use provender_foundation::address::Tool;
 use provender_foundation::task::parallel_map;
 
 use crate::discovery::call_graph::CallGraph;
-use crate::discovery::candidate::{CandidateDir, UnitReferences};
-use crate::discovery::classification::RootModuleReason;
+use crate::discovery::candidate::{CandidateDir, DiscoveredRootModule, UnitReferences};
+use crate::discovery::classification::{ClassifiedDirectory, DirectoryRole, RootModuleReason};
 use crate::discovery::entries::{DirEntries, is_skipped_as_hidden};
 use crate::discovery::error::SkippedDirectory;
 use crate::discovery::git_status::{dirs_with_leftover_locks, ignored_files};
-use crate::discovery::templates::StackTemplates;
+use crate::discovery::search::DiscoveredRootModules;
+use crate::discovery::stacks::StackTemplates;
 use crate::discovery::walk::{DiscoveryWalk, QueuedDir, display_name};
-use crate::discovery::{
-    ClassifiedDirectory, DirectoryRole, DiscoveredRootModule, DiscoveredRootModules,
-};
 use crate::scan::LocalCalls;
 use crate::terragrunt::Unit;
 use crate::tool_choice::{ToolChoice, ToolChoiceOrigin};
@@ -86,13 +84,12 @@ impl DiscoveryWalk<'_> {
             .map(|(link, target)| SkippedDirectory::Linked { link: display_name(&link), target });
         choose_tools(&mut roots);
         let unchecked_templates = self.unchecked_templates(&templates, &directories);
-        let skipped = self.skipped.into_iter().chain(links).collect();
+        self.found.skipped.extend(links);
 
         let patterns = self.search.excluded.iter().zip(self.matched);
         let unmatched =
             patterns.filter(|(_, has_matched)| !has_matched).map(|(pattern, _)| pattern.clone());
         let unmatched = unmatched.collect();
-        let Self { ungenerated, project_dirs, visited_links, .. } = self;
         DiscoveredRootModules {
             roots,
             indirect,
@@ -101,12 +98,9 @@ impl DiscoveryWalk<'_> {
             uncertain_hidden_dirs: self.uncertain_hidden_dirs.into_iter().collect(),
             unchecked_templates,
             called_dirs,
-            skipped,
-            ungenerated,
             unmatched,
-            project_dirs,
             has_leftover_locks: !leftovers.is_empty(),
-            links: visited_links,
+            ..self.found
         }
     }
 

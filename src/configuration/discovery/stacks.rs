@@ -1,6 +1,10 @@
-//! The step of the search that reads Terragrunt stacks.
+//! The step of the search that reads Terragrunt stacks, and finds the templates from which they
+//! generate their units and nested stacks.
+//!
+//! A template looks like a unit or a stack, but Terragrunt runs only in its copies.
 
-use std::collections::BTreeSet;
+use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use provender_foundation::task::parallel_map;
@@ -8,9 +12,10 @@ use provender_foundation::task::parallel_map;
 use crate::discovery::classification::{ClassifiedDirectory, DirectoryRole, RootModuleReason};
 use crate::discovery::entries::list_dir;
 use crate::discovery::error::{SkippedDirectory, UngeneratedStack};
-use crate::discovery::templates::{FoundStack, StackTemplates};
 use crate::discovery::walk::{DiscoveryWalk, display_name};
-use crate::terragrunt::{GENERATED_UNITS_DIR, GenerationStatus, Stack, unused_lock_dirs};
+use crate::terragrunt::{
+    GENERATED_UNITS_DIR, GenerationStatus, STACK_LOCKS_DIR, Stack, has_stack_file, unused_lock_dirs,
+};
 
 impl DiscoveryWalk<'_> {
     /// Returns the directories that Terragrunt stacks use as templates. For each other stack,
@@ -90,7 +95,7 @@ impl DiscoveryWalk<'_> {
             .iter()
             .filter(|dir| !dir.ancestors().skip(1).any(|parent| removed.contains(parent)));
         let names = outermost.flat_map(|dir| dir.strip_prefix(&self.real_top)).map(display_name);
-        self.skipped.extend(names.map(SkippedDirectory::RemovedMember));
+        self.found.skipped.extend(names.map(SkippedDirectory::RemovedMember));
         removed.into_iter().collect()
     }
 
@@ -101,9 +106,9 @@ impl DiscoveryWalk<'_> {
             state @ (GenerationStatus::Missing | GenerationStatus::Stale) => {
                 let templates =
                     StackTemplates::find(&[&found], |dir, copy| self.read_stack(dir, copy));
-                self.ungenerated.push(UngeneratedStack {
-                    templates: templates.into_dirs(),
-                    has_lock_files: found.has_lock_files(),
+                self.found.ungenerated.push(UngeneratedStack {
+                    templates: templates.0.into_keys().collect(),
+                    has_lock_files: has_lock_files(&found.real),
                     is_stale: state == GenerationStatus::Stale,
                     name: found.name,
                     dir: found.real,
@@ -112,7 +117,7 @@ impl DiscoveryWalk<'_> {
             GenerationStatus::Current => {
                 let unused = unused_lock_dirs(&found.real, removed).into_iter();
                 let names = unused.map(|unused| display_name(&relative.join(unused)));
-                self.skipped.extend(names.map(SkippedDirectory::UnusedLocks));
+                self.found.skipped.extend(names.map(SkippedDirectory::UnusedLocks));
             }
         }
     }
@@ -155,4 +160,64 @@ impl DiscoveryWalk<'_> {
         let repository = self.repository_of(owner, self.search.tool.clone());
         Stack::read(dir, run_dir, repository, &self.search.unit_environment)
     }
+}
+
+/// The real path of each template, with the name of the first stack that leads to it.
+#[derive(Default)]
+pub(super) struct StackTemplates(BTreeMap<PathBuf, String>);
+
+/// A directory with a stack file.
+struct FoundStack {
+    /// The stack's directory, relative to the searched directory.
+    name: String,
+    /// The stack's directory, with symlinks resolved.
+    real: PathBuf,
+    stack: Stack,
+}
+
+impl StackTemplates {
+    /// Follows the sources of `stacks`, whether they are generated or not. `read` reads the stack
+    /// in a template, given the path of the template's generated copy. Blocks the thread.
+    fn find(stacks: &[&FoundStack], read: impl Fn(&Path, &Path) -> Stack) -> Self {
+        let mut named = Self::default();
+        for found in stacks {
+            named
+                .0
+                .extend(found.stack.templates().map(|template| (template.dir, found.name.clone())));
+        }
+
+        // Start at the stacks that are not templates of other stacks. Otherwise, stacks that refer
+        // to each other would all count as templates and escape the search.
+        let mut templates = Self::default();
+        for found in stacks.iter().filter(|found| named.stack_of(&found.real).is_none()) {
+            let mut pending: Vec<_> = found.stack.templates().collect();
+
+            while let Some(template) = pending.pop() {
+                let Entry::Vacant(entry) = templates.0.entry(template.dir.clone()) else {
+                    continue;
+                };
+                entry.insert(found.name.clone());
+
+                if has_stack_file(&template.dir) {
+                    let run_dir = template.copy.as_ref().unwrap_or(&template.dir);
+                    pending.extend(read(&template.dir, run_dir).templates());
+                }
+            }
+        }
+
+        templates
+    }
+
+    /// The name of the stack that uses the directory `real` as a template, or as part of one.
+    /// `None` inside a stack that has its own lock files, since that stack is run in place. Blocks
+    /// the thread.
+    pub(super) fn stack_of(&self, real: &Path) -> Option<&String> {
+        let (template, stack) = real.ancestors().find_map(|dir| self.0.get_key_value(dir))?;
+        let mut parents = real.ancestors().take_while(|dir| dir.starts_with(template));
+        (!parents.any(has_lock_files)).then_some(stack)
+    }
+}
+
+fn has_lock_files(stack: &Path) -> bool {
+    stack.join(STACK_LOCKS_DIR).symlink_metadata().is_ok()
 }

@@ -2,12 +2,17 @@
 
 use std::fs;
 use std::path::Path;
+use std::sync::Arc;
 
-use provender_foundation::address::Tool;
+use provender_foundation::address::{DirPattern, Tool};
+use provender_settings::{Environment, ProjectFiles};
 
+use crate::discovery::error::SkippedDirectory;
 use crate::discovery::walk::{MAX_DEPTH, QueuedDir};
 use crate::discovery::*;
 use crate::lockfile::LOCK_FILE_NAME;
+use crate::terragrunt::UnitEnvironment;
+use crate::tool_choice::ToolChoice;
 
 struct Tree {
     top: tempfile::TempDir,
@@ -340,7 +345,7 @@ fn unreadable_directory_is_skipped_unless_it_is_the_search_root() {
         is_hidden: false,
     };
     walk.visit(gone).unwrap();
-    assert!(matches!(walk.skipped[0], SkippedDirectory::Unreadable(_)));
+    assert!(matches!(walk.found.skipped[0], SkippedDirectory::Unreadable(_)));
 
     let top = tree.top.path().join("gone");
     let error = find_root_modules(&RootModuleSearch { top, ..search }).unwrap_err();

@@ -1,4 +1,5 @@
-//! The first step of the search, which visits each directory once.
+//! The first step of the search, which visits each directory once. It enters a hidden directory only
+//! for a lock file that git tracks.
 
 use std::collections::BTreeSet;
 use std::ffi::OsStr;
@@ -6,20 +7,24 @@ use std::io;
 use std::path::{Component, Path, PathBuf};
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
-use provender_foundation::fs::{DiskError, ReadRoot};
+use provender_foundation::fs::{DiskError, ReadRoot, WalkLimits, walk};
 use provender_settings::{find_repository_root, home_dir, is_linked_worktree};
 
-use crate::discovery::RootModuleSearch;
 use crate::discovery::candidate::DirSymlink;
 use crate::discovery::entries::{DirEntries, is_hidden, is_skipped_as_hidden, list_dir};
-use crate::discovery::error::{SkippedDirectory, UngeneratedStack};
-use crate::discovery::git_status::TrackedLockDirs;
+use crate::discovery::error::SkippedDirectory;
+use crate::discovery::git_status::{TrackedLockDirs, is_lock_file};
+use crate::discovery::search::{DiscoveredRootModules, RootModuleSearch};
 use crate::root_module::RootModule;
-use crate::terragrunt::Template;
+use crate::terragrunt::{STACK_LOCKS_DIR, Template};
 use crate::tool_choice::ToolChoice;
+use crate::working_copy::DOWNLOAD_DIR;
 
 /// The search fails at a directory that is nested deeper than this.
 pub(super) const MAX_DEPTH: usize = 128;
+
+/// The hidden directories whose lock files never belong to a root module in them.
+const INTERNAL_DIRS: [&str; 4] = [".git", ".terraform/modules", DOWNLOAD_DIR, STACK_LOCKS_DIR];
 
 /// A directory to search.
 pub(super) struct QueuedDir {
@@ -43,24 +48,22 @@ pub(super) struct DiscoveryWalk<'s> {
     links: Vec<QueuedDir>,
     /// The maximum number of visited directories.
     pub(super) limit: usize,
-    pub(super) tracked_locks: TrackedLockDirs<'s>,
+    tracked_locks: TrackedLockDirs<'s>,
     pub(super) uncertain_hidden_dirs: BTreeSet<String>,
     /// Data directories that are not hidden and would otherwise be visited.
     data_dirs: BTreeSet<PathBuf>,
     /// The directories whose files have to be read, each with its path and its entries.
     pub(super) to_read: Vec<(QueuedDir, PathBuf, DirEntries)>,
-    pub(super) skipped: Vec<SkippedDirectory>,
     /// The directories with a Terragrunt stack, relative to the searched directory.
     pub(super) stack_dirs: Vec<PathBuf>,
     /// The templates of the stacks that are neither excluded nor templates themselves.
     pub(super) used_templates: Vec<Template>,
     /// The directories that a pattern has matched, relative to the searched directory.
     pub(super) excluded_dirs: Vec<PathBuf>,
-    pub(super) ungenerated: Vec<UngeneratedStack>,
     /// For each pattern, whether it has matched a directory.
     pub(super) matched: Vec<bool>,
-    pub(super) project_dirs: Vec<PathBuf>,
-    pub(super) visited_links: Vec<PathBuf>,
+    /// The part of the result that is known so far.
+    pub(super) found: DiscoveredRootModules,
 }
 
 impl<'s> DiscoveryWalk<'s> {
@@ -84,14 +87,11 @@ impl<'s> DiscoveryWalk<'s> {
             uncertain_hidden_dirs: BTreeSet::new(),
             data_dirs: BTreeSet::new(),
             to_read: Vec::new(),
-            skipped: Vec::new(),
             stack_dirs: Vec::new(),
             used_templates: Vec::new(),
             excluded_dirs: Vec::new(),
-            ungenerated: Vec::new(),
             matched: vec![false; search.excluded.len()],
-            project_dirs: Vec::new(),
-            visited_links: Vec::new(),
+            found: DiscoveredRootModules::default(),
         }
     }
 
@@ -132,7 +132,7 @@ impl<'s> DiscoveryWalk<'s> {
             }
             Ok(entries) => self.visit_entries(queued, dir, entries),
             Err(error) if is_top => return Err(error.into()),
-            Err(error) => self.skipped.push(SkippedDirectory::Unreadable(error)),
+            Err(error) => self.found.skipped.push(SkippedDirectory::Unreadable(error)),
         }
         Ok(())
     }
@@ -170,17 +170,17 @@ impl<'s> DiscoveryWalk<'s> {
             for name in &entries.links {
                 match resolve_symlink(&dir.join(name), queued.relative.join(name)) {
                     Ok(target) => self.links.extend(target),
-                    Err(error) => self.skipped.push(SkippedDirectory::Unreadable(error)),
+                    Err(error) => self.found.skipped.push(SkippedDirectory::Unreadable(error)),
                 }
             }
         }
 
         match &queued.link {
             Some(link) if link.relative == queued.relative => {
-                self.visited_links.push(link.relative.clone());
+                self.found.links.push(link.relative.clone());
             }
             None if entries.has_project_file && queued.real != self.real_top => {
-                self.project_dirs.push(dir.clone());
+                self.found.project_dirs.push(dir.clone());
             }
             Some(_) | None => {}
         }
@@ -196,6 +196,54 @@ impl<'s> DiscoveryWalk<'s> {
         }
         if entries.has_lock_file || entries.has_config_files || entries.marker.is_some() {
             self.to_read.push((queued, dir, entries));
+        }
+    }
+
+    /// Lets the search enter a hidden directory only on its way to a lock file that git tracks.
+    fn apply_rules_for_hidden_dirs(&mut self, queued: &QueuedDir, entries: &mut DirEntries) {
+        let mut hidden = std::mem::take(&mut entries.hidden_dirs);
+        if queued.is_hidden {
+            hidden.append(&mut entries.dirs);
+            entries.links.clear();
+        }
+
+        if queued.link.is_some() {
+            return;
+        }
+
+        // Beside a configuration, `.terraform` is its data directory. Elsewhere, it may have one.
+        if entries.has_config_files || entries.marker.is_some() {
+            hidden.retain(|name| name != ".terraform");
+        }
+        hidden.retain(|name| !is_internal(&queued.relative.join(name)));
+
+        for name in hidden {
+            match self.tracked_locks.has_any_below(&queued.real.join(&name)) {
+                Some(true) => entries.dirs.push(name),
+                Some(false) => {}
+                None => self.record_uncertain_dirs(&queued.relative.join(name)),
+            }
+        }
+    }
+
+    /// Records the directories with a lock file in and below the `hidden` one, except excluded ones.
+    fn record_uncertain_dirs(&mut self, hidden: &Path) {
+        if self.excludes(hidden) {
+            return;
+        }
+
+        let top = self.real_top.clone();
+        let mut entries = walk(&top.join(hidden), WalkLimits::default());
+        while let Some(entry) = entries.next() {
+            // The search would not enter an unreadable hidden directory, either.
+            let Ok(entry) = entry else { continue };
+            let Ok(path) = entry.path().strip_prefix(&top) else { continue };
+
+            if is_lock_file(entry.file_name()) {
+                self.uncertain_hidden_dirs.extend(path.parent().map(display_name));
+            } else if entry.file_type().is_dir() && (is_internal(path) || self.excludes(path)) {
+                entries.exclude(&entry);
+            }
         }
     }
 
@@ -220,13 +268,7 @@ impl<'s> DiscoveryWalk<'s> {
     /// that name may also be a root module. If it contains configuration, it is searched.
     fn visible_data_dir(&self, dir: &Path, entries: &DirEntries) -> Option<PathBuf> {
         let data_dir = &self.search.data_dir;
-        let is_hidden_part = |part: Component<'_>| match part {
-            Component::Normal(name) => is_hidden(name),
-            Component::Prefix(_)
-            | Component::RootDir
-            | Component::CurDir
-            | Component::ParentDir => false,
-        };
+        let is_hidden_part = |part| matches!(part, Component::Normal(name) if is_hidden(name));
         let is_visible = !data_dir.components().any(is_hidden_part);
         let may_exist = data_dir.is_absolute() || entries.has_config_files;
         if !is_visible || !may_exist {
@@ -261,4 +303,8 @@ fn resolve_symlink(link: &Path, relative: PathBuf) -> Result<Option<QueuedDir>, 
 pub(super) fn display_name(relative: &Path) -> String {
     let parts: Vec<_> = relative.iter().map(OsStr::to_string_lossy).collect();
     if parts.is_empty() { ".".to_owned() } else { parts.join("/") }
+}
+
+fn is_internal(dir: &Path) -> bool {
+    INTERNAL_DIRS.iter().any(|internal| dir.ends_with(internal))
 }

@@ -46,16 +46,15 @@ impl Value {
         elements: ElementConversion,
         limit: &CostLimit,
     ) -> Result<Self, EvalError> {
-        let mismatch = || type_mismatch(self, to.description());
         match (to, self) {
             (Type::Any, _) => Ok(self.clone()),
             (_, Self::Null) => Ok(Self::TypedNull(to.primitive_or_unknown())),
             (_, Self::TypedNull(null_type)) if null_type == to => Ok(self.clone()),
             (_, Self::TypedNull(_)) => Err(EvalError::Unsupported("null with another type")),
             (Type::Unknown, _) => Err(EvalError::Unsupported("the type of an empty value")),
-            (Type::String, _) => self.to_text().map(Self::String).ok_or_else(mismatch),
+            (Type::String, _) => expect_string(self).map(Self::String),
             (Type::Number, _) => self.to_number().map(Self::Number),
-            (Type::Bool, _) => self.to_bool().map(Self::Bool).ok_or_else(mismatch),
+            (Type::Bool, _) => expect_bool(self).map(Self::Bool),
             (Type::List(element_type), Self::Sequence(_, items)) => {
                 Ok(Self::list(elements.convert(items.iter(), element_type, limit)?)
                     .with_element_type(element_type))
@@ -83,7 +82,7 @@ impl Value {
                 });
                 Ok(Self::object(attributes.collect::<Result<Vec<_>, _>>()?))
             }
-            _ => Err(mismatch()),
+            _ => Err(type_mismatch(self, to.description())),
         }
     }
 
@@ -102,20 +101,17 @@ impl Value {
     }
 
     pub(crate) fn to_number(&self) -> Result<Number, EvalError> {
-        let number = match self {
-            Self::String(text) => match Number::parse(text) {
-                None if may_be_number(text) => return Err(EvalError::Unsupported("this number")),
-                number => number,
-            },
-            Self::Number(number) => Some(*number),
-            Self::Null
-            | Self::TypedNull(_)
-            | Self::Bool(_)
-            | Self::Sequence(..)
-            | Self::Mapping(..)
-            | Self::Unknown(_) => None,
+        if let Self::Number(number) = self {
+            return Ok(*number);
+        }
+        let Self::String(text) = self else {
+            return Err(type_mismatch(self, "a number"));
         };
-        number.ok_or_else(|| type_mismatch(self, "a number"))
+
+        match Number::parse(text) {
+            None if may_be_number(text) => Err(EvalError::Unsupported("this number")),
+            number => number.ok_or_else(|| type_mismatch(self, "a number")),
+        }
     }
 
     pub(crate) fn to_bool(&self) -> Option<bool> {
@@ -238,4 +234,12 @@ impl Type {
             Self::Object(_) => "an object",
         }
     }
+}
+
+pub(crate) fn expect_string(value: &Value) -> Result<Arc<str>, EvalError> {
+    value.to_text().ok_or_else(|| type_mismatch(value, "a string"))
+}
+
+pub(super) fn expect_bool(value: &Value) -> Result<bool, EvalError> {
+    value.to_bool().ok_or_else(|| type_mismatch(value, "a bool"))
 }

@@ -1,6 +1,5 @@
 //! The reasons why static evaluation cannot compute a value.
 
-use std::fmt;
 use std::path::PathBuf;
 
 use provender_foundation::address::Tool;
@@ -91,32 +90,38 @@ pub enum EvalError {
 }
 
 /// Why a variable's value may not be used in module sources.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, thiserror::Error)]
 pub enum ValueRestriction {
     /// The value comes from the environment, and the user has not named the tool. An untrusted
     /// repository could otherwise select the tool that puts such values into module sources.
+    #[error("`{}`, which is only used if you specify the tool", variable.escape_debug())]
     Environment {
         /// The environment variable.
         variable: String,
     },
     /// The value is in an environment variable that `--allow-env` does not name. A module source
     /// could send a secret in it to a server (promise 5).
+    #[error("the environment variable `{}`", variable.escape_debug())]
     NotAllowed {
         /// The name of the environment variable.
         variable: String,
     },
     /// Terragrunt may set the value through `inputs`, arguments or files that cannot be computed.
+    #[error("a variable that Terragrunt may set")]
     UnitInputs,
     /// A Terragrunt unit's file uses a value from the unit's source, which is outside the
     /// repository. A module source could leak that value to a server (promise 5).
+    #[error("a value of the unit's source, which is outside the repository")]
     UnitSource,
     /// The value is in a symlinked file outside the repository. A module source could leak it to a
     /// server (promise 5).
+    #[error("a value in `{}`, which is linked from outside the repository", file.user_display())]
     ExternalFile {
         /// The path to show in the message.
         file: PathBuf,
     },
     /// The value may come from a variables file that is not read.
+    #[error("values in `{}`, which is ignored: {reason}", file.user_display())]
     UnreadableFile {
         /// The path to show in the message.
         file: PathBuf,
@@ -125,57 +130,18 @@ pub enum ValueRestriction {
     },
     /// The value may come from an environment variable with arguments, which cannot be split into
     /// words.
+    #[error("values in `{variable}`, which has an open quote or a shell operator")]
     UnparsableArguments {
         /// The name of the environment variable, e.g. `TF_CLI_ARGS`.
         variable: &'static str,
     },
     /// The value needs the workspace's name, but `.terraform/environment`, which stores that name,
     /// is unreadable or is a symlink. A symlink could put any file into a request (promise 5).
+    #[error("the workspace, but `{}` is not a regular file with a name", file.user_display())]
     UnreadableWorkspace {
         /// The path to show in the message.
         file: PathBuf,
     },
-}
-
-impl fmt::Display for ValueRestriction {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Environment { variable } => {
-                write!(
-                    f,
-                    "`{}`, which is only used if you specify the tool",
-                    variable.escape_debug()
-                )
-            }
-            Self::NotAllowed { variable } => {
-                write!(f, "the environment variable `{}`", variable.escape_debug())
-            }
-            Self::UnitInputs => f.write_str("a variable that Terragrunt may set"),
-            Self::UnitSource => {
-                f.write_str("a value of the unit's source, which is outside the repository")
-            }
-            Self::ExternalFile { file } => {
-                write!(
-                    f,
-                    "a value in `{}`, which is linked from outside the repository",
-                    file.user_display()
-                )
-            }
-            Self::UnreadableFile { file, reason } => {
-                write!(f, "values in `{}`, which is ignored: {reason}", file.user_display())
-            }
-            Self::UnparsableArguments { variable } => {
-                write!(f, "values in `{variable}`, which has an open quote or a shell operator")
-            }
-            Self::UnreadableWorkspace { file } => {
-                write!(
-                    f,
-                    "the workspace, but `{}` is not a regular file with a name",
-                    file.user_display()
-                )
-            }
-        }
-    }
 }
 
 impl EvalError {

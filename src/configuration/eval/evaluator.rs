@@ -18,7 +18,7 @@ use provender_foundation::hcl::{
     TemplatePart, UnaryOperator, parse_template,
 };
 
-use crate::eval::conversion::type_mismatch;
+use crate::eval::conversion::{expect_bool, expect_string};
 use crate::eval::cost_limit::{CostLimit, STEP_COST};
 use crate::eval::error::{EvalError, INEXACT_RESULT};
 use crate::eval::file_access::FileAccess;
@@ -80,19 +80,6 @@ impl ReferenceResolver for TemplateVariables<'_> {
     }
 }
 
-/// Names bound by an expression: those of a `for`, and the `*` of a splat.
-#[derive(Clone, Copy)]
-struct Bindings<'n> {
-    local: &'n ObjectMap,
-    outer: Option<&'n Bindings<'n>>,
-}
-
-impl Bindings<'_> {
-    fn get(&self, name: &str) -> Option<&Value> {
-        self.local.get(name).or_else(|| self.outer?.get(name))
-    }
-}
-
 /// The context in which expressions are evaluated.
 #[derive(Clone, Copy)]
 pub(crate) struct Evaluator<'e> {
@@ -104,6 +91,8 @@ pub(crate) struct Evaluator<'e> {
     /// Set while `try` or `can` is waiting for a mistake, which must then stay a failure. Receives the
     /// reason of the first unknown operand, which may fail in Terragrunt.
     attempt: Option<&'e OnceCell<EvalError>>,
+    /// The names that the innermost `for` or splat (`*`) binds, and the context around it.
+    bindings: Option<(&'e ObjectMap, &'e Evaluator<'e>)>,
 }
 
 impl<'e> Evaluator<'e> {
@@ -112,7 +101,7 @@ impl<'e> Evaluator<'e> {
         files: &'e FileAccess,
         limit: &'e CostLimit,
     ) -> Self {
-        Self { references, files, limit, definition: None, attempt: None }
+        Self { references, files, limit, definition: None, attempt: None, bindings: None }
     }
 
     /// Continues after a part of a collection, a template or a call has failed, with an unknown value
@@ -121,14 +110,18 @@ impl<'e> Evaluator<'e> {
         Self { definition: Some(definition), ..self }
     }
 
+    fn with_names(&'e self, names: &'e ObjectMap) -> Self {
+        Self { bindings: Some((names, self)), ..*self }
+    }
+
+    fn bound(&self, name: &str) -> Option<&Value> {
+        let (names, outer) = self.bindings?;
+        names.get(name).or_else(|| outer.bound(name))
+    }
+
     /// Evaluates an operand that its expression may be able to do without.
-    fn eval_or_unknown(
-        &self,
-        expression: &Expression,
-        bindings: &Bindings<'_>,
-        depth: usize,
-    ) -> EvalResult {
-        self.or_unknown(self.eval(expression, bindings, depth))
+    fn eval_or_unknown(&self, expression: &Expression, depth: usize) -> EvalResult {
+        self.or_unknown(self.evaluate(expression, depth))
     }
 
     fn or_unknown(&self, result: EvalResult) -> EvalResult {
@@ -166,23 +159,14 @@ impl<'e> Evaluator<'e> {
         self.check_new_value(Unknown::OneOf { reason, values }.into())
     }
 
-    fn eval_condition(
-        &self,
-        condition: &Expression,
-        bindings: &Bindings<'_>,
-        depth: usize,
-    ) -> Result<bool, EvalError> {
-        self.eval(condition, bindings, depth)?.settle(self.limit, expect_bool)
+    fn eval_condition(&self, condition: &Expression, depth: usize) -> Result<bool, EvalError> {
+        self.evaluate(condition, depth)?.settle(self.limit, expect_bool)
     }
 
     /// Applies `operation` to the operands, or to each of their alternatives.
     fn apply(&self, operands: &[Value], operation: impl Fn(&[Value]) -> EvalResult) -> EvalResult {
         let value = for_each_alternative(operands, self.limit, operation)?;
         if value.as_unknown().is_some() { self.check_new_value(value) } else { Ok(value) }
-    }
-
-    pub(crate) fn evaluate(&self, expression: &Expression, depth: usize) -> EvalResult {
-        self.evaluate_part(expression, &[], depth)
     }
 
     /// The value of `expression` with the attributes in `path` after it.
@@ -192,24 +176,18 @@ impl<'e> Evaluator<'e> {
         path: &[&str],
         depth: usize,
     ) -> EvalResult {
-        let bindings = Bindings { local: &ObjectMap::new(), outer: None };
         match path {
-            [] => self.eval(expression, &bindings, depth),
+            [] => self.evaluate(expression, depth),
             _ if depth > MAX_DEPTH => Err(EvalError::TooLarge),
-            _ => self.eval_attributes(expression, path, &bindings, depth + 1),
+            _ => self.eval_attributes(expression, path, depth + 1),
         }
     }
 
-    fn eval(&self, expression: &Expression, bindings: &Bindings<'_>, depth: usize) -> EvalResult {
-        self.note_unknown(self.compute(expression, bindings, depth))
+    pub(crate) fn evaluate(&self, expression: &Expression, depth: usize) -> EvalResult {
+        self.note_unknown(self.compute(expression, depth))
     }
 
-    fn compute(
-        &self,
-        expression: &Expression,
-        bindings: &Bindings<'_>,
-        depth: usize,
-    ) -> EvalResult {
+    fn compute(&self, expression: &Expression, depth: usize) -> EvalResult {
         if depth > MAX_DEPTH {
             return Err(EvalError::TooLarge);
         }
@@ -227,46 +205,37 @@ impl<'e> Evaluator<'e> {
                 let number = Number::parse(text).map(Value::from);
                 number.ok_or(EvalError::Unsupported("a number of this length"))
             }
-            Expression::Template(parts) => self.eval_template(parts, bindings, depth),
+            Expression::Template(parts) => self.eval_template(parts, depth),
             Expression::List(items) => {
-                let items = items.iter().map(|item| self.eval_or_unknown(item, bindings, depth));
+                let items = items.iter().map(|item| self.eval_or_unknown(item, depth));
                 self.check_new_value(Value::tuple(items.collect::<Result<Vec<_>, _>>()?))
             }
             Expression::Object(members) => {
                 let members = members.iter().map(|(key, value)| {
-                    Ok((
-                        self.eval_key(key, bindings, depth)?,
-                        self.eval_or_unknown(value, bindings, depth)?,
-                    ))
+                    Ok((self.eval_key(key, depth)?, self.eval_or_unknown(value, depth)?))
                 });
                 self.check_new_value(Value::object(members.collect::<Result<Vec<_>, EvalError>>()?))
             }
-            Expression::For(for_expr) => {
-                self.check_new_value(self.eval_for(for_expr, bindings, depth)?)
-            }
-            Expression::Name(name) => match bindings.get(name) {
+            Expression::For(for_expr) => self.check_new_value(self.eval_for(for_expr, depth)?),
+            Expression::Name(name) => match self.bound(name) {
                 Some(value) => Ok(value.clone()),
                 None => self.references.resolve(name, &[], depth),
             },
-            Expression::Attribute(..) => self.eval_attributes(expression, &[], bindings, depth),
+            Expression::Attribute(..) => self.eval_attributes(expression, &[], depth),
             Expression::Call(call) if self.references.defines_function(&call.name) => {
-                self.eval_attributes(expression, &[], bindings, depth)
+                self.eval_attributes(expression, &[], depth)
             }
             Expression::Index(operand, key) => {
-                let operand = self.eval(operand, bindings, depth)?;
-                let key = self.eval_or_unknown(key, bindings, depth)?;
+                let operand = self.evaluate(operand, depth)?;
+                let key = self.eval_or_unknown(key, depth)?;
                 self.limit.charge(key.size().bytes)?;
                 self.apply(&[operand, key], |operands| index_value(&operands[0], &operands[1]))
             }
-            Expression::Splat(splat) => {
-                self.check_new_value(self.eval_splat(splat, bindings, depth)?)
-            }
-            Expression::Call(call) => self.check_new_value(self.eval_call(call, bindings, depth)?),
-            Expression::Conditional(conditional) => {
-                self.eval_conditional(conditional, bindings, depth)
-            }
+            Expression::Splat(splat) => self.check_new_value(self.eval_splat(splat, depth)?),
+            Expression::Call(call) => self.check_new_value(self.eval_call(call, depth)?),
+            Expression::Conditional(conditional) => self.eval_conditional(conditional, depth),
             Expression::Unary(operator, operand) => {
-                let operand = self.eval(operand, bindings, depth)?;
+                let operand = self.evaluate(operand, depth)?;
                 match operator {
                     UnaryOperator::Not => {
                         Ok(Value::Bool(!operand.settle(self.limit, expect_bool)?))
@@ -278,7 +247,7 @@ impl<'e> Evaluator<'e> {
                 }
             }
             Expression::Binary(operator, operands) => {
-                let result = self.eval_binary(*operator, operands, bindings, depth);
+                let result = self.eval_binary(*operator, operands, depth);
                 match (operator, result) {
                     // Newer versions of the tools ignore errors in an operand that does not affect
                     // the result.
@@ -295,11 +264,10 @@ impl<'e> Evaluator<'e> {
         &self,
         operator: BinaryOperator,
         (left, right): &(Expression, Expression),
-        bindings: &Bindings<'_>,
         depth: usize,
     ) -> EvalResult {
-        let left = self.eval_or_unknown(left, bindings, depth)?;
-        let right = self.eval_or_unknown(right, bindings, depth)?;
+        let left = self.eval_or_unknown(left, depth)?;
+        let right = self.eval_or_unknown(right, depth)?;
 
         self.limit.charge(left.size().bytes)?;
         self.limit.charge(right.size().bytes)?;
@@ -308,13 +276,8 @@ impl<'e> Evaluator<'e> {
 
     /// Evaluates the key of a member. Its length is charged even if another member replaces this
     /// one.
-    fn eval_key(
-        &self,
-        key: &Expression,
-        bindings: &Bindings<'_>,
-        depth: usize,
-    ) -> Result<Arc<str>, EvalError> {
-        let key = self.eval(key, bindings, depth)?.settle(self.limit, expect_string)?;
+    fn eval_key(&self, key: &Expression, depth: usize) -> Result<Arc<str>, EvalError> {
+        let key = self.evaluate(key, depth)?.settle(self.limit, expect_string)?;
         self.limit.charge(key.len())?;
         Ok(key)
     }
@@ -332,27 +295,17 @@ impl<'e> Evaluator<'e> {
 
     /// Evaluates a template. A template with only one interpolation yields that value without
     /// converting it to a string.
-    fn eval_template(
-        &self,
-        parts: &[TemplatePart],
-        bindings: &Bindings<'_>,
-        depth: usize,
-    ) -> EvalResult {
+    fn eval_template(&self, parts: &[TemplatePart], depth: usize) -> EvalResult {
         if let [TemplatePart::Interpolation(only)] = parts {
-            return self.eval(only, bindings, depth);
+            return self.evaluate(only, depth);
         }
 
-        self.eval_text(parts, bindings, depth)
+        self.eval_text(parts, depth)
     }
 
-    fn eval_text(
-        &self,
-        parts: &[TemplatePart],
-        bindings: &Bindings<'_>,
-        depth: usize,
-    ) -> EvalResult {
+    fn eval_text(&self, parts: &[TemplatePart], depth: usize) -> EvalResult {
         let mut text = TextBuilder::default();
-        self.write_template(parts, bindings, depth, &mut text)?;
+        self.write_template(parts, depth, &mut text)?;
 
         let text = text.finish();
         if text.as_unknown().is_some() { self.check_new_value(text) } else { Ok(text) }
@@ -361,7 +314,6 @@ impl<'e> Evaluator<'e> {
     fn write_template(
         &self,
         parts: &[TemplatePart],
-        bindings: &Bindings<'_>,
         depth: usize,
         out: &mut TextBuilder,
     ) -> Result<(), EvalError> {
@@ -374,15 +326,15 @@ impl<'e> Evaluator<'e> {
             match part {
                 TemplatePart::Literal(literal) => out.push_str(literal, self.limit)?,
                 TemplatePart::Interpolation(expression) => {
-                    out.push(self.eval_or_unknown(expression, bindings, depth)?, self.limit)?;
+                    out.push(self.eval_or_unknown(expression, depth)?, self.limit)?;
                 }
                 TemplatePart::If { condition, then, otherwise } => {
                     let branch = |is_met| if is_met { then } else { otherwise };
-                    match self.eval_condition(condition, bindings, depth) {
-                        Ok(is_met) => self.write_template(branch(is_met), bindings, depth, out)?,
+                    match self.eval_condition(condition, depth) {
+                        Ok(is_met) => self.write_template(branch(is_met), depth, out)?,
                         Err(reason) => {
                             let text = self.either(reason, |inner, is_met| {
-                                inner.eval_text(branch(is_met), bindings, depth)
+                                inner.eval_text(branch(is_met), depth)
                             });
                             out.push(self.or_unknown(text)?, self.limit)?;
                         }
@@ -390,7 +342,7 @@ impl<'e> Evaluator<'e> {
                 }
                 TemplatePart::For { key, value, collection, body } => {
                     let bind = |pair| bind_loop_variables(key.as_deref(), value, pair);
-                    self.write_loop(collection, body, bind, bindings, depth, out)?;
+                    self.write_loop(collection, body, bind, depth, out)?;
                 }
             }
         }
@@ -404,23 +356,17 @@ impl<'e> Evaluator<'e> {
         collection: &Expression,
         body: &[TemplatePart],
         bind: impl Fn((Value, Value)) -> ObjectMap,
-        bindings: &Bindings<'_>,
         depth: usize,
         out: &mut TextBuilder,
     ) -> Result<(), EvalError> {
-        let reason = match self.eval_pairs(collection, bindings, depth) {
+        let reason = match self.eval_pairs(collection, depth) {
             Err(reason) => reason,
             Ok(pairs) => {
                 for pair in pairs {
                     let local = &bind(pair);
                     self.limit
                         .charge(STEP_COST + local.keys().map(|name| name.len()).sum::<usize>())?;
-                    self.write_template(
-                        body,
-                        &Bindings { local, outer: Some(bindings) },
-                        depth,
-                        out,
-                    )?;
+                    self.with_names(local).write_template(body, depth, out)?;
                 }
                 return Ok(());
             }
@@ -432,7 +378,7 @@ impl<'e> Evaluator<'e> {
             let element = Value::from(Unknown::Any(reason.clone()));
             let local = &bind((element.clone(), element));
             let body = if has_elements { body } else { &[] };
-            let text = inner.eval_text(body, &Bindings { local, outer: Some(bindings) }, depth)?;
+            let text = inner.with_names(local).eval_text(body, depth)?;
 
             // Without an unknown part, one repetition would pass for the exact text.
             let is_exact = !body.is_empty() && text.as_unknown().is_none();
@@ -446,42 +392,29 @@ impl<'e> Evaluator<'e> {
     fn eval_pairs(
         &self,
         items: &Expression,
-        bindings: &Bindings<'_>,
         depth: usize,
     ) -> Result<Vec<(Value, Value)>, EvalError> {
-        let pairs = key_value_pairs(&self.eval(items, bindings, depth)?)?;
+        let pairs = key_value_pairs(&self.evaluate(items, depth)?)?;
         self.limit.charge(pairs.len() * size_of::<Value>())?;
         Ok(pairs)
     }
 
     /// Evaluates `expression` with its own attributes, followed by those in `rest`.
-    fn eval_attributes(
-        &self,
-        expression: &Expression,
-        rest: &[&str],
-        bindings: &Bindings<'_>,
-        depth: usize,
-    ) -> EvalResult {
+    fn eval_attributes(&self, expression: &Expression, rest: &[&str], depth: usize) -> EvalResult {
         let (operand, mut path) = split_attributes(expression);
         path.extend(rest);
 
         let further_steps = path.len().saturating_sub(1) * STEP_COST;
         self.limit.charge(further_steps + path.iter().map(|name| name.len()).sum::<usize>())?;
 
-        self.eval_path(operand, &path, bindings, depth).map_err(|error| error.in_reference(rest))
+        self.eval_path(operand, &path, depth).map_err(|error| error.in_reference(rest))
     }
 
     /// Evaluates the part of `operand` that the attributes in `path` select.
-    fn eval_path(
-        &self,
-        operand: &Expression,
-        path: &[&str],
-        bindings: &Bindings<'_>,
-        depth: usize,
-    ) -> EvalResult {
+    fn eval_path(&self, operand: &Expression, path: &[&str], depth: usize) -> EvalResult {
         // A name that a `for` has bound hides the reference of the same name.
         if let Expression::Name(root) = operand
-            && bindings.get(root).is_none()
+            && self.bound(root).is_none()
         {
             return self.references.resolve(root, path, depth);
         }
@@ -489,7 +422,7 @@ impl<'e> Evaluator<'e> {
         if let Expression::Call(call) = operand
             && self.references.defines_function(&call.name)
         {
-            let arguments = self.eval_arguments(call, bindings, depth)?;
+            let arguments = self.eval_arguments(call, depth)?;
             let value = self.apply(&arguments, |arguments| {
                 self.references.call(&call.name, arguments, path, depth)
             })?;
@@ -503,39 +436,29 @@ impl<'e> Evaluator<'e> {
             return self.check_new_value(value);
         }
 
-        select(self.eval(operand, bindings, depth)?, path)
+        select(self.evaluate(operand, depth)?, path)
     }
 
-    fn eval_for(
-        &self,
-        for_expr: &ForExpression,
-        bindings: &Bindings<'_>,
-        depth: usize,
-    ) -> EvalResult {
+    fn eval_for(&self, for_expr: &ForExpression, depth: usize) -> EvalResult {
         let mut values = Vec::new();
-        let pairs = self.eval_pairs(&for_expr.collection, bindings, depth)?;
+        let pairs = self.eval_pairs(&for_expr.collection, depth)?;
         for pair in pairs {
             self.limit.charge(STEP_COST + for_expr.value_name.len())?;
-            let bindings = Bindings {
-                local: &bind_loop_variables(
-                    for_expr.key_name.as_deref(),
-                    &for_expr.value_name,
-                    pair,
-                ),
-                outer: Some(bindings),
-            };
+            let names =
+                bind_loop_variables(for_expr.key_name.as_deref(), &for_expr.value_name, pair);
+            let inner = self.with_names(&names);
 
             if let Some(condition) = &for_expr.condition
-                && !self.eval_condition(condition, &bindings, depth)?
+                && !inner.eval_condition(condition, depth)?
             {
                 continue;
             }
 
             let key = match &for_expr.key {
-                Some(key) => self.eval_key(key, &bindings, depth)?,
+                Some(key) => inner.eval_key(key, depth)?,
                 None => Arc::default(),
             };
-            values.push((key, self.eval_or_unknown(&for_expr.value, &bindings, depth)?));
+            values.push((key, inner.eval_or_unknown(&for_expr.value, depth)?));
         }
 
         if for_expr.key.is_none() {
@@ -561,8 +484,8 @@ impl<'e> Evaluator<'e> {
 
     /// Evaluates a splat such as `list[*].id`. A single value counts as a list with one item, and
     /// null as an empty list.
-    fn eval_splat(&self, splat: &Splat, bindings: &Bindings<'_>, depth: usize) -> EvalResult {
-        let operand = self.eval(&splat.source, bindings, depth)?;
+    fn eval_splat(&self, splat: &Splat, depth: usize) -> EvalResult {
+        let operand = self.evaluate(&splat.source, depth)?;
         let single = std::slice::from_ref(operand.require_shape()?);
         let single = if operand.is_null() { &[] } else { single };
         let (kind, items) = operand.as_sequence().unwrap_or((SequenceKind::Tuple, single));
@@ -575,36 +498,28 @@ impl<'e> Evaluator<'e> {
         }
 
         let each = |item: &Value| {
-            let bindings = Bindings {
-                local: &ObjectMap::from([(Arc::from("*"), item.clone())]),
-                outer: Some(bindings),
-            };
-            self.eval_or_unknown(&splat.each, &bindings, depth)
+            let names = ObjectMap::from([(Arc::from("*"), item.clone())]);
+            self.with_names(&names).eval_or_unknown(&splat.each, depth)
         };
         let items = items.iter().map(each).collect::<Result<Vec<_>, _>>()?;
         Ok(Value::sequence(kind.to_ordered(), items))
     }
 
     /// Evaluates both results, because they are converted to a common type.
-    fn eval_conditional(
-        &self,
-        conditional: &Conditional,
-        bindings: &Bindings<'_>,
-        depth: usize,
-    ) -> EvalResult {
+    fn eval_conditional(&self, conditional: &Conditional, depth: usize) -> EvalResult {
         let branch = |is_met| if is_met { &conditional.then } else { &conditional.otherwise };
-        let is_met = match self.eval_condition(&conditional.condition, bindings, depth) {
+        let is_met = match self.eval_condition(&conditional.condition, depth) {
             Ok(is_met) => is_met,
             Err(reason) => {
                 return self.either(reason.clone(), |inner, is_met| {
-                    Ok(inner.eval(branch(is_met), bindings, depth)?.with_unknown_type(&reason))
+                    Ok(inner.evaluate(branch(is_met), depth)?.with_unknown_type(&reason))
                 });
             }
         };
 
-        let chosen = self.eval(branch(is_met), bindings, depth)?;
+        let chosen = self.evaluate(branch(is_met), depth)?;
         let other = branch(!is_met);
-        let other = match self.eval(other, bindings, depth) {
+        let other = match self.evaluate(other, depth) {
             // Neither of these has a type to convert the chosen result to.
             Err(problem) if problem.is_mistake() && has_unknown_type(other) => return Ok(chosen),
             Ok(Value::Null) => return Ok(chosen),
@@ -638,7 +553,7 @@ impl<'e> Evaluator<'e> {
         chosen.convert(&common)
     }
 
-    fn eval_call(&self, call: &FunctionCall, bindings: &Bindings<'_>, depth: usize) -> EvalResult {
+    fn eval_call(&self, call: &FunctionCall, depth: usize) -> EvalResult {
         let name = call.name.strip_prefix("core::").unwrap_or(&call.name);
 
         // `try` and `can` evaluate their arguments themselves, because errors in them are allowed.
@@ -646,12 +561,12 @@ impl<'e> Evaluator<'e> {
             "try" | "can" if call.expands_last => {
                 return Err(EvalError::Unsupported("`try` or `can` with an expanded list"));
             }
-            "try" => return self.eval_try(&call.arguments, bindings, depth),
+            "try" => return self.eval_try(&call.arguments, depth),
             "can" if call.arguments.len() != 1 => {
                 return Err(EvalError::invalid("`can` takes one argument"));
             }
             "can" => {
-                let value = self.eval_try(&call.arguments, bindings, depth);
+                let value = self.eval_try(&call.arguments, depth);
                 return match value {
                     // `can` is false only for an error that the tools would have too. If we merely
                     // cannot compute the argument, the result is not known.
@@ -663,7 +578,7 @@ impl<'e> Evaluator<'e> {
             _ => {}
         }
 
-        let arguments = self.eval_arguments(call, bindings, depth)?;
+        let arguments = self.eval_arguments(call, depth)?;
         self.apply(&arguments, |arguments| self.call_built_in(name, arguments, depth))
     }
 
@@ -681,17 +596,12 @@ impl<'e> Evaluator<'e> {
         functions::call(name, arguments, self.limit, self.files)
     }
 
-    fn eval_arguments(
-        &self,
-        call: &FunctionCall,
-        bindings: &Bindings<'_>,
-        depth: usize,
-    ) -> Result<Vec<Value>, EvalError> {
+    fn eval_arguments(&self, call: &FunctionCall, depth: usize) -> Result<Vec<Value>, EvalError> {
         let reads_file = matches!(&*call.name, "file" | "templatefile");
 
         let mut arguments = Vec::new();
         for argument in &call.arguments {
-            let value = self.eval_or_unknown(argument, bindings, depth)?;
+            let value = self.eval_or_unknown(argument, depth)?;
             if reads_file && arguments.is_empty() {
                 for path in value.alternatives(self.limit)?.iter().filter_map(Value::to_text) {
                     self.references.on_file_read(&path);
@@ -714,17 +624,12 @@ impl<'e> Evaluator<'e> {
     }
 
     /// Implements `try`: returns the value of the first argument that is valid.
-    fn eval_try(
-        &self,
-        arguments: &[Expression],
-        bindings: &Bindings<'_>,
-        depth: usize,
-    ) -> EvalResult {
+    fn eval_try(&self, arguments: &[Expression], depth: usize) -> EvalResult {
         let mut last = EvalError::invalid("`try` has no arguments");
         for (index, argument) in arguments.iter().enumerate() {
             let attempt = OnceCell::new();
             let inner = Evaluator { attempt: Some(&attempt), ..*self };
-            let value = match inner.eval(argument, bindings, depth) {
+            let value = match inner.evaluate(argument, depth) {
                 // Only an invalid argument is skipped. The tools may get a value from one that we
                 // cannot compute, and would then return that.
                 Err(problem) if problem.is_invalid() => {
@@ -742,7 +647,7 @@ impl<'e> Evaluator<'e> {
             return self.either(reason.clone(), |inner, is_valid| match rest {
                 _ if is_valid => Ok(value.clone()),
                 [] => Err(reason.clone()),
-                rest => inner.eval_try(rest, bindings, depth + 1),
+                rest => inner.eval_try(rest, depth + 1),
             });
         }
         Err(last)
@@ -759,7 +664,8 @@ impl<'e> Evaluator<'e> {
         let template =
             parse_template(template).map_err(|_| EvalError::Unsupported("an invalid template"))?;
 
-        let inner = Evaluator { references: &TemplateVariables(variables), ..*self };
+        let inner =
+            Evaluator { references: &TemplateVariables(variables), bindings: None, ..*self };
         inner.evaluate(&template, depth)
     }
 }
@@ -799,30 +705,18 @@ fn bind_loop_variables(
 /// The keys and values that a `for` iterates over. A list uses its indexes as keys, and a set uses
 /// its items.
 fn key_value_pairs(value: &Value) -> Result<Vec<(Value, Value)>, EvalError> {
-    match value {
-        Value::Sequence(SequenceKind::Set, items) => {
-            Ok(items.iter().map(|item| (item.clone(), item.clone())).collect())
-        }
-        Value::Sequence(_, items) => {
-            let items = items.iter().enumerate();
-            Ok(items.map(|(index, item)| (Value::number(index), item.clone())).collect())
-        }
-        Value::Mapping(_, members) => {
-            let pairs =
-                members.iter().map(|(key, value)| (Value::String(key.clone()), value.clone()));
-            Ok(pairs.collect())
-        }
-        Value::Null
-        | Value::TypedNull(_)
-        | Value::Bool(_)
-        | Value::Number(_)
-        | Value::String(_)
-        | Value::Unknown(_) => {
-            value.require_shape()?;
-            let message = format!("{} has no items", value.type_name());
-            Err(EvalError::Invalid(message))
-        }
+    if let Some((kind, items)) = value.as_sequence() {
+        let pairs = items.iter().enumerate().map(|(index, item)| {
+            let key = if kind == SequenceKind::Set { item.clone() } else { Value::number(index) };
+            (key, item.clone())
+        });
+        return Ok(pairs.collect());
     }
+
+    let Some((_, members)) = value.require_shape()?.as_mapping() else {
+        return Err(EvalError::Invalid(format!("{} has no items", value.type_name())));
+    };
+    Ok(members.iter().map(|(key, value)| (Value::String(key.clone()), value.clone())).collect())
 }
 
 /// Splits `operand.a.b` into the operand and the names.
@@ -931,14 +825,6 @@ fn apply_binary(operator: BinaryOperator, left: &Value, right: &Value) -> EvalRe
         BinaryOperator::Remainder => return compute(Number::checked_rem),
     };
     Ok(result.into())
-}
-
-pub(crate) fn expect_string(value: &Value) -> Result<Arc<str>, EvalError> {
-    value.to_text().ok_or_else(|| type_mismatch(value, "a string"))
-}
-
-fn expect_bool(value: &Value) -> Result<bool, EvalError> {
-    value.to_bool().ok_or_else(|| type_mismatch(value, "a bool"))
 }
 
 fn no_such_element(name: &str) -> EvalError {

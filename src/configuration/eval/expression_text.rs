@@ -67,14 +67,14 @@ impl ExpressionText {
             Self::Unit(text) => Self::Unit(Box::new(text.clone().into_type())),
             // A type from outside the repository is safe to read unless it uses `optional`, whose
             // defaults are values.
-            Self::External { text, .. } => match text.clone().into_type() {
-                Self::Native(code) if !code.contains("optional") => Self::Native(code),
-                Self::Native(_)
-                | Self::Json(..)
-                | Self::External { .. }
-                | Self::Unit(_)
-                | Self::Unknown(_) => self,
-            },
+            Self::External { text, .. } => {
+                if let Self::Native(code) = text.clone().into_type()
+                    && !code.contains("optional")
+                {
+                    return Self::Native(code);
+                }
+                self
+            }
         }
     }
 

@@ -76,11 +76,7 @@ impl FileAccess {
 
     /// The file at `path` with links resolved, or `None` if it does not exist.
     pub(crate) fn find(&self, path: &str) -> Result<Option<PathBuf>, EvalError> {
-        let denied = |reason: &str| EvalError::FileDenied {
-            path: path.to_owned(),
-            reason: reason.to_owned(),
-        };
-        let outside = || denied("it is outside the repository or package of its module");
+        let outside = || denied(path, "it is outside the repository or package of its module");
 
         let read_root = self.read_root.as_ref().ok_or_else(outside)?;
         // The tools expand `~` to the home directory.
@@ -102,10 +98,10 @@ impl FileAccess {
         let full_path = target.join(file.strip_prefix(nearest).unwrap_or(&file));
         let relative = read_root.relative_path(&full_path).to_string_lossy().to_lowercase();
         if read_root.is_denied(&full_path) || relative.contains(STATE_SUFFIX) {
-            return Err(denied(MAY_CONTAIN_SECRETS));
+            return Err(denied(path, MAY_CONTAIN_SECRETS));
         }
         if read_root.has_hidden_component(nearest) {
-            return Err(denied("the tools leave hidden files out of copies of a package"));
+            return Err(denied(path, "the tools leave hidden files out of copies of a package"));
         }
 
         Ok((nearest == file && target.is_file()).then_some(target))
@@ -132,17 +128,10 @@ impl FileAccess {
             return Err(EvalError::Invalid(message));
         };
 
-        let unreadable = |error: provender_foundation::fs::DiskError| EvalError::FileDenied {
-            path: path.to_owned(),
-            reason: error.source.to_string(),
-        };
-        let bytes =
-            provender_foundation::fs::read_capped(&file, MAX_HCL_BYTES).map_err(unreadable)?;
+        let bytes = provender_foundation::fs::read_capped(&file, MAX_HCL_BYTES)
+            .map_err(|error| denied(path, &error.source.to_string()))?;
         if is_state_file(&bytes) {
-            return Err(EvalError::FileDenied {
-                path: path.to_owned(),
-                reason: MAY_CONTAIN_SECRETS.to_owned(),
-            });
+            return Err(denied(path, MAY_CONTAIN_SECRETS));
         }
 
         Ok(bytes)
@@ -179,6 +168,10 @@ pub(crate) fn is_state_file(bytes: &[u8]) -> bool {
 /// Whether `version` is 4, the format version of all states since Terraform 0.12.
 fn is_state_version(version: &Value) -> bool {
     version.as_u64() == Some(4)
+}
+
+fn denied(path: &str, reason: &str) -> EvalError {
+    EvalError::FileDenied { path: path.to_owned(), reason: reason.to_owned() }
 }
 
 #[cfg(all(test, unix))]

@@ -15,79 +15,72 @@ const MAX_DEPTH: usize = 50;
 
 /// Parses a type constraint, and evaluates the defaults of its optional attributes.
 pub(super) fn parse_type(expression: &Expression, limit: &CostLimit) -> Result<Type, EvalError> {
-    TypeParser { limit }.parse(expression, 0)
+    parse(expression, limit, 0)
 }
 
-struct TypeParser<'r> {
-    limit: &'r CostLimit,
-}
+fn parse(expression: &Expression, limit: &CostLimit, depth: usize) -> Result<Type, EvalError> {
+    if depth > MAX_DEPTH {
+        return Err(EvalError::TooLarge);
+    }
 
-impl TypeParser<'_> {
-    fn parse(&self, expression: &Expression, depth: usize) -> Result<Type, EvalError> {
-        if depth > MAX_DEPTH {
-            return Err(EvalError::TooLarge);
-        }
-
-        if let Expression::Name(name) = expression {
-            return match &**name {
-                "any" => Ok(Type::Any),
-                "bool" => Ok(Type::Bool),
-                "number" => Ok(Type::Number),
-                "string" => Ok(Type::String),
-                // Deprecated short forms, which allow elements of any type.
-                "list" => Ok(Type::List(Box::default())),
-                "map" => Ok(Type::Map(Box::default())),
-                "set" => Ok(Type::Set(Box::default())),
-                _ => Err(not_a_type()),
-            };
-        }
-
-        let Expression::Call(FunctionCall { name, arguments, .. }) = expression else {
-            return Err(not_a_type());
-        };
-        match (&**name, &arguments[..]) {
-            ("list", [inner]) => Ok(Type::List(Box::new(self.parse(inner, depth + 1)?))),
-            ("set", [inner]) => Ok(Type::Set(Box::new(self.parse(inner, depth + 1)?))),
-            ("map", [inner]) => Ok(Type::Map(Box::new(self.parse(inner, depth + 1)?))),
-            ("tuple", [Expression::List(items)]) => {
-                let items = items.iter().map(|item| self.parse(item, depth + 1));
-                Ok(Type::Tuple(items.collect::<Result<_, _>>()?))
-            }
-            ("object", [Expression::Object(attributes)]) => {
-                let attributes =
-                    attributes.iter().map(|(name, inner)| self.attribute(name, inner, depth + 1));
-                Ok(Type::Object(attributes.collect::<Result<_, _>>()?))
-            }
+    if let Expression::Name(name) = expression {
+        return match &**name {
+            "any" => Ok(Type::Any),
+            "bool" => Ok(Type::Bool),
+            "number" => Ok(Type::Number),
+            "string" => Ok(Type::String),
+            // Deprecated short forms, which allow elements of any type.
+            "list" => Ok(Type::List(Box::default())),
+            "map" => Ok(Type::Map(Box::default())),
+            "set" => Ok(Type::Set(Box::default())),
             _ => Err(not_a_type()),
+        };
+    }
+
+    let Expression::Call(FunctionCall { name, arguments, .. }) = expression else {
+        return Err(not_a_type());
+    };
+    match (&**name, &arguments[..]) {
+        ("list", [inner]) => Ok(Type::List(Box::new(parse(inner, limit, depth + 1)?))),
+        ("set", [inner]) => Ok(Type::Set(Box::new(parse(inner, limit, depth + 1)?))),
+        ("map", [inner]) => Ok(Type::Map(Box::new(parse(inner, limit, depth + 1)?))),
+        ("tuple", [Expression::List(items)]) => {
+            let items = items.iter().map(|item| parse(item, limit, depth + 1));
+            Ok(Type::Tuple(items.collect::<Result<_, _>>()?))
         }
+        ("object", [Expression::Object(attributes)]) => {
+            let attributes =
+                attributes.iter().map(|(name, inner)| attribute(name, inner, limit, depth + 1));
+            Ok(Type::Object(attributes.collect::<Result<_, _>>()?))
+        }
+        _ => Err(not_a_type()),
     }
+}
 
-    fn attribute(
-        &self,
-        name: &Expression,
-        ty: &Expression,
-        depth: usize,
-    ) -> Result<(Arc<str>, AttributeType), EvalError> {
-        let name = literal(name).ok_or_else(not_a_type)?.into();
-        let optional = if let Expression::Call(call) = ty {
-            Some(call).filter(|call| &*call.name == "optional")
-        } else {
-            None
-        };
+fn attribute(
+    name: &Expression,
+    ty: &Expression,
+    limit: &CostLimit,
+    depth: usize,
+) -> Result<(Arc<str>, AttributeType), EvalError> {
+    let name = literal(name).ok_or_else(not_a_type)?.into();
+    let optional = if let Expression::Call(call) = ty {
+        Some(call).filter(|call| &*call.name == "optional")
+    } else {
+        None
+    };
 
-        let (ty, default) = match optional.map(|call| &call.arguments[..]) {
-            None => (ty, None),
-            Some([ty]) => (ty, Some(Value::Null)),
-            Some([ty, default]) => (ty, Some(evaluate_constant(default, self.limit)?)),
-            Some(_) => return Err(not_a_type()),
-        };
-        let ty = self.parse(ty, depth)?;
+    let (ty, default) = match optional.map(|call| &call.arguments[..]) {
+        None => (ty, None),
+        Some([ty]) => (ty, Some(Value::Null)),
+        Some([ty, default]) => (ty, Some(evaluate_constant(default, limit)?)),
+        Some(_) => return Err(not_a_type()),
+    };
+    let ty = parse(ty, limit, depth)?;
 
-        // Convert the default here, once, since thousands of objects may share it.
-        let default =
-            default.map(|default| default.convert_with_limit(&ty, self.limit)).transpose()?;
-        Ok((name, AttributeType { ty, default }))
-    }
+    // Convert the default here, once, since thousands of objects may share it.
+    let default = default.map(|default| default.convert_with_limit(&ty, limit)).transpose()?;
+    Ok((name, AttributeType { ty, default }))
 }
 
 /// The text of a template without interpolations.

@@ -97,8 +97,11 @@ impl Type {
     /// This type if it is a bool, number or string, and otherwise `Unknown`. Null and empty values
     /// record no more about their type.
     pub(crate) fn primitive_or_unknown(&self) -> Self {
-        let is_primitive = matches!(self, Self::Bool | Self::Number | Self::String);
-        if is_primitive { self.clone() } else { Self::Unknown }
+        if self.is_primitive() { self.clone() } else { Self::Unknown }
+    }
+
+    pub(crate) fn is_primitive(&self) -> bool {
+        matches!(self, Self::Bool | Self::Number | Self::String)
     }
 
     pub(crate) fn is_any(&self) -> bool {
@@ -111,8 +114,7 @@ impl Type {
 
     /// The type to which values of these types are converted if they must have the same one.
     pub(crate) fn unify(types: &[Self]) -> Result<Self, EvalError> {
-        let is_primitive =
-            |ty: &Self| matches!(ty, Self::Any | Self::Bool | Self::Number | Self::String);
+        let is_primitive = |ty: &Self| ty.is_any() || ty.is_primitive();
         let differ = types.windows(2).any(|pair| pair[0] != pair[1]);
         let is_unclear: fn(&Self) -> bool = if differ {
             |ty| matches!(ty, Self::Any | Self::Unknown | Self::Set(_))
@@ -137,8 +139,7 @@ impl Type {
             return Some((*first).clone());
         }
 
-        let is_primitive = |ty: &&Self| matches!(ty, Self::Bool | Self::Number | Self::String);
-        if known.iter().all(is_primitive) {
+        if known.iter().all(|ty| ty.is_primitive()) {
             return known.contains(&&Self::String).then_some(Self::String);
         }
 
@@ -149,20 +150,12 @@ impl Type {
         let mut member_types = Vec::new();
         let mut objects = Vec::new();
         for ty in types {
-            match ty {
-                Self::Map(inner) => member_types.push((**inner).clone()),
-                Self::Object(attributes) => {
-                    member_types.extend(attributes.values().map(|attribute| attribute.ty.clone()));
-                    objects.push(attributes);
-                }
-                Self::Any
-                | Self::Unknown
-                | Self::Bool
-                | Self::Number
-                | Self::String
-                | Self::List(_)
-                | Self::Set(_)
-                | Self::Tuple(_) => return None,
+            if let Self::Object(attributes) = ty {
+                member_types.extend(attributes.values().map(|attribute| attribute.ty.clone()));
+                objects.push(attributes);
+            } else {
+                let Self::Map(inner) = ty else { return None };
+                member_types.push((**inner).clone());
             }
         }
 
@@ -182,20 +175,12 @@ impl Type {
         let mut item_types = Vec::new();
         let mut tuples = Vec::new();
         for ty in types {
-            match ty {
-                Self::List(inner) => item_types.push((**inner).clone()),
-                Self::Tuple(items) => {
-                    item_types.extend(items.iter().cloned());
-                    tuples.push(items);
-                }
-                Self::Any
-                | Self::Unknown
-                | Self::Bool
-                | Self::Number
-                | Self::String
-                | Self::Set(_)
-                | Self::Map(_)
-                | Self::Object(_) => return None,
+            if let Self::Tuple(items) = ty {
+                item_types.extend(items.iter().cloned());
+                tuples.push(items);
+            } else {
+                let Self::List(inner) = ty else { return None };
+                item_types.push((**inner).clone());
             }
         }
 

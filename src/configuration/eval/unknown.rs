@@ -6,9 +6,9 @@
 
 use std::mem;
 
+use crate::eval::conversion::expect_string;
 use crate::eval::cost_limit::{CostLimit, STEP_COST};
 use crate::eval::error::EvalError;
-use crate::eval::evaluator::expect_string;
 use crate::eval::value::{
     EvalResult, MAX_VALUE_BYTES, MappingKind, ObjectMap, SharedValue, Value, ValueSize,
 };

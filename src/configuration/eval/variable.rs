@@ -36,13 +36,7 @@ impl Variable {
     /// Parses a value from the command line or environment. For types other than strings, numbers
     /// and bools, it is an expression.
     pub(super) fn parse(&self, text: &str, limit: &CostLimit) -> EvalResult {
-        let is_text = match &self.ty {
-            None => true,
-            Some(_) => {
-                matches!(self.declared_type(limit)?, Type::String | Type::Number | Type::Bool)
-            }
-        };
-        if is_text {
+        if self.ty.is_none() || self.declared_type(limit)?.is_primitive() {
             return Ok(text.into());
         }
 

@@ -48,16 +48,10 @@ pub(super) struct Import {
 /// The managed resource that is imported.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct ImportTarget {
-    pub(super) module: TargetModule,
+    /// Whether it is in a child module, and not in the module of the `import` block.
+    pub(super) is_in_child: bool,
     pub(super) ty: String,
     pub(super) name: String,
-}
-
-/// Whether the target of an `import` block is in the same module or in a child module.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum TargetModule {
-    Current,
-    Child,
 }
 
 /// Turns blocks into declarations and collects their problems.
@@ -110,13 +104,7 @@ impl DeclarationDecoder<'_> {
             None => Err("`provider` must be a provider name, optionally with an alias".to_owned()),
         };
 
-        match checked {
-            Ok(name) => Some(name),
-            Err(text) => {
-                self.report(&attribute.location, text);
-                None
-            }
-        }
+        checked.map_err(|text| self.report(&attribute.location, text)).ok()
     }
 }
 
@@ -128,12 +116,10 @@ fn parse_import_target(value: &Constant) -> Option<ImportTarget> {
         return None;
     };
 
-    let mut module = TargetModule::Current;
     let mut rest = names.as_slice();
     while let [keyword, _, inner @ ..] = rest
         && keyword == "module"
     {
-        module = TargetModule::Child;
         rest = inner;
     }
 
@@ -142,5 +128,5 @@ fn parse_import_target(value: &Constant) -> Option<ImportTarget> {
         [kind, ty, name] if matches!(&**kind, "resource" | "data" | "ephemeral") => (ty, name),
         _ => return None,
     };
-    Some(ImportTarget { module, ty: ty.clone(), name: name.clone() })
+    Some(ImportTarget { is_in_child: rest.len() < names.len(), ty: ty.clone(), name: name.clone() })
 }

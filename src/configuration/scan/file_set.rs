@@ -19,20 +19,12 @@ pub enum ModuleKind {
     Child,
 }
 
-/// The syntax of a file according to its name.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Syntax {
-    Native,
-    Json,
-}
-
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct ConfigFile {
     /// The path below the module directory, separated by `/`. Invalid Unicode is replaced.
     pub(super) name: String,
     /// The path below the module directory.
     pub(super) path: PathBuf,
-    pub(super) syntax: Syntax,
 }
 
 impl ConfigFile {
@@ -290,15 +282,13 @@ fn without_shadowed(names: Vec<NamedPath>) -> Vec<ConfigFile> {
     names
         .into_iter()
         .filter(|name| !is_shadowed(name))
-        .map(|(name, path)| {
-            let syntax = if strip_any_suffix(&name, &[".json"]).is_some() {
-                Syntax::Json
-            } else {
-                Syntax::Native
-            };
-            ConfigFile { name, path, syntax }
-        })
+        .map(|(name, path)| ConfigFile { name, path })
         .collect()
+}
+
+/// Whether the file is in the JSON syntax according to its name, and not in the native one.
+pub(crate) fn is_json(path: impl AsRef<Path>) -> bool {
+    path.as_ref().extension().is_some_and(|extension| extension == "json")
 }
 
 #[cfg(test)]

@@ -8,12 +8,13 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use crate::eval::{CostLimit, EvalError, ExpressionText, Unknown, Value, expect_string};
-use crate::scan::file_set::is_override_file;
+use crate::scan::file_set::{is_json, is_override_file};
+use crate::scan::parse_cache::parse;
 use crate::scan::problem::ConfigProblems;
+use crate::scan::schema;
 use crate::scan::source_file::SourceFile;
 use crate::scan::syntax::{Attribute, Block, Content};
 use crate::scan::unknown_block::SourceArguments;
-use crate::scan::{json, native, schema};
 
 /// The start of a placeholder, which is valid in a string and as a name. It has no underscore, since
 /// that ends the provider's name in the type of a resource.
@@ -197,10 +198,6 @@ fn provider_name(pieces: &[String]) -> Option<&str> {
     }
 }
 
-fn is_json(path: &str) -> bool {
-    Path::new(path).extension().is_some_and(|extension| extension == "json")
-}
-
 /// Whether the start of a JSON document ends inside a string.
 fn ends_in_string(json: &str) -> bool {
     let mut is_in_string = false;
@@ -244,8 +241,7 @@ impl Outline {
     fn read(path: &str, text: &str) -> Option<Self> {
         let file = SourceFile::generated(Path::new(path), text);
         let mut problems = ConfigProblems::default();
-        let read = if is_json(path) { json::read } else { native::parse };
-        let content = read(&file, &schema::CONFIGURATION, &mut problems);
+        let content = parse(&file, &schema::CONFIGURATION, &mut problems);
 
         let mut outline = Self::default();
         outline.add_content(&content)?;

@@ -10,14 +10,14 @@ use provender_foundation::version::VersionConstraints;
 
 use crate::eval::ExpressionText;
 use crate::scan::declaration::DeclarationDecoder;
-use crate::scan::file_set::{ConfigFile, FileSet, ModuleKind, Syntax, is_ignored};
+use crate::scan::file_set::{FileSet, ModuleKind, is_ignored};
 use crate::scan::module::Module;
+use crate::scan::parse_cache::parse;
 use crate::scan::problem::ConfigProblems;
 use crate::scan::requirements::RequirementCollector;
-use crate::scan::schema::BodySchema;
+use crate::scan::schema;
 use crate::scan::source_file::SourceFile;
 use crate::scan::syntax::Content;
-use crate::scan::{json, native, schema};
 
 /// The declarations of one module, with override files applied. Nothing is evaluated.
 #[derive(Debug, Default)]
@@ -63,7 +63,7 @@ impl ModuleInterface {
         let mut problems = ConfigProblems::default();
         for (index, file) in set.primary.iter().chain(&set.overrides).enumerate() {
             let bytes = files.remove(&file.name).unwrap_or_default();
-            let source = match SourceFile::from_bytes(&file.path, file.syntax, &bytes) {
+            let source = match SourceFile::from_bytes(&file.path, &bytes) {
                 Ok(source) => source,
                 Err(problem) => {
                     problems.push(*problem);
@@ -71,9 +71,10 @@ impl ModuleInterface {
                 }
             };
 
-            interface.add_values(&read(file, &source, &schema::INTERFACE, &mut problems));
+            // Bypass the parse cache: a server would fill it with files that it never reads again.
+            interface.add_values(&parse(&source, &schema::INTERFACE, &mut problems));
 
-            let content = read(file, &source, &schema::CONFIGURATION, &mut problems);
+            let content = parse(&source, &schema::CONFIGURATION, &mut problems);
             let mut decoder = DeclarationDecoder { tool: Self::TOOL, problems: &mut problems };
             if index < set.primary.len() {
                 module.add_file(&content, &mut decoder);
@@ -114,19 +115,6 @@ impl DeclaredValue {
         if let Some(sensitive) = block.attribute("sensitive") {
             self.is_sensitive = sensitive.value.to_text().as_deref() != Some("false");
         }
-    }
-}
-
-fn read(
-    file: &ConfigFile,
-    source: &SourceFile,
-    schema: &'static BodySchema,
-    problems: &mut ConfigProblems,
-) -> Content {
-    match file.syntax {
-        // Bypass the parse cache: a server would fill it with files that it never reads again.
-        Syntax::Native => native::parse(source, schema, problems),
-        Syntax::Json => json::read(source, schema, problems),
     }
 }
 

@@ -5,9 +5,8 @@
 //!
 //! `scanner` runs the steps. `file_set` lists the files, `native` and `json` read the blocks that
 //! `schema` selects, `module` merges them, and `requirements` collects the providers.
-//! `parse_cache` saves `native` from parsing the same text again.
+//! `parse_cache` chooses between the two, and saves `native` from parsing the same text again.
 //! `interface` reads inputs, outputs and providers from files in memory, for documentation.
-//! `outline` reads module sources from such files.
 //!
 //! Untrusted modules are read as well. Attacks and their defences:
 //! - *A configuration file too large to parse*: more than
@@ -49,7 +48,7 @@ mod tool_hints;
 mod tool_versions;
 mod unknown_block;
 
-pub(crate) use file_set::{DEFAULT_TEST_DIR, is_stack, is_stack_file};
+pub(crate) use file_set::{DEFAULT_TEST_DIR, is_json, is_stack, is_stack_file};
 pub use file_set::{ModuleKind, has_unread_tests, is_configuration_file, is_override_file};
 pub(crate) use generated_text::GeneratedText;
 pub use interface::{DeclaredValue, ModuleInterface};

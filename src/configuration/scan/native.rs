@@ -2,12 +2,10 @@
 
 use std::sync::Arc;
 
-use provender_foundation::hcl;
 use provender_foundation::hcl::structure::Body;
-use provender_foundation::hcl::{Constant, SyntaxError};
+use provender_foundation::hcl::{self, Constant, SyntaxError};
 
 use crate::eval::ExpressionText;
-use crate::scan::parse_cache::ParseCacheEntry;
 use crate::scan::problem::{ConfigProblem, ConfigProblems};
 use crate::scan::schema::{BlockSchema, BodySchema};
 use crate::scan::source_file::SourceFile;
@@ -15,25 +13,6 @@ use crate::scan::syntax::{Attribute, Block, Content};
 use crate::scan::unknown_block::{SourceArguments, UnknownBlock};
 
 /// Reads a file. Problems are added to `problems`, and the valid rest is returned.
-pub(super) fn read(
-    file: &SourceFile,
-    schema: &'static BodySchema,
-    problems: &mut ConfigProblems,
-) -> Content {
-    let Some(entry) = ParseCacheEntry::new(file, schema) else {
-        return parse(file, schema, problems);
-    };
-
-    entry.get().unwrap_or_else(|| {
-        let content = parse(file, schema, problems);
-        if problems.is_empty() {
-            entry.insert(&content);
-        }
-        content
-    })
-}
-
-/// Like [`read`], without the cache.
 pub(super) fn parse(
     file: &SourceFile,
     schema: &'static BodySchema,

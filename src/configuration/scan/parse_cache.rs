@@ -1,4 +1,4 @@
-//! Keeps parsed files in memory, so that a run parses each text once.
+//! Parses files of either syntax, and keeps the results in memory, so that a run parses each text once.
 //!
 //! The search for root modules, the choice of their tools and the module walks read the same files,
 //! and a package is installed in many directories. The key is the digest of the text, so an entry
@@ -10,9 +10,11 @@ use provender_foundation::diagnostic::{Location, Position};
 use provender_foundation::hash::Sha256Digest;
 
 use crate::bounded_cache::BoundedCache;
+use crate::scan::problem::ConfigProblems;
 use crate::scan::schema::BodySchema;
 use crate::scan::source_file::SourceFile;
 use crate::scan::syntax::Content;
+use crate::scan::{json, native};
 
 /// The maximum size of a cached file. Larger files are usually generated, and would displace many
 /// others.
@@ -29,37 +31,39 @@ pub fn clear_parse_cache() {
     CACHE.clear();
 }
 
-/// The entry of a file in the cache, which may be vacant.
-pub(super) struct ParseCacheEntry<'f> {
-    file: &'f SourceFile,
-    key: Key,
+/// Like [`parse`], with the cache for files in the native syntax that have no problems, and are
+/// neither large nor outside the repository.
+pub(super) fn parse_cached(
+    file: &SourceFile,
+    schema: &'static BodySchema,
+    problems: &mut ConfigProblems,
+) -> Content {
+    if file.is_json() || file.is_external() || file.text().len() > MAX_FILE_BYTES {
+        return parse(file, schema, problems);
+    }
+
+    let key = (Sha256Digest::compute(file.text().as_bytes()), std::ptr::from_ref(schema).addr());
+    if let Some(content) = CACHE.get(&key) {
+        return content.with_locations(&|old| {
+            file.location_at(Position { line: old.line, column: old.column.unwrap_or(1) })
+        });
+    }
+
+    let content = parse(file, schema, problems);
+    if problems.is_empty() {
+        // A snippet would keep the whole text in memory.
+        let kept = content.with_locations(&|old| Location { snippet: None, ..old.clone() });
+        CACHE.insert(key, Arc::new(kept), file.text().len());
+    }
+    content
 }
 
-impl<'f> ParseCacheEntry<'f> {
-    /// The cache entry for `file`. `None` if the file is not cached, because it is large or outside
-    /// the repository.
-    pub(super) fn new(file: &'f SourceFile, schema: &'static BodySchema) -> Option<Self> {
-        if file.is_external() || file.text().len() > MAX_FILE_BYTES {
-            return None;
-        }
-
-        let digest = Sha256Digest::compute(file.text().as_bytes());
-        Some(Self { file, key: (digest, std::ptr::from_ref(schema).addr()) })
-    }
-
-    /// The content of an earlier file with the same text, with locations in this file.
-    pub(super) fn get(&self) -> Option<Content> {
-        let content = CACHE.get(&self.key)?;
-
-        Some(content.with_locations(&|old| {
-            self.file.location_at(Position { line: old.line, column: old.column.unwrap_or(1) })
-        }))
-    }
-
-    /// Stores the content of a file that has no problems.
-    pub(super) fn insert(&self, content: &Content) {
-        // A snippet would keep the whole text in memory.
-        let content = content.with_locations(&|old| Location { snippet: None, ..old.clone() });
-        CACHE.insert(self.key, Arc::new(content), self.file.text().len());
-    }
+/// Reads a file. Problems are added to `problems`, and the valid rest is returned.
+pub(super) fn parse(
+    file: &SourceFile,
+    schema: &'static BodySchema,
+    problems: &mut ConfigProblems,
+) -> Content {
+    let parse = if file.is_json() { json::read } else { native::parse };
+    parse(file, schema, problems)
 }

@@ -8,7 +8,7 @@ use provender_foundation::hcl::Constant;
 use provender_foundation::version::VersionConstraints;
 
 use crate::eval::EvalScope;
-use crate::scan::declaration::{Import, ProviderBlock, TargetModule};
+use crate::scan::declaration::{Import, ProviderBlock};
 use crate::scan::module::Module;
 use crate::scan::problem::{ConfigProblem, ConfigProblems};
 use crate::scan::required_providers::{
@@ -210,7 +210,7 @@ impl<'c> RequirementCollector<'c> {
 
         let key = ("resource", target.ty.clone(), target.name.clone());
         let is_declared = self.module.resources.contains_key(&key);
-        let needs_provider = target.module == TargetModule::Current && !is_declared;
+        let needs_provider = !target.is_in_child && !is_declared;
         if needs_provider || self.tool == Tool::Tofu {
             let name = import.provider.clone().unwrap_or_else(|| implied_name(&target.ty));
             self.add_local(&name, &VersionConstraints::default(), &import.location);

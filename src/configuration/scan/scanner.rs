@@ -15,19 +15,20 @@ use provender_foundation::task::with_large_stack;
 
 use crate::eval::{EvalScope, ExpressionText, InputValue, ModuleInputs, Variable};
 use crate::scan::declaration::DeclarationDecoder;
-use crate::scan::file_set::{ConfigFile, DEFAULT_TEST_DIR, FileSet, ModuleKind, Syntax};
+use crate::scan::file_set::{ConfigFile, DEFAULT_TEST_DIR, FileSet, ModuleKind};
 use crate::scan::module::{Module, Stack, TestFile};
 use crate::scan::module_call::{ModuleBlock, ModuleCall};
+use crate::scan::native;
 use crate::scan::overlay::UnitOverlay;
+use crate::scan::parse_cache::parse_cached;
 use crate::scan::problem::{ConfigProblem, ConfigProblems, ScanError};
 use crate::scan::requirements::{ComputedProvider, RequirementCollector, Requirements};
-use crate::scan::schema::BodySchema;
+use crate::scan::schema::{self, BodySchema};
 use crate::scan::source_file::SourceFile;
 use crate::scan::state_location::StateLocation;
 use crate::scan::syntax::Content;
 use crate::scan::tool_versions::ToolVersions;
 use crate::scan::unknown_block::UnknownBlock;
-use crate::scan::{json, native, schema};
 use crate::unresolved_part::UnresolvedPart;
 
 /// The maximum size of the files of one module. Links can make one file count thousands of times.
@@ -307,11 +308,7 @@ impl Scanner<'_> {
     /// Describes a file of an unknown kind as unresolved, if it has any blocks. Syntax errors are
     /// ignored, since the file may not be HCL.
     fn read_unknown_file(&self, file: &ConfigFile) -> Option<UnresolvedPart> {
-        let source = match self.overlay.and_then(|overlay| overlay.read(file)) {
-            Some(replaced) => replaced,
-            None => SourceFile::read_resolved(self.directory, self.resolved, file, self.read_root),
-        };
-        let source = source.ok()?;
+        let source = self.open(file).ok()?;
 
         let content = native::parse(&source, &schema::UNKNOWN_FILE, &mut ConfigProblems::default());
         let sources = content.unknown_blocks.iter().map(|block| block.sources).max()?;
@@ -336,17 +333,19 @@ impl Scanner<'_> {
             .collect()
     }
 
+    fn open(&self, file: &ConfigFile) -> Result<SourceFile, Box<ConfigProblem>> {
+        self.overlay.and_then(|overlay| overlay.read(file)).unwrap_or_else(|| {
+            SourceFile::read_resolved(self.directory, self.resolved, file, self.read_root)
+        })
+    }
+
     fn read_file(&mut self, file: &ConfigFile, schema: &'static BodySchema) -> Content {
         // The size limit is reported once; the remaining files are skipped silently.
         if self.bytes > MAX_MODULE_BYTES {
             return Content::default();
         }
 
-        let replaced = self.overlay.and_then(|overlay| overlay.read(file));
-        let read = replaced.unwrap_or_else(|| {
-            SourceFile::read_resolved(self.directory, self.resolved, file, self.read_root)
-        });
-        let source = match read {
+        let source = match self.open(file) {
             Ok(source) => source,
             Err(problem) => {
                 self.problems.push(*problem);
@@ -362,10 +361,7 @@ impl Scanner<'_> {
             return Content::default();
         }
 
-        let mut content = match file.syntax {
-            Syntax::Native => native::read(&source, schema, &mut self.problems),
-            Syntax::Json => json::read(&source, schema, &mut self.problems),
-        };
+        let mut content = parse_cached(&source, schema, &mut self.problems);
         if let Some(overlay) = self.overlay {
             overlay.restrict(file, &mut content);
         }

@@ -4,13 +4,11 @@ use std::path::Path;
 use std::sync::Arc;
 
 use provender_foundation::diagnostic::{Location, Position, SourceText, with_causes};
-use provender_foundation::fs;
-use provender_foundation::fs::{LinkedFile, ReadRoot};
-use provender_foundation::hcl;
-use provender_foundation::hcl::MAX_CONFIG_BYTES;
+use provender_foundation::fs::{self, LinkedFile, ReadRoot};
+use provender_foundation::hcl::{self, MAX_CONFIG_BYTES};
 use provender_foundation::text;
 
-use crate::scan::file_set::{ConfigFile, Syntax};
+use crate::scan::file_set::{ConfigFile, is_json};
 use crate::scan::problem::ConfigProblem;
 
 pub(super) struct SourceFile {
@@ -66,23 +64,16 @@ impl SourceFile {
         let LinkedFile { bytes, outside } = read.map_err(|error| {
             ConfigProblem::new(&location, format!("cannot read the file: {}", with_causes(&error)))
         })?;
-        let source = Self::from_bytes(&display_path, file.syntax, &bytes)?;
+        let source = Self::from_bytes(&display_path, &bytes)?;
 
         let is_external = outside.is_some();
         Ok(Self { is_external, is_quotable: may_quote && !is_external, ..source })
     }
 
     /// A file that is already in memory. Removes a byte order mark. Errors do not show its lines.
-    pub(super) fn from_bytes(
-        path: &Path,
-        syntax: Syntax,
-        bytes: &[u8],
-    ) -> Result<Self, Box<ConfigProblem>> {
+    pub(super) fn from_bytes(path: &Path, bytes: &[u8]) -> Result<Self, Box<ConfigProblem>> {
         let path: Arc<Path> = Arc::from(path);
-        let text = match syntax {
-            Syntax::Native => hcl::decode(bytes),
-            Syntax::Json => text::decode_utf8(bytes),
-        };
+        let text = if is_json(&path) { text::decode_utf8(bytes) } else { hcl::decode(bytes) };
         let text = text.map_err(|error| {
             let Position { line, column } = error.position();
             let location = Location { column: Some(column), ..Location::new(&path, line) };
@@ -97,6 +88,10 @@ impl SourceFile {
     pub(super) fn generated(path: &Path, text: &str) -> Self {
         let text = SourceText::new(text::decode(text.as_bytes()));
         Self { path: Arc::from(path), text, is_external: false, is_quotable: false }
+    }
+
+    pub(super) fn is_json(&self) -> bool {
+        is_json(&self.path)
     }
 
     pub(super) fn is_external(&self) -> bool {

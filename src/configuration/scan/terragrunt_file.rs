@@ -6,11 +6,12 @@ use std::path::{Path, PathBuf};
 use provender_foundation::fs::ReadRoot;
 
 use crate::eval::ExpressionText;
-use crate::scan::file_set::{ConfigFile, Syntax};
+use crate::scan::file_set::ConfigFile;
+use crate::scan::parse_cache::parse_cached;
 use crate::scan::problem::{ConfigProblems, ScanError};
+use crate::scan::schema;
 use crate::scan::source_file::SourceFile;
 use crate::scan::syntax::{Attribute, Block, Content};
-use crate::scan::{json, native, schema};
 
 const HOOKS: [&str; 3] = ["before_hook", "after_hook", "error_hook"];
 const MEMBERS: [&str; 2] = ["unit", "stack"];
@@ -51,14 +52,11 @@ impl TerragruntFile {
     pub(crate) fn read(path: &Path, read_root: &ReadRoot) -> Result<Self, ScanError> {
         let directory = path.parent().unwrap_or(path);
         let name = path.file_name().unwrap_or_default();
-        let is_json = path.extension().is_some_and(|extension| extension == "json");
-        let syntax = if is_json { Syntax::Json } else { Syntax::Native };
-        let file = ConfigFile { name: name.to_string_lossy().into(), path: name.into(), syntax };
+        let file = ConfigFile { name: name.to_string_lossy().into(), path: name.into() };
 
         let mut problems = ConfigProblems::default();
         let content = match SourceFile::read(directory, &file, Some(read_root)) {
-            Ok(text) if is_json => json::read(&text, &schema::TERRAGRUNT, &mut problems),
-            Ok(text) => native::read(&text, &schema::TERRAGRUNT, &mut problems),
+            Ok(text) => parse_cached(&text, &schema::TERRAGRUNT, &mut problems),
             Err(problem) => {
                 problems.push(*problem);
                 Content::default()

@@ -7,12 +7,13 @@ use std::path::Path;
 use provender_foundation::address::Tool;
 use provender_foundation::task::with_large_stack;
 
-use crate::scan::file_set::{ConfigFile, FileSet, ModuleKind, Syntax, regular_files};
+use crate::scan::file_set::{ConfigFile, FileSet, ModuleKind, regular_files};
+use crate::scan::parse_cache::parse_cached;
 use crate::scan::problem::ConfigProblems;
+use crate::scan::schema;
 use crate::scan::source_file::SourceFile;
 use crate::scan::state_location::StateLocation;
 use crate::scan::syntax::Content;
-use crate::scan::{json, native, schema};
 
 /// The files and blocks in `directory` that indicate one of the tools, each as that tool and a
 /// location.
@@ -63,11 +64,7 @@ fn read_file(directory: &Path, file: &ConfigFile, schema: &'static schema::BodyS
         return Content::default();
     };
 
-    let mut problems = ConfigProblems::default();
-    match file.syntax {
-        Syntax::Native => native::read(&source, schema, &mut problems),
-        Syntax::Json => json::read(&source, schema, &mut problems),
-    }
+    parse_cached(&source, schema, &mut ConfigProblems::default())
 }
 
 fn hints_in_content(content: &Content) -> Vec<(Tool, String)> {

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use provender_foundation::address::clean_path;
 
 use crate::eval::{EvalError, EvalResult};
+use crate::terragrunt::generate::decode_blocks;
 use crate::terragrunt::hooks::{Hook, HookScope, merged_hooks};
 use crate::terragrunt::scope::{ARGUMENTS, Scope, member};
 
@@ -100,27 +101,10 @@ pub(super) fn keeps_lock_file(files: &[Option<Scope<'_>>]) -> bool {
 /// merged.
 fn generate_blocks(scope: &Scope<'_>) -> Vec<(String, GenerateTarget)> {
     let file = &scope.file;
-    let mut blocks = Vec::new();
-
-    for (label, block) in &file.generate {
-        let name = format!("generate.{label}");
-        let generated = decode(|argument| scope.text(&name, block, argument, 0));
-        blocks.push((name, generated));
-    }
-
-    if file.arguments.contains_key("generate") {
-        match scope.argument(&["generate"], 0).and_then(|value| value.require_shape().cloned()) {
-            Ok(value) => {
-                for (label, block) in value.as_mapping().into_iter().flat_map(|(_, all)| all) {
-                    blocks.push((
-                        format!("generate.{label}"),
-                        decode_object(scope, Ok(block.clone())),
-                    ));
-                }
-            }
-            Err(reason) => blocks.push(("generate".to_owned(), Err(reason))),
-        }
-    }
+    let (mut blocks, unknown) = decode_blocks(scope, |label, argument| {
+        (format!("generate.{label}"), decode(|name| scope.known_text(&argument(name)?)))
+    });
+    blocks.extend(unknown.map(|reason| ("generate".to_owned(), Err(reason))));
 
     let name = "remote_state";
     if file.remote_state.contains_key("generate") {

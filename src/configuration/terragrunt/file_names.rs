@@ -1,6 +1,10 @@
-//! The names of Terragrunt's files and directories.
+//! The names of Terragrunt's files and directories, and what they say about a directory.
 
 use std::path::{Path, PathBuf};
+
+use provender_foundation::fs;
+
+use crate::scan::is_configuration_file;
 
 pub(crate) use provender_settings::terragrunt_names::STACK_FILE;
 pub(super) use provender_settings::terragrunt_names::UNIT_FILES;
@@ -18,4 +22,11 @@ pub(super) const VALUES_FILE: &str = "terragrunt.values.hcl";
 /// The file that makes `dir` a unit, unless other units include it.
 pub(crate) fn unit_file(dir: &Path) -> Option<PathBuf> {
     UNIT_FILES.iter().map(|name| dir.join(name)).find(|file| file.is_file())
+}
+
+/// Whether `dir` has the files of any kind of root module.
+pub fn has_configuration(dir: &Path) -> bool {
+    let names = fs::file_names(dir).unwrap_or_default();
+
+    unit_file(dir).is_some() || names.iter().any(|name| is_configuration_file(name))
 }

@@ -8,7 +8,7 @@ use provender_foundation::fs::to_slash_string;
 
 use crate::eval::{EvalError, EvalResult, Unknown, Value};
 use crate::lockfile::LOCK_FILE_NAME;
-use crate::scan::GeneratedText;
+use crate::scan::{GeneratedText, is_json};
 use crate::terragrunt::scope::{Scope, member};
 
 /// The suffixes of the files that can affect requirements. Each may be followed by `.json`.
@@ -63,46 +63,52 @@ pub(super) fn generated_files(scopes: &[Option<Scope<'_>>]) -> BTreeMap<String, 
     if needed.is_empty() { files } else { read(&needed) }
 }
 
-/// The `generate` blocks of a file, and the members of its argument `generate`, by label.
 fn read_blocks(scope: &Scope<'_>, needed: &BTreeSet<String>) -> Vec<(String, GenerateResult)> {
-    let mut files = Vec::new();
+    let (mut files, unknown) = decode_blocks(scope, |label, argument| {
+        (label.to_owned(), GenerateBlock { scope, label, argument, needed }.decode())
+    });
+    files.extend(unknown.map(|reason| (String::new(), Err(vec![reason]))));
+    files
+}
+
+/// Decodes the `generate` blocks of a file, and the members of its argument `generate`, each from
+/// its label and its arguments. Also returns why the members are unknown, if they are.
+pub(super) fn decode_blocks<T>(
+    scope: &Scope<'_>,
+    decode: impl Fn(&str, BlockArguments<'_>) -> T,
+) -> (Vec<T>, Option<EvalError>) {
+    let mut decoded = Vec::new();
     for (label, block) in &scope.file.generate {
-        let argument = |name: &str| {
+        decoded.push(decode(label, &|name| {
             if !block.contains_key(name) {
                 return Ok(Value::Null);
             }
             scope.block(&format!("generate.{label}"), block, &[name], 0)
-        };
-        files.push((
-            label.clone(),
-            GenerateBlock { scope, label, argument: &argument, needed }.decode(),
-        ));
+        }));
     }
 
     if scope.file.arguments.contains_key("generate") {
         match scope.argument(&["generate"], 0).and_then(|value| value.require_shape().cloned()) {
             Ok(value) => {
                 for (label, block) in value.as_mapping().into_iter().flat_map(|(_, all)| all) {
-                    let argument = &|name: &str| member(block, name);
-                    files.push((
-                        label.to_string(),
-                        GenerateBlock { scope, label, argument, needed }.decode(),
-                    ));
+                    decoded.push(decode(label, &|name| member(block, name)));
                 }
             }
-            Err(reason) => files.push((String::new(), Err(vec![reason]))),
+            Err(reason) => return (decoded, Some(reason)),
         }
     }
 
-    files
+    (decoded, None)
 }
+
+/// Gives the value of an argument, which is null if it is missing.
+pub(super) type BlockArguments<'b> = &'b dyn Fn(&str) -> EvalResult;
 
 /// A `generate` block, or a member of the argument `generate`.
 struct GenerateBlock<'b> {
     scope: &'b Scope<'b>,
     label: &'b str,
-    /// The value of an argument, which is null if it is missing.
-    argument: &'b dyn Fn(&str) -> EvalResult,
+    argument: BlockArguments<'b>,
     /// The local names of the providers that other generated files need.
     needed: &'b BTreeSet<String>,
 }
@@ -205,6 +211,5 @@ impl GenerateBlock<'_> {
 
 /// The text that has the same effect as removing the file at `path`.
 pub(super) fn empty_contents(path: &str) -> GeneratedText {
-    let is_json = Path::new(path).extension().is_some_and(|extension| extension == "json");
-    if is_json { "{}" } else { "" }.to_owned().into()
+    if is_json(path) { "{}" } else { "" }.to_owned().into()
 }

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use crate::eval::{Unknown, Value, expect_string};
-use crate::root_kind::has_configuration;
 use crate::scan::{Expressions, is_configuration_file};
+use crate::terragrunt::file_names::has_configuration;
 use crate::terragrunt::scope::Scope;
 
 /// The command under which Terragrunt runs the hooks around a download.

@@ -33,15 +33,16 @@ mod variables;
 
 pub use download::{GenerateEffect, UnitDownload};
 pub use environment::UnitEnvironment;
-pub use file_names::{GENERATED_UNITS_DIR, STACK_MANIFEST_FILE};
+pub use file_names::{GENERATED_UNITS_DIR, STACK_MANIFEST_FILE, has_configuration};
 pub(crate) use file_names::{STACK_FILE, unit_file};
 pub(crate) use generate::IfExists;
 pub use hooks::HookScope;
 pub use source::UnitSource;
 pub use stack::{
-    STACK_LOCKS_DIR, generating_stacks, has_stack_file, stack_generation, stack_lock_dir,
+    STACK_LOCKS_DIR, TemplateOriginals, generating_stacks, has_stack_file, stack_generation,
+    stack_lock_dir,
 };
 pub(crate) use stack::{Stack, Template, unused_lock_dirs};
-pub use template::{GenerationStatus, TemplateOriginals};
+pub use template::GenerationStatus;
 pub use unit::Unit;
 pub use unresolved::UnresolvedUnitPart;

@@ -1,13 +1,17 @@
-//! Terragrunt stacks: whether they are generated, and where their units' lock files are kept.
+//! Terragrunt stacks: whether they are generated, from which templates, and where their units' lock
+//! files are kept.
 //!
 //! `stack generate` replaces the units with their lock files, and git ignores them. So the lock
 //! files of `.terragrunt-stack/a/.terragrunt-stack/b` are kept in
 //! `.provender-locks/a/b`, beside the outermost stack file.
 
+use std::cell::RefCell;
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use provender_foundation::address::Tool;
 use provender_foundation::fs::{self, ConfinedPath, ReadRoot, WalkLimits};
+use provender_foundation::hcl::MAX_CONFIG_BYTES;
 use provender_foundation::task::with_large_stack;
 
 use crate::eval::EvalError;
@@ -342,4 +346,52 @@ fn has_unit(dir: &Path, path: &Path, removed: &[PathBuf]) -> bool {
     next.iter().any(|next| {
         next.is_dir() && !removed.contains(next) && has_unit(next, names.as_path(), removed)
     })
+}
+
+/// Finds the originals of generated files. Reads each stack once.
+#[derive(Default)]
+pub struct TemplateOriginals(RefCell<BTreeMap<PathBuf, Vec<Template>>>);
+
+impl TemplateOriginals {
+    /// Traces the canonical path `file` back through stack templates. Returns `file`, then the
+    /// template file of which it is an unchanged copy, then the original of that file, and so on.
+    /// Blocks the thread.
+    pub fn trace(
+        &self,
+        file: PathBuf,
+        repository: &ReadRoot,
+        environment: &UnitEnvironment,
+    ) -> Vec<PathBuf> {
+        let mut files = Vec::new();
+        let mut next = Some(file);
+
+        while let Some(file) = next.filter(|file| !files.contains(file)) {
+            next = self.original(&file, repository, environment);
+            files.push(file);
+        }
+        files
+    }
+
+    fn original(
+        &self,
+        file: &Path,
+        repository: &ReadRoot,
+        environment: &UnitEnvironment,
+    ) -> Option<PathBuf> {
+        let read = |path: &Path| repository.read_capped(path, MAX_CONFIG_BYTES).ok();
+        let is_equal = |path: &Path| read(path).is_some_and(|text| Some(text) == read(file));
+        let mut stacks = self.0.borrow_mut();
+
+        file.ancestors().skip(1).filter(|dir| has_stack_file(dir)).find_map(|dir| {
+            let templates = stacks.entry(dir.to_owned()).or_insert_with(|| {
+                Stack::read(dir, dir, repository.clone(), environment).templates().collect()
+            });
+
+            // Accept only originals inside the repository. The caller may edit them, so a stack
+            // could otherwise direct a write anywhere (promise 2).
+            let originals = templates.iter().filter_map(|template| template.original_of(file));
+            let mut resolved = originals.flat_map(|path| repository.resolve(&path));
+            resolved.find(|path| !repository.is_denied(path) && is_equal(path))
+        })
+    }
 }

@@ -60,9 +60,7 @@ impl Unit {
         tool: Tool,
         environment: &UnitEnvironment,
     ) -> Result<Self, ScanError> {
-        with_scope(dir, repository, environment, |file, own| {
-            let mut unit = Self::empty(file);
-            let files = unit.merged_files(own);
+        with_scope(dir, repository, environment, |mut unit, own, files| {
             unit.read_source(&files, tool);
             unit.read_generated(&files);
             unit.snippets = own.context.snippets.take();
@@ -77,7 +75,7 @@ impl Unit {
                 part.has_dependencies = has_dependencies;
             }
 
-            tracing::debug!("{}: the source is {}", file.display(), unit.source);
+            tracing::debug!("{}: the source is {}", unit.file.display(), unit.source);
             unit
         })
     }
@@ -88,9 +86,7 @@ impl Unit {
         repository: &ReadRoot,
         environment: &UnitEnvironment,
     ) -> UnitDownload {
-        let download = with_scope(dir, repository, environment, |file, own| {
-            let mut unit = Self::empty(file);
-            let files = unit.merged_files(own);
+        let download = with_scope(dir, repository, environment, |mut unit, _, files| {
             let source = unit.terraform_argument(&files, "source").ok().flatten();
             UnitDownload::new(
                 source.map(|(_, text)| with_subdir_before_query(&text).into()),
@@ -106,9 +102,7 @@ impl Unit {
         repository: &ReadRoot,
         environment: &UnitEnvironment,
     ) -> Result<ModuleInputs, ScanError> {
-        with_scope(dir, repository, environment, |file, own| {
-            unit_inputs(&Self::empty(file).merged_files(own))
-        })
+        with_scope(dir, repository, environment, |_, _, files| unit_inputs(&files))
     }
 
     /// The files that the source, the generated files and the `inputs` of the unit in `dir` come from.
@@ -117,9 +111,7 @@ impl Unit {
         repository: &ReadRoot,
         environment: &UnitEnvironment,
     ) -> Result<Vec<PathBuf>, ScanError> {
-        with_scope(dir, repository, environment, |file, own| {
-            let mut unit = Self::empty(file);
-            let files = unit.merged_files(own);
+        with_scope(dir, repository, environment, |mut unit, own, files| {
             unit.read_source(&files, Tool::Tofu);
             unit.read_generated(&files);
             unit_inputs(&files);
@@ -133,8 +125,7 @@ impl Unit {
         repository: &ReadRoot,
         environment: &UnitEnvironment,
     ) -> bool {
-        let is_off = with_scope(dir, repository, environment, |file, own| {
-            let files = Self::empty(file).merged_files(own);
+        let is_off = with_scope(dir, repository, environment, |_, _, files| {
             let last = files.iter().flatten().rfind(|scope| !scope.file.exclude.is_empty());
             last.is_some_and(excludes_all_actions)
         });
@@ -347,12 +338,12 @@ fn spelled_dir(dir: &Path, repository: &ReadRoot) -> io::Result<PathBuf> {
     Ok(dir.filter(|dir| leads_to(dir, &real)).unwrap_or(real))
 }
 
-/// Calls `evaluate` with the path and the scope of the unit's own file.
+/// Calls `evaluate` with an empty unit, the scope of its own file, and those of its merged files.
 fn with_scope<T: Send>(
     dir: &Path,
     repository: &ReadRoot,
     environment: &UnitEnvironment,
-    evaluate: impl Fn(&Path, &Scope<'_>) -> T + Send + Sync,
+    evaluate: impl for<'s> Fn(Unit, &Scope<'s>, Vec<Option<Scope<'s>>>) -> T + Send + Sync,
 ) -> Result<T, ScanError> {
     let unreadable = |source| ScanError::Directory { directory: dir.to_owned(), source };
     let file = unit_file(dir).unwrap_or_else(|| dir.join(UNIT_FILES[1]));
@@ -362,7 +353,11 @@ fn with_scope<T: Send>(
         let path = unit_dir.join(file.file_name().unwrap_or_default());
         let own = TerragruntFile { path, ..TerragruntFile::read(&file, repository)? };
         let context = UnitContext::new(&unit_dir, repository, environment);
-        Ok(evaluate(&file, &Scope::new(&context, own.into())))
+        let own = Scope::new(&context, own.into());
+
+        let mut unit = Unit::empty(&file);
+        let files = unit.merged_files(&own);
+        Ok(evaluate(unit, &own, files))
     };
     with_large_stack(read).map_err(unreadable)?
 }

@@ -18,7 +18,7 @@ use crate::hcl;
 use crate::hcl::constant::Constant;
 use crate::hcl::expression::Expression;
 use crate::hcl::lexer::SyntaxError;
-use crate::hcl::structure::{Attribute, Body};
+use crate::hcl::structure::{Attribute, Block, Body};
 use crate::task::with_large_stack;
 use crate::text;
 
@@ -211,6 +211,23 @@ impl HclDecoder {
         let value = self.parse_expression(argument)?;
         let text = self.decode_string(argument.name, &value, argument.expression_offset)?;
         read(&text).map_err(|message| self.add(argument.expression_offset, message)).ok()
+    }
+
+    /// Parses the only label of a block with `read`. `meaning` says what the label is, for messages.
+    pub fn decode_label<T, R: Into<HclMessage>>(
+        &mut self,
+        block: &Block<'_>,
+        meaning: &str,
+        read: impl FnOnce(&str) -> Result<T, R>,
+    ) -> Option<T> {
+        let [label] = &block.labels[..] else {
+            let (kind, count) = (block.kind, block.labels.len());
+            let message = format!("a `{kind}` block must have one label, {meaning}, not {count}");
+            self.add(block.offset, message);
+            return None;
+        };
+
+        read(label).map_err(|message| self.add(block.labels_offset, message)).ok()
     }
 
     /// Like [`Self::decode_value`] for each item of a list. Invalid items are left out.

@@ -169,7 +169,7 @@ impl ProjectReader<'_> {
         C: FromStr<Err: Classify> + Default,
     {
         let arguments = self.read_package_arguments(block);
-        let pattern = self.label(block, |text| {
+        let pattern = self.problems.decode_label(block, "an address", |text| {
             if text.contains("**") {
                 return Err(ANY_PACKAGE_MESSAGE.into());
             }
@@ -197,7 +197,9 @@ impl ProjectReader<'_> {
             return None;
         }
 
-        let addr = self.label(block, |text| PerTool::parse(|tool| addr(text, tool)))?;
+        let addr = self
+            .problems
+            .decode_label(block, "an address", |text| PerTool::parse(|tool| addr(text, tool)))?;
         Some(MirrorEntry { addr, constraints, latest })
     }
 
@@ -227,23 +229,6 @@ impl ProjectReader<'_> {
             Ok(request) => self.file.patterns.push((request, latest)),
             Err(message) => self.problems.add(block.labels_offset, message),
         }
-    }
-
-    /// The only label of a block, as `read` accepts it.
-    fn label<T>(
-        &mut self,
-        block: &Block<'_>,
-        read: impl FnOnce(&str) -> Result<T, HclMessage>,
-    ) -> Option<T> {
-        let [label] = &block.labels[..] else {
-            let kind = block.kind;
-            let count = block.labels.len();
-            let message = format!("a `{kind}` block must have one label, an address, not {count}");
-            self.problems.add(block.offset, message);
-            return None;
-        };
-
-        read(label).map_err(|message| self.problems.add(block.labels_offset, message)).ok()
     }
 
     fn read_package_arguments<C: FromStr<Err: Classify>>(
@@ -289,7 +274,9 @@ impl ProjectReader<'_> {
             }
         }
 
-        if let Some(Label { releases, sources }) = self.label(block, read_label) {
+        if let Some(Label { releases, sources }) =
+            self.problems.decode_label(block, "an address", read_label)
+        {
             let label = block.labels.first().map(ToString::to_string).unwrap_or_default();
             if action == RuleAction::Deprecate
                 && let Some(problem) = deprecation_problem(&label, reason.as_deref())

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use provender_foundation::hcl::Number;
 
-use crate::eval::conversion::type_mismatch;
+use crate::eval::conversion::{expect_string, type_mismatch};
 use crate::eval::cost_limit::CostLimit;
 use crate::eval::error::EvalError;
 use crate::eval::file_access::FileAccess;
@@ -31,8 +31,7 @@ impl Arguments<'_> {
     }
 
     pub(super) fn string(&self, index: usize) -> Result<Arc<str>, EvalError> {
-        let value = self.value(index)?;
-        value.to_text().ok_or_else(|| type_mismatch(value, "a string"))
+        expect_string(self.value(index)?)
     }
 
     /// The string argument at `index`. Fails unless it is plain ASCII, because versions of the

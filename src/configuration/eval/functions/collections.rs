@@ -5,10 +5,10 @@ use std::sync::Arc;
 
 use provender_foundation::hcl::Number;
 
-use crate::eval::conversion::type_mismatch;
+use crate::eval::conversion::{expect_string, type_mismatch};
 use crate::eval::error::{EvalError, INEXACT_RESULT};
 use crate::eval::functions::arguments::{Arguments, Function, VARIADIC};
-use crate::eval::functions::strings::to_string_sequence;
+use crate::eval::functions::strings::to_texts;
 use crate::eval::types::Type;
 use crate::eval::value::{EvalResult, MappingKind, ObjectMap, SequenceKind, Value};
 
@@ -33,7 +33,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
     ("compact", 1..=1, |args| {
         let is_kept = |item: &&Value| !item.is_null() && **item != Value::from("");
         let kept: Vec<Value> = args.items(0)?.iter().filter(is_kept).cloned().collect();
-        to_string_sequence(&kept, SequenceKind::List)
+        let texts = to_texts(&kept)?.into_iter().map(Value::String);
+        Ok(Value::list(texts).with_element_type(&Type::String))
     }),
     ("concat", 1..=VARIADIC, concat),
     ("contains", 2..=2, |args| Ok(position(args, args.items(0)?)?.is_some().into())),
@@ -96,13 +97,9 @@ pub(super) const FUNCTIONS: &[Function] = &[
         Ok(Value::sequence(kind.to_ordered(), part))
     }),
     ("sort", 1..=1, |args| {
-        let Value::Sequence(_, items) = to_string_sequence(args.items(0)?, SequenceKind::List)?
-        else {
-            return Err(out_of_range());
-        };
-        let mut items = items.to_vec();
-        items.sort();
-        Ok(Value::list(items))
+        let mut texts = to_texts(args.items(0)?)?;
+        texts.sort();
+        Ok(Value::list(texts.into_iter().map(Value::String)))
     }),
     ("transpose", 1..=1, transpose),
     ("values", 1..=1, |args| {
@@ -334,8 +331,7 @@ fn transpose(arguments: &Arguments<'_>) -> EvalResult {
         let sequence = items.as_sequence();
         let (_, items) = sequence.ok_or_else(|| type_mismatch(items, "a list"))?;
         for item in items {
-            let item = item.to_text().ok_or_else(|| type_mismatch(item, "a string"))?;
-            let keys = transposed.entry(item).or_default();
+            let keys = transposed.entry(expect_string(item)?).or_default();
             keys.push(Value::String(key.clone()));
         }
     }
@@ -352,10 +348,7 @@ fn zipmap(arguments: &Arguments<'_>) -> EvalResult {
         return Err(EvalError::invalid("the numbers of keys and values differ"));
     }
 
-    let keys = keys
-        .iter()
-        .map(|key| key.to_text().ok_or_else(|| type_mismatch(key, "a string")))
-        .collect::<Result<Vec<_>, _>>()?;
+    let keys = keys.iter().map(expect_string).collect::<Result<Vec<_>, _>>()?;
     let kind = match arguments.sequence(1)?.0 {
         SequenceKind::List => MappingKind::Map,
         SequenceKind::Set | SequenceKind::Tuple => MappingKind::Object,

@@ -1,6 +1,6 @@
 //! `format` and `formatlist`, with the verbs that are common in names and paths.
 
-use crate::eval::conversion::type_mismatch;
+use crate::eval::conversion::expect_string;
 use crate::eval::error::EvalError;
 use crate::eval::functions::arguments::{
     Arguments, Function, NON_ASCII_TEXT, VARIADIC, is_plain_ascii,
@@ -109,7 +109,7 @@ impl FormatVerb {
     }
 
     fn format(&self, value: &Value) -> Result<String, EvalError> {
-        let text = || value.to_text().ok_or_else(|| type_mismatch(value, "a string"));
+        let text = || expect_string(value);
         let integer = || value.to_number()?.as_integer().ok_or(UNSUPPORTED_FORMAT);
 
         if value.is_null() {

@@ -8,7 +8,6 @@
 mod arguments;
 mod collections;
 mod conversions;
-mod decode_cache;
 mod encodings;
 mod files;
 mod format;

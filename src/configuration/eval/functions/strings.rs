@@ -1,12 +1,12 @@
 //! Functions on strings.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use crate::eval::error::EvalError;
 use crate::eval::functions::arguments::{Arguments, Function, VARIADIC};
 use crate::eval::functions::regexes;
-use crate::eval::types::Type;
-use crate::eval::value::{EvalResult, SequenceKind, Value};
+use crate::eval::value::{EvalResult, Value};
 
 pub(super) const FUNCTIONS: &[Function] = &[
     ("chomp", 1..=1, |args| Ok(args.string(0)?.trim_end_matches(['\r', '\n']).into())),
@@ -72,10 +72,7 @@ fn join(arguments: &Arguments<'_>) -> EvalResult {
     let separator = arguments.string(0)?;
     let mut parts = Vec::new();
     for index in 1..arguments.values.len() {
-        for item in arguments.items(index)? {
-            let text = item.to_text();
-            parts.push(text.ok_or_else(|| EvalError::invalid("an item is not a string"))?);
-        }
+        parts.extend(to_texts(arguments.items(index)?)?);
     }
 
     let pieces = parts.iter().enumerate();
@@ -106,20 +103,14 @@ fn title_case(text: &str) -> String {
     let mut in_word = false;
     let mut result = String::with_capacity(text.len());
     for c in text.chars() {
-        if in_word {
-            result.push(c);
-        } else {
-            result.push(c.to_ascii_uppercase());
-        }
+        result.push(if in_word { c } else { c.to_ascii_uppercase() });
         in_word = c.is_ascii_alphanumeric() || c == '_';
     }
     result
 }
 
-/// Converts items to strings.
-pub(super) fn to_string_sequence(items: &[Value], kind: SequenceKind) -> EvalResult {
-    let texts: Option<Vec<Value>> =
-        items.iter().map(|item| item.to_text().map(Value::String)).collect();
-    let texts = texts.ok_or_else(|| EvalError::invalid("an item is not a string"))?;
-    Ok(Value::sequence(kind, texts).with_element_type(&Type::String))
+/// Converts the items of a list to strings.
+pub(super) fn to_texts(items: &[Value]) -> Result<Vec<Arc<str>>, EvalError> {
+    let texts: Option<_> = items.iter().map(Value::to_text).collect();
+    texts.ok_or_else(|| EvalError::invalid("an item is not a string"))
 }

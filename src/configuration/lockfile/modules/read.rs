@@ -99,7 +99,8 @@ impl LockReader<'_> {
     }
 
     fn read_package(&mut self, block: &Block<'_>) -> Option<()> {
-        let address = self.read_label(block, "the address of the package", read_source)?;
+        let address =
+            self.problems.decode_label(block, "the address of the package", read_source)?;
 
         let problem_count = self.problems.count();
         let calls = self.known_blocks(&block.body, &PACKAGE_ARGUMENTS, Some("module"));
@@ -199,7 +200,8 @@ impl LockReader<'_> {
     }
 
     fn read_key(&mut self, block: &Block<'_>) -> Option<CallKey> {
-        let key = self.read_label(block, "the names of the calls joined with `.`", |label| {
+        let meaning = "the names of the calls joined with `.`";
+        let key = self.problems.decode_label(block, meaning, |label| {
             let invalid = |_| format!("`{}` is not the key of a module call", label.escape_debug());
             label.parse::<CallKey>().map_err(invalid)
         })?;
@@ -208,22 +210,6 @@ impl LockReader<'_> {
             self.problems.add(block.labels_offset, format!("module `{key}` is locked twice"));
         }
         Some(key)
-    }
-
-    fn read_label<T>(
-        &mut self,
-        block: &Block<'_>,
-        meaning: &str,
-        read: impl FnOnce(&str) -> Result<T, String>,
-    ) -> Option<T> {
-        let [label] = &block.labels[..] else {
-            let (kind, count) = (block.kind, block.labels.len());
-            let message = format!("a `{kind}` block must have one label, {meaning}, not {count}");
-            self.problems.add(block.offset, message);
-            return None;
-        };
-
-        read(label).map_err(|message| self.problems.add(block.labels_offset, message)).ok()
     }
 
     /// The value of the argument `name`; `None` if it is absent or invalid.

@@ -108,21 +108,11 @@ impl LockReader<'_> {
 
     /// Reads a `provider` block. If its address is invalid, its content is not checked.
     fn read_provider(&mut self, block: &Block<'_>) {
-        let [label] = &block.labels[..] else {
-            let count = block.labels.len();
-            return self.problems.add(
-                block.offset,
-                format!(
-                    "a `provider` block must have one label, the provider's address, not {count}"
-                ),
-            );
-        };
-        let addr = match ProviderAddr::parse_canonical_for(label, self.tool) {
-            Ok(addr) => addr,
-            Err(error) => {
-                return self.problems.add(block.labels_offset, HclMessage::from_error(&error));
-            }
-        };
+        let addr = self.problems.decode_label(block, "the provider's address", |label| {
+            ProviderAddr::parse_canonical_for(label, self.tool)
+                .map_err(|error| HclMessage::from_error(&error))
+        });
+        let Some(addr) = addr else { return };
         if self.locks.providers.contains_key(&addr) {
             let message = format!("provider `{addr}` is locked twice");
             return self.problems.add(block.labels_offset, message);
