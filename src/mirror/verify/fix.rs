@@ -22,7 +22,8 @@ const AIR_GAP_HINT: &str = "in an air gap, import an export that has this packag
 
 /// Repairs a mirror for `mirror verify --fix`, by fetching packages from their origins again.
 pub(crate) struct MirrorRepairer<'a> {
-    /// Has the mirror and the trust policy, and fetches providers again. Its options must make it hash the packages that are present.
+    /// Has the mirror and the trust policy, and fetches providers again. Its options must make it hash
+    /// the packages that are present.
     pub(crate) providers: MirrorProviderWriter<'a>,
     pub(crate) modules: &'a ModuleResolver,
     pub(crate) temp_dir: &'a Path,

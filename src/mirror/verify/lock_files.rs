@@ -285,10 +285,8 @@ impl LockVerifierRun<'_> {
                     Ok(package) => {
                         let known =
                             CheckedDetails { lacks_hash: true, ..CheckedDetails::default() };
-                        Ok(HashOutcome::Hashes(
-                            PackageHashes::Directory(package.h1().clone()),
-                            known,
-                        ))
+                        let hashes = PackageHashes::Directory(package.h1().clone());
+                        Ok(HashOutcome::Hashes(hashes, known))
                     }
                     Err(error) => invalid_or_error(PackageError::Unpacked(error)),
                 }

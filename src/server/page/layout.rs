@@ -132,8 +132,8 @@ fn error_page(request: &Parts, status: StatusCode, title: &str, details: &Markup
     (status, page_below(&root, request, title, &content)).into_response()
 }
 
-/// Says why the visitor has no session. `reason` is in lower case without a final period, and `link` starts a new
-/// login.
+/// Says why the visitor has no session. `reason` is in lower case without a final period, and `link`
+/// starts a new login.
 pub(crate) fn signed_out(
     request: &Parts,
     status: StatusCode,

@@ -10,7 +10,7 @@ use jiff::Timestamp;
 use maud::{Markup, html};
 
 use provender_foundation::address::Platform;
-use provender_mirror::catalog::{Archive, ModuleRelease, PinnedKey, Provenance};
+use provender_mirror::catalog::{Archive, ModuleRelease, PinnedKey, Provenance, Repository};
 use provender_mirror::policy::Subject;
 use provender_mirror::{Catalog, CatalogId, Entry, EntryContents, EntryId, Status};
 use provender_packages::report::format_bytes;

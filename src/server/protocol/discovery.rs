@@ -280,11 +280,10 @@ impl Namespaces {
             let catalogs = join_all(reads).await;
             for ((_, namespace), catalog) in unknown.into_iter().zip(catalogs) {
                 match catalog {
-                    Ok(catalog) => {
-                        published.extend(catalog.has_own_releases().then_some(namespace))
-                    }
-                    Err(_) => unreadable.extend([namespace]),
-                }
+                    Ok(catalog) if !catalog.has_own_releases() => continue,
+                    Ok(_) => published.insert(namespace),
+                    Err(_) => unreadable.insert(namespace),
+                };
             }
         }
 

@@ -4,9 +4,6 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use super::SourceState;
-use super::supply::Refusal;
-use super::units::ref_of_download;
 use axum::body::Body;
 use axum::http::request::Parts;
 use axum::response::Response;
@@ -26,7 +23,9 @@ use crate::error::RequestError;
 use crate::protocol::git;
 use crate::routing::request::header_text;
 use crate::routing::routes;
-use crate::sources::Decision;
+use crate::sources::supply::Refusal;
+use crate::sources::units::ref_of_download;
+use crate::sources::{Decision, SourceState};
 
 /// Answers a shim for git.
 pub(super) async fn route(

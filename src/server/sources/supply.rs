@@ -1,6 +1,5 @@
 //! Decides whether the mirror supplies a source, for repositories and registry modules alike.
 
-use super::SourceState;
 use axum::http::StatusCode;
 
 use provender_configuration::UnresolvedCall;
@@ -16,7 +15,7 @@ use provender_packages::provider::ReleaseDate;
 use provender_protocols::git::GitSource;
 
 use crate::error::RequestError;
-use crate::sources::Verdicts;
+use crate::sources::{SourceState, Verdicts};
 
 /// Why a source does not come from the mirror.
 pub(super) enum Refusal {
