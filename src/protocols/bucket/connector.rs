@@ -452,7 +452,7 @@ mod tests {
                 let mut request = HttpRequest::new(HttpRequestBody::empty());
                 *request.uri_mut() = format!("http://{host}/latest").parse().unwrap();
 
-                let error = service.send(request).await.unwrap_err().into_error(1);
+                let error = service.send(request).await.unwrap_err();
                 assert_eq!(matches!(error, HttpError::Offline { .. }), is_attempted, "{host}");
             }
         }

@@ -392,13 +392,13 @@ mod tests {
             ("https:s3.example", false),
             ("https:///s3.example", false),
         ] {
-            let result = check_variable(&("AWS_ENDPOINT_URL", value));
+            let result = check_variable("AWS_ENDPOINT_URL", value);
             assert_eq!(value.is_empty() || result.is_ok(), is_usable, "{value}");
         }
 
-        check_variable(&("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS", "true")).unwrap();
+        check_variable("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS", "true").unwrap();
         for name in ["AWS_ACCESS_KEY_ID", "GOOGLE_OAUTH_ACCESS_TOKEN", "AZURE_STORAGE_TOKEN"] {
-            check_variable(&(name, "a\n")).unwrap_err();
+            check_variable(name, "a\n").unwrap_err();
         }
     }
 

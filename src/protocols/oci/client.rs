@@ -255,7 +255,7 @@ impl<'a> AuthAttempts<'a> {
         match self.current.as_ref().map(|grant| &grant.authorization) {
             Some(Authorization::Token(token)) => return (url, Some(token)),
             Some(Authorization::Password { username, password }) => {
-                set_userinfo(&mut url, username, password)
+                set_userinfo(&mut url, username, password);
             }
             None => {}
         }
