@@ -1,9 +1,10 @@
 //! Proxies, block pages and stale tokens: the message names the real cause.
 
 use std::io::{BufRead, BufReader, Write};
-use std::net::TcpListener;
+use std::net::{TcpListener, TcpStream};
 use std::thread;
 
+use insta::assert_snapshot;
 use provender_test_support::fixtures::basic::Fixture;
 #[cfg(unix)]
 use provender_test_support::fixtures::module_server::ModuleFixture;
@@ -75,6 +76,30 @@ fn status_of_a_proxy_is_shown() {
             .expect_code(exit_code::REMOTE);
         assert!(outcome.stderr.contains(expected), "{outcome}");
     }
+}
+
+#[test]
+fn dead_proxy_is_named_without_repeating_the_cause() {
+    // Use the client port of an open connection: it stays reserved, and nothing listens on it.
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let taken = TcpStream::connect(listener.local_addr().unwrap()).unwrap();
+    let proxy = taken.local_addr().unwrap().to_string();
+
+    let mut fixture = Fixture::standard();
+    fixture.cx.env("HTTPS_PROXY", format!("http://{proxy}"));
+    fixture.cx.filter(&proxy, "[PROXY]");
+
+    assert_snapshot!(fixture.run(["versions", "behind.example.test/acme/net"]), @"
+    code: 13
+    --- stdout
+    --- stderr
+    error: cannot find the versions of `behind.example.test/acme/net`
+      caused by: cannot find the provider registry of `behind.example.test`
+      caused by: no complete response from `https://behind.example.test/.well-known/terraform.json` after 2 attempts
+      caused by: the connection was refused
+
+    hint: the proxy `[PROXY]` cannot be reached; check `HTTPS_PROXY`
+    ");
 }
 
 #[test]
