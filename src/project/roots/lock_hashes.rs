@@ -304,7 +304,7 @@ pub(crate) fn replaced_error(
     ErrorKind::Verification
         .error(format!("`{addr}` {version} was replaced after it was locked: {evidence}"))
         .hint(hint!(
-            "if the publisher confirms the change, delete the provider's entry from the lock file, and run ",
+            "if the publisher confirms the change, delete the `hashes` of the provider's lock entry, and run ",
             Suggestion::lock()
         ))
 }
