@@ -152,6 +152,9 @@ impl HttpError {
 
     /// This error as that of the last of `count` attempts.
     pub(super) fn after_attempts(mut self, count: u32) -> Self {
+        if matches!(&self, Self::Transport { source, .. } if source.is_final) {
+            return self;
+        }
         if let Self::Transport { attempts, .. } | Self::UnexpectedStatus { attempts, .. } =
             &mut self
         {

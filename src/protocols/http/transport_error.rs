@@ -104,8 +104,8 @@ pub struct TransportError {
     detail: Option<InnermostError>,
     /// Whether the connection was closed early, without a TCP error.
     pub(super) is_unexpected_eof: bool,
-    /// Whether the request is not retried, whatever the kind.
-    is_final: bool,
+    /// Whether the request is not retried, whatever the kind. The message then counts no attempts.
+    pub(super) is_final: bool,
     /// The proxy that the request went through, and the authentication schemes that the proxy
     /// offers.
     proxy: Option<Box<(ProxyUrl, Challenges)>>,
