@@ -58,7 +58,7 @@ pub(crate) use selection::{list_directories, name_roots, select_root_modules};
 pub(crate) use tool_mismatch::explain_other_tool;
 pub use units::{UnlockedUnits, uncomputed_source_hint, warn_about_unknown_parts};
 pub(crate) use units::{
-    environment_hint, main_cause, root_error, unknown_source_error, unlocked_unit_error,
+    environment_hint, main_cause, unknown_source_error, unlocked_unit_error,
     unverifiable_module_error,
 };
 pub use unpinned_source::UnpinnedSource;
