@@ -3,7 +3,6 @@
 use std::sync::LazyLock;
 
 use provender_test_support::filter::Filters;
-use provender_test_support::filter::Filters;
 use provender_test_support::module::versioned_call;
 use provender_test_support::repository::git_init;
 use provender_test_support::terraform::RealTool;
@@ -32,12 +31,25 @@ git config --global "url.file://$HOME/.insteadOf" https://github.com/acme/
 /// The line that stands for output that a page leaves out.
 const ELLIPSIS: &str = "...";
 
-/// What differs between runs, apart from durations: hashes, commits, sizes, times and absolute paths.
+/// What differs between runs: hashes, commits, key ids, sizes, durations, times, absolute paths and
+/// the URLs of downloads.
 static VARIABLE_TEXT: LazyLock<Regex> = LazyLock::new(|| {
-    let patterns =
-        ["h1:[^ ]+", "[0-9a-f]{7,}", "[0-9.]+ (B|KiB|MiB)", "[0-9-]+ [0-9:]+ UTC", "`/[^`]*`"];
-    Regex::new(&patterns.join("|")).unwrap()
+    let patterns = [
+        r"h1:\S+",
+        r"\b[0-9a-f]{7,}\b",
+        r"[0-9.]+ (B|KiB|MiB|s)\b",
+        r"[0-9-]+ [0-9:]+ UTC",
+        r"\b\d{4}-\d\d-\d\d\b",
+        r"\b[0-9A-F]{16}\b",
+        r"`/[^`]*`",
+        r"`https?://[^`]*\.zip`",
+    ];
+
+    // Our build of `regex` has no Unicode word boundaries.
+    Regex::new(&patterns.join("|").replace(r"\b", r"(?-u:\b)")).unwrap()
 });
+
+static COLUMN_GAP: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"(\S)  +").unwrap());
 
 /// A fenced code block.
 #[derive(Debug)]
@@ -180,7 +192,7 @@ fn adapt(machine: &Machine<'_>, line: &str) -> String {
 
 /// `line` without its [`VARIABLE_TEXT`], and without the widths of columns, which depend on it.
 fn mask(line: &str) -> String {
-    let masked = VARIABLE_TEXT.replace_all(&Filters::default().apply(line), "*");
+    let masked = VARIABLE_TEXT.replace_all(line, "*");
     COLUMN_GAP.replace_all(&masked, "$1 ").into_owned()
 }
 
