@@ -15,7 +15,10 @@
 //! | [`provender_cli`] | arguments, one file per command, the `Session`, and all output |
 //! | `provender_server` | `serve`: registry, mirror and git protocols; pull-through, tokens, the web page |
 //! | `provender_mirror` | filling, pruning and verifying a mirror; `publish`; which signing keys it trusts |
-//! | `provender_project` | `install`, `lock`, `verify`, `outdated`, `tree` and `list` for root modules |
+//! | `provender_catalog` | what a mirror stores about its packages, and how that may change |
+//! | `provender_exec` | `exec` and its shims |
+//! | `provender_upgrade` | `outdated`, `upgrade` and `tree` |
+//! | `provender_project` | `install`, `lock`, `verify`, `check`, `diff` and `list` for root modules |
 //! | `provender_packages` | finding, downloading, verifying and caching providers and modules |
 //! | `provender_protocols` | HTTP, registries, signatures, credentials, `login`, OCI, buckets and git |
 //! | `provender_configuration` | reading `.tf` files and lock files, finding root modules |
