@@ -311,7 +311,7 @@ _provender() {
 
     case "${cmd}" in
         provender)
-            opts="-C -q -v -h -V --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version install lock mirror login verify check exec serve publish outdated upgrade diff tree list versions explain cache logout auth completions man help"
+            opts="-C -q -v -h -V --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version install lock check upgrade exec mirror outdated diff tree list verify serve publish login logout auth versions explain cache completions man help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 1 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1322,20 +1322,12 @@ _provender() {
             return 0
             ;;
         provender__subcmd__check)
-            opts="-r -j -C -q -v -h --platform --no-mirror --expired-keys --var --var-file --allow-env --recursive --no-recursive --root --exclude --mirror --format --min-age --jobs --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --chdir --config --tool --offline --quiet --verbose --json --color --no-progress --help"
+            opts="-r -j -C -q -v -h --no-mirror --var --var-file --allow-env --platform --recursive --no-recursive --root --exclude --mirror --format --min-age --jobs --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --expired-keys --chdir --config --tool --offline --quiet --verbose --json --color --no-progress --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
             fi
             case "${prev}" in
-                --platform)
-                    COMPREPLY=($(compgen -f "${cur}"))
-                    return 0
-                    ;;
-                --expired-keys)
-                    COMPREPLY=($(compgen -W "accept warn reject" -- "${cur}"))
-                    return 0
-                    ;;
                 --var)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -1356,6 +1348,10 @@ _provender() {
                     return 0
                     ;;
                 --allow-env)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --platform)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -1447,6 +1443,10 @@ _provender() {
                     ;;
                 --allow-host)
                     COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --expired-keys)
+                    COMPREPLY=($(compgen -W "accept warn reject" -- "${cur}"))
                     return 0
                     ;;
                 --chdir)
@@ -1604,7 +1604,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__exec)
-            opts="-j -C -q -v -h --shims --mirror --no-mirror --expired-keys --format --json --min-age --jobs --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --chdir --config --tool --offline --quiet --verbose --color --no-progress --help"
+            opts="-j -C -q -v -h --shims --mirror --no-mirror --format --json --min-age --jobs --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --expired-keys --chdir --config --tool --offline --quiet --verbose --color --no-progress --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1622,10 +1622,6 @@ _provender() {
                     if [[ "${BASH_VERSINFO[0]}" -ge 4 ]]; then
                         compopt -o plusdirs
                     fi
-                    return 0
-                    ;;
-                --expired-keys)
-                    COMPREPLY=($(compgen -W "accept warn reject" -- "${cur}"))
                     return 0
                     ;;
                 --format)
@@ -1702,6 +1698,10 @@ _provender() {
                     ;;
                 --allow-host)
                     COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --expired-keys)
+                    COMPREPLY=($(compgen -W "accept warn reject" -- "${cur}"))
                     return 0
                     ;;
                 --chdir)
@@ -1864,7 +1864,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__help)
-            opts="install lock mirror login verify check exec serve publish outdated upgrade diff tree list versions explain cache logout auth completions man help"
+            opts="install lock check upgrade exec mirror outdated diff tree list verify serve publish login logout auth versions explain cache completions man help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2452,7 +2452,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__install)
-            opts="-r -j -C -q -v -h --dir --platform --upgrade --locked --check --recursive --no-recursive --root --exclude --providers-only --modules-only --mirror --no-mirror --expired-keys --var --var-file --allow-env --dry-run --min-age --jobs --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help"
+            opts="-r -j -C -q -v -h --dir --platform --upgrade --locked --check --recursive --no-recursive --root --exclude --mirror --no-mirror --var --var-file --allow-env --providers-only --modules-only --dry-run --min-age --jobs --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --expired-keys --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2485,10 +2485,6 @@ _provender() {
                     if [[ "${BASH_VERSINFO[0]}" -ge 4 ]]; then
                         compopt -o plusdirs
                     fi
-                    return 0
-                    ;;
-                --expired-keys)
-                    COMPREPLY=($(compgen -W "accept warn reject" -- "${cur}"))
                     return 0
                     ;;
                 --var)
@@ -2584,6 +2580,10 @@ _provender() {
                     ;;
                 --allow-host)
                     COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --expired-keys)
+                    COMPREPLY=($(compgen -W "accept warn reject" -- "${cur}"))
                     return 0
                     ;;
                 --chdir)
@@ -2799,7 +2799,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__lock)
-            opts="-r -j -C -q -v -h --platform --upgrade --allow-downgrade --prune --like-tool --test-directory --oci-mirror --dry-run --recursive --no-recursive --root --exclude --providers-only --modules-only --mirror --no-mirror --expired-keys --var --var-file --allow-env --check --format --min-age --jobs --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --chdir --config --tool --offline --quiet --verbose --json --color --no-progress --help"
+            opts="-r -j -C -q -v -h --platform --upgrade --allow-downgrade --prune --like-tool --test-directory --oci-mirror --dry-run --recursive --no-recursive --root --exclude --mirror --no-mirror --var --var-file --allow-env --providers-only --modules-only --check --format --min-age --jobs --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --expired-keys --chdir --config --tool --offline --quiet --verbose --json --color --no-progress --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2836,10 +2836,6 @@ _provender() {
                     if [[ "${BASH_VERSINFO[0]}" -ge 4 ]]; then
                         compopt -o plusdirs
                     fi
-                    return 0
-                    ;;
-                --expired-keys)
-                    COMPREPLY=($(compgen -W "accept warn reject" -- "${cur}"))
                     return 0
                     ;;
                 --var)
@@ -2935,6 +2931,10 @@ _provender() {
                     ;;
                 --allow-host)
                     COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --expired-keys)
+                    COMPREPLY=($(compgen -W "accept warn reject" -- "${cur}"))
                     return 0
                     ;;
                 --chdir)
@@ -3196,7 +3196,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__mirror)
-            opts="-r -j -C -q -v -h --mirror --to --require-signature --accept-new-keys --replace --keys --expired-keys --dry-run --check --recursive --root --lock --exclude --platform --providers-only --var --var-file --allow-env --latest --all-versions --include-prereleases --from --lock-file --min-age --jobs --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help list verify prune delete copy export import receipt settings"
+            opts="-r -j -C -q -v -h --mirror --to --require-signature --accept-new-keys --replace --keys --dry-run --check --recursive --root --lock --exclude --platform --providers-only --var --var-file --allow-env --latest --all-versions --include-prereleases --from --lock-file --min-age --jobs --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --expired-keys --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help list verify prune delete copy export import receipt settings"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -3229,10 +3229,6 @@ _provender() {
                     if [[ "${BASH_VERSINFO[0]}" -ge 4 ]]; then
                         compopt -o filenames
                     fi
-                    return 0
-                    ;;
-                --expired-keys)
-                    COMPREPLY=($(compgen -W "accept warn reject" -- "${cur}"))
                     return 0
                     ;;
                 --root)
@@ -3371,6 +3367,10 @@ _provender() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
+                --expired-keys)
+                    COMPREPLY=($(compgen -W "accept warn reject" -- "${cur}"))
+                    return 0
+                    ;;
                 --chdir)
                     COMPREPLY=()
                     if [[ "${BASH_VERSINFO[0]}" -ge 4 ]]; then
@@ -3420,7 +3420,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__mirror__subcmd__copy)
-            opts="-j -C -q -v -h --from --mirror --to --require-signature --accept-new-keys --replace --keys --expired-keys --dry-run --check --platform --providers-only --jobs --cache-dir --no-cache --ca-file --client-cert --client-key --trust-filenames --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help"
+            opts="-j -C -q -v -h --from --mirror --to --require-signature --accept-new-keys --replace --keys --dry-run --check --platform --providers-only --jobs --cache-dir --no-cache --ca-file --client-cert --client-key --trust-filenames --expired-keys --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -3460,10 +3460,6 @@ _provender() {
                     if [[ "${BASH_VERSINFO[0]}" -ge 4 ]]; then
                         compopt -o filenames
                     fi
-                    return 0
-                    ;;
-                --expired-keys)
-                    COMPREPLY=($(compgen -W "accept warn reject" -- "${cur}"))
                     return 0
                     ;;
                 --platform)
@@ -3528,6 +3524,10 @@ _provender() {
                     if [[ "${BASH_VERSINFO[0]}" -ge 4 ]]; then
                         compopt -o filenames
                     fi
+                    return 0
+                    ;;
+                --expired-keys)
+                    COMPREPLY=($(compgen -W "accept warn reject" -- "${cur}"))
                     return 0
                     ;;
                 --chdir)
@@ -3805,7 +3805,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__mirror__subcmd__import)
-            opts="-j -C -q -v -h --digest --replace --accept-new-keys --expired-keys --dry-run --check --to --mirror --jobs --ca-file --client-cert --client-key --trust-filenames --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help"
+            opts="-j -C -q -v -h --digest --replace --accept-new-keys --dry-run --check --to --mirror --jobs --ca-file --client-cert --client-key --trust-filenames --expired-keys --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -3813,10 +3813,6 @@ _provender() {
             case "${prev}" in
                 --digest)
                     COMPREPLY=($(compgen -f "${cur}"))
-                    return 0
-                    ;;
-                --expired-keys)
-                    COMPREPLY=($(compgen -W "accept warn reject" -- "${cur}"))
                     return 0
                     ;;
                 --mirror)
@@ -3884,6 +3880,10 @@ _provender() {
                     if [[ "${BASH_VERSINFO[0]}" -ge 4 ]]; then
                         compopt -o filenames
                     fi
+                    return 0
+                    ;;
+                --expired-keys)
+                    COMPREPLY=($(compgen -W "accept warn reject" -- "${cur}"))
                     return 0
                     ;;
                 --chdir)
@@ -4444,7 +4444,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__mirror__subcmd__verify)
-            opts="-r -j -C -q -v -h --mirror --var --var-file --allow-env --require-signature --keys --fix --expired-keys --recursive --root --lock --platform --providers-only --exclude --jobs --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help"
+            opts="-r -j -C -q -v -h --mirror --var --var-file --allow-env --require-signature --keys --fix --recursive --root --lock --platform --providers-only --exclude --jobs --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --expired-keys --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -4493,10 +4493,6 @@ _provender() {
                     if [[ "${BASH_VERSINFO[0]}" -ge 4 ]]; then
                         compopt -o filenames
                     fi
-                    return 0
-                    ;;
-                --expired-keys)
-                    COMPREPLY=($(compgen -W "accept warn reject" -- "${cur}"))
                     return 0
                     ;;
                 --root)
@@ -4591,6 +4587,10 @@ _provender() {
                     ;;
                 --allow-host)
                     COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --expired-keys)
+                    COMPREPLY=($(compgen -W "accept warn reject" -- "${cur}"))
                     return 0
                     ;;
                 --chdir)
@@ -5392,7 +5392,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__upgrade)
-            opts="-r -j -C -q -v -h --except --from --major --patch --allow-downgrade --platform --recursive --no-recursive --root --exclude --mirror --no-mirror --expired-keys --var --var-file --allow-env --dry-run --check --format --min-age --jobs --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --chdir --config --tool --offline --quiet --verbose --json --color --no-progress --help"
+            opts="-r -j -C -q -v -h --except --from --major --patch --allow-downgrade --platform --recursive --no-recursive --root --exclude --mirror --no-mirror --var --var-file --allow-env --dry-run --check --format --min-age --jobs --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --expired-keys --chdir --config --tool --offline --quiet --verbose --json --color --no-progress --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -5429,10 +5429,6 @@ _provender() {
                     if [[ "${BASH_VERSINFO[0]}" -ge 4 ]]; then
                         compopt -o plusdirs
                     fi
-                    return 0
-                    ;;
-                --expired-keys)
-                    COMPREPLY=($(compgen -W "accept warn reject" -- "${cur}"))
                     return 0
                     ;;
                 --var)
@@ -5530,6 +5526,10 @@ _provender() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
+                --expired-keys)
+                    COMPREPLY=($(compgen -W "accept warn reject" -- "${cur}"))
+                    return 0
+                    ;;
                 --chdir)
                     COMPREPLY=()
                     if [[ "${BASH_VERSINFO[0]}" -ge 4 ]]; then
@@ -5575,7 +5575,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__verify)
-            opts="-r -j -C -q -v -h --lock --registry --recursive --no-recursive --root --exclude --platform --fix --mirror --no-mirror --expired-keys --var --var-file --allow-env --min-age --jobs --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help"
+            opts="-r -j -C -q -v -h --lock --registry --recursive --no-recursive --root --exclude --mirror --no-mirror --var --var-file --allow-env --platform --fix --min-age --jobs --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --expired-keys --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -5607,19 +5607,11 @@ _provender() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
-                --platform)
-                    COMPREPLY=($(compgen -f "${cur}"))
-                    return 0
-                    ;;
                 --mirror)
                     COMPREPLY=()
                     if [[ "${BASH_VERSINFO[0]}" -ge 4 ]]; then
                         compopt -o plusdirs
                     fi
-                    return 0
-                    ;;
-                --expired-keys)
-                    COMPREPLY=($(compgen -W "accept warn reject" -- "${cur}"))
                     return 0
                     ;;
                 --var)
@@ -5642,6 +5634,10 @@ _provender() {
                     return 0
                     ;;
                 --allow-env)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --platform)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -5715,6 +5711,10 @@ _provender() {
                     ;;
                 --allow-host)
                     COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --expired-keys)
+                    COMPREPLY=($(compgen -W "accept warn reject" -- "${cur}"))
                     return 0
                     ;;
                 --chdir)
