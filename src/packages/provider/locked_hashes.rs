@@ -67,9 +67,12 @@ impl<'l> LockedHashes<'l> {
             return Ok(());
         }
 
-        // Checksums cover every platform, but only an archive can match them.
+        // The publisher's checksums cover every platform, but only an archive can match them. An
+        // entry with an `h1:` for each `zh:` may have been written platform by platform instead.
+        let count = |scheme| locked.iter().filter(|hash| hash.scheme() == scheme).count();
         let is_archive = actual.iter().any(|hash| hash.scheme() == HashScheme::Zh);
-        let may_lack_platform = !(is_archive && has_checksums(locked));
+        let covers_all = has_checksums(locked) && count(HashScheme::Zh) > count(HashScheme::H1);
+        let may_lack_platform = !(is_archive && covers_all);
 
         let actual = format_hashes(actual.iter());
         let locked = format_hashes(locked.iter().filter(|hash| hash.scheme() != HashScheme::Other));

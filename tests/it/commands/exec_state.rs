@@ -135,7 +135,7 @@ fn wrong_hash_stops_the_tool() {
 
     let outcome = init(&fixture, "--mirror=mirror", "");
 
-    assert_eq!(outcome.expect_failure(exit_code::TOOL_ERROR, "lock file").stdout, "");
+    assert_eq!(outcome.expect_failure(exit_code::TOOL_ERROR, "matches no hash").stdout, "");
     assert_eq!(installed(&fixture), [""; 0]);
 }
 
