@@ -64,7 +64,7 @@ pub(crate) async fn warn_about_unrecorded_rules(
     for (path, (rules, mut comparison)) in files {
         for id in unindexed.iter().map(|package| &package.id) {
             if rules.check_provider(&id.addr, &id.version).is_err() {
-                comparison.still_served.insert(format!("`{} {}`", id.addr, id.version));
+                comparison.still_served.insert(format!("{} {}", id.addr, id.version));
             }
         }
 
@@ -98,7 +98,7 @@ impl UnrecordedRules {
             let Some(entry) = stored.get(&version).or_else(|| stored.get("")) else { continue };
             let is_denied = entry.status().is_denied() || tags.denied.contains_key(&version);
 
-            let name = format!("`{}`", format!("{address} {version}").trim_end());
+            let name = format!("{address} {version}").trim_end().to_owned();
             if decision == PolicyDecision::Denied && entry.status().is_listed() {
                 self.still_served.insert(name);
             } else if decision != PolicyDecision::Denied && is_denied {
@@ -109,7 +109,9 @@ impl UnrecordedRules {
 
     fn warn(&self, path: &Path, mirror: &Mirror) {
         let file = path.user_display();
-        let join = |names: &BTreeSet<String>| names.iter().cloned().collect::<Vec<_>>().join(", ");
+        let join = |names: &BTreeSet<String>| {
+            names.iter().map(|name| format!("`{name}`")).collect::<Vec<_>>().join(", ")
+        };
         let remedy = || record_rules_hint(path, mirror);
 
         if !self.still_served.is_empty() {

@@ -21,7 +21,7 @@ const EXCEPTIONS: [(&str, &[&str]); 8] = [
     ("server/settings/instructions.rs", &["TOKEN=$({print_token})"]),
     // Not for a user's shell.
     ("cli/output/text/upgrade.rs", &["@@ -{range} +{range} @@"]),
-    ("project/lock/ignored.rs", &["git ignores {files}"]),
+    ("project/lock/warnings.rs", &["git ignores {files}"]),
     ("protocols/git/client.rs", &["{ssh} -i '{file}'"]),
 ];
 
