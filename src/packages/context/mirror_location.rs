@@ -38,10 +38,17 @@ impl MirrorLocation {
 
     /// Parses `SCHEME://…` as a URL, and anything else as a directory relative to `base`.
     ///
-    /// Fails if the URL is malformed or has an unknown scheme.
+    /// Fails if the URL is malformed or has an unknown scheme, or if the directory starts with a `~`
+    /// that no shell has expanded.
     pub fn parse(text: &str, base: &Path) -> Result<Self, Diagnostic> {
         register_address(text);
         match text.split_once("://") {
+            None if Path::new(text).starts_with("~") => Err(ErrorKind::Usage
+                .error(format!(
+                    "`~` is not expanded in the mirror `{}`",
+                    excerpt(text, MAX_SHOWN_LEN)
+                ))
+                .hint("write the full path; for a directory named `~`, write `./~`")),
             None => Ok(Self::Dir(base.join(text))),
             Some(("oci", _)) => Ok(Self::Oci(Box::new(parse_oci_url(text)?))),
             Some(_) => match text.parse::<BucketLocation>() {
@@ -121,6 +128,10 @@ mod tests {
         for (text, expected) in [
             ("mirror", "dir"),
             ("s3:mirror", "dir"),
+            ("./~/m", "dir"),
+            ("~m", "dir"),
+            ("~/m", "invalid"),
+            ("~", "invalid"),
             (r"C:\mirror", "dir"),
             ("s3://bucket/prefix", "bucket"),
             ("az://container", "bucket"),
