@@ -37,7 +37,7 @@ impl FileModes {
     }
 
     /// Gives the files below `dir` these modes. Whether the owner may execute a file does not change,
-    /// so that the record of an untrusted cache cannot make a program of it. Blocks the thread.
+    /// so that a damaged record cannot make a program of it. Blocks the thread.
     ///
     /// Fails like [`Self::read`].
     pub fn apply(&self, dir: &ConfinedPath) -> Result<(), DiskError> {

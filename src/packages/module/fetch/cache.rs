@@ -25,7 +25,7 @@ use provender_foundation::address::{
 };
 use provender_foundation::archive::{ModuleChecksum, check_hash_coverage, hash_installable};
 use provender_foundation::diagnostic::warning;
-use provender_foundation::fs::{self, ConfinedPath, FileLock};
+use provender_foundation::fs::{self, ConfinedPath, FileLock, FileModes};
 use provender_foundation::hash::PackageIdentity;
 use provender_foundation::task::{run_blocking, run_cpu_bound};
 use provender_foundation::version::ModuleVersion;
@@ -127,9 +127,12 @@ impl<'r> ModuleCacheClient<'r> {
     }
 
     /// Whether `pointer` is an archive whose modes are unknown, and a download could show them.
+    /// No hash covers modes, so an untrusted cache cannot vouch for any but the usual ones.
     fn lacks_modes(&self, pointer: &ModulePointer) -> bool {
+        let is_credible = |modes: &FileModes| self.is_trusted() || *modes == FileModes::default();
+
         matches!(pointer.identity, PackageIdentity::Archive(_))
-            && pointer.modes.is_none()
+            && !pointer.modes.as_ref().is_some_and(is_credible)
             && !self.resolver.is_offline()
     }
 
@@ -365,7 +368,7 @@ async fn restore(
             fs::remove_dir_all(&dest)?;
         }
         let mut copy = UnverifiedModule::new(pointer.identity, dest.unchecked().to_owned());
-        copy.modes = pointer.modes;
+        copy.modes = pointer.modes.filter(|_| cache.is_trusted());
         Ok(copied?.then_some(copy))
     });
     ok_or_warn(restored.await).flatten()

@@ -157,6 +157,23 @@ fn forged_package_is_downloaded_again_and_repaired() {
 }
 
 #[test]
+fn recorded_modes_are_not_believed() {
+    let fixture = locked_checkout();
+    let pointers = in_cache(&fixture, "module-sources");
+    for name in names(&pointers) {
+        edit_json(&pointers.join(name), |json| json["modes"]["main.tf"] = 0o666.into());
+    }
+
+    for (command, downloads) in [(&["install", "--offline"][..], 0), (&["install"], 1)] {
+        fixture.cx.run(command).expect_code(0);
+
+        assert_eq!(mode(&fixture.cx.work_dir().join(INSTALLED)) & 0o777, 0o644);
+        assert_eq!(fixture.registry.requests_for(REMOTE_MODULE_ARCHIVE).len(), downloads);
+        fixture.uninstall_in(".");
+    }
+}
+
+#[test]
 fn special_mode_bits_are_not_installed() {
     let fixture = locked_checkout();
     set_mode(&cached_tree(&fixture).join("main.tf"), 0o4644);
