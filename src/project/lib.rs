@@ -34,7 +34,7 @@ pub use explain::{ExplainReport, HostReport, explain_provider};
 pub use hash_owners::{COMMON_PLATFORMS, HashOwners, ReleaseVerdict, has_checksums};
 pub use install::{
     InstallOptions, InstallReport, LockUpdate, StateProviders, install, install_addresses,
-    install_roots, note_skipped_providers, preview_install, unlocked_modules_note,
+    install_roots, missing_h1_note, note_skipped_providers, preview_install, unlocked_modules_note,
 };
 pub use inventory::{InventoryReport, PackageInventory, UsedProvider, inventory};
 pub use list::{ListReport, ListedDirectory, ListedPackage, installed_versions, list};

@@ -20,10 +20,10 @@ use provender_foundation::version::Prereleases;
 use provender_packages::context::ReattachProviders;
 use provender_packages::provider::ProvidersDir;
 use provender_packages::report::{Action, PackageOutcome};
-use provender_project::ConfigRequirements;
+use provender_project::{ConfigRequirements, missing_h1_note};
 use provender_settings::system_data_dirs;
 
-use crate::install::{CallInstaller, ToolRun};
+use crate::install::{CallInstaller, ShimProgress, ToolRun};
 
 /// The releases with which the tests in `real_terraform::skipped_providers` have passed. Skipping is
 /// not a documented feature of the tools, so any other release does its own work.
@@ -58,6 +58,16 @@ impl CallInstaller<'_> {
     ) -> Result<(), Diagnostic> {
         let Some(locks) = self.locks() else { return Ok(()) };
         let checked = self.with_locked_h1(packages, locks)?;
+
+        // With `-plugin-dir`, the tool fails for any other package, and does not say why. If progress
+        // is shown, the reporter has printed this note already.
+        let mut installed = packages.iter().filter(|package| package.action == Action::Installed);
+        if self.adds_plugin_dir()
+            && self.progress == ShimProgress::Hidden
+            && let Some(package) = installed.find(|package| !checked.contains(&package.id))
+        {
+            self.context.suggest(&self.for_unit(missing_h1_note(&package.id.platform)));
+        }
 
         // A wrapper may give the tool another data directory or further options, and other programs
         // would inherit our variables.

@@ -45,6 +45,7 @@ use crate::roots::{
 pub use addresses::install_addresses;
 pub use options::{InstallOptions, LockUpdate, StateProviders};
 pub(crate) use provider::add_to_cache;
+pub use provider::missing_h1_note;
 pub use roots::install_roots;
 
 /// What `install` has done in each root module.

@@ -7,8 +7,8 @@
 use std::sync::Arc;
 
 use provender_configuration::lockfile::ProviderLock;
-use provender_foundation::address::PackageId;
-use provender_foundation::diagnostic::{LockSuggestion, UserDisplay, hint};
+use provender_foundation::address::{PackageId, Platform};
+use provender_foundation::diagnostic::{Hint, LockSuggestion, UserDisplay, hint};
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::task::run_blocking;
 use provender_packages::cache::NeededContent;
@@ -281,7 +281,7 @@ impl<'p> ProviderInRoot<'p> {
     async fn installed_result(&self, mut package: HashedPackage) -> PackageResult {
         let rules = self.hash_rules();
         if rules.command == HashCommand::InstallLocked && !rules.locked.contains(&package.h1) {
-            self.note_missing_h1();
+            self.downloader.reporter.suggest(&missing_h1_note(&self.id.platform));
         }
         if package.supplier == Supplier::Cache {
             package = attribute_cached_hashes(self.cached_fetcher(), self.id, rules, package).await;
@@ -316,17 +316,16 @@ impl<'p> ProviderInRoot<'p> {
 
         state.new_lock(self.id, update.added)
     }
+}
 
-    /// Says that the tool cannot start the package as it is locked. The reporter prints that only
-    /// once.
-    fn note_missing_h1(&self) {
-        let platform = &self.id.platform;
-        self.downloader.reporter.suggest(&hint!(
-            "note: `{platform}` is not locked for some providers, so `verify` and `init -plugin-dir` fail; run ",
-            LockSuggestion::default().platform(platform),
-            " and commit the result"
-        ));
-    }
+/// Says that the tool cannot start a package as it is locked. It names no package, so that a
+/// reporter prints it only once.
+pub fn missing_h1_note(platform: &Platform) -> Hint {
+    hint!(
+        "note: `{platform}` is not locked for some providers, so `verify` and `init -plugin-dir` fail; run ",
+        LockSuggestion::default().platform(platform),
+        " and commit the result"
+    )
 }
 
 /// Gets the files of a package into the cache of `hasher`. Fails unless it matches the lock file.
