@@ -160,13 +160,17 @@ impl CatalogBatch {
     }
 
     /// Writes the pending packages, deletes obsolete files, and returns the rejected packages.
+    /// `before` is the catalog at the start of the run.
     pub(super) async fn write_and_clean_up(
         &mut self,
         writer: &MirrorProviderWriter<'_>,
+        before: &Catalog,
     ) -> Result<Vec<(PackageId, Diagnostic)>, Diagnostic> {
         self.write_catalog(writer).await?;
 
         if !self.obsolete.is_empty() {
+            self.warn_about_deleted_packages(before);
+
             let catalog = &self.snapshot.catalog;
             let needed = paths(catalog, catalog.entries());
             let obsolete: Vec<MirrorPath> = self.obsolete.difference(&needed).cloned().collect();
@@ -174,6 +178,21 @@ impl CatalogBatch {
         }
 
         Ok(mem::take(&mut self.rejected))
+    }
+
+    /// Names the packages that replaced releases have lost, which the run may not have asked for.
+    fn warn_about_deleted_packages(&self, before: &Catalog) {
+        let name = before.name();
+        for old in self.requests.keys().filter_map(|id| before.get(id)?.release()) {
+            let version = &old.version;
+            let Some(new) = self.snapshot.catalog.release(version) else { continue };
+
+            for platform in old.packages.keys().filter(|key| !new.packages.contains_key(*key)) {
+                tracing::warn!(
+                    "deleted `{name}` {version} for `{platform}`, because the new checksums do not list that package"
+                );
+            }
+        }
     }
 
     /// Writes the pending packages and the requests to the catalog, and then its index files.

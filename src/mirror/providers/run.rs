@@ -491,7 +491,8 @@ impl<'a> ProviderMirrorRun<'a> {
 
     /// Writes the catalog and its index files, and reports the packages that it has rejected.
     async fn write_last_batch(&self, provider: &ProviderState) {
-        let written = provider.batch.lock().await.write_and_clean_up(self.writer).await;
+        let written =
+            provider.batch.lock().await.write_and_clean_up(self.writer, &provider.catalog).await;
 
         match written {
             Ok(rejected) => {

@@ -236,7 +236,9 @@ fn replaced_release_is_refused_until_the_user_accepts_it() {
     assert!(outcome.stderr.replace('`', "").contains(message), "{outcome}");
     assert_eq!(mirror_digests(&fixture), before);
 
-    fixture.mirror(["--replace", NET]).expect_code(0);
+    let outcome = fixture.mirror(["--replace", NET]).expect_code(0);
+    let deleted = "1.0.0 for `darwin_arm64`, because the new checksums do not list that package";
+    assert!(outcome.stderr.contains(deleted), "{outcome}");
     let archives = &fixture.mirror_json("1.0.0.json")["archives"];
     assert_eq!(archives[LINUX]["hashes"][1], fixture.registry.zh("acme/net", "1.0.0", LINUX));
     // The new SHA256SUMS does not list the old package for macOS.
