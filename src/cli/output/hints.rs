@@ -132,6 +132,10 @@ impl RunArguments {
         }
         words.extend(arguments);
 
+        if *suggestion == Suggestion::MirrorAllPlatforms {
+            let mirror = self.source.mirror.as_deref().filter(|mirror| is_printable_mirror(mirror));
+            words.push(destination_option(mirror));
+        }
         words.extend(self.platform_option(suggestion));
         if matches!(subcommand, "lock" | "providers lock") {
             words.extend(self.test_dir.iter().map(|dir| shell::option("--test-directory", dir)));
@@ -221,11 +225,7 @@ impl RunArguments {
             words.push(offline);
         }
 
-        // Nothing can be added through a web server. Only its operator knows its storage.
-        words.push(shell::option(
-            "--to",
-            if parse_http_url(&mirror).is_some() { "MIRROR" } else { &mirror },
-        ));
+        words.push(destination_option(Some(&mirror)));
         shell::literal("provender mirror").append(words).to_string()
     }
 
@@ -305,6 +305,13 @@ fn is_repair(suggestion: &Suggestion) -> bool {
     )
 }
 
+/// The `--to` for `mirror`, with a placeholder if it is unknown or a web server. Nothing can be added
+/// through a web server, and only its operator knows its storage.
+fn destination_option(mirror: Option<&str>) -> ShellWords {
+    let writable = mirror.filter(|mirror| parse_http_url(mirror).is_none());
+    shell::option("--to", writable.unwrap_or("MIRROR"))
+}
+
 /// Whether a hint can show the mirror's `location` without revealing a secret.
 fn is_printable_mirror(location: &str) -> bool {
     shell::is_printable(location)
@@ -366,9 +373,7 @@ fn spell(suggestion: &Suggestion) -> (&'static str, Vec<ShellWords>) {
         }
         // `RunArguments::mirror_command` spells the arguments for all additions together.
         Suggestion::AddToMirror(_) => ("mirror", vec![]),
-        Suggestion::MirrorAllPlatforms => {
-            ("mirror", vec![shell::option("--platform", "all"), shell::option("--to", "MIRROR")])
-        }
+        Suggestion::MirrorAllPlatforms => ("mirror", vec![shell::option("--platform", "all")]),
         Suggestion::StoreRules { file, mirror } => {
             ("mirror", vec![shell::option("--config", file), shell::option("--to", mirror)])
         }
@@ -465,6 +470,17 @@ mod tests {
         let selection = vec![shell::literal("--recursive")];
         let run = RunArguments { selection, root_count: 3, ..RunArguments::default() };
         hint.render(|suggestions| run.commands(suggestions))
+    }
+
+    #[test]
+    fn platforms_are_added_to_the_mirror_of_the_run() {
+        for (mirror, expected) in [("../m", "--to ../m`"), ("https://m.example/", "--to MIRROR`")] {
+            let mut run = RunArguments::default();
+            run.source.mirror = Some(mirror.to_owned());
+
+            let command = run.command(&Suggestion::MirrorAllPlatforms, &BTreeSet::new());
+            assert!(command.ends_with(expected), "{command}");
+        }
     }
 
     #[test]

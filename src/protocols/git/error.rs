@@ -72,9 +72,7 @@ pub enum GitError {
 impl Classify for GitError {
     fn classify(&self) -> Classification {
         match self {
-            Self::Offline => ErrorKind::NotFound.hint(
-                "run the command once without `--offline`; later runs reuse what it installs",
-            ),
+            Self::Offline => ErrorKind::NotFound.hint("run the command without `--offline`"),
             Self::Failed { stderr, login_hint, .. } => {
                 let mut classification = GitErrorKind::from_stderr(stderr).classify();
                 if let Some(hint) = login_hint {

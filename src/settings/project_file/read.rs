@@ -268,6 +268,14 @@ impl ProjectReader<'_> {
         for argument in &block.body.attributes {
             match argument.name {
                 "reason" => reason = self.problems.decode_value(argument, read_reason),
+                name @ ("version" | "versions") => {
+                    let escaped = |text: &str| Ok::<_, HclMessage>(text.escape_debug().to_string());
+                    if let Some(versions) = self.problems.decode_value(argument, escaped) {
+                        let advice = format!("add `@{versions}` to the label instead");
+                        self.problems
+                            .add(argument.offset, format!("unknown argument `{name}`; {advice}"));
+                    }
+                }
                 name => self
                     .problems
                     .add(argument.offset, unknown_name_message("argument", name, &["reason"])),

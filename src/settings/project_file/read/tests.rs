@@ -180,6 +180,7 @@ provider "a/b" {
 }
 module "a/b" {}
 allow "a/b@" {}
+deny "a/b" { version = "3.7.2" }
 "#;
     let expected = [
         "1: unknown argument `tol`; did you mean `tool`?",
@@ -199,6 +200,7 @@ allow "a/b@" {}
         "16: unexpected block `x` in `provider`",
         "19: `a/b` is not a module address; expected `[HOST/]NAMESPACE/NAME/SYSTEM`",
         "20: `a/b@` has nothing after the `@`",
+        "21: unknown argument `version`; add `@3.7.2` to the label instead",
     ];
 
     assert_eq!(problems(text), expected);
