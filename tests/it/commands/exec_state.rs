@@ -103,6 +103,7 @@ fn missing_provider_gets_a_note_and_keeps_its_entry() {
 #[test]
 fn read_only_init_names_the_platform_that_is_not_locked() {
     let fixture = fixture(&["dns@1.0.0", "net@1.0.0"]);
+    fixture.root([("acme/dns", "1.0.0"), ("acme/net", "1.0.0")]);
     let lock = fixture.lock_file().unwrap();
     let kept: Vec<_> = lock.lines().filter(|line| !line.contains("\"h1:")).collect();
     fixture.cx.write(".terraform.lock.hcl", kept.join("\n") + "\n");
