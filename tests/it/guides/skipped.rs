@@ -10,7 +10,11 @@ pub(super) const SKIPPED: &[(&str, &str, &str)] = &[
     (README, "cargo install --locked --path .", "builds the program"),
     (README, "cargo run --example demo", "builds the program"),
     (README, "cargo test", "runs this test"),
-    (README, "provender login registry.example.com      # OAuth with PKCE", "needs a browser"),
+    (
+        README,
+        "provender login registry.example.com                # OAuth with PKCE",
+        "needs a browser",
+    ),
     (CI, "- id: terraform_providers_lock", "configures a script of pre-commit-terraform"),
     (CI, BUILD_ON_GITHUB, "builds the program"),
     (CI, "test -x .cache/bin/provender ||", "builds the program"),
