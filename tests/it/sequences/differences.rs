@@ -60,13 +60,14 @@ impl ModuleLock {
         let body = hcl_edit::parser::parse_body(text).unwrap();
 
         let mut lock = Self { version: None, tag: None, call: None };
-        for block in body.get_blocks("module") {
+        for block in body.get_blocks("package") {
             let field = |name: &str| block.body.get_attribute(name)?.value.as_str();
             if let Some(version) = field("version") {
                 lock.version = Some(version.to_owned());
-                lock.call.get_or_insert_with(|| block.labels[0].as_str().to_owned());
+                let call = block.body.get_blocks("module").next().unwrap();
+                lock.call.get_or_insert_with(|| call.labels[0].as_str().to_owned());
             } else {
-                lock.tag = TAGS.into_iter().find(|tag| field("source").unwrap().ends_with(tag));
+                lock.tag = TAGS.into_iter().find(|tag| block.labels[0].as_str().ends_with(tag));
             }
         }
 

@@ -31,9 +31,9 @@ pub(super) fn lock_moves_nothing_that_fits(transition: &Transition<'_>) -> Resul
 
     let constraint = transition.fixture.dependencies[&root].get(&Dependency::RegistryModule);
     let Some((old, _)) = entries(before, MODULE_LOCK).into_values().next() else { return Ok(()) };
-    for (call, (new, _)) in entries(after, MODULE_LOCK) {
+    for (package, (new, _)) in entries(after, MODULE_LOCK) {
         if new != old && constraint.is_some_and(|constraint| constraint.allows(&old.to_string())) {
-            return Err(format!("`lock` has moved module `{call}` from {old} to {new}"));
+            return Err(format!("`lock` has moved `{package}` from {old} to {new}"));
         }
     }
 

@@ -131,6 +131,10 @@ fn denied_and_young_releases_are_skipped() {
     | Package | Old | New | Age | Signer | Root modules |
     |---|---|---|---|---|---|
     | `registry.example.test/acme/net` | `1.0.0` | `1.1.0` | 30 days |  | `.` |
+
+    Held back:
+
+    - `registry.example.test/acme/net` `1.3.0`: `it is too new`
     --- stderr
     ");
     assert_eq!(fixture.cx.read("main.tf"), required_providers([("acme/net", "1.1.0")]));

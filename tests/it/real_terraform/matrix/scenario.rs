@@ -181,6 +181,8 @@ fn names_data_file(outcome: &Outcome) -> bool {
 /// The hash of `key` in the text of a module lock, read independently of the code under test.
 fn locked_hash(lock: &str, key: &str) -> String {
     let body = hcl_edit::parser::parse_body(lock).unwrap();
-    let entry = body.get_blocks("module").find(|block| block.has_labels(&[key])).unwrap();
+    let mut packages = body.get_blocks("package");
+    let entry = packages.find(|package| package.body.blocks().any(|call| call.has_labels(&[key])));
+    let entry = entry.unwrap();
     entry.body.get_attribute("hash").unwrap().value.as_str().unwrap().to_owned()
 }

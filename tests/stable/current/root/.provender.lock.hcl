@@ -4,13 +4,13 @@
 format = 2
 
 package "git::https://git.example.test/vpc?ref=v1" {
-  commit = "f957df700ef672d4b0d3e987ed9ac84456a5de10"
+  commit = "e67c577477b5b31a1f80ded635b6e7fea5aadb4a"
   hash   = "h1:PA9HBWeXEK6xjBzUxYB5rKJUhksSzQnGAd0baB3fc2c="
 
   module "vpc" {}
 }
 
-package "https://localhost:40013/downloads/network.zip" {
+package "https://localhost:38589/downloads/network.zip" {
   archive = "sha256:6496df6e73bbf9ec054aff1185c54d4a746461c1f92f7d3d0c4e0d1fd17bb98a"
   hash    = "h1:xgs/21ailyMVxpopVa+jSnmLcw9O+lHfHkjU6yyANU0="
 
