@@ -61,7 +61,7 @@ fn mirror_contents_shows_real_output() {
 
 fn check_selection(page: &mut Transcript, laptop: &Machine<'_>) {
     laptop.network.publish_new_releases();
-    for section in [INTRODUCTION, "What `mirror` selects", "Preview a run"] {
+    for section in [INTRODUCTION, "What mirror selects", "Preview a run"] {
         page.compare(&laptop.fresh_clone(), section);
     }
 
@@ -83,7 +83,7 @@ fn check_omissions(page: &mut Transcript, laptop: &Machine<'_>) {
     let machine = laptop.fresh_clone();
     let denial = r#"deny "hashicorp/random@4.0.0" { reason = "breaks our plans" }"#;
     machine.context.write("provender.hcl", denial);
-    page.compare(&machine, "What `mirror` leaves out");
+    page.compare(&machine, "What mirror leaves out");
 
     laptop.network.registry.publish(&random().version("1.3.1").protocols(["4"]).version("3.6.3"));
     page.compare(&laptop.fresh_clone(), "Old and broken releases");
@@ -107,11 +107,11 @@ fn check_verify_and_prune(page: &mut Transcript, tool: &RealTool) {
     let laptop = locked(&network, tool);
     laptop.run("git remote add origin https://github.com/acme/infra.git");
     laptop.run(MIRROR_PROD);
-    page.compare(&laptop, "What `mirror verify` requires");
+    page.compare(&laptop, "What mirror verify requires");
 
     network.registry.publish(&random().version("3.6.3").version("3.7.2"));
     laptop.run("provender mirror hashicorp/random@3.7.2 --to mirror");
-    page.compare(&laptop, "What `mirror prune` keeps");
+    page.compare(&laptop, "What mirror prune keeps");
     page.compare(&laptop, "Prune a shared mirror");
 }
 
@@ -251,8 +251,7 @@ fn cache_shows_real_output() {
     let machine = after(&laptop, "cd envs/prod && provender install && rm -r .terraform");
     page.compare(&machine, "Install offline");
 
-    for section in ["Find or move the cache", "What `cache gc` keeps", "Check the cache for damage"]
-    {
+    for section in ["Find or move the cache", "What cache gc keeps", "Check the cache for damage"] {
         page.compare(&one_provider, section);
     }
 
