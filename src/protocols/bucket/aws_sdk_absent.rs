@@ -1,7 +1,5 @@
 //! Takes the place of `aws_sdk` in a build without the cargo feature `aws-profiles`.
 
-#![expect(clippy::unused_async, reason = "the function of `aws_sdk` is async")]
-
 use std::path::PathBuf;
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
