@@ -75,7 +75,7 @@ impl ChecksumsLayout {
         }
     }
 
-    /// Like [`Self::get`], to change the document's record.
+    /// Like `get`, to change the document's record.
     pub fn get_mut(&mut self, platform: &Platform) -> Option<&mut Checksums> {
         match self {
             Self::None => None,

@@ -138,7 +138,7 @@ impl Catalog {
         &self.keys
     }
 
-    /// Like [`Self::merge_entry`], and pins those of `signers` that have signed a package of the resulting
+    /// Like `merge_entry`, and pins those of `signers` that have signed a package of the resulting
     /// entry. The caller must have checked that its trust policy accepts them.
     ///
     /// Also fails with kind `Verification` if a signer would change the record of a pinned key.

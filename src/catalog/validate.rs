@@ -87,7 +87,7 @@ impl EntryContents {
         }
     }
 
-    /// Like [`Self::check_readable`], and fails if what these contents add to the `stored` ones breaks
+    /// Like `check_readable`, and fails if what these contents add to the `stored` ones breaks
     /// a rule. What is stored already may break it.
     pub fn check_addition(
         &self,

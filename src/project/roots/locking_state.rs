@@ -29,7 +29,7 @@ use crate::roots::lock_hashes::{HashCommand, HashRules};
 
 const INHERITED_HINT: &str = "the unit uses the `.terraform.lock.hcl` of its source; to change an entry, first copy that file into the unit";
 
-/// The commands that track their root modules in a [`LockingState`].
+/// The commands that track their root modules in a `LockingState`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum LockingCommand {
     Install,

@@ -85,7 +85,7 @@ impl SelectedRoots {
         self.roots.iter().all(|root| root.tool.tool == first.tool).then_some(first)
     }
 
-    /// See [`SourcePool::downloader`].
+    /// See `SourcePool::downloader`.
     pub fn downloader<'r>(
         &'r self,
         reporter: &'r dyn Reporter,

@@ -143,7 +143,7 @@ impl UnresolvedConfig {
         self.parts.iter().filter(is_unlocked).collect()
     }
 
-    /// The errors for those [`Self::unlocked_requirements`] that are not understood.
+    /// The errors for those `unlocked_requirements` that are not understood.
     pub fn unlocked_providers(&self, locks: &ProviderLocks) -> Vec<Diagnostic> {
         let parts = self.unlocked_requirements(locks).into_iter();
         let parts = parts.filter(|part| part.is_unsupported());
