@@ -147,7 +147,7 @@ jobs:
         with:
           persist-credentials: false
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --no-self-update
-      - run: cargo test --locked --no-default-features --test it -- without_features:: aws_container::
+      - run: "cargo test --locked --no-default-features --test it -- without_features:: aws_container::"
 
   advisories:
     runs-on: ubuntu-24.04
