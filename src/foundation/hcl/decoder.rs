@@ -221,7 +221,8 @@ impl HclDecoder {
         read: impl FnOnce(&str) -> Result<T, R>,
     ) -> Option<T> {
         let [label] = &block.labels[..] else {
-            let (kind, count) = (block.kind, block.labels.len());
+            let kind = block.kind;
+            let count = block.labels.len();
             let message = format!("a `{kind}` block must have one label, {meaning}, not {count}");
             self.add(block.offset, message);
             return None;

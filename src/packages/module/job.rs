@@ -173,7 +173,8 @@ mod tests {
 
     fn lock(entries: &[(&str, &str, &str)]) -> ModuleLock {
         let block = |(key, source, version): &(&str, &str, &str)| {
-            let (commit, hash) = ("a".repeat(40), "a".repeat(42));
+            let commit = "a".repeat(40);
+            let hash = "a".repeat(42);
             format!(
                 "module \"{key}\" {{\nsource = \"{source}\"\nversion = \"{version}\"\ncommit = \"{commit}\"\nhash = \"h1:{hash}A=\"\n}}\n"
             )
@@ -205,7 +206,8 @@ mod tests {
             (&[("old", OWN, "1.0.0")], Some(&manifest), "- 1.4.0 1.4.0"),
             (&[("vpc", OWN, "1.0.0"), ("old", OWN, "1.2.0")], None, "- - -"),
         ] {
-            let (walk, rules) = (ModuleWalk::without_root(tool), ReleaseRules::default());
+            let walk = ModuleWalk::without_root(tool);
+            let rules = ReleaseRules::default();
             let job =
                 ModuleJob::keeping(call.clone(), Some(&lock(entries)), installed, &walk, &rules);
 

@@ -50,7 +50,7 @@ pub async fn install_roots(
     let results = install_modules_and_read_requirements(roots, options, cache, reporter).await;
     if options.lock_mode == LockMode::Locked {
         let diffs: Vec<_> =
-            results.iter().flatten().map(|it| (it.root(), it.lock_diff())).collect();
+            results.iter().flatten().map(|install| (install.root(), install.lock_diff())).collect();
         note_kept_providers(diffs.iter().map(|(root, diff)| (*root, diff)), reporter);
     }
 

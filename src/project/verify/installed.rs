@@ -80,7 +80,8 @@ impl InstalledVerifier<'_> {
             let name = root.name.as_deref();
             let verified = self.verify_modules(root, lock).await.label(name);
             let kinds = [FindingKind::Missing, FindingKind::Mismatch, FindingKind::Unlocked];
-            let lacks_modules = verified.findings.iter().any(|it| kinds.contains(&it.kind));
+            let lacks_modules =
+                verified.findings.iter().any(|finding| kinds.contains(&finding.kind));
             findings.extend(verified.findings);
             failures.extend(verified.failures);
             modules.extend(verified.outcomes);

@@ -184,7 +184,8 @@ impl HttpError {
         if let Self::Transport { source, .. } = self {
             return source.to_string();
         }
-        self.status_details().map_or_else(|| self.to_string(), |it| format!("status {}", it.status))
+        self.status_details()
+            .map_or_else(|| self.to_string(), |details| format!("status {}", details.status))
     }
 
     /// Whether the server may have refused the URL because its signature has expired.

@@ -128,7 +128,8 @@ impl ServerState {
     /// Reads a package of a remote mirror in the background, the first time that it is served.
     pub(crate) fn read_served(self: &Arc<Self>, file: &PackageFile) {
         if !self.is_local() && self.damage.served.lock().insert(file.sha256) {
-            let (state, file) = (Arc::clone(self), file.clone());
+            let state = Arc::clone(self);
+            let file = file.clone();
             tokio::spawn(async move {
                 let _reader = state.damage.reader.lock().await;
                 state.read_slowly(&file).await;
@@ -288,7 +289,8 @@ impl ServerState {
 }
 
 fn notice(id: &CatalogId, subject: String, problem: &str, remedy: &str) -> Notice {
-    let (problem, remedy) = (problem.to_owned(), remedy.to_owned());
+    let problem = problem.to_owned();
+    let remedy = remedy.to_owned();
     Notice { catalog: id.clone(), subject, problem, remedy, since: Timestamp::now() }
 }
 

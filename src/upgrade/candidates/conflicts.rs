@@ -153,7 +153,8 @@ fn describe_conflict(choice: &UpgradeChoice, constraint: &Constraint) -> String 
             "would be a downgrade"
         }
         (None, Some(newest)) if !newest.is_denied && dependency.goal == UpgradeGoal::Compatible => {
-            let mut releases = dependency.releases.iter().filter(|it| requirement.allows(it));
+            let mut releases =
+                dependency.releases.iter().filter(|release| requirement.allows(release));
             let helps = releases.any(|release| choice.allows_with_major(release));
             if helps { "needs `--major`" } else { "other constraints exclude" }
         }

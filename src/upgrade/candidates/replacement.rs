@@ -85,7 +85,8 @@ async fn search(
         let planner = UpgradePlanner::try_out(&downloader, &request).await?;
 
         let stuck = planner.roots.iter().flat_map(|plan| {
-            stuck_choices(plan).map(|it| (plan.root.module.dir.clone(), it.dependency.id.clone()))
+            stuck_choices(plan)
+                .map(|choice| (plan.root.module.dir.clone(), choice.dependency.id.clone()))
         });
         let stuck: BTreeSet<_> = stuck.collect();
         let sharing = if stuck.is_empty() { Vec::new() } else { sharing_roots(&planner) };
@@ -125,7 +126,8 @@ fn stuck_choices<'p>(plan: &'p UpgradePlan<'_>) -> impl Iterator<Item = &'p Upgr
 /// The choices of `plan` that the command has to name, each with its new release.
 fn moves<'p>(plan: &'p UpgradePlan<'_>) -> impl Iterator<Item = (&'p UpgradeChoice, &'p Release)> {
     let selected = plan.choices.values().filter(|choice| choice.dependency.is_selected());
-    let changed = selected.filter(|it| it.new_release().is_some() || !it.edits.is_empty());
+    let changed =
+        selected.filter(|choice| choice.new_release().is_some() || !choice.edits.is_empty());
     changed.filter_map(|choice| Some((choice, choice.release.as_ref()?)))
 }
 
@@ -272,7 +274,8 @@ fn spell(plans: &[&UpgradePlan<'_>]) -> Targets {
     // Many root modules make the same move.
     let all = plans.iter().flat_map(|plan| moves(plan));
     let moved = all.map(|(choice, _)| &choice.dependency);
-    let distinct: BTreeMap<_, _> = moved.map(|it| ((&it.id, &it.package), it)).collect();
+    let distinct: BTreeMap<_, _> =
+        moved.map(|replacement| ((&replacement.id, &replacement.package), replacement)).collect();
 
     let mut targets = Targets::new();
     for dependency in distinct.into_values() {
@@ -282,8 +285,10 @@ fn spell(plans: &[&UpgradePlan<'_>]) -> Targets {
 
         // If no address stands for one release, each user of the package takes the nearest.
         let mut addresses = whole.into_iter().chain([package.clone()]).chain(call);
-        let address = addresses.find(|it| releases_of(it).len() == 1).unwrap_or(package);
-        targets.extend(releases_of(&address).into_iter().flatten().map(|it| target(&address, it)));
+        let address = addresses.find(|address| releases_of(address).len() == 1).unwrap_or(package);
+        targets.extend(
+            releases_of(&address).into_iter().flatten().map(|release| target(&address, release)),
+        );
     }
     targets
 }

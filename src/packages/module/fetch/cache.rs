@@ -127,7 +127,7 @@ impl<'r> ModuleCacheClient<'r> {
     }
 
     /// Whether `pointer` is an archive whose modes are unknown, and a download could show them.
-    /// No hash covers modes, so an untrusted cache cannot vouch for any but the usual ones.
+    /// No hash covers modes, so only the usual ones are taken from an untrusted cache.
     fn lacks_modes(&self, pointer: &ModulePointer) -> bool {
         let is_credible = |modes: &FileModes| self.is_trusted() || *modes == FileModes::default();
 
@@ -259,7 +259,8 @@ impl<'r> ModuleCacheClient<'r> {
         let open = || async {
             // Without the read lock, `cache gc` could delete the files while they are in use.
             self.read_lock.get_or_init(|| lock_for_reading(cache.clone())).await.as_ref()?;
-            let (cache, identity) = (cache.clone(), identity.clone());
+            let cache = cache.clone();
+            let identity = identity.clone();
             run_cpu_bound(move || hash_cached(&cache, key, identity)).await
         };
         let package = cell.get_or_init(open).await.clone()?;
@@ -279,7 +280,9 @@ impl<'r> ModuleCacheClient<'r> {
         let scope = self.resolver.release_scope(addr);
         let is_offline = self.resolver.is_offline_for(addr);
         let identity = job.locked_package().map(|locked| locked.identity.clone());
-        let (cache, addr, version) = (cache.clone(), addr.clone(), version.clone());
+        let cache = cache.clone();
+        let addr = addr.clone();
+        let version = version.clone();
 
         let release = run_blocking(move || {
             let is_locked = |release: &CachedRelease| {
@@ -316,7 +319,8 @@ impl<'r> ModuleCacheClient<'r> {
             subdir: subdir.clone(),
         };
         let scope = self.resolver.release_scope(addr);
-        let (addr, version) = (addr.clone(), version.clone());
+        let addr = addr.clone();
+        let version = version.clone();
         let inserted = run_blocking(move || cache.insert_release(&addr, scope, &version, &release));
         inserted.await.unwrap_or_else(|error| tracing::info!("{error}"));
     }

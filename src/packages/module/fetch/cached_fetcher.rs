@@ -175,9 +175,9 @@ impl<'g> CachedModuleFetcher<'g> {
         }
 
         let origin = ModulePackageSource::Source(module.clone());
-        let is_at_hand = self.copies.lock().contains_key(&origin.key())
+        let is_available = self.copies.lock().contains_key(&origin.key())
             || self.cache.contains(resolved, &origin);
-        GitSource::from_module(module).ok().filter(|_| !is_at_hand)
+        GitSource::from_module(module).ok().filter(|_| !is_available)
     }
 
     /// Puts the package of a call into the directory `target`, replacing what is there. If it is

@@ -367,7 +367,9 @@ impl SharedFileList {
 
 /// Saves the list of the files in `dir`, if they are exactly the package `locked`.
 pub(crate) async fn save_file_list(modules_dir: &ModulesDir, dir: &Path, locked: &LockedModule) {
-    let (modules_dir, dir, locked) = (modules_dir.clone(), dir.to_owned(), locked.clone());
+    let modules_dir = modules_dir.clone();
+    let dir = dir.to_owned();
+    let locked = locked.clone();
     run_blocking(move || SharedFileList::default().save(&modules_dir, &dir, &locked)).await;
 }
 

@@ -267,7 +267,10 @@ impl ProviderRegistryClient {
         let newest_where = |predicate: &dyn Fn(&AvailableVersion) -> bool| {
             let entries = versions.versions.iter().filter(|entry| predicate(entry));
             // The list is sorted, and the last of several maxima is chosen.
-            entries.map(|entry| &entry.version).max_by_key(|it| !it.is_prerelease()).cloned()
+            entries
+                .map(|entry| &entry.version)
+                .max_by_key(|version| !version.is_prerelease())
+                .cloned()
         };
         let is_requested = |entry: &AvailableVersion| entry.version == id.version;
 

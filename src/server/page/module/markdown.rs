@@ -54,7 +54,8 @@ pub(super) fn description_to_html(markdown: &str, links: &ReadmeLinks<'_>) -> Op
         |from: usize, to: usize| Event::Text(markdown.get(from..to).unwrap_or_default().into());
     let mut events = vec![Event::Start(Tag::Paragraph)];
     // The ends of the text that was rendered, and of the last event, such as a link's label.
-    let (mut rendered, mut parsed) = (0, 0);
+    let mut rendered = 0;
+    let mut parsed = 0;
     let mut is_in_link = false;
 
     for (event, range) in Parser::new(markdown).into_offset_iter() {

@@ -261,7 +261,9 @@ impl UpgradeChoice {
 
         let excluding = |constraints: &[Constraint]| -> Vec<_> {
             let all = constraints.iter();
-            all.filter(|it| !self.dependency.can_allow(it, release)).map(explain).collect()
+            all.filter(|constraint| !self.dependency.can_allow(constraint, release))
+                .map(explain)
+                .collect()
         };
         let own = excluding(&self.unshared);
         if own.is_empty() { excluding(&self.constraints) } else { own }

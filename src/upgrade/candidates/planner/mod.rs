@@ -237,7 +237,10 @@ impl<'r> UpgradePlanner<'r> {
     /// Finds out what else uses the locals that an upgrade could edit.
     fn check_locals(&mut self) {
         for dependency in self.roots.iter().flat_map(|plan| plan.latest.dependencies.values()) {
-            let locals = dependency.constraints.iter().filter_map(|it| it.spans()?.local.as_ref());
+            let locals = dependency
+                .constraints
+                .iter()
+                .filter_map(|constraint| constraint.spans()?.local.as_ref());
             for local in locals.filter(|_| dependency.with_major().may_move()) {
                 self.protected.check_local(local, &dependency.package, &self.files);
             }

@@ -45,8 +45,9 @@ impl UpgradePlan<'_> {
     /// The packages that have made way, each as `` `ADDRESS` to VERSION ``.
     pub(crate) fn lowered(&self) -> impl Iterator<Item = String> {
         let choices = self.in_way.iter().filter_map(|id| self.choices.get(id));
-        choices
-            .filter_map(|it| Some(format!("`{}` to {}", it.dependency.package, it.new_release()?)))
+        choices.filter_map(|choice| {
+            Some(format!("`{}` to {}", choice.dependency.package, choice.new_release()?))
+        })
     }
 
     /// The fewest packages that have to move for `choice` to get a release. Empty if none helps.
@@ -56,8 +57,11 @@ impl UpgradePlan<'_> {
         // A provider without a goal of its own is in the way of the modules that exclude it.
         if !dependency.goal.is_named() {
             let is_excluded = dependency.current.as_ref().is_some_and(|current| {
-                let mut downloaded = excluding(choice, current).filter(|it| it.owner().is_some());
-                downloaded.any(|it| dependency.leeway == Leeway::Replace || !is_above(it, current))
+                let mut downloaded =
+                    excluding(choice, current).filter(|constraint| constraint.owner().is_some());
+                downloaded.any(|constraint| {
+                    dependency.leeway == Leeway::Replace || !is_above(constraint, current)
+                })
             });
             let is_in_way = dependency.id.key().is_none() && is_excluded && self.can_move(choice);
             return is_in_way.then(|| dependency.id.clone()).into_iter().collect();

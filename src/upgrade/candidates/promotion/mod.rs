@@ -160,8 +160,10 @@ impl UpgradePlan<'_> {
         error: Diagnostic,
     ) -> Diagnostic {
         let PackageId { addr, version, .. } = package;
-        let is_promoted =
-            self.promoted_providers().get(addr).is_some_and(|it| it.version == *version);
+        let is_promoted = self
+            .promoted_providers()
+            .get(addr)
+            .is_some_and(|promoted| promoted.version == *version);
         match self.partner {
             Some(partner) if is_promoted && error.kind() == ErrorKind::Verification => {
                 error.with_only_hint(untested_hint(&partner.name, format!("{addr}@{version}")))
@@ -179,12 +181,13 @@ impl UpgradePlan<'_> {
         let partner = self.partner?;
 
         // Only a call with a lock entry has something to stay at.
-        let moved = self.choices.values().filter(|it| {
-            it.dependency.is_promoted()
-                && it.dependency.locked.is_some()
-                && it.new_release().is_some()
+        let moved = self.choices.values().filter(|choice| {
+            choice.dependency.is_promoted()
+                && choice.dependency.locked.is_some()
+                && choice.new_release().is_some()
         });
-        let moved = UpgradedCalls(moved.filter_map(|it| it.dependency.id.key().cloned()).collect());
+        let moved =
+            UpgradedCalls(moved.filter_map(|choice| choice.dependency.id.key().cloned()).collect());
 
         resolved.calls().iter().find_map(|(key, called)| {
             let CallPackage::Hashed(entry) = &called.package else { return None };
@@ -206,7 +209,7 @@ impl UpgradePlan<'_> {
             let tested = calls
                 .iter()
                 .map(|call| &call.entry)
-                .max_by_key(|it| it.version == entry.version)?;
+                .max_by_key(|other| other.version == entry.version)?;
             let (new, old) = match (&entry.identity, &tested.identity) {
                 (PackageIdentity::Commit(new), PackageIdentity::Commit(old)) if new != old => {
                     (new.short().to_owned(), old.short().to_owned())

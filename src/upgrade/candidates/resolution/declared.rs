@@ -86,7 +86,7 @@ impl DependencyReader<'_> {
         let required = self.resolved.required();
         let unresolved = &required.unresolved;
         let downloads =
-            unresolved.parts.iter().filter(|it| it.kind == UnresolvedPartKind::Download);
+            unresolved.parts.iter().filter(|part| part.kind == UnresolvedPartKind::Download);
         let is_unread = unresolved.is_everything && unresolved.calls.is_empty();
         let mut resolution = ResolvedDependencies {
             tool_constraints: tool_constraints(&required.graph),

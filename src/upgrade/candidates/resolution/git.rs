@@ -80,7 +80,8 @@ impl<'g> GitReleases<'g> {
             }
 
             let series = tag.matching(&names).into_iter().filter_map(|tag| {
-                let (name, commit) = (tag.to_string(), self.refs.tag_commit(&tag.to_string())?);
+                let name = tag.to_string();
+                let commit = self.refs.tag_commit(&tag.to_string())?;
                 Some(self.judge(Release::from_tag(tag, commit.clone()), &name, &commit))
             });
             let releases: Vec<_> = series.collect();
@@ -165,9 +166,11 @@ impl<'g> GitReleases<'g> {
                 self.judge(Release { version: version.clone(), ..release }, reference, commit)
             }
         };
-        let (current, head) = (release(locked.unwrap_or(&head)), release(&head));
+        let current = release(locked.unwrap_or(&head));
+        let head = release(&head);
 
-        let [old, new] = [&current, &head].map(|it| VersionTag::parse(it.judged_as.first()?));
+        let [old, new] =
+            [&current, &head].map(|release| VersionTag::parse(release.judged_as.first()?));
         let is_patch =
             old.zip(new).is_some_and(|(old, new)| is_patch_of(new.version(), old.version()));
         let head =

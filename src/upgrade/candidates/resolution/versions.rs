@@ -73,7 +73,8 @@ impl ReleaseLists {
             // A denied tag that has moved on to an allowed release can stay in the source.
             let refs = root.module_resolver.refs.get(root.module_resolver, &git.module).await?;
             let head = git.release_at_head(&refs).map(|tag| Release::from_lost_tag(&tag));
-            let is_denied = head.is_some_and(|it| denial(root, &dependency.package, &it).is_some());
+            let is_denied =
+                head.is_some_and(|head| denial(root, &dependency.package, &head).is_some());
             if must_leave || is_denied || git.module.pinned_commit().is_some() {
                 git.resolve_alias(&refs);
             }
@@ -126,7 +127,8 @@ impl DeclaredGitSource {
 
         // A branch is no release, whatever its commit.
         let is_tag = refs.tag_commit(self.module.reference()).is_some();
-        let locked = self.locked.as_ref().filter(|_| is_tag).and_then(|it| it.identity.commit());
+        let locked =
+            self.locked.as_ref().filter(|_| is_tag).and_then(|entry| entry.identity.commit());
         let tag = locked.and_then(|commit| self.release_at(commit, refs));
 
         if let Some(tag) = tag.or_else(|| self.release_at_head(refs)) {

@@ -53,7 +53,9 @@ fn random_package(random: &mut StdRng) -> LockedModule {
     let mut hash = || -> PackageHash {
         format!("h1:{}A=", ["a", "b"].choose(random).unwrap().repeat(42)).parse().unwrap()
     };
-    let (visible, all, exact) = (hash(), hash(), hash());
+    let visible = hash();
+    let all = hash();
+    let exact = hash();
 
     let sources = [
         "h.test/acme/vpc/aws",
