@@ -438,13 +438,10 @@ mod tests {
         assert!(!dir.path().join(".git").exists());
         assert_eq!(fs::read(dir.path().join("main.tf")).unwrap(), b"# main");
 
-        // The modes that the user's umask gives to new files and directories.
-        fs::write(dir.path().join("new-file"), "").unwrap();
-        fs::create_dir(dir.path().join("new-dir")).unwrap();
         let mode =
             |name: &str| dir.path().join(name).metadata().unwrap().permissions().mode() & 0o777;
-        assert_eq!(mode("main.tf"), mode("new-file"));
-        assert_eq!(mode("modules/x/run.sh"), mode("new-dir"));
+        assert_eq!(mode("main.tf"), 0o644);
+        assert_eq!(mode("modules/x/run.sh"), 0o755);
     }
 
     #[test]

@@ -87,9 +87,9 @@ fn only_the_permission_bits_of_files_are_taken_from_the_archive() {
     for (name, bits) in [("suid", 0o777), ("none", 0o400), ("d/f", 0o666), ("locked/f", 0o444)] {
         assert_eq!(mode(&out.join(name)) & 0o7777, bits, "{name}");
     }
-    for name in ["d", "locked"] {
-        assert_eq!(mode(&out.join(name)), directory, "{name}");
-    }
+    assert_eq!(mode(&out.join("locked")), directory);
+    // Others may lose their access, because everybody may write `d/f`.
+    assert_eq!(mode(&out.join("d")) | 0o007, directory | 0o007);
 }
 
 #[test]

@@ -543,7 +543,8 @@ fn one_hint_adds_the_locked_platforms_that_a_mirror_lacks() {
         let commands: Vec<_> =
             stderr.split('`').filter_map(|text| text.strip_prefix("provender ")).collect();
         assert_eq!(commands.len(), 1, "{stderr}");
-        run(commands[0]).expect_code(0);
+        assert!(commands[0].contains("--to [TEMP]/mirror"), "{stderr}");
+        run(&commands[0].replace("[TEMP]/mirror", "MIRROR")).expect_code(0);
         run(&check).expect_code(0);
     }
 }
