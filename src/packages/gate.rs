@@ -65,8 +65,8 @@ impl ReleasePolicy {
     /// Decides about `release`. The requests for the mirror's `denial` and for the `date` start only
     /// if the decision depends on them.
     ///
-    /// Fails if the date is needed, and its request fails. A mirror that cannot be asked only causes
-    /// a warning, since a package on this machine works without it.
+    /// Fails if one of these requests fails. A mirror that is down only causes a warning, since a
+    /// package on this machine works without it.
     pub async fn admit(
         &self,
         release: Release,
@@ -79,7 +79,7 @@ impl ReleasePolicy {
         }
 
         let refusal = if purpose.asks_mirror() {
-            self.ask_mirror(denial).await
+            self.ask_mirror(denial).await?
         } else {
             self.check_destination(&release)
         };

@@ -11,7 +11,7 @@ use provender_foundation::version::ModuleVersion;
 use provender_mirror::MirrorDownloads;
 use provender_packages::gate::Purpose;
 use provender_packages::module::{CatalogSource, tags_of_commit};
-use provender_packages::provider::ReleaseDate;
+use provender_packages::provider::{ReleaseDate, ReleasePolicy};
 use provender_protocols::git::GitSource;
 
 use crate::error::RequestError;
@@ -49,6 +49,9 @@ impl SourceState<'_> {
         // The gate soon gives up on a slow mirror, but an air gap has no origin to turn to. So read the
         // catalog first. The client retries a transient error.
         if let Err(error) = downloads.modules().denies_tags(catalog).await {
+            if !ReleasePolicy::is_outage(&error) {
+                return Err(Refusal::Denied(error));
+            }
             if error.kind() == ErrorKind::Remote && !error.is_permanent() {
                 policy.set_mirror_unreachable();
                 self.server.served.share_outage(policy);
@@ -118,7 +121,7 @@ impl SourceState<'_> {
     }
 }
 
-/// The reason if the gate refuses the release of `source`.
+/// The reason if the gate refuses the release of `source`, or cannot judge it.
 async fn find_denial(
     verdicts: &mut Verdicts,
     downloads: &MirrorDownloads,
@@ -134,10 +137,10 @@ async fn find_denial(
     let mut call = UnresolvedCall::from_command_line(0, source.clone(), None);
     call.key = CallKey::unit_source();
 
-    // Only the minimum age can make the gate fail, and that does not apply.
     let denial = match downloads.resolver.admit_call(&call, version, commit, Purpose::Keep).await {
         Ok(Some(Err(denied))) => Some(Diagnostic::from(denied)),
-        _ => Box::pin(find_denied_tag_at_origin(downloads, source, commit)).await,
+        Err(error) => Some(error),
+        Ok(_) => Box::pin(find_denied_tag_at_origin(downloads, source, commit)).await,
     };
     verdicts.insert(key, denial.clone());
     denial
@@ -183,7 +186,7 @@ async fn find_release_denial(
     let date = async { Ok(ReleaseDate::Undated) };
     let admission =
         downloads.resolver.policy.admit(release.clone(), Purpose::Keep, denial, date).await;
-    admission.ok()?.err().map(Diagnostic::from)
+    admission.and_then(|admission| Ok(admission?)).err()
 }
 
 fn classify(error: Diagnostic) -> Refusal {

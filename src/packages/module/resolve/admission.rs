@@ -32,7 +32,7 @@ impl ModuleResolver {
     /// `commit` is locked or installed, and is judged in place of the one that a tag now points to.
     /// With [`Purpose::Add`], it is only exempt from the minimum age.
     ///
-    /// Fails if a minimum age applies, and the request for the date fails.
+    /// Fails if the mirror, the date or the tags are needed, and cannot be read.
     pub async fn admit_call(
         &self,
         call: &UnresolvedCall,
@@ -109,7 +109,7 @@ impl ModuleResolver {
                 mirror.denies_tags(source).await.map(Some)
             };
             let may_be_denied = rules.depends_on_tags(&release)
-                || self.policy.ask_mirror(mirror_denies_tags).await == Some(true);
+                || self.policy.ask_mirror(mirror_denies_tags).await? == Some(true);
             let may_move = open.reference.as_deref().and_then(commit_prefix).is_none();
 
             if may_be_denied || (may_move && purpose.checks_age() && rules.can_hold_back()) {

@@ -124,18 +124,21 @@ impl ReleasePolicy {
     }
 
     /// Awaits the `request` for a mirror's denial of a package that is installed or cached. Such a
-    /// package works without its mirror, so a failure is only a warning.
+    /// package works without its mirror, so an [outage](Self::is_outage) is only a warning.
+    ///
+    /// Fails for any other error, which would otherwise lift the mirror's denials.
     pub(crate) async fn ask_mirror<T>(
         &self,
         request: impl Future<Output = Result<Option<T>, Diagnostic>>,
-    ) -> Option<T> {
+    ) -> Result<Option<T>, Diagnostic> {
         if self.is_mirror_unreachable() {
-            return None;
+            return Ok(None);
         }
 
         let error = match tokio::time::timeout(DENIAL_TIMEOUT, request).await {
-            Ok(Ok(denial)) => return denial,
-            Ok(Err(error)) => error,
+            Ok(Ok(denial)) => return Ok(denial),
+            Ok(Err(error)) if Self::is_outage(&error) => error,
+            Ok(Err(error)) => return Err(error),
             Err(_) => ErrorKind::Remote.error("the mirror does not respond"),
         };
 
@@ -146,7 +149,13 @@ impl ReleasePolicy {
         warning!("cannot ask the mirror which versions it denies")
             .hint("`--verbose` shows why, and `--offline` does not wait for it")
             .warn();
-        None
+        Ok(None)
+    }
+
+    /// Whether the `error` from reading a catalog means that the mirror is down or gone. One that
+    /// refuses the login, or whose catalog is unreadable, is there and may have a denial.
+    pub fn is_outage(error: &Diagnostic) -> bool {
+        matches!(error.kind(), ErrorKind::Remote | ErrorKind::NotFound)
     }
 
     /// Whether the mirror is no longer asked what it denies.

@@ -60,3 +60,29 @@ fn installed_modules_are_refused() {
         fixture.install(["--mirror=near"]).expect_failure(exit_code::NOT_FOUND, "withdrawn");
     }
 }
+
+#[test]
+fn refused_login_lifts_no_denial() {
+    let (fixture, server) = installed_from_network_mirror();
+    server.intercept(|_| Some(Reply::status(401)));
+
+    fixture.install([]).expect_failure(exit_code::AUTHENTICATION, "401");
+}
+
+#[test]
+fn damaged_catalog_lifts_no_denial() {
+    let (fixture, _server) = installed_from_network_mirror();
+    fixture.cx.write(&format!("mirror/catalogs/providers/{NET}.json"), "{");
+
+    fixture.install(["--mirror=mirror"]).expect_failure(exit_code::VERIFICATION, "is damaged");
+}
+
+#[test]
+fn installed_provider_works_if_a_web_server_hides_the_catalogs() {
+    for status in [403, 404] {
+        let (fixture, server) = installed_from_network_mirror();
+        server.intercept(move |_| Some(Reply::status(status)));
+
+        fixture.install([]).expect_code(0);
+    }
+}
