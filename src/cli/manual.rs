@@ -447,6 +447,10 @@ const CACHE_FILES: &[(&str, &str)] = &[
          source, and to which version of a registry module. All contents are hashed at each use.",
     ),
     (
+        "v1/refs/",
+        "The branches and tags of the repositories whose tags a rule names, for `--offline`.",
+    ),
+    (
         "v1/tools/",
         "The version and the platform of each `terraform` and `tofu` that a shim has started.",
     ),

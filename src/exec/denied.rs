@@ -23,7 +23,9 @@ use provender_foundation::version::{ModuleVersion, Version};
 use provender_packages::cache::PackageCache;
 use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::gate::Purpose;
-use provender_packages::module::{ModuleRecord, ModuleResolver, ModulesDir, find_lock_entry};
+use provender_packages::module::{
+    ModuleRecord, ModuleResolver, ModulesDir, UncatalogedModules, find_lock_entry,
+};
 use provender_packages::provider::ProvidersDir;
 use provender_packages::report::WarningMode;
 use provender_project::{
@@ -145,6 +147,7 @@ pub(super) async fn denial_errors(
     context: &RunContext<'_>,
     root: &RootModule,
     lock: Option<&ModuleLock>,
+    mode: ShimCheck,
 ) -> Result<Vec<Diagnostic>, Diagnostic> {
     let rules = &context.policy().rules;
     if !rules.can_deny() {
@@ -154,7 +157,7 @@ pub(super) async fn denial_errors(
     let (selections, unreadable) = DependencySnapshot::read(root);
     let records = selections.modules.values();
     let mut sources = records.filter_map(|record| recorded_source(record, root.tool, rules));
-    let resolver = resolver_for(context, sources.any(|source| needs_tags(rules, &source)))?;
+    let resolver = resolver_for(context, sources.any(|source| needs_tags(rules, &source)), mode)?;
 
     let hint = "if nothing needs it any more, run `init`";
     let denied = find_denied(root, lock, &resolver, &selections).await.into_iter();
@@ -166,11 +169,22 @@ fn needs_tags(rules: &ReleaseRules, source: &ModuleSource) -> bool {
 }
 
 /// A job that only applies may lack the settings for the sources, so they are read only if needed.
-fn resolver_for(context: &RunContext<'_>, is_online: bool) -> Result<ModuleResolver, Diagnostic> {
-    if is_online {
-        return Ok(context.clients(FetchRules::INSTALL)?.modules);
+fn resolver_for(
+    context: &RunContext<'_>,
+    is_online: bool,
+    mode: ShimCheck,
+) -> Result<ModuleResolver, Diagnostic> {
+    if !is_online {
+        return Ok(offline_resolver(context, context.tool));
     }
-    Ok(offline_resolver(context, context.tool))
+
+    // What the mirror lacks has come from its origin, which then knows the tags.
+    let mut resolver = context.clients(FetchRules::INSTALL)?.modules;
+    resolver.uncataloged = UncatalogedModules::FetchFromOrigin;
+    if mode == ShimCheck::SavedPlan {
+        resolver.refs.tolerate_unknown_tags();
+    }
+    Ok(resolver)
 }
 
 /// A resolver that finds packages only in the cache and on this machine's disk.
@@ -356,14 +370,14 @@ pub(super) async fn admit_unit_source(
         }
     }
 
-    let resolver = resolver_for(context, asks_mirror || needs_tags(rules, &call.source))?;
+    let resolver = resolver_for(context, asks_mirror || needs_tags(rules, &call.source), mode)?;
     let purpose = if asks_mirror { Purpose::Keep } else { Purpose::Recheck };
     admit_module(&resolver, &call, version.as_ref(), commit.as_ref(), purpose).await?;
 
     let ModuleSource::Remote(module) = &call.source else { return Ok(()) };
     if checks_age {
         // Without a lock entry, Terragrunt has selected the release behind a moving tag.
-        let online = resolver_for(context, true)?;
+        let online = resolver_for(context, true, mode)?;
         admit_module(&online, &call, None, commit.as_ref(), Purpose::Select).await?;
     }
     check_other_readings(module, rules, context.environment)

@@ -91,7 +91,7 @@ impl CallInstaller<'_> {
             return Ok(NextStep::StopForModules(errors));
         }
         if errors.is_empty() {
-            errors = Box::pin(denial_errors(&self.context, &self.root, lock)).await?;
+            errors = Box::pin(denial_errors(&self.context, &self.root, lock, mode)).await?;
         }
         if !errors.is_empty() {
             return Ok(NextStep::Stop(errors));

@@ -88,6 +88,9 @@ impl<'r> ModuleMirrorRun<'r> {
         reporter: &'r dyn Reporter,
         options: &'r ModuleOptions,
     ) -> Self {
+        // Keeping a stored pin must work inside an air gap. Clients judge it by the mirror's tags.
+        origins.refs.tolerate_unknown_tags();
+
         let writer = MirrorModuleWriter::new(origins, mirror, options);
         let packages = Box::new(ModulePackages::new(writer, reporter));
         let access = MirrorRoute::Storage(packages, StoredVersions { mirror, offered });

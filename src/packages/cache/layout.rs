@@ -10,6 +10,7 @@
 //! v1/modules/SHA256/                the files of modules, see `modules`
 //! v1/module-sources/                pointers to them, see `modules`
 //! v1/module-releases/               the sources of registry versions, see `module_releases`
+//! v1/refs/SHA256.json               branches and tags of repositories, see `listed_refs`
 //! v1/tools/SHA256.json              versions of `terraform` and `tofu`, see `tool_versions`
 //! v1/locks/SHA256.lock              locks of entries; the modification time is the last use
 //! ```
@@ -68,6 +69,10 @@ impl CacheLayout {
     /// The file with the version of the tool at the real path `program`.
     pub(crate) fn tool_version(&self, program: &Path) -> ConfinedPath {
         self.root.join("tools").join(format!("{}.json", fs::sha256_path_text(program)))
+    }
+
+    pub(crate) fn listed_refs(&self, key: Sha256Digest) -> ConfinedPath {
+        self.root.join("refs").join(format!("{key}.json"))
     }
 
     pub(crate) fn locks(&self) -> ConfinedPath {

@@ -5,7 +5,7 @@
 //! - Providers: `entry` reads and changes one archive under a lock, `record` is its JSON record,
 //!   `unpacked` checks its files, and `link_mode` says how files are installed.
 //! - Modules: `modules` stores their files and maps sources to them, and `module_releases` maps
-//!   registry versions to sources.
+//!   registry versions to sources. `listed_refs` has the tags of repositories.
 //! - `dir_hashes` caches the `h1:` hashes of installed directories, and `tool_versions` the output
 //!   of the tools' `version`.
 //! - `commands` has the `cache` commands, which use `gc` and `verify`.
@@ -18,6 +18,7 @@ mod gc;
 mod layout;
 mod lifecycle;
 mod link_mode;
+mod listed_refs;
 mod module_releases;
 mod modules;
 mod packages;

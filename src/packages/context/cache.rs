@@ -63,6 +63,11 @@ impl RunCache {
         self.dir.as_deref()
     }
 
+    /// The directory of the cache, which may not exist yet; `None` if it is in the checkout.
+    pub(crate) fn trusted_dir(&self) -> Option<PathBuf> {
+        if self.is_in_checkout { None } else { Some(self.dir()?.into()) }
+    }
+
     /// The cache if it exists.
     pub fn open_existing(&self) -> Option<PackageCache> {
         PackageCache::open_existing(self.dir()?).map(|cache| self.configure(cache))

@@ -215,7 +215,7 @@ impl RunContext<'_> {
             },
             policy: self.policy(),
             version_cache: ModuleVersionCache::default(),
-            refs: RefsCache::default(),
+            refs: RefsCache::new(self.cache.trusted_dir()),
         }
     }
 

@@ -1,11 +1,12 @@
 //! Finds the facts about a module that the gate needs: its tags, the mirror's denial and its date.
 //!
 //! A commit id and a tag that moves are judged as the release at their commit, whose tags the
-//! repository knows. The comment after the source stands in if the repository cannot be asked, or if
-//! it has lost the tag, as a bad release often does.
+//! repository knows. If it cannot be asked, the cache has its last listing. The comment after the source
+//! is used without either, or if the repository has lost the tag, as a bad release often does.
 
 use std::iter;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use provender_configuration::UnresolvedCall;
 use provender_foundation::address::{
@@ -13,13 +14,14 @@ use provender_foundation::address::{
 };
 use provender_foundation::diagnostic::{Diagnostic, Location, with_causes};
 use provender_foundation::fs::read_capped;
-use provender_foundation::hash::CommitId;
+use provender_foundation::hash::{CommitId, Sha256Digest};
 use provender_foundation::hcl::{ArgumentSpans, MAX_CONFIG_BYTES};
 use provender_foundation::task::run_blocking;
 use provender_foundation::version::{ModuleVersion, VersionTag};
 use provender_protocols::git::Refs;
 use provender_protocols::registry::SpecifiedModule;
 
+use crate::cache::PackageCache;
 use crate::gate::{Admission, Purpose};
 use crate::module::mirror::CatalogSource;
 use crate::module::resolve::resolver::ModuleResolver;
@@ -115,7 +117,7 @@ impl ModuleResolver {
             if may_be_denied || (may_move && purpose.checks_age() && rules.can_hold_back()) {
                 let commit = if purpose == Purpose::Add { None } else { commit };
                 let search = TagSearch { resolver: self, call, open, may_be_denied };
-                release = search.find(git.as_ref(), commit).await;
+                release = search.find(git.as_ref(), commit).await?;
             }
         }
 
@@ -164,25 +166,56 @@ struct TagSearch<'s> {
 impl TagSearch<'_> {
     /// The release at `commit`, or else at the commit that the ref now names. `git` is `None` for an
     /// address that git must not get.
-    async fn find(&self, git: Option<&GitModule>, commit: Option<&CommitId>) -> Release {
+    ///
+    /// Fails if a denial depends on the tags, and neither a listing nor a comment tells them.
+    async fn find(
+        &self,
+        git: Option<&GitModule>,
+        commit: Option<&CommitId>,
+    ) -> Result<Release, Diagnostic> {
         let reference = self.open.reference.clone().unwrap_or_default();
         let location = self.call.location.clone();
         let written = reference.clone();
-        let mut commented = run_blocking(move || commented_tags(&location, &written)).await;
+        let commented = run_blocking(move || commented_tags(&location, &written)).await;
 
-        let refs = match git {
-            Some(git) => self.list_refs(git, !commented.is_empty()).await,
-            None => None,
+        let Some(git) = git else { return Ok(self.judge(None, commit, commented)) };
+        let error = match Box::pin(self.list_refs(git)).await {
+            Ok(refs) => return Ok(self.judge(Some(&refs), commit, commented)),
+            Err(error) => error,
         };
-        let tags = match &refs {
+
+        let has_comment = !commented.is_empty();
+        let release = self.judge(None, commit, commented);
+        if !self.may_be_denied || has_comment || self.is_denied(&release) {
+            tracing::info!("{}", with_causes(&error));
+            return Ok(release);
+        }
+
+        let error = error.context(format!("cannot tell whether `{reference}` is a denied release"));
+        if self.resolver.refs.requires_tags.load(Ordering::Relaxed) {
+            return Err(error);
+        }
+        tracing::warn!("{}", with_causes(&error));
+        Ok(release)
+    }
+
+    /// The release according to the repository's `refs`, and to the `commented` tags.
+    fn judge(
+        &self,
+        refs: Option<&Refs>,
+        commit: Option<&CommitId>,
+        mut commented: Vec<VersionTag>,
+    ) -> Release {
+        let reference = self.open.reference.as_deref().unwrap_or_default();
+        let tags = match refs {
             Some(refs) => {
                 // A tag that exists belongs to another commit, as in "a fix on top of v1.2.0".
                 let listed: Vec<_> = version_tags(refs.tag_names()).collect();
-                let tags = tags_of_commit(refs, &reference, commit, &commented);
+                let tags = tags_of_commit(refs, reference, commit, &commented);
                 commented.retain(|tag| listed.iter().all(|other| other.version() != tag.version()));
                 tags
             }
-            None => release_tags(&reference, &[], &[]),
+            None => release_tags(reference, &[], &[]),
         };
 
         // Anybody can write a comment, so it can get a commit denied, but not allowed.
@@ -193,7 +226,7 @@ impl TagSearch<'_> {
         }
 
         // Without the repository, `v1` is refused only if the end of its range is denied, too.
-        if let (None, Some(short)) = (&refs, version_tags(tags.clone()).next()) {
+        if let (None, Some(short)) = (refs, version_tags(tags.clone()).next()) {
             let last = format!(
                 "{}{}.{}{}",
                 short.prefix(),
@@ -208,21 +241,25 @@ impl TagSearch<'_> {
         self.with_tags(tags)
     }
 
-    async fn list_refs(&self, git: &GitModule, has_comment: bool) -> Option<Arc<Refs>> {
-        let error = match Box::pin(self.resolver.refs.get(self.resolver, git)).await {
-            Ok(refs) => return Some(refs),
-            Err(error) => with_causes(&error),
+    /// The refs of the repository. If a denial depends on them and they cannot be listed, those of the
+    /// last listing.
+    async fn list_refs(&self, git: &GitModule) -> Result<Arc<Refs>, Diagnostic> {
+        let resolver = self.resolver;
+        let listed = resolver.refs.get(resolver, git).await;
+        let (Some(dir), true) = (resolver.refs.cache_dir.clone(), self.may_be_denied) else {
+            return listed;
         };
 
-        let key = &self.call.key;
-        if self.may_be_denied && !has_comment {
-            tracing::warn!(
-                "cannot tell whether module `{key}` pins the commit of a denied tag: {error}"
-            );
-        } else {
-            tracing::info!("cannot find the tags of module `{key}`: {error}");
-        }
-        None
+        // A mirror may have other tags than the origin, and peels them only for some refs.
+        let mirror = resolver.mirror_id.map(|id| id.to_string()).unwrap_or_default();
+        let key = format!("{} {} {mirror}", git.source().url, git.reference());
+        let key = Sha256Digest::compute(key.as_bytes());
+        run_blocking(move || {
+            let Some(cache) = PackageCache::open_existing(dir) else { return listed };
+            let listed = listed.inspect(|refs| cache.remember_refs(key, refs));
+            listed.or_else(|error| cache.listed_refs(key).map(Arc::new).ok_or(error))
+        })
+        .await
     }
 
     fn with_tags(&self, tags: Vec<String>) -> Release {

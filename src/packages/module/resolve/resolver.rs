@@ -1,7 +1,9 @@
 //! Resolves a module call to its package, and decides whether the mirror or the origin supplies it.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 
 use jiff::Timestamp;
 use tokio::sync::Mutex;
@@ -267,4 +269,8 @@ pub(super) type KnownDates = BTreeMap<String, Option<Timestamp>>;
 pub struct RefsCache {
     pub(super) refs: SingleFlightCache<RefsKey, Result<Arc<Refs>, Diagnostic>>,
     pub(super) dates: SingleFlightCache<RefsKey, Mutex<Result<KnownDates, Diagnostic>>>,
+    /// The package cache, which keeps the refs that a denial depends on. The run may create it later.
+    pub(super) cache_dir: Option<PathBuf>,
+    /// Whether the gate fails if a denial depends on tags that are unknown. Otherwise it warns.
+    pub(super) requires_tags: AtomicBool,
 }

@@ -1,6 +1,8 @@
 //! The versions of a module in a git repository: its tags, or the commits of a branch.
 
+use std::path::PathBuf;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use jiff::Timestamp;
 use tokio::sync::Mutex;
@@ -82,6 +84,16 @@ impl GitModule {
 }
 
 impl RefsCache {
+    pub(crate) fn new(cache_dir: Option<PathBuf>) -> Self {
+        Self { cache_dir, requires_tags: AtomicBool::new(true), ..Self::default() }
+    }
+
+    /// Lets a release whose tags cannot be listed pass the gate with a warning. That is for a caller
+    /// that installs nothing, or relies on an earlier check.
+    pub fn tolerate_unknown_tags(&self) {
+        self.requires_tags.store(false, Ordering::Relaxed);
+    }
+
     /// The branches and tags of a module's repository, from the resolver's mirror if it has one and
     /// the repository does not bypass it.
     ///

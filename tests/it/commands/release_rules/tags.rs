@@ -102,8 +102,48 @@ fn comment_stands_in_for_a_repository_that_cannot_be_asked() {
     assert!(!outcome.stderr.contains("warning"), "{outcome}");
 
     pin(&modules, &repository, &denied, "");
-    let outcome = modules.install(".", ["--offline"]).expect_code(0);
-    assert!(outcome.stderr.contains("cannot tell whether module `vpc` pins"), "{outcome}");
+    let outcome = modules.install(".", ["--offline"]);
+    assert!(outcome.code != 0 && outcome.stderr.contains("is a denied release"), "{outcome}");
+}
+
+#[test]
+fn last_listing_judges_a_pin_whose_repository_cannot_be_asked() {
+    for is_moving in [false, true] {
+        let (modules, repository, [_, commit, _]) = vpc();
+        git(&repository.work, &["tag", "--annotate", "--message=moving", "v1", &commit]);
+        repository.publish();
+        pin(&modules, &repository, if is_moving { "v1" } else { &commit }, "");
+        deny(&modules, "1.0.0");
+        modules.base.run(["lock"]).expect_code(0);
+
+        let outcome = modules.install(".", ["--offline"]).expect_code(0);
+        assert!(!outcome.stderr.contains("warning"), "{outcome}");
+
+        deny(&modules, "1.1.0");
+        modules
+            .install(".", ["--offline"])
+            .expect_failure(exit_code::NOT_FOUND, "v1.1.0 is denied");
+
+        fs::remove_dir_all(&repository.bare).unwrap();
+        modules.install(".", []).expect_failure(exit_code::NOT_FOUND, "v1.1.0 is denied");
+    }
+}
+
+#[test]
+fn directory_mirror_tells_the_tags_of_a_pin_offline() {
+    let (modules, repository, [_, commit, _]) = vpc();
+    pin(&modules, &repository, &commit, "");
+    modules.base.run(["lock"]).expect_code(0);
+    modules.base.mirror(["--root", "."]).expect_code(0);
+
+    deny(&modules, "1.0.0");
+    modules.base.mirror(["--root", ".", "--offline"]).expect_code(0);
+    modules.install(".", ["--offline", "--mirror=mirror"]).expect_code(0);
+
+    deny(&modules, "1.1.0");
+    modules
+        .install(".", ["--offline", "--mirror=mirror"])
+        .expect_failure(exit_code::NOT_FOUND, "v1.1.0 is denied");
 }
 
 #[test]
