@@ -210,7 +210,7 @@ impl PostRunAudit<'_> {
         }
 
         let mut violations =
-            find_denied(root, module_lock.as_ref(), &clients.modules, &self.kept).await;
+            find_denied(root, module_lock.as_ref(), &clients.modules, None, &self.kept).await;
         for (addr, lock) in &self.added.providers {
             if let Err(cause) = self.check_provider(addr, lock, &clients).await {
                 let error = cause

@@ -1,7 +1,7 @@
 //! Applies the `deny` rules to everything that the tool would run, however it was required or
 //! installed. A pull request chooses the state, and can commit a lock file and `modules.json`.
 //! It makes a request only to find the tags of a commit, if a rule names some, and to ask the mirror
-//! about the source of a unit.
+//! what it denies.
 
 use std::cell::LazyCell;
 use std::collections::BTreeMap;
@@ -16,13 +16,13 @@ use provender_configuration::{
 use provender_foundation::address::{
     CallKey, Getter, ModuleSource, ProviderAddr, Release, RemoteModule, SourceAuthor, Tool,
 };
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
 use provender_foundation::hash::CommitId;
 use provender_foundation::task::run_blocking;
 use provender_foundation::version::{ModuleVersion, Version};
 use provender_packages::cache::PackageCache;
-use provender_packages::context::{FetchRules, RunContext};
-use provender_packages::gate::Purpose;
+use provender_packages::context::{Clients, FetchRules, RunContext};
+use provender_packages::gate::{Purpose, admit_provider};
 use provender_packages::module::{
     ModuleRecord, ModuleResolver, ModulesDir, UncatalogedModules, find_lock_entry,
 };
@@ -150,18 +150,57 @@ pub(super) async fn denial_errors(
     mode: ShimCheck,
 ) -> Result<Vec<Diagnostic>, Diagnostic> {
     let rules = &context.policy().rules;
-    if !rules.can_deny() {
+    let mirror = if mode == ShimCheck::Full { mirror_clients(context) } else { None };
+    if !rules.can_deny() && mirror.is_none() {
         return Ok(Vec::new());
     }
 
     let (selections, unreadable) = DependencySnapshot::read(root);
-    let records = selections.modules.values();
-    let mut sources = records.filter_map(|record| recorded_source(record, root.tool, rules));
-    let resolver = resolver_for(context, sources.any(|source| needs_tags(rules, &source)), mode)?;
+    let denied = if let Some(clients) = &mirror {
+        find_denied(root, lock, &clients.modules, Some(clients), &selections).await
+    } else {
+        let records = selections.modules.values();
+        let mut sources = records.filter_map(|record| recorded_source(record, root.tool, rules));
+        let resolver =
+            resolver_for(context, sources.any(|source| needs_tags(rules, &source)), mode)?;
+        find_denied(root, lock, &resolver, None, &selections).await
+    };
 
-    let hint = "if nothing needs it any more, run `init`";
-    let denied = find_denied(root, lock, &resolver, &selections).await.into_iter();
-    Ok(denied.map(|violation| violation.error.hint(hint)).chain(unreadable).collect())
+    let add_hint = |Violation { error, .. }| {
+        let is_denial = error.kind() == ErrorKind::NotFound;
+        error.with_hints(is_denial.then_some("if nothing needs it any more, run `init`"))
+    };
+    let unreadable = if rules.can_deny() { unreadable } else { None };
+    Ok(denied.into_iter().map(add_hint).chain(unreadable).collect())
+}
+
+/// The clients through which the gate asks the mirror; `None` if neither the settings nor the CLI
+/// configuration can name one. A mirror that is not there counts as down. Blocks the thread.
+pub(super) fn mirror_clients(context: &RunContext<'_>) -> Option<Clients> {
+    if !context.installs_from_mirror() && context.cli_config().provider_installations.is_empty() {
+        return None;
+    }
+
+    let warn = |error: &Diagnostic| {
+        tracing::warn!("cannot ask the mirror which versions it denies: {}", with_causes(error));
+    };
+    let mut clients = context.clients(FetchRules::INSTALL).inspect_err(warn).ok()?;
+    clients.modules.uncataloged = UncatalogedModules::FetchFromOrigin;
+    Some(clients)
+}
+
+/// Fails if `rules` or the `mirror` deny a version of a provider.
+async fn check_provider(
+    rules: &ReleaseRules,
+    mirror: Option<&Clients>,
+    addr: &ProviderAddr,
+    version: &Version,
+) -> Result<(), Diagnostic> {
+    rules.check_provider(addr, version)?;
+    if let Some(clients) = mirror {
+        admit_provider(&*clients.source, addr, version, Purpose::Keep).await??;
+    }
+    Ok(())
 }
 
 fn needs_tags(rules: &ReleaseRules, source: &ModuleSource) -> bool {
@@ -205,48 +244,50 @@ pub(super) enum LockedProviders {
 
 /// The errors for the denied providers in the lock file of `root`. The tool starts no other
 /// provider, and none at all if that file is invalid. Blocks the thread.
-pub(super) fn provider_denials(
+pub(super) async fn provider_denials(
     root: &RootModule,
     rules: &ReleaseRules,
+    mirror: Option<&Clients>,
     selection: LockedProviders,
 ) -> Vec<Diagnostic> {
     let mut errors = Vec::new();
     for (addr, lock) in read_locks_leniently(root).unwrap_or_default().providers {
         let is_missing = || !installed_versions(root, &addr).contains(&lock.version);
-        if let Err(denied) = rules.check_provider(&addr, &lock.version)
-            && (selection == LockedProviders::All || is_missing())
-        {
-            errors.push(denied.into());
+        if selection == LockedProviders::All || is_missing() {
+            errors.extend(check_provider(rules, mirror, &addr, &lock.version).await.err());
         }
     }
     errors
 }
 
-/// The denied packages among `selections` that are installed and would run. Blocks the thread.
+/// The denied packages among `selections` that are installed and would run. Without `mirror`, only
+/// the project's rules apply. Blocks the thread.
 pub(super) async fn find_denied(
     root: &RootModule,
     lock: Option<&ModuleLock>,
     resolver: &ModuleResolver,
+    mirror: Option<&Clients>,
     selections: &DependencySnapshot,
 ) -> Vec<Violation> {
     let rules = &resolver.policy.rules;
 
     let mut violations = Vec::new();
     for (addr, lock) in &selections.providers {
-        if let Err(denied) = rules.check_provider(addr, &lock.version)
+        if let Err(error) = check_provider(rules, mirror, addr, &lock.version).await
             && installed_versions(root, addr).contains(&lock.version)
         {
             let package = InstalledPackage::Provider(addr.clone(), lock.version.clone());
-            violations.push(Violation { package, error: denied.into() });
+            violations.push(Violation { package, error });
         }
     }
 
+    let purpose = if mirror.is_some() { Purpose::Keep } else { Purpose::Recheck };
     let required = LazyCell::new(|| installed_requirements(root, WarningMode::Hide));
     for (key, record) in &selections.modules {
         let module = RecordedModule { root, lock, key, record };
         let graph = || required.as_ref().ok().map(|required| &required.graph);
 
-        if let Err(cause) = module.admit(resolver, Purpose::Recheck, graph).await
+        if let Err(cause) = module.admit(resolver, purpose, graph).await
             && !required.as_ref().is_ok_and(|required| is_left_over(key, required))
         {
             let error = cause.context(format!("cannot use module `{}`", key.escape_debug()));
@@ -288,7 +329,9 @@ impl RecordedModule<'_> {
         let mut commit = locked.and_then(|locked| locked.identity.commit().cloned());
 
         let mut is_downloaded = key.contains('.');
-        if needs_tags(rules, &call.source) {
+        let release = Release::from_call(&call.source, None);
+        let is_open = matches!(release, Some(Release::Git(git)) if git.tags.is_none());
+        if needs_tags(rules, &call.source) || (is_open && purpose == Purpose::Keep) {
             if let Some(written) = graph().and_then(|graph| graph.modules.get(key)?.call.as_ref()) {
                 is_downloaded = DependencyGraph::is_downloaded(&written.location);
                 call.location = written.location.clone();

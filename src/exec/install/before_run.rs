@@ -14,7 +14,8 @@ use provender_packages::report::SilentReporter;
 use provender_project::{DependencyScope, installed_versions, read_locks};
 
 use crate::denied::{
-    DependencySnapshot, LockedProviders, denial_errors, offline_resolver, provider_denials,
+    DependencySnapshot, LockedProviders, denial_errors, mirror_clients, offline_resolver,
+    provider_denials,
 };
 use crate::install::passes::InstallPass;
 use crate::install::{CallInstaller, NextStep};
@@ -24,20 +25,17 @@ use crate::unit_source::download_hint;
 use crate::working_dir::{WorkingDir, plain_root};
 
 /// Stops the tool if one of the `selection` of providers in `dir` is denied. Blocks the thread.
-pub(super) fn check_providers(
+pub(super) async fn check_providers(
     context: &RunContext<'_>,
     dir: &WorkingDir,
     selection: LockedProviders,
 ) -> NextStep {
-    if !context.policy().rules.can_deny() {
-        return NextStep::run_tool(Vec::new());
-    }
-
     let backend_host = find_backend_host(&dir.path, context.tool, context.environment);
-    let context = context.with_backend_host(backend_host);
+    let context = context.with_dir(&dir.path).with_backend_host(backend_host);
+    let mirror = mirror_clients(&context);
     let root = plain_root(&context, &dir.path, context.tool_choice());
 
-    let errors = provider_denials(&root, &context.policy().rules, selection);
+    let errors = provider_denials(&root, &context.policy().rules, mirror.as_ref(), selection).await;
     if errors.is_empty() { NextStep::run_tool(Vec::new()) } else { NextStep::Stop(errors) }
 }
 

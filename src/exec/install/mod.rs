@@ -124,9 +124,10 @@ pub async fn install_for_call(
     dir: &WorkingDir,
     progress: ShimProgress,
 ) -> Result<NextStep, Diagnostic> {
+    let check = |selection| Box::pin(check_providers(context, dir, selection));
     match call.command {
-        ToolCommand::ReadSchemas => return Ok(check_providers(context, dir, LockedProviders::All)),
-        ToolCommand::Output => return Ok(check_providers(context, dir, LockedProviders::Missing)),
+        ToolCommand::ReadSchemas => return Ok(check(LockedProviders::All).await),
+        ToolCommand::Output => return Ok(check(LockedProviders::Missing).await),
         ToolCommand::Init | ToolCommand::Get | ToolCommand::ProvidersLock | ToolCommand::Run => {}
     }
 

@@ -186,6 +186,7 @@ fn release_rules_page_shows_real_output() {
 
     reader.run("mv provender.hcl rules.hcl");
     reader.compare("Rules in a mirror");
+    reader.compare("When a denial reaches the clients");
     reader.save("Rules in a mirror", "rules.hcl");
     reader.run("provender mirror verify /srv/mirror --fix --config rules.hcl");
     reader.run("provender install --mirror /srv/mirror");

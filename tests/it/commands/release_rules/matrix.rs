@@ -220,6 +220,10 @@ impl Matrix {
             MirrorServer::from_command(cx.command(["serve", "filled", "--config", "rules.hcl"]));
 
         for mirror in [format!("../{dir}"), format!("http://{}/", server.address())] {
+            if !self.is_unit() {
+                let line = format!("exec -C new --mirror {mirror} -- terraform plan");
+                assert_effect(&self.run(&line), effect, &format!("{rule}\n{line}"));
+            }
             self.check_runs(rule, effect, &format!(" --mirror {mirror}"));
             self.run(&format!("install -C old --locked --mirror {mirror}")).expect_code(0);
         }

@@ -86,3 +86,25 @@ fn installed_provider_works_if_a_web_server_hides_the_catalogs() {
         fixture.install([]).expect_code(0);
     }
 }
+
+#[cfg(unix)]
+#[test]
+fn exec_asks_the_mirror_before_a_provider_starts_but_not_for_a_saved_plan() {
+    use provender_test_support::fixtures::basic::{run_line, write_program};
+
+    let (fixture, server) = installed_from_network_mirror();
+    write_program(&fixture, "bin/terraform", "echo 'Terraform v1.9.0'");
+    fixture.cx.write("tfplan", "");
+    run_line(&fixture, "exec -- terraform plan").expect_code(0);
+
+    deny(&fixture, "mirror", &format!("{NET}@< 1.1"));
+    for command in ["plan", "show"] {
+        run_line(&fixture, &format!("exec -- terraform {command}")).expect_failure(1, "withdrawn");
+    }
+
+    server.intercept(|_| Some(Reply::status(503)));
+    for (command, is_asked) in [("plan", true), ("apply tfplan", false)] {
+        let outcome = run_line(&fixture, &format!("exec -- terraform {command}")).expect_code(0);
+        assert_eq!(outcome.stderr.contains("cannot ask the mirror"), is_asked, "{outcome}");
+    }
+}
