@@ -308,7 +308,7 @@ impl<'s> Shim<'s> {
     /// Checks the packages that the real tool has installed, even if the tool has failed. If the
     /// check fails, returns an exit code that replaces the tool's.
     fn finish(&self, mut checkpoint: InstallCheckpoint, status: ExitStatus) -> Option<u8> {
-        checkpoint.follow_wrapper();
+        checkpoint.follow_wrapper(status);
         let violations = checkpoint.audit().map_or(Ok(Vec::new()), |audit| {
             with_session(&self.cli, &self.environment, &self.printer, async |session| {
                 audit.find_violations(session).await

@@ -11,13 +11,16 @@
 use std::fs::Permissions;
 use std::io;
 use std::path::{Path, PathBuf};
+use std::process::ExitStatus;
 use std::time::SystemTime;
 
 use provender_configuration::lockfile::{LOCK_FILE_NAME, LockedModule, ModuleLock, ProviderLock};
 use provender_configuration::{RootModule, find_backend_host, has_configuration};
 use provender_foundation::address::{CallKey, ProviderAddr};
 use provender_foundation::archive::hash_module;
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint, with_causes};
+use provender_foundation::diagnostic::{
+    Diagnostic, ErrorKind, Suggestion, hint, warning, with_causes,
+};
 use provender_foundation::fs::{self, ConfinedPath, DiskError, Durability};
 use provender_foundation::hcl::MAX_HCL_BYTES;
 use provender_foundation::task::run_blocking;
@@ -34,6 +37,10 @@ use crate::denied::{DependencySnapshot, InstalledPackage, RecordedModule, Violat
 use std::os::unix::fs::symlink;
 #[cfg(windows)]
 use std::os::windows::fs::symlink_file as symlink;
+
+/// The file in the shim's own data directory that says where a wrapper has last let the tool install,
+/// relative to the root module.
+const WRAPPER_RECORD: &str = "provender-wrapper";
 
 /// The state of a root module between the shim's installation and the start of the tool.
 ///
@@ -63,9 +70,9 @@ pub struct InstallCheckpoint {
 
 impl InstallCheckpoint {
     /// Turns to the data directory that a wrapper has given the tool, so that the modules there are
-    /// checked. The tool writes `modules.json` in every run. Finds a directory up to two levels below
-    /// the root module. Blocks the thread.
-    pub fn follow_wrapper(&mut self) {
+    /// checked, now and before a plan. The tool writes `modules.json` in every run. Finds a directory up
+    /// to two levels below the root module. Blocks the thread.
+    pub fn follow_wrapper(&mut self, status: ExitStatus) {
         let (Some(start), Some(before)) = (self.wrapper_start, &mut self.selections) else {
             return;
         };
@@ -73,7 +80,9 @@ impl InstallCheckpoint {
             let manifest = data_dir.unchecked().join("modules/modules.json").metadata();
             manifest.and_then(|file| file.modified()).is_ok_and(|time| time >= start)
         };
+        let record = self.root.data_dir.join(WRAPPER_RECORD);
         if before.modules.is_empty() || is_used(&self.root.data_dir) {
+            let _is_absent = record.checked().map(std::fs::remove_file);
             return;
         }
 
@@ -86,8 +95,21 @@ impl InstallCheckpoint {
         let children = below(&ConfinedPath::new(&self.root.dir));
         let mut candidates = children.iter().cloned().chain(children.iter().flat_map(below));
         if let Some(data_dir) = candidates.find(is_used) {
+            let path = data_dir.unchecked();
+            let path = fs::to_slash_string(path.strip_prefix(&self.root.dir).unwrap_or(path));
+            if let Err(error) = fs::write_atomically(&record, path.as_bytes(), Durability::Unsynced)
+            {
+                tracing::warn!("{}", with_causes(&error));
+            }
+
             self.root.data_dir = data_dir;
             before.modules.clear();
+        } else if status.success() {
+            warning!(
+                "cannot find the modules that the wrapper has installed, so they are not checked"
+            )
+            .hint("if it sets `TF_DATA_DIR`, set that variable before `exec`")
+            .warn();
         }
     }
 
@@ -174,6 +196,16 @@ impl InstallCheckpoint {
     fn providers_dir(&self) -> ProvidersDir {
         ProvidersDir::new(self.root.data_dir.join("providers"))
     }
+}
+
+/// `root` with the data directory that [`InstallCheckpoint::follow_wrapper`] has last found; `None` if
+/// there is none, or it is gone. Blocks the thread.
+pub(super) fn with_wrapper_data_dir(root: &RootModule) -> Option<RootModule> {
+    let record = fs::read_capped(root.data_dir.join(WRAPPER_RECORD).unchecked(), MAX_HCL_BYTES);
+
+    let mut root = root.clone();
+    root.data_dir = ConfinedPath::new(&root.dir).join(String::from_utf8(record.ok()?).ok()?);
+    root.data_dir.checked().ok()?.is_dir().then_some(root)
 }
 
 /// The check of a root module after one call of the tool.

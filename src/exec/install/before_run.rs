@@ -1,8 +1,8 @@
 //! The checks before `plan` and the other commands that evaluate the configuration. The tool ignores
 //! the module lock, and would evaluate stale or changed modules (promise 4).
 
-use provender_configuration::find_backend_host;
 use provender_configuration::lockfile::ModuleLock;
+use provender_configuration::{RootModule, find_backend_host};
 use provender_foundation::diagnostic::{
     Diagnostic, ErrorKind, Hint, Suggestion, hint, shell, warning,
 };
@@ -13,6 +13,7 @@ use provender_packages::provider::LockMode;
 use provender_packages::report::SilentReporter;
 use provender_project::{DependencyScope, installed_versions, read_locks};
 
+use crate::checkpoint::with_wrapper_data_dir;
 use crate::denied::{
     DependencySnapshot, LockedProviders, denial_errors, mirror_clients, offline_resolver,
     provider_denials,
@@ -49,12 +50,12 @@ impl CallInstaller<'_> {
         let Self { dir, unit, .. } = *self;
         let mode = self.call.check_mode;
         let lock = self.module_lock.as_ref();
-        let mut modules = self.check_modules().await?;
+        let mut modules = self.check_modules(&self.root).await?;
 
         // A saved plan may have been made with the installed modules, so they are not replaced.
         if unit.is_some() && mode == ShimCheck::Full && modules.needs_install() {
             let errors = self.refresh(DependencyScope::Modules, LockMode::Keep).await?;
-            modules = self.check_modules().await?;
+            modules = self.check_modules(&self.root).await?;
             if modules.needs_install() && !errors.is_empty() {
                 return Ok(NextStep::Stop(errors));
             }
@@ -91,6 +92,14 @@ impl CallInstaller<'_> {
         if errors.is_empty() {
             errors = Box::pin(denial_errors(&self.context, &self.root, lock, mode)).await?;
         }
+        if errors.is_empty()
+            && let Some(wrapped) = with_wrapper_data_dir(&self.root)
+            && self.program.real_file().is_none()
+        {
+            let hint = "the wrapper has its own data directory; set its `TF_DATA_DIR` before `exec`, and run `init`";
+            errors = self.check_modules(&wrapped).await?.into_errors(&hint.into());
+            errors.extend(Box::pin(denial_errors(&self.context, &wrapped, lock, mode)).await?);
+        }
         if !errors.is_empty() {
             return Ok(NextStep::Stop(errors));
         }
@@ -108,8 +117,8 @@ impl CallInstaller<'_> {
     ///
     /// Fails if there is a lock and the module manifest cannot be read, or if a package is needed and
     /// the settings are invalid.
-    async fn check_modules(&self) -> Result<ModuleDrift, Diagnostic> {
-        let Self { context, root, module_lock, .. } = self;
+    async fn check_modules(&self, root: &RootModule) -> Result<ModuleDrift, Diagnostic> {
+        let Self { context, module_lock, .. } = self;
         let no_lock = ModuleLock::default();
         let check = async |resolver: &ModuleResolver, cache: Option<PackageCache>| {
             let installer = ModuleInstaller::new(

@@ -352,9 +352,12 @@ impl<'a> CallInstaller<'a> {
 
         let has_rules = self.module_lock.is_some() || self.context.policy().rules.can_block();
         let is_init = self.call.command == ToolCommand::Init;
+        let calls_nothing = |required: &ConfigRequirements| required.graph.modules.len() <= 1;
         let is_wrapped = has_rules
             && (is_init || self.call.command == ToolCommand::Get)
-            && self.program.real_file().is_none();
+            && self.call.switch("get") != Some(false)
+            && self.program.real_file().is_none()
+            && !self.required().is_ok_and(calls_nothing);
 
         let checkpoint = InstallCheckpoint {
             root: self.root.clone(),

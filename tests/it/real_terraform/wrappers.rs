@@ -96,11 +96,47 @@ fn modules_in_the_data_directory_of_a_wrapper_must_be_the_locked_ones() {
     context.run(["exec", "terraform", "init"]).expect_code(0);
     context.run(["exec", "terraform", "plan"]).expect_code(0);
 
+    context.write(".data/dev/modules/a/main.tf", "# changed\n");
+    context.run(["exec", "terraform", "plan"]).expect_failure(1, "changed `main.tf`");
+
     module.commit([("main.tf", "# moved\n")], "v2");
     fs::remove_dir_all(context.work_dir().join(".data")).unwrap();
     let outcome = context.run(["exec", "terraform", "init"]).expect_code(1);
     assert!(outcome.stderr.contains("it is not the locked"), "{outcome}");
     context.run(["exec", "terraform", "plan"]).expect_code(1);
+}
+
+#[test]
+fn modules_that_a_wrapper_has_put_out_of_reach_get_a_warning() {
+    let registry = TestRegistry::new([]);
+    let Some(RealToolFixture { context, tool }) = RealToolFixture::with_registry(&registry) else {
+        return;
+    };
+
+    let bare = context.path("module.git");
+    let url = format!("file://{}", bare.display());
+    let module = Repository::create(context.path("module"), bare, &url);
+    module.commit([("main.tf", "")], "v1");
+    let source = module.source("?ref=main");
+    context.write("main.tf", format!("module \"a\" {{\n  source = \"{source}\"\n}}\n"));
+    context.run(["lock", "--tool", "terraform"]).expect_code(0);
+
+    for (setting, option, warns) in [
+        ("UNRELATED=1", "-get=true", false),
+        ("UNRELATED=1", "-get=false", false),
+        ("TF_DATA_DIR=../elsewhere", "-get=true", true),
+    ] {
+        let script = format!("#!/bin/sh\n{setting} exec '{}' \"$@\"\n", tool.program.display());
+        programs::write_executable(&context.path("bin/terraform"), &script);
+
+        let outcome = context.run(["exec", "terraform", "init", option]).expect_code(0);
+        assert_eq!(outcome.stderr.contains("so they are not checked"), warns, "{outcome}");
+    }
+
+    // Without a call, `init` leaves `modules.json` alone, even if that has old records.
+    context.write("main.tf", "locals {}\n");
+    let outcome = context.run(["exec", "terraform", "init"]).expect_code(0);
+    assert!(!outcome.stderr.contains("so they are not checked"), "{outcome}");
 }
 
 #[test]

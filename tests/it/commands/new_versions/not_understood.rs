@@ -212,6 +212,8 @@ fn argument_in_a_lock_entry_stays_with_its_version() {
 #[test]
 fn unknown_flag_may_have_a_separate_value() {
     let fixture = with_feature("provender.hcl", "deny \"acme/other\" {}\n");
+    let touch = format!("command -p touch -t 209901010000 {MANIFEST}");
+    write_program(&fixture, "bin/terraform", &format!("echo started; {touch}"));
 
     let outcome = fixture.run(["exec", "terraform", "get", "-region", "eu"]).expect_code(0);
     assert_eq!((&*outcome.stdout, &*outcome.stderr), ("started\n", ""));

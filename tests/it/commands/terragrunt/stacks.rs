@@ -276,7 +276,11 @@ fn initialized_unit() -> Fixture {
     let mut fixture = registry_with_remote_module();
     init_repository(&mut fixture, ".terragrunt-stack\n");
     publish_module_releases(&fixture, "far", &[("1.0.0", "# one"), ("2.0.0", "# two")]);
-    write_program(&fixture, "bin/tofu", "true");
+
+    // The real `init` writes the manifest in every run. A time in the future outlasts a coarse clock.
+    let touch = "command -p touch -c -t 209901010000";
+    let init = format!("[ \"$2\" != init ] || {touch} {COPY}/.terraform/modules/modules.json");
+    write_program(&fixture, "bin/tofu", &init);
 
     // The shim installs this machine's platform.
     fixture.cx.write("provender.hcl", format!("platforms = [\"{}\"]\n", current_platform()));
