@@ -6,9 +6,10 @@
 
 use std::collections::BTreeSet;
 
-use provender_foundation::address::evident_tags;
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, warning};
+use provender_foundation::address::{Release, evident_tags};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, warning, with_causes};
 use provender_foundation::hash::CommitId;
+use provender_packages::module::tags_of_commit;
 use provender_packages::report::{Action, WriteMode};
 use provender_protocols::git::{
     BRANCH_PREFIX, CheckoutJob, CommitLookup, GitClient, GitError, GitSource, Head, Refs,
@@ -61,6 +62,13 @@ impl RepositoryWriter<'_> {
             }
             rewrite_bundles(self.git, self.mirror, &mut snapshot, source).await?;
             action = Action::Mirrored;
+        }
+
+        if !job.is_submodule()
+            && self.may_lack_denied_tag(source, &snapshot.catalog, slot).await?
+            && let Err(error) = Box::pin(self.add_new_refs(source, &mut snapshot, slot)).await
+        {
+            tracing::warn!("the mirror may lack a denied tag of `{name}`: {}", with_causes(&error));
         }
 
         let stored = snapshot.catalog.repository().cloned();
@@ -126,6 +134,55 @@ impl RepositoryWriter<'_> {
             copy.check_tag(&snapshot.catalog, source, self.rules).await?;
         }
         Ok(Some((commit, action)))
+    }
+
+    /// Whether to ask the origin about a stored commit or moving tag: a rule depends on its release, and
+    /// the publisher may have pushed the full tag only after it was mirrored.
+    async fn may_lack_denied_tag(
+        &self,
+        source: &GitSource,
+        catalog: &Catalog,
+        slot: &mut Option<RepositoryCopy>,
+    ) -> Result<bool, Diagnostic> {
+        let reference = source.reference.as_deref().unwrap_or(HEAD);
+        let can_ask =
+            self.mode == WriteMode::Write && (self.git.http.is_some() || source.is_local());
+        if !can_ask || evident_tags(reference).is_some() || catalog.repository().is_none() {
+            return Ok(false);
+        }
+
+        let any = Release::repository(&source.url);
+        let recorded = self.mirror.known_rules().await?;
+        if !self.rules.depends_on_tags(&any)
+            && !recorded.all().any(|list| list.depends_on_tags(&any))
+        {
+            return Ok(false);
+        }
+
+        let copy = RepositoryCopy::open_in(slot, self.git, self.mirror, catalog).await?;
+        let locked = source.locked.as_ref().map(|locked| &locked.id);
+        let tags = tags_of_commit(&copy.repository.peeled_tags().await?, reference, locked, &[]);
+        Ok(tags.iter().all(|tag| evident_tags(tag).is_none()))
+    }
+
+    /// Stores the refs that the origin of `source` has gained. `slot` has the stored ones.
+    async fn add_new_refs(
+        &self,
+        source: &GitSource,
+        snapshot: &mut CatalogSnapshot,
+        slot: &mut Option<RepositoryCopy>,
+    ) -> Result<(), Diagnostic> {
+        // Without its ref, a tag that has moved does not stop the update of the others.
+        let all = GitSource { reference: None, locked: None, ..source.clone() };
+        let old = snapshot.catalog.repository().cloned().unwrap_or_default();
+
+        let update = self.list_origin(&all, &snapshot.catalog, &old).await?;
+        if update.new == old {
+            return Ok(());
+        }
+
+        let (_, new) = self.fetch(&all, &snapshot.catalog, update, None, slot).await?;
+        self.store_refs(snapshot, &all, &old, new, slot).await
     }
 
     /// Stores a bundle with the objects that the `new` refs add, then writes the catalog.

@@ -71,6 +71,28 @@ fn moving_tag_leaves_a_denied_release_with_replace() {
 }
 
 #[test]
+fn denial_reaches_a_pin_whose_full_tag_was_pushed_after_it_was_mirrored() {
+    for is_moving in [false, true] {
+        let (modules, repository, _) = vpc();
+        let commit = release(&repository, "v2", None);
+        let name = if is_moving { "v2" } else { &commit };
+        modules.root("pin", [("vpc", &repository.source(&format!("?ref={name}")))]);
+        modules.base.mirror(["--root", "pin"]).expect_code(0);
+
+        git(&repository.work, &["tag", "v2.1.0", &commit]);
+        repository.publish();
+        modules.requests();
+        modules.base.mirror(["--root", "pin"]).expect_code(0);
+        record(&modules, "v2.1.0");
+        modules.base.mirror(["--root", "pin", "--offline"]).expect_code(0);
+        assert_eq!(modules.requests(), [""; 0]);
+
+        modules.base.mirror(["--root", "pin"]).expect_failure(exit_code::NOT_FOUND, "backdoor");
+        install(&modules, &repository, name).expect_failure(exit_code::NOT_FOUND, "backdoor");
+    }
+}
+
+#[test]
 fn range_of_older_releases_spares_a_short_tag_and_a_branch() {
     let (modules, repository, _) = mirrored();
 
