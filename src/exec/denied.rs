@@ -363,7 +363,7 @@ pub(super) async fn admit_unit_source(
     unit: &LoadedUnit,
     call: Option<&UnresolvedCall>,
     locked: Option<&LockedModule>,
-    downloaded: &DownloadedSource,
+    downloaded: Option<&DownloadedSource>,
     mode: ShimCheck,
 ) -> Result<(), Diagnostic> {
     let rules = &context.policy().rules;
@@ -397,7 +397,7 @@ pub(super) async fn admit_unit_source(
     let version: Option<ModuleVersion> = version.parse().ok().or_else(|| locked?.version.clone());
     let commit = match locked {
         Some(locked) => locked.identity.commit().cloned(),
-        None => checked_out_commit(&downloaded.dir),
+        None => downloaded.and_then(|downloaded| checked_out_commit(&downloaded.dir)),
     };
 
     // The server of this run asks the mirror once for all units and calls of the tool.

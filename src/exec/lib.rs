@@ -45,5 +45,5 @@ pub use served::{
 };
 pub use terragrunt::TerragruntRun;
 pub use tool_call::ToolCall;
-pub use unit_source::verify_unit_source;
+pub use unit_source::{refuse_denied_unit, verify_unit_source};
 pub use working_dir::WorkingDir;

@@ -17,6 +17,7 @@ use provender_foundation::task::parallel_map;
 use provender_settings::{Environment, environment};
 
 use crate::files::NamedProgram;
+use crate::tool_call::NON_EVALUATING_COMMANDS;
 
 /// The options that name the tool. Each list has the former names, too.
 pub(super) const TOOL_OPTIONS: [&str; 2] = ["tf-path", "terragrunt-tfpath"];
@@ -46,6 +47,10 @@ const COMMANDS_WITHOUT_PACKAGES: &[&str] = &[
     "catalog", "dag", "fd", "find", "fmt", "hcl", "hclfmt", "help", "info", "list", "ls", "render",
     "scaffold", "version",
 ];
+
+/// The commands that a shim refuses in a unit whose source is denied.
+const EVALUATING_COMMANDS: &[&str] =
+    &["apply", "console", "destroy", "import", "init", "plan", "refresh", "test", "validate"];
 
 /// The options of Terragrunt that a shim has to know.
 #[derive(Debug, Default, Clone, Deserialize, Serialize)]
@@ -117,6 +122,9 @@ pub struct TerragruntRun {
     pub start_dir: PathBuf,
     units: UnitSelection,
     pub(super) may_download: bool,
+    /// Whether the call is sure to evaluate the unit in `start_dir`. Filters and `exclude` blocks may
+    /// leave any unit out of a larger run.
+    pub(super) evaluates_start: bool,
     /// Whether an option or a variable names the tool.
     pub(super) names_tool: bool,
     /// Whether the user has asked for other sources than those of the units.
@@ -131,7 +139,13 @@ impl TerragruntRun {
 
         // `render` and `hcl validate` download the sources of dependencies, to read their outputs.
         let reads_outputs = args.iter().any(|arg| arg == "render" || arg == "validate");
+        let is_known = |word: &&str| {
+            EVALUATING_COMMANDS.contains(word) || NON_EVALUATING_COMMANDS.contains(word)
+        };
+        let command = args.iter().filter_map(|arg| arg.to_str()).find(is_known);
         Self {
+            evaluates_start: units == UnitSelection::One
+                && command.is_some_and(|name| EVALUATING_COMMANDS.contains(&name)),
             start_dir: options.start_dir(dir, environment),
             units,
             may_download: units != UnitSelection::None || reads_outputs,

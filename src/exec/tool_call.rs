@@ -15,7 +15,7 @@ use crate::invocation::Invocation;
 
 /// The commands that are known not to evaluate the modules of a root module. Any other one may,
 /// also one that a later version of the tools adds.
-const NON_EVALUATING_COMMANDS: &[&str] = &[
+pub(super) const NON_EVALUATING_COMMANDS: &[&str] = &[
     "env",
     "fmt",
     "force-unlock",

@@ -4,11 +4,15 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueHint};
-use tokio::runtime::{Builder, Runtime};
+use tokio::runtime::Builder;
 
-use provender_exec::{ExecRequest, ShimFiles, UserCommand, create_shims, prepare_command};
-use provender_foundation::diagnostic::{Diagnostic, warning, with_causes};
+use provender_exec::{
+    ExecRequest, ShimFiles, TerragruntRun, UserCommand, create_shims, prepare_command,
+    refuse_denied_unit,
+};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, warning, with_causes};
 use provender_server::SourceServer;
+use provender_upgrade::ConfigTrust;
 
 use crate::args::SourceArgs;
 use crate::interrupt::thread_start_error;
@@ -66,10 +70,22 @@ impl ExecArgs {
 /// Runs `command`, and exits as it does. Serves the mirror to it, if it is Terragrunt. Returns
 /// only if it cannot start.
 pub(crate) fn run_user_command(session: &Session<'_>, mut command: UserCommand<'_>) -> Diagnostic {
+    let Some(run) = command.downloading_run().cloned() else { return command.run() };
+    let runtime = match Builder::new_current_thread().enable_all().build() {
+        Ok(runtime) => runtime,
+        Err(error) => return thread_start_error(&error),
+    };
+
+    // Fail as Terragrunt would after the shim's refusal: with its hint, and with exit code 1.
+    if let Err(error) = runtime.block_on(Box::pin(refuse_denied_unit(session, &run))) {
+        let errors = std::slice::from_ref(&error);
+        runtime.block_on(session.find_replacements(errors, ConfigTrust::Trusted));
+        return error.with_kind(ErrorKind::Local);
+    }
     command.use_project_tool(session);
 
-    let (server, runtime) = match prepare_server(session, &mut command) {
-        Ok(Some(prepared)) => prepared,
+    let server = match prepare_server(session, run, &mut command) {
+        Ok(Some(server)) => server,
         Ok(None) => return command.run(),
         Err(error) => {
             let cause = with_causes(&error);
@@ -95,14 +111,11 @@ pub(crate) fn run_user_command(session: &Session<'_>, mut command: UserCommand<'
 
 fn prepare_server<'s>(
     session: &'s Session<'s>,
+    terragrunt: TerragruntRun,
     command: &mut UserCommand<'_>,
-) -> Result<Option<(SourceServer<'s>, Runtime)>, Diagnostic> {
-    let Some(terragrunt) = command.downloading_run().cloned() else { return Ok(None) };
+) -> Result<Option<SourceServer<'s>>, Diagnostic> {
     let Some(server) = SourceServer::bind(session, terragrunt)? else { return Ok(None) };
 
-    let runtime = Builder::new_current_thread().enable_all().build();
-    let runtime = runtime.map_err(|error| thread_start_error(&error))?;
-
     command.use_mirror(server.served())?;
-    Ok(Some((server, runtime)))
+    Ok(Some(server))
 }

@@ -18,16 +18,19 @@ use std::time::SystemTime;
 
 use provender_configuration::lockfile::{MODULE_LOCK_NAME, ModuleLock};
 use provender_configuration::{
-    DownloadedSource, ModuleWalk, RootModule, UnitSource, UnresolvedCall,
+    DownloadedSource, ModuleWalk, RootModule, UnitEnvironment, UnitSource, UnresolvedCall,
+    has_unit_file,
 };
-use provender_foundation::address::CallKey;
+use provender_foundation::address::{CallKey, ModuleSource};
 use provender_foundation::diagnostic::{
     Diagnostic, ErrorKind, Suggestion, UserDisplay, hint, warning,
 };
 use provender_packages::context::RunContext;
 use provender_packages::module::{find_binding_entry, read_module_lock};
+use provender_project::locate_lock_files;
 
 use crate::denied::admit_unit_source;
+use crate::terragrunt::TerragruntRun;
 use crate::tool_call::{ShimCheck, ToolCall, ToolCommand};
 use crate::working_dir::{LoadedUnit, WorkingDir};
 use comparison::UnitSourceVerifier;
@@ -55,7 +58,8 @@ pub(super) async fn check_unit_source(
     // The rules come first, because they also apply to a source that is replaced or not pinned.
     let locked =
         lock.as_ref().zip(call.as_ref()).and_then(|(lock, call)| find_binding_entry(lock, call));
-    Box::pin(admit_unit_source(context, loaded, call.as_ref(), locked, downloaded, mode)).await?;
+    Box::pin(admit_unit_source(context, loaded, call.as_ref(), locked, Some(downloaded), mode))
+        .await?;
 
     // Another address is fine if the user has asked for it. Otherwise we have misread the unit, and
     // have applied the lock and the rules to a source that does not run (promise 4).
@@ -86,6 +90,42 @@ pub(super) async fn check_unit_source(
     let expected = ExpectedSource { context, unit, downloaded, download, call: &call, pin, mode };
     let files = UnitDownloadDiffer::new(&expected, Some(&dir.path), dir.invocation.started);
     Box::pin(UnitSourceVerifier::new(&expected, files).run()).await.map_err(add_hint)
+}
+
+/// Fails if the project's rules deny the source of the one unit that `run` evaluates. Terragrunt would
+/// download it, and start hooks that can run its files, before it calls a shim. Blocks the thread.
+pub async fn refuse_denied_unit(
+    context: &RunContext<'_>,
+    run: &TerragruntRun,
+) -> Result<(), Diagnostic> {
+    let dir = &run.start_dir;
+    if !run.evaluates_start || run.replaces_source || !has_unit_file(dir) {
+        return Ok(());
+    }
+
+    let tool = context.settings.tool_for(dir)?;
+    let context = &context.for_root(dir, tool.clone())?;
+    if !context.policy().rules.can_deny() {
+        return Ok(());
+    }
+
+    let mut root = context.root_module(dir.clone(), tool.clone());
+    locate_lock_files(context, [&mut root]).await;
+    let unit = LoadedUnit::read(root, &UnitEnvironment::unrestricted(context.environment));
+
+    // The registry of `tfr:///` depends on the tool, which only the shim may know.
+    let is_known =
+        |call: &UnresolvedCall| tool.is_named() || matches!(call.source, ModuleSource::Remote(_));
+    let Some(call) = source_call(&unit).filter(is_known) else { return Ok(()) };
+
+    let lock = read_module_lock(&unit.root)?;
+    let locked = lock.as_ref().and_then(|lock| find_binding_entry(lock, &call));
+    let downloaded = unit.root.last_download();
+
+    // The shim asks the mirror and checks the age, so this needs only the check of a saved plan.
+    let mode = ShimCheck::SavedPlan;
+    Box::pin(admit_unit_source(context, &unit, Some(&call), locked, downloaded.as_ref(), mode))
+        .await
 }
 
 /// Hashes the source in the last working copy of `unit`, for `verify`. Does nothing for a plain

@@ -159,6 +159,36 @@ fn pinned_commit_takes_no_request_without_a_rule_for_its_tags() {
     assert_eq!(modules.requests(), [""; 0]);
 }
 
+#[cfg(unix)]
+#[test]
+fn terragrunt_does_not_start_for_a_denied_unit() {
+    use provender_test_support::fixtures::basic::{run_line, write_program};
+    use provender_test_support::fixtures::terragrunt::unit_with_source;
+
+    let (modules, repository, [_, denied, allowed]) = vpc();
+    write_program(&modules.base, "bin/terragrunt", "echo 'the hooks run'");
+    deny(&modules, "1.1.0");
+
+    for (reference, arguments, starts) in [
+        ("v1.1.0", "plan", false),
+        (&denied, "run --log-level debug -- apply", false),
+        (&allowed, "plan", true),
+        ("v1.1.0", "plan --source ../fix", true),
+        ("v1.1.0", "run --filter other -- plan", true),
+        ("v1.1.0", "force-unlock 1", true),
+        ("v1.1.0", "run -- state rm test", true),
+        ("v1.1.0", "output plan", true),
+    ] {
+        let unit = unit_with_source(&repository.source(&format!("?ref={reference}")));
+        modules.base.cx.write("unit/terragrunt.hcl", unit);
+
+        let outcome = run_line(&modules.base, &format!("exec -C unit -- terragrunt {arguments}"));
+        assert_eq!(outcome.stdout.contains("the hooks run"), starts, "{arguments}: {outcome}");
+        assert_eq!(outcome.stderr.contains("v1.1.0 is denied"), !starts, "{arguments}: {outcome}");
+        assert_eq!(outcome.code, i32::from(!starts), "{arguments}: {outcome}");
+    }
+}
+
 #[test]
 fn upgrade_leaves_a_denied_tag_that_the_publisher_has_deleted() {
     for is_pinned in [false, true] {
