@@ -257,7 +257,7 @@ impl AccessSources {
         let sign_in = self.sign_in.as_ref().map(|(issuer, client_secret)| SignIn {
             issuer: Arc::clone(issuer),
             client_secret: Secret::clone(&client_secret.current()),
-            keys: Keys::new(&secret),
+            keys: Keys::new(&secret, issuer),
         });
 
         AccessControl {

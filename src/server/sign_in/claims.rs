@@ -1,5 +1,6 @@
 //! Decides from the issuer's claims who a user is, and whether they may sign in.
 
+use std::collections::BTreeSet;
 use std::str::FromStr;
 
 use serde::Deserialize;
@@ -21,6 +22,12 @@ pub struct RequiredClaim {
 }
 
 impl RequiredClaim {
+    /// A text that is the same for all lists of the same `claims`, in any order.
+    pub(super) fn canonical_list(claims: &[Self]) -> String {
+        let pairs: BTreeSet<_> = claims.iter().map(|claim| (&claim.name, &claim.value)).collect();
+        serde_json::json!(pairs).to_string()
+    }
+
     /// Splits a list of claims at line breaks and commas. A comma stays in a value if no `NAME=`
     /// follows it, or if it is within an LDAP name such as `cn=platform,dc=example`.
     pub fn split_list(text: &str) -> Vec<String> {

@@ -16,6 +16,9 @@ use serde::{Deserialize, Serialize};
 use provender_foundation::address::Hostname;
 use provender_foundation::secret::Secret;
 
+use crate::sign_in::claims::RequiredClaim;
+use crate::sign_in::issuer::Issuer;
+
 /// The only use for which a token is accepted.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum TokenPurpose<'a> {
@@ -69,12 +72,18 @@ pub(crate) struct Keys {
 }
 
 impl Keys {
-    pub(crate) fn new(signing_secret: &[u8]) -> Self {
+    /// The keys also depend on the claims that `issuer` requires, so that a change of these ends the
+    /// logins of users who no longer qualify.
+    pub(crate) fn new(signing_secret: &[u8], issuer: &Issuer) -> Self {
         install();
 
         // The HMAC labels contain spaces and tokens cannot, so no token in the token file derives
         // the same key.
         let secret = hmac::Key::new(hmac::HMAC_SHA256, signing_secret);
+        let claims = RequiredClaim::canonical_list(&issuer.options.claims);
+        let scoped = hmac::sign(&secret, format!("logins with {claims}").as_bytes());
+
+        let secret = hmac::Key::new(hmac::HMAC_SHA256, scoped.as_ref());
         let key = hmac::sign(&secret, b"JSON Web Tokens");
 
         Self {

@@ -26,7 +26,8 @@ fn forge(algorithm: &str, secret: &str, exp: u32) -> String {
     let claims = json!({ "aud": "provender:read", "sub": "eve", "exp": exp });
     let message = [header, claims].map(|part| URL_SAFE_NO_PAD.encode(part.to_string())).join(".");
 
-    let key = sign(secret.as_bytes(), "JSON Web Tokens");
+    let scope = r#"logins with [["groups","admins"],["groups","platform"]]"#;
+    let key = sign(sign(secret.as_bytes(), scope).as_ref(), "JSON Web Tokens");
     format!("{message}.{}", URL_SAFE_NO_PAD.encode(sign(key.as_ref(), &message)))
 }
 

@@ -79,6 +79,20 @@ fn replicas_share_logins_and_log_the_user() {
 }
 
 #[test]
+fn other_claims_end_all_logins() {
+    let (mut fixture, _issuer) = mirror_with_issuer();
+    let token = obtain_token(&serve_mirror(&fixture, &[]));
+
+    for (claims, status) in [("groups=platform,groups=admins", 200), ("groups=admins", 401)] {
+        fixture.cx.env("PROVENDER_SERVE_OIDC_CLAIM", claims);
+        let server = serve_mirror(&fixture, &[]);
+
+        let response = get_with_token(&server, &format!("{NET}/versions"), &token);
+        assert_eq!(response.status(), status, "{claims}");
+    }
+}
+
+#[test]
 fn failures_of_the_issuer_reach_the_tool() {
     let (fixture, issuer) = mirror_with_issuer();
     issuer.server.route(METADATA_PATH, Reply::status(404));
