@@ -174,13 +174,12 @@ fn require_complete(
     requirements: &MirrorRequirements<'_>,
     targets: MirrorTargets<'_>,
 ) -> Result<(), Diagnostic> {
-    let keeps_all_modules = targets.providers_only || !requirements.may_call_any_module.is_empty();
     let mut errors = unreadable_modules(requirements);
     errors.extend(requirements.unresolved.iter().filter_map(|requirement| match requirement {
         RequirementsGap::UnreadableInput(error) | RequirementsGap::MissingModule(error) => {
             Some(error.clone())
         }
-        RequirementsGap::UnknownSource(error) => (!keeps_all_modules).then(|| error.clone()),
+        RequirementsGap::UnknownSource(error) => (!targets.providers_only).then(|| error.clone()),
     }));
     errors.into_iter().next().map_or(Ok(()), Err)
 }

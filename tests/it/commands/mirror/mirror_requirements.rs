@@ -139,8 +139,9 @@ fn source_of_a_unit_that_is_neither_computed_nor_locked_is_a_gap() {
         run_line(&fixture, &format!("{command} --root unit --providers-only")).expect_code(0);
     }
 
-    let pruned = run_line(&fixture, "mirror prune mirror --yes --root unit").expect_code(0);
-    assert!(pruned.stderr.contains("keeping all modules"), "{pruned}");
+    let pruned = run_line(&fixture, "mirror prune mirror --yes --root unit");
+    assert!(pruned.code != 0 && pruned.stderr.contains("--allow-env SOURCE"), "{pruned}");
+    run_line(&fixture, "mirror prune mirror --yes --root unit --providers-only").expect_code(0);
 }
 
 #[test]

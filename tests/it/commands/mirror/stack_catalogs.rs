@@ -86,10 +86,9 @@ fn catalog_stays_if_a_prune_cannot_compute_its_source() {
     // A newer stack file would make the units stale.
     File::options().write(true).open(stack).unwrap().set_modified(UNIX_EPOCH).unwrap();
 
-    let outcome =
-        run_line(&fixture, "mirror prune mirror --recursive --unused-for 0d --yes").expect_code(0);
+    let outcome = run_line(&fixture, "mirror prune mirror --recursive --unused-for 0d --yes");
 
-    assert!(outcome.stderr.contains("keeping all modules"), "{outcome}");
+    assert!(outcome.code != 0 && outcome.stderr.contains("run_cmd"), "{outcome}");
     assert!(!outcome.stdout.contains("git.example.test/catalog"), "{outcome}");
 }
 
