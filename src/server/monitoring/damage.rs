@@ -48,7 +48,7 @@ pub(crate) struct DamageCheck {
     times: watch::Sender<CheckTimes>,
     /// Held during a check, so that an older result never replaces a newer one.
     guard: Arc<tokio::sync::Mutex<()>>,
-    /// The providers that had files but no catalog in the last check.
+    /// The packages that had files but no catalog in the last check.
     uncataloged: Mutex<Vec<Notice>>,
     /// The packages of a remote mirror that were served, and so are read once.
     served: Mutex<HashSet<Sha256Digest>>,
@@ -147,7 +147,7 @@ impl ServerState {
         is_right
     }
 
-    /// The notices about providers that have files, and still no catalog.
+    /// The notices about packages that have files, and still no catalog.
     pub(crate) async fn uncataloged(&self) -> Vec<Notice> {
         let known = self.damage.uncataloged.lock().clone();
 
@@ -176,11 +176,12 @@ impl ServerState {
             sleep(began.elapsed().min(PAGE_TIMEOUT) * 2).await;
         }
 
-        // With pull-through, the next request adopts such a provider.
+        // With pull-through, the next request adopts a provider without a catalog.
+        let mut found = self.mirror.modules_without_catalog(&ids).await?;
         if self.pull_through.is_none() {
-            let found = Box::pin(self.mirror.providers_without_catalog(&ids)).await?;
-            *self.damage.uncataloged.lock() = found.iter().map(uncataloged_notice).collect();
+            found.extend(Box::pin(self.mirror.providers_without_catalog(&ids)).await?);
         }
+        *self.damage.uncataloged.lock() = found.iter().map(uncataloged_notice).collect();
 
         self.damage.times.send_modify(|times| times.files = Some(now));
         Ok(())
@@ -296,7 +297,11 @@ fn notice(id: &CatalogId, subject: String, problem: &str, remedy: &str) -> Notic
 
 fn uncataloged_notice(id: &CatalogId) -> Notice {
     let problem = "its packages are stored, but it has no catalog, so clients cannot install it";
-    let remedy = "restore its catalog from a backup, or run `provender mirror --to MIRROR` to adopt the packages";
+    let remedy = if matches!(id, CatalogId::Provider(_)) {
+        "restore its catalog from a backup, or run `provender mirror --to MIRROR` to adopt the packages"
+    } else {
+        "restore its catalog from a backup; if nothing was published under this address, mirroring it again also works"
+    };
     notice(id, id.name(), problem, remedy)
 }
 

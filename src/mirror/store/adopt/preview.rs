@@ -12,8 +12,9 @@ use provender_packages::report::pluralize;
 
 use crate::catalog::ProviderPackage;
 use crate::index::join_versions;
+use crate::layout::CATALOGS_DIR;
 use crate::store::adopt::{Layout, MirrorInventory, MirrorScan, UnindexedPackage};
-use crate::{Catalog, CatalogId, Entry, EntryOrigin, Mirror};
+use crate::{Catalog, CatalogId, Entry, EntryOrigin, Mirror, MirrorPath};
 
 /// Which packages a preview of adoption adds to the stored catalogs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -112,6 +113,27 @@ impl Mirror {
             let snapshot = self.read(&id).await?;
             if matches!(self.scan(snapshot).await, Ok(Some(scan)) if scan.has_packages()) {
                 found.push(id);
+            }
+        }
+        Ok(found)
+    }
+
+    /// The modules, repositories and archives that have lost their catalog: it is not among `known`,
+    /// but its public copy is there, which a writer stores after it.
+    ///
+    /// Fails if the mirror's directories cannot be listed.
+    pub async fn modules_without_catalog(
+        &self,
+        known: &BTreeSet<CatalogId>,
+    ) -> Result<Vec<CatalogId>, Diagnostic> {
+        let mut found = Vec::new();
+        let dirs = CatalogId::OTHER_DIRS.into_iter().filter(|dir| *dir != CATALOGS_DIR);
+        for dir in dirs.filter_map(MirrorPath::new) {
+            for path in self.backend().list_files(&dir).await?.into_keys() {
+                let id = path.as_str().rsplit_once('/').and_then(|(dir, _)| dir.parse().ok());
+                found.extend(
+                    id.filter(|id: &CatalogId| id.public_path() == path && !known.contains(id)),
+                );
             }
         }
         Ok(found)

@@ -4,7 +4,9 @@ use std::fs;
 use std::path::PathBuf;
 use std::time::Instant;
 
+use provender_test_support::fixtures::air_gap::fill_with_modules;
 use provender_test_support::fixtures::basic::{CONFIG, Fixture, run_line};
+use provender_test_support::fixtures::module_mirror::registry_with_app_module;
 use provender_test_support::fixtures::names::{HOST, NET};
 use provender_test_support::fixtures::served_mirror::{assert_has, mirror_to, served_archive_path};
 use provender_test_support::process::{WAIT_TIMEOUT, pause_polling};
@@ -78,6 +80,24 @@ fn provider_without_its_catalog_is_listed_until_that_is_restored() {
 
     fs::write(&catalog, backup).unwrap();
     assert_has(&server.home_page(), &[], &[ATTENTION]);
+}
+
+#[test]
+fn module_without_its_catalog_is_listed_until_that_is_restored() {
+    let fixture = registry_with_app_module();
+    fill_with_modules(&fixture);
+    let catalogs = fixture.cx.work_dir().join("near/catalogs");
+    let backup = fixture.cx.work_dir().join("backup");
+
+    for (kind, name) in [("modules", "acme/app/any"), ("git", "git/"), ("archives", "archives/")] {
+        fs::rename(catalogs.join(kind), &backup).unwrap();
+
+        let server = MirrorServer::start(&fixture.cx, "near");
+        wait_for_home(&server, &[ATTENTION, name, "has no catalog"], &[]);
+
+        fs::rename(&backup, catalogs.join(kind)).unwrap();
+        wait_for_home(&server, &[], &["has no catalog"]);
+    }
 }
 
 #[test]
