@@ -29,6 +29,8 @@ struct UnselectedRoots {
     /// The templates of the stacks that have lock files but no current units, each with the reason
     /// not to edit it.
     templates: BTreeMap<PathBuf, UpgradeBlocker>,
+    /// If the search has failed, the reason not to edit a file that others may use.
+    failure: Option<UpgradeBlocker>,
 }
 
 /// A root module that an upgrade does not lock.
@@ -199,11 +201,16 @@ impl<'r> ProtectedFiles<'r> {
         }
 
         let in_template = || file.ancestors().find_map(|dir| self.others().templates.get(dir));
+        let is_own = |root: &ConfiguredRoot<'_>| {
+            fs::canonicalize(&root.module.dir).ok().as_deref() == file.parent()
+        };
+        let may_be_shared = |_: &&UpgradeBlocker| !self.run.iter().any(is_own);
         self.used_by_failed
             .get(file)
             .or(of_local)
             .or_else(|| used_by_others.get(file))
             .or_else(in_template)
+            .or_else(|| self.others().failure.as_ref().filter(may_be_shared))
             .cloned()
     }
 }
@@ -256,10 +263,11 @@ fn find_other_roots(context: &RunContext<'_>, roots: &[ConfiguredRoot<'_>]) -> U
             | RootModuleSearchError::NotGenerated { rest, .. },
         ) => *rest,
         Err(error) => {
-            tracing::warn!(
-                "cannot find out whether other root modules use the same files: {error}"
+            let reason = format!(
+                "other root modules may use its file, and their search has failed: {error}"
             );
-            return UnselectedRoots::default();
+            let failure = UpgradeBlocker::InFile { cause: reason.clone(), reason, remedy: None };
+            return UnselectedRoots { failure: Some(failure), ..UnselectedRoots::default() };
         }
     };
 
@@ -280,7 +288,12 @@ fn find_other_roots(context: &RunContext<'_>, roots: &[ConfiguredRoot<'_>]) -> U
         templates.extend(stack.templates.into_iter().map(|dir| (dir, blocker.clone())));
     }
 
-    UnselectedRoots { templates, roots: others.collect(), called_dirs: found.called_dirs }
+    UnselectedRoots {
+        templates,
+        roots: others.collect(),
+        called_dirs: found.called_dirs,
+        failure: None,
+    }
 }
 
 /// How to include `root` in an upgrade. `None` if a project file excludes it and it has no lock

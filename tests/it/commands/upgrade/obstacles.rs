@@ -364,6 +364,27 @@ fn one_reason_has_one_warning_with_all_its_packages() {
     ");
 }
 
+#[cfg(unix)]
+#[test]
+fn shared_file_stays_if_the_search_for_its_other_users_fails() {
+    let fixture = registry_with_remote_module().locking_only_linux();
+    git_init(&fixture.cx.work_dir());
+    publish_module_releases(&fixture, "far", &[("1.0.0", ""), ("1.1.0", "")]);
+    fixture.registry.publish(&net_with_minor_versions());
+    let pinned = constrained_module_call("\"1.0.0\"");
+    fixture.cx.write("shared/main.tf", &pinned);
+    fixture.backend_in("dev");
+    fixture.cx.write("dev/main.tf", call("shared", "../shared"));
+    fixture.cx.write("dev/own.tf", required_providers([("acme/net", "1.0.0")]));
+    fixture.cx.write(&format!("{}file", "d/".repeat(130)), "");
+
+    let outcome = fixture.run(["upgrade", "--root", "dev"]).expect_code(0);
+
+    assert!(outcome.stderr.contains("their search has failed"), "{outcome}");
+    assert_eq!(fixture.cx.read("shared/main.tf"), pinned);
+    assert!(!fixture.cx.read("dev/own.tf").contains("1.0.0"), "{outcome}");
+}
+
 #[test]
 fn pull_request_lists_what_is_held_back_only_beside_a_change() {
     let fixture = with_module(">= 2.0").locking_only_linux();
