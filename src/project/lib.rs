@@ -59,8 +59,7 @@ pub use roots::{
     find_all_ignored_files, find_readable_roots, has_entry, installed_requirements,
     locate_lock_files, new_search, read_lock_file, read_locks, read_locks_leniently,
     record_unit_copy, reject_directories, report_moves, report_written_locks, root_requirements,
-    search_below, uncomputed_source_hint, update_copies, update_lock_file,
-    warn_about_unknown_parts,
+    search_below, uncomputed_source_hint, update_lock_file, warn_about_unknown_parts,
 };
 pub use tool_change::{LockedVersion, may_start_move, refuse_detected_tool};
 pub use verify::{

@@ -107,7 +107,10 @@ async fn find_and_install_roots(
         if let Some((_, Ok(summary))) =
             modules().zip(&mut results).find(|(root, _)| root.dir == unit)
         {
-            summary.differences.push(difference(copy.user_display()));
+            match copy {
+                Ok(copy) => summary.differences.push(difference(copy.user_display())),
+                Err(error) => summary.failures.push(error),
+            }
         }
     }
     if writes {

@@ -34,7 +34,7 @@ use crate::resolve::{
 };
 use crate::roots::{
     DependencyScope, HashCommand, RunSummary, SearchMode, SelectedRoots, UnlockedUnits,
-    explain_other_tool, reject_directories, update_copies,
+    explain_other_tool, reject_directories,
 };
 
 pub(crate) use hasher::attribute_cached_hashes;
@@ -206,8 +206,7 @@ pub async fn lock(
         Box::pin(resolve_for_lock(&downloader, &request, ModuleReadMode::Packages)).await;
     let (mut roots, mut changes) = Box::pin(lock_resolved(&downloader, &request, resolved)).await;
     if writes {
-        update_copies(context, request.roots.iter().map(|root| &root.module), WriteMode::Write)
-            .await;
+        roots.update_copies(context, &request.roots).await;
     }
 
     if !request.options.is_check && request.rejected_versions == RejectedVersions::Raise {

@@ -14,7 +14,7 @@ use provender_configuration::lockfile::{
     LOCK_FILE_NAME, LockFilePath, LockFileText, LockFiles, LockOwner, ProviderLock, ProviderLocks,
 };
 use provender_configuration::{ModuleWalk, RootModule, RootModuleKind, UnitSource, stack_lock_dir};
-use provender_foundation::diagnostic::{Diagnostic, UserDisplay, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, UserDisplay};
 use provender_foundation::fs::{self, ConfinedPath, Durability};
 use provender_foundation::hash::HashScheme;
 use provender_foundation::task::parallel_map;
@@ -241,14 +241,15 @@ fn read_local_modules(root: &RootModule) -> Option<ModuleWalk> {
 }
 
 /// Makes the lock files in the directories of units equal to those that apply, so that Terragrunt
-/// uses them even without `exec`. A failure is a warning, since `exec` needs no copy.
+/// uses them even without `exec`.
 ///
-/// A dry run returns the copies that would change, each after the directory of its unit.
-pub async fn update_copies<'r>(
+/// Returns the copies that stay outdated, each after the directory of its unit: its path in a dry run,
+/// or the error if it cannot be written.
+pub(crate) async fn update_copies<'r>(
     context: &RunContext<'_>,
     roots: impl IntoIterator<Item = &'r RootModule>,
     write_mode: WriteMode,
-) -> Vec<(PathBuf, PathBuf)> {
+) -> Vec<(PathBuf, Result<PathBuf, Diagnostic>)> {
     let may_have_copy = |root: &&RootModule| {
         root.lock_files
             .both()
@@ -269,10 +270,9 @@ pub async fn update_copies<'r>(
 
             let Some(copy) = file.copy.as_ref().filter(is_needed) else { continue };
 
-            match copy_lock_file(unit, file, copy, write_mode, |note| notes.push(note)) {
-                Ok(WriteOutcome::WouldChange) => outdated.push((unit.dir.clone(), copy.clone())),
-                Ok(WriteOutcome::Written | WriteOutcome::Unchanged) => {}
-                Err(error) => tracing::warn!("{}", with_causes(&error)),
+            let outcome = copy_lock_file(unit, file, copy, write_mode, |note| notes.push(note));
+            if !matches!(outcome, Ok(WriteOutcome::Written | WriteOutcome::Unchanged)) {
+                outdated.push((unit.dir.clone(), outcome.map(|_| copy.clone())));
             }
         }
         if write_mode == WriteMode::Write {

@@ -38,8 +38,9 @@ pub use lock_hashes::HashCommand;
 pub(crate) use lock_hashes::{
     EntryUpdate, HashRules, HashedPackage, PackageMatch, replaced_error, unattributed_hashes,
 };
+pub(crate) use lock_location::update_copies;
 pub use lock_location::{
-    CopyRecord, copy_lock_file, has_entry, locate_lock_files, record_unit_copy, update_copies,
+    CopyRecord, copy_lock_file, has_entry, locate_lock_files, record_unit_copy,
 };
 pub(crate) use locking_state::LockingState;
 pub use locking_state::{LockingCommand, LockingSettings, report_moves, report_written_locks};

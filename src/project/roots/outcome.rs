@@ -5,9 +5,11 @@ use serde::{Serialize, Serializer};
 
 use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
-use provender_packages::report::{ErrorRow, Summary, SummaryDocument, Totals};
+use provender_packages::context::RunContext;
+use provender_packages::report::{ErrorRow, Summary, SummaryDocument, Totals, WriteMode};
 
 use crate::roots::configured_root::ConfiguredRoot;
+use crate::roots::lock_location::update_copies;
 
 /// The results of a command for all of its root modules.
 #[derive(Debug, Default, JsonSchema)]
@@ -44,6 +46,18 @@ impl RunSummary {
             }
         };
         Self { roots: roots.iter().zip(results).map(outcome).collect() }
+    }
+
+    /// Calls [`update_copies`] for the `roots` of this summary. A copy that cannot be written fails its
+    /// unit, since Terragrunt would run the old versions.
+    pub async fn update_copies(&mut self, context: &RunContext<'_>, roots: &[ConfiguredRoot<'_>]) {
+        let modules = || roots.iter().map(|root| &root.module);
+        for (unit, copy) in update_copies(context, modules(), WriteMode::Write).await {
+            let found = modules().zip(&mut self.roots).find(|(root, _)| root.dir == unit);
+            if let Some((_, outcome)) = found {
+                outcome.summary.failures.extend(copy.err());
+            }
+        }
     }
 
     /// The summary of a run with one root module, which reports do not name.

@@ -19,7 +19,7 @@ use provender_project::{
     HashCommand, LockOptions, LockPlan, LockingCommand, LockingSettings, ModuleReadMode,
     ResolvedCall, ResolvedRoot, RunSummary, SearchMode, SelectedRoots, UnlockedUnits,
     UnusedEntries, VersionChanges, hash_providers, report_moves, report_written_locks,
-    unlocked_provider_errors, update_copies,
+    unlocked_provider_errors,
 };
 
 use crate::candidates::{
@@ -73,9 +73,9 @@ pub async fn upgrade(
 
     let writes = request.options.write_mode == WriteMode::Write;
     let markers = writes.then(|| found.mark_assumed_roots(context));
-    let result = Box::pin(upgrade_roots(&downloader, &request)).await;
-    if writes {
-        update_copies(context, roots.iter().map(|root| &root.module), WriteMode::Write).await;
+    let mut result = Box::pin(upgrade_roots(&downloader, &request)).await;
+    if writes && let Ok(report) = &mut result {
+        report.roots.update_copies(context, &roots).await;
     }
 
     let is_partial = result.as_ref().is_ok_and(|report| report.roots.error_kind().is_some());

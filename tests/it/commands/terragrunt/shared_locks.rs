@@ -252,3 +252,23 @@ fn units_lock_a_new_module_call_beside_the_ignored_file_of_their_source() {
     fs::remove_file(fixture.cx.work_dir().join("app").join(LOCK_FILE)).unwrap();
     assert_checks_pass(&fixture);
 }
+
+#[test]
+fn copy_that_cannot_be_written_fails_the_command() {
+    let mut fixture = Fixture::standard();
+    init_repository(&mut fixture, ".terragrunt-stack\n");
+    fixture
+        .cx
+        .write("terragrunt.stack.hcl", "unit \"app\" {\npath = \"app\"\nsource = \"../app\"\n}\n");
+    fixture.cx.write(".terragrunt-stack/app/terragrunt.hcl", "");
+    fixture.root_in(".terragrunt-stack/app", [("acme/net", "1.0.0")]);
+    run_line(&fixture, "lock -r").expect_code(0);
+
+    let copy = fixture.cx.work_dir().join(".terragrunt-stack/app").join(LOCK_FILE);
+    fs::remove_file(&copy).unwrap();
+    fs::create_dir_all(copy.join("obstacle")).unwrap();
+
+    for command in ["lock -r", "install -r", "upgrade -r"] {
+        run_line(&fixture, command).expect_failure(1, LOCK_FILE);
+    }
+}
