@@ -168,7 +168,10 @@ impl CatalogVerifier<'_> {
         }
 
         let Some(git) = &self.request.git else {
-            return tracing::warn!("cannot check the refs of repositories without `git`");
+            let error =
+                ErrorKind::Local.error("cannot check the refs of repositories without `git`");
+            self.failed.insert(EntryId::Source);
+            return self.results.failures.push(error.hint("install `git`"));
         };
         let Err(error) = RepositoryCopy::open(git, &self.request.mirror, catalog).await else {
             return;

@@ -7,6 +7,7 @@ use insta::assert_snapshot;
 use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::{Fixture, run_line};
 use provender_test_support::fixtures::module_mirror::{repository_catalog, tagged_repository};
+use provender_test_support::fixtures::names::NET;
 use provender_test_support::fixtures::terragrunt::init_repository;
 use provender_test_support::module::call;
 
@@ -66,6 +67,18 @@ fn catalog_is_stored_for_a_unit_beside_its_stack_file_or_outside_a_repository() 
         run_line(&fixture, MIRROR).expect_code(0);
         assert!(repository_catalog(&fixture, "catalog").is_some());
     }
+}
+
+#[test]
+fn verify_needs_git_only_for_a_repository() {
+    let mut fixture = remote_stack();
+    run_line(&fixture, MIRROR).expect_code(0);
+    run_line(&fixture, &format!("mirror {NET} --to providers")).expect_code(0);
+    let empty = fixture.cx.path("empty");
+    fixture.cx.env("PATH", empty);
+
+    run_line(&fixture, "mirror verify mirror").expect_failure(1, "without `git`");
+    run_line(&fixture, "mirror verify providers").expect_code(0);
 }
 
 #[test]
