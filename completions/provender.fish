@@ -79,7 +79,7 @@ complete -c provender -n "__fish_provender_using_subcommand install" -l ca-file 
 complete -c provender -n "__fish_provender_using_subcommand install" -l client-cert -d 'Certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand install" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
 complete -c provender -n "__fish_provender_using_subcommand install" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if a third party links to it; repeatable' -r
-complete -c provender -n "__fish_provender_using_subcommand install" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept the signatures'
+complete -c provender -n "__fish_provender_using_subcommand install" -l expired-keys -d 'How to treat signatures made by expired keys [default: as in Terraform or OpenTofu]' -r -f -a "accept\t'Accept the signatures'
 warn\t'Accept the signatures with a warning'
 reject\t'Reject the signatures'"
 complete -c provender -n "__fish_provender_using_subcommand install" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -f -a "(__fish_complete_directories)"
@@ -128,7 +128,7 @@ complete -c provender -n "__fish_provender_using_subcommand lock" -l ca-file -d 
 complete -c provender -n "__fish_provender_using_subcommand lock" -l client-cert -d 'Certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand lock" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
 complete -c provender -n "__fish_provender_using_subcommand lock" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if a third party links to it; repeatable' -r
-complete -c provender -n "__fish_provender_using_subcommand lock" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept the signatures'
+complete -c provender -n "__fish_provender_using_subcommand lock" -l expired-keys -d 'How to treat signatures made by expired keys [default: as in Terraform or OpenTofu]' -r -f -a "accept\t'Accept the signatures'
 warn\t'Accept the signatures with a warning'
 reject\t'Reject the signatures'"
 complete -c provender -n "__fish_provender_using_subcommand lock" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -f -a "(__fish_complete_directories)"
@@ -175,7 +175,7 @@ complete -c provender -n "__fish_provender_using_subcommand check" -l ca-file -d
 complete -c provender -n "__fish_provender_using_subcommand check" -l client-cert -d 'Certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand check" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
 complete -c provender -n "__fish_provender_using_subcommand check" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if a third party links to it; repeatable' -r
-complete -c provender -n "__fish_provender_using_subcommand check" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept the signatures'
+complete -c provender -n "__fish_provender_using_subcommand check" -l expired-keys -d 'How to treat signatures made by expired keys [default: as in Terraform or OpenTofu]' -r -f -a "accept\t'Accept the signatures'
 warn\t'Accept the signatures with a warning'
 reject\t'Reject the signatures'"
 complete -c provender -n "__fish_provender_using_subcommand check" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -f -a "(__fish_complete_directories)"
@@ -216,7 +216,7 @@ complete -c provender -n "__fish_provender_using_subcommand upgrade" -l ca-file 
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l client-cert -d 'Certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if a third party links to it; repeatable' -r
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept the signatures'
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l expired-keys -d 'How to treat signatures made by expired keys [default: as in Terraform or OpenTofu]' -r -f -a "accept\t'Accept the signatures'
 warn\t'Accept the signatures with a warning'
 reject\t'Reject the signatures'"
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -f -a "(__fish_complete_directories)"
@@ -255,7 +255,7 @@ complete -c provender -n "__fish_provender_using_subcommand exec" -l ca-file -d 
 complete -c provender -n "__fish_provender_using_subcommand exec" -l client-cert -d 'Certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand exec" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
 complete -c provender -n "__fish_provender_using_subcommand exec" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if a third party links to it; repeatable' -r
-complete -c provender -n "__fish_provender_using_subcommand exec" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept the signatures'
+complete -c provender -n "__fish_provender_using_subcommand exec" -l expired-keys -d 'How to treat signatures made by expired keys [default: as in Terraform or OpenTofu]' -r -f -a "accept\t'Accept the signatures'
 warn\t'Accept the signatures with a warning'
 reject\t'Reject the signatures'"
 complete -c provender -n "__fish_provender_using_subcommand exec" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -f -a "(__fish_complete_directories)"
@@ -295,7 +295,7 @@ complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fi
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l client-cert -d 'Certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if a third party links to it; repeatable' -r
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept the signatures'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -l expired-keys -d 'How to treat signatures made by expired keys [default: as in Terraform or OpenTofu]' -r -f -a "accept\t'Accept the signatures'
 warn\t'Accept the signatures with a warning'
 reject\t'Reject the signatures'"
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune delete copy export import receipt settings" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -f -a "(__fish_complete_directories)"
@@ -369,7 +369,7 @@ complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_s
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l client-cert -d 'Certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if a third party links to it; repeatable' -r
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept the signatures'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l expired-keys -d 'How to treat signatures made by expired keys [default: as in Terraform or OpenTofu]' -r -f -a "accept\t'Accept the signatures'
 warn\t'Accept the signatures with a warning'
 reject\t'Reject the signatures'"
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -f -a "(__fish_complete_directories)"
@@ -462,7 +462,7 @@ complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_s
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -l ca-file -d 'Trust these CA certificates besides the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -l client-cert -d 'Certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept the signatures'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -l expired-keys -d 'How to treat signatures made by expired keys [default: as in Terraform or OpenTofu]' -r -f -a "accept\t'Accept the signatures'
 warn\t'Accept the signatures with a warning'
 reject\t'Reject the signatures'"
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -f -a "(__fish_complete_directories)"
@@ -517,7 +517,7 @@ complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_s
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l ca-file -d 'Trust these CA certificates besides the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l client-cert -d 'Certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept the signatures'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l expired-keys -d 'How to treat signatures made by expired keys [default: as in Terraform or OpenTofu]' -r -f -a "accept\t'Accept the signatures'
 warn\t'Accept the signatures with a warning'
 reject\t'Reject the signatures'"
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -f -a "(__fish_complete_directories)"
@@ -725,7 +725,7 @@ complete -c provender -n "__fish_provender_using_subcommand verify" -l ca-file -
 complete -c provender -n "__fish_provender_using_subcommand verify" -l client-cert -d 'Certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand verify" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
 complete -c provender -n "__fish_provender_using_subcommand verify" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if a third party links to it; repeatable' -r
-complete -c provender -n "__fish_provender_using_subcommand verify" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept the signatures'
+complete -c provender -n "__fish_provender_using_subcommand verify" -l expired-keys -d 'How to treat signatures made by expired keys [default: as in Terraform or OpenTofu]' -r -f -a "accept\t'Accept the signatures'
 warn\t'Accept the signatures with a warning'
 reject\t'Reject the signatures'"
 complete -c provender -n "__fish_provender_using_subcommand verify" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -f -a "(__fish_complete_directories)"

@@ -133,8 +133,8 @@ pub(crate) enum Command {
     /// `.provender.lock.hcl` for its modules. Locked versions are kept unless you pass `--upgrade`,
     /// or they no longer fit the configuration. Commit both files.
     ///
-    /// Providers: writes the lock file as the tool's `providers lock` does, but with more `h1:`
-    /// hashes than `tofu` 1.11. Hashes are added but never removed. A version that no longer fits is
+    /// Providers: writes the lock file as `providers lock` of Terraform or OpenTofu does, but with
+    /// more `h1:` hashes than `tofu` 1.11. Hashes are added but never removed. A version that no longer fits is
     /// raised, within its major version if possible. Packages come from the same sources as for
     /// `install`, or from their registries with `--no-mirror`. Each package is downloaded once, into
     /// the package cache. If a version is published for only some of the platforms, the others are
@@ -191,10 +191,9 @@ pub(crate) enum Command {
     /// Under Terragrunt, the unit's lock files apply. The shim also compares the downloaded source
     /// with the module lock, before `init`, `plan` and `apply`.
     ///
-    /// If a package cannot be downloaded or verified, or the project file denies it, the tool is
-    /// not started, and the shim exits with 1 like the tool. A configuration that cannot be read is
-    /// left to the tool with a warning, unless there is a module lock, a mirror, a `deny` rule
-    /// or `--offline`.
+    /// If a package cannot be downloaded or verified, or the project file denies it, the shim exits
+    /// with 1, and does not start Terraform or OpenTofu. A configuration that cannot be read is left
+    /// to them with a warning, unless there is a module lock, a mirror, a `deny` rule or `--offline`.
     ///
     /// Warns if the command bypasses the shims.
     #[command(args = no_report(), args = shared_options(INSTALL))]

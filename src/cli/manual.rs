@@ -154,9 +154,9 @@ const ENVIRONMENT: &[(&str, &str)] = &[
     ),
     (
         "TG_TF_DEFAULT_REGISTRY_HOST",
-        "The registry of `tfr:///` sources in Terragrunt units, instead of the tool's own. If it \
-         is the host and port of the mirror's URL, these sources keep the tool's registry in their \
-         address, unless the module lock has them under this host.",
+        "The registry of `tfr:///` sources in Terragrunt units, instead of that of Terraform or \
+         OpenTofu. If it is the host and port of the mirror's URL, these sources keep the public \
+         registry in their address, unless the module lock has them under this host.",
     ),
     (
         "TG_DOWNLOAD_DIR, TERRAGRUNT_DOWNLOAD",

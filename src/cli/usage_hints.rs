@@ -104,7 +104,9 @@ fn command_hint(name: &str, args: &[OsString]) -> Option<Hint> {
         // The commands of the tools that have no counterpart here.
         "apply" | "console" | "destroy" | "fmt" | "graph" | "output" | "plan" | "refresh"
         | "state" | "test" | "workspace" => {
-            return Some(hint!("to run the tool with the locked packages, use {exec}"));
+            return Some(hint!(
+                "to run Terraform or OpenTofu with the locked packages, use {exec}"
+            ));
         }
         _ => return None,
     };

@@ -79,7 +79,7 @@ pub(crate) struct SharedArgs {
     #[arg(long, hide_short_help = true)]
     pub(crate) trust_filenames: bool,
 
-    /// How to treat signatures made by expired keys [default: same as the tool]
+    /// How to treat signatures made by expired keys [default: as in Terraform or OpenTofu]
     ///
     /// `terraform` accepts them. `tofu` accepts them with a warning, or rejects them if
     /// `OPENTOFU_ENFORCE_GPG_EXPIRATION=true` is set.

@@ -63,7 +63,7 @@ pub enum EvalError {
     UnsupportedFunction { name: String },
     /// This program cannot be sure to compute the same result as every version of the tools. Holds
     /// a description of the construct.
-    #[error("cannot compute {0} exactly as the tool does")]
+    #[error("cannot compute {0} exactly as Terraform or OpenTofu does")]
     Unsupported(&'static str),
     /// The source of a Terragrunt unit is known, and is not an address. Holds it without secrets.
     #[error("`{}` is not valid", .0.escape_debug())]

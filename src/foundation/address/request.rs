@@ -45,7 +45,7 @@ impl ProviderRequest {
             ProviderSource::Installable(addr) => addr,
             ProviderSource::BuiltIn(_) => {
                 return refused(
-                    "is built into the tool and has no package",
+                    "is built into Terraform and OpenTofu, and has no package",
                     "remove it; it does not need to be installed",
                 );
             }
@@ -286,7 +286,7 @@ mod tests {
             ("example.com/acme/vpc/aws", "is a module address"),
             ("hashicorp/aws@x", "has no valid version constraint"),
             ("hashicorp/aws@ ", "has nothing after"),
-            ("terraform.io/builtin/terraform", "is built into the tool"),
+            ("terraform.io/builtin/terraform", "is built into Terraform and OpenTofu"),
             ("-/aws", "is a legacy address"),
             ("", "is not a provider address"),
         ] {

@@ -158,9 +158,9 @@ impl FindingKind {
             Self::NotExecutable => FindingKindSpec::new("not-executable", ErrorKind::Difference, "the plugin of an installed package is not executable")
                 .fixable()
                 .with_hint(|_| hint!("run with `--fix` to make the plugin executable again")),
-            Self::Leftover => FindingKindSpec::new("leftover", ErrorKind::Difference, "an interrupted run left a package that no catalog lists, or a hidden `.terraform-provider-*.zip`; the tools may use it")
+            Self::Leftover => FindingKindSpec::new("leftover", ErrorKind::Difference, "an interrupted run left a package that no catalog lists, or a hidden `.terraform-provider-*.zip`; Terraform or OpenTofu may use it")
                 .fixable(),
-            Self::UnexpectedFile => FindingKindSpec::new("stray", ErrorKind::Difference, "a file that no catalog or index explains; the tools may install from it")
+            Self::UnexpectedFile => FindingKindSpec::new("stray", ErrorKind::Difference, "a file that no catalog or index explains; Terraform or OpenTofu may install from it")
                 .with_hint(|_| hint!("add the package with `provender mirror`, or with `provender publish` if it is your own release").and("move any other file elsewhere, since it may be the only copy")),
             Self::ManuallyEdited => FindingKindSpec::new("hand-edited", ErrorKind::Difference, "a lock file has a list of hashes that no tool would write")
                 .with_hint(|_| hint!("compare the lock file with its last reviewed version").and(hint!(Suggestion::lock(), " writes it as the tools do"))),

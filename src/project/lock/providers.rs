@@ -418,7 +418,7 @@ impl<'a> LockRun<'a, '_> {
             && update.added.iter().any(|hash| hash.scheme() == HashScheme::H1)
         {
             let warning = warning!(
-                "believed the mirror for {id}, whose archive has the locked files but another hash"
+                "trusted the mirror for {id}, whose archive has the locked files but another hash"
             );
             warning.hint(registry_check_hint()).warn();
         }
@@ -526,7 +526,7 @@ impl<'a> LockRun<'a, '_> {
                     // The platform is not called new. A mirror can hide a replacement by offering the
                     // locked package under another platform.
                     let warning =
-                        warning!("believed the mirror for {id}, which matches no locked hash");
+                        warning!("trusted the mirror for {id}, which matches no locked hash");
                     warning.hint(registry_check_hint()).warn();
                 }
             }

@@ -69,7 +69,7 @@ impl UnresolvedConfig {
 
     /// Warns about each part that has unsupported syntax.
     pub(crate) fn warn_if_unsupported(&self, warnings: WarningMode) {
-        const DOWNLOAD: &str = "leaving a download to the tool";
+        const DOWNLOAD: &str = "leaving a download to Terraform or OpenTofu";
 
         for call in self.unsupported_calls() {
             warnings.log(&format!("{DOWNLOAD}: {}", with_causes(&call.error)));
@@ -168,7 +168,7 @@ impl UnresolvedConfig {
 
 fn unlocked_download_error(cause: Diagnostic) -> Diagnostic {
     cause
-        .context("the tool would download code that no lock file lists")
+        .context("Terraform or OpenTofu would download code that no lock file lists")
         .with_kind(ErrorKind::Difference)
         .hint("to go on without modules, add `--providers-only`")
 }
@@ -182,7 +182,9 @@ pub(crate) fn unlocked_provider_error(
     let provider = addr.map_or("a provider".to_owned(), |addr| format!("`{addr}`"));
 
     cause
-        .context(format!("{provider} is not locked, and only the tool can select its version"))
+        .context(format!(
+            "{provider} is not locked, and only Terraform or OpenTofu can select its version"
+        ))
         .with_kind(ErrorKind::Difference)
         .hint_first("run `init` once, and commit the lock file")
 }

@@ -5,7 +5,7 @@
 use provender_test_support::module::{call, versioned_call};
 use provender_test_support::repository::{create_tagged, git_init};
 use provender_test_support::terraform::RealTool;
-use provender_test_support::{ProviderSpec, listing};
+use provender_test_support::{ProviderSpec, Reply, listing};
 
 use super::example::{DEV, PROD, RANDOM, default_tool};
 use super::machine::Machine;
@@ -99,6 +99,10 @@ fn check_patterns(page: &mut Transcript, laptop: &Machine<'_>) {
     listing::list(&network.registry, "providers", &names);
     page.compare(&laptop.fresh_clone(), "Dead matches");
     page.compare(&laptop.fresh_clone(), "Which registries have a listing");
+
+    let first_page = listing::listing_page("providers", &names, Some(names.len()));
+    network.registry.route("/v1/providers/hashicorp", Reply::json(&first_page));
+    page.compare(&laptop.fresh_clone(), "How a listing is read");
 }
 
 fn check_verify_and_prune(page: &mut Transcript, tool: &RealTool) {

@@ -179,6 +179,7 @@ fn release_rules_page_shows_real_output() {
     reader.require(".", "hashicorp/aws", "~> 6.0");
     reader.write("provender.hcl", "min_age = \"7d\"\n");
     reader.compare("Minimum age");
+    reader.compare("Release dates");
     reader.run("provender mirror hashicorp/aws@6.2.0 hashicorp/aws@6.3.0 --to /srv/mirror");
 
     reader.save("Deny releases", "provender.hcl");
@@ -245,7 +246,7 @@ fn shims_page_shows_real_output() {
     reader.compare("A tool that is named by its path");
 
     reader.write("provender.hcl", "deny \"hashicorp/random\" { reason = \"weak passwords\" }\n");
-    reader.compare("exec checks what the tool did");
+    reader.compare("exec checks what Terraform or OpenTofu did");
 
     reader.save("The tool that Terragrunt runs", "provender.hcl");
     reader.run("echo '# edited' >>.terraform/modules/vpc/main.tf");

@@ -83,7 +83,7 @@ pub enum ProviderAddrError {
         ty: String,
         prefix: &'static str,
     },
-    #[error("provider `{0}` is built into the tool and cannot be installed")]
+    #[error("provider `{0}` is built into Terraform and OpenTofu, and cannot be installed")]
     BuiltIn(String),
     /// The namespace of providers from before namespaces existed.
     #[error("provider address `{0}` is in the legacy namespace `-` and cannot be installed")]

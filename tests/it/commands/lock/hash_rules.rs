@@ -93,7 +93,7 @@ fn lock_warns_when_it_believes_a_mirror_in_an_air_gap() {
     run_line(&fixture, &format!("install {options}")).expect_code(exit_code::VERIFICATION);
     let outcome = run_line(&fixture, &format!("lock {options}")).expect_code(0);
 
-    assert!(outcome.stderr.contains("warning: believed the mirror"), "{outcome}");
+    assert!(outcome.stderr.contains("warning: trusted the mirror"), "{outcome}");
     assert_ne!(fixture.cx.read(LOCK), before);
     assert_eq!(remove_hashes(&fixture, &fixture.registry.h1("acme/net", "1.0.0", MACOS)), before);
 }
@@ -210,7 +210,7 @@ fn registry_is_asked_without_a_token_before_a_mirror_adds_a_platform() {
         let options = format!("--platform {LINUX} --platform {MACOS} --tool terraform --no-cache");
         let outcome = run_line(&fixture, &format!("lock --mirror mirror {options}"));
 
-        let warns = outcome.stderr.contains("believed the mirror");
+        let warns = outcome.stderr.contains("trusted the mirror");
         assert_eq!((outcome.code == 0).then_some(warns), expected, "{outcome}");
         assert_eq!(fixture.cx.read(LOCK) == before, expected.is_none());
         if expected.is_none() {

@@ -237,7 +237,7 @@ fn lock_warns_once_when_it_adds_the_hash_of_a_repacked_archive() {
     company.mirror.route(&format!("/{NET}/repacked.zip"), Reply::body(repacked));
     let warns = || {
         let outcome = company.run("lock --tool tofu --platform linux_amd64 --no-cache");
-        outcome.expect_code(0).stderr.contains("warning: believed the mirror")
+        outcome.expect_code(0).stderr.contains("warning: trusted the mirror")
     };
     assert!(!warns(), "a new entry trusts its source");
 
