@@ -34,7 +34,11 @@ impl Report for VerifyReport {
         } else {
             self.specific_findings().cloned().collect()
         };
-        if self.has_nothing_installed && findings.is_empty() {
+        // A single error says by itself that the run has failed.
+        let is_lone_error = self.summary.packages.is_empty()
+            && self.summary.modules.is_empty()
+            && ErrorReport::deduplicate(self.summary.errors()).len() == 1;
+        if (self.has_nothing_installed || is_lone_error) && findings.is_empty() {
             return;
         }
 

@@ -85,7 +85,6 @@ fn errors_that_differ_only_in_the_root_module_are_printed_once() {
     assert_snapshot!(five_roots().cx.run(["verify", "--recursive"]), @"
     code: 1
     --- stdout
-    verified 0 provider packages, 1 failure
     --- stderr
     error: cannot verify the root modules `accounts/production/app-1`, `accounts/production/app-2`, `accounts/production/app-3` and 2 more (`-v` lists them)
       caused by: the lock file `accounts/production/app-1/.terraform.lock.hcl` does not exist

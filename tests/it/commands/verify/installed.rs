@@ -431,7 +431,6 @@ fn missing_lock_file_is_an_error() {
     assert_snapshot!(fixture.run(["verify"]), @"
     code: 1
     --- stdout
-    verified 0 provider packages, 1 failure
     --- stderr
     error: the lock file `.terraform.lock.hcl` does not exist
 
