@@ -6,6 +6,7 @@
 
 use std::collections::BTreeSet;
 use std::path::Path;
+use std::sync::Arc;
 
 use crate::eval::{CostLimit, EvalError, ExpressionText, Unknown, Value, expect_string};
 use crate::scan::file_set::{is_json, is_override_file};
@@ -163,7 +164,7 @@ impl GeneratedText {
 
     /// Makes the values in `content` that are not known fail if a module source uses them.
     pub(super) fn hide_unknown_values(&self, content: &mut Content) {
-        for block in &mut content.blocks {
+        for block in content.blocks.iter_mut().map(Arc::make_mut) {
             let kind = block.kind;
             for attribute in &mut block.content.attributes {
                 let reason = self.reasons_in(expression(attribute)).next();

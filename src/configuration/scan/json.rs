@@ -178,7 +178,7 @@ impl JsonReader<'_> {
         json: RawJson<'_>,
         schema: &'static BlockSchema,
         labels: &mut Vec<String>,
-        blocks: &mut Vec<Block>,
+        blocks: &mut Vec<Arc<Block>>,
     ) {
         for (object, members) in
             self.objects(json, labels.last().map_or(schema.kind, |label| label))
@@ -207,7 +207,12 @@ impl JsonReader<'_> {
 
             let location = object.location();
             let content = self.content(&[(object, members)], &schema.body, schema.json);
-            blocks.push(Block { kind: schema.kind, labels: labels.clone(), content, location });
+            blocks.push(Arc::new(Block {
+                kind: schema.kind,
+                labels: labels.clone(),
+                content,
+                location,
+            }));
         }
     }
 

@@ -2,6 +2,7 @@
 //! and of a Terraform Stack (facts/modules 5.1, 5.2).
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::Location;
@@ -34,7 +35,8 @@ pub(super) struct Module {
     pub(super) resources: BTreeMap<ResourceKey, Resource>,
     pub(super) imports: Vec<Import>,
     pub(super) calls: BTreeMap<String, ModuleBlock>,
-    pub(super) variables: BTreeMap<String, Variable>,
+    /// The `variable` blocks, with those of override files last.
+    variable_blocks: Vec<Arc<Block>>,
     pub(super) locals: BTreeMap<String, ExpressionText>,
     /// Where the state is, if there is a backend.
     pub(super) state: Option<StateLocation>,
@@ -101,10 +103,20 @@ impl Module {
     /// Adds the variables and locals that static evaluation needs. Override files replace earlier
     /// ones.
     fn add_variables_and_locals(&mut self, content: &Content) {
-        for block in content.blocks("variable") {
-            let earlier_type =
-                self.variables.get(&block.labels[0]).map(|earlier| earlier.ty.clone());
-            let variable = self.variables.entry(block.labels[0].clone()).or_default();
+        let variables = content.blocks.iter().filter(|block| block.kind == "variable");
+        self.variable_blocks.extend(variables.cloned());
+
+        for local in content.blocks("locals").flat_map(|block| &block.content.attributes) {
+            self.locals.insert(local.name.clone(), local.text.clone());
+        }
+    }
+
+    /// The variables, with their override blocks applied.
+    pub(super) fn variables(&self) -> BTreeMap<String, Variable> {
+        let mut variables = BTreeMap::<String, Variable>::new();
+        for block in &self.variable_blocks {
+            let earlier_type = variables.get(&block.labels[0]).map(|earlier| earlier.ty.clone());
+            let variable = variables.entry(block.labels[0].clone()).or_default();
             merge_variable_block(variable, &block.content);
             if earlier_type.is_some_and(|ty| ty != variable.ty) {
                 // The tools mix the original type with the overriding type, which is not reproduced
@@ -112,10 +124,7 @@ impl Module {
                 variable.unsupported_reason = Some("a variable whose type is overridden");
             }
         }
-
-        for local in content.blocks("locals").flat_map(|block| &block.content.attributes) {
-            self.locals.insert(local.name.clone(), local.text.clone());
-        }
+        variables
     }
 
     /// Adds a `required_providers` block. A second block outside of override files is an error.
@@ -222,7 +231,7 @@ fn merge_variable_block(variable: &mut Variable, block: &Content) {
 }
 
 fn resource_blocks(content: &Content) -> impl Iterator<Item = &Block> {
-    content.blocks.iter().filter(|block| RESOURCES.contains(&block.kind))
+    content.blocks.iter().map(Arc::as_ref).filter(|block| RESOURCES.contains(&block.kind))
 }
 
 fn resource_key(block: &Block) -> ResourceKey {

@@ -51,7 +51,7 @@ impl HclReader<'_> {
         let mut unknown_blocks = Vec::new();
         for block in &body.blocks {
             if let Some(schema) = schema.block(block.kind) {
-                blocks.extend(self.block(block, schema));
+                blocks.extend(self.block(block, schema).map(Arc::new));
             } else if schema.is_unknown_block(block.kind) {
                 unknown_blocks.push(UnknownBlock {
                     kind: block.kind.to_owned(),

@@ -242,7 +242,7 @@ struct Scanner<'d> {
 
 impl Scanner<'_> {
     fn parse(mut self, files: &FileSet) -> Result<ParsedModule, ScanError> {
-        let module = self.read_module(files);
+        let mut module = self.read_module(files);
         let tests = self.read_tests(&files.tests);
         let stack = self.read_stack(&files.stack);
 
@@ -261,6 +261,13 @@ impl Scanner<'_> {
 
         let config_files = files.primary.iter().chain(&files.overrides).chain(&files.stack);
         let in_tests = tests.into_iter().flat_map(|test| test.calls);
+        let calls = std::mem::take(&mut module.calls).into_values();
+        let calls: Vec<_> = calls.chain(stack.calls).chain(in_tests).collect();
+
+        // Only calls and computed requirements are evaluated, and most called modules have neither.
+        let is_evaluated = !calls.is_empty() || !computed.is_empty();
+        let variables = if is_evaluated { module.variables() } else { BTreeMap::new() };
+
         let parsed = ParsedModule {
             directory: self.directory.to_owned(),
             tool: self.tool,
@@ -274,9 +281,9 @@ impl Scanner<'_> {
                 files: config_files.map(|file| self.directory.join(&file.path)).collect(),
                 has_tests: !files.tests.is_empty(),
             }),
-            variables: module.variables,
+            variables,
             locals: module.locals,
-            calls: module.calls.into_values().chain(stack.calls).chain(in_tests).collect(),
+            calls,
             computed_providers: computed,
         };
 

@@ -1,5 +1,7 @@
 //! Blocks and arguments from either syntax, as far as this program needs them.
 
+use std::sync::Arc;
+
 use provender_foundation::diagnostic::Location;
 use provender_foundation::hcl::Constant;
 
@@ -10,12 +12,13 @@ use crate::scan::unknown_block::UnknownBlock;
 #[derive(Debug, Clone, Default)]
 pub(super) struct Content {
     pub(super) attributes: Vec<Attribute>,
-    pub(super) blocks: Vec<Block>,
+    pub(super) blocks: Vec<Arc<Block>>,
     pub(super) unknown_blocks: Vec<UnknownBlock>,
 }
 
 impl Content {
-    /// A copy in which `map` has replaced each location.
+    /// A copy in which `map` has replaced each location. `variable` blocks are shared instead: they
+    /// make up much of a module, and no message shows their locations.
     pub(super) fn with_locations(&self, map: &dyn Fn(&Location) -> Location) -> Self {
         let attributes = self.attributes.iter().map(|attribute| Attribute {
             name: attribute.name.clone(),
@@ -23,11 +26,14 @@ impl Content {
             text: attribute.text.clone(),
             location: map(&attribute.location),
         });
-        let blocks = self.blocks.iter().map(|block| Block {
-            kind: block.kind,
-            labels: block.labels.clone(),
-            content: block.content.with_locations(map),
-            location: map(&block.location),
+        let blocks = self.blocks.iter().map(|block| match block.kind {
+            "variable" => Arc::clone(block),
+            kind => Arc::new(Block {
+                kind,
+                labels: block.labels.clone(),
+                content: block.content.with_locations(map),
+                location: map(&block.location),
+            }),
         });
         let unknown_blocks = (self.unknown_blocks.iter())
             .map(|block| UnknownBlock { location: map(&block.location), ..block.clone() });
@@ -45,7 +51,7 @@ impl Content {
             attribute.text = ExpressionText::Unit(Box::new(attribute.text.clone()));
         }
         for block in &mut self.blocks {
-            block.content.mark_as_unit();
+            Arc::make_mut(block).content.mark_as_unit();
         }
     }
 
@@ -54,7 +60,7 @@ impl Content {
     }
 
     pub(super) fn blocks(&self, kind: &str) -> impl Iterator<Item = &Block> {
-        self.blocks.iter().filter(move |block| block.kind == kind)
+        self.blocks.iter().map(Arc::as_ref).filter(move |block| block.kind == kind)
     }
 }
 

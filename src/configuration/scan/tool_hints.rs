@@ -68,13 +68,11 @@ fn read_file(directory: &Path, file: &ConfigFile, schema: &'static schema::BodyS
 }
 
 fn hints_in_content(content: &Content) -> Vec<(Tool, String)> {
-    let nested_blocks = |kind| content.blocks(kind).flat_map(|block| &block.content.blocks);
+    let encryption =
+        content.blocks("terraform").flat_map(|block| block.content.blocks("encryption"));
     let instances = content.blocks("provider");
     let instances = instances.filter(|block| block.content.attribute("for_each").is_some());
-    let tofu_blocks = nested_blocks("terraform")
-        .filter(|block| block.kind == "encryption")
-        .chain(content.blocks("language"))
-        .chain(instances);
+    let tofu_blocks = encryption.chain(content.blocks("language")).chain(instances);
 
     tofu_blocks.map(|block| (Tool::Tofu, block.location.to_string())).collect()
 }

@@ -1,7 +1,7 @@
 //! Lines and columns in the text of a file, and the line that an error shows.
 
 use std::fmt;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use crate::macros::compare_by;
 
@@ -30,16 +30,21 @@ pub struct SourceText(Arc<IndexedText>);
 
 struct IndexedText {
     text: String,
-    line_starts: Vec<usize>,
+    line_starts: OnceLock<Vec<usize>>,
 }
 
 impl SourceText {
-    /// Indexes the lines of `text`, which end with `\n`.
+    /// Wraps `text`, whose lines end with `\n`.
     pub fn new(text: impl Into<String>) -> Self {
-        let text = text.into();
-        let breaks = text.match_indices('\n').map(|(at, _)| at + 1);
-        let line_starts = std::iter::once(0).chain(breaks).collect();
-        Self(Arc::new(IndexedText { text, line_starts }))
+        Self(Arc::new(IndexedText { text: text.into(), line_starts: OnceLock::new() }))
+    }
+
+    /// The offset of each line. Most files that a run reads again need no position.
+    fn line_starts(&self) -> &[usize] {
+        self.0.line_starts.get_or_init(|| {
+            let breaks = self.0.text.bytes().enumerate().filter(|(_, byte)| *byte == b'\n');
+            std::iter::once(0).chain(breaks.map(|(at, _)| at + 1)).collect()
+        })
     }
 
     /// The whole text.
@@ -49,8 +54,8 @@ impl SourceText {
 
     /// The position of a byte offset.
     pub fn position(&self, offset: usize) -> Position {
-        let line = self.0.line_starts.partition_point(|start| *start <= offset);
-        let start = self.0.line_starts[line - 1];
+        let line = self.line_starts().partition_point(|start| *start <= offset);
+        let start = self.line_starts()[line - 1];
 
         let before =
             self.0.text.get(start..offset).filter(|before| before.len() <= LONG_LINE_BYTES);
@@ -62,7 +67,7 @@ impl SourceText {
 
     /// The byte offset of a position that [`Self::position`] has returned.
     pub fn offset(&self, position: Position) -> Option<usize> {
-        let start = *self.0.line_starts.get(position.line.checked_sub(1)?)?;
+        let start = *self.line_starts().get(position.line.checked_sub(1)?)?;
         let before = position.column.checked_sub(1)?;
         if before > LONG_LINE_BYTES {
             return Some(start + before);
@@ -97,7 +102,8 @@ impl Snippet {
     /// The line without its line break and with its secrets, and the marker's byte offset in it.
     /// `None` if the marker is too far into a long line.
     pub fn unmasked_line(&self) -> Option<(&str, usize)> {
-        let IndexedText { text, line_starts } = &*self.source.0;
+        let text = self.source.as_str();
+        let line_starts = self.source.line_starts();
         let Position { line, column } = self.position;
 
         let start = *line_starts.get(line.checked_sub(1)?)?;
