@@ -6,6 +6,7 @@
 pub(super) mod algorithms;
 mod verifier;
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -214,37 +215,39 @@ impl TrustStore {
 
     pub(crate) fn certificates(&self) -> Vec<CertificateDer<'static>> {
         let entries = self.dirs.iter().flat_map(std::fs::read_dir).flatten().flatten();
-        let files = entries.map(|entry| entry.path()).filter(|path| path.is_file());
-        let mut files: Vec<_> = files.chain(self.bundle().cloned()).collect();
+        let files =
+            entries.map(|entry| entry.path()).filter(|path| !is_alias(path) && path.is_file());
+        let files: BTreeSet<_> = files.chain(self.bundle().cloned()).collect();
 
-        // Most entries of these directories are links to the same files.
-        for file in &mut files {
-            *file = provender_foundation::fs::canonicalize(&file).unwrap_or_else(|_| file.clone());
-        }
-        files.sort();
-        files.dedup();
-
-        files
-            .iter()
-            .flat_map(|file| read_system_file(file))
-            .chain(self.added.iter().cloned())
-            .collect()
+        let contents: Vec<_> = files.iter().map(|file| read_system_file(file)).collect();
+        let mut certificates = parse_certificates(&contents.join(&b'\n'));
+        certificates.extend(self.added.iter().cloned());
+        certificates
     }
 }
 
-fn read_system_file(path: &Path) -> Vec<CertificateDer<'static>> {
-    let bytes = read_capped(path, MAX_CA_FILE_SIZE).unwrap_or_else(|error| {
+/// Whether `path` is a symlink to another entry of its directory, as half of the system's are.
+fn is_alias(path: &Path) -> bool {
+    path.read_link().is_ok_and(|target| target.components().count() == 1)
+}
+
+fn read_system_file(path: &Path) -> Vec<u8> {
+    read_capped(path, MAX_CA_FILE_SIZE).unwrap_or_else(|error| {
         tracing::info!("skipping CA certificates: {error}");
         Vec::new()
-    });
-    parse_certificates(&bytes)
+    })
 }
 
 fn parse_certificates(bytes: &[u8]) -> Vec<CertificateDer<'static>> {
     // Each block is parsed alone, so that a damaged one does not hide the next.
     let parse =
         |block: &str| CertificateDer::from_pem_slice([PEM_HEADER, block].concat().as_bytes());
-    String::from_utf8_lossy(bytes).split(PEM_HEADER).skip(1).flat_map(parse).collect()
+
+    // A system has each certificate both in its bundle and in a file of its own.
+    let text = String::from_utf8_lossy(bytes);
+    let mut seen = BTreeSet::new();
+    let blocks = text.split(PEM_HEADER).skip(1).filter(|block| seen.insert(block.trim_end()));
+    blocks.flat_map(parse).collect()
 }
 
 #[cfg(test)]
@@ -357,6 +360,24 @@ mod tests {
         for (bundle, count) in [("bundle", 4), ("missing", 2), ("one", 2)] {
             let store = TrustStore::new(root.path().join(bundle).to_str(), dirs.to_str());
             assert_eq!(store.certificates().len(), count, "{bundle}");
+        }
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn certificate_behind_several_names_is_read_once() {
+        let root = tempfile::tempdir().unwrap();
+        let path = |name: &str| root.path().join(name);
+        let pem = rcgen::generate_simple_self_signed([]).unwrap().cert.pem();
+        std::fs::create_dir(path("certs")).unwrap();
+        std::fs::write(path("ca.crt"), &pem).unwrap();
+        std::fs::write(path("bundle"), &pem).unwrap();
+        std::os::unix::fs::symlink("../ca.crt", path("certs/ca.pem")).unwrap();
+        std::os::unix::fs::symlink("ca.pem", path("certs/0a1b2c3d.0")).unwrap();
+
+        for bundle in ["bundle", "missing"] {
+            let store = TrustStore::new(path(bundle).to_str(), path("certs").to_str());
+            assert_eq!(store.certificates().len(), 1, "{bundle}");
         }
     }
 }
