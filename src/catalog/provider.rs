@@ -173,16 +173,24 @@ impl ProviderRelease {
         &self,
         packages: &'p BTreeMap<Platform, ProviderPackage>,
     ) -> impl Iterator<Item = (&'p Platform, &'p ProviderPackage)> {
-        let joint = self.checksums_for(None).map(|sums| sums.document.to_ascii_lowercase());
-        let joint = String::from_utf8_lossy(&joint.unwrap_or_default()).into_owned();
+        packages.iter().filter(|(platform, package)| self.lists(platform, package))
+    }
 
-        packages.iter().filter(move |(platform, package)| {
-            if self.is_separate() {
-                // Such a document lists only its own platform, even if another has the same archive.
-                self.packages.get(platform).is_some_and(|own| own.sha256 == package.sha256)
-            } else {
-                joint.contains(&package.sha256.to_string())
-            }
+    /// The package for `platform`, if it is among [`Self::checksummed`].
+    pub fn checksummed_package(&self, platform: &Platform) -> Option<&ProviderPackage> {
+        self.packages.get(platform).filter(|package| self.lists(platform, package))
+    }
+
+    fn lists(&self, platform: &Platform, package: &ProviderPackage) -> bool {
+        if self.is_separate() {
+            // Such a document lists only its own platform, even if another has the same archive.
+            return self.packages.get(platform).is_some_and(|own| own.sha256 == package.sha256);
+        }
+
+        let digest = package.sha256.to_string();
+        self.checksums_for(None).is_some_and(|sums| {
+            let mut words = sums.document.windows(digest.len());
+            words.any(|word| word.eq_ignore_ascii_case(digest.as_bytes()))
         })
     }
 }

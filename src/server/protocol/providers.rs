@@ -129,11 +129,11 @@ pub(crate) fn package_response(
     urls: &dyn index::FileUrls,
 ) -> Result<PackageResponse, RequestError> {
     let release = listed_release(catalog, &id.version)?;
-    let package = release.checksummed().find(|(platform, _)| **platform == id.platform);
-    let (_, package) = package.ok_or_else(|| match catalog.package(id) {
-        Some(_) => RequestError::unsigned(),
-        None => RequestError::not_found(),
-    })?;
+    let package =
+        release.checksummed_package(&id.platform).ok_or_else(|| match catalog.package(id) {
+            Some(_) => RequestError::unsigned(),
+            None => RequestError::not_found(),
+        })?;
 
     Ok(index::package_response(catalog, release, id, package, urls))
 }

@@ -104,8 +104,7 @@ impl<'a> Provider<'a> {
     fn has_checksums(&self, id: &PackageId) -> bool {
         let Some((release, _)) = self.catalog.package(id) else { return false };
 
-        self.is_listed(&id.version)
-            && release.checksummed().any(|(platform, _)| *platform == id.platform)
+        self.is_listed(&id.version) && release.checksummed_package(&id.platform).is_some()
     }
 
     /// Whether the catalog lacks the hashes that OpenTofu's registry reports for all platforms,
