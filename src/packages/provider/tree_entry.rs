@@ -32,16 +32,13 @@ impl TreeEntry {
 ///
 /// Fails if the path has a symlink below its root, or the directory cannot be listed.
 pub(super) fn dir_entries(root: &ConfinedPath, dir: &Path) -> Result<Vec<TreeEntry>, DiskError> {
-    let dir = root.join(dir);
-    if dir != *root && !dir.checked_exists()? {
+    let path = root.join(dir);
+    if path != *root && !path.checked_exists()? {
         return Ok(Vec::new());
     }
 
-    let entry = |(name, path): (String, PathBuf)| {
-        // Skip an entry that another process has just removed.
-        let file_type = path.symlink_metadata().ok()?.file_type();
-        let path = path.strip_prefix(root.unchecked()).unwrap_or(&path).to_owned();
-        Some(TreeEntry { name, path, file_type })
-    };
-    Ok(sorted_entries(dir.unchecked())?.into_iter().filter_map(entry).collect())
+    let entries = sorted_entries(path.unchecked())?.into_iter().map(|(name, file_type)| {
+        TreeEntry { name: name.to_string_lossy().into_owned(), path: dir.join(name), file_type }
+    });
+    Ok(entries.collect())
 }

@@ -1,6 +1,7 @@
 //! Listing a directory, and the recursive walk over it.
 
-use std::fs::{self, Metadata};
+use std::ffi::OsString;
+use std::fs::{self, FileType, Metadata};
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -128,19 +129,19 @@ pub fn file_names(dir: &Path) -> Result<Vec<String>, DiskError> {
     Ok(names)
 }
 
-/// The names and paths of all entries in `dir`, sorted. A name that is not Unicode has replacement
-/// characters, so that it is reported as unknown instead of overlooked.
+/// The names and types of all entries in `dir`, sorted by name. Follows no symlink, and skips an
+/// entry that another process removes meanwhile.
 ///
 /// Fails if `dir` is missing or cannot be listed.
-pub fn sorted_entries(dir: &Path) -> Result<Vec<(String, PathBuf)>, DiskError> {
+pub fn sorted_entries(dir: &Path) -> Result<Vec<(OsString, FileType)>, DiskError> {
     let read_error = || DiskError::wrap("read the directory", dir);
     let mut entries = Vec::new();
     for entry in fs::read_dir(dir).map_err(read_error())? {
         let entry = entry.map_err(read_error())?;
-        entries.push((entry.file_name().to_string_lossy().into_owned(), entry.path()));
+        entries.extend(entry.file_type().map(|kind| (entry.file_name(), kind)));
     }
 
-    entries.sort_unstable();
+    entries.sort_unstable_by(|(one, _), (other, _)| one.cmp(other));
     Ok(entries)
 }
 
