@@ -126,15 +126,26 @@ impl VersionTag {
     /// The tags in `names` that differ from this tag only in their version and their `v`, newest
     /// first. Of two spellings of a version, the one like this tag counts.
     pub fn matching(&self, names: &[String]) -> Vec<Self> {
-        let qualifier = self.text.strip_suffix(self.name()).filter(|_| !names.contains(&self.text));
-        let qualifier = qualifier.unwrap_or_default();
-
+        let qualifier = self.qualifier(names);
         let tags = names.iter().filter_map(|name| Self::parse(&format!("{qualifier}{name}")));
         let mut tags: Vec<Self> = tags.filter(|tag| tag.pattern() == self.pattern()).collect();
         tags.sort_by_key(|tag| tag.prefix() != self.prefix());
         tags.sort_by(|a, b| b.version.total_cmp(&a.version));
         tags.dedup_by(|a, b| a.version_text() == b.version_text());
         tags
+    }
+
+    /// A text that is equal for two tags only if they have the same [`Self::matching`] tags.
+    pub fn matching_key(&self, names: &[String]) -> String {
+        format!("{:?}", (self.qualifier(names), self.prefix(), self.pattern()))
+    }
+
+    /// What the tag has before its name, such as `refs/tags/`, unless that is part of one of `names`.
+    fn qualifier(&self, names: &[String]) -> &str {
+        match self.text.strip_suffix(self.name()) {
+            Some(qualifier) if !names.contains(&self.text) => qualifier,
+            Some(_) | None => "",
+        }
     }
 
     fn pattern(&self) -> (&str, usize, &str) {
@@ -247,6 +258,15 @@ mod tests {
             let tags = VersionTag::parse(current).unwrap().matching(&names);
             let tags: Vec<String> = tags.iter().map(ToString::to_string).collect();
             assert_eq!(tags.join(" "), expected, "{current}");
+        }
+
+        let written = names.iter().flat_map(|name| [name.clone(), format!("tags/{name}")]);
+        let tags: Vec<_> = written.filter_map(|name| VersionTag::parse(&name)).collect();
+        for one in &tags {
+            let key = one.matching_key(&names);
+            for other in tags.iter().filter(|other| other.matching_key(&names) == key) {
+                assert_eq!(one.matching(&names), other.matching(&names), "{one} {other}");
+            }
         }
     }
 

@@ -32,7 +32,17 @@ type ListKey = (DependencyAddr, SourceId);
 /// The releases of providers and registry modules. Each source is asked once for a package, even
 /// if that fails.
 #[derive(Default)]
-pub(crate) struct ReleaseLists(RefCell<BTreeMap<ListKey, Rc<OnceCell<ReleaseList>>>>);
+pub(crate) struct ReleaseLists {
+    registries: RefCell<BTreeMap<ListKey, Rc<OnceCell<ReleaseList>>>>,
+    pub(super) tags: TagSeries,
+}
+
+/// The judged tags of git sources, which all calls of a module share.
+pub(super) type TagSeries = RefCell<BTreeMap<(ListKey, SeriesKey), Rc<[Release]>>>;
+
+/// The [`VersionTag::matching_key`](provender_foundation::version::VersionTag::matching_key) of a
+/// series, and the tags that are left out of it.
+type SeriesKey = (String, Vec<String>);
 
 impl ReleaseLists {
     pub(super) async fn get(
@@ -41,7 +51,7 @@ impl ReleaseLists {
         package: &DependencyAddr,
     ) -> ReleaseList {
         let key = (package.clone(), root.source_id);
-        let cell = Rc::clone(self.0.borrow_mut().entry(key).or_default());
+        let cell = Rc::clone(self.registries.borrow_mut().entry(key).or_default());
 
         let request = || list_releases(root, package).instrument(labelled_span(package));
         cell.get_or_init(request).await.clone()

@@ -126,8 +126,10 @@ impl UpgradePlan<'_> {
             && !self.before.dependencies.contains_key(&dependency.id)
             && dependency.locked.is_none();
         let calls = self.partner.map(|partner| partner.calls_of(dependency)).unwrap_or_default();
-        let tags = calls.iter().filter_map(|call| VersionTag::parse(&call.release()?.name));
-        dependency.tested_tags = tags.collect();
+        let names: BTreeSet<_> =
+            calls.iter().filter_map(|call| Some(&call.release.as_ref()?.name)).collect();
+        dependency.tested_tags =
+            names.into_iter().filter_map(|name| VersionTag::parse(name)).collect();
 
         let is_promoted = |partner: &Partner| {
             is_named(dependency)

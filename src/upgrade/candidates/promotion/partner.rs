@@ -1,10 +1,12 @@
 //! Finds the release that a partner has locked for each dependency, and makes it the goal.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use provender_configuration::RootModule;
 use provender_configuration::lockfile::{LockedModule, ModuleLock, ProviderLocks};
-use provender_foundation::address::{CallKey, GitRelease, ModuleSource, commit_prefix};
+use provender_foundation::address::{
+    CallKey, GitRelease, ModuleSource, PackageSubdir, commit_prefix,
+};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::module::read_module_lock;
 use provender_packages::report::format_names;
@@ -20,14 +22,19 @@ pub(crate) struct Partner {
     pub(super) name: String,
     pub(super) providers: ProviderLocks,
     /// `None` without a module lock.
-    calls: Option<Vec<LockedCall>>,
+    calls: Option<CallsByModule>,
 }
+
+/// Calls by the directory that they name, and then by the spelling of their package.
+type CallsByModule = BTreeMap<Option<PackageSubdir>, BTreeMap<DependencyAddr, Vec<LockedCall>>>;
 
 #[derive(Debug)]
 pub(super) struct LockedCall {
     key: CallKey,
     source: ModuleSource,
     pub(super) entry: LockedModule,
+    /// The version, or the `ref` of a git source. Other sources have neither.
+    pub(super) release: Option<Release>,
     /// Whether a downloaded module has the call.
     is_nested: bool,
 }
@@ -36,20 +43,23 @@ impl Partner {
     /// Fails if a lock file is invalid.
     pub(super) fn read(name: String, root: &RootModule) -> Result<Self, Diagnostic> {
         let calls = read_module_lock(root)?.map(|lock| {
-            let calls = lock.calls.iter().filter_map(|(key, entry)| {
-                let source = ModuleSource::parse(entry.source.as_str(), root.tool).ok()?;
-                let is_nested =
-                    lock.calls.keys().any(|other| key.starts_with(&format!("{other}.")));
-                Some(LockedCall { key: key.clone(), source, entry: entry.clone(), is_nested })
-            });
-            calls.collect()
+            let mut calls = CallsByModule::new();
+            for call in lock.calls.keys().filter_map(|key| LockedCall::new(key, &lock, root)) {
+                let packages = calls.entry(call.source.directory().ok()).or_default();
+                packages.entry(DependencyAddr::from_source(&call.source)).or_default().push(call);
+            }
+            calls
         });
         Ok(Self { name, providers: read_locks_leniently(root)?, calls })
     }
 
     /// The entries of branches and moving tags. A call that has none yet starts with their commits.
     pub(crate) fn moving_entries(&self) -> ModuleLock {
-        let moving = self.calls.iter().flatten().filter(|call| moving_ref(&call.source).is_some());
+        let packages = self.calls.iter().flat_map(BTreeMap::values);
+        let moving = packages
+            .flat_map(BTreeMap::values)
+            .flatten()
+            .filter(|call| moving_ref(&call.source).is_some());
         let mut lock = ModuleLock::default();
         lock.calls.extend(moving.map(|call| (call.key.clone(), call.entry.clone())));
         lock
@@ -59,11 +69,13 @@ impl Partner {
     pub(super) fn calls_of(&self, dependency: &Dependency) -> Vec<&LockedCall> {
         let Some(source) = &dependency.source else { return Vec::new() };
 
-        let calls = self.calls.iter().flatten().filter(|call| {
-            is_same_package(&DependencyAddr::from_source(&call.source), &dependency.package)
-                && call.source.directory().ok() == source.directory().ok()
-        });
-        calls.collect()
+        let packages = self.calls.as_ref().and_then(|calls| calls.get(&source.directory().ok()));
+        let packages = packages.into_iter().flatten();
+        let same = packages.filter(|(package, _)| is_same_package(package, &dependency.package));
+
+        let mut calls: Vec<_> = same.flat_map(|(_, calls)| calls).collect();
+        calls.sort_by_key(|&call| &call.key);
+        calls
     }
 
     pub(super) fn has_package(&self, dependency: &Dependency) -> bool {
@@ -144,7 +156,7 @@ impl Partner {
         calls.retain(|call| Some(closeness(call)) == best);
 
         let name = &self.name;
-        let versions: BTreeSet<_> = calls.iter().filter_map(|call| call.release()).collect();
+        let versions: BTreeSet<_> = calls.iter().filter_map(|call| call.release.clone()).collect();
         if versions.len() > 1 {
             let versions = format_names(versions.iter().map(ToString::to_string));
             return Err(format!("`{name}` has several versions: {versions}"));
@@ -214,14 +226,19 @@ impl Partner {
 }
 
 impl LockedCall {
-    /// The version, or the `ref` of a git source. Other sources have neither.
-    pub(super) fn release(&self) -> Option<Release> {
-        match (&self.entry.version, git_release(&self.source)) {
-            (Some(version), _) => Some(Release::from_module(version)),
-            (None, git) => {
-                Some(Release::from_reference(git?.reference.as_deref().unwrap_or("HEAD")))
-            }
-        }
+    /// The call `key` of `lock`; `None` if its source is invalid.
+    fn new(key: &CallKey, lock: &ModuleLock, root: &RootModule) -> Option<Self> {
+        let entry = lock.calls.get(key)?.clone();
+        let source = ModuleSource::parse(entry.source.as_str(), root.tool).ok()?;
+        let release = match &entry.version {
+            Some(version) => Some(Release::from_module(version)),
+            None => git_release(&source)
+                .map(|git| Release::from_reference(git.reference.as_deref().unwrap_or("HEAD"))),
+        };
+
+        let mut callers = key.match_indices('.').map(|(end, _)| &key[..end]);
+        let is_nested = callers.any(|caller| lock.calls.contains_key(caller));
+        Some(Self { key: key.clone(), source, entry, release, is_nested })
     }
 }
 

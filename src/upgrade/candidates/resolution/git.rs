@@ -1,6 +1,8 @@
 //! The releases of a git source: the tags of its series, and the newest commit of a ref that moves.
 
+use std::cell::OnceCell;
 use std::collections::BTreeMap;
+use std::rc::Rc;
 
 use provender_foundation::address::{evident_tags, release_tags};
 use provender_foundation::diagnostic::{Hint, Suggestion, hint, warning};
@@ -14,7 +16,7 @@ use provender_protocols::git::Refs;
 
 use crate::candidates::dependency::{Dependency, UpgradeGoal, is_patch_of};
 use crate::candidates::resolution::declared::DeclaredGitSource;
-use crate::candidates::sources::apply_rules;
+use crate::candidates::sources::{TagSeries, apply_rules};
 
 /// What the repository of a call, its mirror and the rules say about its refs.
 pub(super) struct GitReleases<'g> {
@@ -23,7 +25,7 @@ pub(super) struct GitReleases<'g> {
     git: &'g DeclaredGitSource,
     refs: &'g Refs,
     statuses: TagStatuses,
-    tags_by_commit: BTreeMap<&'g CommitId, Vec<String>>,
+    tags_by_commit: OnceCell<BTreeMap<&'g CommitId, Vec<String>>>,
     /// The `ref` in the lock entry, and its commit.
     locked: Option<(String, &'g CommitId)>,
 }
@@ -40,13 +42,13 @@ impl<'g> GitReleases<'g> {
             let reference = git_ref(entry.source.as_str()).unwrap_or_else(|| "HEAD".to_owned());
             Some((reference, entry.identity.commit()?))
         });
-        Self { root, package, git, refs, statuses, tags_by_commit: refs.tags_by_commit(), locked }
+        Self { root, package, git, refs, statuses, tags_by_commit: OnceCell::new(), locked }
     }
 
     /// Sets the releases of `dependency` and its current one, or says why it has none.
-    pub(super) fn add_to(&self, dependency: &mut Dependency) {
+    pub(super) fn add_to(&self, dependency: &mut Dependency, known: &TagSeries) {
         dependency.constraints.clear();
-        let has_series = self.add_series(dependency);
+        let has_series = self.add_series(dependency, known);
         let is_release = has_series && self.git.tags.iter().any(|(tag, _)| tag.precision() == 3);
         if is_release || self.add_moving_ref(dependency) || has_series {
             return;
@@ -64,37 +66,19 @@ impl<'g> GitReleases<'g> {
     }
 
     /// Adds the tags that are like the written one. Returns `false` if the source names no tag.
-    fn add_series(&self, dependency: &mut Dependency) -> bool {
+    fn add_series(&self, dependency: &mut Dependency, known: &TagSeries) -> bool {
         for (tag, constraint) in &self.git.tags {
-            // Of two spellings of a version, a promotion needs the one that was tested.
-            let mut names = self.refs.tag_names();
-            for tested in &dependency.tested_tags {
-                let is_twin = |other: VersionTag| {
-                    other.version() == tested.version() && other.letter() != tested.letter()
-                };
-                if self.refs.tag_commit(tested.name()).is_some() {
-                    names.retain(|name| {
-                        name == tag.name() || !VersionTag::parse(name).is_some_and(is_twin)
-                    });
-                }
-            }
-
-            let series = tag.matching(&names).into_iter().filter_map(|tag| {
-                let name = tag.to_string();
-                let commit = self.refs.tag_commit(&tag.to_string())?;
-                Some(self.judge(Release::from_tag(tag, commit.clone()), &name, &commit))
-            });
-            let releases: Vec<_> = series.collect();
+            let releases = self.series(tag, &dependency.tested_tags, known);
             let Some(written) = self.written_tag(tag, &releases) else { continue };
 
             // Several tags can have one commit, so the written one goes first.
             dependency.locked = self.locked.as_ref().and_then(|(locked, _)| {
-                let mut all = [&written].into_iter().chain(&releases);
+                let mut all = [&written].into_iter().chain(releases.iter());
                 all.find(|release| release.name == *locked || release.is_tag_at(locked)).cloned()
             });
             dependency.current = dependency.locked.clone().or(Some(written.clone()));
             dependency.constraints.push(constraint.clone());
-            dependency.releases = releases.into();
+            dependency.releases = releases;
             if matches!(written.kind, ReleaseKind::LostTag) && !written.is_denied {
                 dependency.base = dependency.find_base();
                 let warning = warning!("the tag `{tag}` of `{}` cannot be found", self.package);
@@ -103,6 +87,34 @@ impl<'g> GitReleases<'g> {
             return true;
         }
         false
+    }
+
+    /// The releases whose tags are like `tag`. They are judged once for all calls of the module.
+    fn series(&self, tag: &VersionTag, tested: &[VersionTag], known: &TagSeries) -> Rc<[Release]> {
+        // Of two spellings of a version, a promotion needs the one that was tested.
+        let existing = tested.iter().filter(|tested| self.refs.tag_commit(tested.name()).is_some());
+        let tested: Vec<_> = existing.collect();
+        let is_twin = |other: VersionTag| {
+            let mut tested = tested.iter();
+            tested.any(|own| other.version() == own.version() && other.letter() != own.letter())
+        };
+        let (twins, names): (Vec<_>, Vec<_>) =
+            self.refs.tag_names().into_iter().partition(|name| {
+                !tested.is_empty()
+                    && name != tag.name()
+                    && VersionTag::parse(name).is_some_and(is_twin)
+            });
+
+        let judge_all = || {
+            let series = tag.matching(&names).into_iter().filter_map(|tag| {
+                let name = tag.to_string();
+                let commit = self.refs.tag_commit(&name)?;
+                Some(self.judge(Release::from_tag(tag, commit.clone()), &name, &commit))
+            });
+            series.collect()
+        };
+        let key = ((self.package.clone(), self.root.source_id), (tag.matching_key(&names), twins));
+        Rc::clone(known.borrow_mut().entry(key).or_insert_with(judge_all))
     }
 
     /// The release of `tag`, which the `ref` names or stands for.
@@ -188,7 +200,8 @@ impl<'g> GitReleases<'g> {
     /// Applies the rules to the `release` of the tag `name`. One that moves is judged as the release
     /// at `commit`.
     fn judge(&self, mut release: Release, name: &str, commit: &CommitId) -> Release {
-        let at_commit = self.tags_by_commit.get(commit).map_or(&[][..], Vec::as_slice);
+        let tags_by_commit = self.tags_by_commit.get_or_init(|| self.refs.tags_by_commit());
+        let at_commit = tags_by_commit.get(commit).map_or(&[][..], Vec::as_slice);
         release.judged_as =
             evident_tags(name).unwrap_or_else(|| release_tags(name, at_commit, &[]));
 

@@ -93,7 +93,8 @@ impl ReleaseLists {
                 let refs = root.module_resolver.refs.get(root.module_resolver, &git.module).await?;
                 let statuses = git.module.tag_statuses(root.module_resolver).await?;
                 let package = dependency.package.clone();
-                GitReleases::new(root, package, git, &refs, statuses).add_to(dependency);
+                GitReleases::new(root, package, git, &refs, statuses)
+                    .add_to(dependency, &self.tags);
                 dependency.tag_source = Some(git.module.clone());
             }
         }
