@@ -122,9 +122,8 @@ pub struct TerragruntRun {
     pub start_dir: PathBuf,
     units: UnitSelection,
     pub(super) may_download: bool,
-    /// Whether the call is sure to evaluate the unit in `start_dir`. Filters and `exclude` blocks may
-    /// leave any unit out of a larger run.
-    pub(super) evaluates_start: bool,
+    /// The command for Terraform or OpenTofu, if the arguments have a known one.
+    command: Option<String>,
     /// Whether an option or a variable names the tool.
     pub(super) names_tool: bool,
     /// Whether the user has asked for other sources than those of the units.
@@ -144,14 +143,20 @@ impl TerragruntRun {
         };
         let command = args.iter().filter_map(|arg| arg.to_str()).find(is_known);
         Self {
-            evaluates_start: units == UnitSelection::One
-                && command.is_some_and(|name| EVALUATING_COMMANDS.contains(&name)),
+            command: command.map(str::to_owned),
             start_dir: options.start_dir(dir, environment),
             units,
             may_download: units != UnitSelection::None || reads_outputs,
             names_tool: options.names_tool(environment),
             replaces_source: options.replaces_source(environment),
         }
+    }
+
+    /// Whether the call is sure to evaluate the unit in `start_dir`. Filters and `exclude` blocks may
+    /// leave any unit out of a larger run.
+    pub(super) fn evaluates_start(&self) -> bool {
+        self.units == UnitSelection::One
+            && self.command.as_deref().is_some_and(|name| EVALUATING_COMMANDS.contains(&name))
     }
 
     /// Whether the call exists to run the tool, unlike `stack generate`.

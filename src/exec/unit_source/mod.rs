@@ -99,7 +99,7 @@ pub async fn refuse_denied_unit(
     run: &TerragruntRun,
 ) -> Result<(), Diagnostic> {
     let dir = &run.start_dir;
-    if !run.evaluates_start || run.replaces_source || !has_unit_file(dir) {
+    if !run.evaluates_start() || run.replaces_source || !has_unit_file(dir) {
         return Ok(());
     }
 
