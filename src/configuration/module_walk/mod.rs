@@ -38,6 +38,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use parking_lot::Mutex;
+
 use provender_foundation::address::{
     CallKey, Hostname, ModuleSource, ProviderAddr, SourceAuthor, Tool, clean_path, contains_git_dir,
 };
@@ -45,7 +47,7 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Location, UserDisp
 use provender_foundation::fs;
 use provender_foundation::fs::{ReadRoot, ReadRootError, SafePath};
 use provender_foundation::secret::register_address;
-use provender_foundation::task::share_large_stack;
+use provender_foundation::task::{parallel_map, share_large_stack};
 use provender_foundation::version::{ModuleConstraints, ModuleVersion, VersionConstraints};
 
 use crate::eval::{AccessedPaths, FileAccess, ModuleInputs, ValueRestriction};
@@ -259,6 +261,12 @@ impl ModuleWalk {
             share_large_stack(|| self.read_ready_modules());
         }
         self.waiting.values().map(|waiting| waiting.call.clone()).collect()
+    }
+
+    /// Reads on all cores what the next [`Self::advance`] of each walk would. Blocks the thread.
+    pub fn read_together<'w>(walks: impl Iterator<Item = &'w mut Self>) {
+        let walks: Vec<_> = walks.filter(|walk| !walk.ready.is_empty()).map(Mutex::new).collect();
+        parallel_map(&walks, |walk| walk.lock().read_ready_modules());
     }
 
     fn read_ready_modules(&mut self) {

@@ -179,6 +179,13 @@ impl GitRelease {
         self.repository == other.repository
             && [["refs/tags/", "tags/"], ["refs/heads/", "origin/"]].iter().any(is_same_ref)
     }
+
+    /// A text that is equal whenever [`Self::has_same_pin`] holds. It may contain secrets.
+    pub fn pin_key(&self) -> String {
+        let SourceAddr { written, shared_name } = &self.repository;
+        let name = self.reference.as_deref().and_then(|name| name.rsplit('/').next());
+        format!("{} {}", shared_name.as_ref().unwrap_or(written), name.unwrap_or("HEAD"))
+    }
 }
 
 impl SourceAddr {

@@ -171,6 +171,10 @@ pub fn parallel_map<T: Sync, R: Send>(items: &[T], work: impl Fn(&T) -> R + Sync
 
 /// Calls `work` once for each index below `count`. Not generic, so that it is compiled once.
 fn for_each_index(count: usize, work: &(dyn Fn(usize) + Sync)) {
+    if count == 0 {
+        return;
+    }
+
     let next = AtomicUsize::new(0);
     let take_items = || {
         loop {

@@ -13,7 +13,7 @@ use crate::gate::Admitted;
 use crate::module::download::Subdir;
 use crate::module::install::manifest_format::ModulesManifest;
 use crate::module::lock::entries::{
-    find_counterpart_entry, find_entry_of_source, find_lock_entry, pins_package,
+    PinIndex, find_counterpart_entry, find_entry_of_source, find_lock_entry, pins_package,
 };
 use crate::report::{Action, ModuleOutcome};
 
@@ -62,20 +62,20 @@ impl ModuleJob {
     /// 3. The version that the other tool has `installed`, or else its major version.
     pub fn keeping(
         call: UnresolvedCall,
-        lock: Option<&ModuleLock>,
+        lock: Option<(&ModuleLock, &PinIndex)>,
         installed: Option<&ModulesManifest>,
         walk: &ModuleWalk,
         rules: &ReleaseRules,
     ) -> Self {
-        let locked = lock.and_then(|lock| {
+        let locked = lock.and_then(|(lock, pins)| {
             let own = find_lock_entry(lock, &call).cloned();
-            own.or_else(|| find_entry_of_source(lock, &call, walk, rules))
+            own.or_else(|| find_entry_of_source(lock, pins, &call, walk, rules))
         });
         if locked.is_some() {
             return Self::new(call, locked);
         }
 
-        let previous = lock.and_then(|lock| find_counterpart_entry(lock, &call));
+        let previous = lock.and_then(|(lock, _)| find_counterpart_entry(lock, &call));
         let version = match previous {
             Some(old) => old.version.clone(),
             None => installed.and_then(|manifest| manifest.counterpart_version(&call)).cloned(),
@@ -208,8 +208,13 @@ mod tests {
         ] {
             let walk = ModuleWalk::without_root(tool);
             let rules = ReleaseRules::default();
-            let job =
-                ModuleJob::keeping(call.clone(), Some(&lock(entries)), installed, &walk, &rules);
+            let job = ModuleJob::keeping(
+                call.clone(),
+                Some((&lock(entries), &PinIndex::default())),
+                installed,
+                &walk,
+                &rules,
+            );
 
             let versions = [job.version, job.preferred, job.preferred_major];
             let versions = versions.map(|found| found.map_or("-".to_owned(), |v| v.to_string()));

@@ -41,8 +41,8 @@ pub use install::modules_dir::ModulesDir;
 pub use install::tracked_files::is_tracked_file;
 pub use job::{ModuleJob, ModulePackage, ResolvedModuleJob};
 pub use lock::entries::{
-    UnlockedReason, entry_for_source, find_binding_entry, find_counterpart_entry, find_lock_entry,
-    find_unlocked_reason, locked_versions_note, pins_package, read_module_lock,
+    PinIndex, UnlockedReason, entry_for_source, find_binding_entry, find_counterpart_entry,
+    find_lock_entry, find_unlocked_reason, locked_versions_note, pins_package, read_module_lock,
 };
 pub use lock::mismatch::{ModuleMismatch, describe_identity, relock_command};
 pub use lock::verify::{

@@ -10,6 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use futures_util::{StreamExt, stream};
 use tracing::Instrument;
 
+use provender_configuration::ModuleWalk;
 use provender_foundation::diagnostic::{ErrorKind, ErrorScope};
 use provender_foundation::hash::PackageIdentity;
 
@@ -35,6 +36,11 @@ pub trait ModuleVisitor {
     /// The fetcher that `fetch` uses, if that checks out the commits of repositories.
     fn fetcher(&self) -> Option<&CachedModuleFetcher<'_>> {
         None
+    }
+
+    /// The walks that `next_calls` advances, so that those of all visitors are read at once.
+    fn walks(&mut self) -> Vec<&mut ModuleWalk> {
+        Vec::new()
     }
 
     /// Reads the modules that are on disk, and returns the calls that need a package. `None` ends
@@ -84,6 +90,8 @@ pub async fn visit_modules<V: ModuleVisitor>(mut visits: Vec<VisitDriver<'_, V>>
 async fn next_level<V: ModuleVisitor>(
     visits: &mut Vec<VisitDriver<'_, V>>,
 ) -> Vec<(usize, ModuleJob)> {
+    ModuleWalk::read_together(visits.iter_mut().flat_map(|visit| visit.visitor.walks()));
+
     let mut level = Vec::new();
     for visit in std::mem::take(visits) {
         if let Some(calls) = visit.visitor.next_calls().await {

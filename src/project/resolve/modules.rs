@@ -19,9 +19,9 @@ use provender_foundation::version::ModuleVersion;
 use provender_packages::gate::Purpose;
 use provender_packages::module::{
     CachedModuleFetcher, FetchedModulePackage, ModuleInstallError, ModuleJob, ModuleRecord,
-    ModuleVisitor, ModulesDir, ModulesManifest, ResolvedModuleJob, UnverifiedModule, VisitDriver,
-    check_directory, check_downloaded, check_files, find_counterpart_entry, find_lock_entry,
-    pins_package, prerelease_syntax, visit_modules,
+    ModuleVisitor, ModulesDir, ModulesManifest, PinIndex, ResolvedModuleJob, UnverifiedModule,
+    VisitDriver, check_directory, check_downloaded, check_files, find_counterpart_entry,
+    find_lock_entry, pins_package, prerelease_syntax, visit_modules,
 };
 use provender_packages::report::WarningMode;
 use provender_protocols::git::CommitScope;
@@ -53,6 +53,8 @@ pub(super) struct ModuleTree<'t> {
     reading: ModuleReadOptions<'t>,
     modules_dir: ModulesDir,
     manifest: ModulesManifest,
+    /// The index of the module lock in `locks`.
+    pins: PinIndex,
     walk: ModuleWalk,
     calls: BTreeMap<CallKey, ResolvedCall>,
 }
@@ -154,7 +156,8 @@ impl<'t> ModuleTree<'t> {
         }
 
         let calls = BTreeMap::new();
-        Self { root, overrides, locks, reading, modules_dir, manifest, walk, calls }
+        let pins = PinIndex::default();
+        Self { root, overrides, locks, reading, modules_dir, manifest, pins, walk, calls }
     }
 
     /// The root module, after its calls have been followed. Blocks the thread.
@@ -205,10 +208,17 @@ impl<'t> ModuleTree<'t> {
         }
 
         let rules = &self.reading.loader.resolver().policy.rules;
-        let mut job = ModuleJob::keeping(call, lock, Some(&self.manifest), &self.walk, rules);
+        let mut job = ModuleJob::keeping(
+            call,
+            lock.zip(Some(&self.pins)),
+            Some(&self.manifest),
+            &self.walk,
+            rules,
+        );
         let fallback = &self.overrides.fallback_entries;
         if job.locked.is_none() && !fallback.calls.is_empty() {
             let call = job.call.clone();
+            let fallback = (fallback, &PinIndex::default());
             job.locked = ModuleJob::keeping(call, Some(fallback), None, &self.walk, rules).locked;
         }
         if self.reading.files == ModuleReadMode::Published {
@@ -386,6 +396,10 @@ impl ModuleVisitor for ModuleTrees<'_, '_> {
         self.reading.loader.fetcher()
     }
 
+    fn walks(&mut self) -> Vec<&mut ModuleWalk> {
+        self.trees.iter_mut().flatten().map(|tree| &mut tree.walk).collect()
+    }
+
     async fn next_calls(&mut self) -> Option<Vec<ModuleJob>> {
         let mut jobs = Vec::new();
         let mut has_calls = false;
@@ -404,7 +418,13 @@ impl ModuleVisitor for ModuleTrees<'_, '_> {
     async fn fetch(&self, calls: Vec<ResolvedModuleJob>) -> Vec<(ModuleJob, ModuleResult)> {
         let old_entry = |job: &ModuleJob| {
             let tree = self.trees[job.tree_index].as_ref().ok()?;
-            OldEntry::find(tree.locks.modules.as_ref()?, job, tree.overrides, self.reading.files)
+            OldEntry::find(
+                tree.locks.modules.as_ref()?,
+                &tree.pins,
+                job,
+                tree.overrides,
+                self.reading.files,
+            )
         };
         self.reading.fetch(calls, old_entry).await
     }

@@ -6,7 +6,9 @@
 
 use provender_configuration::lockfile::{LockedModule, ModuleLock};
 use provender_foundation::version::ModuleVersion;
-use provender_packages::module::{GitModule, ModuleJob, entry_for_source, find_counterpart_entry};
+use provender_packages::module::{
+    GitModule, ModuleJob, PinIndex, entry_for_source, find_counterpart_entry,
+};
 
 use crate::resolve::loader::ModuleReadMode;
 use crate::resolve::overrides::VersionOverrides;
@@ -26,6 +28,7 @@ impl OldEntry {
     /// for a call that stays locked.
     pub(super) fn find(
         lock: &ModuleLock,
+        pins: &PinIndex,
         job: &ModuleJob,
         overrides: &VersionOverrides,
         files: ModuleReadMode,
@@ -36,9 +39,9 @@ impl OldEntry {
 
         // Two sources with masked values may look equal, but select different packages.
         let source = job.call.source.id();
-        let others = (!source.has_unknown_values()).then(|| lock.calls.values());
+        let others = (!source.has_unknown_values()).then(|| pins.candidates(lock, &source));
         let own = lock.calls.get(&job.call.key);
-        let entries = own.into_iter().chain(others.into_iter().flatten());
+        let entries = own.into_iter().chain(others.into_iter().flatten().map(|(_, entry)| entry));
         let entries = entries.filter_map(|entry| entry_for_source(entry, &source));
 
         // The two registries may differ. That matters only if this call's entry is to be replaced.

@@ -20,10 +20,11 @@ use provender_foundation::task::run_blocking;
 use provender_foundation::version::ModuleVersion;
 use provender_protocols::git::{GitSource, LockedCommit};
 
-use crate::cache::PackageCache;
+use crate::cache::{ModuleCache, ModulePointer, PackageCache};
 use crate::module::download::{ModuleDownload, Subdir};
 use crate::module::error::ModuleInstallError;
 use crate::module::fetch::cache::ModuleCacheClient;
+use crate::module::fetch::early_copies::EarlyCopies;
 use crate::module::fetch::package_source::ModulePackageSource;
 use crate::module::fetch::scratch_dir::ScratchDir;
 use crate::module::install::modules_dir::SharedFileList;
@@ -180,12 +181,37 @@ impl<'g> CachedModuleFetcher<'g> {
         GitSource::from_module(module).ok().filter(|_| !is_available)
     }
 
+    /// The cached commit that a call will get unchanged if its server confirms the ref. `None` if
+    /// the server will not be asked.
+    pub(super) async fn unconfirmed_commit(
+        &self,
+        resolved: &ResolvedModuleJob,
+    ) -> Option<(ModuleCache, ModulePointer)> {
+        let ModulePackage::Remote(module) = &resolved.package else { return None };
+        let origin = ModulePackageSource::Source(module.clone());
+        let is_asked = module.module.getter() == Getter::Git
+            && GitSource::from_module(module).is_ok_and(|source| source.commit().is_none())
+            && resolved.job.locked.is_none()
+            && !self.resolver.is_offline()
+            && self.resolver.mirror_for(module).is_none()
+            && !self.copies.lock().contains_key(&origin.key());
+        if !is_asked {
+            return None;
+        }
+
+        let cache = self.cache.for_job(&resolved.job)?;
+        let latest = cache.latest(origin.cache_key(&resolved.package), None)?;
+        let conversion = self.resolver.downloader.git.line_end_conversion().await;
+        conversion.is_none().then(|| (cache.clone(), latest))
+    }
+
     /// Puts the package of a call into the directory `target`, replacing what is there. If it is
     /// not the locked package, `target` does not change.
     pub(crate) async fn install(
         &self,
         resolved: &ResolvedModuleJob,
         target: &ConfinedPath,
+        early: &EarlyCopies,
     ) -> Result<InstalledPackage, ModuleInstallError> {
         let job = &resolved.job;
         let locked = job.binding_entry();
@@ -201,7 +227,11 @@ impl<'g> CachedModuleFetcher<'g> {
         if existing.dir != *target {
             check_package_of_job(&existing.downloaded, job).await?;
             let from = existing.dir.unchecked().to_owned();
-            copy_package(from, target.to_owned(), existing.copier.clone(), &identity).await?;
+            let is_second_use_of_cached =
+                from.parent() == target.unchecked().parent() && !self.has_downloaded(&identity);
+            if !(is_second_use_of_cached && early.persist(&identity, target).await?) {
+                copy_package(from, target.to_owned(), existing.copier.clone(), &identity).await?;
+            }
             record_copy(
                 &mut *copies.lock().await,
                 PackageCopy { dir: target.to_owned(), ..existing },

@@ -18,6 +18,7 @@ use crate::cache::PackageCache;
 use crate::module::download::{ModuleDownloadError, local_directory};
 use crate::module::error::ModuleInstallError;
 use crate::module::fetch::cached_fetcher::CachedModuleFetcher;
+use crate::module::fetch::early_copies::EarlyCopies;
 use crate::module::job::ModuleJob;
 use crate::module::resolve::resolver::ModuleResolver;
 use crate::report::{Action, ModuleOutcome, Reporter, Summary, labelled_span};
@@ -113,7 +114,7 @@ async fn install(
 
     let staged = create_staging_dir(dir).await?;
     let package = staged.path().join("package");
-    let subdir = module_fetcher.install(&resolved, &package).await?.subdir;
+    let subdir = module_fetcher.install(&resolved, &package, &EarlyCopies::default()).await?.subdir;
 
     let dir = dir.to_owned();
     run_blocking(move || extract_module(&staged, &package, &subdir, &dir)).await?;

@@ -9,6 +9,7 @@
 //! A dry run takes the same steps, but reads new packages outside the checkout. So does a run for a
 //! Terragrunt unit or a stack, whose modules only go to the cache.
 
+use futures_util::future::join;
 use futures_util::{StreamExt, stream};
 use provender_foundation::fs::ConfinedPath;
 use std::cell::OnceCell;
@@ -32,6 +33,7 @@ use crate::cache::PackageCache;
 use crate::gate::{Admission, Admitted, Purpose};
 use crate::module::error::ModuleInstallError;
 use crate::module::fetch::cached_fetcher::{CachedModuleFetcher, FetchedModulePackage};
+use crate::module::fetch::early_copies::EarlyCopies;
 use crate::module::fetch::scratch_dir::ScratchDir;
 use crate::module::install::changes::{ChangeFinder, ModuleChanges};
 use crate::module::install::decision::ChangedFiles;
@@ -43,7 +45,7 @@ use crate::module::install::tracked_files::TrackedFiles;
 use crate::module::install::unlocked::pinned_commit;
 use crate::module::job::{ModuleJob, ResolvedModuleJob};
 use crate::module::lock::entries::{
-    UnlockedReason, find_pinning_entry, find_unlocked_reason, locked_versions_note,
+    PinIndex, UnlockedReason, find_pinning_entry, find_unlocked_reason, locked_versions_note,
 };
 use crate::module::lock::verify::{check_directory, check_package_of_job};
 use crate::module::resolve::resolver::ModuleResolver;
@@ -100,6 +102,7 @@ struct TreeInstaller<'s, 'i> {
     root_name: Option<&'s str>,
     /// Empty if the root module has none.
     lock: &'s ModuleLock,
+    pins: PinIndex,
     modules_dir: &'s ModulesDir,
     tree: InstalledTree<'s>,
     walk: ModuleWalk,
@@ -272,6 +275,7 @@ impl<'t, 'i> ModulesTarget<'t, 'i> {
             write_mode,
             root_name: self.root_name,
             lock,
+            pins: PinIndex::default(),
             modules_dir,
             manifest: tree.manifest.clone(),
             tree,
@@ -292,6 +296,10 @@ impl ModuleVisitor for TreeInstaller<'_, '_> {
 
     fn fetcher(&self) -> Option<&CachedModuleFetcher<'_>> {
         Some(&self.installer.module_fetcher)
+    }
+
+    fn walks(&mut self) -> Vec<&mut ModuleWalk> {
+        vec![&mut self.walk]
     }
 
     async fn next_calls(&mut self) -> Option<Vec<ModuleJob>> {
@@ -344,7 +352,7 @@ impl ModuleVisitor for TreeInstaller<'_, '_> {
                         (self.lock_mode != LockMode::Upgrade).then_some(&self.tree.manifest);
                     level.push(ModuleJob::keeping(
                         call,
-                        Some(self.lock),
+                        Some((self.lock, &self.pins)),
                         manifest,
                         &self.walk,
                         rules,
@@ -360,18 +368,25 @@ impl ModuleVisitor for TreeInstaller<'_, '_> {
         &self,
         calls: Vec<ResolvedModuleJob>,
     ) -> Vec<(ModuleJob, Result<NewModule, ModuleInstallError>)> {
+        let early = match self.destination {
+            Destination::DataDir => {
+                EarlyCopies::plan(&self.installer.module_fetcher, &calls, self.modules_dir).await
+            }
+            Destination::Preview | Destination::Cache => EarlyCopies::default(),
+        };
         let fetch = async |resolved: &ResolvedModuleJob| {
             // Acquiring a permit cannot fail, because the semaphore is never closed.
             let _permit = self.installer.permits.acquire().await;
 
             if self.destination == Destination::DataDir {
-                self.install_package(resolved).await
+                self.install_package(resolved, &early).await
             } else {
                 Box::pin(self.read_package(resolved)).await
             }
         };
 
-        fetch_each(calls, self.installer.jobs, fetch).await
+        let (_, results) = join(early.stage(), fetch_each(calls, self.installer.jobs, fetch)).await;
+        results
     }
 
     async fn record(&mut self, job: ModuleJob, result: Result<NewModule, ModuleInstallError>) {
@@ -569,11 +584,12 @@ impl TreeInstaller<'_, '_> {
     async fn install_package(
         &self,
         resolved: &ResolvedModuleJob,
+        early: &EarlyCopies,
     ) -> Result<NewModule, ModuleInstallError> {
         let ModuleJob { call, version, .. } = &resolved.job;
         let target = self.modules_dir.package_dir(&call.key);
         let package = target.unchecked().to_owned();
-        let installed = self.installer.module_fetcher.install(resolved, &target).await?;
+        let installed = self.installer.module_fetcher.install(resolved, &target, early).await?;
 
         let dir = self.modules_dir.manifest_dir(&call.key, &installed.subdir);
         let entry = manifest_entry(call, version.as_ref(), dir);
@@ -641,7 +657,7 @@ impl TreeInstaller<'_, '_> {
             return Ok(());
         }
 
-        self.tree.records.write(self.modules_dir);
+        self.tree.records.write(self.modules_dir).await;
         if self.modules_dir.is_outdated(&self.tree.manifest, &self.manifest) {
             self.modules_dir.write_manifest(&self.manifest).await?;
         }

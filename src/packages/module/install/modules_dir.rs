@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 use std::io::{ErrorKind, Write};
-use std::path::{Path, PathBuf};
+use std::path::{Component, Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
 use provender_configuration::lockfile::LockedModule;
@@ -112,15 +112,16 @@ impl ModulesDir {
     /// Reads a file in `.terraform/modules/.provender`. It is untrusted, since it may have come
     /// with the checkout.
     pub(crate) fn read_private(&self, name: &str) -> Option<Vec<u8>> {
-        fs::read_capped(self.private_path(name).checked().ok()?, MAX_MANIFEST_BYTES).ok()
+        let path = Some(self.private_path(name)).filter(|path| path.unchecked().exists())?;
+        fs::read_capped(path.checked().ok()?, MAX_MANIFEST_BYTES).ok()
     }
 
     /// Writes a file in `.terraform/modules/.provender`. Later runs can do without it, so it is not
     /// synced, and a failure is only logged.
-    pub(crate) fn write_private(&self, name: &str, content: &serde_json::Value) {
+    pub(crate) fn write_private(&self, name: &str, content: &str) {
         let path = self.private_path(name);
         let written = TempFile::create_beside(&self.manifest_path()).and_then(|mut file| {
-            file.write_all(content.to_string().as_bytes())
+            file.write_all(content.as_bytes())
                 .map_err(DiskError::wrap("write", path.unchecked()))?;
             file.persist(&path, Durability::Unsynced)
         });
@@ -219,6 +220,11 @@ impl ModulesDir {
             return false;
         }
 
+        // The usual case takes one look: no symlink at all leads to the directory.
+        if self.is_own_dir_without_links(key, dir) {
+            return true;
+        }
+
         let is_below = |top: &Path| ReadRoot::new(top).resolve(&path).is_ok();
         let is_in_repository = || {
             let resolved = self.repository.resolve(&path);
@@ -239,6 +245,14 @@ impl ModulesDir {
 
         is_in_allowed_dir
             || local_directory(source, self.tool).is_some_and(|source_dir| is_below(&source_dir))
+    }
+
+    fn is_own_dir_without_links(&self, key: &CallKey, dir: &str) -> bool {
+        let Some(subdir) = self.strip_own_package(key, dir) else { return false };
+
+        // Join each name, because a final `/` or `.` would make the system follow the last one.
+        let names = Path::new(subdir).components().filter(|part| *part != Component::RootDir);
+        names.fold(self.package_dir(key), |path, name| path.join(name)).exists_without_links()
     }
 
     /// The record of a call in the manifest, if it matches the call and its directory exists.
@@ -344,23 +358,28 @@ async fn wait_for_lock(locks_dir: &Path, name: &str, reporter: &dyn Reporter) ->
     locked.inspect_err(|error: &DiskError| tracing::info!("{error}: {}", error.source)).ok()
 }
 
-/// The list of a package's files. Clones share it, so that it is read once for all copies.
+/// The hash of a package, and the list of its files as JSON. Clones share them, so that the files
+/// are read once for all copies.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct SharedFileList(Arc<OnceLock<FileList>>);
+pub(crate) struct SharedFileList(Arc<OnceLock<(PackageHash, String)>>);
 
 impl SharedFileList {
     /// Saves the list, if the files in `dir` or those of an earlier copy are exactly the package
     /// `locked`. Blocks the thread.
     pub(crate) fn save(&self, modules_dir: &ModulesDir, dir: &Path, locked: &LockedModule) {
         let hash = &locked.hash.all;
-        let read = || FileList::read(dir, &locked.identity).ok();
+        if saved_file_list(modules_dir, hash).is_some() {
+            return;
+        }
 
-        if saved_file_list(modules_dir, hash).is_none()
-            && let Some(files) = self.0.get().cloned().or_else(read)
+        if self.0.get().is_none()
+            && let Ok(files) = FileList::read(dir, &locked.identity)
             && files.matches(hash)
         {
-            modules_dir.write_private(&file_list_name(hash), &files.to_json());
-            self.0.get_or_init(|| files);
+            self.0.get_or_init(|| (hash.clone(), files.to_json().to_string()));
+        }
+        if let Some((_, json)) = self.0.get().filter(|(listed, _)| listed == hash) {
+            modules_dir.write_private(&file_list_name(hash), json);
         }
     }
 }

@@ -19,6 +19,7 @@ use provender_foundation::archive::FileList;
 use provender_foundation::fs;
 use provender_foundation::fs::DiskError;
 use provender_foundation::hash::{CommitId, PackageHash, PackageIdentity, Sha256Digest};
+use provender_foundation::task::run_blocking;
 use provender_protocols::git::checked_out_commit;
 
 use crate::module::install::manifest_format::{ModuleRecord, ModulesManifest};
@@ -132,9 +133,13 @@ impl InstallRecords {
         self.records.insert(key.to_string(), record);
     }
 
-    pub(crate) fn write(&self, modules_dir: &ModulesDir) {
+    /// Writes the records on the blocking pool, if they have changed.
+    pub(crate) async fn write(&self, modules_dir: &ModulesDir) {
         if self.has_changed {
-            modules_dir.write_private(RECORDS_NAME, &serde_json::json!(self.records));
+            let modules_dir = modules_dir.clone();
+            let records = self.records.clone();
+            let text = move || serde_json::json!(records).to_string();
+            run_blocking(move || modules_dir.write_private(RECORDS_NAME, &text())).await;
         }
     }
 }

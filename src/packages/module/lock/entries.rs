@@ -3,13 +3,16 @@
 //! Sources share a locked package if they have one repository and one ref, however they are spelled,
 //! or if they differ only in their subdirectory (promise 4).
 
+use std::cell::OnceCell;
+use std::collections::BTreeMap;
+
 use provender_configuration::lockfile::{
     LockFileError, LockFileText, LockedModule, MODULE_LOCK_NAME, ModuleLock,
 };
 use provender_configuration::{ModuleWalk, RootModule, UnresolvedCall};
 use provender_foundation::address::{
     CallKey, GitRelease, ModuleSource, ModuleSourceId, PackageSubdir, RemoteModule, Tool,
-    query_pairs, split_query,
+    query_pairs, split_query, split_subdir,
 };
 use provender_foundation::archive::UrlFormat;
 use provender_foundation::diagnostic::{
@@ -148,6 +151,7 @@ pub fn find_binding_entry<'l>(
 /// same pin, if it matches and is not denied. `call` must be unresolved in `walk`.
 pub(crate) fn find_entry_of_source(
     lock: &ModuleLock,
+    pins: &PinIndex,
     call: &UnresolvedCall,
     walk: &ModuleWalk,
     rules: &ReleaseRules,
@@ -183,7 +187,7 @@ pub(crate) fn find_entry_of_source(
 
     // Prefer an entry whose call is gone, and then one with the same last name. Both suggest that
     // this call or its parent was renamed.
-    let others = lock.calls.iter().filter(|(key, _)| has_same_values(key));
+    let others = pins.candidates(lock, &source).filter(|(key, _)| has_same_values(key));
     let usable = others.filter_map(|(key, locked)| Some((key, locked, reuse(locked)?)));
     let best = usable.max_by_key(|&(key, locked, _)| {
         let has_same_name = key.rsplit('.').next() == call.key.rsplit('.').next();
@@ -269,13 +273,47 @@ pub fn entry_for_source(locked: &LockedModule, source: &ModuleSourceId) -> Optio
 }
 
 fn has_same_pin(first: &ModuleSourceId, second: &ModuleSourceId) -> bool {
-    // An id is in normal form, which both tools read alike.
-    let release = |source: &ModuleSourceId| {
-        GitRelease::from_remote(&RemoteModule::parse_url(source.as_str(), Tool::default()).ok()?)
-    };
-
+    let releases = || git_release(first).zip(git_release(second));
     first.has_same_package(second)
-        || release(first).zip(release(second)).is_some_and(|(own, other)| own.has_same_pin(&other))
+        || releases().is_some_and(|(own, other)| own.has_same_pin(&other))
+}
+
+fn git_release(source: &ModuleSourceId) -> Option<GitRelease> {
+    // An id is in normal form, which both tools read alike.
+    GitRelease::from_remote(&RemoteModule::parse_url(source.as_str(), Tool::default()).ok()?)
+}
+
+/// The calls of one module lock by [`pin_key`], so that a new call is not compared with every entry.
+/// It is built on first use.
+#[derive(Debug, Default)]
+pub struct PinIndex(OnceCell<BTreeMap<String, Vec<CallKey>>>);
+
+impl PinIndex {
+    /// The entries that may have the pin of `source`, ordered by key. Always pass the same `lock`.
+    pub fn candidates<'l>(
+        &'l self,
+        lock: &'l ModuleLock,
+        source: &ModuleSourceId,
+    ) -> impl Iterator<Item = (&'l CallKey, &'l LockedModule)> + use<'l> {
+        let index = self.0.get_or_init(|| {
+            let mut index = BTreeMap::<_, Vec<_>>::new();
+            for (key, locked) in &lock.calls {
+                index.entry(pin_key(&locked.source)).or_default().push(key.clone());
+            }
+            index
+        });
+
+        let keys = index.get(&pin_key(source)).into_iter().flatten();
+        keys.filter_map(|key| lock.calls.get_key_value(key))
+    }
+}
+
+/// A text that is equal for all sources with the same pin, and for few others.
+fn pin_key(source: &ModuleSourceId) -> String {
+    match git_release(source) {
+        Some(release) => release.pin_key(),
+        None => split_subdir(source.as_str()).package,
+    }
 }
 
 #[cfg(test)]
@@ -311,6 +349,7 @@ mod tests {
         ] {
             assert_eq!(has_same_pin(&id(first), &id(second)), expected, "{first} {second}");
             assert_eq!(has_same_pin(&id(second), &id(first)), expected, "{second} {first}");
+            assert!(!expected || pin_key(&id(first)) == pin_key(&id(second)), "{first} {second}");
         }
     }
 }

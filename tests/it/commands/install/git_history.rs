@@ -2,6 +2,7 @@
 
 use std::fs;
 
+use provender_foundation::fs::file_names;
 use provender_test_support::fixtures::module_server::ModuleFixture;
 use provender_test_support::repository::{Repository, git};
 
@@ -79,4 +80,30 @@ fn locked_commit_of_a_moved_branch_is_installed() {
     net.commit([("main.tf", "# two")], "v2");
 
     assert_installs(&fixture, &net, "?ref=main", "# one");
+}
+
+#[test]
+fn every_call_follows_a_branch_that_has_left_the_cached_commit() {
+    let fixture = ModuleFixture::new();
+    let net = local_repository(&fixture);
+    let source = net.source("?ref=main");
+
+    // `b` finds the cached commit confirmed, and `c` finds it outdated.
+    for (root, content, tag) in
+        [("a", "# 1", Some("v1")), ("b", "# 1", None), ("c", "# 2", Some("v2"))]
+    {
+        if let Some(tag) = tag {
+            net.commit([("main.tf", content), (".hidden", "")], tag);
+        }
+        fixture.root(root, [("x", &source), ("y", &source), ("z", &source)]);
+        fixture.install(root, []).expect_code(0);
+
+        for (key, is_first_use) in [("x", true), ("y", false), ("z", false)] {
+            assert_eq!(fixture.content(root, &format!("{key}/main.tf")), content, "{root} {key}");
+            assert_eq!(fixture.installed(root, key).join(".hidden").exists(), is_first_use);
+        }
+        let mut names = file_names(&fixture.installed(root, "")).unwrap();
+        names.sort();
+        assert_eq!(names, [".provender", "modules.json", "x", "y", "z"]);
+    }
 }
