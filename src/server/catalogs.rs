@@ -59,6 +59,8 @@ pub(super) struct CachedCatalog {
     /// The entry that clients used most recently, according to the stored catalog.
     pub(super) last_used: Option<EntryId>,
     revision: Option<Revision>,
+    /// When a check began that has found this revision in a directory.
+    confirmed: Mutex<Option<Instant>>,
     with_policy: CatalogWithPolicy,
     documents: Mutex<LruCache<DocumentKey, Bytes>>,
 }
@@ -81,7 +83,15 @@ impl CatalogCache {
     /// Returns the current catalog, or 404 if the mirror has none. Concurrent requests share one
     /// check of the storage. If that check fails, returns the last good catalog.
     pub(super) async fn get(&self, id: &CatalogId) -> Result<Arc<CachedCatalog>, RequestError> {
-        let requested_at = Instant::now();
+        self.get_since(id, Instant::now()).await
+    }
+
+    /// Like [`Self::get`], but any check that has begun after `requested_at` is recent enough.
+    async fn get_since(
+        &self,
+        id: &CatalogId,
+        requested_at: Instant,
+    ) -> Result<Arc<CachedCatalog>, RequestError> {
         let known = self.slots.lock().get(id).cloned();
         let slot = match known {
             Some(slot) => slot,
@@ -89,11 +99,9 @@ impl CatalogCache {
         };
 
         // In a directory, a check of its own costs a request less than waiting for another's.
-        let backend = self.mirror.backend();
-        if backend.local_dir().is_some() {
+        if self.mirror.backend().local_dir().is_some() {
             let cached = Arc::clone(&slot.cached.lock());
-            if let Ok(revision @ Some(_)) = backend.revision(id).await
-                && revision == cached.revision
+            if self.is_stored(id, &cached, requested_at).await
                 && self.policy.is_current(&cached.with_policy)
             {
                 return Ok(cached);
@@ -121,12 +129,33 @@ impl CatalogCache {
         Ok(cached)
     }
 
-    /// Like [`Self::get`], but returns an empty catalog if the mirror has none.
+    /// Whether the storage has had the revision of `cached` at some time after `requested_at`.
+    async fn is_stored(
+        &self,
+        id: &CatalogId,
+        cached: &CachedCatalog,
+        requested_at: Instant,
+    ) -> bool {
+        if cached.confirmed.lock().is_some_and(|confirmed| confirmed > requested_at) {
+            return true;
+        }
+
+        let began = Instant::now();
+        let stored = self.mirror.backend().revision(id).await;
+        let is_stored = matches!(stored, Ok(revision @ Some(_)) if revision == cached.revision);
+        if is_stored {
+            *cached.confirmed.lock() = Some(began);
+        }
+        is_stored
+    }
+
+    /// Like [`Self::get_since`], but returns an empty catalog if the mirror has none.
     pub(super) async fn get_or_empty(
         &self,
         id: &CatalogId,
+        requested_at: Instant,
     ) -> Result<Arc<CachedCatalog>, RequestError> {
-        match self.get(id).await {
+        match self.get_since(id, requested_at).await {
             Err(error) if error.is_unknown_path() => {
                 Ok(CachedCatalog::new(&Arc::new(Catalog::new(id.clone())), None, &self.policy))
             }
@@ -184,6 +213,7 @@ impl CachedCatalog {
             catalog: Arc::clone(&with_policy.catalog),
             last_used,
             revision,
+            confirmed: Mutex::default(),
             with_policy,
             documents: Mutex::new(LruCache::sparse(MAX_DOCUMENTS)),
         })

@@ -2,7 +2,7 @@
 
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use rustls::ServerConfig;
 
@@ -81,6 +81,6 @@ impl ServerState {
         if self.pull_through.is_some() {
             self.policy.refresh_recorded(&self.mirror).await;
         }
-        Ok(Arc::clone(&self.catalogs.get_or_empty(id).await?.catalog))
+        Ok(Arc::clone(&self.catalogs.get_or_empty(id, Instant::now()).await?.catalog))
     }
 }

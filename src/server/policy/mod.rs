@@ -14,13 +14,12 @@ mod rules;
 use std::num::NonZeroUsize;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use jiff::Timestamp;
 use lru::LruCache;
 use parking_lot::Mutex;
 use tokio::task::JoinSet;
-use tokio::time::Instant;
 
 use provender_foundation::diagnostic::{Diagnostic, with_causes};
 use provender_mirror::{Catalog, CatalogId, Entry, EntryId, Mirror, Status};
@@ -49,6 +48,8 @@ struct PolicyState {
     combined: Mutex<CombinedRules>,
     /// When [`ReloadablePolicy::poll_recorded`] may ask a remote mirror again.
     next_poll: Mutex<Instant>,
+    /// When its last finished look at the mirror began.
+    last_poll: Mutex<Option<Instant>>,
     /// The release dates of upstream versions. A value is `None` if the origin reports no date.
     dates: Mutex<LruCache<(CatalogId, EntryId), Option<Timestamp>>>,
     /// A counter that invalidates each [`CatalogWithPolicy`]. It grows whenever new rules or a new
@@ -81,7 +82,8 @@ impl ReloadablePolicy {
         let combined = Mutex::new(CombinedRules { files: rules.current(), rules: rules.current() });
         let next_poll = Mutex::new(Instant::now());
         let generation = AtomicU64::default();
-        Ok(Self(Arc::new(PolicyState { rules, combined, next_poll, dates, generation })))
+        let last_poll = Mutex::default();
+        Ok(Self(Arc::new(PolicyState { rules, combined, next_poll, last_poll, dates, generation })))
     }
 
     pub(super) fn current(&self) -> Arc<Rules> {
@@ -114,16 +116,22 @@ impl ReloadablePolicy {
     }
 
     /// Like [`Self::refresh_recorded`], for a request that may need no upstream. In a directory, that
-    /// takes one look at a file. Requests to a bucket are slow and cost money, so few are made.
-    pub(super) async fn poll_recorded(&self, mirror: &Mirror) {
+    /// takes one look at a file after `requested_at`. Requests to a bucket are slow and cost money, so
+    /// few are made.
+    pub(super) async fn poll_recorded(&self, mirror: &Mirror, requested_at: Instant) {
+        let began = Instant::now();
         if mirror.backend().local_dir().is_none() {
             let mut next_poll = self.0.next_poll.lock();
-            if Instant::now() < *next_poll {
+            if began < *next_poll {
                 return;
             }
-            *next_poll = Instant::now() + REMOTE_POLL_INTERVAL;
+            *next_poll = began + REMOTE_POLL_INTERVAL;
+        } else if self.0.last_poll.lock().is_some_and(|last| last > requested_at) {
+            return;
         }
+
         self.refresh_recorded(mirror).await;
+        *self.0.last_poll.lock() = Some(began);
     }
 
     /// Starts the task that reloads the rules when their files change.

@@ -215,7 +215,7 @@ pub(crate) async fn find_catalog(
 ) -> Result<Arc<CachedCatalog>, RequestError> {
     // Do not return an error yet: on a case-insensitive file system, this lookup fails if only the
     // case differs.
-    let exact = state.catalogs.get_or_empty(id).await;
+    let exact = state.catalogs.get_or_empty(id, Instant::now()).await;
     let exists = exact.as_ref().is_ok_and(|stored| !stored.catalog.is_empty());
     if exists || !matches!(id, CatalogId::Module(_)) || !id.may_have_own_releases() {
         return exact;
@@ -223,7 +223,7 @@ pub(crate) async fn find_catalog(
 
     let list = Box::pin(state.namespaces.current(state)).await?;
     let Some(other) = list.modules.get(&id.folded_name()) else { return exact };
-    let stored = state.catalogs.get_or_empty(other).await?;
+    let stored = state.catalogs.get_or_empty(other, Instant::now()).await?;
 
     if stored.catalog.has_own_releases() { Ok(stored) } else { exact }
 }

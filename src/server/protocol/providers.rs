@@ -1,6 +1,7 @@
 //! The provider registry protocol and the network mirror protocol.
 
 use std::sync::Arc;
+use std::time::Instant;
 
 use axum::http::request::Parts;
 use bytes::Bytes;
@@ -29,12 +30,17 @@ pub(crate) async fn get(
     urls: &Urls<'_>,
     request: &Parts,
 ) -> Result<Reply, RequestError> {
+    // The other requests that have arrived get this far first, so that all share one look at the storage.
+    let requested_at = Instant::now();
+    tokio::task::yield_now().await;
+
     if let Some(pull) = &state.pull_through {
         pull.adopt(&state.mirror, addr).await;
-        state.policy.poll_recorded(&state.mirror).await;
+        state.policy.poll_recorded(&state.mirror, requested_at).await;
     }
 
-    let stored = state.catalogs.get_or_empty(&CatalogId::Provider(addr.clone())).await?;
+    let stored =
+        state.catalogs.get_or_empty(&CatalogId::Provider(addr.clone()), requested_at).await?;
     if matches!(route, ProviderRoute::List(_)) {
         state.activity.record_list(&stored);
     }
