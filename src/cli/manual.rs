@@ -399,6 +399,10 @@ const INSTALL_FILES: &[(&str, &str)] = &[
          you no longer need them.",
     ),
     (
+        ".terraform/provender-wrapper",
+        "The data directories that a wrapper has given to `init`, which `exec` checks before a plan.",
+    ),
+    (
         "HOST/NAMESPACE/TYPE/VERSION/OS_ARCH/, OS_ARCH.lock",
         "In the tools' plugin cache: a package that root modules link to, and with `--tool tofu` a lock \
          for it. If the package is missing or does not match the lock file, the whole directory is \

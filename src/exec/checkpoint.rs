@@ -8,6 +8,7 @@
 //! `required_version` leaves it as it was, but by then the shim has written it. So a failed call
 //! restores it, and so does a violation that the audit finds.
 
+use std::collections::BTreeSet;
 use std::fs::Permissions;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -38,9 +39,11 @@ use std::os::unix::fs::symlink;
 #[cfg(windows)]
 use std::os::windows::fs::symlink_file as symlink;
 
-/// The file in the shim's own data directory that says where a wrapper has last let the tool install,
-/// relative to the root module.
+/// The file in the shim's own data directory that lists where wrappers have let the tool install: one
+/// path in each line, relative to the root module.
 const WRAPPER_RECORD: &str = "provender-wrapper";
+
+const DATA_DIR_HINT: &str = "if the wrapper sets `TF_DATA_DIR`, set that variable before `exec`";
 
 /// The state of a root module between the shim's installation and the start of the tool.
 ///
@@ -80,9 +83,7 @@ impl InstallCheckpoint {
             let manifest = data_dir.unchecked().join("modules/modules.json").metadata();
             manifest.and_then(|file| file.modified()).is_ok_and(|time| time >= start)
         };
-        let record = self.root.data_dir.join(WRAPPER_RECORD);
         if before.modules.is_empty() || is_used(&self.root.data_dir) {
-            let _is_absent = record.checked().map(std::fs::remove_file);
             return;
         }
 
@@ -95,10 +96,7 @@ impl InstallCheckpoint {
         let children = below(&ConfinedPath::new(&self.root.dir));
         let mut candidates = children.iter().cloned().chain(children.iter().flat_map(below));
         if let Some(data_dir) = candidates.find(is_used) {
-            let path = data_dir.unchecked();
-            let path = fs::to_slash_string(path.strip_prefix(&self.root.dir).unwrap_or(path));
-            if let Err(error) = fs::write_atomically(&record, path.as_bytes(), Durability::Unsynced)
-            {
+            if let Err(error) = record_wrapper_data_dir(&self.root, &data_dir) {
                 tracing::warn!("{}", with_causes(&error));
             }
 
@@ -108,7 +106,7 @@ impl InstallCheckpoint {
             warning!(
                 "cannot find the modules that the wrapper has installed, so they are not checked"
             )
-            .hint("if it sets `TF_DATA_DIR`, set that variable before `exec`")
+            .hint(DATA_DIR_HINT)
             .warn();
         }
     }
@@ -159,7 +157,8 @@ impl InstallCheckpoint {
 
         if failures.is_empty() {
             let message = "the lock file is restored, and what breaks the rules is removed";
-            failures.push(ErrorKind::Local.error(message));
+            let hint = self.wrapper_start.map(|_| DATA_DIR_HINT);
+            failures.push(ErrorKind::Local.error(message).with_hints(hint));
         }
         [errors, failures].concat()
     }
@@ -198,14 +197,25 @@ impl InstallCheckpoint {
     }
 }
 
-/// `root` with the data directory that [`InstallCheckpoint::follow_wrapper`] has last found; `None` if
-/// there is none, or it is gone. Blocks the thread.
-pub(super) fn with_wrapper_data_dir(root: &RootModule) -> Option<RootModule> {
+/// The data directories that [`InstallCheckpoint::follow_wrapper`] has found for `root`, and that still
+/// exist. A wrapper may have one for each environment. Blocks the thread.
+pub(super) fn wrapper_data_dirs(root: &RootModule) -> BTreeSet<ConfinedPath> {
     let record = fs::read_capped(root.data_dir.join(WRAPPER_RECORD).unchecked(), MAX_HCL_BYTES);
+    let record = record.unwrap_or_default();
 
-    let mut root = root.clone();
-    root.data_dir = ConfinedPath::new(&root.dir).join(String::from_utf8(record.ok()?).ok()?);
-    root.data_dir.checked().ok()?.is_dir().then_some(root)
+    let text = String::from_utf8_lossy(&record);
+    let dirs = text.lines().map(|line| ConfinedPath::new(&root.dir).join(line));
+    dirs.filter(|dir| dir.checked().is_ok_and(Path::is_dir)).collect()
+}
+
+fn record_wrapper_data_dir(root: &RootModule, new: &ConfinedPath) -> Result<(), DiskError> {
+    let mut dirs = wrapper_data_dirs(root);
+    dirs.insert(new.clone());
+
+    let paths = dirs.iter().filter_map(|dir| dir.unchecked().strip_prefix(&root.dir).ok());
+    let lines: Vec<_> = paths.map(fs::to_slash_string).collect();
+    let record = root.data_dir.join(WRAPPER_RECORD);
+    fs::write_atomically(&record, lines.join("\n").as_bytes(), Durability::Unsynced)
 }
 
 /// The check of a root module after one call of the tool.

@@ -4,7 +4,7 @@
 use provender_configuration::lockfile::ModuleLock;
 use provender_configuration::{RootModule, find_backend_host};
 use provender_foundation::diagnostic::{
-    Diagnostic, ErrorKind, Hint, Suggestion, hint, shell, warning,
+    Diagnostic, ErrorKind, Hint, Suggestion, UserDisplay as _, hint, shell, warning,
 };
 use provender_packages::cache::PackageCache;
 use provender_packages::context::{FetchRules, RunContext};
@@ -13,7 +13,7 @@ use provender_packages::provider::LockMode;
 use provender_packages::report::SilentReporter;
 use provender_project::{DependencyScope, installed_versions, read_locks};
 
-use crate::checkpoint::with_wrapper_data_dir;
+use crate::checkpoint::wrapper_data_dirs;
 use crate::denied::{
     DependencySnapshot, LockedProviders, denial_errors, mirror_clients, offline_resolver,
     provider_denials,
@@ -92,13 +92,8 @@ impl CallInstaller<'_> {
         if errors.is_empty() {
             errors = Box::pin(denial_errors(&self.context, &self.root, lock, mode)).await?;
         }
-        if errors.is_empty()
-            && let Some(wrapped) = with_wrapper_data_dir(&self.root)
-            && self.program.real_file().is_none()
-        {
-            let hint = "the wrapper has its own data directory; set its `TF_DATA_DIR` before `exec`, and run `init`";
-            errors = self.check_modules(&wrapped).await?.into_errors(&hint.into());
-            errors.extend(Box::pin(denial_errors(&self.context, &wrapped, lock, mode)).await?);
+        if errors.is_empty() {
+            errors = Box::pin(self.check_wrapper_data_dirs()).await?;
         }
         if !errors.is_empty() {
             return Ok(NextStep::Stop(errors));
@@ -110,6 +105,34 @@ impl CallInstaller<'_> {
             selections.mark_used(&cache, &self.root, lock, &self.context.policy().rules);
         }
         self.refresh_providers().await
+    }
+
+    /// The errors for the first data directory of a wrapper that breaks a rule. The shim cannot see
+    /// which of them this call will use.
+    async fn check_wrapper_data_dirs(&self) -> Result<Vec<Diagnostic>, Diagnostic> {
+        let dirs = wrapper_data_dirs(&self.root);
+        if dirs.is_empty() || self.program.real_file().is_some() {
+            return Ok(Vec::new());
+        }
+
+        let hint = Hint::from("set the wrapper's `TF_DATA_DIR` before `exec`, and run `init`");
+        let lock = self.module_lock.as_ref();
+        for dir in dirs {
+            let context =
+                format!("the wrapper may use the data directory `{}`", dir.user_display());
+            let mut root = self.root.clone();
+            root.data_dir = dir;
+
+            let mut errors = self.check_modules(&root).await?.into_errors(&hint);
+            errors.extend(denial_errors(&self.context, &root, lock, self.call.check_mode).await?);
+            if !errors.is_empty() {
+                return Ok(errors
+                    .into_iter()
+                    .map(|error| error.context(context.clone()))
+                    .collect());
+            }
+        }
+        Ok(Vec::new())
     }
 
     /// Compares the installed modules with the module lock, and names the changed files that stay.

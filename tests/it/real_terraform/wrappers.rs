@@ -81,9 +81,10 @@ fn modules_in_the_data_directory_of_a_wrapper_must_be_the_locked_ones() {
     let Some(RealToolFixture { context, tool }) = RealToolFixture::with_registry(&registry) else {
         return;
     };
-    let script =
-        format!("#!/bin/sh\nTF_DATA_DIR=.data/dev exec '{}' \"$@\"\n", tool.program.display());
-    programs::write_executable(&context.path("bin/terraform"), &script);
+    let script = |name| {
+        format!("#!/bin/sh\nTF_DATA_DIR=.data/{name} exec '{}' \"$@\"\n", tool.program.display())
+    };
+    programs::write_executable(&context.path("bin/terraform"), &script("dev"));
 
     let bare = context.path("module.git");
     let url = format!("file://{}", bare.display());
@@ -96,13 +97,21 @@ fn modules_in_the_data_directory_of_a_wrapper_must_be_the_locked_ones() {
     context.run(["exec", "terraform", "init"]).expect_code(0);
     context.run(["exec", "terraform", "plan"]).expect_code(0);
 
+    // Another environment does not make the shim forget the first.
+    programs::write_executable(&context.path("bin/terraform"), &script("prod"));
+    context.run(["exec", "terraform", "init"]).expect_code(0);
+    context.run(["exec", "terraform", "plan"]).expect_code(0);
+    programs::write_executable(&context.path("bin/terraform"), &script("dev"));
+
     context.write(".data/dev/modules/a/main.tf", "# changed\n");
-    context.run(["exec", "terraform", "plan"]).expect_failure(1, "changed `main.tf`");
+    let outcome = context.run(["exec", "terraform", "plan"]).expect_failure(1, "changed `main.tf`");
+    assert!(outcome.stderr.contains("`.data/dev`"), "{outcome}");
 
     module.commit([("main.tf", "# moved\n")], "v2");
     fs::remove_dir_all(context.work_dir().join(".data")).unwrap();
     let outcome = context.run(["exec", "terraform", "init"]).expect_code(1);
     assert!(outcome.stderr.contains("it is not the locked"), "{outcome}");
+    assert!(outcome.stderr.contains("set that variable before `exec`"), "{outcome}");
     context.run(["exec", "terraform", "plan"]).expect_code(1);
 }
 
