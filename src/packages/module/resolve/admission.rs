@@ -250,14 +250,23 @@ impl TagSearch<'_> {
             return listed;
         };
 
-        // A mirror may have other tags than the origin, and peels them only for some refs.
+        // A mirror may have other tags than the origin, and peels them only for some refs. The listing
+        // of any source is the last resort, as for a cache that was filled through a mirror.
         let mirror = resolver.mirror_id.map(|id| id.to_string()).unwrap_or_default();
-        let key = format!("{} {} {mirror}", git.source().url, git.reference());
-        let key = Sha256Digest::compute(key.as_bytes());
+        let keys = [mirror.as_str(), "any"].map(|source| {
+            let key = format!("{} {} {source}", git.source().url, git.reference());
+            Sha256Digest::compute(key.as_bytes())
+        });
         run_blocking(move || {
             let Some(cache) = PackageCache::open_existing(dir) else { return listed };
-            let listed = listed.inspect(|refs| cache.remember_refs(key, refs));
-            listed.or_else(|error| cache.listed_refs(key).map(Arc::new).ok_or(error))
+            if let Ok(refs) = &listed {
+                for key in keys {
+                    cache.remember_refs(key, refs);
+                }
+            }
+
+            let remembered = || keys.iter().find_map(|key| cache.listed_refs(*key));
+            listed.or_else(|error| remembered().map(Arc::new).ok_or(error))
         })
         .await
     }

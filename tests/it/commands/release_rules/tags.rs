@@ -139,8 +139,10 @@ fn directory_mirror_tells_the_tags_of_a_pin_offline() {
     deny(&modules, "1.0.0");
     modules.base.mirror(["--root", ".", "--offline"]).expect_code(0);
     modules.install(".", ["--offline", "--mirror=mirror"]).expect_code(0);
+    modules.install(".", ["--offline"]).expect_code(0);
 
     deny(&modules, "1.1.0");
+    modules.install(".", ["--offline"]).expect_failure(exit_code::NOT_FOUND, "v1.1.0 is denied");
     modules
         .install(".", ["--offline", "--mirror=mirror"])
         .expect_failure(exit_code::NOT_FOUND, "v1.1.0 is denied");
