@@ -95,8 +95,11 @@ impl<'g> GitReleases<'g> {
         let existing = tested.iter().filter(|tested| self.refs.tag_commit(tested.name()).is_some());
         let tested: Vec<_> = existing.collect();
         let is_twin = |other: VersionTag| {
-            let mut tested = tested.iter();
-            tested.any(|own| other.version() == own.version() && other.letter() != own.letter())
+            let same = tested
+                .iter()
+                .filter(|own| own.version() == other.version() && own.series() == other.series());
+            let letters: Vec<_> = same.map(|own| own.letter()).collect();
+            !letters.is_empty() && !letters.contains(&other.letter())
         };
         let (twins, names): (Vec<_>, Vec<_>) =
             self.refs.tag_names().into_iter().partition(|name| {

@@ -126,6 +126,29 @@ fn other_module_of_the_same_repository_is_not_promoted() {
     assert!(fixture.cx.read("prod/web/main.tf").contains("v1.0.0"));
 }
 
+#[cfg(unix)]
+#[test]
+fn calls_in_different_series_or_spellings_each_get_the_tested_tag() {
+    use provender_test_support::fixtures::module_server::ModuleFixture;
+
+    let modules = ModuleFixture::new();
+    let fixture = &modules.base;
+    let repository = modules.repository("net");
+    for (stage, version) in [("prod", "1.0.0"), ("qa", "1.3.0")] {
+        let [a, b, c] = ["b-", "v", ""].map(|prefix| {
+            let tag = format!("{prefix}{version}");
+            repository.commit([("main.tf", &format!("# {tag}"))], &tag);
+            repository.source(&format!("?ref={tag}"))
+        });
+        modules.root(stage, [("a", &a), ("b", &b), ("c", &c)]);
+    }
+    run_lock(fixture, &["--root", "prod", "--root", "qa"]).expect_code(0);
+
+    run_upgrade(fixture, &["--from", "qa", "--root", "prod"]).expect_code(0);
+
+    assert_eq!(fixture.cx.read("prod/main.tf"), fixture.cx.read("qa/main.tf"));
+}
+
 #[test]
 fn root_module_whose_lock_file_cannot_be_written_keeps_its_files_and_those_it_shares() {
     use provender_test_support::Fault;
