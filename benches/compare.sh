@@ -3,7 +3,7 @@
 #
 # The other tools are terraform, tofu, provider-mirror and tfupdate, each in its fastest way. Prints the
 # median time with its range, CPU time and peak memory for each job and tool, and how provender compares with the fastest other tool and
-# with its first build. Beside each cold job, it prints the floor: the time of inflate and SHA-256 alone on all cores, if
+# with its first build. Beside most jobs, it prints the floor: the time of the work that no tool can avoid, if
 # `cargo build --example floor` has put that program beside the first build. Absolute times mean nothing on a shared machine; the ratios do.
 #
 # ROUNDS (3) is how often each job runs, and EXTRA_ROUNDS (0) how many more times the chart's jobs do. JOBS and TOOLS are
@@ -12,7 +12,7 @@
 # The registry of SPEC (compare/spec.json, 1 GiB) is built once in WORKDIR, by default a temporary directory.
 # RESULTS names a file that keeps each measurement, for `compare/update_docs.py`.
 # The jobs run over a simulated line on loopback, with 25 ms and MBIT (1000) Mbit/s for all connections together.
-# Needs terraform, git, nginx, openssl, gpg, zstd and python3 (3.11). Without terragrunt, its job is left out.
+# Needs terraform, git, curl, nginx, openssl, gpg, zstd and python3 (3.11). Without terragrunt, its job is left out.
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)/compare
 [ $# -ge 1 ] || { sed -n '2,/^set/{/^#/s/^# \?//p}' "$0" >&2; exit 2; }
@@ -106,9 +106,11 @@ root equal "$host" "${equal[@]}"
 root huge "$host" huge=1.0.0
 for number in $(seq 8); do
   root "units/$number" "$host" small=1.1.0 medium=2.0.0
-  touch "$run/roots/units/$number/terragrunt.hcl"
+  root "empty/$number" "$host"
+  touch "$run/roots/"{units,empty}"/$number/terragrunt.hcl"
 done
-python3 "$here/mkmodules.py" "$run/repositories" "git://127.0.0.1:$(cat "$run/git-port")" "$run/roots"
+git_url=git://127.0.0.1:$(cat "$run/git-port")
+python3 "$here/mkmodules.py" "$run/repositories" "$git_url" "$run/roots"
 large_roots=${ROOTS:-200}
 python3 "$here/mkmonorepo.py" "$run/large" "$large_roots" "$reg/www" "$host"
 
@@ -181,6 +183,17 @@ run_floor() {
   again='' run "$floor" "${@:3}" "${archives[@]}"
 }
 
+# download_command ROOT: prints a command that makes the four requests that lead to a provider, one after another, and then
+# downloads the archives of the root module at once. It keeps nothing.
+download_command() {
+  local curl="curl --fail --silent --cacert $reg/ca.pem" small=acme/small/1.1.0 archives=() release
+  while read -r release; do archives+=("$release"/*_linux_amd64.zip); done <"$run/roots/$1/releases"
+
+  printf '%s ' "$curl" "https://$host/"{.well-known/terraform.json,v1/providers/{acme/small/versions,$small/download/linux/amd64}}
+  printf '%s ' "https://$host/files/$small/terraform-provider-small_1.1.0_SHA256SUMS" "&& $curl --http1.1 --parallel --parallel-immediate"
+  printf -- '-o /dev/null %s ' "${archives[@]/#"$reg/www"/https://$host}"
+}
+
 # What follows measures "$tool", unless it cannot do the job.
 install() {
   case $tool in
@@ -201,6 +214,10 @@ init() {
   provender*)
     command="$tool exec -- $init_tool -chdir=$1 init -input=false"
     recipe="$tool --tool $init_tool -C $1 install --locked && $command"
+    ;;
+  floor)
+    again='' run sh -c "$(download_command "$1") && $init_tool -chdir=empty/1 init -input=false"
+    return
     ;;
   *) return ;;
   esac
@@ -224,6 +241,12 @@ init_units() {
       "${all[@]}" --provider-cache --provider-cache-registry-names "$host" -- init
     ;;
   provender*) run env -u XDG_CACHE_HOME TG_TF_PATH="$init_tool" "$tool" exec -- "${all[@]}" -- init ;;
+  floor)
+    local command="env -u XDG_CACHE_HOME TG_TF_PATH=$init_tool ${all[*]/%units/empty} -- init"
+    again='' run sh -c "$(download_command units/1) && $command"
+    check_out "$run/roots"
+    measure "$job, fresh checkout, warm cache" sh -c "$command"
+    ;;
   esac
 }
 
@@ -262,6 +285,12 @@ install_modules() {
   case $tool in
   terraform | tofu) run "$tool" -chdir="$1" get ;;
   provender*) run "$tool" -C "$1" install --modules-only ;;
+  floor)
+    local copy="$floor --copies 60 \$HOME/clone $1/.terraform/modules"
+    again='' run sh -c "git clone --quiet --depth=1 --branch=v1.0.0 $git_url/r0 \$HOME/clone && $copy"
+    check_out "$run/roots"
+    measure "$job, fresh checkout, warm cache" sh -c "$copy & git ls-remote $git_url/r0 && wait \$!"
+    ;;
   esac
 }
 

@@ -1,17 +1,22 @@
 //! The least work that a cold job needs: `floor [--digests] ARCHIVE...` computes the SHA-256 of each
 //! archive, inflates its files and hashes as many bytes, on all cores. It writes nothing. With
 //! `--digests`, it only computes the SHA-256 of the archives.
+//!
+//! `floor --copies COUNT FROM TO` reads the directory FROM once, and writes that many copies of it
+//! into TO, on all cores.
 
 use std::cmp::Reverse;
-use std::fs::File;
+use std::fs::{self, File};
 use std::hint::black_box;
 use std::io::{self, BufReader, Read};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::{env, thread};
 
 use parking_lot::Mutex;
 use provender_foundation::hash::Sha256Hasher;
 use sha2::Digest;
+use walkdir::WalkDir;
 use zip::ZipArchive;
 
 const BUFFER_LEN: usize = 256 << 10;
@@ -20,8 +25,16 @@ const BUFFER_LEN: usize = 256 << 10;
 type Task = (u64, Box<dyn FnOnce() -> io::Result<()> + Send>);
 
 fn main() -> io::Result<()> {
+    let arguments: Vec<_> = env::args().skip(1).collect();
+    if let [option, count, from, to] = &arguments[..]
+        && option == "--copies"
+    {
+        let count = count.parse().map_err(io::Error::other)?;
+        return write_copies(count, Path::new(from), Path::new(to));
+    }
+
     let (options, archives): (Vec<_>, Vec<_>) =
-        env::args().skip(1).partition(|argument| argument == "--digests");
+        arguments.into_iter().partition(|argument| argument == "--digests");
 
     let mut tasks: Vec<Task> = Vec::new();
     for path in archives.into_iter().map(PathBuf::from) {
@@ -40,6 +53,31 @@ fn main() -> io::Result<()> {
     }
 
     run_largest_first(tasks)
+}
+
+fn write_copies(count: usize, from: &Path, to: &Path) -> io::Result<()> {
+    // A directory has no content.
+    let mut entries = Vec::new();
+    for entry in WalkDir::new(from).into_iter().filter_entry(|entry| entry.file_name() != ".git") {
+        let entry = entry?;
+        let content = entry.file_type().is_file().then(|| fs::read(entry.path())).transpose()?;
+        entries.push((entry.relative_path().to_owned(), content));
+    }
+
+    fs::create_dir_all(to)?;
+    let entries = Arc::new(entries);
+    let copy = |number: usize| -> Task {
+        let dir = to.join(number.to_string());
+        let entries = Arc::clone(&entries);
+        let write = move || {
+            entries.iter().try_for_each(|(name, content)| match content {
+                Some(bytes) => fs::write(dir.join(name), bytes),
+                None => fs::create_dir(dir.join(name)),
+            })
+        };
+        (0, Box::new(write))
+    };
+    run_largest_first((0..count).map(copy).collect())
 }
 
 fn run_largest_first(mut tasks: Vec<Task>) -> io::Result<()> {
