@@ -48,7 +48,7 @@ impl RunSummary {
         Self { roots: roots.iter().zip(results).map(outcome).collect() }
     }
 
-    /// Calls [`update_copies`] for the `roots` of this summary. A copy that cannot be written fails its
+    /// Updates the lock file copies of the `roots` of this summary. One that cannot be written fails its
     /// unit, since Terragrunt would run the old versions.
     pub async fn update_copies(&mut self, context: &RunContext<'_>, roots: &[ConfiguredRoot<'_>]) {
         let modules = || roots.iter().map(|root| &root.module);

@@ -283,7 +283,7 @@ fn git_release(source: &ModuleSourceId) -> Option<GitRelease> {
     GitRelease::from_remote(&RemoteModule::parse_url(source.as_str(), Tool::default()).ok()?)
 }
 
-/// The calls of one module lock by [`pin_key`], so that a new call is not compared with every entry.
+/// The calls of one module lock by their pins, so that a new call is not compared with every entry.
 /// It is built on first use.
 #[derive(Debug, Default)]
 pub struct PinIndex(OnceCell<BTreeMap<String, Vec<CallKey>>>);
