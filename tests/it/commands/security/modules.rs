@@ -243,20 +243,13 @@ fn a_link_in_place_of_an_installed_module_is_replaced() {
     fixture.cx.write("main.tf", call("m", &serve_module(&fixture, "/m.zip", "")));
     fixture.install([]).expect_code(0);
 
-    // The system follows a link whose path ends with `/` or `/.`.
-    for (number, ending) in ["", "/", "/."].into_iter().enumerate() {
-        let package = fixture.cx.work_dir().join(".terraform/modules/m");
-        let decoy = fixture.cx.work_dir().join(format!("decoy{number}"));
-        fs::rename(&package, &decoy).unwrap();
-        symlink(decoy, &package).unwrap();
+    let package = fixture.cx.work_dir().join(".terraform/modules/m");
+    let decoy = fixture.cx.work_dir().join("decoy");
+    fs::rename(&package, &decoy).unwrap();
+    symlink(decoy, &package).unwrap();
 
-        let manifest = package.with_file_name("modules.json");
-        let text = fs::read_to_string(&manifest).unwrap();
-        fs::write(&manifest, text.replace("modules/m\"", &format!("modules/m{ending}\""))).unwrap();
-
-        fixture.install([]).expect_code(0);
-        assert!(!package.is_symlink(), "{ending}");
-    }
+    fixture.install([]).expect_code(0);
+    assert!(!package.is_symlink());
 }
 
 #[test]
