@@ -7,7 +7,9 @@
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
-use provender_foundation::fs::{TempDir, available_space, canonicalize, is_mount_point};
+use provender_foundation::fs::{
+    ConfinedPath, TempDir, available_space, canonicalize, is_mount_point, try_remove_stale_temps,
+};
 use provender_settings::{Environment, temp_dir};
 
 /// If the mirror's disk has fewer free bytes than this, temporary files go to the system's
@@ -61,6 +63,9 @@ impl TempLocation {
             return None;
         }
 
+        // A killed run leaves its files with secrets here, and the next one may need no git.
+        try_remove_stale_temps(&ConfinedPath::new(&self.system));
+
         let is_nearly_full = available_space(parent)
             .zip(available_space(&self.system))
             .is_some_and(|(beside, system)| beside < LOW_SPACE.min(system));
@@ -77,4 +82,28 @@ impl TempLocation {
 /// Whether a temporary directory can be created in `dir`. Also removes leftovers of killed runs.
 fn is_writable(dir: &Path) -> bool {
     TempDir::create_scratch_in(dir).inspect_err(|error| tracing::info!("{error}")).is_ok()
+}
+
+#[cfg(test)]
+#[cfg(unix)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn run_beside_a_mirror_removes_the_secrets_of_a_killed_one() {
+        let [system, disk] = [(); 2].map(|()| tempfile::tempdir().unwrap());
+        let leftover = system.path().join(".provender-0123456789.tmp");
+        std::fs::create_dir(&leftover).unwrap();
+        let in_use = TempDir::create_private_in(&ConfinedPath::new(system.path())).unwrap();
+
+        let location = TempLocation {
+            system: system.path().to_owned(),
+            mirror: OnceLock::from(disk.path().join("mirror")),
+            beside_mirror: OnceLock::new(),
+        };
+        location.dir();
+
+        assert!(!leftover.exists());
+        assert!(in_use.path().unchecked().exists());
+    }
 }
