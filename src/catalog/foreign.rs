@@ -95,8 +95,8 @@ impl Catalog {
         PackageFile { path: path.unwrap_or_else(|| file.path.clone()), ..file.clone() }
     }
 
-    /// A copy in which every package has its standard name. Other names apply only to the storage that
-    /// has them.
+    /// A copy in which every package has its standard name. Other names, and the unknown fields of
+    /// index files, apply only to the storage that has them.
     #[must_use]
     pub fn with_standard_names(&self) -> Self {
         let mut catalog = self.clone();
@@ -108,6 +108,7 @@ impl Catalog {
         // Deleting a reserved version deletes the files that its record names.
         catalog.reserved_releases_mut().for_each(ProviderRelease::remove_foreign_names);
         catalog.remove_subdir_names();
+        catalog.index_fields.clear();
         catalog
     }
 

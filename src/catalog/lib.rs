@@ -28,6 +28,7 @@ mod checksums;
 mod entry;
 mod foreign;
 mod id;
+mod index_fields;
 mod keys;
 pub mod layout;
 mod merge;
@@ -48,6 +49,7 @@ pub use checksums::{Checksums, ChecksumsLayout, base64_bytes};
 pub use entry::{Entry, EntryContents, Status};
 pub use foreign::{AdoptedArchivePath, ExternalArchive, contradicts};
 pub use id::{CatalogId, EntryId};
+pub use index_fields::IndexFields;
 pub use keys::{PinnedKey, PinnedKeys, VerifiedKey};
 pub use layout::{MirrorPath, PackageFile};
 pub use merge::{REPLACE_HINT, replaced_error};
@@ -94,6 +96,8 @@ pub struct Catalog {
     pub id: CatalogId,
     /// Whether the registry's host is known to offer further services, such as `tfe.v2`.
     pub host_has_other_services: bool,
+    /// The unknown members of adopted index files, by the name of the file. Never served.
+    pub index_fields: BTreeMap<String, IndexFields>,
     keys: PinnedKeys,
     entries: BTreeMap<EntryId, Arc<Entry>>,
     /// The module versions that may have a twin, in the order of their arrival; see `twins`.
@@ -134,6 +138,8 @@ struct CatalogDocument<K, E, V> {
     #[serde(default, skip_serializing)]
     #[expect(dead_code, reason = "an unknown field would make the catalog read-only")]
     has_rules: bool,
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    index_fields: BTreeMap<String, IndexFields>,
     keys: K,
     entries: E,
     #[serde(default = "Vec::new", skip_serializing_if = "Vec::is_empty")]
@@ -148,6 +154,7 @@ impl Catalog {
         Self {
             id,
             host_has_other_services: false,
+            index_fields: BTreeMap::new(),
             keys: PinnedKeys::default(),
             entries: BTreeMap::new(),
             twin_order: Vec::new(),
@@ -163,12 +170,14 @@ impl Catalog {
     /// read.
     pub fn parse(document: &[u8]) -> Result<Self, JsonError> {
         let (document, unknown) = unknown::read::<CatalogDocument<_, Vec<Entry>, Entry>>(document)?;
-        let CatalogDocument { format, id, host_has_other_services, keys, .. } = document;
+        let CatalogDocument { format, id, host_has_other_services, index_fields, keys, .. } =
+            document;
         if format != FORMAT {
             return Err(JsonError::FormatVersion { found: format.to_string() });
         }
 
-        let mut catalog = Self { host_has_other_services, keys, unknown, ..Self::new(id) };
+        let mut catalog =
+            Self { host_has_other_services, index_fields, keys, unknown, ..Self::new(id) };
         for entry in document.entries {
             let checked = entry.contents.check_readable(&catalog.id);
             checked.map_err(|reason| JsonError::invalid("entries", &reason))?;
@@ -194,8 +203,9 @@ impl Catalog {
     pub fn render(&self) -> Vec<u8> {
         let entries = self.entries_in_list_order();
         let reserved = self.reserved.values().cloned().collect();
+        let evicted = self.evicted.values().map(Arc::as_ref).collect();
 
-        self.render_entries(entries, self.evicted.values().map(Arc::as_ref).collect(), reserved)
+        self.render_entries(entries, evicted, reserved, self.index_fields.clone())
     }
 
     /// Like [`Self::render`], but fails if the result would drop data that a newer `provender` has
@@ -245,7 +255,7 @@ impl Catalog {
             } = entry;
             PublicEntry { status, deprecation: deprecation.as_deref(), tags, contents }
         });
-        self.render_entries(entries.collect::<Vec<_>>(), Vec::new(), Vec::new())
+        self.render_entries(entries.collect::<Vec<_>>(), Vec::new(), Vec::new(), BTreeMap::new())
     }
 
     fn render_entries(
@@ -253,6 +263,7 @@ impl Catalog {
         entries: impl Serialize,
         evicted: Vec<&Entry>,
         reserved: Vec<VersionReservation>,
+        index_fields: BTreeMap<String, IndexFields>,
     ) -> Vec<u8> {
         let keys: Vec<&PinnedKey> = self.keys.iter().collect();
         let document = CatalogDocument {
@@ -260,6 +271,7 @@ impl Catalog {
             id: self.id.clone(),
             host_has_other_services: self.host_has_other_services,
             has_rules: false,
+            index_fields,
             keys,
             entries,
             evicted,

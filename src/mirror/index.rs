@@ -41,7 +41,7 @@ pub fn entry_files(catalog: &Catalog, entry: &Entry) -> Vec<IndexFile> {
     match (&catalog.id, entry.contents()) {
         (CatalogId::Provider(addr), EntryContents::Provider(release)) => {
             let mut files = registry_files(catalog, addr, release);
-            files.extend(version_document(&catalog.id, addr, release));
+            files.extend(version_document(catalog, addr, release));
             files
         }
         (_, EntryContents::Module(release)) => {
@@ -130,7 +130,15 @@ pub fn mirror_index(catalog: &Catalog) -> Option<Vec<u8>> {
     let mut index = MirrorIndex::default();
     index.versions.extend(releases.map(|release| release.version.clone()));
 
-    (!index.versions.is_empty()).then(|| index.render().into())
+    (!index.versions.is_empty()).then(|| with_fields(catalog, "index.json", index.render()))
+}
+
+/// The `document` with this file name, and the fields that another program has given it.
+fn with_fields(catalog: &Catalog, name: &str, document: String) -> Vec<u8> {
+    match catalog.index_fields.get(name) {
+        Some(fields) => fields.add_to(&document).into(),
+        None => document.into(),
+    }
 }
 
 /// `versions` of the provider or module registry protocol; `None` if it would be empty.
@@ -251,14 +259,17 @@ pub(crate) fn join_at_most(mut names: impl Iterator<Item = String>, limit: usize
 
 /// `VERSION.json` of the network mirror protocol.
 pub(crate) fn version_document(
-    id: &CatalogId,
+    catalog: &Catalog,
     addr: &ProviderAddr,
     release: &ProviderRelease,
 ) -> Option<IndexFile> {
-    let path = id.index_dir().join(format_args!("{}.json", release.version));
-    let urls = RelativeUrls::new(id, "");
+    let name = format!("{}.json", release.version);
+    let urls = RelativeUrls::new(&catalog.id, "");
 
-    release.has_archives().then(|| file(path, archives(addr, release, &urls).render()))
+    release.has_archives().then(|| {
+        let bytes = with_fields(catalog, &name, archives(addr, release, &urls).render());
+        file(catalog.id.index_dir().join(&name), bytes)
+    })
 }
 
 /// The contents of `VERSION.json`.

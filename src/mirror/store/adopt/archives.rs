@@ -61,7 +61,7 @@ impl Mirror {
         jobs: usize,
     ) -> Vec<Diagnostic> {
         let mut failures = Vec::new();
-        if !scan.has_packages() {
+        if !scan.changes_catalog() {
             return failures;
         }
 
@@ -135,6 +135,8 @@ impl Mirror {
         }
 
         scan.add_unread(catalog);
+        catalog.index_fields.extend(scan.index_fields.clone());
+        catalog.index_fields.retain(|_, fields| !fields.is_empty());
         failures
     }
 

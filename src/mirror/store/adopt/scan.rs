@@ -15,7 +15,7 @@ use provender_protocols::registry::{ArchiveEntry, MirrorIndex, VersionDocument};
 use provender_protocols::signature::Shasums;
 
 use crate::backend::{DirListing, MAX_CONCURRENT_REQUESTS};
-use crate::catalog::{AdoptedArchivePath, ExternalArchive};
+use crate::catalog::{AdoptedArchivePath, ExternalArchive, IndexFields};
 use crate::index::{mirror_index, version_document};
 use crate::store::adopt::location::{ArchiveName, archive_path};
 use crate::store::adopt::unindexed::UnpackedSearch;
@@ -41,6 +41,8 @@ pub(crate) struct MirrorScan {
     pub(crate) external: Vec<(PackageId, ExternalArchive)>,
     /// The packages of pruned versions that the other program has stored again.
     pub(super) restored: Vec<PackageId>,
+    /// The unknown fields of index files, by file name, where they differ from those in the catalog.
+    pub(super) index_fields: BTreeMap<String, IndexFields>,
     /// The archives, directories and symlinks that no index lists. Empty after [`Mirror::scan`].
     pub(crate) unindexed: Vec<UnindexedPackage>,
     /// The listed files that do not exist, for messages.
@@ -173,8 +175,8 @@ impl Mirror {
 
         let index_size = listing.documents.get(INDEX_FILE).copied();
         let own_size = mirror_index(&catalog).map(|bytes| bytes.len() as u64);
-        scan.is_stale |=
-            !versions.is_empty() || (*dir == catalog.id.index_dir() && index_size != own_size);
+        let has_other_index = *dir == catalog.id.index_dir() && index_size != own_size;
+        scan.is_stale |= !versions.is_empty() || has_other_index;
 
         // An operator withdraws a version by removing it from `index.json`.
         if index_size.is_some() && (!unknown.is_empty() || scan.snapshot.revision.is_none()) {
@@ -196,6 +198,9 @@ impl Mirror {
                 }
             }
             versions.extend(unknown.into_iter().filter(|version| index.versions.contains(version)));
+        } else if index_size.is_some() && has_other_index {
+            // Only its unknown fields matter, and the catalog replaces an invalid file.
+            let _versions = self.read_index(scan, dir).await?;
         }
 
         self.read_versions(scan, dir, versions).await
@@ -216,7 +221,10 @@ impl Mirror {
             path: self.backend().display_path(&path),
             reason: with_causes(&error),
         });
-        scan.indexed_files.extend(index.is_ok().then_some(path));
+        if index.is_ok() {
+            scan.add_fields(INDEX_FILE.to_owned(), &bytes);
+            scan.indexed_files.push(path);
+        }
         Ok(index)
     }
 
@@ -239,8 +247,9 @@ impl Mirror {
         while let Some((version, path, bytes)) = files.try_next().await? {
             let entry = EntryId::Provider(version.clone());
 
-            match bytes.map(|bytes| VersionDocument::parse(&bytes)) {
+            match bytes.as_deref().map(VersionDocument::parse) {
                 Some(Ok(VersionDocument { archives })) => {
+                    scan.add_fields(format!("{version}.json"), &bytes.unwrap_or_default());
                     documents.push(ForeignIndexFile { dir: dir.clone(), version, archives });
                 }
                 Some(Err(error)) if scan.snapshot.catalog.get(&entry).is_none() => {
@@ -418,6 +427,7 @@ impl MirrorScan {
             archives: Vec::new(),
             external: Vec::new(),
             restored: Vec::new(),
+            index_fields: BTreeMap::new(),
             missing: Vec::new(),
             unindexed: Vec::new(),
             invalid: Vec::new(),
@@ -427,6 +437,19 @@ impl MirrorScan {
             listings: BTreeMap::new(),
             is_stale: false,
         }
+    }
+
+    fn add_fields(&mut self, name: String, document: &[u8]) {
+        let fields = IndexFields::parse(document);
+        let known = self.snapshot.catalog.index_fields.get(&name);
+        if known.map_or(!fields.is_empty(), |known| *known != fields) {
+            self.index_fields.insert(name, fields);
+        }
+    }
+
+    /// Whether the catalog has to change. Fields alone create no catalog.
+    pub(super) fn changes_catalog(&self) -> bool {
+        self.has_packages() || (!self.index_fields.is_empty() && self.snapshot.revision.is_some())
     }
 
     /// The packages to adopt.
@@ -516,7 +539,7 @@ fn changed_versions(catalog: &Catalog, dir: &MirrorPath, listing: &DirListing) -
         let version: Version = name.strip_suffix(".json")?.parse().ok()?;
         let release = catalog.release(&version).filter(|_| is_listed(catalog, &version));
 
-        let own = release.and_then(|release| version_document(&catalog.id, addr, release));
+        let own = release.and_then(|release| version_document(catalog, addr, release));
         let is_own = is_index_dir && own.is_some_and(|file| file.bytes.len() as u64 == *size);
         (!is_own).then_some(version)
     };

@@ -72,6 +72,35 @@ fn denied_version_can_come_back() {
 }
 
 #[test]
+fn unknown_fields_of_the_index_stay() {
+    let fixture = mirrored();
+    strip_to_terraform_layout(&fixture);
+    let set = |name: &str, pointer: &str, field: &str| {
+        let mut document = fixture.mirror_json(name);
+        document.pointer_mut(pointer).unwrap()[field] = json!(true);
+        fs::write(fixture.mirrored("net").join(name), document.to_string()).unwrap();
+    };
+    let archive = format!("/archives/{MACOS}");
+
+    // The first run adopts the packages, and the second only fields.
+    let mut expected = Vec::new();
+    for field in ["use_mirror_credentials", "later"] {
+        for (name, pointer) in
+            [("1.0.0.json", &*archive), ("1.1.0.json", ""), ("index.json", "/versions/1.1.0")]
+        {
+            set(name, pointer, field);
+            expected.push((name, format!("{pointer}/{field}")));
+        }
+
+        fixture.mirror(["--all-versions", "--platform", MACOS, NET]).expect_code(0);
+        for (name, pointer) in &expected {
+            assert_eq!(fixture.mirror_json(name).pointer(pointer), Some(&json!(true)), "{name}");
+        }
+        verify(&fixture).expect_code(0);
+    }
+}
+
+#[test]
 fn adopted_version_is_unauthenticated_until_it_is_requested() {
     let mut fixture = mirrored();
     let healthy = files(&fixture);
