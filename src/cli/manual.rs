@@ -138,6 +138,7 @@ const ENVIRONMENT: &[(&str, &str)] = &[
         "The profile of the AWS CLI that is used without these, and its files.",
     ),
     ("AWS_CA_BUNDLE", "A PEM file with further CA certificates, for S3 and the logins of AWS."),
+    ("AWS_USE_FIPS_ENDPOINT", "If `true`, a module in Amazon S3 comes from a FIPS endpoint."),
     ("AWS_EC2_METADATA_DISABLED", "If `true`, the role of the EC2 instance is not used."),
     (
         "IDENTITY_ENDPOINT, IDENTITY_HEADER",

@@ -287,6 +287,9 @@ pub const GOOGLE_APPLICATION_CREDENTIALS: &str = "GOOGLE_APPLICATION_CREDENTIALS
 /// The variables that name a custom S3 endpoint, in order of precedence. Ignored if empty.
 pub const AWS_ENDPOINTS: [&str; 3] = ["AWS_ENDPOINT_URL_S3", AWS_ENDPOINT_URL, "AWS_ENDPOINT"];
 
+/// If `true`, modules in S3 come from Amazon's FIPS endpoints.
+pub const AWS_USE_FIPS_ENDPOINT: &str = "AWS_USE_FIPS_ENDPOINT";
+
 /// Whether buckets may be used over plain http.
 pub const AWS_ALLOW_HTTP: &str = "AWS_ALLOW_HTTP";
 

@@ -64,6 +64,9 @@ pub struct BucketSettings {
     google_login: Option<Arc<GoogleLogin>>,
 }
 
+/// The variable that names the server which exchanges a web identity for a key.
+const STS_ENDPOINT: &str = "AWS_ENDPOINT_URL_STS";
+
 impl BucketSettings {
     /// Reads the user's settings for this kind of store.
     ///
@@ -101,6 +104,36 @@ impl BucketSettings {
             }
         }
         self
+    }
+
+    /// Turns to Amazon's FIPS endpoints for `bucket` and its logins, if the user asks for them, and
+    /// names no other server.
+    #[must_use]
+    pub(super) fn with_fips_endpoints(self, bucket: &str) -> Self {
+        let is_set = |name: &&str| self.variables.contains_key(*name);
+        let region = self.variables.get(environment::AWS_REGION);
+        let uses_fips = self.is_true(environment::AWS_USE_FIPS_ENDPOINT)
+            && !environment::AWS_ENDPOINTS.iter().any(is_set);
+        let (true, Some(region)) = (uses_fips, region) else { return self };
+
+        // These endpoints take the bucket only in the host.
+        let stack = if self.is_true("AWS_USE_DUALSTACK_ENDPOINT") { ".dualstack" } else { "" };
+        let endpoint = format!("https://{bucket}.s3-fips{stack}.{region}.amazonaws.com");
+        let login_endpoint = format!("https://sts-fips.{region}.amazonaws.com");
+
+        let mut variables = vec![
+            (environment::AWS_ENDPOINT_URL, &*endpoint),
+            ("AWS_VIRTUAL_HOSTED_STYLE_REQUEST", "true"),
+        ];
+        // In GovCloud, the usual token service is the FIPS one.
+        if !region.starts_with("us-gov-") && !is_set(&STS_ENDPOINT) {
+            variables.push((STS_ENDPOINT, &login_endpoint));
+        }
+        self.with_variables(variables)
+    }
+
+    fn is_true(&self, name: &str) -> bool {
+        self.variables.get(name).is_some_and(|value| value.eq_ignore_ascii_case("true"))
     }
 
     /// Overrides settings with those of a profile.
@@ -152,10 +185,9 @@ impl BucketSettings {
 
     /// Whether the library would ask for the role of the EC2 instance, which the user has turned off.
     fn has_only_disabled_role(&self) -> bool {
-        let disabled = self.variables.get(environment::AWS_EC2_METADATA_DISABLED);
         let others = [environment::AWS_ACCESS_KEY_ID, environment::AWS_WEB_IDENTITY_TOKEN_FILE];
 
-        disabled.is_some_and(|value| value.eq_ignore_ascii_case("true"))
+        self.is_true(environment::AWS_EC2_METADATA_DISABLED)
             && !others.iter().any(|name| self.variables.contains_key(*name))
     }
 
@@ -168,7 +200,7 @@ impl BucketSettings {
         match name {
             environment::AWS_DEFAULT_REGION => is_set(&environment::AWS_REGION),
             environment::AWS_SESSION_TOKEN => has_login,
-            "AWS_ENDPOINT_URL_STS" | "AWS_METADATA_ENDPOINT" => {
+            STS_ENDPOINT | "AWS_METADATA_ENDPOINT" => {
                 has_login || is_set(&environment::AWS_ACCESS_KEY_ID)
             }
             _ if environment::AWS_ENDPOINTS.contains(&name) => {

@@ -67,7 +67,8 @@ impl ObjectReader {
         http: &Client,
     ) -> Result<Self, DiskError> {
         let location = &address.location;
-        let store = location.open(&settings.with_variables(address.variables()), http);
+        let settings = settings.with_variables(address.variables());
+        let store = location.open(&settings.with_fips_endpoints(&location.bucket), http);
         let root = PathBuf::from(location.to_string());
         let store = store.map_err(|error| config_error(location.kind, &root, &error))?;
 

@@ -15,6 +15,7 @@ use provender_test_support::fixtures::module_mirror::{
 use provender_test_support::fixtures::names::HOST;
 use provender_test_support::fixtures::remote_module::locked_value;
 use provender_test_support::module::call;
+use provender_test_support::proxy::start_proxy;
 use provender_test_support::{Fault, Reply, Request, TestServer, When, exit_code, terraform, tree};
 
 fn installed(fixture: &Fixture, name: &str) -> Vec<String> {
@@ -39,6 +40,27 @@ fn archives_and_directories_are_installed_from_a_bucket() {
     assert_eq!(installed(&fixture, "b"), directory);
     assert_eq!(installed(&fixture, "c"), archive);
     assert_eq!(installed(&fixture, "d"), directory);
+}
+
+#[test]
+fn fips_setting_selects_the_endpoint() {
+    let fips = "mirrors.s3-fips.us-west-2.amazonaws.com";
+    let usual = "s3.us-west-2.amazonaws.com";
+    let amazon = TestServer::builder().name(fips).name(usual).start();
+    amazon.intercept(|_| Some(Reply::status(403)));
+
+    for (value, host, path) in [("true", fips, "/vpc.zip"), ("false", usual, "/mirrors/vpc.zip")] {
+        let (mut fixture, bucket) = with_filled_bucket();
+        fixture.cx.env("AWS_USE_FIPS_ENDPOINT", value);
+        fixture.cx.env_remove("AWS_ENDPOINT_URL");
+        install_sources(&fixture, &[&s3_source(&bucket, "vpc.zip")], &[]).expect_code(0);
+
+        amazon.clear_requests();
+        fixture.cx.env("HTTPS_PROXY", start_proxy(amazon.port()));
+        install_sources(&fixture, &["s3::https://s3-us-west-2.amazonaws.com/mirrors/vpc.zip"], &[]);
+        let request = &amazon.requests()[0];
+        assert_eq!((request.header("host"), request.path()), (Some(host), path));
+    }
 }
 
 #[test]
