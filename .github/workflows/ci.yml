@@ -25,6 +25,10 @@ env:
 
 jobs:
   linux:
+    strategy:
+      fail-fast: false
+      matrix:
+        releases: [old, current]
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     steps:
@@ -38,10 +42,12 @@ jobs:
             ~/.cargo/registry
             target/debug
           key: ${{ github.job }}-${{ env.RUSTUP_TOOLCHAIN }}-${{ hashFiles('Cargo.*') }}
-      - uses: hashicorp/setup-terraform@dfe3c3f87815947d99a8997f908cb6525fc44e9e # v4.0.1
-        with:
-          terraform_version: 1.11.4
-          terraform_wrapper: false
+      - name: Install the releases that .ci/releases pins
+        env:
+          RELEASES: ${{ matrix.releases }}
+        run: |
+          .ci/download-tools "$RELEASES" "$RUNNER_TEMP/tools"
+          echo "$RUNNER_TEMP/tools" >>"$GITHUB_PATH"
       - name: Install micromamba, with which .ci/run installs the other tools
         run: |
           "$CONDA/bin/conda" create --yes --prefix "$RUNNER_TEMP/mamba" --override-channels --channel conda-forge micromamba=2.9.0
@@ -67,22 +73,11 @@ jobs:
             ~/.cargo/registry
             target/debug
           key: ${{ github.job }}-${{ env.RUSTUP_TOOLCHAIN }}-${{ hashFiles('Cargo.*') }}
-      - uses: hashicorp/setup-terraform@dfe3c3f87815947d99a8997f908cb6525fc44e9e # v4.0.1
-        with:
-          terraform_version: 1.11.4
-          terraform_wrapper: false
       # Homebrew has only the newest versions, which could block a release.
-      - name: Install the versions of OpenTofu and Terragrunt that .ci/run pins
-        env:
-          GH_TOKEN: ${{ github.token }}
+      - name: Install the old releases that .ci/releases pins
         run: |
-          mkdir "$RUNNER_TEMP/tools"
-          cd "$RUNNER_TEMP/tools"
-          gh release download v1.11.5 --repo opentofu/opentofu --pattern 'tofu_*_darwin_arm64.zip' --output tofu.zip
-          gh release download v1.0.6 --repo gruntwork-io/terragrunt --pattern terragrunt_darwin_arm64 --output terragrunt
-          unzip -q tofu.zip tofu
-          chmod +x tofu terragrunt
-          pwd >>"$GITHUB_PATH"
+          .ci/download-tools old "$RUNNER_TEMP/tools"
+          echo "$RUNNER_TEMP/tools" >>"$GITHUB_PATH"
       - run: cargo test --locked --no-fail-fast
       - run: cargo run --locked --example demo
         if: ${{ !cancelled() }}

@@ -18,6 +18,8 @@ env:
   RUSTUP_TOOLCHAIN: 1.95.0
   CARGO_INCREMENTAL: 0
   PROVENDER_REQUIRE_TOOLS: 1
+  # Fails for a minor release that is neither tested with skipped providers, nor excluded with a reason.
+  PROVENDER_REQUIRE_KNOWN_RELEASES: 1
 
 jobs:
   newest:
@@ -44,7 +46,7 @@ jobs:
           CHANNEL: ${{ matrix.channel }}
           GH_TOKEN: ${{ github.token }}
         run: |
-          .ci/download-newest "$CHANNEL" "$RUNNER_TEMP/tools" | tee -a "$GITHUB_STEP_SUMMARY"
+          .ci/download-tools "$CHANNEL" "$RUNNER_TEMP/tools" | tee -a "$GITHUB_STEP_SUMMARY"
           echo "$RUNNER_TEMP/tools" >>"$GITHUB_PATH"
       - name: Install micromamba, with which .ci/run installs the other tools
         run: |

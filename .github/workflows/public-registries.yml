@@ -33,9 +33,8 @@ jobs:
             ~/.cargo/registry
             target/debug
           key: linux-${{ env.RUSTUP_TOOLCHAIN }}-${{ hashFiles('Cargo.*') }}
-      - name: Install the versions of Terraform and OpenTofu that .ci/run pins
+      - name: Install the current releases that .ci/releases pins
         run: |
-          "$CONDA/bin/conda" create --yes --prefix "$RUNNER_TEMP/tools" --override-channels --channel conda-forge \
-            terraform=1.15.5 opentofu=1.11.5
-          echo "$RUNNER_TEMP/tools/bin" >>"$GITHUB_PATH"
+          .ci/download-tools current "$RUNNER_TEMP/tools"
+          echo "$RUNNER_TEMP/tools" >>"$GITHUB_PATH"
       - run: cargo test --locked --test it -- --ignored public_registries

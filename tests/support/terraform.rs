@@ -30,13 +30,20 @@ impl RealTool {
         probe::version(context.command(["version"]), (0, 0)).expect("it has passed this probe")
     }
 
-    /// Whether the shim lets this release skip providers. To add one, add it here and in the shim,
-    /// and run `real_terraform::skipped_providers` with it.
+    /// Whether the shim lets this release skip providers.
     pub fn is_tested_with_skipping(&self) -> bool {
-        matches!(
-            (self.name, self.version()),
-            ("terraform", (1, 11 | 13..=15)) | ("tofu", (1, 11 | 12))
-        )
+        self.skipping() == Some(Ok(()))
+    }
+
+    /// Whether this release may skip providers, or why not; `None` if nobody has decided that. To let
+    /// one skip, add it here and in the shim, and run `real_terraform::skipped_providers` with it.
+    pub fn skipping(&self) -> Option<Result<(), &'static str>> {
+        match (self.name, self.version()) {
+            ("terraform", (1, 11 | 13..=15)) | ("tofu", (1, 11..=13)) => Some(Ok(())),
+            ("terraform", (1, 12)) => Some(Err("it was replaced before it was tested")),
+            ("terraform", (1, 16 | 17)) => Some(Err("`init -policies` ignores a skipped provider")),
+            (_, _) => None,
+        }
     }
 
     fn trusts_test_servers(&self) -> bool {

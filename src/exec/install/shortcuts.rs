@@ -27,6 +27,9 @@ use crate::install::{CallInstaller, ShimProgress, ToolRun};
 
 /// The releases with which the tests in `real_terraform::skipped_providers` have passed. Skipping is
 /// not a documented feature of the tools, so any other release does its own work.
+///
+/// Never add Terraform 1.16 or later. It warns about unmanaged providers, and `init -policies` does not
+/// evaluate its policies for a skipped one.
 const TESTED_RELEASES: &[(Tool, (u32, u32))] = &[
     (Tool::Terraform, (1, 11)),
     (Tool::Terraform, (1, 13)),
@@ -34,6 +37,7 @@ const TESTED_RELEASES: &[(Tool, (u32, u32))] = &[
     (Tool::Terraform, (1, 15)),
     (Tool::Tofu, (1, 11)),
     (Tool::Tofu, (1, 12)),
+    (Tool::Tofu, (1, 13)),
 ];
 
 /// The path to `providers` in the data directory, from the directory of a link:

@@ -330,3 +330,16 @@ fn package_that_has_changed_in_the_cache_never_runs_and_is_repaired() {
         exec(&["plan"]).expect_code(0);
     }
 }
+
+/// The weekly workflow sets the variable. Anybody else may have a newer tool, which is only slower.
+#[test]
+fn each_release_is_tested_or_excluded() {
+    if std::env::var_os("PROVENDER_REQUIRE_KNOWN_RELEASES").is_none() {
+        return;
+    }
+
+    for tool in terraform::all_without_tls() {
+        let release = format!("{} {:?}", tool.name, tool.version());
+        assert!(tool.skipping().is_some(), "decide in `RealTool::skipping` about {release}");
+    }
+}
