@@ -230,6 +230,11 @@ init() {
   measure "$job, restored cache, CI recipe" sh -c "$recipe"
 }
 
+# The same for Terraform's users, if `init` above has run OpenTofu. The current Terraform must check its providers itself.
+init_terraform() {
+  if [ "$init_tool" = tofu ] && matches "$tool" 'terraform|provender*'; then init_tool=terraform init "$1"; fi
+}
+
 # The other tools use Terragrunt's provider cache, which replaces their plugin cache.
 init_units() {
   local all=(terragrunt run --all --non-interactive --working-dir units)
@@ -340,12 +345,13 @@ describe_setup() {
     version=$("$tool" --version 2>&1 | grep -oE '[0-9]+(\.[0-9]+)+' | head -n 1)
     peers+="${peers:+, }$tool${version:+ $version}"
   done
-  echo "# Other tools: ${peers:-none}; for init, provender runs $init_tool"
+  echo "# Other tools: ${peers:-none}; for init, provender runs $init_tool unless the job says otherwise"
 }
 
 describe_setup >"$results"
 for _ in $(seq "$chart_rounds"); do
   job "until init is done, 3 providers" "fresh" init usual
+  job "until init is done with terraform" "fresh" init_terraform usual
   job "get modules, 32 root modules" "" install_monorepo
   job "lock, 4 platforms" "" lock
   job "mirror, 4 platforms" "same" mirror usual

@@ -51,7 +51,7 @@ def main():
     replace_results(
         "README.md",
         [image("docs/images")],
-        [f"Speedup over the faster tool: {', '.join(list_gains(results, build))}."],
+        [f"Speedup over the faster tool, with OpenTofu for `init`: {', '.join(list_gains(results, build))}.", describe_terraform(results, build)],
         [*losses, "The network was simulated. [How this was measured](docs/reference/benchmarks.md)."],
     )
     replace_results(
@@ -88,6 +88,12 @@ def list_gains(results, build):
             yield f"{format_ratio(ratio)}× for {GAINS[title]}"
 
 
+def describe_terraform(results: dict[str, dict[str, list[float]]], build: str) -> str:
+    jobs = (results[f"until init is done with terraform{state}"] for state in ("", ", restored cache"))
+    cold, restored = (format_ratio(medians["terraform"][0] / medians[build][0]) for medians in jobs)
+    return f"If you run Terraform 1.16 or later, a cold `init` is {cold}× as fast as without `provender`, and one with a restored cache {restored}×."
+
+
 def explain_losses(results, build):
     for job, (title, _) in JOBS.items():
         medians = results.get(job, {})
@@ -113,7 +119,7 @@ def time_table(results, ranges, build):
 
         # In these jobs, the other tools run `init`, which also hashes each provider.
         cells = [f"{job} ¹" if job.startswith("install") else job]
-        cells += [time_cell(medians[tool][0], ranges[job][tool]) for tool in (build, *PEERS)]
+        cells += [time_cell(medians[tool][0], ranges[job][tool]) if tool in medians else "" for tool in (build, *PEERS)]
         cells.append(format_ratio(medians[peer][0] / medians[build][0]) + ("" if peer in PEERS else f" (`{peer}`)"))
         if has_floor:
             cells.append(f"{medians['floor'][0]:.2f}" if "floor" in medians else "")
@@ -131,7 +137,7 @@ def resource_table(results, build):
     yield "|---" * len(header) + "|"
 
     for job, medians in results.items():
-        if fastest_peer(medians) and not any(state in job for state in WARM_STATES):
+        if medians.keys() >= set(PEERS) and not any(state in job for state in WARM_STATES):
             used = (medians[tool] for tool in (build, *PEERS))
             cells = [f"{cpu:.3g} s<br>{kib / 1024:.0f}&nbsp;MiB" for _, cpu, kib in used]
             yield f"| {job} | {' | '.join(cells)} |"
