@@ -127,8 +127,11 @@ fn shim(
     let tool = real_tool.tool;
 
     let mut printer = plain_printer(Format::Text);
-    let Some(call) = ToolCall::parse(args, environment) else {
-        return Err(real_tool.replace_process(args));
+    let call = match ToolCall::parse(args, environment) {
+        Ok(Some(call)) => call,
+        Ok(None) => return Err(real_tool.replace_process(args)),
+        // The tools exit with 1 after any error. With `-detailed-exitcode`, our 2 would be a success.
+        Err(error) => return Err(error.with_kind(ErrorKind::Local)),
     };
 
     let mut shim = match Shim::new(tool, &call, environment, &mut printer) {
@@ -274,7 +277,7 @@ impl<'s> Shim<'s> {
             if may_find_damage && status.code() == Some(TOOL_ERROR) {
                 self.remove_damaged_providers();
             }
-            checkpoint.and_then(|checkpoint| self.finish(*checkpoint, status))
+            checkpoint.and_then(|checkpoint| self.finish(program, *checkpoint, status))
         })
     }
 
@@ -307,16 +310,32 @@ impl<'s> Shim<'s> {
 
     /// Checks the packages that the real tool has installed, even if the tool has failed. If the
     /// check fails, returns an exit code that replaces the tool's.
-    fn finish(&self, mut checkpoint: InstallCheckpoint, status: ExitStatus) -> Option<u8> {
-        checkpoint.follow_wrapper(status);
-        let violations = checkpoint.audit().map_or(Ok(Vec::new()), |audit| {
+    fn finish(
+        &self,
+        program: &RealTool,
+        mut checkpoint: InstallCheckpoint,
+        status: ExitStatus,
+    ) -> Option<u8> {
+        if let Err(error) = checkpoint.follow_wrapper(program, status) {
+            let errors = [error].into_iter().chain(checkpoint.roll_back().err());
+            return Some(exit_code(self.fail(errors.collect(), None)));
+        }
+
+        let findings = checkpoint.audit().map_or(Ok(Default::default()), |audit| {
             with_session(&self.cli, &self.environment, &self.printer, async |session| {
-                audit.find_violations(session).await
+                let violations = audit.find_violations(session).await?;
+                if !violations.is_empty() {
+                    return Ok((violations, Vec::new()));
+                }
+                Ok((violations, Box::pin(audit.find_replaced(session)).await?))
             })
         });
 
-        let errors = match violations {
-            Ok(violations) if !violations.is_empty() => checkpoint.reject(violations),
+        let errors = match findings {
+            Ok((violations, _)) if !violations.is_empty() => checkpoint.reject(violations),
+            Ok((_, replaced)) if !replaced.is_empty() => {
+                replaced.into_iter().chain(checkpoint.roll_back().err()).collect()
+            }
             Ok(_) if status.success() => return None,
             Ok(_) => {
                 if let Err(error) = checkpoint.roll_back() {

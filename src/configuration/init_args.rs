@@ -11,31 +11,38 @@ use crate::scan::DEFAULT_TEST_DIR;
 /// The variables with arguments for `init`. The tools add them in this order, and later values win.
 const CLI_ARGS_VARIABLES: [&str; 2] = [environment::TF_CLI_ARGS_INIT, environment::TF_CLI_ARGS];
 
-/// The next word after one of these flags of `init` is its value, even if it looks like a flag.
-const FLAGS_WITH_VALUES: [&str; 11] = [
+/// The next word after one of these flags is its value, even if it looks like a flag.
+const FLAGS_WITH_VALUES: &[&str] = &[
     "backend-config",
+    "chdir",
     "from-module",
     "json-into",
     "lock-timeout",
     "lockfile",
     "plugin-dir",
     "policies",
+    "state",
     "state-provider-lock-file",
     "test-directory",
     "var",
     "var-file",
 ];
 
-/// The flags of `init` and `get` that take no value from the next word. A flag that is in neither
-/// list may belong to a newer release, and takes the next word unless that is a flag.
-const SWITCHES: [&str; 16] = [
+/// The flags that take no value from the next word. A flag that is in neither list may belong to a
+/// newer release, and takes the next word unless that is a flag.
+const SWITCHES: &[&str] = &[
+    "auto-approve",
     "backend",
     "cloud",
     "compact-warnings",
+    "concise",
     "consolidate-errors",
     "consolidate-warnings",
+    "destroy",
     "force-copy",
     "get",
+    "h",
+    "help",
     "ignore-remote-version",
     "input",
     "json",
@@ -43,8 +50,14 @@ const SWITCHES: [&str; 16] = [
     "migrate-state",
     "no-color",
     "reconfigure",
+    "refresh",
+    "refresh-only",
+    "show-sensitive",
+    "suppress-forget-errors",
     "update",
     "upgrade",
+    "v",
+    "version",
 ];
 
 /// An occurrence of `-var` or `-var-file`.
@@ -128,52 +141,79 @@ fn parse_init_flags(environment: &Environment) -> Result<Vec<(String, String)>, 
         words.extend(split_words(environment.get(name).unwrap_or_default()).ok_or(name)?);
     }
 
-    let flags = parse_flags(words).flags;
+    let flags = parse_flags(&words).flags;
     Ok(flags.into_iter().filter_map(|flag| Some((flag.name, flag.value?))).collect())
 }
 
-/// A flag of `init`, without its dashes.
+/// A flag of the tools, without its dashes.
 #[derive(Debug)]
-pub struct InitFlag {
+pub struct ToolFlag {
     pub name: String,
     pub value: Option<String>,
+    /// The index of its word.
+    pub position: usize,
 }
 
-/// The arguments of `init`.
+impl ToolFlag {
+    /// Whether it is known if this flag takes a value.
+    pub fn is_known(&self) -> bool {
+        FLAGS_WITH_VALUES.contains(&&*self.name) || SWITCHES.contains(&&*self.name)
+    }
+}
+
+/// The arguments of a tool.
 #[derive(Debug, Default)]
 pub struct ParsedFlags {
-    pub flags: Vec<InitFlag>,
-    /// Whether a word is neither a flag nor a value, or a value is missing. The tools refuse both.
-    pub is_malformed: bool,
-    /// Whether there is a `--`, after which no flag may follow.
+    pub flags: Vec<ToolFlag>,
+    /// The indexes of the words that are neither flags nor values.
+    pub operands: Vec<usize>,
+    /// Whether there is a `--` or a `-`, after which no flag follows.
     pub has_terminator: bool,
 }
 
+impl ParsedFlags {
+    /// Whether there is an operand, or a value is missing. The tools' `init` refuses both.
+    pub fn is_malformed(&self) -> bool {
+        let lacks_value =
+            |flag: &ToolFlag| flag.value.is_none() && FLAGS_WITH_VALUES.contains(&&*flag.name);
+        !self.operands.is_empty() || self.flags.iter().any(lacks_value)
+    }
+
+    /// The last flag with this name, which overrides the others.
+    pub fn last(&self, name: &str) -> Option<&ToolFlag> {
+        self.flags.iter().rfind(|flag| flag.name == name)
+    }
+}
+
 /// Parses `-FLAG`, `-FLAG VALUE` and `-FLAG=VALUE`, with one or two dashes.
-pub fn parse_flags(words: impl IntoIterator<Item = String>) -> ParsedFlags {
-    let mut words = words.into_iter().peekable();
+pub fn parse_flags(words: &[String]) -> ParsedFlags {
+    let mut words = words.iter().enumerate().peekable();
     let mut parsed = ParsedFlags::default();
 
-    while let Some(word) = words.next() {
-        parsed.is_malformed |= parsed.has_terminator;
-        if word == "--" {
-            parsed.has_terminator = true;
-            continue;
-        }
-        let Some(flag) = word.strip_prefix('-') else {
-            parsed.is_malformed = true;
-            continue;
+    while let Some((position, word)) = words.next() {
+        let flag = match word.strip_prefix('-') {
+            Some("-") if !parsed.has_terminator => {
+                parsed.has_terminator = true;
+                continue;
+            }
+            Some(flag) if !parsed.has_terminator && !flag.is_empty() => flag,
+            Some(_) | None => {
+                parsed.has_terminator |= word == "-";
+                parsed.operands.push(position);
+                continue;
+            }
         };
 
         let flag = flag.strip_prefix('-').unwrap_or(flag);
+        let takes = |(_, next): &(usize, &String)| {
+            FLAGS_WITH_VALUES.contains(&flag)
+                || !(SWITCHES.contains(&flag) || next.starts_with('-'))
+        };
         let (name, value) = match flag.split_once('=') {
             Some((name, value)) => (name, Some(value.to_owned())),
-            None if FLAGS_WITH_VALUES.contains(&flag) => (flag, words.next()),
-            None if SWITCHES.contains(&flag) => (flag, None),
-            None => (flag, words.next_if(|next| !next.starts_with('-'))),
+            None => (flag, words.next_if(takes).map(|(_, value)| value.clone())),
         };
-        parsed.is_malformed |= value.is_none() && FLAGS_WITH_VALUES.contains(&name);
-        parsed.flags.push(InitFlag { name: name.to_owned(), value });
+        parsed.flags.push(ToolFlag { name: name.to_owned(), value, position });
     }
 
     parsed
@@ -222,6 +262,23 @@ mod tests {
         ] {
             let expected = expected.map(|words| words.iter().map(ToString::to_string).collect());
             assert_eq!(split_words(text), expected, "{text}");
+        }
+    }
+
+    #[test]
+    fn value_of_a_flag_is_no_operand() {
+        for (line, expected) in [
+            ("saved", Some("saved")),
+            ("-auto-approve --no-color saved", Some("saved")),
+            ("-lock-timeout 5m -input=false -- saved", Some("saved")),
+            ("saved -no-color", Some("saved")),
+            ("-target module.x", None),
+            ("-auto-approve -exclude-file list", None),
+            ("-not-invented-yet file", None),
+        ] {
+            let words = split_words(line).unwrap();
+            let first = parse_flags(&words).operands.first().map(|index| &*words[*index]);
+            assert_eq!(first, expected, "{line}");
         }
     }
 

@@ -42,7 +42,7 @@ pub use discovery::{
 };
 pub use eval::{EvalError, ModuleInputs, ValueRestriction};
 pub use init_args::{
-    InitFlag, ParsedFlags, VariableArg, parse_flags, plugin_dirs, split_words, test_dir_arg,
+    ParsedFlags, ToolFlag, VariableArg, parse_flags, plugin_dirs, split_words, test_dir_arg,
 };
 pub use module_call_error::{ModuleCallError, ModuleCallErrorKind};
 pub use module_walk::{

@@ -67,6 +67,11 @@ impl ModuleCallErrorKind {
         matches!(self, Self::Evaluation { .. })
     }
 
+    /// Whether a downloaded module may read a file outside of its package for the source or version.
+    pub fn is_outside_read(&self) -> bool {
+        matches!(self, Self::Evaluation { problem, .. } if problem.is_outside_read())
+    }
+
     /// Whether the call uses syntax that this program does not know, but a newer release of the
     /// tools may.
     pub fn is_unsupported(&self) -> bool {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::ffi::OsStr;
 use std::path::{Component, Path, PathBuf};
 
-use provender_foundation::address::{Platform, ProviderAddr, Tool};
+use provender_foundation::address::{Platform, ProviderAddr, Tool, clean_path};
 use provender_foundation::fs::{self, ConfinedPath, ReadRoot, ResolvedPath, normalize_path};
 use provender_settings::{Environment, environment, find_repository_root, home_dir, user_data_dir};
 
@@ -36,12 +36,17 @@ pub struct RootModule {
     pub dir: PathBuf,
     pub kind: RootModuleKind,
     /// The absolute path of `dir`, as a tool that runs there sees it.
-    pub(super) working_dir: PathBuf,
+    pub working_dir: PathBuf,
     /// The value of `PWD`, which keeps the links through which the user has come.
     pub(super) shell_dir: Option<PathBuf>,
     /// `.terraform`, or the directory in `TF_DATA_DIR`.
     pub data_dir: ConfinedPath,
+    /// `data_dir` as `TF_DATA_DIR` spells it: absolute, or relative to `dir`.
+    pub data_dir_name: PathBuf,
     pub tool: Tool,
+    /// Whether the tool records a local call in a downloaded module by the real path of its directory,
+    /// as OpenTofu does since 1.12.16 and 1.13.14 (facts/modules 3.2).
+    pub resolves_local_sources: bool,
     tool_choice: ToolChoice,
     /// How provider addresses in its state are read.
     pub state_addresses: StateAddressMode,
@@ -145,6 +150,8 @@ impl RootModule {
             purpose: ReadPurpose::Use,
             cli_variable_args: Vec::new(),
             data_dir,
+            data_dir_name: self::data_dir(environment),
+            resolves_local_sources: choice.tool == Tool::Tofu,
             state_addresses: StateAddressMode::from_environment(choice.tool, environment),
             user_data_dir: user_data_dir(environment),
             dir,
@@ -172,6 +179,11 @@ impl RootModule {
     /// The tool whose rules apply to the root module, and how that tool was chosen.
     pub fn tool_choice(&self) -> ToolChoice {
         ToolChoice { tool: self.tool, ..self.tool_choice.clone() }
+    }
+
+    /// The directory of the installed modules, as the tools spell it in `modules.json`.
+    pub fn modules_dir_name(&self) -> String {
+        clean_path(&fs::to_slash_string(&self.data_dir_name.join("modules")))
     }
 
     /// Lets module sources use the environment variables with these names.

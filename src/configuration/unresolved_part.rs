@@ -124,6 +124,11 @@ impl UnresolvedPart {
         matches!(self.reason, UnresolvedReason::UnsupportedSyntax(_))
     }
 
+    /// Whether a downloaded module may read a file outside of its package for this requirement.
+    pub fn is_outside_read(&self) -> bool {
+        matches!(&self.reason, UnresolvedReason::Evaluation { error, .. } if error.is_outside_read())
+    }
+
     /// An error with the location of this part and the reason why it is unresolved.
     pub fn to_diagnostic(&self) -> Diagnostic {
         let error = match &self.reason {

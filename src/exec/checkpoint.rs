@@ -8,42 +8,36 @@
 //! `required_version` leaves it as it was, but by then the shim has written it. So a failed call
 //! restores it, and so does a violation that the audit finds.
 
-use std::collections::BTreeSet;
 use std::fs::Permissions;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::process::ExitStatus;
-use std::time::SystemTime;
 
 use provender_configuration::lockfile::{LOCK_FILE_NAME, LockedModule, ModuleLock, ProviderLock};
-use provender_configuration::{RootModule, find_backend_host, has_configuration};
+use provender_configuration::{RootModule, find_backend_host};
 use provender_foundation::address::{CallKey, ProviderAddr};
 use provender_foundation::archive::hash_module;
-use provender_foundation::diagnostic::{
-    Diagnostic, ErrorKind, Suggestion, hint, warning, with_causes,
-};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint, with_causes};
 use provender_foundation::fs::{self, ConfinedPath, DiskError, Durability};
 use provender_foundation::hcl::MAX_HCL_BYTES;
 use provender_foundation::task::run_blocking;
 use provender_packages::context::{Clients, FetchRules, RunContext};
 use provender_packages::gate::{Purpose, admit_provider};
-use provender_packages::module::{ModuleRecord, ModulesDir, is_locked_package};
+use provender_packages::module::{ModuleRecord, ModulesDir, ModulesManifest, is_locked_package};
 use provender_packages::provider::ProvidersDir;
 use provender_packages::report::WarningMode;
 use provender_project::{read_locks, root_requirements};
 
 use crate::denied::{DependencySnapshot, InstalledPackage, RecordedModule, Violation, find_denied};
+use crate::install::check_modules;
+use crate::real_tool::RealTool;
+use crate::tool_call::ShimCheck;
+use crate::wrapper::{DATA_DIR_HINT, UsedDataDir, WrapperRecord, WrapperWatch, not_found_error};
 
 #[cfg(unix)]
 use std::os::unix::fs::symlink;
 #[cfg(windows)]
 use std::os::windows::fs::symlink_file as symlink;
-
-/// The file in the shim's own data directory that lists where wrappers have let the tool install: one
-/// path in each line, relative to the root module.
-const WRAPPER_RECORD: &str = "provender-wrapper";
-
-const DATA_DIR_HINT: &str = "if the wrapper sets `TF_DATA_DIR`, set that variable before `exec`";
 
 /// The state of a root module between the shim's installation and the start of the tool.
 ///
@@ -67,48 +61,49 @@ pub struct InstallCheckpoint {
     /// Whether packages that the tool has not added are checked, too. True for `init` under `deny`
     /// rules.
     pub(super) checks_kept_packages: bool,
-    /// When a wrapper starts that installs modules; `None` for the tool's own binary.
-    pub(super) wrapper_start: Option<SystemTime>,
+    /// The module manifest before the tool runs.
+    pub(super) manifest: Option<ModulesManifest>,
+    /// Whether the program is a wrapper that installs modules.
+    pub(super) is_wrapped: bool,
+    /// Finds the data directory of that wrapper.
+    pub(super) watch: Option<WrapperWatch>,
+    /// Whether modules that cannot be found are an error, and not only a warning.
+    pub(super) requires_modules: bool,
 }
 
 impl InstallCheckpoint {
     /// Turns to the data directory that a wrapper has given the tool, so that the modules there are
-    /// checked, now and before a plan. The tool writes `modules.json` in every run. Finds a directory up
-    /// to two levels below the root module. Blocks the thread.
-    pub fn follow_wrapper(&mut self, status: ExitStatus) {
-        let (Some(start), Some(before)) = (self.wrapper_start, &mut self.selections) else {
-            return;
-        };
-        let is_used = |data_dir: &ConfinedPath| {
-            let manifest = data_dir.unchecked().join("modules/modules.json").metadata();
-            manifest.and_then(|file| file.modified()).is_ok_and(|time| time >= start)
-        };
-        if before.modules.is_empty() || is_used(&self.root.data_dir) {
-            return;
-        }
+    /// checked, now and before a plan. Blocks the thread.
+    ///
+    /// Fails if the tool has succeeded, and its modules have to be checked but cannot be found.
+    pub fn follow_wrapper(
+        &mut self,
+        program: &RealTool,
+        status: ExitStatus,
+    ) -> Result<(), Diagnostic> {
+        let Some(watch) = self.watch.take() else { return Ok(()) };
 
-        // A directory with configuration is another root module, which may run at the same time.
-        let below = |dir: &ConfinedPath| -> Vec<ConfinedPath> {
-            let names = fs::file_names(dir.unchecked()).unwrap_or_default();
-            let dirs = names.iter().map(|name| dir.join(name));
-            dirs.filter(|dir| !has_configuration(dir.unchecked())).collect()
-        };
-        let children = below(&ConfinedPath::new(&self.root.dir));
-        let mut candidates = children.iter().cloned().chain(children.iter().flat_map(below));
-        if let Some(data_dir) = candidates.find(is_used) {
-            if let Err(error) = record_wrapper_data_dir(&self.root, &data_dir) {
-                tracing::warn!("{}", with_causes(&error));
+        let used = watch.finish(&self.root);
+        if matches!(used, UsedDataDir::NotFound) {
+            if !status.success() || program.is_stand_in() {
+                return Ok(());
             }
-
-            self.root.data_dir = data_dir;
-            before.modules.clear();
-        } else if status.success() {
-            warning!(
-                "cannot find the modules that the wrapper has installed, so they are not checked"
-            )
-            .hint(DATA_DIR_HINT)
-            .warn();
+            if !self.requires_modules {
+                not_found_error().warn();
+                return Ok(());
+            }
         }
+
+        WrapperRecord::update(&self.root, &used)?;
+        match used {
+            UsedDataDir::Known => {}
+            UsedDataDir::Other(root) => {
+                self.root = *root;
+                self.selections.iter_mut().for_each(|before| before.modules.clear());
+            }
+            UsedDataDir::NotFound => return Err(not_found_error()),
+        }
+        Ok(())
     }
 
     /// Prepares the check of the packages that the tool has selected; `None` if no check is needed.
@@ -120,8 +115,17 @@ impl InstallCheckpoint {
         let (added, kept) = after.split_added(before);
         let kept = if self.checks_kept_packages { kept } else { DependencySnapshot::default() };
 
-        let is_needed = !added.is_empty() || !kept.is_empty() || unreadable.is_some();
-        is_needed.then_some(PostRunAudit { checkpoint: self, before, added, kept, unreadable })
+        // If the tool disagrees with one record, it downloads the modules below that again, and gives
+        // them the same records. A wrapper may also add `-upgrade`.
+        let manifest = || ModulesDir::for_root(&self.root).read_manifest(self.root.tool).ok();
+        let checks_files =
+            self.module_lock.is_some() && (self.is_wrapped || manifest() != self.manifest);
+
+        let is_needed =
+            !added.is_empty() || !kept.is_empty() || unreadable.is_some() || checks_files;
+        let audit =
+            PostRunAudit { checkpoint: self, before, added, kept, unreadable, checks_files };
+        is_needed.then_some(audit)
     }
 
     /// Undoes the shim's change to the lock file after the tool has failed, unless the tool or
@@ -157,7 +161,7 @@ impl InstallCheckpoint {
 
         if failures.is_empty() {
             let message = "the lock file is restored, and what breaks the rules is removed";
-            let hint = self.wrapper_start.map(|_| DATA_DIR_HINT);
+            let hint = self.is_wrapped.then_some(DATA_DIR_HINT);
             failures.push(ErrorKind::Local.error(message).with_hints(hint));
         }
         [errors, failures].concat()
@@ -197,27 +201,6 @@ impl InstallCheckpoint {
     }
 }
 
-/// The data directories that [`InstallCheckpoint::follow_wrapper`] has found for `root`, and that still
-/// exist. A wrapper may have one for each environment. Blocks the thread.
-pub(super) fn wrapper_data_dirs(root: &RootModule) -> BTreeSet<ConfinedPath> {
-    let record = fs::read_capped(root.data_dir.join(WRAPPER_RECORD).unchecked(), MAX_HCL_BYTES);
-    let record = record.unwrap_or_default();
-
-    let text = String::from_utf8_lossy(&record);
-    let dirs = text.lines().map(|line| ConfinedPath::new(&root.dir).join(line));
-    dirs.filter(|dir| dir.checked().is_ok_and(Path::is_dir)).collect()
-}
-
-fn record_wrapper_data_dir(root: &RootModule, new: &ConfinedPath) -> Result<(), DiskError> {
-    let mut dirs = wrapper_data_dirs(root);
-    dirs.insert(new.clone());
-
-    let paths = dirs.iter().filter_map(|dir| dir.unchecked().strip_prefix(&root.dir).ok());
-    let lines: Vec<_> = paths.map(fs::to_slash_string).collect();
-    let record = root.data_dir.join(WRAPPER_RECORD);
-    fs::write_atomically(&record, lines.join("\n").as_bytes(), Durability::Unsynced)
-}
-
 /// The check of a root module after one call of the tool.
 pub struct PostRunAudit<'a> {
     checkpoint: &'a InstallCheckpoint,
@@ -229,6 +212,8 @@ pub struct PostRunAudit<'a> {
     kept: DependencySnapshot,
     /// The error from reading the lock file or `modules.json` after the call.
     unreadable: Option<Diagnostic>,
+    /// Whether the tool may have replaced a locked module without changing its record.
+    checks_files: bool,
 }
 
 impl PostRunAudit<'_> {
@@ -272,6 +257,31 @@ impl PostRunAudit<'_> {
         }
 
         Ok(violations)
+    }
+
+    /// The errors for the locked modules whose files the tool has replaced.
+    ///
+    /// Fails if the module manifest cannot be read, or the settings are invalid.
+    pub async fn find_replaced(
+        &self,
+        context: &RunContext<'_>,
+    ) -> Result<Vec<Diagnostic>, Diagnostic> {
+        let InstallCheckpoint { root, module_lock, .. } = self.checkpoint;
+        if !self.checks_files {
+            return Ok(Vec::new());
+        }
+
+        let backend_host = find_backend_host(&root.dir, root.tool, context.environment);
+        let context = context.with_dir(&root.dir).with_backend_host(backend_host);
+        let mut drift =
+            check_modules(&context, root, module_lock.as_ref(), ShimCheck::Full).await?;
+
+        // The tool refuses a missing module by itself, and leaves one behind if it fails.
+        drift.missing.clear();
+        let cause = format!("`{}` has downloaded modules again", root.tool);
+        let errors =
+            drift.into_errors(&hint!("to restore the locked files, run ", Suggestion::Install));
+        Ok(errors.into_iter().map(|error| error.context(cause.clone())).collect())
     }
 
     async fn check_provider(

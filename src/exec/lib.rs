@@ -6,15 +6,18 @@
 //!   `redirect` puts them in front of a tool that is named by its path.
 //! - `terragrunt` reads Terragrunt's command line, and `guessed_tool` handles its default program.
 //!   `served` sends its downloads to the mirror.
-//! - `tool_call` reads the tool's command line, and `real_tool` finds and starts the tool.
+//! - `command_line` finds the tool's directory and command, `tool_call` says what that command needs,
+//!   and `real_tool` finds and starts the tool.
 //! - `install` installs packages in the `working_dir`, and decides whether the tool may run.
 //! - For a Terragrunt unit, `unit_source` checks the source, and `lock_sync` the lock file.
 //! - `denied` applies the `deny` rules to everything that would run.
 //! - `checkpoint` checks what the tool has added. It undoes that, or the shim's changes if the tool
 //!   fails. `damaged` then looks for providers that have changed.
+//! - `wrapper` finds the data directory in which a wrapper has let the tool install.
 
 mod checkpoint;
 mod command;
+mod command_line;
 mod damaged;
 mod denied;
 mod files;
@@ -30,6 +33,7 @@ mod terragrunt;
 mod tool_call;
 mod unit_source;
 mod working_dir;
+mod wrapper;
 
 pub use checkpoint::{InstallCheckpoint, PostRunAudit};
 pub use command::{ShimFiles, UserCommand, create_shims, prepare_command, prepare_terragrunt};

@@ -2,7 +2,7 @@
 
 use std::fmt;
 use std::path::Path;
-use std::process::{Command, Stdio};
+use std::process::{Command, Output, Stdio};
 
 use provender_foundation::address::{Platform, Tool};
 
@@ -71,6 +71,7 @@ pub(super) struct ToolVersion {
     pub(super) tool: Tool,
     /// The major and the minor number.
     pub(super) release: (u32, u32),
+    patch: u32,
     /// The platform that the tool was built for, and whose providers it runs.
     pub(super) platform: Option<Platform>,
 }
@@ -80,35 +81,46 @@ impl ToolVersion {
     /// may print other lines first.
     pub(super) fn parse(output: &str) -> Option<Self> {
         let mut lines = output.lines();
-        let (tool, release) = lines.find_map(parse_release)?;
+        let version = lines.find_map(parse_release)?;
         let platform = lines.next().and_then(|line| line.strip_prefix("on ")?.parse().ok());
 
-        Some(Self { tool, release, platform })
+        Some(Self { platform, ..version })
+    }
+
+    /// See [`RootModule::resolves_local_sources`](provender_configuration::RootModule).
+    pub(super) fn resolves_local_sources(&self) -> bool {
+        let first_patch = if self.release == (1, 12) { 16 } else { 14 };
+        self.tool == Tool::Tofu
+            && (self.release > (1, 13) || (self.release >= (1, 12) && self.patch >= first_patch))
     }
 }
 
-fn parse_release(line: &str) -> Option<(Tool, (u32, u32))> {
+fn parse_release(line: &str) -> Option<ToolVersion> {
     let (tool, version) = match line.split_once(" v")? {
         ("Terraform", version) => (Tool::Terraform, version),
         ("OpenTofu", version) => (Tool::Tofu, version),
         (_, _) => return None,
     };
 
-    let mut numbers = version.split('.');
-    let major = numbers.next()?.parse().ok()?;
-    let minor = numbers.next()?.parse().ok()?;
-    Some((tool, (major, minor)))
+    let mut numbers = version.split(|c: char| !c.is_ascii_digit()).map_while(|n| n.parse().ok());
+    let release = numbers.next().zip(numbers.next())?;
+    Some(ToolVersion { tool, release, patch: numbers.next().unwrap_or(0), platform: None })
 }
 
-/// Runs the program of `command` with `version`, and returns the lines that name the tool and its
-/// platform. The others depend on the directory. Blocks the thread.
-pub(super) fn version_output(mut command: Command) -> Option<String> {
+/// Runs the program of `command` with `version`. Blocks the thread.
+pub(super) fn ask_for_version(mut command: Command) -> Option<Output> {
     // Terraform would ask its maker for the newest version, and the user's arguments for all
     // commands may not suit this one.
     command.arg("version").env("CHECKPOINT_DISABLE", "1").env_remove("TF_CLI_ARGS");
 
     // The real call reports a program that cannot start.
-    let output = command.stdin(Stdio::null()).output().ok()?;
+    command.stdin(Stdio::null()).output().ok()
+}
+
+/// The lines of [`ask_for_version`] that name the tool and its platform. The others depend on the
+/// directory. Blocks the thread.
+pub(super) fn version_output(command: Command) -> Option<String> {
+    let output = ask_for_version(command)?;
     let output = String::from_utf8_lossy(&output.stdout);
     let lines = output.lines().skip_while(|line| parse_release(line).is_none());
     Some(lines.take(2).collect::<Vec<_>>().join("\n")).filter(|text| !text.is_empty())
@@ -140,22 +152,22 @@ mod tests {
 
     #[test]
     fn only_a_line_with_a_version_names_the_tool() {
-        let version = |tool, release, platform: &str| {
-            Some(ToolVersion { tool, release, platform: platform.parse().ok() })
+        let version = |tool, release, patch, platform: &str| {
+            Some(ToolVersion { tool, release, patch, platform: platform.parse().ok() })
         };
 
         for (output, expected) in [
             (
                 "Terraform v1.11.4\r\non windows_386\r\n",
-                version(Tool::Terraform, (1, 11), "windows_386"),
+                version(Tool::Terraform, (1, 11), 4, "windows_386"),
             ),
             (
                 "on darwin_arm64\nTerraform variables loaded\nOpenTofu v1.12.0-rc1\non darwin_amd64\n",
-                version(Tool::Tofu, (1, 12), "darwin_amd64"),
+                version(Tool::Tofu, (1, 12), 0, "darwin_amd64"),
             ),
             (
                 "OpenTofu version manager\nTerraform v0.13.7\n",
-                version(Tool::Terraform, (0, 13), ""),
+                version(Tool::Terraform, (0, 13), 7, ""),
             ),
             ("Terraform validation is off\n", None),
         ] {

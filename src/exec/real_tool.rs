@@ -14,8 +14,8 @@ use provender_packages::context::{ReattachProviders, RunContext};
 use provender_settings::{Environment, environment};
 
 use crate::files::{ToolSearchPath, is_script, shim_target};
-use crate::invocation::Invocation;
-use crate::program::{ToolProgram, ToolVersion, file_name, version_output};
+use crate::invocation::{Invocation, as_text};
+use crate::program::{ToolProgram, ToolVersion, ask_for_version, file_name, version_output};
 use crate::served::ServedMirror;
 
 /// Each release of the tools is larger than this. The proxies of version managers are much smaller.
@@ -100,6 +100,16 @@ impl RealTool {
         }
     }
 
+    /// Whether the program answers `version` without naming a tool, as a stand-in in a test does.
+    /// Blocks the thread.
+    pub(super) fn is_stand_in(&self) -> bool {
+        let names_tool = |text: &[u8]| ToolVersion::parse(&String::from_utf8_lossy(text)).is_some();
+
+        ask_for_version(self.command(&[], &[])).is_some_and(|output| {
+            output.status.success() && !names_tool(&output.stdout) && !names_tool(&output.stderr)
+        })
+    }
+
     /// Whether Terragrunt asks the tool's own binary for its version, which the cache can answer.
     /// All units wait for that answer. Blocks the thread.
     pub fn is_version_probe(&self, args: &[OsString]) -> bool {
@@ -171,6 +181,16 @@ impl RealTool {
             };
         }
         command
+    }
+
+    /// Lets a shim that `command` calls remove the file `marker`.
+    pub(super) fn watch_for_shims(&self, command: &mut Command, marker: &Path) {
+        if self.keeps_shims()
+            && let Ok(mut invocation) = Invocation::from_environment(&self.environment)
+        {
+            invocation.unused_marker = Some(as_text(marker));
+            command.env(environment::PROVENDER_EXEC, invocation.encode());
+        }
     }
 
     /// A command for `program` with the user's environment.

@@ -8,6 +8,7 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::process::user_command;
 use provender_settings::{Environment, environment};
 
+use crate::command_line::starts_with_command;
 use crate::files::{NamedProgram, ShimLocation, is_program};
 use crate::program::{ToolProgram, ToolVersion, file_name, version_output};
 use crate::terragrunt::{TOOL_OPTIONS, option_name};
@@ -70,12 +71,13 @@ impl ToolRedirector<'_, '_> {
 
     /// `args` with shims in place of the tools that they name.
     pub(super) fn args(&self, args: &[OsString]) -> Result<Vec<OsString>, Diagnostic> {
-        let text = |index: usize| args.get(index).and_then(|arg| arg.to_str()).unwrap_or_default();
+        let words: Vec<_> =
+            args.iter().map(|arg| arg.to_str().unwrap_or_default().to_owned()).collect();
 
         let mut redirected = Vec::new();
         for (index, arg) in args.iter().enumerate() {
-            let previous = index.checked_sub(1).map(text).unwrap_or_default();
-            let new = self.redirect_arg(previous, text(index), text(index + 1))?;
+            let previous = words[..index].last().map_or("", String::as_str);
+            let new = self.redirect_arg(previous, &words[index], &words[index + 1..])?;
             redirected.push(new.unwrap_or_else(|| arg.clone()));
         }
         Ok(redirected)
@@ -85,7 +87,7 @@ impl ToolRedirector<'_, '_> {
         &self,
         previous: &str,
         arg: &str,
-        next: &str,
+        following: &[String],
     ) -> Result<Option<OsString>, Diagnostic> {
         let is_tool_option =
             |word| option_name(word).is_some_and(|name| TOOL_OPTIONS.contains(&name));
@@ -102,8 +104,7 @@ impl ToolRedirector<'_, '_> {
             return Ok(shim.map(|shim| [OsStr::new(name), &shim].join(OsStr::new("="))));
         }
 
-        let is_run = TOOL_COMMANDS.contains(&next) || next.starts_with("-chdir=");
-        if is_run && is_program(&self.dir.join(arg)) {
+        if is_program(&self.dir.join(arg)) && starts_with_command(following, TOOL_COMMANDS) {
             return self.shim_for_command(arg.as_ref());
         }
         Ok(None)

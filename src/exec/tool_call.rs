@@ -5,12 +5,13 @@ use std::path::{Path, PathBuf};
 
 use provender_configuration::lockfile::MODULE_LOCK_NAME;
 use provender_configuration::{
-    InitFlag, ParsedFlags, data_dir, has_unit_file, parse_flags, saved_backend_type, split_words,
+    ParsedFlags, data_dir, has_unit_file, parse_flags, saved_backend_type,
 };
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::ConfinedPath;
 use provender_settings::{Environment, environment};
 
+use crate::command_line::{CommandLine, unreadable_error};
 use crate::invocation::Invocation;
 
 /// The commands that are known not to evaluate the modules of a root module. Any other one may,
@@ -35,25 +36,6 @@ pub(super) const NON_EVALUATING_COMMANDS: &[&str] = &[
     "workspace",
 ];
 
-/// The flags of `apply` that take no value from the next word. Any other flag may, also one that a
-/// later version of the tools adds.
-const APPLY_SWITCHES: &[&str] = &[
-    "auto-approve",
-    "compact-warnings",
-    "concise",
-    "consolidate-errors",
-    "consolidate-warnings",
-    "destroy",
-    "input",
-    "json",
-    "lock",
-    "no-color",
-    "refresh",
-    "refresh-only",
-    "show-sensitive",
-    "suppress-forget-errors",
-];
-
 /// The commands of the tools that download or run packages.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum ToolCommand {
@@ -71,30 +53,33 @@ pub(super) enum ToolCommand {
 
 impl ToolCommand {
     /// The command `name`, which runs in `dir`; `None` if it needs nothing from a shim.
-    fn parse(name: &str, args: &[String], dir: &Path, environment: &Environment) -> Option<Self> {
+    fn parse(name: &str, dir: &Path, environment: &Environment) -> Option<Self> {
         let has_cloud_backend = || {
             let data_dir = ConfinedPath::new(dir.join(data_dir(environment)));
             saved_backend_type(&data_dir).as_deref() == Some("cloud")
         };
 
-        let command = match (name, args.first().map(String::as_str)) {
-            ("init", _) => return Some(Self::Init),
-            ("get", _) => return Some(Self::Get),
-            ("providers", Some("lock")) => return Some(Self::ProvidersLock),
-            ("output", _) if Invocation::is_under_terragrunt(environment) => {
-                return Some(Self::Output);
-            }
-            ("show", _) | ("state", Some("show")) | ("providers", Some("schema")) => {
-                Self::ReadSchemas
-            }
+        let group = name.split(' ').next().unwrap_or(name);
+        let command = match name {
+            "init" => return Some(Self::Init),
+            "get" => return Some(Self::Get),
+            "providers lock" => return Some(Self::ProvidersLock),
+            "output" if Invocation::is_under_terragrunt(environment) => return Some(Self::Output),
+            "show" | "state show" | "providers schema" => Self::ReadSchemas,
             // For HCP Terraform, the tools also upload a new state as JSON, which needs the schemas.
-            ("taint" | "untaint", _)
-            | ("state", Some("mv" | "push" | "replace-provider" | "rm"))
+            "taint"
+            | "untaint"
+            | "state move"
+            | "state mv"
+            | "state push"
+            | "state remove"
+            | "state replace-provider"
+            | "state rm"
                 if has_cloud_backend() =>
             {
                 Self::ReadSchemas
             }
-            _ if NON_EVALUATING_COMMANDS.contains(&name) => return None,
+            _ if group == "help" || NON_EVALUATING_COMMANDS.contains(&group) => return None,
             _ => Self::Run,
         };
         may_have_packages(dir, environment).then_some(command)
@@ -131,71 +116,33 @@ pub struct ToolCall {
 impl ToolCall {
     /// Parses the arguments of a tool, with those from `TF_CLI_ARGS`. `None` for help, and for the
     /// calls that need nothing from a shim.
-    pub fn parse(args: &[OsString], environment: &Environment) -> Option<Self> {
-        let args: Vec<String> = args.iter().map(|arg| arg.to_string_lossy().into_owned()).collect();
-        let is_command = |arg: &String| !arg.is_empty() && !arg.starts_with('-');
-        let Some(position) = args.iter().position(is_command) else {
-            return Self::parse_without_command(args, environment);
+    ///
+    /// Fails if the directory or the command is unclear, since the call could not be checked.
+    pub fn parse(args: &[OsString], environment: &Environment) -> Result<Option<Self>, Diagnostic> {
+        let args = args.iter().map(|arg| arg.to_string_lossy().into_owned()).collect();
+        let Some(line) = CommandLine::parse(args, environment)? else { return Ok(None) };
+
+        let CommandLine { dir, command: name, words, unreadable_variable } = line;
+        let dir = PathBuf::from(dir);
+        let Some(command) = ToolCommand::parse(&name, &Path::new(".").join(&dir), environment)
+        else {
+            return Ok(None);
         };
 
-        let (options, rest) = args.split_at(position);
-        let (name, command_args) = rest.split_first()?;
-        let dir = options.iter().find_map(|arg| arg.strip_prefix("-chdir=")).unwrap_or_default();
-        let command =
-            ToolCommand::parse(name, command_args, &Path::new(".").join(dir), environment)?;
-
-        let mut words = Vec::new();
-        let mut unreadable_variable = None;
-        let own_variable = format!("{}_{name}", environment::TF_CLI_ARGS);
-        for variable in [own_variable.as_str(), environment::TF_CLI_ARGS] {
-            match split_words(environment.get(variable).unwrap_or_default()) {
-                Some(more) => words.extend(more),
-                None => unreadable_variable = Some(variable.to_owned()),
-            }
-        }
-        words.extend_from_slice(command_args);
-
-        let parsed =
-            parse_flags(options.iter().filter(|arg| !arg.is_empty()).chain(&words).cloned());
-        let is_help =
-            |flag: &InitFlag| matches!(flag.name.as_str(), "h" | "help" | "v" | "version");
-        if parsed.flags.iter().any(is_help) {
-            return None;
-        }
-
-        let applies_plan = name == "apply"
-            && plan_argument(&words).is_some_and(|file| Path::new(dir).join(file).is_file());
+        let parsed = parse_flags(&words);
+        let plan = parsed.operands.first().map(|index| dir.join(&words[*index]));
+        let applies_plan = name == "apply" && plan.is_some_and(|file| file.is_file());
         let check_mode = if applies_plan { ShimCheck::SavedPlan } else { ShimCheck::Full };
 
-        Some(Self {
-            name: name.clone(),
-            command,
-            dir: dir.into(),
-            check_mode,
-            words,
-            parsed,
-            unreadable_variable,
-        })
-    }
-
-    /// If the command line has no command, the tools take it from `TF_CLI_ARGS`.
-    fn parse_without_command(args: Vec<String>, environment: &Environment) -> Option<Self> {
-        let added = split_words(environment.non_empty(environment::TF_CLI_ARGS)?)?;
-        let (chdir, flags): (Vec<_>, Vec<_>) =
-            args.into_iter().partition(|arg| arg.starts_with("-chdir="));
-
-        let args: Vec<OsString> =
-            [chdir, added, flags].into_iter().flatten().map(Into::into).collect();
-        Self::parse(&args, &Environment::default())
+        Ok(Some(Self { name, command, dir, check_mode, words, parsed, unreadable_variable }))
     }
 
     /// Fails if the arguments cannot be parsed. The errors quote no values, which may be secrets.
     pub(super) fn validate(&self) -> Result<(), Diagnostic> {
         if let Some(variable) = &self.unreadable_variable {
-            let error = ErrorKind::Usage.error(format!("cannot split `{variable}` into arguments"));
-            return Err(error.hint("close all quotes, and quote characters such as `;` and `(`"));
+            return Err(unreadable_error(variable));
         }
-        if self.parsed.is_malformed {
+        if self.parsed.is_malformed() {
             let error = ErrorKind::Usage.error("an argument is not an option, or lacks its value");
             return Err(error.hint("write `-NAME=VALUE`, and choose a directory with `-chdir=DIR`"));
         }
@@ -211,18 +158,14 @@ impl ToolCall {
         [flags, added, rest].concat()
     }
 
-    fn flag(&self, name: &str) -> Option<&InitFlag> {
-        self.parsed.flags.iter().rfind(|flag| flag.name == name)
-    }
-
     /// The last value of a flag, unless it is empty.
     pub(super) fn value(&self, name: &str) -> Option<&str> {
-        self.flag(name)?.value.as_deref().filter(|value| !value.is_empty())
+        self.parsed.last(name)?.value.as_deref().filter(|value| !value.is_empty())
     }
 
     /// The last value of a boolean flag, as Go parses it.
     pub fn switch(&self, name: &str) -> Option<bool> {
-        let value = self.flag(name)?.value.as_deref();
+        let value = self.parsed.last(name)?.value.as_deref();
         Some(!matches!(value, Some("0" | "f" | "F" | "false" | "False" | "FALSE")))
     }
 
@@ -300,43 +243,4 @@ fn may_have_packages(dir: &Path, environment: &Environment) -> bool {
     has_unit_file(dir)
         || dir.join(MODULE_LOCK_NAME).exists()
         || dir.join(data_dir(environment)).exists()
-}
-
-/// The first argument of `apply` that is neither a flag nor the value of one.
-fn plan_argument(words: &[String]) -> Option<&String> {
-    let mut words = words.iter();
-    while let Some(word) = words.next() {
-        if word == "--" {
-            return words.next();
-        }
-        if !word.starts_with('-') {
-            return Some(word);
-        }
-        if !word.contains('=') && !APPLY_SWITCHES.contains(&word.trim_start_matches('-')) {
-            words.next();
-        }
-    }
-
-    None
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn value_of_an_option_is_no_plan() {
-        for (line, expected) in [
-            ("saved", Some("saved")),
-            ("-auto-approve --no-color saved", Some("saved")),
-            ("-lock-timeout 5m -input=false -- saved", Some("saved")),
-            ("saved -no-color", Some("saved")),
-            ("-target module.x", None),
-            ("-auto-approve -exclude-file list", None),
-            ("-not-invented-yet file", None),
-        ] {
-            let words = split_words(line).unwrap();
-            assert_eq!(plan_argument(&words).map(String::as_str), expected, "{line}");
-        }
-    }
 }

@@ -77,6 +77,10 @@ pub enum EvalError {
         path: String,
         reason: String,
     },
+    /// The expression of a downloaded module reads a file outside of its package, or may do so.
+    /// Terraform would read it, and could send it to a server as a part of an address (promise 5).
+    #[error("it may read a file outside of its package: {0}")]
+    OutsideRead(Box<Self>),
     #[error("`{}` depends on itself", name.escape_debug())]
     Cycle {
         /// The variable or local whose definition refers to itself.
@@ -232,7 +236,11 @@ impl EvalError {
                 vec![name]
             }
             Self::FileDenied { path, reason } => vec![path, reason],
-            Self::Unsupported(_) | Self::Hook | Self::TooLarge | Self::Restricted(_) => Vec::new(),
+            Self::OutsideRead(_)
+            | Self::Unsupported(_)
+            | Self::Hook
+            | Self::TooLarge
+            | Self::Restricted(_) => Vec::new(),
         };
 
         for text in texts {
@@ -242,6 +250,11 @@ impl EvalError {
         }
 
         self
+    }
+
+    /// Whether this is an [`Self::OutsideRead`], for which the tool must not start.
+    pub(crate) fn is_outside_read(&self) -> bool {
+        matches!(self, Self::OutsideRead(_))
     }
 
     /// Whether `try` continues with its next argument, as in the tool.
@@ -304,6 +317,9 @@ impl EvalError {
             }
             Self::Invalid(_) | Self::InvalidSource(_) | Self::MissingAttribute { .. } | Self::InvalidDefinition { .. } | Self::UnsetVariable { .. } => {
                 "correct the expression or the file that sets the value".to_owned()
+            }
+            Self::OutsideRead(_) => {
+                "ask the module's author to take that value from a variable".to_owned()
             }
             Self::Sensitive { .. }
             | Self::NotStatic { .. }

@@ -32,6 +32,8 @@ pub struct ModuleInputs {
     /// The name of the workspace, or why it may not be used.
     pub(crate) workspace: Result<String, ValueRestriction>,
     pub(crate) files: FileAccess,
+    /// Whether the module is in a downloaded package, or is called by such a module.
+    pub(crate) is_downloaded: bool,
     /// If the module is a unit's source outside the repository, the inputs for the unit's own and
     /// generated files.
     pub(crate) unit: Option<Box<Self>>,
@@ -50,6 +52,7 @@ impl ModuleInputs {
             module_path: ROOT.to_owned(),
             workspace: Ok("default".to_owned()),
             files: FileAccess::default(),
+            is_downloaded: false,
             unit: None,
         }
     }

@@ -132,7 +132,51 @@ impl<'s> EvalScope<'s> {
 
     fn evaluate_parsed(&self, expression: &Expression, depth: usize) -> EvalResult {
         let evaluator = Evaluator::new(self, &self.inputs.files, &self.limit);
-        evaluator.evaluate(expression, depth).map_err(EvalError::truncate)
+        let error = match evaluator.evaluate(expression, depth) {
+            Err(error) if self.inputs.is_downloaded => error.truncate(),
+            result => return result.map_err(EvalError::truncate),
+        };
+
+        // The evaluation has ended at its first error, but the tool may get further.
+        let outside_read = |part| self.outside_read(part, &evaluator, &error, depth + 1);
+        Err(expression.descendants().find_map(outside_read).unwrap_or(error))
+    }
+
+    /// The error for a `part` of an expression that has failed with `error`, if the tool may read a
+    /// file outside of the module's package for that part.
+    fn outside_read(
+        &self,
+        part: &Expression,
+        evaluator: &Evaluator<'_>,
+        error: &EvalError,
+        depth: usize,
+    ) -> Option<EvalError> {
+        let cause = if let Expression::Call(call) = part
+            && may_read_files(&call.name)
+        {
+            match evaluator.evaluate(part, depth) {
+                Err(cause) if !cause.is_mistake() => cause.truncate(),
+                Ok(_) | Err(_) => return None,
+            }
+        } else if let Expression::Attribute(root, name) = part
+            && let Expression::Name(root) = &**root
+        {
+            match &**root {
+                // A symbol library has all functions, and is not read here.
+                "symbols" => error.clone(),
+                "local" | "var" => {
+                    let cause = evaluator.evaluate(part, depth).err()?;
+                    let is_unread =
+                        cause == EvalError::TooLarge && self.locals.contains_key(&**name);
+                    (cause.is_outside_read() || is_unread).then_some(cause)?
+                }
+                _ => return None,
+            }
+        } else {
+            return None;
+        };
+
+        Some(if cause.is_outside_read() { cause } else { EvalError::OutsideRead(Box::new(cause)) })
     }
 
     /// Returns `text`, or an expression that fails to evaluate if this scope may not see its value.
@@ -227,6 +271,12 @@ impl<'s> EvalScope<'s> {
         self.cache.borrow_mut().insert(full_name, value.clone());
         value
     }
+}
+
+/// Whether the tools' function `name` reads files, or evaluates code that may do so.
+fn may_read_files(name: &str) -> bool {
+    let name = name.strip_prefix("core::").unwrap_or(name);
+    ["file", "template", "symbols::"].iter().any(|start| name.starts_with(start))
 }
 
 impl ReferenceResolver for EvalScope<'_> {

@@ -4,7 +4,9 @@
 
 use std::sync::Arc;
 
-use provender_foundation::address::{CallKey, Hostname, ModuleSource, Organisation, SourceAuthor};
+use provender_foundation::address::{
+    CallKey, Hostname, ModuleSource, Organisation, RemoteModule, SourceAuthor,
+};
 use provender_foundation::diagnostic::{ErrorKind, Location};
 use provender_foundation::fs::ReadRoot;
 use provender_foundation::secret::redact_url;
@@ -25,6 +27,8 @@ pub(super) struct Ancestor {
     pub(super) depth: usize,
     /// Whether this module and all of its callers are on the user's disk.
     pub(super) is_first_party: bool,
+    /// Whether this module or one of its callers comes from a download. A root module never does.
+    pub(super) is_downloaded: bool,
     /// The organisation that hosts this module's package, unless a third party chose the package.
     pub(super) organisation: Option<Organisation>,
     /// Whether this module or one of its callers is behind a symlink that leads out of the
@@ -40,6 +44,7 @@ impl Ancestor {
         Self {
             call_id: None,
             is_first_party: package.is_none(),
+            is_downloaded: false,
             is_external: false,
             package,
             dir: ".".to_owned(),
@@ -126,6 +131,7 @@ impl ModuleToVisit {
             is_callable: false,
             depth: self.parent.depth + 1,
             is_first_party: self.parent.is_first_party && self.is_on_disk(),
+            is_downloaded: self.parent.is_downloaded || self.is_download(),
             organisation: self.user_named_organisation(),
             is_external: self.is_external,
             parent: Some(Arc::clone(&self.parent)),
@@ -147,6 +153,13 @@ impl ModuleToVisit {
             }
             Some(_) => None,
         }
+    }
+
+    /// Whether the source of its call is a package that is fetched, if only from a repository on disk.
+    fn is_download(&self) -> bool {
+        let is_copy = |module: &RemoteModule| module.getter().name().eq_ignore_ascii_case("file");
+        !self.is_on_disk()
+            || matches!(&self.source, Some(ModuleSource::Remote(module)) if !is_copy(module))
     }
 
     /// Whether the source of its call is on this machine's disk.

@@ -121,6 +121,9 @@ pub struct ModuleWalk {
     root_dir: PathBuf,
     /// The directory from which functions such as `file` resolve relative paths.
     working_dir: PathBuf,
+    /// The directory of the installed modules as the tool spells it, if the tool resolves the local
+    /// sources in these.
+    resolving_dir: Option<String>,
     tool: Tool,
     workspace: Result<String, ValueRestriction>,
     /// The repository of the user's own modules.
@@ -175,6 +178,7 @@ impl ModuleWalk {
         let mut walk = Self {
             root_dir: root.dir.clone(),
             working_dir: inputs.files.base.clone(),
+            resolving_dir: root.resolves_local_sources.then(|| root.modules_dir_name()),
             workspace: inputs.workspace.clone(),
             repository: Some(root.repository.clone()),
             ignores_case: fs::is_case_insensitive(&root.dir),
@@ -218,6 +222,7 @@ impl ModuleWalk {
         Self {
             root_dir: PathBuf::new(),
             working_dir: PathBuf::new(),
+            resolving_dir: None,
             tool,
             workspace: ModuleInputs::for_root().workspace,
             repository: None,
@@ -460,7 +465,8 @@ impl ModuleWalk {
         for ((request, mut ready, parent), module) in next.into_iter().zip(modules) {
             match module.and_then(|module| self.count_calls(module)) {
                 Ok(module) => {
-                    let inputs = self.module_inputs(&ready, request.read_root);
+                    let mut inputs = self.module_inputs(&ready, request.read_root);
+                    inputs.is_downloaded = parent.is_downloaded;
                     let instance = ModuleInstance::new(module, inputs, ready.arguments.take());
                     accepted.push((instance, ready, parent));
                 }
@@ -627,6 +633,7 @@ impl ModuleWalk {
         if let ModuleSource::Local(path) = &source {
             let joined = clean_path(&format!("{}/{path}", parent.dir));
             let dir = self.local_dir(parent, &joined)?;
+            let (source, dir) = self.resolve_local_source(parent, &dir).unwrap_or((source, dir));
 
             // A component of a Terraform Stack may have the stack's own directory as its source.
             // That is no cycle, and those `.tf` files are read anyway.
@@ -710,6 +717,24 @@ impl ModuleWalk {
         }
 
         Ok(resolved)
+    }
+
+    /// The source and the directory that OpenTofu records for the local module in `dir`; `None` if it
+    /// keeps the written source.
+    fn resolve_local_source(&self, caller: &Ancestor, dir: &str) -> Option<(ModuleSource, String)> {
+        let is_installed = Path::new(&caller.dir).starts_with(self.resolving_dir.as_ref()?);
+        if !is_installed || Path::new(dir).is_relative() {
+            return None;
+        }
+
+        // It starts from the text of the caller's directory, which may have symlinks.
+        let start = fs::normalize_path(&self.working_dir.join(&caller.dir));
+        let path = fs::to_slash_string(&fs::relative_path(&start, Path::new(dir)));
+        let joined = clean_path(&format!("{}/{path}", caller.dir));
+
+        let source = ModuleSource::parse(&format!("./{path}"), self.tool).ok()?;
+        let is_same = fs::real_path(&self.root_dir.join(&joined)).ok()? == Path::new(dir);
+        is_same.then_some((source, fs::resolve_links(&self.root_dir, &joined).ok()?))
     }
 
     /// Whether the path of a local module is in the repository, but a link leads out of it.

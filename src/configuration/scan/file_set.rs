@@ -10,6 +10,9 @@ use provender_foundation::fs;
 /// Where a root module has its tests, unless `-test-directory` is given.
 pub(crate) const DEFAULT_TEST_DIR: &str = "tests";
 
+/// The end of the names of the files in a symbol library of OpenTofu.
+pub(super) const SYMBOL_FILE_SUFFIX: &str = ".sym.hcl";
+
 /// The position of a module in its tree.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ModuleKind {
@@ -142,9 +145,11 @@ fn has_unknown_kind(name: &str) -> bool {
     kind.is_some_and(|kind| !KNOWN.contains(&kind))
 }
 
-/// Whether any tool can read a file with this name as part of a called module.
+/// Whether any tool can read a file with this name as part of a called module, or of a symbol library.
 pub fn is_configuration_file(name: &str) -> bool {
-    strip_any_suffix(name, configuration_suffixes(Tool::Tofu)).is_some() || is_stack_file(name)
+    strip_any_suffix(name, configuration_suffixes(Tool::Tofu)).is_some()
+        || is_stack_file(name)
+        || name.ends_with(SYMBOL_FILE_SUFFIX)
 }
 
 fn configuration_suffixes(tool: Tool) -> &'static [&'static str] {

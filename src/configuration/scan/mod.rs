@@ -42,6 +42,7 @@ mod scanner;
 mod schema;
 mod source_file;
 mod state_location;
+mod symbol_library;
 mod syntax;
 mod terragrunt_file;
 mod tool_hints;

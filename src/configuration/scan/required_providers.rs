@@ -9,7 +9,7 @@ use provender_foundation::hcl::Constant;
 use provender_foundation::secret::register_address;
 use provender_foundation::version::{ConstraintsError, ModuleConstraints, VersionConstraints};
 
-use crate::eval::{EvalError, EvalScope, Value};
+use crate::eval::{EvalError, EvalScope};
 use crate::scan::problem::{
     CONSTRAINT_NOT_STRING, ConfigProblem, ConfigProblems, escape_for_message,
     invalid_constraint_message,
@@ -118,8 +118,11 @@ pub(super) fn evaluate(
 
         let value = match scope.evaluate_member(&entry.text, key) {
             Ok(value) if value.is_null() => None,
-            Ok(Value::String(text)) => Some(Constant::String(text.to_string())),
-            Ok(_) => Some(Constant::Dynamic),
+            Ok(value) => Some(
+                value
+                    .to_text()
+                    .map_or(Constant::Dynamic, |text| Constant::String(text.to_string())),
+            ),
             Err(error) => return Ok(without_value(entry, &members, error, tool)),
         };
         members.retain(|(name, _)| name != key);
@@ -189,10 +192,8 @@ fn parse_object_form(
     }
 
     let constraints = match member(members, VERSION) {
-        None => VersionConstraints::default(),
-        Some(text @ Constant::String(_)) => parse_provider_constraints(text)?,
-        // A number is only a valid constraint in the short form `NAME = CONSTRAINT`.
-        Some(_) => return Err(CONSTRAINT_NOT_STRING.to_owned()),
+        None | Some(Constant::Null) => VersionConstraints::default(),
+        Some(value) => parse_provider_constraints(value)?,
     };
 
     let location = entry.location.clone();

@@ -28,7 +28,6 @@ use crate::scan::source_file::SourceFile;
 use crate::scan::state_location::StateLocation;
 use crate::scan::syntax::Content;
 use crate::scan::tool_versions::ToolVersions;
-use crate::scan::unknown_block::UnknownBlock;
 use crate::unresolved_part::UnresolvedPart;
 
 /// The maximum size of the files of one module. Links can make one file count thousands of times.
@@ -246,8 +245,9 @@ impl Scanner<'_> {
         let tests = self.read_tests(&files.tests);
         let stack = self.read_stack(&files.stack);
 
+        let blocks = module.unknown_blocks.iter();
         let mut unresolved: Vec<_> =
-            module.unknown_blocks.iter().filter_map(UnknownBlock::to_part).collect();
+            blocks.filter_map(|block| block.to_part(self.directory)).collect();
         unresolved.extend(files.unknown.iter().filter_map(|file| self.read_unknown_file(file)));
 
         let mut collector = RequirementCollector::new(&module, self.tool, &mut self.problems);
@@ -318,7 +318,7 @@ impl Scanner<'_> {
         let source = self.open(file).ok()?;
 
         let content = native::parse(&source, &schema::UNKNOWN_FILE, &mut ConfigProblems::default());
-        let sources = content.unknown_blocks.iter().map(|block| block.sources).max()?;
+        let sources = content.unknown_blocks.iter().map(|block| &block.sources).max()?;
 
         let subject = "this kind of file".to_owned();
         Some(UnresolvedPart::unsupported(sources.part_kind(), subject, &source.location(0)))
@@ -440,6 +440,18 @@ mod tests {
                 scan(&files, Tool::Tofu).unwrap().declarations.requirements.providers.len(),
                 2
             );
+        }
+    }
+
+    #[test]
+    fn version_of_a_requirement_may_be_null_or_a_number() {
+        for (version, expected) in [("null", ""), ("5", "5.0.0"), ("local.v", "5.1.0")] {
+            let text = format!(
+                "locals {{\n  v = 5.1\n}}\nterraform {{\nrequired_providers {{\na = {{ version = {version} }}\n}}\n}}\n"
+            );
+            let scan = scan(&[("a.tf", &text)], Tool::Terraform).unwrap();
+            let constraints = scan.declarations.requirements.providers.values().next().unwrap();
+            assert_eq!(constraints.to_string(), expected, "{version}");
         }
     }
 

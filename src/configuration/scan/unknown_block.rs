@@ -1,14 +1,18 @@
 //! Blocks of types that this program does not know. One with a `source` probably makes a newer
 //! release of the tools download code, as OpenTofu's `symbols` does.
 
+use std::path::Path;
+
 use provender_foundation::address::ModuleSource;
 use provender_foundation::diagnostic::Location;
 use provender_foundation::hcl::structure::Body;
 use provender_foundation::hcl::{Constant, parse_expression};
 
 use crate::scan::problem::escape_for_message;
+use crate::scan::symbol_library::may_download;
 use crate::unresolved_part::{UnresolvedPart, UnresolvedPartKind};
 
+pub(super) const SYMBOLS: &str = "symbols";
 const SOURCE: &str = "source";
 
 /// How many levels of nested blocks and objects are searched for a `source`.
@@ -23,29 +27,41 @@ pub(super) struct UnknownBlock {
 
 /// The kinds of `source` arguments in an unknown block, at any depth. If there are several, the
 /// greatest variant applies.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Default)]
 pub(super) enum SourceArguments {
     #[default]
     None,
-    Local,
+    /// A local path.
+    Local(String),
     /// At least one `source` is not a local path, or has to be computed.
     Remote,
 }
 
 impl UnknownBlock {
     /// Describes the block as unresolved if it has a `source`. Other unknown blocks rarely involve
-    /// packages.
-    pub(super) fn to_part(&self) -> Option<UnresolvedPart> {
+    /// packages. `directory` is that of its module.
+    pub(super) fn to_part(&self, directory: &Path) -> Option<UnresolvedPart> {
+        let kind = match &self.sources {
+            SourceArguments::Local(path)
+                if self.kind == SYMBOLS && may_download(&directory.join(path)) =>
+            {
+                UnresolvedPartKind::Download
+            }
+            SourceArguments::None | SourceArguments::Local(_) | SourceArguments::Remote => {
+                self.sources.part_kind()
+            }
+        };
+
         let subject = format!("the block type `{}`", escape_for_message(&self.kind));
-        let part = UnresolvedPart::unsupported(self.sources.part_kind(), subject, &self.location);
+        let part = UnresolvedPart::unsupported(kind, subject, &self.location);
         (self.sources != SourceArguments::None).then_some(part)
     }
 }
 
 impl SourceArguments {
-    pub(super) fn part_kind(self) -> UnresolvedPartKind {
+    pub(super) fn part_kind(&self) -> UnresolvedPartKind {
         match self {
-            Self::None | Self::Local => UnresolvedPartKind::Local,
+            Self::None | Self::Local(_) => UnresolvedPartKind::Local,
             Self::Remote => UnresolvedPartKind::Download,
         }
     }
@@ -88,7 +104,7 @@ impl SourceArguments {
             return Self::in_value(value, depth + 1);
         }
 
-        let is_local = value.to_text().is_some_and(|source| ModuleSource::is_local(&source));
-        if is_local { Self::Local } else { Self::Remote }
+        let path = value.to_text().filter(|source| ModuleSource::is_local(source));
+        path.map_or(Self::Remote, Self::Local)
     }
 }

@@ -12,8 +12,8 @@ use provender_packages::module::{ChangedFiles, ModuleDrift, ModuleInstaller, Mod
 use provender_packages::provider::LockMode;
 use provender_packages::report::SilentReporter;
 use provender_project::{DependencyScope, installed_versions, read_locks};
+use provender_settings::environment;
 
-use crate::checkpoint::wrapper_data_dirs;
 use crate::denied::{
     DependencySnapshot, LockedProviders, denial_errors, mirror_clients, offline_resolver,
     provider_denials,
@@ -24,6 +24,7 @@ use crate::lock_sync::LockFileSync;
 use crate::tool_call::ShimCheck;
 use crate::unit_source::download_hint;
 use crate::working_dir::{WorkingDir, plain_root};
+use crate::wrapper::{WrapperRecord, not_found_error, with_data_dir};
 
 /// Stops the tool if one of the `selection` of providers in `dir` is denied. Blocks the thread.
 pub(super) async fn check_providers(
@@ -38,6 +39,51 @@ pub(super) async fn check_providers(
 
     let errors = provider_denials(&root, &context.policy().rules, mirror.as_ref(), selection).await;
     if errors.is_empty() { NextStep::run_tool(Vec::new()) } else { NextStep::Stop(errors) }
+}
+
+/// Compares the installed modules with the module lock. Changes nothing in the root module.
+///
+/// Fails if there is a lock and the module manifest cannot be read, or if a package is needed and the
+/// settings are invalid.
+pub(crate) async fn check_modules(
+    context: &RunContext<'_>,
+    root: &RootModule,
+    lock: Option<&ModuleLock>,
+    mode: ShimCheck,
+) -> Result<ModuleDrift, Diagnostic> {
+    let no_lock = ModuleLock::default();
+    let check = async |resolver: &ModuleResolver, cache: Option<PackageCache>| {
+        let installer = ModuleInstaller::new(
+            resolver,
+            context.settings.jobs,
+            cache.as_ref(),
+            &SilentReporter,
+            &context.temp_dir(),
+            ChangedFiles::Keep,
+        );
+        Box::pin(installer.check(root, lock.unwrap_or(&no_lock))).await
+    };
+
+    // A job that only applies may have no access to the sources, and rarely needs them.
+    let offline = offline_resolver(context, root.tool);
+    let mut result = match check(&offline, context.existing_cache()).await {
+        // The tool may accept a data directory that we do not read, such as a symlink.
+        Err(_) if lock.is_none() => ModuleDrift::default(),
+        result => result?,
+    };
+
+    if mode == ShimCheck::SavedPlan {
+        result.missing.clear();
+        for (key, _) in result.uncompared.drain(..) {
+            context.note(&format!(
+                "note: the files of module `{key}` are not compared, because its package is not in the cache"
+            ));
+        }
+    } else if !result.uncompared.is_empty() {
+        let clients = context.clients(FetchRules::INSTALL)?;
+        result = check(&clients.modules, context.writable_cache()).await?;
+    }
+    Ok(result)
 }
 
 impl CallInstaller<'_> {
@@ -107,25 +153,35 @@ impl CallInstaller<'_> {
         self.refresh_providers().await
     }
 
-    /// The errors for the first data directory of a wrapper that breaks a rule. The shim cannot see
-    /// which of them this call will use.
+    /// The errors for the first data directory of a wrapper that could run other code than the locked
+    /// or allowed. The shim cannot see which of them this call will use.
     async fn check_wrapper_data_dirs(&self) -> Result<Vec<Diagnostic>, Diagnostic> {
-        let dirs = wrapper_data_dirs(&self.root);
-        if dirs.is_empty() || self.program.real_file().is_some() {
+        let WrapperRecord { dirs, has_unknown_dir } = WrapperRecord::read(&self.root);
+        if (dirs.is_empty() && !has_unknown_dir) || self.program.real_file().is_some() {
             return Ok(Vec::new());
         }
+        if has_unknown_dir && self.requires_modules() {
+            return Ok(vec![not_found_error()]);
+        }
 
-        let hint = Hint::from("set the wrapper's `TF_DATA_DIR` before `exec`, and run `init`");
         let lock = self.module_lock.as_ref();
         for dir in dirs {
-            let context =
-                format!("the wrapper may use the data directory `{}`", dir.user_display());
-            let mut root = self.root.clone();
-            root.data_dir = dir;
+            let name = dir.user_display().to_string();
+            let root = with_data_dir(&self.root, dir);
 
-            let mut errors = self.check_modules(&root).await?.into_errors(&hint);
+            let mut modules = self.check_modules(&root).await?;
+            if self.call.check_mode == ShimCheck::Full && modules.is_refused_by_tool {
+                continue;
+            }
+            modules.missing.clear();
+
+            let variable = shell::variable(environment::TF_DATA_DIR, root.data_dir_name.display());
+            let hint =
+                hint!("to repair that directory, set {variable} and run ", Suggestion::Install);
+            let mut errors = modules.into_errors(&hint);
             errors.extend(denial_errors(&self.context, &root, lock, self.call.check_mode).await?);
             if !errors.is_empty() {
+                let context = format!("the wrapper may use the data directory `{name}`");
                 return Ok(errors
                     .into_iter()
                     .map(|error| error.context(context.clone()))
@@ -135,45 +191,10 @@ impl CallInstaller<'_> {
         Ok(Vec::new())
     }
 
-    /// Compares the installed modules with the module lock, and names the changed files that stay.
-    /// Changes nothing in the root module.
-    ///
-    /// Fails if there is a lock and the module manifest cannot be read, or if a package is needed and
-    /// the settings are invalid.
+    /// Calls [`check_modules`], and names the changed files that stay.
     async fn check_modules(&self, root: &RootModule) -> Result<ModuleDrift, Diagnostic> {
-        let Self { context, module_lock, .. } = self;
-        let no_lock = ModuleLock::default();
-        let check = async |resolver: &ModuleResolver, cache: Option<PackageCache>| {
-            let installer = ModuleInstaller::new(
-                resolver,
-                context.settings.jobs,
-                cache.as_ref(),
-                &SilentReporter,
-                &context.temp_dir(),
-                ChangedFiles::Keep,
-            );
-            Box::pin(installer.check(root, module_lock.as_ref().unwrap_or(&no_lock))).await
-        };
-
-        // A job that only applies may have no access to the sources, and rarely needs them.
-        let offline = offline_resolver(context, root.tool);
-        let mut result = match check(&offline, context.existing_cache()).await {
-            // The tool may accept a data directory that we do not read, such as a symlink.
-            Err(_) if module_lock.is_none() => ModuleDrift::default(),
-            result => result?,
-        };
-
-        if self.call.check_mode == ShimCheck::SavedPlan {
-            result.missing.clear();
-            for (key, _) in result.uncompared.drain(..) {
-                context.note(&format!(
-                    "note: the files of module `{key}` are not compared, because its package is not in the cache"
-                ));
-            }
-        } else if !result.uncompared.is_empty() {
-            let clients = context.clients(FetchRules::INSTALL)?;
-            result = check(&clients.modules, context.writable_cache()).await?;
-        }
+        let lock = self.module_lock.as_ref();
+        let result = check_modules(&self.context, root, lock, self.call.check_mode).await?;
 
         for warning in &result.warnings {
             warning.clone().map_hints(|hint| self.for_unit(hint)).warn();

@@ -14,15 +14,16 @@ use std::ffi::OsString;
 use std::path::Path;
 use std::process::Command;
 use std::sync::OnceLock;
-use std::time::SystemTime;
 
 use provender_configuration::lockfile::{LOCK_FILE_NAME, LockOwner, ModuleLock, ProviderLocks};
-use provender_configuration::{RootModule, ToolChoice, find_backend_host, has_unit_file};
+use provender_configuration::{
+    RootModule, ToolChoice, UnresolvedPartKind, find_backend_host, has_unit_file,
+};
 use provender_foundation::address::{ModuleSource, PackageId, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint, ResultExt as _};
 use provender_foundation::fs::{self, ConfinedPath};
 use provender_packages::context::{FetchRules, RunContext};
-use provender_packages::module::{copy_module, read_module_lock};
+use provender_packages::module::{ModulesDir, copy_module, read_module_lock};
 use provender_packages::report::WarningMode;
 use provender_project::{
     ConfigRequirements, SearchMode, check_generating_stacks, may_start_move, read_locks,
@@ -40,9 +41,11 @@ use crate::served::ServedMirror;
 use crate::tool_call::{ToolCall, ToolCommand};
 use crate::unit_source::check_unit_source;
 use crate::working_dir::{LoadedUnit, WorkingDir, plain_root};
+use crate::wrapper::WrapperWatch;
 use before_run::check_providers;
-use next_step::ModuleFallback;
+use next_step::{DownloadRestriction, ModuleFallback};
 
+pub(crate) use before_run::check_modules;
 pub use shortcuts::ImpliedMirror;
 
 /// What a shim does after the installation.
@@ -85,6 +88,11 @@ impl ToolRun {
         let mut command = program.command(args, &self.skipped);
         if let Some(mirror) = &self.implied_mirror {
             command.env(environment::XDG_DATA_DIRS, &mirror.data_dirs);
+        }
+
+        let watch = self.checkpoint.as_ref().and_then(|checkpoint| checkpoint.watch.as_ref());
+        if let Some(watch) = watch {
+            program.watch_for_shims(&mut command, &watch.unused_marker);
         }
         command
     }
@@ -260,6 +268,15 @@ impl<'a> CallInstaller<'a> {
             root.lock_files.modules = unit.root.lock_files.modules.clone();
         }
 
+        // Asking for the version starts the tool, and only an installation depends on it.
+        if matches!(call.command, ToolCommand::Init | ToolCommand::Get)
+            && root.resolves_local_sources
+            && !program.keeps_shims()
+            && let Some(version) = program.version(&context)
+        {
+            root.resolves_local_sources = version.resolves_local_sources();
+        }
+
         let module_lock = read_module_lock(&root)?.filter(|lock| !lock.calls.is_empty());
         let required = OnceLock::new();
         let locks = OnceLock::new();
@@ -350,15 +367,18 @@ impl<'a> CallInstaller<'a> {
     ) -> NextStep {
         let NextStep::RunTool(mut run) = step else { return step };
 
+        let requires_modules = self.requires_modules();
         let has_rules = self.module_lock.is_some() || self.context.policy().rules.can_block();
         let is_init = self.call.command == ToolCommand::Init;
-        let calls_nothing = |required: &ConfigRequirements| required.graph.modules.len() <= 1;
-        let is_wrapped = has_rules
-            && (is_init || self.call.command == ToolCommand::Get)
-            && self.call.switch("get") != Some(false)
-            && self.program.real_file().is_none()
-            && !self.required().is_ok_and(calls_nothing);
 
+        let is_wrapped = (has_rules || requires_modules) && self.wrapper_installs_modules(&run);
+        let watch = is_wrapped.then(|| WrapperWatch::start(&self.root, &self.context.temp_dir()));
+        let watch = match watch.transpose() {
+            Ok(watch) => watch,
+            Err(error) => return NextStep::Stop(vec![error.into()]),
+        };
+
+        let manifest = || ModulesDir::for_root(&self.root).read_manifest(self.root.tool).ok();
         let checkpoint = InstallCheckpoint {
             root: self.root.clone(),
             written: self.read_lock_file().filter(|now| original.as_ref() != Some(now)),
@@ -368,10 +388,35 @@ impl<'a> CallInstaller<'a> {
             module_lock: self.module_lock.clone(),
             reads_state: self.call.installs_for_state(),
             checks_kept_packages: is_init && self.context.policy().rules.can_deny(),
-            wrapper_start: is_wrapped.then(SystemTime::now),
+            manifest: self.module_lock.as_ref().and_then(|_| manifest()),
+            is_wrapped,
+            watch,
+            requires_modules,
         };
-        let is_needed = checkpoint.written.is_some() || has_rules;
+        let is_needed = checkpoint.written.is_some() || has_rules || is_wrapped;
         run.checkpoint = is_needed.then(|| Box::new(checkpoint));
         NextStep::RunTool(run)
+    }
+
+    /// Whether the tool must not run with modules that the shim has not seen.
+    fn requires_modules(&self) -> bool {
+        self.module_lock.is_some() || DownloadRestriction::from_settings(&self.context).is_some()
+    }
+
+    /// Whether the program is a wrapper, and `run` lets it install modules that are not local.
+    fn wrapper_installs_modules(&self, run: &ToolRun) -> bool {
+        let has_download = |required: &ConfigRequirements| {
+            let unresolved = &required.unresolved;
+            let mut known = required.graph.calls();
+            !unresolved.calls.is_empty()
+                || unresolved.parts.iter().any(|part| part.kind == UnresolvedPartKind::Download)
+                || known.any(|(.., call)| !matches!(call.source, ModuleSource::Local(_)))
+        };
+
+        matches!(self.call.command, ToolCommand::Init | ToolCommand::Get)
+            && self.call.gets_modules()
+            && !run.args.iter().any(|arg| arg == "-get=false")
+            && self.program.real_file().is_none()
+            && self.required().is_ok_and(has_download)
     }
 }

@@ -5,7 +5,7 @@ use std::ffi::OsString;
 
 use provender_configuration::lockfile::ProviderLocks;
 use provender_configuration::{ModuleWalk, UnresolvedPartKind, data_dir};
-use provender_foundation::address::Tool;
+use provender_foundation::address::{ModuleSource, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint, ReasonKind, shell, warning};
 use provender_packages::context::RunContext;
 use provender_packages::module::ModulesDir;
@@ -21,7 +21,7 @@ use crate::tool_call::ToolCommand;
 /// check afterwards would be too late. A minimum age is no restriction, because the audit applies it
 /// to whatever the tool has added.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum DownloadRestriction {
+pub(super) enum DownloadRestriction {
     /// The tool would download modules itself, and ignore their locked hashes (promise 4).
     ModuleLock,
     /// The tool would not verify that a module has the commit that its source names (promise 4).
@@ -29,11 +29,13 @@ enum DownloadRestriction {
     Mirror,
     Offline,
     DenyRule,
+    /// The tool would put a file of this machine into the address of a module (promise 5).
+    OutsideRead,
 }
 
 impl DownloadRestriction {
     /// The first restriction in the settings. These apply to modules and providers alike.
-    fn from_settings(context: &RunContext<'_>) -> Option<Self> {
+    pub(super) fn from_settings(context: &RunContext<'_>) -> Option<Self> {
         if context.installs_from_mirror() {
             Some(Self::Mirror)
         } else if !context.is_online() {
@@ -53,6 +55,7 @@ impl DownloadRestriction {
             Self::Mirror => "ignore the mirror",
             Self::Offline => "ignore `--offline`",
             Self::DenyRule => "ignore the `deny` rules",
+            Self::OutsideRead => "let a downloaded module read files outside of its package",
         };
 
         ErrorKind::Local.error(format!("`{tool}` was not started, because it would {subject}"))
@@ -112,6 +115,11 @@ impl CallInstaller<'_> {
             error.reason().is_some_and(|reason| reason.kind == ReasonKind::Downgrade)
         };
         if !errors.iter().all(tool_may_succeed) || errors.iter().any(is_downgrade) {
+            return NextStep::Stop(errors);
+        }
+
+        if self.required().is_ok_and(|required| required.reads_outside_package) {
+            errors.push(DownloadRestriction::OutsideRead.error(self.context.tool));
             return NextStep::Stop(errors);
         }
 
@@ -250,7 +258,8 @@ impl CallInstaller<'_> {
 
         let blocks =
             unresolved.parts.iter().filter(|part| part.kind == UnresolvedPartKind::Download);
-        let is_complete = manifest.foreign_keys().count() >= blocks.count()
+        let is_download = |key: &&str| !ModuleSource::is_local(&records[*key].source);
+        let is_complete = manifest.foreign_keys().filter(is_download).count() >= blocks.count()
             && unresolved.calls.iter().all(|key| records.contains_key(key));
 
         self.call.command == ToolCommand::Init && is_complete

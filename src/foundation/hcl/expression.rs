@@ -36,6 +36,61 @@ pub enum Expression {
     Binary(BinaryOperator, Box<(Expression, Expression)>),
 }
 
+impl Expression {
+    /// The expression itself, and all expressions in it at any depth.
+    pub fn descendants(&self) -> impl Iterator<Item = &Self> {
+        let mut pending = vec![self];
+        std::iter::from_fn(move || {
+            let next = pending.pop()?;
+            next.push_operands(&mut pending);
+            Some(next)
+        })
+    }
+
+    fn push_operands<'e>(&'e self, operands: &mut Vec<&'e Self>) {
+        match self {
+            Self::Null | Self::Bool(_) | Self::Number(_) | Self::Name(_) => {}
+            Self::Template(parts) => TemplatePart::push_operands(parts, operands),
+            Self::List(items) => operands.extend(items),
+            Self::Object(members) => {
+                operands.extend(members.iter().flat_map(|(key, value)| [key, value]));
+            }
+            Self::For(each) => {
+                operands.extend([&each.collection, &each.value]);
+                operands.extend(each.key.iter().chain(&each.condition));
+            }
+            Self::Attribute(operand, _) | Self::Unary(_, operand) => operands.push(operand),
+            Self::Index(operand, key) => operands.extend([&**operand, key]),
+            Self::Splat(splat) => operands.extend([&splat.source, &splat.each]),
+            Self::Call(call) => operands.extend(&call.arguments),
+            Self::Conditional(choice) => {
+                operands.extend([&choice.condition, &choice.then, &choice.otherwise]);
+            }
+            Self::Binary(_, pair) => operands.extend([&pair.0, &pair.1]),
+        }
+    }
+}
+
+impl TemplatePart {
+    fn push_operands<'e>(parts: &'e [Self], operands: &mut Vec<&'e Expression>) {
+        for part in parts {
+            match part {
+                Self::Literal(_) => {}
+                Self::Interpolation(expression) => operands.push(expression),
+                Self::If { condition, then, otherwise } => {
+                    operands.push(condition);
+                    Self::push_operands(then, operands);
+                    Self::push_operands(otherwise, operands);
+                }
+                Self::For { collection, body, .. } => {
+                    operands.push(collection);
+                    Self::push_operands(body, operands);
+                }
+            }
+        }
+    }
+}
+
 /// A part of a template. Strip markers (`${~`) have already been applied to the adjacent literals.
 #[derive(Debug, Clone, PartialEq)]
 pub enum TemplatePart {

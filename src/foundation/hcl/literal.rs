@@ -14,6 +14,8 @@ pub struct ArgumentSpans(BTreeMap<usize, Argument>);
 pub struct Argument {
     /// The type of the outermost block around it; empty at the top level.
     pub block: String,
+    /// The type of the innermost one.
+    pub inner_block: String,
     pub name: String,
     /// The bytes of its expression.
     range: Range<usize>,
@@ -27,18 +29,24 @@ impl ArgumentSpans {
         let line_ends: Vec<usize> = text.match_indices('\n').map(|(offset, _)| offset).collect();
 
         let body = scan(text);
-        let mut bodies: Vec<_> = body.iter().map(|body| (None, body)).collect();
+        let mut bodies: Vec<_> = body.iter().map(|body| (None, "", body)).collect();
         let mut expressions = BTreeMap::new();
-        while let Some((outer, body)) = bodies.pop() {
-            bodies
-                .extend(body.blocks.iter().map(|block| (outer.or(Some(block.kind)), &block.body)));
+        while let Some((outer, inner, body)) = bodies.pop() {
+            for block in &body.blocks {
+                bodies.push((outer.or(Some(block.kind)), block.kind, &block.body));
+            }
 
             for argument in &body.attributes {
                 let line = line_ends.partition_point(|end| *end < argument.offset) + 1;
                 let start = file.len() - text.len() + argument.expression_offset;
                 let range = start..start + argument.expression.len();
-                let block = outer.unwrap_or_default().to_owned();
-                expressions.insert(line, Argument { block, name: argument.name.to_owned(), range });
+                let argument = Argument {
+                    block: outer.unwrap_or_default().to_owned(),
+                    inner_block: inner.to_owned(),
+                    name: argument.name.to_owned(),
+                    range,
+                };
+                expressions.insert(line, argument);
             }
         }
 

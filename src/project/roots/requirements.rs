@@ -68,6 +68,8 @@ pub struct ConfigRequirements {
     pub(crate) state_error: Option<Diagnostic>,
     /// The sources and requirements that cannot be evaluated, unless the lock file is used instead.
     pub failures: Vec<Diagnostic>,
+    /// Whether one of these may make a downloaded module read a file outside of its package.
+    pub reads_outside_package: bool,
     /// The calls of modules that are not installed, if only installed modules were read.
     pub not_installed: Vec<UnresolvedCall>,
 }
@@ -126,6 +128,7 @@ impl ConfigRequirements {
             required.add_failure(failure, root, warnings)?;
         }
         for part in required.unresolved.parts.clone() {
+            required.reads_outside_package |= part.is_outside_read();
             if !part.is_unsupported() {
                 required.add_evaluation_error(part.to_diagnostic(), root, warnings);
             }
@@ -157,6 +160,7 @@ impl ConfigRequirements {
             return Err(failure.into());
         }
 
+        self.reads_outside_package |= failure.problem.is_outside_read();
         let key = failure.key.clone();
         let error = Diagnostic::from(failure);
         if !is_unsupported {

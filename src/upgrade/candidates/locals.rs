@@ -103,9 +103,6 @@ impl ConfigFiles {
         }
 
         for scope in scopes {
-            let is_version = |it: &Argument| {
-                matches!((&*it.block, &*it.name), ("module" | "terraform", "source" | "version"))
-            };
             let other = local.users(scope).into_iter().find(|(.., it)| !is_version(it));
             let in_json = scope.iter().find(|file| {
                 file.arguments.is_none() && file.text.contains(&format!("local.{}", local.path[0]))
@@ -155,6 +152,15 @@ impl LocalString {
         }
         users
     }
+}
+
+/// Whether `argument` selects a package or its version.
+fn is_version(argument: &Argument) -> bool {
+    matches!(
+        (&*argument.inner_block, &*argument.name),
+        ("required_providers", _)
+            | ("module" | "terraform" | "unit" | "stack", "source" | "version")
+    )
 }
 
 /// Whether the reference `names` may lead to the string at `path` in the locals, or to a value around

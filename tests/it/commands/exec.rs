@@ -1,6 +1,7 @@
 //! `provender exec` and its shims, with a script in place of the real tool.
 
 mod checks_stay_on;
+mod hidden_downloads;
 #[cfg(target_os = "linux")]
 mod tool_version;
 

@@ -11,7 +11,11 @@ mod root_pair;
 mod air_gap;
 #[cfg(unix)]
 mod client_settings;
+#[cfg(unix)]
+mod command_lines;
 mod configurations;
+#[cfg(unix)]
+mod data_dirs;
 #[cfg(unix)]
 mod exec;
 mod expressions;

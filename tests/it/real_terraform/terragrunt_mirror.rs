@@ -460,13 +460,14 @@ fn more_units_with_the_same_sources_take_no_more_requests() {
         origins.context().run(start.into_iter().chain([command])).expect_code(0);
         mirror.request_lines().iter().filter(|line| line.contains(".json")).count()
     };
+    // Terragrunt's own store saves a later download the request.
     let few = [catalog_requests("init"), catalog_requests("plan")];
 
     write_units("b");
     write_units("c");
     origins.live.git(&["clean", "--quiet", "-ffdX"]);
-    assert_eq!([catalog_requests("plan"), catalog_requests("plan")], few);
-    assert!(few[1] > 0);
+    let many = [catalog_requests("plan"), catalog_requests("plan")];
+    assert!(many[0] <= few[0] && many[1] == few[1] && few[1] > 0, "{few:?} {many:?}");
 }
 
 #[test]

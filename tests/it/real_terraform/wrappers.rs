@@ -2,13 +2,15 @@
 
 use std::fs;
 use std::path::Path;
+use std::time::{Duration, SystemTime};
 
 use provender_test_support::fixtures::names::{HOST, REAL_PROVIDERS};
 use provender_test_support::fixtures::real_tool::{
     RealToolFixture, configuration, current_platform, portable_provider, real_archive,
 };
+use provender_test_support::module::call;
 use provender_test_support::repository::Repository;
-use provender_test_support::{TestRegistry, programs, symlink, terraform};
+use provender_test_support::{TestContext, TestRegistry, programs, symlink, terraform, tree};
 
 /// What a wrapper sets, and the version of `acme/null` that `init` then selects.
 const SETTINGS: [(&str, &str, &str); 3] = [
@@ -115,37 +117,110 @@ fn modules_in_the_data_directory_of_a_wrapper_must_be_the_locked_ones() {
     context.run(["exec", "terraform", "plan"]).expect_code(1);
 }
 
-#[test]
-fn modules_that_a_wrapper_has_put_out_of_reach_get_a_warning() {
-    let registry = TestRegistry::new([]);
-    let Some(RealToolFixture { context, tool }) = RealToolFixture::with_registry(&registry) else {
-        return;
-    };
+/// A root module with the locked call `a`, and a `terraform` that evaluates `$SETTING` before the tool.
+fn with_locked_module() -> Option<(TestContext, Repository)> {
+    let RealToolFixture { context, tool } = RealToolFixture::without_tls(&TestRegistry::new([]))?;
+    let script =
+        format!("#!/bin/sh\neval \"$SETTING\"\nexec '{}' \"$@\"\n", tool.program.display());
+    programs::write_executable(&context.path("bin/terraform"), &script);
 
     let bare = context.path("module.git");
     let url = format!("file://{}", bare.display());
     let module = Repository::create(context.path("module"), bare, &url);
     module.commit([("main.tf", "")], "v1");
-    let source = module.source("?ref=main");
-    context.write("main.tf", format!("module \"a\" {{\n  source = \"{source}\"\n}}\n"));
-    context.run(["lock", "--tool", "terraform"]).expect_code(0);
+    context.write("main.tf", call("a", &module.source("?ref=v1")));
+    context.run(["lock"]).expect_code(0);
+    Some((context, module))
+}
 
-    for (setting, option, warns) in [
-        ("UNRELATED=1", "-get=true", false),
-        ("UNRELATED=1", "-get=false", false),
-        ("TF_DATA_DIR=../elsewhere", "-get=true", true),
-    ] {
-        let script = format!("#!/bin/sh\n{setting} exec '{}' \"$@\"\n", tool.program.display());
-        programs::write_executable(&context.path("bin/terraform"), &script);
+const NOT_FOUND: &str = "cannot find the modules that the wrapper has installed";
 
-        let outcome = context.run(["exec", "terraform", "init", option]).expect_code(0);
-        assert_eq!(outcome.stderr.contains("so they are not checked"), warns, "{outcome}");
+#[test]
+fn modules_that_a_wrapper_has_put_out_of_reach_stop_init_and_plan() {
+    let Some((mut context, _)) = with_locked_module() else { return };
+
+    // A directory that an earlier `init` has used says nothing about this one, whatever its date.
+    context.env("SETTING", "export TF_DATA_DIR=.near");
+    context.run(["exec", "terraform", "init"]).expect_code(0);
+    tree::set_modified(&context.work_dir(), SystemTime::now() + Duration::from_hours(1));
+
+    context.env("SETTING", "export TF_DATA_DIR=../elsewhere");
+    for command in ["init", "get", "plan"] {
+        context.run(["exec", "terraform", command]).expect_failure(1, NOT_FOUND);
     }
 
-    // Without a call, `init` leaves `modules.json` alone, even if that has old records.
-    context.write("main.tf", "locals {}\n");
-    let outcome = context.run(["exec", "terraform", "init"]).expect_code(0);
-    assert!(!outcome.stderr.contains("so they are not checked"), "{outcome}");
+    fs::remove_file(context.work_dir().join(".provender.lock.hcl")).unwrap();
+    context.run(["exec", "--offline", "terraform", "init"]).expect_failure(1, NOT_FOUND);
+    context.run(["exec", "terraform", "init"]).expect_code(0);
+    context.run(["lock"]).expect_code(0);
+
+    context.env("TF_DATA_DIR", "../elsewhere");
+    for command in ["init", "plan"] {
+        context.run(["exec", "terraform", command]).expect_code(0);
+    }
+}
+
+#[test]
+fn wrapper_passes_if_nothing_is_out_of_reach() {
+    let Some((mut context, _)) = with_locked_module() else { return };
+    let fixture = "{\"Modules\":[]}";
+    context.write("fixture/modules/modules.json", fixture);
+
+    // The second directory exists before the shim has seen it.
+    context.env("SETTING", "export TF_DATA_DIR=$PWD/.old");
+    context.run_program(&context.path("bin/terraform"), ["init"]).expect_code(0);
+    for setting in ["", "export TF_DATA_DIR=$PWD/.old"] {
+        context.env("SETTING", setting);
+        for args in [&["init"][..], &["init"], &["init", "-get=false"], &["plan"]] {
+            context.run([&["exec", "terraform"], args].concat()).expect_code(0);
+        }
+    }
+    assert_eq!(context.read("fixture/modules/modules.json"), fixture);
+
+    context.env("SETTING", "export TF_DATA_DIR=../elsewhere");
+    let failed = context.run(["exec", "terraform", "init", "-lock-timeout=x"]).expect_code(1);
+    assert!(!failed.stderr.contains(NOT_FOUND), "{failed}");
+
+    // This script calls a shim, which sees the variable.
+    context.env("SETTING", "");
+    let script = "#!/bin/sh\nTF_DATA_DIR=../elsewhere exec terraform \"$@\"\n";
+    programs::write_executable(&context.write("../other/terraform", ""), script);
+    context.run(["exec", "../other/terraform", "init"]).expect_code(0);
+
+    // The old record stays in `modules.json`.
+    context.env("SETTING", "export TF_DATA_DIR=../elsewhere");
+    context.write("local/main.tf", "");
+    context.write("main.tf", call("b", "./local"));
+    context.run(["exec", "terraform", "init"]).expect_code(0);
+}
+
+#[test]
+fn stale_environment_stops_another_only_if_it_could_run_wrong_code() {
+    let Some((mut context, module)) = with_locked_module() else { return };
+    let init = |context: &mut TestContext, name: &str| {
+        context.env("SETTING", format!("export TF_DATA_DIR=.{name}"));
+        context.run(["exec", "terraform", "init"]).expect_code(0);
+    };
+    init(&mut context, "prod");
+
+    module.commit([("main.tf", "# new\n")], "v2");
+    let added = call("a", &module.source("?ref=v1")) + &call("b", &module.source("?ref=v1"));
+    for configuration in [added, call("a", &module.source("?ref=v2"))] {
+        context.write("main.tf", configuration);
+        context.run(["lock"]).expect_code(0);
+        init(&mut context, "dev");
+        context.run(["exec", "terraform", "plan"]).expect_code(0);
+    }
+
+    init(&mut context, "prod");
+    init(&mut context, "dev");
+    context.write(".prod/modules/a/main.tf", "# changed\n");
+    context.run(["exec", "terraform", "plan"]).expect_failure(1, "TF_DATA_DIR=.prod");
+
+    context.env("TF_DATA_DIR", ".prod");
+    context.run(["install"]).expect_code(0);
+    context.env_remove("TF_DATA_DIR");
+    context.run(["exec", "terraform", "plan"]).expect_code(0);
 }
 
 #[test]

@@ -219,6 +219,9 @@ pub struct ModuleDrift {
     pub warnings: Vec<Diagnostic>,
     /// The calls that no longer match their lock entries, and so are not compared with them.
     pub unmatched: Vec<CallKey>,
+    /// Whether the tool would not load the configuration, because a call has no record in the manifest
+    /// that fits its source and constraint.
+    pub is_refused_by_tool: bool,
 }
 
 impl ModuleDrift {
@@ -288,7 +291,17 @@ impl TreeCheck<'_> {
             let difference = format!("`{MODULES_MANIFEST_NAME}` points to another directory");
             drift.outdated.push(outdated_error(key, &difference));
         }
-        ModuleDrift { warnings: self.warnings, ..drift }
+
+        // A plan does not load the modules of tests.
+        let lacks_record = |call: &UnresolvedCall| {
+            self.tree.manifest.records.get(&call.key).is_none_or(|record| {
+                !record.satisfies(&call.written_source(), call.constraints.as_ref())
+            })
+        };
+        let mut planned = self.calls.values().filter(|call| !is_at_or_below(&call.key, "test"));
+        let is_refused_by_tool = planned.any(lacks_record);
+
+        ModuleDrift { warnings: self.warnings, is_refused_by_tool, ..drift }
     }
 
     fn add_call(&self, drift: &mut ModuleDrift, call: &UnresolvedCall, problem: Option<Problem>) {

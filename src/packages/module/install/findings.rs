@@ -12,6 +12,7 @@ use provender_configuration::{ModuleWalk, RootModule, TreeModule, UnresolvedCall
 use provender_foundation::address::{CallKey, ModuleSource};
 use provender_foundation::archive::hash_module;
 use provender_foundation::diagnostic::{Classify, Diagnostic, ErrorKind, UserDisplay, with_causes};
+use provender_foundation::fs;
 use provender_foundation::secret::redact_url;
 use provender_foundation::task::run_blocking;
 use provender_foundation::version::ModuleVersion;
@@ -161,8 +162,8 @@ impl TreeCheck<'_> {
         Some(finding.at(modules_dir.package_dir(nested).unchecked()).because(explanation))
     }
 
-    /// Checks the record of a local call. The tools use the directory in the record and ignore the
-    /// source.
+    /// Checks the record of a local call. The tools load the directory in the record, and their
+    /// releases spell a local source in different ways.
     fn check_local_call(&self, key: &CallKey, module: &TreeModule) -> Option<Finding> {
         let source =
             module.source.as_ref().filter(|source| matches!(source, ModuleSource::Local(_)))?;
@@ -171,13 +172,15 @@ impl TreeCheck<'_> {
         };
 
         let finding = self.call_finding(FindingKind::Mismatch, key, source);
-        if !record.satisfies(source, None) {
+        if !ModuleSource::is_local(&record.source) {
             let finding = finding.actual(&redact_url(&record.source)).expected(source);
             return Some(finding.because("another source is installed"));
         }
 
         // A link to the directory is not enough: the tools resolve `${path.module}/..` by its text.
-        (record.dir != module.dir).then(|| {
+        let real = |dir: &str| fs::real_path(&self.root.dir.join(dir)).ok();
+        let by_text = real(".").map(|root| fs::normalize_path(&root.join(&record.dir)));
+        (record.dir != module.dir && by_text != real(&module.dir)).then(|| {
             let finding = finding.at(&self.root.dir.join(&module.dir));
             finding.actual(&record.dir).expected(&module.dir).because(WRONG_DIRECTORY)
         })

@@ -39,7 +39,8 @@ const PRIVATE_DIR_NAME: &str = ".provender";
 pub struct ModulesDir {
     root: PathBuf,
     dir: ConfinedPath,
-    /// The path of this directory in `modules.json`: relative to the root module, or absolute.
+    /// The path of this directory in `modules.json`, as `TF_DATA_DIR` spells it. OpenTofu confines a
+    /// module's file functions to its package only if the text of its directory begins with this.
     manifest_prefix: String,
     repository: ReadRoot,
     tool: Tool,
@@ -51,9 +52,8 @@ impl ModulesDir {
     /// The directory `modules` in the root module's data directory. Creates nothing.
     pub fn for_root(root: &RootModule) -> Self {
         let dir = root.data_dir.join("modules");
-        let name = dir.unchecked().strip_prefix(&root.dir).unwrap_or(dir.unchecked());
         Self {
-            manifest_prefix: clean_path(&fs::to_slash_string(name)),
+            manifest_prefix: root.modules_dir_name(),
             root: root.dir.clone(),
             tool: root.tool,
             repository: root.repository.clone(),

@@ -61,6 +61,7 @@ fn path_of_the_tool_goes_through_a_shim() {
         (None, &["sh", "-c", &in_script]),
         (None, &[real, "init"]),
         (None, &["env", real, "init"]),
+        (None, &["env", real, "--chdir", ".", "init"]),
         (None, &["tf", "init"]),
     ] {
         let mut fixture = fixture();

@@ -1,6 +1,7 @@
 //! Versions that are defined in a local.
 
 use insta::assert_snapshot;
+use provender_test_support::ProviderSpec;
 use provender_test_support::fixtures::basic::{Fixture, run_lock};
 use provender_test_support::fixtures::names::HOST;
 use provender_test_support::fixtures::upgrade::{
@@ -151,4 +152,19 @@ fn tag_is_edited_in_any_part_of_a_source() {
 
     upgrade_as_announced(&modules.base, &["--tool", "tofu"]);
     assert_eq!(modules.base.cx.read("main.tf"), text("1.1.0"));
+}
+
+#[test]
+fn version_of_a_provider_is_edited_in_its_local() {
+    let fixture =
+        Fixture::with_providers([ProviderSpec::new("acme/net").version("1.0.0").version("1.1.0")]);
+    let requirement = format!("net = {{ source = \"{HOST}/acme/net\", version = local.v }}");
+    fixture
+        .cx
+        .write("main.tf", format!("terraform {{\nrequired_providers {{\n{requirement}\n}}\n}}\n"));
+    fixture.cx.write("locals.tf", "locals {\n  v = \"1.0.0\"\n}\n");
+    run_lock(&fixture, &[]).expect_code(0);
+
+    assert_eq!(upgrade_as_announced(&fixture, &[]), "acme/net 1.0.0 1.1.0");
+    assert_eq!(fixture.cx.read("locals.tf"), "locals {\n  v = \"1.1.0\"\n}\n");
 }
