@@ -29,6 +29,7 @@ mod runtime;
 mod serve_variables;
 mod session;
 mod shim;
+mod terragrunt_shims;
 mod usage;
 mod usage_hints;
 

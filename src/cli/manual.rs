@@ -172,6 +172,11 @@ const ENVIRONMENT: &[(&str, &str)] = &[
         "With one of these, or its former name, `exec` accepts another source than a unit has.",
     ),
     (
+        "TG_AUTH_PROVIDER_CMD, TERRAGRUNT_AUTH_PROVIDER_CMD, TG_NO_DISCOVERY_AUTH_PROVIDER_CMD",
+        "With a `deny` rule or a mirror, `exec` sets these to judge each unit before Terragrunt \
+         downloads it. Your own command for credentials still runs, after that check.",
+    ),
+    (
         "TG_WORKING_DIR, TERRAGRUNT_WORKING_DIR",
         "Where Terragrunt starts. `exec` looks for units there.",
     ),
@@ -242,6 +247,10 @@ const ENVIRONMENT: &[(&str, &str)] = &[
     (
         "PROVENDER_EXEC_MIRROR",
         "Set by `exec`, to tell the shims where it serves the mirror to Terragrunt.",
+    ),
+    (
+        "TG_CTX_AUTH_PROVIDER_CACHE_KEY",
+        "Set by Terragrunt for a command for credentials. Only then may it keep the answer.",
     ),
     (
         "TG_CTX_HOOK_NAME",

@@ -7,7 +7,7 @@ use std::process;
 
 use clap::{CommandFactory as _, Parser as _};
 
-use provender_exec::{Invocation, ToolProgram, is_git, is_terragrunt};
+use provender_exec::{Invocation, ToolProgram, is_git, is_terragrunt, is_unit_gate};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::process::run_if_detaching;
 use provender_foundation::secret::register_address;
@@ -24,7 +24,8 @@ use crate::panics::{catch_fatal_panic, catch_panics};
 use crate::runtime::{finish, plain_printer, printer_options, with_session};
 use crate::serve_variables::add_serve_variables;
 use crate::session::Session;
-use crate::shim::{run_git_shim, run_shim, run_terragrunt_shim};
+use crate::shim::run_shim;
+use crate::terragrunt_shims::{run_git_shim, run_terragrunt_shim, run_unit_gate};
 use crate::usage::{report_usage, requested_format};
 
 /// Runs the program and prints all results and errors. The first argument is the program's name,
@@ -53,6 +54,9 @@ pub fn run(
         }
         if let Some(tool) = ToolProgram::parse(name) {
             return run_shim(&tool, name, args, environment);
+        }
+        if is_unit_gate(name) {
+            return run_unit_gate(environment);
         }
         if is_terragrunt(name) {
             return run_terragrunt_shim(args, environment);

@@ -10,7 +10,7 @@ use clap::Parser as _;
 
 use provender_exec::{
     InstallCheckpoint, Invocation, NextStep, RealTool, ShimProgress, ToolCall, ToolProgram,
-    ToolRun, WorkingDir, install_for_call, prepare_terragrunt, remove_damaged_providers, run_git,
+    ToolRun, WorkingDir, install_for_call, remove_damaged_providers,
 };
 use provender_foundation::address::{PackageId, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
@@ -20,7 +20,6 @@ use provender_settings::Environment;
 use provender_upgrade::ConfigTrust;
 
 use crate::args::{ColorChoice, ToolName};
-use crate::commands::exec::run_user_command;
 use crate::definition::{Cli, Command};
 use crate::exit_codes::exit_code;
 use crate::output::{
@@ -64,25 +63,8 @@ pub(super) fn run_shim(
     result.transpose().map_or(process::ExitCode::SUCCESS, finish_shim)
 }
 
-/// Runs as the shim for Terragrunt. Returns only if that is not started.
-pub(super) fn run_terragrunt_shim(
-    args: &[OsString],
-    environment: &Environment,
-) -> process::ExitCode {
-    finish_shim(catch_panics(|| {
-        let command = prepare_terragrunt(args, environment)?;
-
-        // The shims for the tools report invalid settings, if the command needs them.
-        let session = command.downloading_run().map(|_| terragrunt_session(environment));
-        Err(match &session {
-            Some(Ok(session)) => run_user_command(session, command),
-            Some(Err(_)) | None => command.run(),
-        })
-    }))
-}
-
 /// A session with the options of `exec`, in the current directory.
-fn terragrunt_session(environment: &Environment) -> Result<Session<'_>, Diagnostic> {
+pub(super) fn terragrunt_session(environment: &Environment) -> Result<Session<'_>, Diagnostic> {
     let invocation = Invocation::from_environment(environment)?;
     let mut cli = parse_options(&invocation)?;
     cli.global.format = Format::Text;
@@ -94,24 +76,7 @@ fn terragrunt_session(environment: &Environment) -> Result<Session<'_>, Diagnost
     Session::new(&cli.global, &cli.command.options(), environment, printer)
 }
 
-/// Runs as the shim for git, which only Terragrunt has on its `PATH`.
-pub(super) fn run_git_shim(args: &[OsString], environment: &Environment) -> process::ExitCode {
-    let output = match catch_panics(|| run_git(args, environment)) {
-        Ok(output) => output,
-        Err(error) => return finish_shim(Err(error)),
-    };
-
-    let written =
-        stdout().write_all(&output.stdout).and_then(|()| stderr().write_all(&output.stderr));
-    if written.is_err() {
-        return process::ExitCode::FAILURE;
-    }
-
-    let code = output.status.code().and_then(|code| u8::try_from(code).ok());
-    code.map_or(process::ExitCode::FAILURE, process::ExitCode::from)
-}
-
-fn finish_shim(result: Result<ErrorKind, Diagnostic>) -> process::ExitCode {
+pub(super) fn finish_shim(result: Result<ErrorKind, Diagnostic>) -> process::ExitCode {
     let kind = result.unwrap_or_else(|error| {
         plain_printer(Format::Text).error(&error);
         error.kind()
@@ -366,7 +331,7 @@ impl<'s> Shim<'s> {
 }
 
 /// The options of `provender exec`, with absolute paths.
-fn parse_options(invocation: &Invocation) -> Result<Cli, Diagnostic> {
+pub(super) fn parse_options(invocation: &Invocation) -> Result<Cli, Diagnostic> {
     let args = invocation.args.iter().map(String::as_str).chain(["COMMAND"]);
     let mut cli = Cli::try_parse_from(args).map_err(|_| Invocation::invalid())?;
     let base = invocation.dir.as_deref().unwrap_or(Path::new(""));

@@ -57,15 +57,15 @@ pub use scan::{
     clear_parse_cache, find_unpaired_tofu_file, has_unread_tests, is_configuration_file,
     is_override_file, literal_call_sources, scan_module,
 };
-pub use stack_catalogs::{CatalogCalls, StackCatalogs};
+pub use stack_catalogs::{CatalogCalls, StackCatalogs, catalogs_of_stack};
 pub use state::{
     STATE_FILE, read_state_providers, read_workspace_providers, saved_backend_type, state_files,
 };
 pub use terragrunt::{
     GENERATED_UNITS_DIR, GenerateEffect, GenerationStatus, HookScope, STACK_LOCKS_DIR,
-    STACK_MANIFEST_FILE, TemplateOriginals, Unit, UnitDownload, UnitEnvironment, UnitSource,
-    UnresolvedUnitPart, generating_stacks, has_configuration, has_stack_file, stack_generation,
-    stack_lock_dir,
+    STACK_MANIFEST_FILE, StoredReleases, TemplateOriginals, Unit, UnitDownload, UnitEnvironment,
+    UnitSource, UnresolvedUnitPart, generating_stacks, has_configuration, has_stack_file,
+    stack_generation, stack_lock_dir,
 };
 pub use tool_choice::{ToolChoice, ToolChoiceOrigin};
 pub use unresolved_part::{UnresolvedPart, UnresolvedPartKind, UnsupportedSyntax};

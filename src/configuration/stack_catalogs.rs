@@ -9,7 +9,9 @@ use provender_foundation::fs::{self, ReadRoot};
 
 use crate::module_walk::UnresolvedCall;
 use crate::root_module::{RootModule, RootModuleKind};
-use crate::terragrunt::{STACK_FILE, Stack, UnitSource, UnresolvedUnitPart, has_stack_file};
+use crate::terragrunt::{
+    STACK_FILE, Stack, UnitEnvironment, UnitSource, UnresolvedUnitPart, has_stack_file,
+};
 
 /// Finds the catalogs of the stacks that have generated a run's units, and reads each stack once.
 #[derive(Default)]
@@ -47,6 +49,16 @@ impl StackCatalogs {
 
         found
     }
+}
+
+/// The catalogs of the stack in the directory of `root`. Blocks the thread.
+pub fn catalogs_of_stack(root: &RootModule, environment: &UnitEnvironment) -> CatalogCalls {
+    let mut found = CatalogCalls::default();
+    if let Ok(dir) = fs::canonicalize(&root.dir) {
+        let stack = Stack::read_for(root.tool, &dir, &dir, root.repository.clone(), environment);
+        add_calls(&mut found, &stack, &dir.join(STACK_FILE), root);
+    }
+    found
 }
 
 /// The files that the stack in `dir` may read. Outside a repository, those of its unit may not include it.

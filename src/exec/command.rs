@@ -9,7 +9,7 @@ use std::thread;
 
 use schemars::JsonSchema;
 use serde::Serialize;
-use tempfile::{NamedTempFile, TempPath};
+use tempfile::{NamedTempFile, TempDir, TempPath};
 use tokio::sync::oneshot;
 
 use provender_foundation::address::Tool;
@@ -25,7 +25,10 @@ use crate::invocation::{ExecRequest, Invocation, as_text};
 use crate::program::{ToolProgram, file_name, is_terragrunt};
 use crate::redirect::ToolRedirector;
 use crate::served::ServedMirror;
-use crate::terragrunt::{TerragruntRun, find_exec_command, without_provider_cache};
+use crate::terragrunt::{
+    AUTH_OPTIONS, PROVIDER_CACHE_OPTIONS, TerragruntRun, find_exec_command, without_options,
+};
+use crate::unit_gate::{COMMAND_VARIABLES, UnitGate};
 
 /// The result of `exec --shims`.
 #[derive(Debug, Serialize, JsonSchema)]
@@ -58,6 +61,8 @@ pub struct UserCommand<'e> {
     environment: &'e Environment,
     terragrunt: Option<TerragruntRun>,
     bypass: Option<BypassCheck>,
+    /// A directory that the command needs until it ends.
+    temp_dir: Option<TempDir>,
 }
 
 impl<'e> UserCommand<'e> {
@@ -86,11 +91,20 @@ impl<'e> UserCommand<'e> {
             is_terragrunt(program).then(|| TerragruntRun::new(args, redirector.dir, environment));
         if let Some(run) = &terragrunt {
             run.refuse_unit_programs(environment)?;
-            redirected = without_provider_cache(&redirected);
+            redirected = without_options(&redirected, &PROVIDER_CACHE_OPTIONS, false);
         }
 
         let args = redirected;
-        Ok(Self { command, args, has_redirects, invocation, environment, terragrunt, bypass: None })
+        Ok(Self {
+            command,
+            args,
+            has_redirects,
+            invocation,
+            environment,
+            terragrunt,
+            bypass: None,
+            temp_dir: None,
+        })
     }
 
     /// The call of Terragrunt, if the command is one that may download sources.
@@ -110,6 +124,30 @@ impl<'e> UserCommand<'e> {
         }
     }
 
+    /// Makes Terragrunt call the gate for each unit, if one may be denied. Blocks the thread.
+    pub fn use_unit_gate(&mut self, context: &RunContext<'_>) -> Result<(), Diagnostic> {
+        let Some(run) = self.downloading_run() else { return Ok(()) };
+        let Some(prepared) = UnitGate::prepare(context, run, &self.command)? else { return Ok(()) };
+
+        let mut variables =
+            COMMAND_VARIABLES.map(|name| (name, prepared.command.as_str())).to_vec();
+        let no_discovery = (environment::TG_NO_DISCOVERY_AUTH_PROVIDER_CMD, "true");
+        variables.extend(prepared.skips_discovery.then_some(no_discovery));
+        for (name, value) in variables {
+            self.invocation.replaced.set(
+                &mut self.command,
+                name,
+                value.to_owned(),
+                self.environment,
+            );
+        }
+
+        self.args = without_options(&self.args, &AUTH_OPTIONS, true);
+        self.invocation.gate = Some(prepared.gate);
+        self.temp_dir = prepared.temp_dir;
+        Ok(())
+    }
+
     /// Makes Terragrunt download its sources from `served`. Fails without changing the command.
     pub fn use_mirror(&mut self, served: &ServedMirror) -> Result<(), Diagnostic> {
         served.configure(&mut self.command, &mut self.invocation.replaced, self.environment)?;
@@ -126,12 +164,16 @@ impl<'e> UserCommand<'e> {
 
     /// The command, and the check after it, which may return an exit code in place of the command's.
     fn into_parts(self) -> (Command, Option<impl FnOnce(ExitStatus) -> Option<u8>>) {
-        let Self { mut command, args, invocation, environment, terragrunt, bypass, .. } = self;
+        let Self {
+            mut command, args, invocation, environment, terragrunt, bypass, temp_dir, ..
+        } = self;
         command.args(args).env(environment::PROVENDER_EXEC, invocation.encode());
 
-        let check = bypass.map(|bypass| {
-            move |status: ExitStatus| bypass.finish(status, terragrunt.as_ref(), environment)
-        });
+        let check =
+            (bypass.is_some() || temp_dir.is_some()).then_some(move |status: ExitStatus| {
+                drop(temp_dir);
+                bypass?.finish(status, terragrunt.as_ref(), environment)
+            });
         (command, check)
     }
 

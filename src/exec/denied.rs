@@ -382,8 +382,29 @@ pub(super) async fn admit_unit_source(
         }
     };
 
-    let mut asks_mirror =
-        mode == ShimCheck::Full && context.installs_from_mirror() && !rules.direct.has_call(source);
+    admit_package(context, (source, version), call, locked, downloaded, mode).await
+}
+
+/// Fails if the gate refuses what Terragrunt would download for `call`, whatever its age.
+pub(super) async fn admit_source(
+    context: &RunContext<'_>,
+    call: &UnresolvedCall,
+) -> Result<(), Diagnostic> {
+    let version = call.constraints.as_ref().map(ToString::to_string).unwrap_or_default();
+    admit_package(context, (&call.source, &version), Some(call), None, None, ShimCheck::SavedPlan)
+        .await
+}
+
+async fn admit_package(
+    context: &RunContext<'_>,
+    (source, version): (&ModuleSource, &str),
+    call: Option<&UnresolvedCall>,
+    locked: Option<&LockedModule>,
+    downloaded: Option<&DownloadedSource>,
+    mode: ShimCheck,
+) -> Result<(), Diagnostic> {
+    let rules = &context.policy().rules;
+    let mut asks_mirror = context.installs_from_mirror() && !rules.direct.has_call(source);
     let checks_age = mode == ShimCheck::Full && locked.is_none() && rules.can_hold_back();
     if !rules.can_deny() && !asks_mirror && !checks_age {
         return Ok(());

@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::time::SystemTime;
 
 use serde::{Deserialize, Serialize};
 
@@ -17,6 +16,7 @@ use provender_settings::{Environment, RunStart, environment};
 use crate::files::ShimLocation;
 use crate::program::{ToolProgram, is_terragrunt};
 use crate::terragrunt::TerragruntOptions;
+use crate::unit_gate::UnitGate;
 
 /// The program that calls the shims for the tools.
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq, Deserialize, Serialize)]
@@ -37,7 +37,7 @@ pub struct ExecRequest<'a> {
 }
 
 /// How `provender exec` was called.
-#[derive(Debug, Default, Clone, Deserialize, Serialize)]
+#[derive(Default, Clone, Deserialize, Serialize)]
 pub struct Invocation {
     /// The base of the relative paths in `args`. `None` if a shim runs without `exec`.
     pub dir: Option<PathBuf>,
@@ -47,12 +47,11 @@ pub struct Invocation {
     pub args: Vec<String>,
     /// The tool that `--tool` or `PROVENDER_TOOL` names.
     pub(super) tool: Option<String>,
-    /// When the command has started, or the call of Terragrunt in it.
-    pub(super) started: Option<SystemTime>,
     pub(super) caller: Caller,
     /// The options of the command, in case it is Terragrunt or passes them on to it.
     pub(super) terragrunt: TerragruntOptions,
     pub(super) replaced: ReplacedVariables,
+    pub(super) gate: Option<UnitGate>,
     /// Where further shims go; `None` if a shim runs without `exec`.
     pub(super) shims: Option<ShimLocation>,
     /// A file that the first call of a shim deletes. If it remains, no shim was used.
@@ -81,7 +80,6 @@ impl Invocation {
             user_dir: Some(as_text(&context.settings.working_dir)),
             args: args.collect(),
             tool: (choice.chosen_by == ToolChoiceOrigin::User).then(|| choice.tool.to_string()),
-            started: Some(SystemTime::now()),
             caller,
             terragrunt: TerragruntOptions::parse(request.args),
             shims: Some(ShimLocation {
@@ -92,13 +90,13 @@ impl Invocation {
         }
     }
 
-    /// The same invocation, for a call of Terragrunt with `args` that starts now.
+    /// The same invocation, for a call of Terragrunt with `args`.
     pub(super) fn with_terragrunt(self, args: &[OsString]) -> Self {
         Self {
-            started: Some(SystemTime::now()),
             caller: Caller::Terragrunt,
             terragrunt: TerragruntOptions::parse(args),
             replaced: ReplacedVariables::default(),
+            gate: None,
             ..self
         }
     }

@@ -9,7 +9,8 @@
 //! - `command_line` finds the tool's directory and command, `tool_call` says what that command needs,
 //!   and `real_tool` finds and starts the tool.
 //! - `install` installs packages in the `working_dir`, and decides whether the tool may run.
-//! - For a Terragrunt unit, `unit_source` checks the source, and `lock_sync` the lock file.
+//! - For a Terragrunt unit, `unit_gate` judges the source before its download, `unit_source` checks the
+//!   download, and `lock_sync` the lock file.
 //! - `denied` applies the `deny` rules to everything that would run.
 //! - `checkpoint` checks what the tool has added. It undoes that, or the shim's changes if the tool
 //!   fails. `damaged` then looks for providers that have changed.
@@ -31,6 +32,7 @@ mod redirect;
 mod served;
 mod terragrunt;
 mod tool_call;
+mod unit_gate;
 mod unit_source;
 mod working_dir;
 mod wrapper;
@@ -45,9 +47,10 @@ pub use program::{ToolProgram, is_git, is_terragrunt};
 pub use real_tool::RealTool;
 pub use served::{
     DownloadLog, DownloadOutcome, GIT_CALL_HEADER, Question, Route, ServedMirror, WantedRefs,
-    module_name, repository_name, run_git,
+    module_name, repository_name, run_git, short_ref,
 };
 pub use terragrunt::TerragruntRun;
 pub use tool_call::ToolCall;
-pub use unit_source::{refuse_denied_unit, verify_unit_source};
+pub use unit_gate::{GateCall, is_unit_gate, refuse_denied_catalogs};
+pub use unit_source::verify_unit_source;
 pub use working_dir::WorkingDir;

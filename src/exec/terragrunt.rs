@@ -9,7 +9,8 @@ use std::path::{Path, PathBuf};
 use serde::{Deserialize, Serialize};
 
 use provender_configuration::{
-    GENERATED_UNITS_DIR, RootModule, ToolChoice, UnitDownload, UnitEnvironment, has_unit_file,
+    GENERATED_UNITS_DIR, RootModule, ToolChoice, UnitDownload, UnitEnvironment, has_stack_file,
+    has_unit_file,
 };
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
 use provender_foundation::fs::{self, WalkLimits};
@@ -18,29 +19,25 @@ use provender_settings::{Environment, environment};
 
 use crate::files::NamedProgram;
 use crate::tool_call::NON_EVALUATING_COMMANDS;
+use crate::unit_gate::{COMMAND_VARIABLES, NO_DISCOVERY_OPTION};
 
 /// The options that name the tool. Each list has the former names, too.
 pub(super) const TOOL_OPTIONS: [&str; 2] = ["tf-path", "terragrunt-tfpath"];
 const WORKING_DIR_OPTIONS: [&str; 2] = ["working-dir", "terragrunt-working-dir"];
-const PROVIDER_CACHE_OPTIONS: [&str; 2] = ["provider-cache", "terragrunt-provider-cache"];
+pub(super) const AUTH_OPTIONS: [&str; 2] = ["auth-provider-cmd", "terragrunt-auth-provider-cmd"];
+const SOURCE_UPDATE_OPTIONS: [&str; 2] = ["source-update", "terragrunt-source-update"];
+pub(super) const PROVIDER_CACHE_OPTIONS: [&str; 2] =
+    ["provider-cache", "terragrunt-provider-cache"];
 
 /// The options and variables that give a unit another source than its `terragrunt.hcl` has.
-const SOURCE_OPTIONS: [&str; 6] = [
-    "source",
-    "source-map",
-    "config",
-    "terragrunt-source",
-    "terragrunt-source-map",
-    "terragrunt-config",
-];
-const SOURCE_VARIABLES: [&str; 6] = [
-    "TG_SOURCE",
-    "TG_SOURCE_MAP",
-    "TG_CONFIG",
-    "TERRAGRUNT_SOURCE",
-    "TERRAGRUNT_SOURCE_MAP",
-    "TERRAGRUNT_CONFIG",
-];
+const SOURCE_OPTIONS: [&str; 4] =
+    ["source", "source-map", "terragrunt-source", "terragrunt-source-map"];
+const SOURCE_VARIABLES: [&str; 4] =
+    ["TG_SOURCE", "TG_SOURCE_MAP", "TERRAGRUNT_SOURCE", "TERRAGRUNT_SOURCE_MAP"];
+
+/// Those that name another file than `terragrunt.hcl`.
+const CONFIG_OPTIONS: [&str; 2] = ["config", "terragrunt-config"];
+const CONFIG_VARIABLES: [&str; 2] = ["TG_CONFIG", "TERRAGRUNT_CONFIG"];
 
 /// The commands that install and plan nothing.
 const COMMANDS_WITHOUT_PACKAGES: &[&str] = &[
@@ -53,11 +50,15 @@ const EVALUATING_COMMANDS: &[&str] =
     &["apply", "console", "destroy", "import", "init", "plan", "refresh", "test", "validate"];
 
 /// The options of Terragrunt that a shim has to know.
-#[derive(Debug, Default, Clone, Deserialize, Serialize)]
+#[derive(Default, Clone, Deserialize, Serialize)]
 pub(super) struct TerragruntOptions {
     working_dir: Option<String>,
-    names_tool: bool,
+    tool: Option<String>,
+    auth_command: Option<String>,
     replaces_source: bool,
+    names_config: bool,
+    /// The options without a value that are given, among those that matter.
+    switches: Vec<String>,
 }
 
 impl TerragruntOptions {
@@ -71,10 +72,20 @@ impl TerragruntOptions {
             inline.or(words.get(index + 1).copied()).filter(|value| !value.is_empty())
         };
 
+        let names = words
+            .iter()
+            .filter(|word| !word.ends_with("=false"))
+            .filter_map(|word| option_name(word));
+        let switches = names
+            .filter(|name| SOURCE_UPDATE_OPTIONS.contains(name) || *name == NO_DISCOVERY_OPTION);
+
         Self {
+            switches: switches.map(str::to_owned).collect(),
             working_dir: value(&WORKING_DIR_OPTIONS).map(str::to_owned),
-            names_tool: value(&TOOL_OPTIONS).is_some(),
+            tool: value(&TOOL_OPTIONS).map(str::to_owned),
+            auth_command: value(&AUTH_OPTIONS).map(str::to_owned),
             replaces_source: value(&SOURCE_OPTIONS).is_some(),
+            names_config: value(&CONFIG_OPTIONS).is_some(),
         }
     }
 
@@ -87,15 +98,47 @@ impl TerragruntOptions {
         fs::normalize_path(&dir.join(working_dir.unwrap_or(".")))
     }
 
-    /// Whether an option or a variable names the tool. Either overrides `terraform_binary`.
-    pub(super) fn names_tool(&self, environment: &Environment) -> bool {
+    /// The tool that an option or a variable names. Either overrides `terraform_binary`.
+    pub(super) fn tool<'o>(&'o self, environment: &'o Environment) -> Option<&'o str> {
         let variables = [environment::TG_TF_PATH, environment::TERRAGRUNT_TFPATH];
-        self.names_tool || environment.first_non_empty(&variables).is_some()
+        self.tool.as_deref().or(environment.first_non_empty(&variables).map(|(_, tool)| tool))
+    }
+
+    /// The user's command for credentials.
+    pub(super) fn auth_command<'o>(&'o self, environment: &'o Environment) -> Option<&'o str> {
+        let variable = environment.first_non_empty(&COMMAND_VARIABLES);
+        self.auth_command.as_deref().or(variable.map(|(_, command)| command))
+    }
+
+    /// Whether Terragrunt does not run that command while it looks for units.
+    pub(super) fn skips_discovery_auth(&self, environment: &Environment) -> bool {
+        self.has_switch(
+            &[NO_DISCOVERY_OPTION],
+            environment::TG_NO_DISCOVERY_AUTH_PROVIDER_CMD,
+            environment,
+        )
+    }
+
+    /// Whether Terragrunt deletes each download first.
+    pub(super) fn updates_source(&self, environment: &Environment) -> bool {
+        self.has_switch(&SOURCE_UPDATE_OPTIONS, "TG_SOURCE_UPDATE", environment)
+    }
+
+    fn has_switch(&self, options: &[&str], variable: &str, environment: &Environment) -> bool {
+        self.switches.iter().any(|name| options.contains(&&**name))
+            || environment.get(variable).is_some_and(|value| value.starts_with(['1', 't', 'T']))
     }
 
     /// Whether the user has asked for other sources than those of the units.
     pub(super) fn replaces_source(&self, environment: &Environment) -> bool {
-        self.replaces_source || environment.first_non_empty(&SOURCE_VARIABLES).is_some()
+        self.replaces_source
+            || environment.first_non_empty(&SOURCE_VARIABLES).is_some()
+            || self.names_config(environment)
+    }
+
+    /// Whether Terragrunt reads another file than a unit's own.
+    pub(super) fn names_config(&self, environment: &Environment) -> bool {
+        self.names_config || environment.first_non_empty(&CONFIG_VARIABLES).is_some()
     }
 }
 
@@ -104,26 +147,33 @@ pub(super) fn option_name(word: &str) -> Option<&str> {
     word.strip_prefix('-')?.trim_start_matches('-').split('=').next()
 }
 
-/// The arguments of Terragrunt, without the option for its provider cache.
-pub(super) fn without_provider_cache(args: &[OsString]) -> Vec<OsString> {
+/// The arguments of Terragrunt, without the options of these `names`, which take a value or not.
+pub(super) fn without_options(args: &[OsString], names: &[&str], has_value: bool) -> Vec<OsString> {
     // Terragrunt passes the arguments after `--` on to another program.
     let (own, rest) = args.split_at(args.iter().position(|arg| arg == "--").unwrap_or(args.len()));
 
-    let is_kept = |arg: &&OsString| {
-        let name = arg.to_str().and_then(option_name);
-        !name.is_some_and(|name| PROVIDER_CACHE_OPTIONS.contains(&name))
-    };
-    own.iter().filter(is_kept).chain(rest).cloned().collect()
+    let mut kept = Vec::new();
+    let mut own = own.iter();
+    while let Some(arg) = own.next() {
+        let word = arg.to_str().unwrap_or_default();
+        if !option_name(word).is_some_and(|name| names.contains(&name)) {
+            kept.push(arg.clone());
+        } else if has_value && !word.contains('=') {
+            own.next();
+        }
+    }
+    [&kept, rest].concat()
 }
 
 /// A call of Terragrunt.
-#[derive(Debug, Clone)]
+#[derive(Clone, Deserialize, Serialize)]
 pub struct TerragruntRun {
     pub start_dir: PathBuf,
-    units: UnitSelection,
+    pub(super) units: UnitSelection,
     pub(super) may_download: bool,
-    /// The command for Terraform or OpenTofu, if the arguments have a known one.
-    command: Option<String>,
+    /// The words among the arguments that may be the command for Terraform or OpenTofu.
+    pub(super) commands: Vec<String>,
+    pub(super) options: TerragruntOptions,
     /// Whether an option or a variable names the tool.
     pub(super) names_tool: bool,
     /// Whether the user has asked for other sources than those of the units.
@@ -138,25 +188,49 @@ impl TerragruntRun {
 
         // `render` and `hcl validate` download the sources of dependencies, to read their outputs.
         let reads_outputs = args.iter().any(|arg| arg == "render" || arg == "validate");
-        let is_known = |word: &&str| {
-            EVALUATING_COMMANDS.contains(word) || NON_EVALUATING_COMMANDS.contains(word)
+        let args = without_options(args, &WORKING_DIR_OPTIONS, true);
+        let is_name = |word: &&str| {
+            word.split('-')
+                .all(|part| !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_lowercase()))
         };
-        let command = args.iter().filter_map(|arg| arg.to_str()).find(is_known);
         Self {
-            command: command.map(str::to_owned),
+            commands: args
+                .iter()
+                .filter_map(|arg| arg.to_str())
+                .filter(is_name)
+                .map(str::to_owned)
+                .collect(),
             start_dir: options.start_dir(dir, environment),
             units,
             may_download: units != UnitSelection::None || reads_outputs,
-            names_tool: options.names_tool(environment),
+            names_tool: options.tool(environment).is_some(),
             replaces_source: options.replaces_source(environment),
+            options,
         }
     }
 
-    /// Whether the call is sure to evaluate the unit in `start_dir`. Filters and `exclude` blocks may
-    /// leave any unit out of a larger run.
-    pub(super) fn evaluates_start(&self) -> bool {
-        self.units == UnitSelection::One
-            && self.command.as_deref().is_some_and(|name| EVALUATING_COMMANDS.contains(&name))
+    /// Whether a shim refuses the command in a unit whose source is denied.
+    pub(super) fn evaluates(&self) -> bool {
+        let mut names = self.commands.iter().map(String::as_str);
+        let is_known = |name: &&str| {
+            EVALUATING_COMMANDS.contains(name) || NON_EVALUATING_COMMANDS.contains(name)
+        };
+        names.find(is_known).is_some_and(|name| EVALUATING_COMMANDS.contains(&name))
+    }
+
+    /// Whether the command may be for the unit in `dir`, and Terragrunt does not just read its outputs.
+    pub(super) fn covers(&self, dir: &Path) -> bool {
+        self.units == UnitSelection::All
+            || (self.units == UnitSelection::One && dir == self.start_dir)
+    }
+
+    /// Whether Terragrunt first reads the units, to find those that it needs.
+    pub(super) fn has_discovery(&self) -> bool {
+        self.units == UnitSelection::All
+    }
+
+    pub(super) fn generates_stacks(&self) -> bool {
+        matches!(self.units, UnitSelection::Templates | UnitSelection::All)
     }
 
     /// Whether the call exists to run the tool, unlike `stack generate`.
@@ -164,10 +238,10 @@ impl TerragruntRun {
         matches!(self.units, UnitSelection::One | UnitSelection::All)
     }
 
-    /// Its start, and the units that it covers below that. Blocks the thread.
+    /// Its start, and the units and stacks that it covers below that. Blocks the thread.
     pub fn dirs(&self) -> Vec<PathBuf> {
         let start = self.start_dir.clone();
-        if self.units == UnitSelection::All { units_below(start) } else { vec![start] }
+        if self.generates_stacks() { units_below(start) } else { vec![start] }
     }
 
     /// Fails if Terragrunt would run a real tool that the `terraform_binary` of a unit names. No shim
@@ -214,8 +288,8 @@ pub(super) fn predict_download(dir: &Path, environment: &Environment) -> UnitDow
 }
 
 /// The units in which a call of Terragrunt may install or plan.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum UnitSelection {
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, Serialize)]
+pub(super) enum UnitSelection {
     None,
     /// No unit runs, but stacks download the templates of theirs.
     Templates,
@@ -254,7 +328,7 @@ impl UnitSelection {
     }
 }
 
-/// `top` and the units below it. Like Terragrunt, skips hidden directories, except those of stacks.
+/// `top`, and the units and stacks below it. Like Terragrunt, skips hidden directories, except those of stacks.
 fn units_below(top: PathBuf) -> Vec<PathBuf> {
     let mut entries = fs::walk(&top, WalkLimits::default());
     let mut units = vec![top];
@@ -266,7 +340,9 @@ fn units_below(top: PathBuf) -> Vec<PathBuf> {
         let name = entry.file_name();
         if name.as_encoded_bytes().starts_with(b".") && name != GENERATED_UNITS_DIR {
             entries.exclude(&entry);
-        } else if !entry.file_type().is_file() && has_unit_file(entry.path()) {
+        } else if !entry.file_type().is_file()
+            && (has_unit_file(entry.path()) || has_stack_file(entry.path()))
+        {
             units.push(entry.path().to_owned());
         }
     }

@@ -90,13 +90,22 @@ impl LoadedUnit {
 
     /// The unit that `dir` belongs to, if any, with the locations of its lock files.
     pub(super) async fn find(context: &RunContext<'_>, dir: &WorkingDir) -> Option<Self> {
-        let mut root = context.root_module(dir.unit.clone()?, context.tool_choice());
-        if let Some(top) = &dir.invocation.dir {
+        Some(Self::locate(context, dir.unit.clone()?, &dir.invocation).await)
+    }
+
+    /// The unit in `dir`, with the locations of its lock files.
+    pub(super) async fn locate(
+        context: &RunContext<'_>,
+        dir: PathBuf,
+        invocation: &Invocation,
+    ) -> Self {
+        let mut root = context.root_module(dir, context.tool_choice());
+        if let Some(top) = &invocation.dir {
             root = root.with_search_root(top, home_dir(context.environment).as_deref());
         }
 
         locate_lock_files(context, [&mut root]).await;
-        Some(Self::read(root, &UnitEnvironment::unrestricted(context.environment)))
+        Self::read(root, &UnitEnvironment::unrestricted(context.environment))
     }
 
     pub(super) fn source(&self) -> Option<&UnitSource> {

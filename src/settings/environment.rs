@@ -139,6 +139,18 @@ pub const TERRAGRUNT_PROVIDER_CACHE: &str = "TERRAGRUNT_PROVIDER_CACHE";
 /// The program that Atmos runs. Ignored if empty.
 pub const ATMOS_COMPONENTS_TERRAFORM_COMMAND: &str = "ATMOS_COMPONENTS_TERRAFORM_COMMAND";
 
+/// The command that Terragrunt runs for the credentials of each unit. Ignored if empty.
+pub const TG_AUTH_PROVIDER_CMD: &str = "TG_AUTH_PROVIDER_CMD";
+
+/// The former name of [`TG_AUTH_PROVIDER_CMD`]. Ignored if empty.
+pub const TERRAGRUNT_AUTH_PROVIDER_CMD: &str = "TERRAGRUNT_AUTH_PROVIDER_CMD";
+
+/// Keeps Terragrunt from running that command while it looks for units.
+pub const TG_NO_DISCOVERY_AUTH_PROVIDER_CMD: &str = "TG_NO_DISCOVERY_AUTH_PROVIDER_CMD";
+
+/// Set by Terragrunt for a second call of that command in one unit, whose answer it keeps.
+pub const TG_CTX_AUTH_PROVIDER_CACHE_KEY: &str = "TG_CTX_AUTH_PROVIDER_CACHE_KEY";
+
 /// Set by Terragrunt for the commands of a hook.
 pub const TG_CTX_HOOK_NAME: &str = "TG_CTX_HOOK_NAME";
 

@@ -48,5 +48,5 @@ pub use requester::Requester;
 pub use retry::{RetrySettings, find_invalid_duration_variable};
 pub use user_dirs::{
     default_cache_dir, home_dir, implied_mirror_dir, implied_mirror_dirs, system_data_dirs,
-    temp_dir, user_data_dir,
+    temp_dir, terragrunt_store_dir, user_data_dir,
 };

@@ -7,7 +7,7 @@ pub const DOWNLOAD_DIR: &str = ".terragrunt-cache";
 pub const GENERATED_UNITS_DIR: &str = ".terragrunt-stack";
 
 /// The names of a unit's file, in Terragrunt's order of preference.
-pub const UNIT_FILES: [&str; 2] = ["terragrunt.hcl.json", "terragrunt.hcl"];
+pub const UNIT_FILES: [&str; 2] = ["terragrunt.hcl", "terragrunt.hcl.json"];
 
 /// The file from which `terragrunt stack generate` makes units and further stacks.
 pub const STACK_FILE: &str = "terragrunt.stack.hcl";

@@ -80,6 +80,16 @@ pub fn default_cache_dir(environment: &Environment) -> Option<PathBuf> {
     dir.path(environment)
 }
 
+/// The content-addressed store through which Terragrunt downloads sources.
+pub fn terragrunt_store_dir(environment: &Environment) -> Option<PathBuf> {
+    let dir = UserDir {
+        windows: (environment::LOCALAPPDATA, dirs::cache_dir, "terragrunt\\cas\\store"),
+        macos: "Library/Caches/terragrunt/cas/store",
+        xdg: (environment::XDG_CACHE_HOME, ".cache", "terragrunt/cas/store"),
+    };
+    dir.path(environment)
+}
+
 /// The directory for this program's data about a user: `provender` in the user's data directory,
 /// which is `$XDG_DATA_HOME` or `~/.local/share` on Linux, with equivalents on macOS and Windows.
 pub fn user_data_dir(environment: &Environment) -> Option<PathBuf> {

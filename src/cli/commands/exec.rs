@@ -8,9 +8,10 @@ use tokio::runtime::Builder;
 
 use provender_exec::{
     ExecRequest, ShimFiles, TerragruntRun, UserCommand, create_shims, prepare_command,
-    refuse_denied_unit,
+    refuse_denied_catalogs,
 };
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, warning, with_causes};
+use provender_mirror::OpenMirrors;
 use provender_server::SourceServer;
 use provender_upgrade::ConfigTrust;
 
@@ -77,12 +78,18 @@ pub(crate) fn run_user_command(session: &Session<'_>, mut command: UserCommand<'
     };
 
     // Fail as Terragrunt would after the shim's refusal: with its hint, and with exit code 1.
-    if let Err(error) = runtime.block_on(Box::pin(refuse_denied_unit(session, &run))) {
+    if let Err(error) = runtime.block_on(Box::pin(refuse_denied_catalogs(session, &run))) {
         let errors = std::slice::from_ref(&error);
         runtime.block_on(session.find_replacements(errors, ConfigTrust::Trusted));
         return error.with_kind(ErrorKind::Local);
     }
+
+    runtime.block_on(OpenMirrors::close(session));
+
     command.use_project_tool(session);
+    if let Err(error) = command.use_unit_gate(session) {
+        return error;
+    }
 
     let server = match prepare_server(session, run, &mut command) {
         Ok(Some(server)) => server,

@@ -113,6 +113,12 @@ pub enum ValueRestriction {
     /// Terragrunt may set the value through `inputs`, arguments or files that cannot be computed.
     #[error("a variable that Terragrunt may set")]
     UnitInputs,
+    /// A file of the unit has a block that a newer release of Terragrunt may have added.
+    #[error("a value that the block `{}` may change, which is not understood", kind.escape_debug())]
+    UnknownBlock {
+        /// The type of the block.
+        kind: String,
+    },
     /// A Terragrunt unit's file uses a value from the unit's source, which is outside the
     /// repository. A module source could leak that value to a server (promise 5).
     #[error("a value of the unit's source, which is outside the repository")]
@@ -299,7 +305,7 @@ impl EvalError {
             Self::Restricted(ValueRestriction::NotAllowed { variable }) => {
                 format!("allow it with {}", shell::option("--allow-env", variable))
             }
-            Self::Restricted(ValueRestriction::UnitInputs) => {
+            Self::Restricted(ValueRestriction::UnitInputs | ValueRestriction::UnknownBlock { .. }) => {
                 "set it with `--var NAME=VALUE`".to_owned()
             }
             Self::Restricted(ValueRestriction::UnitSource) => {

@@ -671,7 +671,7 @@ impl<'e> Evaluator<'e> {
 }
 
 /// The value of an expression without references.
-pub(super) fn evaluate_constant(expression: &Expression, limit: &CostLimit) -> EvalResult {
+pub(crate) fn evaluate_constant(expression: &Expression, limit: &CostLimit) -> EvalResult {
     Evaluator::new(&NoReferences, &FileAccess::default(), limit).evaluate(expression, 0)
 }
 

@@ -27,7 +27,7 @@ mod variable;
 pub(crate) use conversion::expect_string;
 pub(crate) use cost_limit::CostLimit;
 pub use error::{EvalError, ValueRestriction};
-pub(crate) use evaluator::{Evaluator, ReferenceResolver, select};
+pub(crate) use evaluator::{Evaluator, ReferenceResolver, evaluate_constant, select};
 pub(crate) use expression_text::{ExpressionText, JsonStringMode};
 pub(crate) use file_access::{AccessedPaths, FileAccess, is_state_file};
 pub(crate) use functions::{encode_json, merge};

@@ -27,7 +27,7 @@ pub(crate) struct Variable {
 }
 
 impl Variable {
-    pub(super) fn default_value(&self, limit: &CostLimit) -> Result<Option<Value>, EvalError> {
+    pub(crate) fn default_value(&self, limit: &CostLimit) -> Result<Option<Value>, EvalError> {
         let default = self.default.as_ref();
         let default = default.map(|text| evaluate_constant(&text.parse(limit)?, limit));
         default.transpose()
@@ -48,7 +48,7 @@ impl Variable {
     }
 
     /// The value that expressions see: converted to the variable's type, with defaults filled in.
-    pub(super) fn finalize_value(&self, value: &Value, limit: &CostLimit) -> EvalResult {
+    pub(crate) fn finalize_value(&self, value: &Value, limit: &CostLimit) -> EvalResult {
         if let Some(unsupported_reason) = self.unsupported_reason {
             return Err(EvalError::Unsupported(unsupported_reason));
         }

@@ -65,6 +65,6 @@ pub use requirements::{DeclaredProvider, Requirements};
 pub(crate) use scanner::ParsedModule;
 pub use scanner::{Declarations, ModuleScan, scan_module};
 pub use state_location::{ServiceBackend, StateLocation};
-pub(crate) use terragrunt_file::{Expressions, TerragruntFile};
+pub(crate) use terragrunt_file::{Expressions, MemberBlock, TerragruntFile};
 pub use tool_hints::find_unpaired_tofu_file;
 pub(crate) use tool_hints::{find_tool_hints, read_state_location};

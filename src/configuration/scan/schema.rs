@@ -159,6 +159,14 @@ const BLOCKS: &[BlockSchema] = &[
 
 const UNIT_TERRAFORM: BodySchema = BodySchema {
     blocks: &[hook("before_hook"), hook("after_hook"), hook("error_hook"), EXTRA_ARGUMENTS],
+    // In the JSON syntax, these arguments look like blocks.
+    known_unused: Some(&[
+        "include_in_copy",
+        "exclude_from_copy",
+        "mutable",
+        "update_source_with_cas",
+        "no_dot_terragrunt_cache",
+    ]),
     ..deferred(&[], NameFilter::Only(&["source", "version", "copy_terraform_lock_file"]))
 };
 
@@ -173,20 +181,44 @@ const fn hook(kind: &'static str) -> BlockSchema {
     )
 }
 
-const STACK_MEMBER: BodySchema = deferred(
-    &[],
-    NameFilter::Only(&["source", "path", "no_dot_terragrunt_stack", "enabled", "values"]),
+/// The arguments of a `unit` or `stack` block, and its `expansion`.
+const ADDED_MEMBER: BodySchema = BodySchema {
+    blocks: &[EXPANSION],
+    known_unused: Some(&["autoinclude"]),
+    ..deferred(
+        &[],
+        NameFilter::Only(&["source", "path", "no_dot_terragrunt_stack", "enabled", "values"]),
+    )
+};
+
+const EXPANSION: BlockSchema =
+    evaluated("expansion", 0, deferred(&[], NameFilter::Only(&["for_each", "count"])));
+
+const STACK_MEMBER: BodySchema = BodySchema { blocks: &[EXPANSION, AUTOINCLUDE], ..ADDED_MEMBER };
+
+/// The settings that a stack adds to a unit, or the members that it adds to a nested stack.
+const AUTOINCLUDE: BlockSchema = evaluated(
+    "autoinclude",
+    0,
+    BodySchema {
+        blocks: &[
+            evaluated("terraform", 0, UNIT_TERRAFORM),
+            GENERATE,
+            evaluated("unit", 1, ADDED_MEMBER),
+            evaluated("stack", 1, ADDED_MEMBER),
+        ],
+        ..deferred(&[], NameFilter::All)
+    },
 );
 
-/// A `stack` block. Its `autoinclude` block adds members to the nested stack.
-const NESTED_STACK: BodySchema = BodySchema {
-    blocks: &[evaluated(
-        "autoinclude",
-        0,
-        body(&[], &[evaluated("unit", 1, STACK_MEMBER), evaluated("stack", 1, STACK_MEMBER)]),
-    )],
-    ..STACK_MEMBER
-};
+const GENERATE: BlockSchema = evaluated("generate", 1, deferred(&[], NameFilter::All));
+
+const VALUE: BlockSchema =
+    block("value", 1, deferred(&["nullable"], NameFilter::Only(&["type", "default"])));
+
+/// The blocks of Terragrunt that change no source, input or value.
+pub(super) const UNUSED_TERRAGRUNT_BLOCKS: &[&str] =
+    &["catalog", "dependencies", "engine", "errors", "feature", "outputs"];
 
 /// A file of Terragrunt. Arguments outside of blocks are `inputs`, `generate` and a stack's values.
 pub(super) static TERRAGRUNT: BodySchema = BodySchema {
@@ -194,16 +226,18 @@ pub(super) static TERRAGRUNT: BodySchema = BodySchema {
         evaluated("locals", 0, deferred(&[], NameFilter::All)),
         evaluated("terraform", 0, UNIT_TERRAFORM),
         evaluated("remote_state", 0, deferred(&[], NameFilter::Only(&["generate"]))),
-        evaluated("generate", 1, deferred(&[], NameFilter::All)),
+        GENERATE,
         evaluated("unit", 1, STACK_MEMBER),
-        evaluated("stack", 1, NESTED_STACK),
+        evaluated("stack", 1, STACK_MEMBER),
         evaluated("exclude", 0, deferred(&[], NameFilter::Only(&["if", "actions"]))),
+        block("values", 0, BodySchema { blocks: &[VALUE], ..UNKNOWN }),
         ignored("dependency", 1),
         BlockSchema {
             is_label_optional: true,
             ..evaluated("include", 1, deferred(&[], NameFilter::Only(&["path", "merge_strategy"])))
         },
     ],
+    known_unused: Some(UNUSED_TERRAGRUNT_BLOCKS),
     ..deferred(&[], NameFilter::All)
 };
 

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use provender_foundation::fs::ReadRoot;
 
-use crate::eval::ExpressionText;
+use crate::eval::{ExpressionText, Variable};
 use crate::scan::file_set::ConfigFile;
 use crate::scan::parse_cache::parse_cached;
 use crate::scan::problem::{ConfigProblems, ScanError};
@@ -40,10 +40,25 @@ pub(crate) struct TerragruntFile {
     pub(crate) includes: Vec<(String, Expressions)>,
     /// The `generate` blocks with their labels.
     pub(crate) generate: Vec<(String, Expressions)>,
-    /// The `unit` and `stack` blocks of a stack file, each named `TYPE.LABEL`.
-    pub(crate) members: Vec<(String, Expressions)>,
-    /// The blocks that `autoinclude` adds to a nested stack, by the name of that stack in `members`.
-    pub(crate) added_members: BTreeMap<String, Vec<(String, Expressions)>>,
+    /// The `unit` and `stack` blocks of a stack file.
+    pub(crate) members: Vec<MemberBlock>,
+    /// The declarations of the `values` block, if there is one.
+    pub(crate) values: Option<BTreeMap<String, Variable>>,
+    /// The type of a block that this program does not know. It may change the inputs and the values.
+    pub(crate) unknown_block: Option<String>,
+}
+
+/// A `unit` or `stack` block.
+#[derive(Debug)]
+pub(crate) struct MemberBlock {
+    /// `TYPE.LABEL`
+    pub(crate) name: String,
+    pub(crate) arguments: Expressions,
+    pub(crate) expansion: Option<Expressions>,
+    /// The `autoinclude` block, which Terragrunt writes as a file into the generated directory.
+    pub(crate) autoinclude: Option<TerragruntFile>,
+    /// The type of a nested block that this program does not know.
+    pub(crate) unknown_block: Option<String>,
 }
 
 impl TerragruntFile {
@@ -93,20 +108,69 @@ impl TerragruntFile {
             has_dependencies: content.blocks("dependency").next().is_some(),
             includes: content.blocks("include").map(labelled).collect(),
             generate: content.blocks("generate").map(labelled).collect(),
-            members: named_blocks(content, &MEMBERS),
-            added_members: content.blocks("stack").map(added_members).collect(),
+            members: (MEMBERS.iter().flat_map(|kind| content.blocks(kind)))
+                .map(|block| MemberBlock::new(path, block))
+                .collect(),
+            values: (content.blocks("values").next())
+                .map(|block| block.content.blocks("value").map(declared_value).collect()),
+            unknown_block: unknown_block(content),
         }
     }
 
     pub(crate) fn dir(&self) -> &Path {
         self.path.parent().unwrap_or(&self.path)
     }
+
+    /// The arguments of the file and of its blocks that can decide packages, by the name of their block.
+    pub(crate) fn settings(&self) -> impl Iterator<Item = (&str, &Expressions)> {
+        let named = self.generate.iter().chain(&self.hooks).chain(&self.extra_arguments);
+        let members = self.members.iter().map(|member| (&*member.name, &member.arguments));
+
+        let unnamed = [("", &self.arguments), ("terraform", &self.terraform)];
+        unnamed.into_iter().chain(named.map(|(name, block)| (&**name, block))).chain(members)
+    }
 }
 
-fn added_members(stack: &Block) -> (String, Vec<(String, Expressions)>) {
-    let patches = stack.content.blocks("autoinclude");
-    let added = patches.flat_map(|patch| named_blocks(&patch.content, &MEMBERS));
-    (format!("stack.{}", stack.labels.concat()), added.collect())
+impl MemberBlock {
+    fn new(path: &Path, block: &Block) -> Self {
+        let nested = |kind| block.content.blocks(kind).next().map(|nested| &nested.content);
+
+        Self {
+            name: format!("{}.{}", block.kind, block.labels.concat()),
+            arguments: expressions(&block.content.attributes),
+            expansion: nested("expansion").map(|content| expressions(&content.attributes)),
+            autoinclude: nested("autoinclude").map(|content| TerragruntFile::new(path, content)),
+            unknown_block: block.content.unknown_blocks.first().map(|block| block.kind.clone()),
+        }
+    }
+}
+
+fn declared_value(block: &Block) -> (String, Variable) {
+    let text = |name| block.content.attribute(name).map(|attribute| attribute.text.clone());
+    let nullable = block.content.attribute("nullable").and_then(|own| own.value.as_bool());
+
+    let variable = Variable {
+        ty: text("type").map(ExpressionText::into_type),
+        default: text("default"),
+        is_non_nullable: nullable != Some(true),
+        ..Variable::default()
+    };
+    (block.labels.concat(), variable)
+}
+
+/// The type of the first unknown block. In the JSON syntax, any other object may be one.
+fn unknown_block(content: &Content) -> Option<String> {
+    let nested = ["terraform", "values"].into_iter().flat_map(|kind| content.blocks(kind));
+    let bodies = [content].into_iter().chain(nested.map(|block| &block.content));
+    let blocks = bodies.flat_map(|body| &body.unknown_blocks).map(|block| &block.kind);
+
+    let is_object = |json: &str| json.trim_start_matches('[').trim_start().starts_with('{');
+    let objects = content.attributes.iter().filter(|Attribute { name, text, .. }| {
+        matches!(text, ExpressionText::Json(json, _) if is_object(json))
+            && name != "inputs"
+            && !schema::UNUSED_TERRAGRUNT_BLOCKS.contains(&&**name)
+    });
+    blocks.chain(objects.map(|attribute| &attribute.name)).next().cloned()
 }
 
 fn named_blocks(content: &Content, kinds: &[&'static str]) -> Vec<(String, Expressions)> {

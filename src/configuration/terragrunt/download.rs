@@ -8,7 +8,7 @@ use provender_foundation::address::clean_path;
 
 use crate::eval::{EvalError, EvalResult};
 use crate::terragrunt::generate::decode_blocks;
-use crate::terragrunt::hooks::{Hook, HookScope, merged_hooks};
+use crate::terragrunt::hooks::{DOWNLOAD_COMMAND, Hook, HookScope, merged_hooks};
 use crate::terragrunt::scope::{ARGUMENTS, Scope, member};
 
 /// Where Terragrunt downloads a unit's source, and which of the downloaded files it then changes.
@@ -21,6 +21,10 @@ pub struct UnitDownload {
     /// The generated files of any kind, by clean path below the module's directory.
     pub generated: BTreeMap<String, GenerateEffect>,
     pub hooks: HookScope,
+    /// The commands around which a hook may run a file of the download; `None` if they are unknown.
+    hook_commands: Option<Vec<String>>,
+    /// Whether the command line of a hook copies or deletes configuration before `init`.
+    pub has_copying_hook: bool,
     /// Whether the lock file of the working copy may stay there, and not be copied into the unit.
     pub keeps_lock_file: bool,
     /// The `terraform_binary` argument, if it is known.
@@ -49,6 +53,14 @@ impl UnitDownload {
         self.source.as_deref().is_some_and(|source| source.starts_with("tfr:///"))
     }
 
+    /// Whether a hook may run around one of `commands`, or around the download and `init`, unless `is_ready`.
+    pub fn may_run_hook(&self, commands: &[String], is_ready: bool) -> bool {
+        let is_run = |name: &String| {
+            commands.contains(name) || (!is_ready && (name == "init" || name == DOWNLOAD_COMMAND))
+        };
+        self.hook_commands.as_ref().is_none_or(|names| names.iter().any(is_run))
+    }
+
     /// Reads the download settings from `files`: the unit's Terragrunt files in merge order, with
     /// `None` for an unreadable file.
     pub(super) fn new(source: Option<Arc<str>>, files: &[Option<Scope<'_>>]) -> Self {
@@ -59,11 +71,17 @@ impl UnitDownload {
             values.next()?.ok()
         };
 
+        let hooks = merged_hooks(files);
+        let unread = files.iter().filter(|file| file.is_none()).map(|_file| None);
+        let commands: Option<Vec<_>> = hooks.iter().map(Hook::commands).chain(unread).collect();
+
         let mut download = Self {
             source,
             dir: argument("download_dir").map(|dir| PathBuf::from(&*dir)),
             generated: BTreeMap::new(),
-            hooks: merged_hooks(files).iter().map(Hook::write_scope).max().unwrap_or_default(),
+            hooks: hooks.iter().map(Hook::write_scope).max().unwrap_or_default(),
+            hook_commands: commands.map(|commands| commands.concat()),
+            has_copying_hook: hooks.iter().any(Hook::changes_configuration),
             keeps_lock_file: keeps_lock_file(files),
             program: argument("terraform_binary").filter(|name| !name.is_empty()),
             may_set_program: files.iter().any(|scope| {
@@ -82,7 +100,7 @@ impl UnitDownload {
             }
         }
         if has_unknown_part {
-            download.hooks = download.hooks.max(HookScope::Unknown);
+            download.hooks = HookScope::Unknown;
         }
 
         download

@@ -81,7 +81,7 @@ fn config_file(scope: &Scope<'_>, path: &str) -> Result<PathBuf, EvalError> {
     if scope.find(&path)?.is_some() || !path.is_dir() {
         return Ok(path);
     }
-    Ok(unit_file(&path).unwrap_or_else(|| path.join(UNIT_FILES[1])))
+    Ok(unit_file(&path).unwrap_or_else(|| path.join(UNIT_FILES[0])))
 }
 
 struct FunctionCall<'c> {
@@ -192,7 +192,7 @@ fn find_in_parent_folders(call: &FunctionCall<'_>) -> EvalResult {
     }
 
     call.repository_dir()?;
-    let name = names.last().copied().unwrap_or_default().escape_debug();
+    let name = names.first().copied().unwrap_or_default().escape_debug();
     call.argument(1)
         .map(Value::from)
         .ok_or_else(|| EvalError::Invalid(format!("no parent directory has `{name}`")))

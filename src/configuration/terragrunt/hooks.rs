@@ -9,7 +9,7 @@ use crate::terragrunt::file_names::has_configuration;
 use crate::terragrunt::scope::Scope;
 
 /// The command under which Terragrunt runs the hooks around a download.
-const DOWNLOAD_COMMAND: &str = "init-from-module";
+pub(super) const DOWNLOAD_COMMAND: &str = "init-from-module";
 
 const COPY_WORDS: [&str; 7] = ["cp", "ln", "mv", "rsync", "copy", "Copy-Item", "Move-Item"];
 const DELETE_WORDS: [&str; 5] = ["rm", "unlink", "-delete", "del", "Remove-Item"];
@@ -31,8 +31,6 @@ pub enum HookScope {
     Init,
     /// A part of the unit cannot be computed, and may have any hook or generate any file.
     Unknown,
-    /// Even before Terragrunt marks the download as finished.
-    Download,
 }
 
 /// A `before_hook`, `after_hook` or `error_hook`.
@@ -70,17 +68,16 @@ impl Hook<'_, '_> {
             return HookScope::None;
         }
 
-        match self.strings("commands") {
-            Some(commands)
-                if self.is_after() && commands.iter().any(|name| name == DOWNLOAD_COMMAND) =>
-            {
-                HookScope::Download
-            }
-            Some(commands) if !commands.iter().any(|name| name == "init") => {
-                HookScope::OtherCommands
-            }
-            Some(_) | None => HookScope::Init,
-        }
+        let is_early =
+            |name: &String| name == "init" || (self.is_after() && name == DOWNLOAD_COMMAND);
+        let is_late =
+            self.strings("commands").is_some_and(|commands| !commands.iter().any(is_early));
+        if is_late { HookScope::OtherCommands } else { HookScope::Init }
+    }
+
+    /// The commands around which the hook may run a file of the download; `None` if they are unknown.
+    pub(super) fn commands(&self) -> Option<Vec<String>> {
+        if self.is_read_only() { Some(Vec::new()) } else { self.strings("commands") }
     }
 
     /// Whether the hook copies or deletes a configuration file before `init`, as far as its command
@@ -106,6 +103,7 @@ impl Hook<'_, '_> {
     pub(super) fn deleted_files(&self) -> Vec<String> {
         let is_certain = self.strings("commands").is_some()
             && self.write_scope() == HookScope::Init
+            && !self.is_after()
             && ["if", "working_dir"].iter().all(|name| !self.block.contains_key(*name));
 
         let mut arguments = self.arguments();

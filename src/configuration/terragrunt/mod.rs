@@ -4,8 +4,9 @@
 //! parts that decide packages, and `variables` the `inputs` that module sources may use.
 //! `unresolved` describes a part that cannot be computed. `scope` resolves references, and `functions` has Terragrunt's own
 //! functions. `download` finds the files that Terragrunt changes in a downloaded source, and `hooks`
-//! those that its hooks may change. `stack` reads stack files, and `template` compares their units
-//! with the originals. The rules are those of Terragrunt 1.1.
+//! those that its hooks may change. `store` reads the releases that Terragrunt has
+//! stored. `stack` reads stack files, `member` their blocks, and `template`
+//! compares their units with the originals. The rules are those of Terragrunt 1.2.
 //!
 //! Only the expressions that these parts need are evaluated. A value that cannot be computed fails a
 //! part only if a source, a version or a requirement depends on it, so a file can use `run_cmd` or
@@ -21,9 +22,11 @@ mod file_names;
 mod functions;
 mod generate;
 mod hooks;
+mod member;
 mod scope;
 mod source;
 mod stack;
+mod store;
 mod template;
 #[cfg(test)]
 mod tests;
@@ -43,6 +46,7 @@ pub use stack::{
     stack_lock_dir,
 };
 pub(crate) use stack::{Stack, Template, unused_lock_dirs};
+pub use store::StoredReleases;
 pub use template::GenerationStatus;
 pub use unit::Unit;
 pub use unresolved::UnresolvedUnitPart;

@@ -1,4 +1,5 @@
-//! The names that a Terragrunt file can refer to: `local`, `include` and `values`.
+//! The names that a Terragrunt file can refer to: `local`, `include`, `values`, `path`, and the
+//! element of an `expansion`.
 //!
 //! A reference evaluates only the member that it selects. `local.common.locals.version` is known
 //! even if the other locals of that file are not.
@@ -14,11 +15,11 @@ use provender_foundation::hcl::{Expression, TemplatePart};
 
 use crate::eval::{
     CostLimit, EvalError, EvalResult, Evaluator, FileAccess, ReferenceResolver, Unknown, Value,
-    expect_string, select,
+    ValueRestriction, expect_string, select,
 };
 use crate::scan::{Expressions, TerragruntFile};
 use crate::terragrunt::environment::UnitEnvironment;
-use crate::terragrunt::file_names::VALUES_FILE;
+use crate::terragrunt::file_names::{AUTOINCLUDE_FILE, STACK_FILE, UNIT_FILES, VALUES_FILE};
 use crate::terragrunt::functions;
 
 /// The block name used for top-level arguments. Users see it in errors about a stack's values.
@@ -34,6 +35,8 @@ pub(super) struct UnitContext<'c> {
     /// The unit's directory, as an absolute path that Terragrunt would spell the same way below
     /// the top of the repository.
     pub(super) unit_dir: &'c Path,
+    /// Whether that directory has a stack, and not a unit.
+    pub(super) is_stack: bool,
     pub(super) repository: &'c ReadRoot,
     pub(super) environment: &'c UnitEnvironment,
     pub(super) limit: CostLimit,
@@ -53,6 +56,7 @@ impl<'c> UnitContext<'c> {
     ) -> Self {
         Self {
             unit_dir,
+            is_stack: false,
             repository,
             environment,
             limit: CostLimit::default(),
@@ -60,6 +64,10 @@ impl<'c> UnitContext<'c> {
             files: RefCell::default(),
             values: RefCell::default(),
         }
+    }
+
+    pub(super) fn into_stack(self) -> Self {
+        Self { is_stack: true, ..self }
     }
 
     /// The files that the evaluation has included or read so far.
@@ -78,12 +86,14 @@ pub(super) struct Scope<'s> {
     /// Whether the `path` of an `include` block is being evaluated. Terragrunt does that as if the
     /// file included nothing.
     is_include_path: bool,
+    /// `each` or `count` with its value, in a block with an `expansion`.
+    pub(super) element: Option<(&'static str, Value)>,
 }
 
 impl<'s> Scope<'s> {
     /// The scope of a file that is not included.
     pub(super) fn new(context: &'s UnitContext<'s>, file: Rc<TerragruntFile>) -> Self {
-        Self { context, main: Rc::clone(&file), file, is_include_path: false }
+        Self { context, main: Rc::clone(&file), file, is_include_path: false, element: None }
     }
 
     pub(super) fn is_included(&self) -> bool {
@@ -262,6 +272,9 @@ impl<'s> Scope<'s> {
             _ if !file.includes.is_empty() => {
                 Err(EvalError::Unsupported("the merged settings of a file with `include`"))
             }
+            ["inputs", ..] if file.unknown_block.is_some() => {
+                self.require_understood().map(|()| Value::Null)
+            }
             [name, ..] if file.arguments.contains_key(*name) => self.argument(path, depth),
             ["inputs", rest @ ..] => select(Value::Null, rest),
             ["terraform", "source"] => self.block("terraform", &file.terraform, &["source"], depth),
@@ -287,6 +300,61 @@ impl<'s> Scope<'s> {
         self.block(ARGUMENTS, &self.file.arguments, path, depth)
     }
 
+    /// Fails if the file, or the one that includes it, has a block that is not understood.
+    fn require_understood(&self) -> Result<(), EvalError> {
+        match self.file.unknown_block.as_ref().or(self.main.unknown_block.as_ref()) {
+            Some(kind) => Err(unknown_block_error(kind)),
+            None => Ok(()),
+        }
+    }
+
+    /// The value at `path` in `values`: from the file that a stack has written, or else the default.
+    fn values(&self, path: &[&str], depth: usize) -> EvalResult {
+        self.require_understood()?;
+
+        let file = self.file.dir().join(VALUES_FILE);
+        let given = |path| Self::new(self.context, self.load(&file)?).argument(path, depth);
+        let Some(declared) = &self.file.values else { return given(path) };
+        let [name, rest @ ..] = path else {
+            return object(declared.keys().map(String::as_str), |name| self.values(&[name], depth));
+        };
+
+        let full_name = format!("{ARGUMENTS}.{}", name.escape_debug());
+        let Some(variable) = declared.get(*name) else {
+            let message = format!("`{full_name}` is not declared");
+            return Err(EvalError::MissingAttribute { message, following: rest.len() });
+        };
+
+        let limit = &self.context.limit;
+        let resolve = || {
+            let is_given =
+                self.find(&file)?.is_some() && self.load(&file)?.arguments.contains_key(*name);
+            let value =
+                if is_given { Some(given(&path[..1])?) } else { variable.default_value(limit)? };
+            let value = value.ok_or_else(|| EvalError::invalid("it is not set"))?;
+            variable.finalize_value(value.require_known()?, limit)
+        };
+        select(resolve().map_err(|error| error.in_definition(&full_name))?, rest)
+    }
+
+    /// The location `path.NAME`. Terragrunt defines each one only where it exists.
+    fn location(&self, name: &str) -> EvalResult {
+        let UnitContext { unit_dir, is_stack, .. } = *self.context;
+        let mut own_files = UNIT_FILES.into_iter().chain([STACK_FILE, AUTOINCLUDE_FILE]);
+        let is_read = self.main.dir() != unit_dir && !is_stack;
+
+        let location = match name {
+            "unit" => (!is_stack).then_some(unit_dir),
+            "stack" => is_stack.then_some(unit_dir),
+            "include" => self.is_included().then_some(&*self.file.path),
+            "read" => (is_read || !own_files.any(|own| self.main.path.ends_with(own)))
+                .then_some(&*self.main.path),
+            _ => return Err(EvalError::not_static("path", &[name])),
+        };
+        let undefined = || EvalError::Invalid(format!("`path.{name}` is not defined here"));
+        Ok(to_slash_string(location.ok_or_else(undefined)?).into())
+    }
+
     /// A part of an included file. `path` starts with its label, if it has one.
     fn resolve_include(&self, path: &[&str], depth: usize) -> EvalResult {
         let includes = &self.main.includes;
@@ -302,14 +370,13 @@ impl<'s> Scope<'s> {
 
 impl ReferenceResolver for Scope<'_> {
     fn resolve(&self, root: &str, path: &[&str], depth: usize) -> EvalResult {
-        match root {
-            "local" => self.local(path, depth),
-            "include" => self.resolve_include(path, depth),
-            "values" => {
-                let file = self.load(&self.file.dir().join(VALUES_FILE))?;
-                Self::new(self.context, file).argument(path, depth)
-            }
-            _ => Err(EvalError::not_static(root, path)),
+        match (root, path, &self.element) {
+            ("local", ..) => self.local(path, depth),
+            ("include", ..) => self.resolve_include(path, depth),
+            ("values", ..) => self.values(path, depth),
+            ("path", [name], _) => self.location(name),
+            (_, _, Some((name, element))) if root == *name => select(element.clone(), path),
+            (..) => Err(EvalError::not_static(root, path)),
         }
     }
 
@@ -328,6 +395,11 @@ impl ReferenceResolver for Scope<'_> {
             self.context.snippets.borrow_mut().insert(file);
         }
     }
+}
+
+/// Why a value is unknown, which a block of the unknown type `kind` may change.
+pub(super) fn unknown_block_error(kind: &str) -> EvalError {
+    EvalError::Restricted(ValueRestriction::UnknownBlock { kind: kind.to_owned() })
 }
 
 /// The member `name` of an object, or null if it has none.

@@ -16,11 +16,12 @@ use provender_foundation::task::with_large_stack;
 
 use crate::eval::EvalError;
 use crate::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
-use crate::scan::{Expressions, TerragruntFile};
+use crate::scan::TerragruntFile;
 use crate::terragrunt::environment::UnitEnvironment;
 use crate::terragrunt::file_names::{
     GENERATED_UNITS_DIR, STACK_AUTOINCLUDE_FILE, STACK_FILE, unit_file,
 };
+use crate::terragrunt::member::{StackMember, added_members, read_members};
 use crate::terragrunt::scope::{Scope, UnitContext};
 use crate::terragrunt::source::UnitSource;
 use crate::terragrunt::template::{GeneratedCopy, GenerationStatus};
@@ -69,17 +70,8 @@ pub(crate) struct Stack {
     members: Vec<StackMember>,
     /// The members that `autoinclude` blocks add to nested stacks.
     added_members: Vec<StackMember>,
-    /// The other files that the members depend on, such as those that provide their `values`.
+    /// The stack file, and the others that the members depend on, such as those with their `values`.
     inputs: Vec<PathBuf>,
-}
-
-/// A `unit` or `stack` block.
-struct StackMember {
-    /// `TYPE.LABEL`; `None` if the block's file cannot be read.
-    name: Option<String>,
-    /// See [`member_dir`].
-    dir: Result<Option<PathBuf>, EvalError>,
-    source: Result<UnitSource, EvalError>,
 }
 
 /// A directory on this machine from which a stack generates a unit or a stack.
@@ -120,17 +112,23 @@ impl Stack {
     ) -> Self {
         let read = || {
             let file = TerragruntFile::read(&dir.join(STACK_FILE), &repository).ok()?;
-            let context = UnitContext::new(run_dir, &repository, environment);
+            let context = UnitContext::new(run_dir, &repository, environment).into_stack();
             let scope = Scope::new(&context, file.into());
 
             let members = read_members(&scope, tool);
-            Some((members, added_members(&scope, tool), input_files(&scope)))
+            let added = added_members(&scope, tool);
+
+            // The autoinclude file is generated together with the units.
+            let mut inputs = context.files_read();
+            inputs.retain(|file| !file.ends_with(STACK_AUTOINCLUDE_FILE));
+            inputs.push(dir.join(STACK_FILE));
+            Some((members, added, inputs))
         };
 
         let (members, added_members, inputs) =
             with_large_stack(read).ok().flatten().unwrap_or_else(|| {
                 let reason = EvalError::invalid("the stack file cannot be read");
-                (vec![StackMember::unknown(reason)], Vec::new(), Vec::new())
+                (vec![StackMember::unknown(reason)], Vec::new(), vec![dir.join(STACK_FILE)])
             });
         Self {
             dir: dir.to_owned(),
@@ -176,15 +174,17 @@ impl Stack {
         paths.any(|path| dir.starts_with(fs::normalize_path(&self.dir.join(path))))
     }
 
-    /// The worst status among the stack's generated units and stacks. For a member whose path
-    /// cannot be computed, only the existence of `.terragrunt-stack` is checked. Blocks the thread.
+    /// The worst status among the stack's generated units and stacks. Blocks the thread.
     pub(crate) fn generation(&self) -> GenerationStatus {
-        let states = self.members.iter().map(|member| match &member.dir {
-            Ok(Some(path)) => self.member_generation(path, member.source.as_ref().ok()),
-            Err(_) if !self.dir.join(GENERATED_UNITS_DIR).is_dir() => GenerationStatus::Missing,
-            Ok(None) | Err(_) => GenerationStatus::Current,
-        });
-        states.min().unwrap_or(GenerationStatus::Current)
+        let compare = || {
+            let states = self.members.iter().map(|member| match &member.dir {
+                Ok(Some(path)) => self.member_generation(member, path),
+                Ok(None) => GenerationStatus::Current,
+                Err(_) => self.unknown_member_generation(member),
+            });
+            states.min().unwrap_or(GenerationStatus::Current)
+        };
+        with_large_stack(compare).unwrap_or(GenerationStatus::Stale)
     }
 
     /// The real paths of all generated units and stacks; `None` if one is unknown or missing.
@@ -197,129 +197,44 @@ impl Stack {
         enabled.map(|path| fs::canonicalize(self.dir.join(path.ok()?)).ok()).collect()
     }
 
-    fn member_generation(&self, path: &Path, source: Option<&UnitSource>) -> GenerationStatus {
+    fn member_generation(&self, member: &StackMember, path: &Path) -> GenerationStatus {
         let Some(copy) = GeneratedCopy::open(self.dir.join(path), &self.repository) else {
             let has_others = self.dir.join(GENERATED_UNITS_DIR).is_dir();
             return if has_others { GenerationStatus::Stale } else { GenerationStatus::Missing };
         };
 
-        let by_template = match source {
-            Some(UnitSource::Local { package, subdir }) => copy.compare(&package.join(subdir)),
-            Some(_) | None => GenerationStatus::Current,
-        };
-
-        let stack_file = self.dir.join(STACK_FILE);
-        let files = self.inputs.iter().chain([&stack_file]);
-        files.map(|file| copy.compare_time(file)).fold(by_template, Ord::min)
-    }
-}
-
-impl StackMember {
-    /// Reads a block of the file in `scope`, whose source is relative to the directory of `stack`.
-    fn read(
-        scope: &Scope<'_>,
-        stack: &UnitContext<'_>,
-        name: &str,
-        block: &Expressions,
-        tool: Tool,
-    ) -> Self {
-        let source = scope
-            .text(name, block, "source", 0)
-            .and_then(|text| UnitSource::parse(text.as_deref().unwrap_or_default(), stack, tool));
-        Self { name: Some(name.to_owned()), dir: member_dir(scope, name, block), source }
+        let is_known = !member.has_unknown_setting && member.template().is_some();
+        let is_current = copy.has_content_of(member) && (is_known || copy.is_newer(&self.inputs));
+        if is_current { GenerationStatus::Current } else { GenerationStatus::Stale }
     }
 
-    fn unknown(reason: EvalError) -> Self {
-        Self { name: None, dir: Err(reason.clone()), source: Err(reason) }
-    }
-}
-
-/// The blocks of a stack file, of the files that it includes, and of its autoinclude file.
-fn read_members(scope: &Scope<'_>, tool: Tool) -> Vec<StackMember> {
-    let mut files = vec![Ok(scope.clone())];
-    for (label, block) in &scope.file.includes {
-        files.push(scope.include_path(label, block, 0).and_then(|path| scope.included(&path)));
-    }
-    let mut members: Vec<_> = files.into_iter().flat_map(|file| file_members(file, tool)).collect();
-
-    // As in Terragrunt 1.1, a block of the autoinclude file replaces the whole block of the same
-    // type and label, including its `path`.
-    let autoinclude = scope.absolute(STACK_AUTOINCLUDE_FILE);
-    if autoinclude.exists() {
-        for added in file_members(scope.included(&autoinclude), tool) {
-            members.retain(|member| member.name != added.name);
-            members.push(added);
+    /// Any generated directory may be that of a member whose path cannot be computed.
+    fn unknown_member_generation(&self, member: &StackMember) -> GenerationStatus {
+        let generated = self.dir.join(GENERATED_UNITS_DIR);
+        if !generated.is_dir() {
+            return GenerationStatus::Missing;
         }
-    }
 
-    members
-}
+        let template = member.template();
+        let template = template.iter().flat_map(|dir| fs::walk(dir, WalkLimits::default()));
+        let template: Vec<_> = template.flatten().map(|entry| entry.path().to_owned()).collect();
 
-/// The blocks that the `autoinclude` blocks of a stack file add to its nested stacks. Their
-/// directories are relative to this stack.
-fn added_members(scope: &Scope<'_>, tool: Tool) -> Vec<StackMember> {
-    let UnitContext { unit_dir, repository, environment, .. } = scope.context;
-
-    let mut members = Vec::new();
-    for (stack, block) in &scope.file.members {
-        let Some(added) = scope.file.added_members.get(stack) else { continue };
-        let Ok(Some(stack_dir)) = member_dir(scope, stack, block) else { continue };
-
-        // A relative source starts at the generated stack.
-        let run_dir = unit_dir.join(&stack_dir);
-        let nested = UnitContext::new(&run_dir, repository, environment);
-        for (name, block) in added {
-            let mut member =
-                StackMember::read(scope, &nested, &format!("{stack}.{name}"), block, tool);
-            member.dir = member.dir.map(|dir| dir.map(|dir| stack_dir.join(dir)));
-            members.push(member);
+        let mut pending = vec![generated];
+        while let Some(dir) = pending.pop() {
+            if unit_file(&dir).is_none() && !has_stack_file(&dir) {
+                let names = fs::file_names(&dir).unwrap_or_default();
+                pending.extend(
+                    names.iter().map(|name| dir.join(name)).filter(|dir| !dir.is_symlink()),
+                );
+            } else if let Some(copy) = GeneratedCopy::open(dir, &self.repository)
+                && copy.is_newer(&self.inputs)
+                && (copy.has_content_of(member) || (member.is_optional && copy.is_newer(&template)))
+            {
+                return GenerationStatus::Current;
+            }
         }
+        GenerationStatus::Stale
     }
-    members
-}
-
-/// The files that a stack file has read for its members, and those that it reads for their `values`.
-/// The autoinclude file is left out, because it is generated together with the units.
-fn input_files(scope: &Scope<'_>) -> Vec<PathBuf> {
-    for (name, block) in scope.file.members.iter().filter(|(_, block)| block.contains_key("values"))
-    {
-        if let Err(reason) = scope.block(name, block, &["values"], 0) {
-            tracing::debug!("cannot compute the values of `{name}`: {reason}");
-        }
-    }
-
-    let mut files = scope.context.files_read();
-    files.retain(|file| !file.ends_with(STACK_AUTOINCLUDE_FILE));
-    files
-}
-
-/// The blocks of one file. An unknown member stands for those of a file that cannot be read.
-fn file_members(file: Result<Scope<'_>, EvalError>, tool: Tool) -> Vec<StackMember> {
-    match file {
-        Ok(scope) => {
-            let blocks = scope.file.members.iter();
-            blocks
-                .map(|(name, block)| StackMember::read(&scope, scope.context, name, block, tool))
-                .collect()
-        }
-        Err(error) => vec![StackMember::unknown(error)],
-    }
-}
-
-/// Where a `unit` or `stack` block is generated, relative to the stack; `None` if it is disabled.
-fn member_dir(
-    scope: &Scope<'_>,
-    name: &str,
-    block: &Expressions,
-) -> Result<Option<PathBuf>, EvalError> {
-    let argument = |argument| scope.text(name, block, argument, 0);
-    if argument("enabled")?.as_deref() == Some("false") {
-        return Ok(None);
-    }
-
-    let path = argument("path")?.ok_or_else(|| EvalError::invalid("`path` is missing"))?;
-    let is_beside = argument("no_dot_terragrunt_stack")?.as_deref() == Some("true");
-    Ok(Some(Path::new(if is_beside { "" } else { GENERATED_UNITS_DIR }).join(&*path)))
 }
 
 /// The directories with lock files that the generated stack in `dir` has no unit for, relative to

@@ -292,7 +292,6 @@ fn later_files_take_precedence() {
         (json, r#"{"include": {"a": {"path": "../../${\"two\"}.hcl"}}}"#.to_owned(), "two", 1),
     ] {
         let repository = Repository::new(&[
-            (UNIT, ""),
             (file, &text),
             ("live/one.hcl", &source_block("one")),
             ("live/two.hcl", &source_block("two")),
@@ -490,4 +489,58 @@ fn registry_host_without_a_dot_can_only_be_a_mirror() {
     environment.add_mirror(&"https://localhost:8443/".parse().unwrap());
     let unit = Unit::read(&dir, &read_root, Tool::Tofu, &environment).unwrap();
     assert_eq!(unit.source.to_string(), "registry.opentofu.org/a/b/c");
+}
+
+#[test]
+fn values_block_supplies_defaults_and_types() {
+    let block = "values {\n value \"a\" { default = \"d\" }\n value \"b\" {\n type = object({ c = optional(string, \"o\") })\n default = {}\n }\n value \"n\" {\n default = \"d\"\n nullable = true\n }\n value \"r\" {}\n}\n";
+
+    for (given, expression, expected) in [
+        (None, "values.a", "d"),
+        (Some("a = \"g\""), "values.a", "g"),
+        (Some("a = null"), "try(values.a, \"t\")", "d"),
+        (Some("b = {}"), "values.b.c", "o"),
+        (Some("n = null"), "coalesce(values.n, \"null\")", "null"),
+        (None, "try(values.other, \"t\")", "t"),
+    ] {
+        let text = block.to_owned() + &source_with(expression);
+        let mut files = vec![(UNIT, &*text)];
+        files.extend(given.map(|given| ("live/a/unit/terragrunt.values.hcl", given)));
+        assert_eq!(shown_value(&Repository::new(&files)), expected, "{given:?} {expression}");
+    }
+
+    let required = block.to_owned() + &source_with("try(values.r, 1)");
+    assert!(Repository::new(&[(UNIT, &required)]).source().contains("it is not set"));
+}
+
+#[test]
+fn unknown_block_makes_only_the_values_unknown() {
+    for (block, expression, is_known) in [
+        ("variables {}\n", "try(values.a, 1)", false),
+        ("terraform {\n later_hook \"a\" {}\n}\n", "try(values.a, 1)", false),
+        ("variables {}\n", "1", true),
+        ("errors {}\nfeature \"a\" {}\n", "try(values.a, 1)", true),
+    ] {
+        let value = shown_value(&Repository::new(&[(UNIT, &(source_with(expression) + block))]));
+        assert!(if is_known { value == "1" } else { value.contains("not understood") }, "{value}");
+    }
+}
+
+#[test]
+fn path_names_the_unit_and_the_included_file() {
+    for (expression, expected) in [
+        ("path.unit", "/R/live/a/unit"),
+        ("path.include", "/R/live/root.hcl"),
+        ("try(path.stack, path.read, \"none\")", "none"),
+    ] {
+        let repository = Repository::new(&[(UNIT, INCLUDE), (ROOT, &source_with(expression))]);
+        assert_eq!(shown_value(&repository).replace("%2F", "/"), expected);
+    }
+}
+
+#[test]
+fn native_file_wins_over_its_json_twin() {
+    let json = r#"{"terraform": {"source": "https://example.com/?ref=json"}}"#;
+    let files = [(UNIT, &*source_with("1")), ("live/a/unit/terragrunt.hcl.json", json)];
+    assert_eq!(shown_value(&Repository::new(&files)), "1");
 }

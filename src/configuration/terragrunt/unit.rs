@@ -346,7 +346,7 @@ fn with_scope<T: Send>(
     evaluate: impl for<'s> Fn(Unit, &Scope<'s>, Vec<Option<Scope<'s>>>) -> T + Send + Sync,
 ) -> Result<T, ScanError> {
     let unreadable = |source| ScanError::Directory { directory: dir.to_owned(), source };
-    let file = unit_file(dir).unwrap_or_else(|| dir.join(UNIT_FILES[1]));
+    let file = unit_file(dir).unwrap_or_else(|| dir.join(UNIT_FILES[0]));
     let unit_dir = spelled_dir(dir, repository).map_err(unreadable)?;
 
     let read = || {

@@ -20,6 +20,11 @@ pub(super) fn unit_inputs(files: &[Option<Scope<'_>>]) -> ModuleInputs {
     let mut inputs = ModuleInputs::for_root();
     inputs.unknown_reason = Some(ValueRestriction::UnitInputs);
 
+    if let Some(kind) = files.iter().flatten().find_map(|scope| scope.file.unknown_block.clone()) {
+        inputs.unknown_reason = Some(ValueRestriction::UnknownBlock { kind });
+        return inputs;
+    }
+
     let scopes: Option<Vec<_>> = files.iter().map(Option::as_ref).collect();
     let may_write_files =
         merged_hooks(files).iter().any(|hook| hook.write_scope() >= HookScope::Init);

@@ -123,7 +123,7 @@ impl CallInstaller<'_> {
                 hint!("run ", Suggestion::Install, ", or {init} through `exec`")
             }
             (Some(_), ShimCheck::Full) => {
-                download_hint(dir.downloaded.as_ref(), &self.root.data_dir)
+                download_hint(dir.downloaded.as_ref(), &self.root.data_dir, &[])
             }
             (Some(_), ShimCheck::SavedPlan) => "run Terragrunt's `init` through `exec`".into(),
         };

@@ -110,11 +110,17 @@ fn split_options<'a>(args: &[&'a str]) -> (Vec<&'a str>, Option<&'a str>) {
     (operands, branch)
 }
 
+/// The name of a branch or a tag without its prefix, so that all spellings take the same route.
+pub fn short_ref(name: &str) -> &str {
+    let prefixes = ["refs/remotes/origin/", "refs/heads/", "refs/tags/"];
+    prefixes.iter().find_map(|prefix| name.strip_prefix(prefix)).unwrap_or(name)
+}
+
 /// What a ref or a refspec asks the remote repository for.
 fn wanted_refs(refspec: &str) -> WantedRefs {
     let name = refspec.trim_start_matches('+').split(':').next().unwrap_or_default();
 
-    match name.strip_prefix("refs/remotes/origin/").unwrap_or(name) {
+    match short_ref(name) {
         "" | "HEAD" => WantedRefs::Unnamed,
         name if name.contains('*') => WantedRefs::All,
         name => WantedRefs::One(name.to_owned()),
@@ -142,6 +148,8 @@ mod tests {
             ("clone --depth 1 --branch v1 -- URL /a", GitDir::Other, Some("URL"), v1()),
             ("fetch --depth 1 --no-tags -- URL v1", GitDir::Bare, Some("URL"), v1()),
             ("-c gc.auto=0 fetch --filter tree:0 URL +v1:pin", GitDir::Bare, Some("URL"), v1()),
+            ("fetch -- URL refs/heads/v1", GitDir::Bare, Some("URL"), v1()),
+            ("fetch -- URL +refs/tags/v1:refs/tags/v1", GitDir::Bare, Some("URL"), v1()),
             ("fetch -- URL +refs/*:refs/*", GitDir::Bare, Some("URL"), All),
             ("fetch URL refs/heads/*:a/* refs/tags/*:b/*", GitDir::Bare, Some("URL"), All),
             ("fetch --tags", GitDir::Clone, None, Unnamed),

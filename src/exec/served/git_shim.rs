@@ -1,5 +1,8 @@
 //! This program under the name `git`. It runs Terragrunt's downloads against the mirror or their
 //! origin, as the server decides. Every other command starts the real git unchanged.
+//!
+//! It never refuses a download. After a failure of git, Terragrunt deletes the unit's working copy with
+//! its local state.
 
 use std::ffi::{OsStr, OsString};
 use std::fmt::Write as _;
@@ -43,7 +46,7 @@ enum Remote {
 /// Runs as the shim for git. For a download, returns what git has printed and how it has ended.
 /// Any other command replaces this process.
 ///
-/// Fails if git cannot start, or the mirror denies the source.
+/// Fails if git cannot start.
 pub fn run_git(args: &[OsString], environment: &Environment) -> Result<Output, Diagnostic> {
     let git = RealGit::find(environment)?;
 
@@ -144,7 +147,7 @@ impl<'a> RoutedDownload<'a> {
         if fetched.status.success() { self.git.run(self.args) } else { Ok(fetched) }
     }
 
-    /// The remotes to try, in this order. Fails if the mirror denies the source.
+    /// The remotes to try, in this order.
     fn remotes(&self) -> Result<&'static [Remote], Diagnostic> {
         let dir = match self.download.step {
             DownloadStep::Submodules => return Ok(&[Remote::Mirror, Remote::Origin]),
@@ -158,8 +161,7 @@ impl<'a> RoutedDownload<'a> {
         let refs = self.download.refs.clone();
         let question = Question::Download { url: self.url.clone(), refs, dir: as_text(&dir) };
         match self.served.ask(&question).unwrap_or(Route::Origin) {
-            Route::Denied(reason) => Err(ErrorKind::NotFound.error(reason)),
-            Route::Origin => Ok(&[Remote::Origin]),
+            Route::Origin | Route::Denied(_) => Ok(&[Remote::Origin]),
             Route::Mirror if !self.is_rewritten()? => Ok(&[Remote::Mirror, Remote::Origin]),
             Route::Mirror | Route::OriginFirst => Ok(&[Remote::Origin, Remote::Mirror]),
         }
@@ -211,7 +213,6 @@ impl<'a> RoutedDownload<'a> {
         Ok(output)
     }
 
-    /// Fails if the mirror denies a submodule.
     fn run_with_mirror(&self, args: &[&str]) -> Result<Output, Diagnostic> {
         // The settings go into a file, because other users can read the arguments of a process.
         let dir = &self.served.dir;
@@ -229,29 +230,17 @@ impl<'a> RoutedDownload<'a> {
         }
 
         let output = capture(command)?;
-        if !output.status.success() {
-            self.explain_failure(&call, &output)?;
-        }
-        Ok(output)
-    }
 
-    /// Logs git's own error, unless the server has refused `call`. Fails if that was a denial.
-    fn explain_failure(&self, call: &str, output: &Output) -> Result<(), Diagnostic> {
+        // The server reports its own refusals.
         let log = self.served.log();
-        let refusals = log.outcomes(call);
-        if refusals.contains(&DownloadOutcome::Denied) {
-            let message = format!("the mirror denies a submodule of `{}`", self.name);
-            return Err(ErrorKind::NotFound.error(message));
-        }
-
-        if refusals.is_empty() {
+        if !output.status.success() && log.outcomes(&call).is_empty() {
             // Git does not mask a password in the path of the server's URL (promise 5).
             let text = String::from_utf8_lossy(&output.stderr);
             let text = text.replace(split_query(&self.url).0, &self.name);
             let message = text.lines().map(str::trim).collect::<Vec<_>>().join(" ");
             log.add(&self.name, DownloadOutcome::GitError(message));
         }
-        Ok(())
+        Ok(output)
     }
 
     /// The settings that send this one command to the server.

@@ -16,9 +16,7 @@ pub enum DownloadOutcome {
     /// The source has come from where it would without `exec`.
     FromOrigin,
     Failed,
-    /// The server has refused a request of git, because the mirror denies the repository.
-    Denied,
-    /// The server has refused a request of git for another reason, which it reports itself.
+    /// The server has refused a request of git, for a reason that it reports itself.
     NotSupplied,
     /// Git has failed with this message, although the server has refused nothing.
     GitError(String),

@@ -30,6 +30,7 @@ use crate::files::{join_dirs, write_shims};
 use crate::invocation::ReplacedVariables;
 use crate::program::file_name;
 
+pub use git_call::short_ref;
 pub use git_shim::{GIT_CALL_HEADER, run_git};
 pub use log::{DownloadLog, DownloadOutcome, module_name, repository_name};
 
@@ -80,7 +81,7 @@ pub enum Route {
     OriginFirst,
     /// The mirror lacks the source or is down, or `direct` matches.
     Origin,
-    /// From nowhere, for this reason.
+    /// The mirror denies the source, for this reason.
     Denied(String),
 }
 

@@ -2,28 +2,43 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use provender_configuration::HookScope;
+use provender_configuration::{HookScope, StoredReleases};
 use provender_foundation::archive::{FileChanges, FileList};
 use provender_foundation::diagnostic::{
-    Diagnostic, Hint, Suggestion, UserDisplay, hint, warning, with_causes,
+    Diagnostic, ErrorKind, Hint, Suggestion, UserDisplay, hint, warning, with_causes,
 };
 use provender_foundation::fs::ConfinedPath;
 use provender_packages::module::{GitModule, ModuleChanges, ModuleInstallError};
 use provender_protocols::git::checked_out_commit;
 
 use crate::tool_call::ShimCheck;
-use crate::unit_source::decision::{ChangedFileAction, FileChange, FileDifference, FileKind};
+use crate::unit_source::decision::{
+    ChangedFileAction, DownloadFacts, DownloadState, FileChange, FileDifference, FileKind,
+    FileOrigin,
+};
 use crate::unit_source::expected::ExpectedSource;
 use crate::unit_source::files::UnitDownloadDiffer;
-use crate::unit_source::origin::{FileOrigin, VerificationRecord};
-use crate::unit_source::repair::{download_hint, set_aside};
+use crate::unit_source::record::{TOKEN_FILE, VerificationRecord, download_id};
+use crate::unit_source::repair::{DEFAULT_DATA_DIR, download_hint, set_aside};
 
 /// The download of a unit, and the package that it has to be.
 pub(super) struct UnitSourceVerifier<'c> {
     expected: &'c ExpectedSource<'c>,
     files: UnitDownloadDiffer<'c>,
     hooks: HookScope,
+    occasion: Occasion,
     record: Option<VerificationRecord>,
+    /// Whether Terragrunt has made no other download since `record` was written.
+    is_same_download: bool,
+}
+
+/// When a download is compared.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Occasion {
+    Init,
+    OtherCommand,
+    /// All files are hashed, even if their fingerprint is the recorded one.
+    Verify,
 }
 
 /// How a download differs from its package.
@@ -33,17 +48,41 @@ struct Comparison {
     /// Those that the download should have.
     expected: FileList,
     differences: Vec<FileDifference>,
-    /// Whether the download is known to be that package, by its commit or an earlier check. After
-    /// the source was asked, whether that serves it.
-    is_confirmed: bool,
+    facts: DownloadFacts,
     fingerprint: Option<String>,
 }
 
+impl Comparison {
+    fn select(&self, actions: &[ChangedFileAction]) -> Vec<&FileDifference> {
+        self.differences.iter().filter(|file| actions.contains(&file.decide(self.facts))).collect()
+    }
+
+    fn describe(&self, actions: &[ChangedFileAction]) -> Option<ModuleChanges> {
+        Some(describe(self.select(actions), &self.expected)).filter(|found| !found.is_empty())
+    }
+
+    /// Whether the download is known to have been the package, by its commit or an earlier check.
+    fn is_confirmed(&self) -> bool {
+        self.facts.has_commit || self.facts.state == DownloadState::Accepted
+    }
+}
+
+const LEFT_OVER: &[ChangedFileAction] =
+    &[ChangedFileAction::SetAside, ChangedFileAction::SetAsideAndStop];
+
 impl<'c> UnitSourceVerifier<'c> {
     /// Blocks the thread.
-    pub(super) fn new(expected: &'c ExpectedSource<'c>, files: UnitDownloadDiffer<'c>) -> Self {
+    pub(super) fn new(
+        expected: &'c ExpectedSource<'c>,
+        files: UnitDownloadDiffer<'c>,
+        hooks: HookScope,
+        occasion: Occasion,
+    ) -> Self {
         let record = VerificationRecord::read(expected.downloaded);
-        Self { expected, files, hooks: expected.download.hooks, record }
+        let recorded = record.as_ref().and_then(|record| record.download.clone());
+        let is_same_download =
+            recorded.is_some() && recorded == download_id(expected.downloaded, &files.module_dir);
+        Self { expected, files, hooks, occasion, record, is_same_download }
     }
 
     /// Compares the download with its package, before the tool runs. Names the edits, and
@@ -52,29 +91,28 @@ impl<'c> UnitSourceVerifier<'c> {
     /// Fails if the tool must not start.
     pub(super) async fn run(self) -> Result<(), Diagnostic> {
         let context = self.expected.context;
-        let Some(mut comparison) = self.compare(FileHashing::IfTouched).await? else {
-            return Ok(());
-        };
+        let Some(comparison) = self.compare().await? else { return Ok(()) };
 
-        // Dates can be lost or forged, so ask the source once for each download that differs.
-        let is_usual =
-            |file: &FileDifference| file.kind == FileKind::Tool && file.origin == FileOrigin::Later;
-        if !comparison.is_confirmed {
-            let all = describe(&comparison.differences, &comparison.expected).to_string();
-            comparison.is_confirmed = comparison.differences.iter().all(is_usual)
-                || self.expected.ask_source(&all, self.files.clock).await?;
+        // A release that has moved may have any file, so ask the source once for each download.
+        let is_known = comparison.is_confirmed() || comparison.differences.is_empty();
+        let all = || describe(&comparison.differences, &comparison.expected).to_string();
+        let is_served = if is_known { Ok(true) } else { self.expected.ask_source(&all()).await };
+        let checked =
+            is_served.and_then(|answer| self.reject_other_source(&comparison).map(|()| answer));
+        let is_served = checked.inspect_err(|_error| self.record_refusal(&comparison))?;
+
+        // If only a hook's existence excuses a file, the next run has to ask the source again.
+        let leftovers = self.set_aside(&comparison)?;
+        if is_served || !comparison.differences.iter().any(FileDifference::is_package_file) {
+            self.write_record(&comparison);
         }
-        self.reject_other_source(&comparison)?;
 
-        let leftovers = self.select(&comparison, ChangedFileAction::SetAside);
-        if !leftovers.is_empty() {
-            let names = leftovers.iter().map(|file| file.name.as_str());
-            let backup = set_aside(self.files.dir, &self.files.module_dir, names)?;
-            context.note(&format!(
-                "note: the download had files that the unit's source lacks, which are now in `{}`: {}",
-                backup.user_display(),
-                describe(leftovers, &comparison.expected)
-            ));
+        if let Some(text) = leftovers {
+            if !comparison.select(&[ChangedFileAction::SetAsideAndStop]).is_empty() {
+                let hint = "run Terragrunt's `init` again, so that hooks and `generate` blocks write their own";
+                return Err(ErrorKind::Verification.error(text).hint(hint));
+            }
+            context.note(&format!("note: {text}"));
         }
 
         // A hook edits in every run, and its owner knows that.
@@ -84,44 +122,35 @@ impl<'c> UnitSourceVerifier<'c> {
             None => {}
         }
         self.warn_about_unexplained_files(&comparison);
-
-        self.write_record(&comparison);
         Ok(())
     }
 
-    /// Hashes all files, and changes nothing. Unlike [`Self::run`], it also fails for a changed data
-    /// file in a unit without hooks.
+    /// Changes nothing. Unlike [`Self::run`], it also fails for a changed data file in a unit without
+    /// hooks.
     pub(super) async fn verify(self) -> Result<(), Diagnostic> {
-        let Some(mut comparison) = self.compare(FileHashing::Always).await? else {
-            return Ok(());
-        };
+        let Some(mut comparison) = self.compare().await? else { return Ok(()) };
 
         // The user may have edited the unit's own files since Terragrunt copied them.
         comparison.differences.retain(|file| !self.files.is_in_unit(&file.name));
-        let is_checked = std::mem::replace(&mut comparison.is_confirmed, true);
         self.reject_other_source(&comparison)?;
 
         // Only the source can tell whether these files belong to a release that has moved.
-        let mut unclear = self.select(&comparison, ChangedFileAction::NameEdit);
-        unclear.retain(|file| file.origin != FileOrigin::Later);
-        unclear.extend(self.select(&comparison, ChangedFileAction::Warn));
-        if !is_checked && !unclear.is_empty() {
-            let unclear = describe(unclear, &comparison.expected).to_string();
-            self.expected.ask_source(&unclear, self.files.clock).await?;
+        let unclear = comparison.describe(&[ChangedFileAction::NameEdit, ChangedFileAction::Warn]);
+        if !comparison.is_confirmed()
+            && let Some(unclear) = unclear
+        {
+            self.expected.ask_source(&unclear.to_string()).await?;
         }
 
-        let mismatch =
-            |found| self.expected.mismatch(&describe(found, &comparison.expected).to_string());
-        let edits = self.select(&comparison, ChangedFileAction::NameEdit);
-        if !edits.is_empty() && self.hooks == HookScope::None {
-            return Err(mismatch(edits).hint(self.hint()));
+        if self.hooks == HookScope::None
+            && let Some(edits) = comparison.describe(&[ChangedFileAction::NameEdit])
+        {
+            return Err(self.expected.mismatch(&edits.to_string()).hint(self.hint(&[])));
         }
-
-        let leftovers = self.select(&comparison, ChangedFileAction::SetAside);
-        if !leftovers.is_empty() {
+        if let Some(leftovers) = comparison.describe(LEFT_OVER) {
             let hint =
                 "run `provender exec -- terragrunt init` in the unit, which sets these files aside";
-            return Err(mismatch(leftovers).hint(hint));
+            return Err(self.expected.mismatch(&leftovers.to_string()).hint(hint));
         }
 
         if let Some(text) = self.describe_edits(&comparison) {
@@ -133,7 +162,7 @@ impl<'c> UnitSourceVerifier<'c> {
 
     /// Finds the differing files and their origins. `None` if the package is not available, and the
     /// download may do without the comparison.
-    async fn compare(&self, hashing: FileHashing) -> Result<Option<Comparison>, Diagnostic> {
+    async fn compare(&self) -> Result<Option<Comparison>, Diagnostic> {
         let has_commit = self.check_commit().await?;
         let package = match self.package_files().await {
             Ok(package) => package,
@@ -145,16 +174,34 @@ impl<'c> UnitSourceVerifier<'c> {
         let is_untouched = fingerprint.is_some()
             && self.current_record().is_some_and(|record| record.fingerprint == fingerprint);
 
-        let mut differences = if is_untouched && hashing == FileHashing::IfTouched {
+        let mut differences = if is_untouched && self.occasion != Occasion::Verify {
             self.files.find_added(&expected)
         } else {
-            self.files.compare(&expected).map_err(|error| not_compared(error).hint(self.hint()))?
+            let compared = self.files.compare(&expected);
+            compared.map_err(|error| not_compared(error).hint(self.hint(&[])))?
         };
 
-        let is_confirmed = has_commit || self.was_accepted();
-        self.correct_origins(&mut differences, is_confirmed);
-        self.distrust_lost_dates(&mut differences, &expected);
-        Ok(Some(Comparison { package, expected, differences, is_confirmed, fingerprint }))
+        let mut state = self.state();
+        self.trace_to_record(&mut differences);
+        if state != DownloadState::Accepted
+            && self.trace_to_store(&mut differences, &expected)
+            && !self.is_same_download
+        {
+            state = DownloadState::Traceable;
+        }
+
+        let is_after_hooks = self.hooks >= HookScope::Init
+            || (self.hooks != HookScope::None
+                && (self.occasion != Occasion::Init || (self.record.is_none() && self.has_run())));
+        let has_copying_hook = self.expected.download.has_copying_hook;
+        let facts = DownloadFacts {
+            state,
+            has_commit,
+            hooks: self.hooks,
+            is_after_hooks,
+            has_copying_hook,
+        };
+        Ok(Some(Comparison { package, expected, differences, facts, fingerprint }))
     }
 
     /// Whether the download is a git clone at the right commit. One from the store of Terragrunt 1.1
@@ -175,8 +222,8 @@ impl<'c> UnitSourceVerifier<'c> {
         if commit != *pinned {
             // The hint depends on whether the source has moved, or the download is old.
             let difference = format!("it has commit {commit}, but {pinned} is locked");
-            self.expected.ask_source(&difference, self.files.clock).await?;
-            return Err(self.expected.moved(&difference).hint_first(self.hint()));
+            self.expected.ask_source(&difference).await?;
+            return Err(self.expected.moved(&difference).hint_first(self.hint(&[])));
         }
 
         // Trust `.git` only for a git source. An archive from a registry could contain a forged
@@ -237,179 +284,163 @@ impl<'c> UnitSourceVerifier<'c> {
         self.record.as_ref().filter(|record| record.key == self.expected.pin.key())
     }
 
-    /// Whether Terragrunt has made no other download since `record` was written.
-    fn is_same_download(&self, record: &VerificationRecord) -> bool {
-        // A saved plan often arrives together with its download, in an archive that keeps no dates.
-        let is_restored =
-            self.expected.mode == ShimCheck::SavedPlan && !self.files.clock.is_new_download();
+    /// What the record says about the download.
+    fn state(&self) -> DownloadState {
+        let key = self.expected.pin.key();
+        let is_new = match &self.record {
+            None => !self.has_run(),
+            Some(_) if !self.is_same_download => true,
+            // A download that was refused may be the package that is locked now.
+            Some(VerificationRecord { refused_key: Some(refused), .. }) => *refused != key,
+            Some(record) if record.key == key => return DownloadState::Accepted,
+            Some(_) => false,
+        };
 
-        record.downloaded.is_some_and(|time| {
-            is_restored || self.files.clock.marker.is_some_and(|marker| marker.modified == time)
-        })
+        // No shim has seen a download that is new to `verify`.
+        let is_traceable = is_new && self.occasion != Occasion::Verify;
+        if is_traceable { DownloadState::Traceable } else { DownloadState::Untraceable }
     }
 
-    /// Whether an earlier check has found this download to be the expected package.
-    fn was_accepted(&self) -> bool {
-        self.current_record().is_some_and(|record| self.is_same_download(record))
+    /// Whether the tool has run in the download.
+    fn has_run(&self) -> bool {
+        let UnitDownloadDiffer { dir, module_dir, data_dir, .. } = &self.files;
+        module_dir.join(DEFAULT_DATA_DIR).exists()
+            || (data_dir.starts_with(dir) && data_dir.exists())
     }
 
-    /// Replaces what the times of the files suggest with what is known about them.
-    fn correct_origins(&self, differences: &mut [FileDifference], is_confirmed: bool) {
-        let as_before = self.find_files_of_earlier_package(differences);
+    /// Marks the files that are known from the last check.
+    fn trace_to_record(&self, differences: &mut [FileDifference]) {
+        let (Some(record), [_, ..]) = (&self.record, &*differences) else { return };
+        let is_current = self.current_record().is_some();
+
+        let earlier = (!is_current).then(|| record.files()).flatten();
+        let earlier = earlier.map(|package| self.files.downloaded_part(&package));
+        let names: BTreeSet<_> = earlier.iter().flat_map(FileList::names).collect();
+        let others = earlier.and_then(|package| self.files.compare(&package).ok());
+        let others: BTreeSet<_> = others.into_iter().flatten().map(|file| file.name).collect();
 
         for file in differences.iter_mut().filter(|file| file.kind != FileKind::Tool) {
-            // Once its hook is gone, a configuration file is as stale as that of another release.
-            let may_be_edit = self.hooks != HookScope::None || file.kind != FileKind::Configuration;
-            let recorded = self.record.as_ref().and_then(|record| record.edits.get(&file.name));
-            let is_recorded_edit = may_be_edit
-                && recorded.is_some_and(|digest| *digest == self.files.digest(&file.name));
+            // A new download overwrites the edits of the package's files.
+            let is_added = file.change == FileChange::Added;
+            let recorded = (is_current || is_added).then(|| record.edits.get(&file.name)).flatten();
 
-            // The data of all releases that were checked here is known, so a plan wrote any other.
-            let is_output = self.record.is_some()
-                && (file.kind, file.change) == (FileKind::Data, FileChange::Added)
-                && file.origin != FileOrigin::OtherRelease;
-
-            if !is_recorded_edit
-                && as_before.contains(&file.name)
-                && !self.files.is_new_edit(&file.name)
-            {
-                file.origin = FileOrigin::OtherRelease;
-            } else if is_recorded_edit || is_output || (is_confirmed && file.is_package_file()) {
-                file.origin = FileOrigin::Later;
+            if names.contains(&file.name) && !others.contains(&file.name) {
+                file.origin = FileOrigin::EarlierPackage;
+            } else if names.contains(&file.name) && is_added {
+                file.origin = FileOrigin::EarlierName;
+            } else if recorded.is_some_and(|digest| *digest == self.files.digest(&file.name)) {
+                file.origin = FileOrigin::Edit;
             }
         }
     }
 
-    /// A copy without `-p` dates the files of a download in any order. Then an added file may as well
-    /// be one that the release has deleted, unless an earlier check or this run shows otherwise.
-    fn distrust_lost_dates(&self, differences: &mut [FileDifference], expected: &FileList) {
-        if self.record.is_some() || self.files.clock.is_new_download() {
-            return;
+    /// Marks the files of other releases in Terragrunt's store, which may supply a tag that has moved.
+    /// Returns whether the store knows the source, and was needed.
+    fn trace_to_store(&self, differences: &mut [FileDifference], expected: &FileList) -> bool {
+        let mut unknown: Vec<_> = differences.iter_mut().collect();
+        unknown.retain(|file| file.origin == FileOrigin::Unknown && file.kind != FileKind::Tool);
+        if unknown.is_empty() {
+            return false;
         }
 
-        // Files that are still those of the package have no other reason to be newer than it.
-        let is_intact = |name: &String| !differences.iter().any(|file| file.name == *name);
-        if !expected.names().filter(is_intact).any(|name| self.files.is_old_edit(&name)) {
-            return;
-        }
-
-        for file in differences.iter_mut().filter(|file| file.change == FileChange::Added) {
-            let is_loaded = matches!(file.kind, FileKind::Configuration | FileKind::Input);
-            if is_loaded && file.origin == FileOrigin::Later && !self.files.is_new_edit(&file.name)
-            {
-                file.origin = FileOrigin::Tie;
+        let store =
+            StoredReleases::read(&expected.names().collect(), self.expected.context.environment);
+        for file in unknown {
+            let is_stored = match file.change {
+                FileChange::Removed => store.has_release_without(self.files.dir, &file.name),
+                FileChange::Changed | FileChange::Added => {
+                    store.has_file(self.files.dir, &file.name)
+                }
+            };
+            if is_stored {
+                file.origin = FileOrigin::Store;
             }
         }
-    }
-
-    /// The names of those `differences` that are as in the package which was expected here before.
-    fn find_files_of_earlier_package(&self, differences: &[FileDifference]) -> BTreeSet<String> {
-        if differences.is_empty() || self.current_record().is_some() {
-            return BTreeSet::new();
-        }
-
-        let earlier = self.record.as_ref().and_then(|record| {
-            let package = self.files.downloaded_part(&record.files()?);
-            Some((self.files.compare(&package).ok()?, self.is_same_download(record)))
-        });
-        let Some((others, is_same_download)) = earlier else { return BTreeSet::new() };
-
-        // After a new download, a hook may have removed a file that only the new package has.
-        let others: BTreeSet<_> = others.iter().map(|file| &file.name).collect();
-        let is_as_before = |file: &&FileDifference| {
-            !others.contains(&file.name) && (file.change != FileChange::Removed || is_same_download)
-        };
-        differences.iter().filter(is_as_before).map(|file| file.name.clone()).collect()
-    }
-
-    fn select<'d>(
-        &self,
-        comparison: &'d Comparison,
-        action: ChangedFileAction,
-    ) -> Vec<&'d FileDifference> {
-        let is_match =
-            |file: &&FileDifference| file.decide(self.hooks, comparison.is_confirmed) == action;
-        comparison.differences.iter().filter(is_match).collect()
+        !store.is_empty()
     }
 
     fn reject_other_source(&self, comparison: &Comparison) -> Result<(), Diagnostic> {
-        let refused = self.select(comparison, ChangedFileAction::Stop);
-        if refused.is_empty() {
-            return Ok(());
-        }
+        let Some(refused) = comparison.describe(&[ChangedFileAction::Stop]) else { return Ok(()) };
 
-        let refused = describe(refused, &comparison.expected);
-        Err(self.expected.mismatch(&refused.to_string()).hint(self.hint()))
+        let hint = self.hint(&comparison.select(&[ChangedFileAction::Stop]));
+        Err(self.expected.mismatch(&refused.to_string()).hint(hint))
+    }
+
+    /// Moves the files of an earlier release away, and says so.
+    fn set_aside(&self, comparison: &Comparison) -> Result<Option<String>, Diagnostic> {
+        let Some(leftovers) = comparison.describe(LEFT_OVER) else { return Ok(None) };
+
+        let names = comparison.select(LEFT_OVER).into_iter().map(|file| file.name.as_str());
+        let backup = set_aside(self.files.dir, &self.files.module_dir, names)?;
+        Ok(Some(format!(
+            "the download had files that the unit's source lacks, which are now in `{}`: {leftovers}",
+            backup.user_display()
+        )))
     }
 
     fn describe_edits(&self, comparison: &Comparison) -> Option<String> {
-        let edits =
-            describe(self.select(comparison, ChangedFileAction::NameEdit), &comparison.expected);
+        let edits = comparison.describe(&[ChangedFileAction::NameEdit])?;
         let writer = if self.hooks == HookScope::None { "a plan" } else { "a hook or a plan" };
 
-        (!edits.is_empty()).then(|| {
-            let subject = self.expected.subject();
-            format!("the unit's source differs from {subject}: {edits}; {writer} has done this after the download")
-        })
+        let subject = self.expected.subject();
+        Some(format!(
+            "the unit's source differs from {subject}: {edits}; {writer} has done this after the download"
+        ))
     }
 
     fn warn_about_unexplained_files(&self, comparison: &Comparison) {
-        let named =
-            describe(self.select(comparison, ChangedFileAction::Warn), &comparison.expected);
-        if !named.is_empty() {
+        if let Some(named) = comparison.describe(&[ChangedFileAction::Warn]) {
             let subject = self.expected.subject();
             warning!("the unit's source differs from {subject}: {named}; this may have come with the download")
-                .hint(self.hint())
+                .hint(self.hint(&[]))
                 .warn();
         }
     }
 
-    fn write_record(&self, comparison: &Comparison) {
-        let Comparison { differences, is_confirmed, .. } = comparison;
+    /// Keeps a wrong download from passing as edited, once its source is right again.
+    fn record_refusal(&self, comparison: &Comparison) {
+        if !comparison.is_confirmed() {
+            let record = self.record.clone().unwrap_or_default();
+            let record =
+                VerificationRecord { refused_key: Some(self.expected.pin.key()), ..record };
+            record.write(self.expected.downloaded, &self.files.module_dir);
+        }
+    }
 
+    fn write_record(&self, comparison: &Comparison) {
         // Added data is never hashed, because a plan may write huge files.
         let mut edits = BTreeMap::new();
-        for file in differences.iter().filter(|file| file.is_edit(self.hooks)) {
-            let is_loaded = matches!(
-                file.kind,
-                FileKind::Configuration | FileKind::Input | FileKind::Generated
-            );
-            if is_loaded || file.is_package_file() {
+        for file in comparison.select(&[ChangedFileAction::Pass, ChangedFileAction::NameEdit]) {
+            if file.is_package_file()
+                || matches!(file.kind, FileKind::Configuration | FileKind::Input)
+            {
                 edits.insert(file.name.clone(), self.files.digest(&file.name));
             }
         }
 
-        // If only a hook's existence excuses a file, the next run has to ask the source again.
-        let is_assumed = |file: &FileDifference| {
-            edits.contains_key(&file.name) && file.origin != FileOrigin::Later
-        };
-        if !is_confirmed && differences.iter().any(is_assumed) {
-            return;
-        }
-
-        let is_intact = !differences.iter().any(FileDifference::is_package_file);
+        let is_intact = !comparison.differences.iter().any(FileDifference::is_package_file);
         let record = VerificationRecord {
             key: self.expected.pin.key(),
             package: comparison.package.to_json(),
-            downloaded: self.files.clock.marker.map(|marker| marker.modified),
+            download: self.record.as_ref().and_then(|record| record.download.clone()),
+            refused_key: None,
             fingerprint: if is_intact { comparison.fingerprint.clone() } else { None },
             edits,
         };
-        if self.record.as_ref() != Some(&record) {
-            record.write(self.expected.downloaded);
+        if !self.is_same_download || self.record.as_ref() != Some(&record) {
+            record.write(self.expected.downloaded, &self.files.module_dir);
         }
     }
 
-    fn hint(&self) -> Hint {
-        download_hint(Some(self.expected.downloaded), &ConfinedPath::new(&self.files.data_dir))
-    }
-}
+    /// How to get a download without the `refused` differences.
+    fn hint(&self, refused: &[&FileDifference]) -> Hint {
+        let added = refused.iter().filter(|file| file.change == FileChange::Added);
+        let mut left_over: Vec<_> = added.map(|file| self.files.dir.join(&file.name)).collect();
+        left_over.push(self.files.module_dir.join(TOKEN_FILE));
 
-/// Whether the files of a download are hashed although their fingerprint is the recorded one.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum FileHashing {
-    Always,
-    IfTouched,
+        let data_dir = ConfinedPath::new(&self.files.data_dir);
+        download_hint(Some(self.expected.downloaded), &data_dir, &left_over)
+    }
 }
 
 /// Groups `differences` for a message. Files that the tool writes are included only if no other

@@ -1,9 +1,7 @@
-//! Decides what to do about a file that differs from the locked package. It is excused only if it
-//! was written after the download.
+//! Decides what to do about a file that differs from the locked package. It is excused only if the
+//! download was right, and something else can have written the file.
 
 use provender_configuration::HookScope;
-
-use crate::unit_source::origin::FileOrigin;
 
 /// How a file differs from the package.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -20,7 +18,7 @@ pub(super) enum FileKind {
     Configuration,
     /// Variables or tests, which the tool loads because of their names.
     Input,
-    /// A file that Terragrunt may have generated.
+    /// A path that a `generate` block names.
     Generated,
     /// A file that the tool writes: the lock file, the state, or a file in the data directory.
     Tool,
@@ -31,12 +29,50 @@ pub(super) enum FileKind {
     Data,
 }
 
+/// What the name and the content of a file show.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum FileOrigin {
+    /// It is as in the package that was checked here before.
+    EarlierPackage,
+    /// That package has a file of this name, but with other content.
+    EarlierName,
+    /// It is as in another release in Terragrunt's store.
+    Store,
+    /// It is as an earlier check has accepted it.
+    Edit,
+    Unknown,
+}
+
 /// A file that differs from the locked package, other than a known copy or output of Terragrunt.
 pub(super) struct FileDifference {
     pub(super) name: String,
     pub(super) change: FileChange,
     pub(super) kind: FileKind,
     pub(super) origin: FileOrigin,
+}
+
+/// What is known about a download as a whole.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum DownloadState {
+    /// An earlier check has found it to be the locked package.
+    Accepted,
+    /// It is new, or what else it could be is known. So a difference is an edit, unless it is known
+    /// from another release.
+    Traceable,
+    /// It may have any files of a release that was never seen here.
+    Untraceable,
+}
+
+/// The facts that are the same for all files.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct DownloadFacts {
+    pub(super) state: DownloadState,
+    /// Whether the download is a clone at the locked commit.
+    pub(super) has_commit: bool,
+    pub(super) hooks: HookScope,
+    /// Whether a hook may have run between the download and this check.
+    pub(super) is_after_hooks: bool,
+    pub(super) has_copying_hook: bool,
 }
 
 /// The response to a differing file.
@@ -49,52 +85,65 @@ pub(super) enum ChangedFileAction {
     Warn,
     /// Moves it to where the tool does not read it. Terragrunt keeps what a release has deleted.
     SetAside,
+    /// Also stops this call. A hook or a block may write that file, and a plan without it could destroy
+    /// resources.
+    SetAsideAndStop,
     Stop,
 }
 
 impl FileDifference {
-    /// `is_confirmed` says whether the source is known to serve the locked package.
-    pub(super) fn decide(&self, hooks: HookScope, is_confirmed: bool) -> ChangedFileAction {
-        use FileKind::{Configuration, Data, Generated, Input, Misspelled, OtherModule, Tool};
-
-        let is_added = self.change == FileChange::Added;
-        let is_known = self.origin == FileOrigin::OtherRelease;
-
-        if self.is_edit(hooks) {
-            return match self.kind {
-                Tool | OtherModule | Generated => ChangedFileAction::Pass,
-                Input | Data if is_added => ChangedFileAction::Pass,
-                Configuration if hooks == HookScope::None => ChangedFileAction::Stop,
-                // The part that cannot be computed usually generates it.
-                Configuration if is_added && hooks == HookScope::Unknown => ChangedFileAction::Pass,
-                Misspelled => ChangedFileAction::Warn,
-                Configuration | Input | Data => ChangedFileAction::NameEdit,
-            };
-        }
-
-        // If a hook may have written the file, a plan without it could destroy resources.
-        let is_left_over =
-            is_known || (self.origin == FileOrigin::Download && hooks != HookScope::Unknown);
-
-        match self.kind {
-            Tool | OtherModule => ChangedFileAction::Pass,
-            Misspelled => ChangedFileAction::Warn,
-            Generated if is_added && is_confirmed && !is_known => ChangedFileAction::Pass,
-            Configuration | Input if is_added && is_left_over => ChangedFileAction::SetAside,
-            Data if is_added && is_known => ChangedFileAction::SetAside,
-            // An apply of the earlier release may have written it, and may still need it.
-            Data if is_added => ChangedFileAction::Warn,
-            Configuration | Input | Generated | Data => ChangedFileAction::Stop,
+    pub(super) fn decide(&self, facts: DownloadFacts) -> ChangedFileAction {
+        match (self.kind, self.change) {
+            (FileKind::Tool | FileKind::OtherModule, _) => ChangedFileAction::Pass,
+            (FileKind::Misspelled, _) => ChangedFileAction::Warn,
+            (_, FileChange::Added) => self.decide_added(facts),
+            (_, FileChange::Changed | FileChange::Removed) => self.decide_changed(facts),
         }
     }
 
-    /// Whether the file counts as written after the download.
-    pub(super) fn is_edit(&self, hooks: HookScope) -> bool {
-        match self.origin {
-            FileOrigin::OtherRelease => false,
-            FileOrigin::Download | FileOrigin::Tie => hooks == HookScope::Download,
-            FileOrigin::Unclear => hooks >= HookScope::Init || self.kind == FileKind::Generated,
-            FileOrigin::Later => true,
+    fn decide_changed(&self, facts: DownloadFacts) -> ChangedFileAction {
+        let is_edit = match facts.state {
+            DownloadState::Accepted => true,
+            DownloadState::Traceable => facts.has_commit || facts.is_after_hooks,
+            DownloadState::Untraceable => facts.has_commit,
+        };
+
+        match (self.kind, self.origin) {
+            (_, FileOrigin::EarlierPackage | FileOrigin::Store) => ChangedFileAction::Stop,
+            (FileKind::Generated, _) => ChangedFileAction::Pass,
+            (FileKind::Configuration, _) if facts.hooks == HookScope::None => {
+                ChangedFileAction::Stop
+            }
+            (_, origin) if is_edit || origin == FileOrigin::Edit => ChangedFileAction::NameEdit,
+            (_, _) => ChangedFileAction::Stop,
+        }
+    }
+
+    fn decide_added(&self, facts: DownloadFacts) -> ChangedFileAction {
+        use ChangedFileAction::{NameEdit, Pass, SetAside, SetAsideAndStop, Stop, Warn};
+        use FileKind::{Configuration, Data, Generated};
+        use FileOrigin::{EarlierName, EarlierPackage, Store, Unknown};
+
+        let is_doubtful = self.origin == Unknown && facts.state == DownloadState::Untraceable;
+        let has_hooks = facts.hooks != HookScope::None;
+
+        match (self.kind, self.origin) {
+            (_, Store) => Stop,
+            (Generated, EarlierPackage) => SetAsideAndStop,
+            (Configuration, EarlierPackage) if facts.has_copying_hook => SetAsideAndStop,
+            (_, EarlierPackage) => SetAside,
+            // An apply of the earlier release may have written it, and may still need it.
+            (Data, _) if is_doubtful => Warn,
+            (Generated | Data, _) => Pass,
+            (_, EarlierName) if facts.is_after_hooks => SetAsideAndStop,
+            (_, EarlierName) => SetAside,
+            (_, _) if is_doubtful => Stop,
+            // The part that cannot be computed usually generates it.
+            (Configuration, _) if facts.hooks == HookScope::Unknown => Pass,
+            (Configuration, _) if has_hooks => NameEdit,
+            (Configuration, _) => Stop,
+            (_, Unknown) if !has_hooks && facts.state != DownloadState::Accepted => Stop,
+            (_, _) => Pass,
         }
     }
 
@@ -106,45 +155,45 @@ impl FileDifference {
 
 #[cfg(test)]
 mod tests {
-    use super::ChangedFileAction::{NameEdit, Pass, SetAside, Stop, Warn};
+    use super::ChangedFileAction::{NameEdit, Pass, SetAside, SetAsideAndStop, Stop, Warn};
+    use super::DownloadState::{Accepted, Traceable, Untraceable};
     use super::FileChange::{Added, Changed, Removed};
-    use super::FileKind::{Configuration, Data, Generated, Input, OtherModule};
-    use super::FileOrigin::{Download, Later, OtherRelease, Tie, Unclear};
+    use super::FileKind::{Configuration, Data, Generated, Input};
+    use super::FileOrigin::{EarlierName, EarlierPackage, Store, Unknown};
     use super::*;
 
     #[test]
     fn file_is_excused_only_if_it_has_not_come_with_the_download() {
-        let scopes = [
-            HookScope::None,
-            HookScope::OtherCommands,
-            HookScope::Init,
-            HookScope::Unknown,
-            HookScope::Download,
-        ];
-
-        for (kind, change, origin, expected) in [
-            (Configuration, Changed, OtherRelease, [Stop; 5]),
-            (Configuration, Changed, Download, [Stop, Stop, Stop, Stop, NameEdit]),
-            (Configuration, Changed, Later, [Stop, NameEdit, NameEdit, NameEdit, NameEdit]),
-            (Configuration, Removed, Unclear, [Stop, Stop, NameEdit, NameEdit, NameEdit]),
-            (Configuration, Added, OtherRelease, [SetAside; 5]),
-            (Configuration, Added, Download, [SetAside, SetAside, SetAside, Stop, NameEdit]),
-            (Configuration, Added, Tie, [Stop, Stop, Stop, Stop, NameEdit]),
-            (Configuration, Added, Later, [Stop, NameEdit, NameEdit, Pass, NameEdit]),
-            (Input, Added, Download, [SetAside, SetAside, SetAside, Stop, Pass]),
-            (Data, Changed, Download, [Stop, Stop, Stop, Stop, NameEdit]),
-            (Data, Changed, Later, [NameEdit; 5]),
-            (Data, Added, OtherRelease, [SetAside; 5]),
-            (Data, Added, Download, [Warn, Warn, Warn, Warn, Pass]),
-            (Data, Added, Later, [Pass; 5]),
-            (Generated, Added, Unclear, [Pass; 5]),
-            (Generated, Added, OtherRelease, [Stop; 5]),
-            (OtherModule, Added, OtherRelease, [Pass; 5]),
+        for (kind, change, origin, state, expected) in [
+            (Configuration, Changed, Store, Traceable, [Stop; 3]),
+            (Configuration, Changed, Unknown, Untraceable, [Stop; 3]),
+            (Configuration, Changed, Unknown, Accepted, [Stop, NameEdit, NameEdit]),
+            (Configuration, Removed, Unknown, Traceable, [Stop, Stop, NameEdit]),
+            (Configuration, Added, EarlierPackage, Traceable, [SetAside; 3]),
+            (Configuration, Added, EarlierName, Traceable, [SetAside, SetAside, SetAsideAndStop]),
+            (Configuration, Added, Unknown, Traceable, [Stop, NameEdit, NameEdit]),
+            (Input, Added, Unknown, Untraceable, [Stop; 3]),
+            (Input, Added, Unknown, Accepted, [Pass; 3]),
+            (Data, Changed, Unknown, Traceable, [Stop, Stop, NameEdit]),
+            (Data, Changed, Unknown, Accepted, [NameEdit; 3]),
+            (Data, Added, Unknown, Untraceable, [Warn; 3]),
+            (Generated, Added, Unknown, Untraceable, [Pass; 3]),
+            (Generated, Added, EarlierPackage, Traceable, [SetAsideAndStop; 3]),
         ] {
             let file = FileDifference { name: String::new(), change, kind, origin };
-            let actions = scopes.map(|hooks| file.decide(hooks, true));
+            let actions =
+                [HookScope::None, HookScope::OtherCommands, HookScope::Init].map(|hooks| {
+                    let is_after_hooks = hooks == HookScope::Init;
+                    file.decide(DownloadFacts {
+                        state,
+                        has_commit: false,
+                        hooks,
+                        is_after_hooks,
+                        has_copying_hook: false,
+                    })
+                });
 
-            assert_eq!(actions, expected, "{kind:?}, {change:?}, {origin:?}");
+            assert_eq!(actions, expected, "{kind:?}, {change:?}, {origin:?}, {state:?}");
         }
     }
 }

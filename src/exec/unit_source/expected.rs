@@ -18,7 +18,6 @@ use provender_packages::module::{
 use provender_project::{ConfiguredRoot, UnpinnedSource};
 use provender_settings::environment;
 
-use super::origin::DownloadClock;
 use crate::denied::offline_resolver;
 use crate::served::ServedMirror;
 use crate::tool_call::ShimCheck;
@@ -135,11 +134,7 @@ impl ExpectedSource<'_> {
     /// The cache cannot tell that.
     ///
     /// Fails if it would get another one, and then names `difference`.
-    pub(super) async fn ask_source(
-        &self,
-        difference: &str,
-        clock: DownloadClock,
-    ) -> Result<bool, Diagnostic> {
+    pub(super) async fn ask_source(&self, difference: &str) -> Result<bool, Diagnostic> {
         // A source without a lock entry is pinned to a full commit id, which cannot move.
         let Some(locked) = self.pin.locked() else { return Ok(true) };
         if self.mode == ShimCheck::SavedPlan {
@@ -149,7 +144,7 @@ impl ExpectedSource<'_> {
 
         // Ask where Terragrunt downloads from. A mirror may still have the locked package after the
         // origin has moved.
-        let rules = if self.is_routed_to_mirror(clock) { FetchRules::INSTALL } else { FROM_ORIGIN };
+        let rules = if self.is_routed_to_mirror() { FetchRules::INSTALL } else { FROM_ORIGIN };
         let clients = self.context.clients(rules)?;
         let root = ConfiguredRoot::new(&clients, self.unit.clone());
         let Err(error) = self.check_source(&root, locked).await else { return Ok(true) };
@@ -170,10 +165,8 @@ impl ExpectedSource<'_> {
 
     /// Whether `exec` has just served the download from the mirror, or Terragrunt takes a `tfr:///`
     /// source from the mirror's server, although we read it with the default host.
-    fn is_routed_to_mirror(&self, clock: DownloadClock) -> bool {
-        // The mirror cannot speak for an earlier download, which may be of a tag that has moved.
+    fn is_routed_to_mirror(&self) -> bool {
         if let Some(served) = ServedMirror::from_environment(self.context.environment)
-            && clock.is_new_download()
             && served.log().is_from_mirror(&self.call.source)
         {
             return true;

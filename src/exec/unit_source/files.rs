@@ -2,21 +2,19 @@
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
-use std::time::SystemTime;
 
 use provender_configuration::lockfile::LOCK_FILE_NAME;
 use provender_configuration::{
-    COPY_MANIFEST_FILE, GenerateEffect, HookScope, ModuleWalk, SOURCE_VERSION_FILE, STATE_FILE,
-    UnitDownload, data_dir, has_configuration, is_configuration_file,
+    COPY_MANIFEST_FILE, GenerateEffect, ModuleWalk, SOURCE_VERSION_FILE, STATE_FILE, UnitDownload,
+    data_dir, has_configuration, is_configuration_file,
 };
 use provender_foundation::address::PackageSubdir;
 use provender_foundation::archive::{FileChanges, FileList, HiddenFiles, ModuleHashError};
 use provender_foundation::fs;
 use provender_packages::context::RunContext;
 
-use crate::unit_source::decision::{FileChange, FileDifference, FileKind};
+use crate::unit_source::decision::{FileChange, FileDifference, FileKind, FileOrigin};
 use crate::unit_source::expected::{ExpectedSource, Pin};
-use crate::unit_source::origin::{DownloadClock, FileOrigin, FileTimes};
 use crate::unit_source::repair::DEFAULT_DATA_DIR;
 use crate::working_dir::plain_root;
 
@@ -48,26 +46,19 @@ pub(super) struct UnitDownloadDiffer<'d> {
     unit_dir: &'d Path,
     download: &'d UnitDownload,
     pin: &'d Pin<'d>,
-    pub(super) clock: DownloadClock,
     /// The modules that the tool loads; `None` if every module in the download counts as loaded.
     loaded: Option<LoadedModules>,
 }
 
 impl<'d> UnitDownloadDiffer<'d> {
-    /// The tool runs in `working_dir`, or else in the module's directory. `started` is when Terragrunt
-    /// has started, if that is known.
-    pub(super) fn new(
-        expected: &'d ExpectedSource<'d>,
-        working_dir: Option<&Path>,
-        started: Option<SystemTime>,
-    ) -> Self {
+    /// The tool runs in `working_dir`, or else in the module's directory.
+    pub(super) fn new(expected: &'d ExpectedSource<'d>, working_dir: Option<&Path>) -> Self {
         let ExpectedSource { context, unit, call, pin, .. } = expected;
         let dir = &expected.downloaded.dir;
 
         let subdir = call.source.directory().unwrap_or_else(|_| PackageSubdir::root());
         let module_dir = subdir.to_path(dir);
         let module_dir = fs::canonicalize(&module_dir).unwrap_or(module_dir);
-        let marker = dir.join(SOURCE_VERSION_FILE).symlink_metadata().ok();
 
         Self {
             dir,
@@ -76,7 +67,6 @@ impl<'d> UnitDownloadDiffer<'d> {
             unit_dir: &unit.dir,
             download: expected.download,
             pin,
-            clock: DownloadClock { marker: marker.as_ref().and_then(FileTimes::new), started },
             loaded: LoadedModules::read(context, working_dir.unwrap_or(&module_dir)),
             module_dir,
         }
@@ -157,72 +147,15 @@ impl<'d> UnitDownloadDiffer<'d> {
                 } else {
                     self.kind(&path, change, &modules)
                 };
-                let origin = self.origin(&path, change);
-                differences.push(FileDifference { name, change, kind, origin });
+                differences.push(FileDifference {
+                    name,
+                    change,
+                    kind,
+                    origin: FileOrigin::Unknown,
+                });
             }
-        }
-
-        if self.download.hooks != HookScope::None {
-            self.find_moved_files(&mut differences, expected);
         }
         differences
-    }
-
-    /// Corrects the origins of the files that a hook may have renamed or linked, which keeps them in the
-    /// store. Setting such a file aside would destroy its resources.
-    fn find_moved_files(&self, differences: &mut [FileDifference], expected: &FileList) {
-        let mut former_names = BTreeSet::new();
-
-        for file in differences.iter_mut().filter(|file| file.change == FileChange::Added) {
-            let path = self.dir.join(&file.name);
-            let times = path.symlink_metadata().ok().as_ref().and_then(FileTimes::new);
-            if file.origin != FileOrigin::OtherRelease
-                || !times.is_some_and(|times| self.clock.is_relinked(times))
-            {
-                continue;
-            }
-
-            let digest = fs::sha256_file(&path).ok();
-            let names: Vec<_> =
-                digest.into_iter().flat_map(|own| expected.names_with(own)).collect();
-            file.origin = if names.is_empty() { FileOrigin::Tie } else { FileOrigin::Later };
-            former_names.extend(names);
-        }
-
-        for file in differences.iter_mut() {
-            if file.change == FileChange::Removed && former_names.contains(&file.name) {
-                file.origin = FileOrigin::Later;
-            }
-        }
-    }
-
-    /// Where the file at `path` comes from, as far as its times show.
-    fn origin(&self, path: &Path, change: FileChange) -> FileOrigin {
-        if change == FileChange::Removed {
-            // Removing a file changes the time of its directory, but so does adding one.
-            let dir = path.ancestors().skip(1).find_map(|dir| dir.metadata().ok());
-            let origin = dir.as_ref().and_then(FileTimes::new).map(|dir| self.clock.origin(dir));
-            return origin.map_or(FileOrigin::Unclear, |origin| origin.min(FileOrigin::Unclear));
-        }
-
-        // A link of the package differs if its target has changed.
-        let target = (change == FileChange::Changed).then(|| path.metadata());
-        let entries = [path.symlink_metadata()].into_iter().chain(target).flatten();
-
-        let origins = entries.filter_map(|entry| Some(self.clock.origin(FileTimes::new(&entry)?)));
-        origins.max().unwrap_or(FileOrigin::Unclear)
-    }
-
-    /// Whether this run has written the file `name`, after the download.
-    pub(super) fn is_new_edit(&self, name: &str) -> bool {
-        let metadata = self.dir.join(name).symlink_metadata().ok();
-        metadata.as_ref().and_then(FileTimes::new).is_some_and(|file| self.clock.is_new_edit(file))
-    }
-
-    /// Whether the file `name` seems written after the download, but before this run.
-    pub(super) fn is_old_edit(&self, name: &str) -> bool {
-        let origin = self.origin(&self.dir.join(name), FileChange::Added);
-        origin == FileOrigin::Later && !self.is_new_edit(name)
     }
 
     /// The digest of the file `name`; `None` if it is missing or unreadable.

@@ -4,36 +4,33 @@
 //!
 //! - `expected` gets the list of the right files, and asks the source whether it has moved.
 //! - `files` finds the files that differ, and that Terragrunt has not copied or generated.
-//! - `origin` tells whether such a file has come with the download, or was written later.
+//! - `record` keeps what the last check has found.
 //! - `decision` has the rules, `comparison` applies them, and `repair` has the remedies.
 
 mod comparison;
 mod decision;
 mod expected;
 mod files;
-mod origin;
+mod record;
 mod repair;
-
-use std::time::SystemTime;
 
 use provender_configuration::lockfile::{MODULE_LOCK_NAME, ModuleLock};
 use provender_configuration::{
-    DownloadedSource, ModuleWalk, RootModule, UnitEnvironment, UnitSource, UnresolvedCall,
-    has_unit_file,
+    DownloadedSource, HookScope, ModuleWalk, RootModule, UnitSource, UnresolvedCall,
 };
 use provender_foundation::address::{CallKey, ModuleSource};
 use provender_foundation::diagnostic::{
     Diagnostic, ErrorKind, Suggestion, UserDisplay, hint, warning,
 };
+use provender_foundation::fs;
+use provender_foundation::hcl::MAX_HCL_BYTES;
 use provender_packages::context::RunContext;
 use provender_packages::module::{find_binding_entry, read_module_lock};
-use provender_project::locate_lock_files;
 
-use crate::denied::admit_unit_source;
-use crate::terragrunt::TerragruntRun;
+use crate::denied::{admit_source, admit_unit_source};
 use crate::tool_call::{ShimCheck, ToolCall, ToolCommand};
 use crate::working_dir::{LoadedUnit, WorkingDir};
-use comparison::UnitSourceVerifier;
+use comparison::{Occasion, UnitSourceVerifier};
 use expected::{ExpectedSource, Pin, locked_call};
 use files::UnitDownloadDiffer;
 
@@ -60,6 +57,7 @@ pub(super) async fn check_unit_source(
         lock.as_ref().zip(call.as_ref()).and_then(|(lock, call)| find_binding_entry(lock, call));
     Box::pin(admit_unit_source(context, loaded, call.as_ref(), locked, Some(downloaded), mode))
         .await?;
+    admit_submodules(context, downloaded).await?;
 
     // Another address is fine if the user has asked for it. Otherwise we have misread the unit, and
     // have applied the lock and the rules to a source that does not run (promise 4).
@@ -88,44 +86,37 @@ pub(super) async fn check_unit_source(
     };
 
     let expected = ExpectedSource { context, unit, downloaded, download, call: &call, pin, mode };
-    let files = UnitDownloadDiffer::new(&expected, Some(&dir.path), dir.invocation.started);
-    Box::pin(UnitSourceVerifier::new(&expected, files).run()).await.map_err(add_hint)
+    let files = UnitDownloadDiffer::new(&expected, Some(&dir.path));
+
+    // Another file than the one that we have read may have any hook, and generate any file.
+    let is_unread = dir.invocation.terragrunt.names_config(context.environment);
+    let hooks = if is_unread { HookScope::Unknown } else { download.hooks };
+    let is_init = tool_call.command == ToolCommand::Init;
+    let occasion = if is_init { Occasion::Init } else { Occasion::OtherCommand };
+    Box::pin(UnitSourceVerifier::new(&expected, files, hooks, occasion).run())
+        .await
+        .map_err(add_hint)
 }
 
-/// Fails if the project's rules deny the source of the one unit that `run` evaluates. Terragrunt would
-/// download it, and start hooks that can run its files, before it calls a shim. Blocks the thread.
-pub async fn refuse_denied_unit(
+/// Fails if a submodule of `downloaded` is in a denied repository. Blocks the thread.
+pub(super) async fn admit_submodules(
     context: &RunContext<'_>,
-    run: &TerragruntRun,
+    downloaded: &DownloadedSource,
 ) -> Result<(), Diagnostic> {
-    let dir = &run.start_dir;
-    if !run.evaluates_start() || run.replaces_source || !has_unit_file(dir) {
-        return Ok(());
+    let text =
+        fs::read_capped(&downloaded.dir.join(".gitmodules"), MAX_HCL_BYTES).unwrap_or_default();
+    let text = String::from_utf8_lossy(&text);
+
+    let settings = text.lines().filter_map(|line| line.split_once('='));
+    for (_, url) in settings.filter(|(name, _)| name.trim() == "url") {
+        if let Ok(source) = ModuleSource::parse(&format!("git::{}", url.trim()), context.tool) {
+            let call = UnresolvedCall::from_command_line(0, source, None);
+            let admitted = Box::pin(admit_source(context, &call)).await;
+            admitted
+                .map_err(|error| error.context("cannot use a submodule of the unit's source"))?;
+        }
     }
-
-    let tool = context.settings.tool_for(dir)?;
-    let context = &context.for_root(dir, tool.clone())?;
-    if !context.policy().rules.can_deny() {
-        return Ok(());
-    }
-
-    let mut root = context.root_module(dir.clone(), tool.clone());
-    locate_lock_files(context, [&mut root]).await;
-    let unit = LoadedUnit::read(root, &UnitEnvironment::unrestricted(context.environment));
-
-    // The registry of `tfr:///` depends on the tool, which only the shim may know.
-    let is_known =
-        |call: &UnresolvedCall| tool.is_named() || matches!(call.source, ModuleSource::Remote(_));
-    let Some(call) = source_call(&unit).filter(is_known) else { return Ok(()) };
-
-    let lock = read_module_lock(&unit.root)?;
-    let locked = lock.as_ref().and_then(|lock| find_binding_entry(lock, &call));
-    let downloaded = unit.root.last_download();
-
-    // The shim asks the mirror and checks the age, so this needs only the check of a saved plan.
-    let mode = ShimCheck::SavedPlan;
-    Box::pin(admit_unit_source(context, &unit, Some(&call), locked, downloaded.as_ref(), mode))
-        .await
+    Ok(())
 }
 
 /// Hashes the source in the last working copy of `unit`, for `verify`. Does nothing for a plain
@@ -159,8 +150,9 @@ pub async fn verify_unit_source(
     let context = &context.for_root(&unit.dir, context.tool_choice())?;
     let mode = ShimCheck::Full;
     let expected = ExpectedSource { context, unit, downloaded, download, call: &call, pin, mode };
-    let files = UnitDownloadDiffer::new(&expected, None, Some(SystemTime::now()));
-    Box::pin(UnitSourceVerifier::new(&expected, files).verify()).await
+    let files = UnitDownloadDiffer::new(&expected, None);
+    Box::pin(UnitSourceVerifier::new(&expected, files, download.hooks, Occasion::Verify).verify())
+        .await
 }
 
 /// What fixes the files of the unit's source, with the call that stands for it. If there is no
@@ -210,7 +202,7 @@ fn warn_if_unlocked(
 }
 
 /// Whether Terragrunt has downloaded another address than the source that we read in `unit`.
-fn is_replaced(unit: &LoadedUnit, downloaded: &DownloadedSource) -> bool {
+pub(super) fn is_replaced(unit: &LoadedUnit, downloaded: &DownloadedSource) -> bool {
     match unit.source() {
         Some(UnitSource::Package { source, .. }) => downloaded.is_replaced(&unit.download, source),
         Some(UnitSource::None | UnitSource::Local { .. }) => downloaded.is_remote(),
@@ -232,7 +224,7 @@ fn misread_error(unit: &RootModule) -> Diagnostic {
 }
 
 /// The call that stands for the source of `unit`; `None` if that is local or unknown.
-fn source_call(unit: &LoadedUnit) -> Option<UnresolvedCall> {
+pub(super) fn source_call(unit: &LoadedUnit) -> Option<UnresolvedCall> {
     if unit.has_local_source() {
         return None;
     }

@@ -12,11 +12,12 @@ pub(super) const DEFAULT_DATA_DIR: &str = ".terraform";
 /// The store of Terragrunt 1.1 (CAS) can supply the same wrong files again.
 const STORE_HINT: &str = "if that does not help, also set `TG_NO_CAS=true`";
 
-/// How to get a new download in place of `downloaded`, whose working copy has `data_dir`. Blocks
-/// the thread.
+/// How to get a new download in place of `downloaded`, whose working copy has `data_dir`. Terragrunt
+/// would keep the files `left_over`, unless it deletes the download. Blocks the thread.
 pub(crate) fn download_hint(
     downloaded: Option<&DownloadedSource>,
     data_dir: &ConfinedPath,
+    left_over: &[PathBuf],
 ) -> Hint {
     // `--source-update` deletes the whole download. Without its marker, Terragrunt writes over it.
     let Some(dir) = downloaded.map(|own| &own.dir).filter(|dir| has_local_state(dir, data_dir))
@@ -24,7 +25,9 @@ pub(crate) fn download_hint(
         return format!("run Terragrunt with `--source-update`; {STORE_HINT}").into();
     };
 
-    let remove = shell::literal("rm").value(dir.join(SOURCE_VERSION_FILE).display());
+    let files = left_over.iter().map(|file| shell::value(file.display()));
+    let remove =
+        shell::literal("rm -f").append(files).value(dir.join(SOURCE_VERSION_FILE).display());
     format!(
         "the download holds a local state, so back that up; then run {remove}, and Terragrunt's `init` through `exec`; {STORE_HINT}"
     )

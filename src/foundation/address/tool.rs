@@ -18,7 +18,7 @@ pub enum Tool {
 
 impl Tool {
     /// The newest releases whose features this program knows. `docs/reference/support.md` has the same.
-    pub const NEWEST_KNOWN: &str = "Terraform 1.17, OpenTofu 1.13 and Terragrunt 1.1";
+    pub const NEWEST_KNOWN: &str = "Terraform 1.17, OpenTofu 1.13 and Terragrunt 1.2";
 
     /// Both tools, Terraform first.
     pub const ALL: [Self; 2] = [Self::Terraform, Self::Tofu];

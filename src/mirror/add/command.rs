@@ -25,6 +25,7 @@ use provender_settings::{BlockedRelease, PROJECT_FILE_NAME};
 
 use crate::add::applier::PolicyApplier;
 use crate::add::unrecorded::{record_rules_hint, warn_about_unrecorded_rules};
+use crate::add::unserved::warn_about_unserved_catalogs;
 use crate::add::update::MirrorUpdate;
 use crate::modules::{ModuleMirrorRun, ModuleOptions, OfferedVersions};
 use crate::providers::{MirrorProviderWriter, mirrored_platforms};
@@ -186,6 +187,7 @@ impl AddRequest<'_> {
                 requirements.calls.iter().filter(|(_, called)| called.call.key.is_unit_source());
             let sources = sources.map(|(root, called)| (&root.module, &called.call.source));
             warn_about_unserved_sources(&group.context, sources, true);
+            warn_about_unserved_catalogs(&group.context, &requirements.stack_catalogs);
         }
 
         Box::pin(update.find_omitted(mirror, mode.write_mode())).await;

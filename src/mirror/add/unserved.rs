@@ -1,9 +1,9 @@
-//! Names the Terragrunt units whose sources `exec` cannot serve from a mirror, so that the user can
-//! change them before an air gap.
+//! Names the sources of Terragrunt units and stacks that `exec` cannot serve from a mirror, so that the
+//! user can change them before an air gap.
 
 use std::collections::BTreeMap;
 
-use provender_configuration::{RootModule, UnitEnvironment};
+use provender_configuration::{RootModule, UnitEnvironment, UnresolvedCall};
 use provender_foundation::address::{Getter, ModuleSource, Tool};
 use provender_foundation::diagnostic::{Hint, Suggestion, UserDisplay as _, hint, warning};
 use provender_packages::context::RunContext;
@@ -37,6 +37,25 @@ pub fn warn_about_unserved_sources<'u>(
     }
 }
 
+/// Warns about each of the `catalogs` of stacks that is no git repository.
+pub(super) fn warn_about_unserved_catalogs(context: &RunContext<'_>, catalogs: &[UnresolvedCall]) {
+    let direct = &context.policy().rules.direct;
+
+    for UnresolvedCall { source, location, .. } in catalogs {
+        if !is_served_by_git(source) && !direct.has_call(source) {
+            let subject = format!("`{}` in `{}`", source.redacted(), location.file.user_display());
+            warning!("`exec` cannot serve the catalog {subject} from the mirror, because it is not a git repository")
+                .hint("write the catalog's git repository as the `source`")
+                .hint(SERVER_HINT)
+                .warn();
+        }
+    }
+}
+
+fn is_served_by_git(source: &ModuleSource) -> bool {
+    matches!(source, ModuleSource::Remote(module) if matches!(module.getter(), Getter::Git | Getter::File))
+}
+
 /// Why `source` is not served, and what helps.
 fn find_obstacle(
     context: &RunContext<'_>,
@@ -48,7 +67,7 @@ fn find_obstacle(
         || vec!["write the module's git repository as the `source`".into(), SERVER_HINT.into()];
     let host = match source {
         ModuleSource::Registry(module) => module.addr.hostname().for_comparison(),
-        ModuleSource::Remote(module) if !matches!(module.getter(), Getter::Git | Getter::File) => {
+        ModuleSource::Remote(_) if !is_served_by_git(source) => {
             return Some((
                 "it is neither a git repository nor a `tfr:///` source".into(),
                 use_git(),

@@ -28,6 +28,7 @@ pub(crate) use targets::{TargetGroup, TargetGroups};
 
 use std::collections::BTreeSet;
 
+use provender_configuration::UnresolvedCall;
 use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::version::Prereleases;
@@ -52,6 +53,8 @@ pub(crate) struct MirrorRequirements<'g> {
     /// The modules of root modules, and the catalogs of their stacks. Each says whether its package was
     /// available.
     pub(crate) calls: Vec<(&'g NamedRoot, ResolvedCall)>,
+    /// The catalogs among `calls`.
+    pub(crate) stack_catalogs: Vec<UnresolvedCall>,
     /// The packages of all modules, and the failures of the named ones.
     pub(crate) modules: MirroredModules,
     /// The root modules that have neither configuration nor a module lock, or an unknown catalog.

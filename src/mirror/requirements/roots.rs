@@ -75,6 +75,8 @@ impl<'g> MirrorRequirements<'g> {
 
         self.may_call_any_module.extend(required_packages.may_call_any_module.then_some(root));
         self.direct.extend(required_packages.direct_modules);
+        self.stack_catalogs
+            .extend(required_packages.catalogs.iter().map(|found| found.call.clone()));
         let calls = required_packages.modules.into_iter().chain(required_packages.catalogs);
         self.calls.extend(calls.map(|call| (root, call)));
     }

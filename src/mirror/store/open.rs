@@ -88,6 +88,13 @@ impl OpenMirrors {
         factory.downcast_ref().cloned().unwrap_or_default()
     }
 
+    /// Closes the mirrors that the run of `context` has opened, and so deletes their temporary files.
+    pub async fn close(context: &RunContext<'_>) {
+        let Self { mirrors, servers } = Self::for_run(context);
+        mirrors.lock().await.clear();
+        servers.lock().await.clear();
+    }
+
     /// Opens any mirror for reading. Only a web server gets a token from `credentials`.
     pub(crate) async fn open_read_only(
         &self,

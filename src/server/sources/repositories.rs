@@ -23,7 +23,6 @@ use crate::error::RequestError;
 use crate::protocol::git;
 use crate::routing::request::header_text;
 use crate::routing::routes;
-use crate::sources::supply::Refusal;
 use crate::sources::units::ref_of_download;
 use crate::sources::{Decision, SourceState};
 
@@ -61,9 +60,11 @@ pub(super) async fn route(
     let key = (git.url.clone(), reference.clone());
     let decision = state.decisions.get_or_init(key, || decide(state, &source, &git)).await;
 
-    // Terragrunt's store asks for a commit by its id, and then fetches all refs to find it.
-    let may_lack_commit =
-        *refs == WantedRefs::All && has_decided(&|known| known.route == Route::Origin);
+    // Terragrunt's store finds a commit under one name, and then fetches it under another one, or with
+    // all refs. It deletes the download if that commit does not arrive.
+    let is_of_unit = || state.search_units(|units| units.locked_commits(&git)).is_some();
+    let may_lack_commit = has_decided(&|known| known.route != Route::Mirror)
+        && (*refs == WantedRefs::All || !is_of_unit());
     if may_lack_commit && decision.route == Route::Mirror {
         return Route::OriginFirst;
     }
@@ -113,8 +114,7 @@ async fn open(
     Ok((catalog, slot))
 }
 
-/// Responds to git. Nobody has asked for the route of a submodule, so its shim learns from the log
-/// why this fails.
+/// Responds to git. Its shim learns from the log that a failure is a refusal.
 pub(super) async fn respond(
     state: &SourceState<'_>,
     path: &str,
@@ -139,12 +139,8 @@ pub(super) async fn respond(
     };
     let catalog = CatalogSource::Repository(&git);
     let output = state.supply(&source, None, catalog, upload_pack).await.map_err(|refusal| {
-        let outcome = match refusal {
-            Refusal::Denied(_) => DownloadOutcome::Denied,
-            Refusal::Missing(_) | Refusal::NotAsked => DownloadOutcome::NotSupplied,
-        };
         let call = header_text(&request.headers, GIT_CALL_HEADER).unwrap_or_default();
-        state.server.served.log().add(call, outcome);
+        state.server.served.log().add(call, DownloadOutcome::NotSupplied);
         state.refuse(refusal)
     })?;
     Ok(git::response(route, Body::from_stream(output)))

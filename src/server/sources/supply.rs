@@ -19,7 +19,7 @@ use crate::sources::{SourceState, Verdicts};
 
 /// Why a source does not come from the mirror.
 pub(super) enum Refusal {
-    /// The source must not come from its origin either.
+    /// No unit may run the source.
     Denied(Diagnostic),
     /// The mirror lacks the source, or cannot be read.
     Missing(Diagnostic),

@@ -61,7 +61,11 @@ mod terragrunt;
 #[cfg(unix)]
 mod terragrunt_downloads;
 #[cfg(target_os = "linux")]
+mod terragrunt_gate;
+#[cfg(target_os = "linux")]
 mod terragrunt_mirror;
+#[cfg(unix)]
+mod terragrunt_stacks;
 #[cfg(unix)]
 mod unusual_packages;
 mod unusual_releases;

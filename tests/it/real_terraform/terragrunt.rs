@@ -1,7 +1,9 @@
 //! What is locked for a Terragrunt unit is what the real Terragrunt runs.
 
 use std::fs;
+use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
 use std::path::PathBuf;
+use std::time::{Duration, UNIX_EPOCH};
 
 use provender_test_support::archive::{ArchiveEntry, zip};
 use provender_test_support::fixtures::names::{HOST, MODULE_LOCK};
@@ -107,6 +109,27 @@ impl Live {
         let terragrunt = self.terragrunt.to_str().unwrap();
         let start = ["exec", "--", terragrunt, "run", "--working-dir", dir];
         self.base.context.run(start.into_iter().chain(arguments.split(' ')))
+    }
+
+    /// Whether Terragrunt is 1.2 or newer.
+    pub(super) fn is_current(&self) -> bool {
+        let version = self.base.context.run_program(&self.terragrunt, ["--version"]).stdout;
+        !["v0.", "v1.0.", "v1.1.", " 0.", " 1.0.", " 1.1."].iter().any(|old| version.contains(old))
+    }
+
+    /// Gives all files the same date for an even `seed`, and else random ones.
+    pub(super) fn reset_dates(&self, seed: usize) {
+        let top = self.base.context.work_dir();
+        let names = tree::names(&top).into_iter().filter(|name| !name.starts_with(".git/"));
+
+        for path in names.map(|name| top.join(name)).filter(|path| !path.is_symlink()) {
+            let random = BuildHasherDefault::<DefaultHasher>::default()
+                .hash_one((seed, path.strip_prefix(&top).unwrap()));
+            let seconds =
+                1_000_000_000 + if seed.is_multiple_of(2) { 0 } else { random % 1_000_000_000 };
+            let file = fs::File::open(path).unwrap();
+            file.set_modified(UNIX_EPOCH + Duration::from_secs(seconds)).unwrap();
+        }
     }
 
     /// The path of the file `name` in the only working copy below `dir`.
@@ -266,14 +289,16 @@ fn hook_excuses_its_own_file_but_not_one_that_the_release_has_deleted() {
     move_to("v1");
     live.exec("unit", "-- init").expect_code(0);
 
-    // The earlier release had this file, too, but with other contents.
+    // The earlier release had this file, too, so it may as well be that one after an edit.
     move_to("v2");
+    let outcome = live.exec("unit", "-- init").expect_code(exit_code::TOOL_ERROR);
+    assert!(outcome.stderr.contains("run Terragrunt's `init` again"), "{outcome}");
     let outcome = live.exec("unit", "-- init").expect_code(0);
     assert!(outcome.stderr.contains("hooked.tf"), "{outcome}");
 
     move_to("v3");
     let outcome = live.exec("unit", "-- init").expect_code(0);
-    assert!(outcome.stderr.contains("terragrunt-source/1`: added `module/old.tf`"), "{outcome}");
+    assert!(outcome.stderr.contains("terragrunt-source/2`: added `module/old.tf`"), "{outcome}");
 
     let outcome = live.exec("unit", "-- init").expect_code(0);
     assert!(

@@ -1,11 +1,13 @@
-//! Under `exec`, a file of a unit's download may differ only if it was written after the download.
+//! Under `exec`, a file of a unit's download may differ only if it was written after the download. No
+//! date shows that.
 
+use std::cell::Cell;
 use std::fs;
 
 use provender_test_support::archive::{archive_file, zip};
 use provender_test_support::fixtures::names::MODULE_LOCK;
 use provender_test_support::repository::git;
-use provender_test_support::{Reply, TestRegistry, exit_code, symlink, tree};
+use provender_test_support::{Outcome, Reply, TestRegistry, exit_code, symlink, tree};
 
 use super::terragrunt::{Live, assert_is_stopped, unit};
 
@@ -34,6 +36,7 @@ struct Downloads {
     live: Live,
     registry: TestRegistry,
     kind: Download,
+    runs: Cell<usize>,
 }
 
 impl Downloads {
@@ -45,7 +48,13 @@ impl Downloads {
             Download::Store => live.base.context.env("TG_EXPERIMENT", "cas"),
             Download::Clone | Download::Archive => live.base.context.env("TG_NO_CAS", "true"),
         }
-        Some(Self { live, registry, kind })
+        Some(Self { live, registry, kind, runs: Cell::new(0) })
+    }
+
+    /// Runs Terragrunt under `exec`, after all files have lost their dates.
+    fn exec(&self, dir: &str, arguments: &str) -> Outcome {
+        self.live.reset_dates(self.runs.replace(self.runs.get() + 1));
+        self.live.exec(dir, arguments)
     }
 
     /// Publishes exactly `files` as the release `name`, which may exist. Returns its source.
@@ -82,6 +91,10 @@ impl Downloads {
     fn run_alone(&self, dir: &str, command: &[&str]) {
         let arguments = [&["run", "--working-dir", dir, "--"], command].concat();
         self.live.base.context.run_program(&self.live.terragrunt, arguments).expect_code(0);
+
+        // The tool makes this directory for any module with a provider.
+        let data_dir = format!("{}/.terraform", self.working_copy(dir));
+        fs::create_dir_all(self.live.base.context.work_dir().join(data_dir)).unwrap();
     }
 
     fn lock(&self, dir: &str) {
@@ -111,7 +124,7 @@ impl Downloads {
             self.lock(group);
 
             for dir in &units {
-                assert_is_stopped(&self.live.exec(dir, "-- init"));
+                assert_is_stopped(&self.exec(dir, "-- init"));
                 let verified = self.live.base.context.run(["verify", "-C", dir]);
                 verified.expect_failure(exit_code::VERIFICATION, "another source");
             }
@@ -124,14 +137,14 @@ impl Downloads {
             self.write_idle_units("moved", &self.publish("v1", &[LOCKED, &deleted].concat()));
         self.lock("moved");
         for dir in &units {
-            self.live.exec(dir, "-- init").expect_code(0);
+            self.exec(dir, "-- init").expect_code(0);
             self.live.base.context.write(&format!("{}/output.txt", self.working_copy(dir)), "");
         }
 
         self.write_idle_units("moved", &self.publish("v2", LOCKED));
         self.lock("moved");
         for dir in &units {
-            let outcome = self.live.exec(dir, "-- init").expect_code(0);
+            let outcome = self.exec(dir, "-- init").expect_code(0);
 
             assert!(!outcome.stderr.contains("warning"), "{outcome}");
             assert!(deleted.iter().all(|(name, _)| !self.has_file(dir, name)), "{outcome}");
@@ -157,7 +170,7 @@ impl Downloads {
             self.live.base.context.write(&format!("{dir}/terragrunt.hcl"), unit(&source, &hook));
             self.lock(dir);
 
-            let outcome = self.live.exec(dir, "-- validate").expect_code(0);
+            let outcome = self.exec(dir, "-- validate").expect_code(0);
 
             assert!(outcome.stderr.contains(&format!("`app/{file}`; a hook")), "{outcome}");
             assert!(!outcome.stderr.contains("warning:"), "{outcome}");
@@ -167,7 +180,7 @@ impl Downloads {
         let rename = hook("before", "validate", "mv main.tf a.tf");
         self.live.base.context.write("rename/terragrunt.hcl", unit(&source, &rename));
         self.lock("rename");
-        self.live.exec("rename", "-- validate").expect_code(0);
+        self.exec("rename", "-- validate").expect_code(0);
         assert!(!self.live.copied_file("rename", "app/a.tf").contains("provender/changed"));
     }
 }
@@ -196,7 +209,7 @@ fn only_a_hook_may_change_an_archive() {
 }
 
 #[test]
-fn deleted_file_is_no_edit_in_a_download_that_has_lost_its_dates() {
+fn deleted_file_is_no_edit_in_a_download_that_no_shim_has_seen() {
     let Some(downloads) = Downloads::new(Download::Archive) else { return };
     let context = &downloads.live.base.context;
     let hook = hook("before", "validate", ":");
@@ -208,13 +221,74 @@ fn deleted_file_is_no_edit_in_a_download_that_has_lost_its_dates() {
     }
     downloads.lock("unit");
 
-    // As after a copy that has taken Terragrunt's own file first.
-    let copy = context.work_dir().join(downloads.working_copy("unit"));
-    let marker = fs::File::open(copy.with_file_name(".terragrunt-source-version")).unwrap();
-    marker.set_modified(std::time::UNIX_EPOCH).unwrap();
-
-    let outcome = downloads.live.exec("unit", "-- validate").expect_code(exit_code::TOOL_ERROR);
+    let outcome = downloads.exec("unit", "-- validate").expect_code(exit_code::TOOL_ERROR);
     assert!(outcome.stderr.contains("`app/old.tf`"), "{outcome}");
+}
+
+#[test]
+fn file_that_a_hook_has_edited_goes_when_its_release_deletes_it() {
+    for kind in [Download::Clone, Download::Store, Download::Archive] {
+        let Some(downloads) = Downloads::new(kind) else { return };
+        let hook = hook(
+            "before",
+            "validate",
+            "[ ! -e old.tf ] || { rm old.tf; echo '# edited' >old.tf; }",
+        );
+
+        let with_old_file = [LOCKED, &[("old.tf", "# old\n")]].concat();
+        for (name, files) in [("v1", &with_old_file[..]), ("v2", LOCKED)] {
+            let source = downloads.publish(name, files);
+            downloads.live.base.context.write("unit/terragrunt.hcl", unit(&source, &hook));
+            downloads.lock("unit");
+            downloads.exec("unit", "-- init").expect_code(0);
+            downloads.exec("unit", "-- validate").expect_code(0);
+        }
+        assert!(!downloads.has_file("unit", "old.tf"), "{kind:?}");
+    }
+}
+
+#[test]
+fn refused_download_is_no_edit_once_its_source_is_right_again() {
+    for kind in [Download::Clone, Download::Store, Download::Archive] {
+        let Some(downloads) = Downloads::new(kind) else { return };
+        let source = downloads.publish("v1", LOCKED);
+        let hook = hook("before", "init", ":");
+        downloads.live.base.context.write("unit/terragrunt.hcl", unit(&source, &hook));
+        downloads.lock("unit");
+
+        downloads.publish("v1", &[("main.tf", "# other\n"), ("policy.json", "{}")]);
+        assert_is_stopped(&downloads.exec("unit", "-- init"));
+
+        downloads.live.git(&["-C", "../catalog", "commit", "--quiet", "--allow-empty", "-m", "x"]);
+        match kind {
+            Download::Archive => _ = downloads.publish("v1", LOCKED),
+            Download::Clone | Download::Store => {
+                downloads.live.git(&["-C", "../catalog", "tag", "--force", "v1", "HEAD~2"])
+            }
+        }
+        assert_is_stopped(&downloads.exec("unit", "-- init"));
+    }
+}
+
+#[test]
+fn path_that_a_generate_block_names_is_that_of_the_block() {
+    let Some(downloads) = Downloads::new(Download::Store) else { return };
+    let context = &downloads.live.base.context;
+    let source = unit(&downloads.publish("v1", LOCKED), "");
+    let generate =
+        "generate \"g\" {\n  path = \"extra.tf\"\n  if_exists = \"skip\"\n  contents = \"\"\n}\n";
+    for dir in ["a", "b"] {
+        context.write(&format!("{dir}/terragrunt.hcl"), source.clone() + generate);
+    }
+    context.write("c/terragrunt.hcl", &source);
+    context.write("c/prod.hcl", source + generate);
+    downloads.lock(".");
+
+    let config = format!("--config {} -- plan", context.work_dir().join("c/prod.hcl").display());
+    for (dir, arguments) in [("a", "-- plan"), ("b", "-- plan"), ("b", "-- plan"), ("c", &config)] {
+        downloads.exec(dir, arguments).expect_code(0);
+        assert!(downloads.has_file(dir, "extra.tf"), "{dir}");
+    }
 }
 
 #[test]
@@ -230,7 +304,7 @@ fn hook_on_init_excuses_no_missing_file_that_it_cannot_have_removed() {
         downloads.publish("stable", &[&old[..], &[(added, "")]].concat());
         downloads.lock("unit");
 
-        assert_is_stopped(&downloads.live.exec("unit", "-- init"));
+        assert_is_stopped(&downloads.exec("unit", "-- init"));
     }
 }
 

@@ -23,20 +23,20 @@ const TFR_SOURCE: &str = "tfr:///acme/app/any//app?version=1.0.0";
 const PLAN_ALL: &str = "run --all -- plan -no-color";
 
 /// A module whose plan prints `text`.
-fn module(text: &str) -> String {
+pub(super) fn module(text: &str) -> String {
     format!("output \"origin\" {{\n  value = \"{text}\"\n}}\n")
 }
 
 /// Units, with a git host and a public registry for their sources.
-struct Origins {
-    live: Live,
-    registry: TestRegistry,
-    git_host: TestServer,
-    modules: Repository,
+pub(super) struct Origins {
+    pub(super) live: Live,
+    pub(super) registry: TestRegistry,
+    pub(super) git_host: TestServer,
+    pub(super) modules: Repository,
 }
 
 impl Origins {
-    fn new() -> Option<Self> {
+    pub(super) fn new() -> Option<Self> {
         let registry = TestRegistry::new([]);
         let mut live = Live::new(&registry)?;
         let files = [archive_file("app/main.tf", &module("from-registry"))];
@@ -60,19 +60,19 @@ impl Origins {
         Some(Self { live, registry, git_host, modules })
     }
 
-    fn context(&self) -> &TestContext {
+    pub(super) fn context(&self) -> &TestContext {
         &self.live.base.context
     }
 
-    fn write_unit(&self, dir: &str, source: &str, rest: &str) {
+    pub(super) fn write_unit(&self, dir: &str, source: &str, rest: &str) {
         self.context().write(&format!("{dir}/terragrunt.hcl"), unit(source, rest));
     }
 
-    fn git_source(&self, reference: &str) -> String {
+    pub(super) fn git_source(&self, reference: &str) -> String {
         self.modules.source(&format!("//app?ref={reference}"))
     }
 
-    fn lock_and_mirror(&self, options: &[&str]) {
+    pub(super) fn lock_and_mirror(&self, options: &[&str]) {
         self.live.base.provender(&["lock", "--recursive"]);
         self.live.base.provender(&[&["mirror", "-r", "--to", "../mirror"], options].concat());
     }
@@ -105,7 +105,7 @@ impl Origins {
     }
 }
 
-fn repository(context: &TestContext, host: &TestServer, name: &str) -> Repository {
+pub(super) fn repository(context: &TestContext, host: &TestServer, name: &str) -> Repository {
     let work = context.path(&format!("work-{name}"));
     let bare = context.path(&format!("web/{name}.git"));
     Repository::create(work, bare, &format!("{}/{name}.git", host.base_url()))
@@ -344,7 +344,7 @@ fn own_messages(origins: &Origins, outcome: &Outcome) -> String {
 }
 
 /// Records a rule in the mirror, which the project knows nothing about.
-fn deny_in_mirror(origins: &Origins, patterns: &[&str]) {
+pub(super) fn deny_in_mirror(origins: &Origins, patterns: &[&str]) {
     let blocks =
         patterns.iter().map(|pattern| format!("deny \"{pattern}\" {{ reason = \"bad\" }}\n"));
     origins.context().write("../rules/rules.hcl", blocks.collect::<String>());
@@ -471,8 +471,8 @@ fn more_units_with_the_same_sources_take_no_more_requests() {
 }
 
 #[test]
-fn denied_submodule_never_comes_from_its_origin() {
-    let Some(mut origins) = Origins::new() else { return };
+fn denied_submodule_stops_its_unit() {
+    let Some(origins) = Origins::new() else { return };
     let inner = repository(origins.context(), &origins.git_host, "inner");
     inner.commit([("main.tf", &module("from-submodule"))], "v1");
     let url = inner.source("").replace("git::", "");
@@ -482,11 +482,11 @@ fn denied_submodule_never_comes_from_its_origin() {
     origins.lock_and_mirror(&[]);
 
     deny_in_mirror(&origins, &[&format!("{}/inner", origins.git_host.host())]);
-    origins.cross_air_gap();
-    let outcome = origins.terragrunt(PLAN_ALL).expect_code(1);
 
-    assert!(own_messages(&origins, &outcome).contains("/inner` is denied"), "{outcome}");
-    assert_eq!(origins.outside_requests(), [""; 0]);
+    for _run in ["with a new download", "with the same one"] {
+        let outcome = origins.terragrunt(PLAN_ALL).expect_code(1);
+        assert!(outcome.stderr.contains("/inner` is denied"), "{outcome}");
+    }
 }
 
 #[test]
@@ -679,7 +679,7 @@ fn hooks_provisioners_and_wrappers_get_the_environment_of_the_user() {
         format!("{name}: {}", Vec::from_iter(changed.collect::<BTreeSet<_>>()).join(" "))
     });
     assert_snapshot!(differences.collect::<Vec<_>>().join("\n"), @"
-    hook: PATH PROVENDER_EXEC PROVENDER_EXEC_MIRROR SSL_CERT_FILE TERRAGRUNT_TFPATH TF_TOKEN_127_80_86_1 TG_TF_DEFAULT_REGISTRY_HOST TG_TF_PATH
+    hook: PATH PROVENDER_EXEC PROVENDER_EXEC_MIRROR SSL_CERT_FILE TERRAGRUNT_AUTH_PROVIDER_CMD TERRAGRUNT_TFPATH TF_TOKEN_127_80_86_1 TG_AUTH_PROVIDER_CMD TG_TF_DEFAULT_REGISTRY_HOST TG_TF_PATH
     provisioner: PROVENDER_EXEC
     wrapper: PROVENDER_EXEC
     ");

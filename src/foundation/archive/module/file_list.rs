@@ -73,11 +73,6 @@ impl FileList {
         self.0.keys().map(|name| to_text(name))
     }
 
-    /// The paths of the files with this `digest`.
-    pub fn names_with(&self, digest: Sha256Digest) -> impl Iterator<Item = String> {
-        self.0.iter().filter(move |(_, own)| **own == digest).map(|(name, _)| to_text(name))
-    }
-
     /// Whether `hash`, which includes the hidden files, is the hash of these files.
     pub fn matches(&self, hash: &PackageHash) -> bool {
         // A line feed in a name would forge lines of the hashed text.

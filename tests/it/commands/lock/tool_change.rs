@@ -560,7 +560,8 @@ fn exec_believes_the_program_and_not_its_name() {
     for name in ["terraform", "tofu"] {
         let fixture = MoveFixture::new(Tool::Tofu, &ALL_VERSIONS);
         let script = "echo \"$1\" >>calls; echo 'Switching versions'; echo 'OpenTofu v1.11.5'";
-        write_program(&fixture.repo, &format!("bin/{name}"), script);
+        let init = "f=app/.terraform/modules/modules.json; [ ! -e $f ] || printf %s \"$(head -n 1 $f)\" >$f";
+        write_program(&fixture.repo, &format!("bin/{name}"), &format!("{script}; {init}"));
         let before = fixture.lock_files("app");
 
         let outcome = run_line(&fixture.repo, &format!("exec -- {name} -chdir=app init"));

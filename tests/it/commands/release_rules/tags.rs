@@ -163,20 +163,19 @@ fn pinned_commit_takes_no_request_without_a_rule_for_its_tags() {
 
 #[cfg(unix)]
 #[test]
-fn terragrunt_does_not_start_for_a_denied_unit() {
+fn terragrunt_stops_before_it_downloads_a_denied_unit() {
     use provender_test_support::fixtures::basic::{run_line, write_program};
     use provender_test_support::fixtures::terragrunt::unit_with_source;
 
     let (modules, repository, [_, denied, allowed]) = vpc();
-    write_program(&modules.base, "bin/terragrunt", "echo 'the hooks run'");
+    let script = "eval \"$TG_AUTH_PROVIDER_CMD\" && echo 'the hooks run'";
+    write_program(&modules.base, "bin/terragrunt", script);
     deny(&modules, "1.1.0");
 
     for (reference, arguments, starts) in [
         ("v1.1.0", "plan", false),
         (&denied, "run --log-level debug -- apply", false),
         (&allowed, "plan", true),
-        ("v1.1.0", "plan --source ../fix", true),
-        ("v1.1.0", "run --filter other -- plan", true),
         ("v1.1.0", "force-unlock 1", true),
         ("v1.1.0", "run -- state rm test", true),
         ("v1.1.0", "output plan", true),

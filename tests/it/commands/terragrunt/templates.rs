@@ -166,15 +166,6 @@ fn edited_file_with_the_values_of_a_stack_is_an_error() {
     let values = "  values = read_terragrunt_config(\"env.hcl\").locals\n}";
     let fixture = repository(&member("unit", "../units/app").replace('}', values));
     write_unit(&fixture, UNIT);
-    let backdate = |path: &str| {
-        let file = fs::File::options().write(true).open(fixture.cx.work_dir().join(path)).unwrap();
-        file.set_modified(SystemTime::UNIX_EPOCH).unwrap();
-    };
-    let manifest = format!("{UNIT}/.terragrunt-stack-manifest");
-    fixture.cx.write(&manifest, "");
-    for path in [&manifest, "live/terragrunt.stack.hcl", "live/env.hcl"] {
-        backdate(path);
-    }
 
     // The stack does not read this file.
     fixture.cx.write("live/other.hcl", "");
@@ -183,7 +174,7 @@ fn edited_file_with_the_values_of_a_stack_is_an_error() {
     fixture.cx.write("live/env.hcl", "locals { ref = \"v2.0.0\" }");
     run_line(&fixture, "lock --check -r").expect_failure(exit_code::LOCAL, STALE);
 
-    fixture.cx.write(&manifest, "generated again");
+    fixture.cx.write(&format!("{UNIT}/terragrunt.values.hcl"), "ref = \"v2.0.0\"\n");
     run_line(&fixture, "lock --check -r").expect_code(0);
 }
 
