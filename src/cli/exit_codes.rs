@@ -10,7 +10,7 @@ pub fn exit_code(kind: ErrorKind) -> u8 {
         ErrorKind::Authentication => 4,
         ErrorKind::Verification => 10,
         ErrorKind::Difference => 11,
-        ErrorKind::NotFound => 12,
+        ErrorKind::NotFound | ErrorKind::Denied => 12,
         ErrorKind::Remote => 13,
         ErrorKind::Interrupted => 130,
     }
@@ -28,7 +28,7 @@ pub fn exit_code_meaning(kind: ErrorKind) -> &'static str {
         ErrorKind::Difference => {
             "a lock file does not match the configuration, or a check found other differences"
         }
-        ErrorKind::NotFound => {
+        ErrorKind::NotFound | ErrorKind::Denied => {
             "not found: no such provider, no version that matches the constraints, version denied, \
              platform not published, or not available with `--offline`"
         }

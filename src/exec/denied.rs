@@ -24,7 +24,7 @@ use provender_packages::cache::PackageCache;
 use provender_packages::context::{Clients, FetchRules, RunContext};
 use provender_packages::gate::{Purpose, admit_provider};
 use provender_packages::module::{
-    ModuleRecord, ModuleResolver, ModulesDir, UncatalogedModules, find_lock_entry,
+    ModuleRecord, ModuleResolver, ModulesDir, UncatalogedModules, find_binding_entry,
 };
 use provender_packages::provider::ProvidersDir;
 use provender_packages::report::WarningMode;
@@ -150,24 +150,33 @@ pub(super) async fn denial_errors(
     mode: ShimCheck,
 ) -> Result<Vec<Diagnostic>, Diagnostic> {
     let rules = &context.policy().rules;
-    let mirror = if mode == ShimCheck::Full { mirror_clients(context) } else { None };
+    let mirror = mirror_clients(context);
     if !rules.can_deny() && mirror.is_none() {
         return Ok(Vec::new());
     }
 
-    let (selections, unreadable) = DependencySnapshot::read(root);
-    let denied = if let Some(clients) = &mirror {
-        find_denied(root, lock, &clients.modules, Some(clients), &selections).await
-    } else {
-        let records = selections.modules.values();
-        let mut sources = records.filter_map(|record| recorded_source(record, root.tool, rules));
-        let resolver =
-            resolver_for(context, sources.any(|source| needs_tags(rules, &source)), mode)?;
-        find_denied(root, lock, &resolver, None, &selections).await
+    let (mut selections, unreadable) = DependencySnapshot::read(root);
+
+    // A saved plan has its own copy of the modules, so they run even if they are not installed.
+    let locked = lock.filter(|_| mode == ShimCheck::SavedPlan).into_iter();
+    for (key, entry) in locked.flat_map(|lock| &lock.calls) {
+        selections.modules.entry(key.to_string()).or_insert_with(|| ModuleRecord {
+            source: entry.source.to_string(),
+            version: entry.version.clone(),
+            dir: String::new(),
+        });
+    }
+
+    let records = selections.modules.values();
+    let mut sources = records.filter_map(|record| recorded_source(record, root.tool, rules));
+    let resolver = match &mirror {
+        Some(clients) => &clients.modules,
+        None => &resolver_for(context, sources.any(|source| needs_tags(rules, &source)))?,
     };
+    let denied = find_denied(root, lock, resolver, mirror.as_ref(), &selections).await;
 
     let add_hint = |Violation { error, .. }| {
-        let is_denial = error.kind() == ErrorKind::NotFound;
+        let is_denial = error.kind() == ErrorKind::Denied;
         error.with_hints(is_denial.then_some("if nothing needs it any more, run `init`"))
     };
     let unreadable = if rules.can_deny() { unreadable } else { None };
@@ -198,40 +207,27 @@ async fn check_provider(
 ) -> Result<(), Diagnostic> {
     rules.check_provider(addr, version)?;
     if let Some(clients) = mirror {
-        admit_provider(&*clients.source, addr, version, Purpose::Keep).await??;
+        admit_provider(&clients.source, addr, version, Purpose::Keep).await??;
     }
     Ok(())
 }
 
+/// Whether a rule may depend on the refs of the repository of `source`.
 fn needs_tags(rules: &ReleaseRules, source: &ModuleSource) -> bool {
-    Release::from_call(source, None).is_some_and(|release| rules.depends_on_tags(&release))
+    let Some(Release::Git(git)) = Release::from_call(source, None) else { return false };
+    rules.depends_on_tags(&Release::Git(git.with_tags(None)))
 }
 
 /// A job that only applies may lack the settings for the sources, so they are read only if needed.
-fn resolver_for(
-    context: &RunContext<'_>,
-    is_online: bool,
-    mode: ShimCheck,
-) -> Result<ModuleResolver, Diagnostic> {
+fn resolver_for(context: &RunContext<'_>, is_online: bool) -> Result<ModuleResolver, Diagnostic> {
     if !is_online {
-        return Ok(offline_resolver(context, context.tool));
+        return Ok(context.offline_resolver(context.tool));
     }
 
     // What the mirror lacks has come from its origin, which then knows the tags.
     let mut resolver = context.clients(FetchRules::INSTALL)?.modules;
     resolver.uncataloged = UncatalogedModules::FetchFromOrigin;
-    if mode == ShimCheck::SavedPlan {
-        resolver.refs.tolerate_unknown_tags();
-    }
     Ok(resolver)
-}
-
-/// A resolver that finds packages only in the cache and on this machine's disk.
-pub(super) fn offline_resolver(context: &RunContext<'_>, tool: Tool) -> ModuleResolver {
-    let mut resolver = ModuleResolver::offline(tool);
-    resolver.policy = context.policy();
-    resolver.downloader.git = context.local_git();
-    resolver
 }
 
 /// Which of the locked providers a check covers.
@@ -281,7 +277,7 @@ pub(super) async fn find_denied(
         }
     }
 
-    let purpose = if mirror.is_some() { Purpose::Keep } else { Purpose::Recheck };
+    let purpose = if mirror.is_some() { Purpose::Keep } else { Purpose::Audit };
     let required = LazyCell::new(|| installed_requirements(root, WarningMode::Hide));
     for (key, record) in &selections.modules {
         let module = RecordedModule { root, lock, key, record };
@@ -325,13 +321,13 @@ impl RecordedModule<'_> {
 
         let mut call = UnresolvedCall::from_command_line(0, source, None);
         call.key = key.parse().unwrap_or(call.key);
-        let locked = lock.and_then(|lock| find_lock_entry(lock, &call));
+        let locked = lock.and_then(|lock| find_binding_entry(lock, &call));
         let mut commit = locked.and_then(|locked| locked.identity.commit().cloned());
 
         let mut is_downloaded = key.contains('.');
         let release = Release::from_call(&call.source, None);
-        let is_open = matches!(release, Some(Release::Git(git)) if git.tags.is_none());
-        if needs_tags(rules, &call.source) || (is_open && purpose == Purpose::Keep) {
+        let is_alias = matches!(release, Some(Release::Git(git)) if git.tags.is_none());
+        if needs_tags(rules, &call.source) || (is_alias && purpose == Purpose::Keep) {
             if let Some(written) = graph().and_then(|graph| graph.modules.get(key)?.call.as_ref()) {
                 is_downloaded = DependencyGraph::is_downloaded(&written.location);
                 call.location = written.location.clone();
@@ -421,27 +417,33 @@ async fn admit_package(
         None => downloaded.and_then(|downloaded| checked_out_commit(&downloaded.dir)),
     };
 
-    // The server of this run asks the mirror once for all units and calls of the tool.
-    if asks_mirror && let Some(served) = ServedMirror::for_context(context) {
+    // The server of this run asks the mirror once for all units and calls of the tool. It fails if
+    // its login is refused.
+    if asks_mirror
+        && !context.is_mirror_login_optional()
+        && let Some(served) = ServedMirror::for_context(context)
+    {
         let question = Question::Keep {
             source: call.source.id().as_str().to_owned(),
             version: version.as_ref().map(ToString::to_string),
             commit: commit.as_ref().map(ToString::to_string),
         };
         match run_blocking(move || served.ask(&question)).await {
-            Ok(Route::Denied(reason)) => return Err(ErrorKind::NotFound.error(reason)),
+            Ok(Route::Denied(reason)) => return Err(ErrorKind::Denied.error(reason)),
             answer => asks_mirror = answer.is_err(),
         }
     }
 
-    let resolver = resolver_for(context, asks_mirror || needs_tags(rules, &call.source), mode)?;
-    let purpose = if asks_mirror { Purpose::Keep } else { Purpose::Recheck };
+    let (resolver, purpose) = match asks_mirror.then(|| mirror_clients(context)).flatten() {
+        Some(clients) => (clients.modules, Purpose::Keep),
+        None => (resolver_for(context, needs_tags(rules, &call.source))?, Purpose::Audit),
+    };
     admit_module(&resolver, &call, version.as_ref(), commit.as_ref(), purpose).await?;
 
     let ModuleSource::Remote(module) = &call.source else { return Ok(()) };
     if checks_age {
         // Without a lock entry, Terragrunt has selected the release behind a moving tag.
-        let online = resolver_for(context, true, mode)?;
+        let online = resolver_for(context, true)?;
         admit_module(&online, &call, None, commit.as_ref(), Purpose::Select).await?;
     }
     check_other_readings(module, rules, context.environment)

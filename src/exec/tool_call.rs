@@ -92,8 +92,8 @@ pub(super) enum ShimCheck {
     /// The tool loads the configuration from disk, so every locked module has to match.
     Full,
     /// The tool applies a saved plan, which has its own copy of the configuration, but may run the
-    /// scripts of installed modules. The check makes no request, and a module passes if it is
-    /// missing or cannot be compared.
+    /// scripts of installed modules. The check downloads nothing, and a module passes if it is
+    /// missing or cannot be compared. The rules apply as always.
     SavedPlan,
 }
 

@@ -337,6 +337,6 @@ impl OmissionReason {
         }
 
         let is_about_host = error.chain().any(|cause| cause.scope() == Some(&ErrorScope::Host));
-        (error.kind() == ErrorKind::NotFound && !is_about_host).then_some(Self::Unknown)
+        (error.kind().is_unavailable() && !is_about_host).then_some(Self::Unknown)
     }
 }

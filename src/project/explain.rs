@@ -2,6 +2,7 @@
 
 use schemars::JsonSchema;
 use serde::Serialize;
+use std::sync::Arc;
 
 use provender_foundation::address::{Hostname, Platform, ProviderRequest};
 use provender_foundation::diagnostic::Diagnostic;
@@ -59,6 +60,7 @@ pub async fn explain_provider(
         platform,
         policy: context.policy(),
     };
+    let chain = Arc::new(chain);
     let explanation = explain(&chain, &request).await;
 
     let mut hosts = Vec::new();

@@ -48,7 +48,7 @@ pub use resolve::{
     ModuleReadOptions, ModuleSelector, PackageLoader, RequiredPackages, RequiredProviderVersions,
     ResolveOptions, ResolvedCall, ResolvedRoot, Resolver, UnusedEntries, VersionOverrides,
     conflict_reason, constraint_lines, constraint_place, downgrade_error, find_required_packages,
-    lock_again, names_release, resolve_for_display, source_version_error, unknown_constraints_hint,
+    lock_again, resolve_for_display, source_version_error, unknown_constraints_hint,
     warn_about_unchecked_upgrade,
 };
 pub use roots::{

@@ -15,8 +15,7 @@ use provender_project::{DependencyScope, installed_versions, read_locks};
 use provender_settings::environment;
 
 use crate::denied::{
-    DependencySnapshot, LockedProviders, denial_errors, mirror_clients, offline_resolver,
-    provider_denials,
+    DependencySnapshot, LockedProviders, denial_errors, mirror_clients, provider_denials,
 };
 use crate::install::passes::InstallPass;
 use crate::install::{CallInstaller, NextStep};
@@ -65,12 +64,20 @@ pub(crate) async fn check_modules(
     };
 
     // A job that only applies may have no access to the sources, and rarely needs them.
-    let offline = offline_resolver(context, root.tool);
+    let offline = context.offline_resolver(root.tool);
     let mut result = match check(&offline, context.existing_cache()).await {
         // The tool may accept a data directory that we do not read, such as a symlink.
         Err(_) if lock.is_none() => ModuleDrift::default(),
         result => result?,
     };
+
+    // Only the repository can tell a denied tag from a branch of that name.
+    let asks_sources =
+        !result.denied.is_empty() || (mode == ShimCheck::Full && !result.uncompared.is_empty());
+    if asks_sources {
+        let clients = context.clients(FetchRules::INSTALL)?;
+        result = check(&clients.modules, context.writable_cache()).await?;
+    }
 
     if mode == ShimCheck::SavedPlan {
         result.missing.clear();
@@ -79,9 +86,6 @@ pub(crate) async fn check_modules(
                 "note: the files of module `{key}` are not compared, because its package is not in the cache"
             ));
         }
-    } else if !result.uncompared.is_empty() {
-        let clients = context.clients(FetchRules::INSTALL)?;
-        result = check(&clients.modules, context.writable_cache()).await?;
     }
     Ok(result)
 }

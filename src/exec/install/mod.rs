@@ -132,6 +132,11 @@ pub async fn install_for_call(
     dir: &WorkingDir,
     progress: ShimProgress,
 ) -> Result<NextStep, Diagnostic> {
+    // These change nothing, so a job that only inspects a plan needs no login for the mirror.
+    if ["show", "validate"].contains(&&*call.name) {
+        context.make_mirror_login_optional();
+    }
+
     let check = |selection| Box::pin(check_providers(context, dir, selection));
     match call.command {
         ToolCommand::ReadSchemas => return Ok(check(LockedProviders::All).await),

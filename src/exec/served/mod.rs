@@ -22,7 +22,7 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::{self, ConfinedPath, DiskError, Durability};
 use provender_foundation::process::current_program;
 use provender_packages::context::{FetchRules, RunContext, SourceKind};
-use provender_packages::provider::ReleasePolicy;
+use provender_packages::gate::ReleasePolicy;
 use provender_protocols::http::TrustStore;
 use provender_settings::{Environment, environment};
 

@@ -18,7 +18,6 @@ use provender_packages::module::{
 use provender_project::{ConfiguredRoot, UnpinnedSource};
 use provender_settings::environment;
 
-use crate::denied::offline_resolver;
 use crate::served::ServedMirror;
 use crate::tool_call::ShimCheck;
 
@@ -116,7 +115,7 @@ impl ExpectedSource<'_> {
     ) -> Result<FileList, ModuleInstallError> {
         let resolver = match self.mode {
             ShimCheck::Full => &context.clients(rules)?.modules,
-            ShimCheck::SavedPlan => &offline_resolver(context, context.tool),
+            ShimCheck::SavedPlan => &context.offline_resolver(context.tool),
         };
         let cache = context.writable_cache();
         let finder = ChangeFinder {

@@ -10,12 +10,14 @@
 //! - `hostname`, `platform`, `oci_repository`: the other parts of a package's location.
 //! - `request`: the arguments of the form `ADDRESS[@VERSIONS]`.
 //! - `release`: [`Release`], the one identity of a release of any kind.
+//! - `git_ref`: [`GitRef`], the one reading of a git source's `ref`.
 //! - `repository_name`: [`RepositoryName`], which all spellings of a repository's address share.
 //! - `source_path`: [`SourcePath`], the one reading of a source's path for all rules.
 //! - `tool`: [`Tool`], which selects the rules of Terraform or OpenTofu.
 
 mod getter;
 mod git_name;
+mod git_ref;
 mod go_url;
 mod hostname;
 mod module;
@@ -34,6 +36,7 @@ mod tool;
 
 pub use getter::Getter;
 pub use git_name::{commit_prefix, contains_git_dir, normalize_file_name};
+pub use git_ref::{GitRef, RefKind};
 pub use go_url::{
     encode_pairs, escape_component, escape_query, query_pairs, sort_query, split_query, unescape,
 };
@@ -56,7 +59,7 @@ pub use platform::Platform;
 pub use provider::{
     ProviderAddr, ProviderAddrError, ProviderPattern, ProviderPatternError, ProviderSource,
 };
-pub use release::{GitRelease, Release, SourceAddr, evident_tags, release_tags};
+pub use release::{GitRelease, Release, SourceAddr, release_tags};
 pub use repository_name::{CanonicalName, RepositoryName};
 pub use request::{
     ModuleRequest, PatternRequest, ProviderRequest, RepositoryRequest, split_versions,

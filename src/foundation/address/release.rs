@@ -7,12 +7,12 @@
 use std::fmt;
 
 use crate::address::getter::Getter;
-use crate::address::git_name::commit_prefix;
+use crate::address::git_ref::{GitRef, RefKind};
 use crate::address::module::{ModuleAddr, ModuleSource, RemoteModule, short_repository};
 use crate::address::{Hostname, ProviderAddr, RepositoryName};
 use crate::macros::compare_by;
 use crate::secret::redact_url;
-use crate::version::{ModuleVersion, Version, VersionTag, tag_name};
+use crate::version::{ModuleVersion, Version, VersionTag};
 
 /// A release of any kind of package. `Display` prints the address in backticks, then the version.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -35,6 +35,8 @@ pub struct GitRelease {
     /// The tags by which rules judge the commit, from [`release_tags`]. `None` if the commit may have
     /// any, until the repository has been asked.
     pub tags: Option<Vec<String>>,
+    /// Whether the ref is known to be a branch, which is no release.
+    pub is_branch: bool,
     /// The module's directory; `None` if it may be any.
     pub subdir: Option<String>,
 }
@@ -140,7 +142,7 @@ impl fmt::Display for Release {
 impl GitRelease {
     fn any(package: &str) -> Self {
         let repository = SourceAddr::repository(package);
-        Self { repository, reference: None, tags: None, subdir: None }
+        Self { repository, reference: None, tags: None, is_branch: false, subdir: None }
     }
 
     /// Any module at `reference`, which is judged by `tags`.
@@ -148,43 +150,61 @@ impl GitRelease {
         Self { reference: Some(reference.to_owned()), tags: Some(tags), ..Self::any(package) }
     }
 
-    /// What a git source says; `None` for any other source.
+    /// What a git source says; `None` for any other source. A name with three numbers is taken for
+    /// a tag, until the repository shows it to be a branch.
     pub fn from_remote(module: &RemoteModule) -> Option<Self> {
-        (module.getter() == Getter::Git).then(|| Self {
+        let release = (module.getter() == Getter::Git).then(|| Self {
             reference: module.git_ref(),
-            tags: evident_tags(module.git_ref().as_deref().unwrap_or("HEAD")),
             subdir: Some(module.subdir().to_owned()),
             ..Self::any(module.package())
+        })?;
+
+        Some(match release.git_ref().kind() {
+            RefKind::Release => release.as_tag(),
+            RefKind::Branch => release.as_branch(),
+            RefKind::MovingTag | RefKind::Commit => release,
         })
+    }
+
+    pub fn git_ref(&self) -> GitRef<'_> {
+        GitRef::or_default_branch(self.reference.as_deref())
+    }
+
+    /// This release, if its commit has `tags`; `None` leaves that open.
+    #[must_use]
+    pub fn with_tags(&self, tags: Option<Vec<String>>) -> Self {
+        Self { tags, is_branch: false, ..self.clone() }
+    }
+
+    /// This release, if its ref is a tag that is judged by its own name.
+    #[must_use]
+    pub fn as_tag(&self) -> Self {
+        self.with_tags(Some(vec![self.git_ref().name().to_owned()]))
+    }
+
+    /// This release, if its ref is a branch.
+    #[must_use]
+    pub fn as_branch(&self) -> Self {
+        Self { tags: Some(Vec::new()), is_branch: true, ..self.clone() }
     }
 
     /// Whether the ref is a tag such as `v1`, which points to a release with another name.
     pub fn is_behind_moving_tag(&self) -> bool {
-        let (Some(reference), Some(tags)) = (&self.reference, &self.tags) else { return false };
-        commit_prefix(reference).is_none()
-            && tags.iter().any(|tag| tag_name(tag) != tag_name(reference))
+        let reference = self.git_ref();
+        reference.kind() == RefKind::MovingTag
+            && self.tags.iter().flatten().any(|tag| tag != reference.name())
     }
 
-    /// Whether both have one repository and one ref, and so share a locked commit (promise 4). A
-    /// short name, such as `v1`, stands for the tag as well as for the branch.
+    /// Whether both have one repository and one ref, and so share a locked commit (promise 4).
     pub fn has_same_pin(&self, other: &Self) -> bool {
-        let is_same_ref = |prefixes: &[&str; 2]| {
-            let [own, other] = [self, other].map(|release| {
-                let name = release.reference.as_deref().unwrap_or("HEAD");
-                prefixes.iter().find_map(|prefix| name.strip_prefix(prefix)).unwrap_or(name)
-            });
-            own == other
-        };
-
-        self.repository == other.repository
-            && [["refs/tags/", "tags/"], ["refs/heads/", "origin/"]].iter().any(is_same_ref)
+        self.repository == other.repository && self.git_ref().is_same(other.git_ref())
     }
 
     /// A text that is equal whenever [`Self::has_same_pin`] holds. It may contain secrets.
     pub fn pin_key(&self) -> String {
         let SourceAddr { written, shared_name } = &self.repository;
-        let name = self.reference.as_deref().and_then(|name| name.rsplit('/').next());
-        format!("{} {}", shared_name.as_ref().unwrap_or(written), name.unwrap_or("HEAD"))
+        let name = self.git_ref().name().to_ascii_lowercase();
+        format!("{} {name}", shared_name.as_ref().unwrap_or(written))
     }
 }
 
@@ -221,21 +241,6 @@ impl fmt::Debug for SourceAddr {
     }
 }
 
-/// The [`release_tags`] of `reference` if its name is enough to tell them; `None` if it may be a
-/// commit id or a tag that moves, such as `v1` or `stable`.
-pub fn evident_tags(reference: &str) -> Option<Vec<String>> {
-    if commit_prefix(reference).is_some() {
-        return None;
-    }
-    if VersionTag::parse(tag_name(reference)).is_some_and(|tag| tag.precision() == 3) {
-        return Some(vec![tag_name(reference).to_owned()]);
-    }
-
-    let is_branch = ["HEAD", "main", "master", "origin"].contains(&reference)
-        || ["refs/heads/", "origin/"].iter().any(|prefix| reference.starts_with(prefix));
-    is_branch.then(Vec::new)
-}
-
 /// The tags by which rules judge `reference`, which is a tag or a commit id. `at_commit` are all
 /// tags of its commit, and `commented` those in the comment after the source.
 ///
@@ -249,8 +254,9 @@ pub fn release_tags(
     at_commit: &[String],
     commented: &[VersionTag],
 ) -> Vec<String> {
-    let name = tag_name(reference);
-    let is_tag = commit_prefix(reference).is_none() || at_commit.iter().any(|tag| tag == name);
+    let reference = GitRef::parse(reference);
+    let name = reference.name();
+    let is_tag = reference.kind() != RefKind::Commit || at_commit.iter().any(|tag| tag == name);
     let named = VersionTag::parse(name).filter(|_| is_tag);
 
     let mut tags: Vec<_> = at_commit.iter().filter_map(|tag| VersionTag::parse(tag)).collect();
@@ -301,22 +307,6 @@ mod tests {
 
             let tags = release_tags(reference, &at_commit, &commented);
             assert_eq!(tags.join(" "), expected, "{reference} among {at_commit:?}");
-        }
-    }
-
-    #[test]
-    fn only_a_full_version_or_a_branch_needs_no_request() {
-        for (reference, expected) in [
-            ("refs/tags/v1.2.0", Some("v1.2.0")),
-            ("main", Some("")),
-            ("refs/heads/v1", Some("")),
-            ("v1", None),
-            ("vpc/1.2", None),
-            ("stable", None),
-            ("2734b8e", None),
-        ] {
-            let tags = evident_tags(reference).map(|tags| tags.join(" "));
-            assert_eq!(tags.as_deref(), expected, "{reference}");
         }
     }
 

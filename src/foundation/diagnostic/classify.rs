@@ -138,8 +138,11 @@ pub enum ErrorKind {
     Verification,
     /// A lock file does not match the configuration, or a check found other differences.
     Difference,
-    /// Not found, no version matches, or all that match are denied.
+    /// Not found, or no version matches.
     NotFound,
+    /// A rule denies the release, or may deny it. Programs see the name and the exit code of
+    /// `NotFound`.
+    Denied,
     /// Server unavailable after retries, or invalid response.
     Remote,
     /// The run was interrupted.
@@ -147,7 +150,7 @@ pub enum ErrorKind {
 }
 
 impl ErrorKind {
-    /// All kinds, in the order of the manual.
+    /// One kind for each exit code, in the order of the manual.
     pub const ALL: [Self; 8] = [
         Self::Local,
         Self::Usage,
@@ -167,18 +170,24 @@ impl ErrorKind {
             Self::Authentication => "authentication",
             Self::Verification => "verification",
             Self::Difference => "difference",
-            Self::NotFound => "not_found",
+            Self::NotFound | Self::Denied => "not_found",
             Self::Remote => "remote",
             Self::Interrupted => "interrupted",
         }
     }
 
+    /// Whether the package is not to be had: it does not exist, or is denied.
+    pub fn is_unavailable(self) -> bool {
+        matches!(self, Self::NotFound | Self::Denied)
+    }
+
     /// The kind that represents a run with several failures; `None` if there are none.
     pub fn most_severe(kinds: impl IntoIterator<Item = Self>) -> Option<Self> {
-        const ORDER: [ErrorKind; 8] = [
+        const ORDER: [ErrorKind; 9] = [
             ErrorKind::Interrupted,
             ErrorKind::Verification,
             ErrorKind::Authentication,
+            ErrorKind::Denied,
             ErrorKind::NotFound,
             ErrorKind::Remote,
             ErrorKind::Difference,

@@ -292,7 +292,8 @@ impl Diagnostic {
     /// the error is marked as permanent.
     pub fn is_permanent(&self) -> bool {
         self.0.class.is_permanent
-            || matches!(self.0.class.kind, ErrorKind::Verification | ErrorKind::NotFound)
+            || self.kind() == ErrorKind::Verification
+            || self.kind().is_unavailable()
     }
 
     /// Whether the network or a server has failed, and nothing shows that it will fail again.

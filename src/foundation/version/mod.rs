@@ -23,7 +23,6 @@ pub use latest::{LatestVersions, MajorMinor, VersionGrouping};
 pub use module_constraints::{ModuleConstraints, PrereleaseSyntax};
 pub use module_version::{ModuleVersion, ModuleVersionError};
 pub use provider_version::Version;
-pub(crate) use tag::tag_name;
 pub use tag::{TagConstraint, VersionTag};
 
 /// Sorts any text by the version at its end: `v1.9.0` before `v1.10.0-rc1` before `v1.10.0`. The

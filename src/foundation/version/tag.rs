@@ -3,6 +3,7 @@
 
 use std::ops::Range;
 
+use crate::address::GitRef;
 use crate::macros::display_field;
 use crate::version::module_constraints::ModuleConstraints;
 use crate::version::module_version::ModuleVersion;
@@ -47,8 +48,7 @@ impl VersionTag {
 
     /// The name of the tag in the repository, without `refs/tags/` or `tags/`.
     pub fn name(&self) -> &str {
-        let name = self.text.strip_prefix("refs/tags/").or(self.text.strip_prefix("tags/"));
-        name.unwrap_or(&self.text)
+        GitRef::parse(&self.text).tag_name().unwrap_or(&self.text)
     }
 
     /// Ranks this candidate for the version of a tag with several numbers, such as
@@ -153,12 +153,6 @@ impl VersionTag {
     }
 }
 
-/// The name of the tag on which a `ref` depends, as `refs/tags/v1` and `v1~2` depend on `v1`.
-pub(crate) fn tag_name(reference: &str) -> &str {
-    let name = reference.trim_start_matches("refs/").trim_start_matches("tags/");
-    name.split(['~', '^']).next().unwrap_or_default()
-}
-
 display_field!(VersionTag, text);
 
 /// The length to which git abbreviates a commit id.
@@ -177,9 +171,7 @@ impl TagConstraint {
         let text = text.trim();
 
         // A commit id such as `2734b8e` would pass for a prerelease, and match nothing.
-        let is_commit_id =
-            text.len() >= MIN_COMMIT_ID_LEN && text.chars().all(|c| c.is_ascii_hexdigit());
-        let versions = if is_commit_id { None } else { text.parse().ok() };
+        let versions = if is_commit_id(text) { None } else { text.parse().ok() };
 
         // A mistyped constraint must not pass for the name of a tag, which would match nothing.
         let is_plain = text.chars().all(|c| c.is_alphanumeric() || "-_./+@".contains(c));
@@ -188,24 +180,42 @@ impl TagConstraint {
         (versions.is_some() || is_tag).then(|| Self { text: text.to_owned(), versions })
     }
 
+    /// The constraint that only a `ref` with this commit id meets; `None` for any other text.
+    pub fn for_commit(text: &str) -> Option<Self> {
+        is_commit_id(text).then(|| Self { text: text.to_owned(), versions: None })
+    }
+
+    /// The one release that the constraint names, as a tag; `None` for a range or a moving tag.
+    pub fn exact_tag(&self) -> Option<VersionTag> {
+        let is_range = self.versions.as_ref().is_some_and(|range| !range.is_exact());
+        let tag = VersionTag::parse(self.text.trim_start_matches(['=', ' ']))?;
+        (!is_range && tag.precision() == 3).then_some(tag)
+    }
+
     /// Whether the constraint matches the tag that `reference` names, with or without its `v`.
     pub fn allows(&self, reference: &str) -> bool {
-        let Some(tag) = VersionTag::parse(tag_name(reference)) else { return false };
+        let Some(tag) = VersionTag::parse(GitRef::parse(reference).name()) else { return false };
         self.names(reference)
             || self.versions.as_ref().is_some_and(|range| range.spans(tag.version()))
     }
 
-    /// Like [`Self::allows`], but only if the constraint is written as that tag.
+    /// Like [`Self::allows`], but only if the constraint is written as that tag or commit.
     pub fn names(&self, reference: &str) -> bool {
         let without_v = |text| {
             let tag = VersionTag::parse(text)?;
             Some(format!("{}{}{}", tag.series(), tag.version_text(), tag.suffix()))
         };
-        without_v(&self.text).is_some_and(|named| Some(named) == without_v(tag_name(reference)))
+        self.text.eq_ignore_ascii_case(reference) && is_commit_id(reference)
+            || without_v(&self.text)
+                .is_some_and(|named| Some(named) == without_v(GitRef::parse(reference).name()))
     }
 }
 
 display_field!(TagConstraint, text);
+
+fn is_commit_id(text: &str) -> bool {
+    text.len() >= MIN_COMMIT_ID_LEN && text.chars().all(|c| c.is_ascii_hexdigit())
+}
 
 #[cfg(test)]
 mod tests {

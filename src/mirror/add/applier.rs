@@ -11,9 +11,9 @@ use futures_util::TryStreamExt;
 use jiff::Timestamp;
 
 use provender_foundation::address::Release;
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, warning};
 use provender_packages::context::RunContext;
-use provender_packages::provider::ReleasePolicy;
+use provender_packages::gate::ReleasePolicy;
 use provender_packages::report::{Action, PackageOutcome, PolicyOutcome, Summary, WriteMode};
 use provender_protocols::git::GitClient;
 use provender_settings::{BlockedRelease, ReleaseRules, Rule, RuleAction};
@@ -83,6 +83,9 @@ impl PolicyApplier {
             failures: Vec::new(),
             is_postponed: false,
         };
+        if run.changes_rules {
+            warn_about_directories(&run.policy.rules);
+        }
         run.is_postponed = !run.write_rule_statuses(false).await?;
         Ok(run)
     }
@@ -349,4 +352,16 @@ fn is_added(summary: &Summary, release: &BlockedRelease) -> bool {
     let mut packages = summary.packages.iter().filter(|package| is_new(package.action));
     packages
         .any(|PackageOutcome { id, .. }| Release::provider(&id.addr, &id.version) == release.name)
+}
+
+/// Git hands out a commit with all of its directories.
+fn warn_about_directories(rules: &ReleaseRules) {
+    if rules
+        .recordable_blocks()
+        .any(|rule| rule.has_directory() && rule.action != RuleAction::Deprecate)
+    {
+        warning!("a rule for one directory stops only the clients that use `provender`, and not plain `git`")
+            .hint("to hide a tag from all clients, deny it for the whole repository, without exceptions")
+            .warn();
+    }
 }

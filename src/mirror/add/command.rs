@@ -266,7 +266,7 @@ impl AddRequest<'_> {
         };
         let options = destination.provider_options(context);
         let writer =
-            MirrorProviderWriter { mirror, source: &*clients.source, downloader, trust, options };
+            MirrorProviderWriter { mirror, source: &clients.source, downloader, trust, options };
 
         let temp_dir = &context.temp_dir();
         let storing = writer.store_required(

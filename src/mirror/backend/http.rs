@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use parking_lot::Mutex;
+use tokio::sync::OnceCell;
 use url::Url;
 
 use provender_foundation::diagnostic::Diagnostic;
@@ -24,6 +25,9 @@ use crate::{CatalogId, MirrorPath, PackageFile};
 /// The header of a pull-through server's responses for catalogs, even missing ones.
 pub const PULL_THROUGH_HEADER: &str = "provender-pull-through";
 
+/// The query with which a client asks a server for its own rules, too. A transfer does not take them.
+pub const SERVER_RULES_QUERY: &str = "server";
+
 const MAX_REDIRECTS: usize = 10;
 
 #[derive(Debug)]
@@ -35,6 +39,7 @@ pub(crate) struct HttpBackend {
     scratch: RemoteStagingDir,
     /// Whether a response has shown that the server pulls through; `None` before the first.
     pulls_through: Mutex<Option<bool>>,
+    rules: OnceCell<Option<StoredFile>>,
 }
 
 impl HttpBackend {
@@ -51,7 +56,15 @@ impl HttpBackend {
 
         let scratch = RemoteStagingDir::create_in(remote.temp_dir())?;
         let retry = remote.retry();
-        Ok(Self { base, http, credentials, retry, scratch, pulls_through: Mutex::default() })
+        Ok(Self {
+            base,
+            http,
+            credentials,
+            retry,
+            scratch,
+            pulls_through: Mutex::default(),
+            rules: OnceCell::new(),
+        })
     }
 
     /// Whether the server is a pull-through mirror. Every catalog response shows this in a header,
@@ -63,6 +76,26 @@ impl HttpBackend {
         }
 
         Ok(*self.pulls_through.lock() == Some(true))
+    }
+
+    /// The document with the rules of the mirror and of the server, if there is one.
+    pub(crate) async fn rules_for_clients(&self) -> Result<Option<&[u8]>, Diagnostic> {
+        let mut url = self.url(&CatalogId::RULES.public_path());
+        url.set_query(Some(SERVER_RULES_QUERY));
+
+        let rules =
+            self.rules.get_or_try_init(async || self.document(self.get(url).await?)).await?;
+        Ok(rules.as_ref().map(|(bytes, _)| &**bytes))
+    }
+
+    fn document(&self, response: Response) -> Result<Option<StoredFile>, Diagnostic> {
+        if is_no_catalog(&response) {
+            return Ok(None);
+        }
+        require_mirror_success(&response, "a catalog", &self.credentials)?;
+
+        let revision = Revision(Sha256Digest::compute(&response.body).to_string());
+        Ok(Some((response.body, revision)))
     }
 
     pub(super) fn url(&self, path: &MirrorPath) -> Url {
@@ -117,14 +150,7 @@ impl MirrorRead for HttpBackend {
         let response = self.get(self.url(&id.public_path())).await?;
         let has_header = response.header(PULL_THROUGH_HEADER).is_some();
         *self.pulls_through.lock().get_or_insert(false) |= has_header;
-
-        if is_no_catalog(&response) {
-            return Ok(None);
-        }
-        require_mirror_success(&response, "a catalog", &self.credentials)?;
-
-        let revision = Revision(Sha256Digest::compute(&response.body).to_string());
-        Ok(Some((response.body, revision)))
+        self.document(response)
     }
 
     async fn revision(&self, id: &CatalogId) -> Result<Option<Revision>, Diagnostic> {

@@ -19,7 +19,7 @@ mod unpacked;
 pub(crate) use bucket::BucketStore;
 pub(crate) use directory::{DirectoryStore, has_writers_lock};
 pub(crate) use http::HttpBackend;
-pub use http::PULL_THROUGH_HEADER;
+pub use http::{PULL_THROUGH_HEADER, SERVER_RULES_QUERY};
 pub use local::LocalCopy;
 pub(crate) use oci::OciBackend;
 pub(crate) use pull::PullClient;

@@ -3,6 +3,7 @@
 //! Git looks a `ref` up by its name. With `depth` it prefers a branch to a tag, and it prefers any ref
 //! to the commit whose id the name spells. Refs that have arrived together stay as at their origin.
 
+use provender_foundation::address::GitRef;
 use provender_foundation::hash::CommitId;
 use provender_protocols::git::{BRANCH_PREFIX, GitError, TAG_PREFIX};
 
@@ -117,7 +118,7 @@ fn short_name(name: &str) -> &str {
 /// The full name of the other tag that a client can ask for by the short name of the ref `name`.
 fn hidden_tag(name: &str) -> Option<String> {
     let short = short_name(name);
-    let spelled_out = short.strip_prefix(TAG_PREFIX).or(short.strip_prefix("tags/"));
+    let spelled_out = GitRef::parse(short).tag_name().filter(|name| *name != short);
 
     Some(format!("{TAG_PREFIX}{}", spelled_out.or(name.strip_prefix(BRANCH_PREFIX))?))
 }

@@ -5,15 +5,15 @@
 //! `v1` stands for takes a copy of the repository, because a catalog lacks the commits of annotated
 //! tags.
 
-use provender_foundation::address::{GitRelease, evident_tags};
+use provender_foundation::address::{GitRef, GitRelease, RefKind};
 use provender_foundation::diagnostic::{Diagnostic, with_causes};
 use provender_packages::module::{TagStatuses, tags_of_commit};
 use provender_packages::report::PolicyOutcome;
-use provender_protocols::git::{GitClient, GitSource};
+use provender_protocols::git::{GitClient, GitSource, Refs};
 use provender_settings::ReleaseRules;
 
 use crate::git::copy::RepositoryCopy;
-use crate::policy::{HEAD, MirrorRules, denied_tag, short_name, tag_denial};
+use crate::policy::{HEAD, MirrorRules};
 use crate::{Catalog, ReadOnlyMirror};
 
 /// Drops the outcomes for the moving tags of `catalog` that only stand for another release. They all
@@ -54,7 +54,7 @@ impl RepositoryCopy {
         let refs = self.repository.peeled_tags().await?;
         for name in refs.tag_names().into_iter().filter(|name| has_moving_tag(catalog, name)) {
             let releases = tags_of_commit(&refs, &name, None, &[]);
-            let denial = denied_tag(&stored, &name, &releases).map(|(_, reason)| reason);
+            let denial = stored.denial(&name, &releases).map(|(_, reason)| reason);
             let deprecation = releases.iter().find_map(|tag| stored.deprecated.get(tag));
 
             statuses.denied.remove(&name);
@@ -73,7 +73,7 @@ impl RepositoryCopy {
         let refs = catalog.repository().into_iter().flat_map(|stored| stored.refs.keys());
 
         let names = refs.map(String::as_str).chain([HEAD]);
-        let hidden = names.filter(|name| denied.contains_key(short_name(name)));
+        let hidden = names.filter(|name| denied.contains_key(GitRef::parse(name).name()));
         Ok(self.workspace().hide_refs(hidden.map(str::to_owned))?)
     }
 
@@ -92,29 +92,31 @@ impl RepositoryCopy {
         }
 
         let reference = source.reference.as_deref().unwrap_or(HEAD);
-        let name = reference.split(['~', '^']).next().unwrap_or_default();
-        let is_branch = catalog
-            .repository()
-            .is_some_and(|stored| !source.may_pin_commit() && !stored.has_tag(short_name(name)));
+        let parsed = source.git_ref();
+        let stored = catalog.repository().map(|stored| Refs::new(&stored.refs, None));
         let locked = source.locked.as_ref().map(|locked| &locked.id);
-        let tags = match evident_tags(name) {
-            Some(tags) => tags,
-            None if is_branch => Vec::new(),
-            None => tags_of_commit(&self.repository.peeled_tags().await?, name, locked, &[]),
+        let tags = match parsed.kind() {
+            _ if stored.is_some_and(|refs| refs.is_branch(source)) => Vec::new(),
+            RefKind::Branch => Vec::new(),
+            RefKind::Release => vec![parsed.name().to_owned()],
+            RefKind::MovingTag | RefKind::Commit => {
+                tags_of_commit(&self.repository.peeled_tags().await?, parsed.name(), locked, &[])
+            }
         };
 
-        let release = GitRelease::at(&source.url, name, tags);
-        tag_denial(&statuses, &release).map_or(Ok(()), |denial| Err(denial.into()))
+        Ok(statuses.check(&GitRelease::at(&source.url, reference, tags))?)
     }
 }
 
 /// Whether the repository of `catalog` has a moving tag, and statuses that it may share.
 pub(crate) fn has_moving_tag_statuses(catalog: &Catalog) -> bool {
     let mut refs = catalog.repository().into_iter().flat_map(|stored| stored.refs.keys());
-    !catalog.tag_statuses().is_empty() && refs.any(|name| has_moving_tag(catalog, short_name(name)))
+    !catalog.tag_statuses().is_empty()
+        && refs.any(|name| has_moving_tag(catalog, GitRef::parse(name).name()))
 }
 
 /// Whether the repository has the tag `name`, and that may stand for another, as `v1` and `stable` do.
 fn has_moving_tag(catalog: &Catalog, name: &str) -> bool {
-    catalog.repository().is_some_and(|stored| stored.has_tag(name)) && evident_tags(name).is_none()
+    catalog.repository().is_some_and(|stored| stored.has_tag(name))
+        && GitRef::parse(name).is_alias()
 }

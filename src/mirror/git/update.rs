@@ -6,7 +6,7 @@
 
 use std::collections::BTreeSet;
 
-use provender_foundation::address::{Release, evident_tags};
+use provender_foundation::address::{GitRef, Release};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, warning, with_causes};
 use provender_foundation::hash::CommitId;
 use provender_packages::module::tags_of_commit;
@@ -64,11 +64,8 @@ impl RepositoryWriter<'_> {
             action = Action::Mirrored;
         }
 
-        if !job.is_submodule()
-            && self.may_lack_denied_tag(source, &snapshot.catalog, slot).await?
-            && let Err(error) = Box::pin(self.add_new_refs(source, &mut snapshot, slot)).await
-        {
-            tracing::warn!("the mirror may lack a denied tag of `{name}`: {}", with_causes(&error));
+        if !job.is_submodule() {
+            self.add_later_tags(source, &mut snapshot, slot).await?;
         }
 
         let stored = snapshot.catalog.repository().cloned();
@@ -80,7 +77,7 @@ impl RepositoryWriter<'_> {
             found = find_stored_commit(copy, source, stored).await?;
 
             // A tag that is about to move must not be refused for the release that it leaves.
-            let may_move = evident_tags(source.reference.as_deref().unwrap_or(HEAD)).is_none()
+            let may_move = source.git_ref().is_alias()
                 && (self.overwrite == Overwrite::Replace
                     || locked.is_some_and(|locked| found.as_ref() != Some(locked)));
             if !job.is_submodule() && !may_move {
@@ -136,6 +133,22 @@ impl RepositoryWriter<'_> {
         Ok(Some((commit, action)))
     }
 
+    /// Stores the tags that a stored commit or moving tag has gained, if a rule depends on them.
+    pub(crate) async fn add_later_tags(
+        &self,
+        source: &GitSource,
+        snapshot: &mut CatalogSnapshot,
+        slot: &mut Option<RepositoryCopy>,
+    ) -> Result<(), Diagnostic> {
+        if self.may_lack_denied_tag(source, &snapshot.catalog, slot).await?
+            && let Err(error) = Box::pin(self.add_new_refs(source, snapshot, slot)).await
+        {
+            let (_, name) = source_id(source)?;
+            tracing::warn!("the mirror may lack a denied tag of `{name}`: {}", with_causes(&error));
+        }
+        Ok(())
+    }
+
     /// Whether to ask the origin about a stored commit or moving tag: a rule depends on its release, and
     /// the publisher may have pushed the full tag only after it was mirrored.
     async fn may_lack_denied_tag(
@@ -147,7 +160,7 @@ impl RepositoryWriter<'_> {
         let reference = source.reference.as_deref().unwrap_or(HEAD);
         let can_ask =
             self.mode == WriteMode::Write && (self.git.http.is_some() || source.is_local());
-        if !can_ask || evident_tags(reference).is_some() || catalog.repository().is_none() {
+        if !can_ask || !source.git_ref().is_alias() || catalog.repository().is_none() {
             return Ok(false);
         }
 
@@ -162,7 +175,7 @@ impl RepositoryWriter<'_> {
         let copy = RepositoryCopy::open_in(slot, self.git, self.mirror, catalog).await?;
         let locked = source.locked.as_ref().map(|locked| &locked.id);
         let tags = tags_of_commit(&copy.repository.peeled_tags().await?, reference, locked, &[]);
-        Ok(tags.iter().all(|tag| evident_tags(tag).is_none()))
+        Ok(tags.iter().all(|tag| GitRef::parse(tag).is_alias()))
     }
 
     /// Stores the refs that the origin of `source` has gained. `slot` has the stored ones.

@@ -188,7 +188,7 @@ impl<'r> ModulePackages<'r> {
         action: Action,
         trees: &dyn CallLabels,
     ) {
-        let source = match &call.package {
+        let source = match &*call.package {
             ModulePackage::Release(addr, _) => addr.to_string(),
             ModulePackage::Remote(module) => module.module.redacted().to_string(),
         };
@@ -233,7 +233,7 @@ pub(super) fn call_label(job: &ModuleJob, trees: &dyn CallLabels, scratch: &Scra
 
 /// The commit that a call of a repository is locked at.
 fn locked_commit(call: &ResolvedModuleJob) -> Option<CommitId> {
-    match &call.package {
+    match &*call.package {
         ModulePackage::Remote(module) if module.module.getter() == Getter::Git => {
             call.job.locked.as_ref()?.identity.commit().cloned()
         }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use tokio::sync::OwnedMutexGuard;
 
-use provender_foundation::address::{Getter, RemoteModule, evident_tags, query_pairs, split_query};
+use provender_foundation::address::{Getter, RemoteModule, query_pairs, split_query};
 use provender_foundation::archive::{ChecksumSource, ModuleChecksum, ModuleFormat, unpack_module};
 use provender_foundation::diagnostic::{
     Diagnostic, ErrorKind, MirrorAddition, ReasonDetail, ReasonKind,
@@ -83,8 +83,7 @@ impl MirrorModuleReader {
             .map(|stored| Refs::new(&stored.refs, stored.head.as_deref()))
             .unwrap_or_default();
 
-        let is_moving_tag = |name| evident_tags(name).is_none() && refs.branch_head(name).is_none();
-        if source.may_pin_commit() || source.reference.as_deref().is_some_and(is_moving_tag) {
+        if source.git_ref().is_alias() && !refs.is_branch(source) {
             let mut slot = self.copies.lock(&id).await;
             refs.extend(self.open_copy(&mut slot, &catalog).await?.repository.peeled_tags().await?);
         }

@@ -9,16 +9,17 @@ use jiff::Timestamp;
 
 use provender_configuration::UnresolvedCall;
 use provender_foundation::address::ModuleAddr;
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
 use provender_foundation::version::{ModuleVersion, VersionSortKey};
 use provender_packages::context::RunContext;
 use provender_packages::module::{
-    ModuleJob, ModuleResolver, OfflineVersions, ResolvedModuleJob, ScratchDir, VersionListingMirror,
+    GitModule, ModuleJob, ModuleResolver, OfflineVersions, ResolvedModuleJob, ScratchDir,
+    VersionListingMirror,
 };
 use provender_packages::provider::ProviderRequirement;
 use provender_packages::report::{ModuleOutcome, Reporter};
 use provender_project::{
-    CachedPackageLoader, LoadedPackage, ModuleReadMode, ModuleReadOptions, NamedRoot,
+    CachedPackageLoader, CallPackage, LoadedPackage, ModuleReadMode, ModuleReadOptions, NamedRoot,
     PackageLoader, RequiredPackages, find_required_packages,
 };
 use provender_settings::{BlockedRelease, ReleaseRules};
@@ -124,7 +125,19 @@ impl<'r> ModuleMirrorRun<'r> {
 
         let jobs = self.options.jobs;
         let reading = ModuleReadOptions { loader, files: ModuleReadMode::Mirrored, verb, jobs };
-        Box::pin(find_required_packages(roots, reading)).await
+        let required = Box::pin(find_required_packages(roots, reading)).await;
+
+        for called in required.iter().flat_map(|required| &required.modules) {
+            if let MirrorRoute::Storage(packages, _) = &self.access
+                && let CallPackage::Failed { error, .. } = &called.package
+                && error.denied_package().is_some()
+                && let Some(git) = GitModule::from_call(&called.call)
+                && let Err(error) = Box::pin(packages.writer.add_denied_tag(git.source())).await
+            {
+                tracing::warn!("{}", with_causes(&error));
+            }
+        }
+        required
     }
 
     /// Finds the required packages of `roots` without storing their modules, which may also be

@@ -6,10 +6,11 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use jiff::Timestamp;
 
-use provender_foundation::address::{ModuleAddr, PackageSubdir, Release};
+use provender_foundation::address::{ModuleAddr, PackageSubdir};
 use provender_foundation::diagnostic::{Diagnostic, with_causes};
 use provender_foundation::fs::ConfinedPath;
 use provender_foundation::hash::{PackageIdentity, Sha256Digest};
+use provender_packages::gate::{MirrorDenials, ReleasePolicy};
 use provender_packages::module::{
     CatalogSource, MirroredRelease, ModuleDownload, ModuleDownloadError, ModuleDownloader,
     ModuleMirror, ModuleResolver, TagStatuses,
@@ -17,7 +18,7 @@ use provender_packages::module::{
 use provender_packages::report::SilentReporter;
 use provender_protocols::git::{GitSource, LockedCommit, Refs, TagDates};
 use provender_protocols::registry::SpecifiedModule;
-use provender_settings::BlockedRelease;
+use provender_settings::ReleaseRules;
 
 use super::*;
 use crate::{CatalogId, Mirror};
@@ -63,16 +64,16 @@ impl ModuleMirror for PanickingOrigin {
         Ok(BTreeMap::new())
     }
 
-    async fn denial(
+    async fn denials(
         &self,
         _: CatalogSource<'_>,
-        _: &Release,
-    ) -> Result<Option<Box<BlockedRelease>>, Diagnostic> {
-        Ok(None)
+        _: Option<&ModuleVersion>,
+    ) -> Result<MirrorDenials, Diagnostic> {
+        Ok(MirrorDenials::default())
     }
 
-    async fn denies_tags(&self, _: CatalogSource<'_>) -> Result<bool, Diagnostic> {
-        Ok(false)
+    async fn has_ref(&self, _: &GitSource, _: &ModuleDownloader) -> bool {
+        false
     }
 
     async fn release_date(
@@ -142,7 +143,7 @@ async fn panic_fails_only_its_own_module() {
     let mirror = Mirror::in_directory(dir.path().join("mirror"));
     let origins = ModuleResolver {
         mirror: Some(Arc::new(PanickingOrigin)),
-        ..ModuleResolver::offline(Tool::Tofu)
+        ..ModuleResolver::offline(Tool::Tofu, Arc::new(ReleasePolicy::new(ReleaseRules::default())))
     };
     let options = ModuleOptions::new(Tool::Tofu, 1, dir.path().to_owned());
     let modules = ["a", "no-list", "no-package", "z"]

@@ -97,10 +97,10 @@ impl<'w> MirrorModuleWriter<'w> {
         package: &ModulePackage,
         expected: &ExpectedModule,
     ) -> Result<Option<StoredPackage>, ModuleInstallError> {
-        if let ModulePackage::Remote(SpecifiedModule { module, .. }) = package
-            && !module.is_local_path()
+        if let ModulePackage::Remote(module) = package
+            && !module.module.is_local_path()
         {
-            self.origins.policy.check_recorded_source(module)?;
+            self.origins.check_destination(module).await?;
         }
 
         let (catalog, entry) = match package {
@@ -274,21 +274,35 @@ impl<'w> MirrorModuleWriter<'w> {
         }))
     }
 
+    fn repository_writer(&self) -> RepositoryWriter<'_> {
+        let ModuleOptions { overwrite, mode, .. } = *self.options;
+        let ModuleResolver { downloader, policy, .. } = self.origins;
+        RepositoryWriter {
+            git: &downloader.git,
+            rules: &policy.rules,
+            mirror: self.mirror,
+            overwrite,
+            mode,
+        }
+    }
+
+    /// Stores the tag for which the origin's commit of `source` is denied, if the mirror has got that
+    /// commit earlier. Its clients could otherwise go on using it.
+    pub(crate) async fn add_denied_tag(&self, source: &GitSource) -> Result<(), Diagnostic> {
+        let (id, _) = source_id(source)?;
+        let mut slot = self.copies.lock(&id).await;
+        let mut snapshot = self.mirror.read_for_update(&id).await?;
+        self.repository_writer().add_later_tags(source, &mut snapshot, &mut slot).await
+    }
+
     /// Stores a repository and its submodules, which the tools fetch with every clone.
     async fn store_repository(
         &self,
         module: &SpecifiedModule,
         expected: &ExpectedModule,
     ) -> Result<Option<StoredPackage>, ModuleInstallError> {
-        let ModuleOptions { overwrite, mode, .. } = *self.options;
         let downloader = &self.origins.downloader;
-        let writer = RepositoryWriter {
-            git: &downloader.git,
-            rules: &self.origins.policy.rules,
-            mirror: self.mirror,
-            overwrite,
-            mode,
-        };
+        let writer = self.repository_writer();
 
         let dir = self.create_temp_dir().await?;
         let source = GitSource::from_module(module)?.with_locked(expected.commit().as_ref());

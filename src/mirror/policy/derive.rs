@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
 
-use provender_foundation::address::evident_tags;
+use provender_foundation::address::GitRef;
 use provender_foundation::secret::sanitize_server_text;
 use provender_packages::module::TagStatuses;
 use provender_packages::report::{PolicyDecision, PolicyOutcome};
@@ -132,7 +132,7 @@ impl<'r> MirrorRules<'r> {
 
         let mut statuses = TagStatuses::default();
         for (name, is_tag) in names {
-            let subject = &whole.at(name, is_tag.then_some(name));
+            let subject = &if is_tag { whole.at(name, Some(name)) } else { whole.branch(name) };
             let (status, deprecation) = tag_status(&stored, name);
 
             if let Status::Denied { reason } = self.status(subject, &status) {
@@ -158,7 +158,7 @@ impl<'r> MirrorRules<'r> {
     /// Whether a block has the name of a tag such as `v1`, which then need not share the status of
     /// its release.
     fn names_moving_tag(self, repository: &Subject, name: &str) -> bool {
-        evident_tags(name).is_none() && {
+        GitRef::parse(name).is_alias() && {
             let subject = repository.at(name, None);
             self.lists()
                 .filter_map(|rules| subject.rule(rules))

@@ -33,7 +33,7 @@ pub(super) struct RuleList {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "StoredBlock", into = "StoredBlock")]
 pub(super) struct Block {
-    rule: Rule,
+    pub(super) rule: Rule,
     scope: RuleScope,
 }
 

@@ -20,8 +20,5 @@ pub use derive::MirrorRules;
 pub(crate) use derive::{outcome, record_skipped};
 pub(crate) use recorded::MAX_RULES_LEN;
 pub use recorded::RecordedRules;
-pub(crate) use refusal::{
-    HEAD, check_addition, check_denied, denied_in_mirror, denied_tag, has_status, refused_releases,
-    short_name, stored_denial, tag_denial,
-};
+pub(crate) use refusal::{HEAD, check_addition, check_denied, refused_releases};
 pub use subject::Subject;

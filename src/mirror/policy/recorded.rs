@@ -9,7 +9,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use provender_foundation::json::JsonError;
-use provender_settings::{IN_THIS_MIRROR, ReleaseRules, Rule, RuleAction};
+use provender_settings::{ReleaseRules, Rule, RuleAction};
 
 use crate::policy::Subject;
 use crate::policy::list::{Block, RuleList};
@@ -25,6 +25,8 @@ pub(crate) const MAX_RULES_LEN: u64 = 2 << 20;
 pub struct RecordedRules {
     own: Option<ParsedList>,
     received: Vec<ParsedList>,
+    /// The blocks of each project file of the server that has sent these rules. Never stored.
+    server: Vec<Arc<ReleaseRules>>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -43,6 +45,8 @@ struct RulesDocument {
     own: Option<RuleList>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     received: Vec<RuleList>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    server: Vec<Vec<Block>>,
 }
 
 #[derive(Deserialize)]
@@ -64,17 +68,29 @@ impl RecordedRules {
         }
 
         let document: RulesDocument = serde_json::from_slice(bytes).map_err(JsonError::Syntax)?;
-        Ok(Self::from_lists(document.own, document.received))
+        let server = document.server.into_iter().map(|blocks| {
+            Arc::new(ReleaseRules::in_mirror(blocks.into_iter().map(|block| block.rule).collect()))
+        });
+        Ok(Self { server: server.collect(), ..Self::from_lists(document.own, document.received) })
     }
 
     fn from_lists(own: Option<RuleList>, received: Vec<RuleList>) -> Self {
-        Self { own: own.map(Into::into), received: received.into_iter().map(Into::into).collect() }
+        let received = received.into_iter().map(Into::into).collect();
+        Self { own: own.map(Into::into), received, server: Vec::new() }
     }
 
     /// The stored form.
     pub fn render(&self) -> Vec<u8> {
+        self.render_with(&ReleaseRules::default())
+    }
+
+    /// What a server sends to a client: the stored form, and the blocks of its own `rules`.
+    pub fn render_with(&self, rules: &ReleaseRules) -> Vec<u8> {
+        let blocks = |file: &[Rule]| file.iter().flat_map(Block::from_rule).collect();
+        let server = rules.blocks_by_file().filter(|file| !file.is_empty()).map(blocks).collect();
+
         let (own, received) = self.stored_lists();
-        let document = RulesDocument { format: FORMAT, own, received };
+        let document = RulesDocument { format: FORMAT, own, received, server };
         serde_json::to_vec(&document).expect("texts and numbers make JSON")
     }
 
@@ -120,6 +136,14 @@ impl RecordedRules {
         self.own.iter().chain(&self.received).map(|list| &list.rules)
     }
 
+    /// The lists that a release has to pass. Another mirror's operator does not know the releases that
+    /// are published to this one.
+    pub(crate) fn lists_for_clients(&self, is_own_release: bool) -> Vec<Arc<ReleaseRules>> {
+        let received = self.received.iter().filter(|_| !is_own_release);
+        let recorded = self.own.iter().chain(received).map(|list| &list.rules);
+        recorded.chain(&self.server).cloned().collect()
+    }
+
     /// The `deny` block of the mirror's own operator that decides.
     pub(crate) fn own_denial(&self, subject: &Subject) -> Option<&Rule> {
         subject.denial(&self.own.as_ref()?.rules)
@@ -150,11 +174,11 @@ impl From<RuleList> for ParsedList {
         let from_first = rules.iter().skip_while(|rule| rule.action != RuleAction::Deprecate);
         let mut deprecations: Vec<_> = from_first
             .filter(|rule| rule.action != RuleAction::Deny)
-            .map(|rule| ReleaseRules::from_blocks(IN_THIS_MIRROR, vec![rule.clone()]))
+            .map(|rule| ReleaseRules::in_mirror(vec![rule.clone()]))
             .collect();
         deprecations.reverse();
 
-        let rules = Arc::new(ReleaseRules::from_blocks(IN_THIS_MIRROR, rules));
+        let rules = Arc::new(ReleaseRules::in_mirror(rules));
         Self { stored, rules, deprecations: deprecations.into() }
     }
 }

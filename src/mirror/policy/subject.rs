@@ -37,11 +37,18 @@ impl Subject {
         Self { names, released: entry.and_then(Entry::released), is_own_release }
     }
 
-    /// The ref `name` of this repository, judged by `tag`, or as no release.
+    /// The tag `name` of this repository, judged by `tag`, or only by blocks that name it.
     pub(super) fn at(&self, name: &str, tag: Option<&str>) -> Self {
-        let tags = Vec::from_iter(tag.map(str::to_owned));
-        let urls = self.names.iter().filter_map(Release::source);
-        let names = urls.map(|url| Release::Git(GitRelease::at(url, name, tags.clone())));
+        self.with_ref(|url| GitRelease::at(url, name, Vec::from_iter(tag.map(str::to_owned))))
+    }
+
+    /// The branch `name` of this repository.
+    pub(super) fn branch(&self, name: &str) -> Self {
+        self.with_ref(|url| GitRelease::at(url, name, Vec::new()).as_branch())
+    }
+
+    fn with_ref(&self, release: impl Fn(&str) -> GitRelease) -> Self {
+        let names = self.names.iter().filter_map(Release::source).map(release).map(Release::Git);
         Self { names: names.collect(), released: None, is_own_release: false }
     }
 

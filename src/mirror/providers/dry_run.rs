@@ -9,7 +9,7 @@ use tracing::Instrument;
 use provender_foundation::address::PackageId;
 use provender_foundation::diagnostic::{Classify, ErrorKind};
 use provender_foundation::task::contain_panic;
-use provender_packages::provider::SourceError;
+use provender_packages::provider::{PackageSource, SourceError};
 use provender_packages::report::{Action, PackageOutcome, package_span};
 
 use crate::providers::run::{FileState, PackageJob, ProviderMirrorRun};

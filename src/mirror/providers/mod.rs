@@ -20,7 +20,7 @@ pub(crate) use separate::separate_platforms;
 use std::time::Duration;
 
 use provender_foundation::address::Tool;
-use provender_packages::provider::{PackageSource, ProviderDownloader};
+use provender_packages::provider::{PolicySource, ProviderDownloader};
 use provender_packages::report::WriteMode;
 
 use crate::trust::TrustPolicy;
@@ -74,7 +74,7 @@ impl Default for ProviderOptions {
 /// stored before its catalog lists it. A package that fails does not stop the others.
 pub struct MirrorProviderWriter<'a> {
     pub mirror: &'a Mirror,
-    pub source: &'a dyn PackageSource,
+    pub source: &'a PolicySource,
     pub downloader: &'a ProviderDownloader<'a>,
     pub trust: &'a TrustPolicy,
     pub options: ProviderOptions,

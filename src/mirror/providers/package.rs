@@ -14,8 +14,8 @@ use provender_packages::provider::verify::{
     PackageExpectation, TrustSource, UnverifiedPackage, VerifiedPackage, authenticate,
 };
 use provender_packages::provider::{
-    ExpectedChecksums, PackageLocation, PackageMeta, ReleaseChecksums, SourceError, SourceTrust,
-    UnpackMode, VerifiedDownload, WorkerSlot, claim_download_file, today,
+    ExpectedChecksums, PackageLocation, PackageMeta, PackageSource, ReleaseChecksums, SourceError,
+    SourceTrust, UnpackMode, VerifiedDownload, WorkerSlot, claim_download_file, today,
 };
 use provender_packages::report::{Action, PackageOutcome, PackageStage, WriteMode};
 use provender_protocols::signature::{GpgEnforcement, Verdict};

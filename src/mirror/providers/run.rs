@@ -17,8 +17,8 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::task::{contain_panic, run_blocking};
 use provender_foundation::version::Prereleases;
 use provender_packages::provider::{
-    CachedProviderFetcher, PlatformChoice, PreparedWork, ProviderRequirement, Resolution,
-    RetainedVersions, SourceError, VersionChoice, resolve, run_largest_first,
+    CachedProviderFetcher, PackageSource, PlatformChoice, PreparedWork, ProviderRequirement,
+    Resolution, RetainedVersions, SourceError, VersionChoice, resolve, run_largest_first,
 };
 use provender_packages::report::{
     Action, MatchedReleases, PackageOutcome, Summary, WriteMode, package_span, provider_span,

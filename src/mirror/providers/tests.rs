@@ -13,15 +13,18 @@ use zip::write::SimpleFileOptions;
 use provender_foundation::address::{PackageId, ProviderAddr};
 use provender_foundation::diagnostic::with_causes;
 use provender_foundation::version::{Prereleases, Version, VersionConstraints};
+use provender_packages::gate::ReleasePolicy;
 use provender_packages::provider::verify::TrustSource;
 use provender_packages::provider::{
-    AcceptedLayouts, FilesystemMirrorSource, PackageMeta, PackageSizes, PlatformChoice,
-    ProviderRequirement, RequirementKind, SignaturePolicy, SourceError, VersionChoice,
+    AcceptedLayouts, FilesystemMirrorSource, PackageMeta, PackageSizes, PackageSource,
+    PlatformChoice, PolicySource, ProviderRequirement, RequirementKind, SignaturePolicy,
+    SourceError, VersionChoice,
 };
 use provender_packages::report::{Action, SilentReporter, Summary};
 use provender_protocols::http::{Client, ClientOptions, RetryPolicy, SpecifiedBy};
 use provender_protocols::registry::AvailableVersions;
 use provender_protocols::signature::{ExpiredKeyPolicy, GpgEnforcement, Verdict};
+use provender_settings::ReleaseRules;
 
 use super::*;
 use crate::CatalogId;
@@ -118,7 +121,10 @@ impl Fixture {
             FilesystemMirrorSource::new(self.dir.path().join("source"), AcceptedLayouts::Archives);
         let writer = MirrorProviderWriter {
             mirror: &self.mirror,
-            source: &PanickingSource { packages, panics_in },
+            source: &PolicySource::new(
+                Arc::new(PanickingSource { packages, panics_in }),
+                Arc::new(ReleasePolicy::new(ReleaseRules::default())),
+            ),
             downloader: &ProviderDownloader {
                 http: &Client::new(ClientOptions::default()).unwrap(),
                 retry: RetryPolicy::none(),

@@ -6,11 +6,12 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use provender_foundation::address::{ModuleAddr, Tool};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
+use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs;
 use provender_packages::context::{MirrorLocation, RunContext};
+use provender_packages::gate::ReleasePolicy;
 use provender_packages::module::ModuleResolver;
-use provender_packages::provider::{ProviderRequirement, ReleasePolicy};
+use provender_packages::provider::ProviderRequirement;
 use provender_packages::report::{SilentReporter, WriteMode};
 use provender_settings::{
     Requester, display_path_in_repository, find_repository_root, may_be_sparse,
@@ -188,7 +189,7 @@ fn require_complete(
 /// unknown. A missing module is no error for pruning.
 fn unreadable_modules(requirements: &MirrorRequirements<'_>) -> Vec<Diagnostic> {
     let mut errors = module_errors(requirements);
-    errors.retain(|error| error.kind() != ErrorKind::NotFound);
+    errors.retain(|error| !error.kind().is_unavailable());
     errors
 }
 
@@ -205,11 +206,11 @@ fn module_errors(requirements: &MirrorRequirements<'_>) -> Vec<Diagnostic> {
 }
 
 fn offline_resolver(context: &RunContext<'_>) -> ModuleResolver {
-    let mut origins = ModuleResolver::offline(context.tool);
+    let policy = ReleasePolicy::new(context.policy().rules.without_age_limits());
+    let mut origins = ModuleResolver::offline(context.tool, Arc::new(policy));
     origins.downloader.git.temp_dir = context.temp_dir();
 
     // Clients can select any version that the mirror lists, whatever its age.
-    origins.policy = Arc::new(ReleasePolicy::new(context.policy().rules.without_age_limits()));
     origins.policy.hide_warnings();
     origins
 }
@@ -291,6 +292,8 @@ mod tests {
     use provender_foundation::address::{ModuleRequest, Tool};
     use provender_foundation::task::bug_error;
     use provender_packages::provider::VersionLimit;
+
+    use provender_foundation::diagnostic::ErrorKind;
 
     use super::*;
     use crate::modules::ModuleMirrorRequirement;

@@ -7,7 +7,8 @@ use jiff::tz::Offset;
 use jiff::{SignedDuration, Timestamp};
 
 use provender_foundation::version::{Prereleases, Version};
-use provender_packages::provider::{ProviderRequirement, ReleasePolicy};
+use provender_packages::gate::ReleasePolicy;
+use provender_packages::provider::ProviderRequirement;
 
 use crate::policy::Subject;
 use crate::prune::needed::{PackagesToKeep, is_module};

@@ -7,8 +7,9 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
+use provender_settings::BlockReason;
 
-use crate::policy::{Subject, denied_in_mirror};
+use crate::policy::Subject;
 use crate::publish::CheckedRelease;
 use crate::publish::delete::delete_files;
 use crate::publish::id::invalid;
@@ -123,7 +124,7 @@ async fn stage_all<'r>(
         if !stored.is_published(&id)
             && let Some(rule) = rules.own_denial(&Subject::entry(stored, &id))
         {
-            let reason = denied_in_mirror(rule.reason.as_ref());
+            let reason = BlockReason::in_mirror(rule.reason.as_ref());
             let hint = "publish another version, or ask the mirror's operator to allow this one";
             batch.push(Err(invalid(format!("it is {reason}")).hint(hint)));
             continue;

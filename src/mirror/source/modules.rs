@@ -8,25 +8,24 @@ use async_trait::async_trait;
 use jiff::Timestamp;
 use tokio::sync::{OnceCell, OwnedMutexGuard};
 
-use provender_foundation::address::{ModuleAddr, PackageSubdir, Release};
+use provender_foundation::address::{ModuleAddr, PackageSubdir};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::ConfinedPath;
 use provender_foundation::hash::PackageIdentity;
 use provender_foundation::version::ModuleVersion;
 use provender_packages::context::{FetchRules, MirrorLocation, RunContext};
+use provender_packages::gate::MirrorDenials;
 use provender_packages::module::{
     CatalogSource, MirroredRelease, ModuleDownload, ModuleDownloadError, ModuleDownloader,
     ModuleMirror, ModuleResolver, TagStatuses,
 };
 use provender_protocols::git::{GitSource, LockedCommit, Refs, TagDates, source_errors};
 use provender_protocols::registry::{AvailableModuleVersions, SpecifiedModule};
-use provender_settings::BlockedRelease;
 
 use crate::backend::{LocalCopy, PullTarget};
 use crate::catalog::{ModulePackage, archive_id, source_id};
 use crate::git::RepositoryCopy;
 use crate::modules::{MirrorModuleReader, unpack_package};
-use crate::policy::{has_status, stored_denial};
 use crate::source::reader::MirrorReader;
 use crate::{Catalog, CatalogId, Entry, EntryContents, EntryId, OpenMirrors, PackageFile};
 
@@ -52,11 +51,6 @@ impl MirrorModules {
             .sources
             .get_or_init(async || MirrorModuleReader::new(mirror, downloader.clone()))
             .await)
-    }
-
-    async fn has_rule_for_tags(&self, source: &GitSource) -> Result<bool, Diagnostic> {
-        let any = Release::repository(&source.url);
-        Ok(self.reader.rules().await?.all().any(|list| list.depends_on_tags(&any)))
     }
 
     /// The package of a listed version, and its file.
@@ -170,27 +164,19 @@ impl ModuleMirror for MirrorModules {
         Ok(dates.collect())
     }
 
-    async fn denial(
+    async fn denials(
         &self,
         source: CatalogSource<'_>,
-        release: &Release,
-    ) -> Result<Option<Box<BlockedRelease>>, Diagnostic> {
-        let catalog = self.reader.catalog(&catalog_id(source)?).await?;
-        let stored = stored_denial(&catalog, release);
-        if stored.is_some() || has_status(&catalog, release) {
-            return Ok(stored);
-        }
-
-        Ok(self.reader.rules().await?.all().find_map(|list| list.mirror_denial(release)))
+        version: Option<&ModuleVersion>,
+    ) -> Result<MirrorDenials, Diagnostic> {
+        let entry =
+            version.map_or(EntryId::Source, |version| EntryId::Module(version.normalized()));
+        self.reader.denials(&catalog_id(source)?, &entry).await
     }
 
-    async fn denies_tags(&self, source: CatalogSource<'_>) -> Result<bool, Diagnostic> {
-        let catalog = self.reader.catalog(&catalog_id(source)?).await?;
-        if let (None, CatalogSource::Repository(source)) = (catalog.get(&EntryId::Source), source) {
-            return self.has_rule_for_tags(source).await;
-        }
-
-        Ok(!catalog.tag_statuses().denied.is_empty())
+    async fn has_ref(&self, source: &GitSource, downloader: &ModuleDownloader) -> bool {
+        let open = async { self.sources(downloader).await?.open_repository(source).await };
+        open.await.is_ok()
     }
 
     async fn release_date(
@@ -282,11 +268,6 @@ impl MirrorDownloads {
     /// The versions and statuses of registry modules.
     pub fn modules(&self) -> &dyn ModuleMirror {
         &*self.modules
-    }
-
-    /// Whether a recorded rule names tags of the repository, which the mirror need not have.
-    pub async fn has_rule_for_tags(&self, source: &GitSource) -> Result<bool, Diagnostic> {
-        self.modules.has_rule_for_tags(source).await
     }
 
     /// The zip archive of a version, compared with its digest.

@@ -15,6 +15,7 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::hash::PackageHash;
 use provender_foundation::task::{SingleFlightCache, run_cpu_bound};
 use provender_foundation::version::Version;
+use provender_packages::gate::MirrorDenials;
 use provender_packages::provider::verify::TrustSource;
 use provender_packages::provider::{
     AcceptedLayouts, ExpectedChecksums, HashTrust, PackageLocation, PackageMeta, PackageSource,
@@ -22,11 +23,9 @@ use provender_packages::provider::{
 };
 use provender_protocols::registry::{AvailableVersion, AvailableVersions};
 use provender_protocols::signature::Verdict;
-use provender_settings::{BlockedRelease, ReleaseRules};
 
 use crate::backend::PullTarget;
 use crate::catalog::ProviderRelease;
-use crate::policy::check_denied;
 use crate::source::reader::{MirrorReader, MirroredArchive};
 use crate::store::adopt::Layout;
 use crate::trust::{TrustError, TrustPolicy, verify_release};
@@ -300,14 +299,13 @@ impl PackageSource for MirrorSource {
         Ok(self.reader.release_date(catalog, entry).await?)
     }
 
-    async fn denial_reason(
+    async fn denials(
         &self,
         addr: &ProviderAddr,
         version: &Version,
-    ) -> Result<Option<Box<BlockedRelease>>, SourceError> {
-        let catalog = self.catalog(addr).await?;
-        let entry = EntryId::Provider(version.clone());
-        Ok(check_denied(&catalog, &entry, &ReleaseRules::default()).err())
+    ) -> Result<MirrorDenials, SourceError> {
+        let catalog = CatalogId::Provider(addr.clone());
+        Ok(self.reader.denials(&catalog, &EntryId::Provider(version.clone())).await?)
     }
 
     /// A mirror need not have signatures, so any cached verdict is at least as good.

@@ -4,7 +4,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use futures_util::future::{BoxFuture, FutureExt, Shared};
+use futures_util::future::{BoxFuture, FutureExt, Shared, try_join};
 use jiff::Timestamp;
 use tokio::sync::OnceCell;
 
@@ -14,7 +14,9 @@ use provender_foundation::hash::Sha256Digest;
 use provender_foundation::json::JsonError;
 use provender_foundation::task::SingleFlightCache;
 use provender_foundation::version::ModuleVersion;
+use provender_packages::gate::{MirrorDenials, ReleasePolicy};
 use provender_packages::provider::{StoredArchive, attribute_to_mirror, restore_hint};
+use provender_settings::BlockReason;
 
 use crate::backend::PullTarget;
 use crate::{
@@ -28,7 +30,7 @@ pub(crate) struct MirrorReader {
     pub(super) location: String,
     mirror: Shared<BoxFuture<'static, Result<ReadOnlyMirror, Diagnostic>>>,
     catalogs: SingleFlightCache<CatalogId, Arc<Catalog>>,
-    rules: OnceCell<Arc<RecordedRules>>,
+    rules: OnceCell<Result<Arc<RecordedRules>, Diagnostic>>,
     /// The dates from a pull-through server, for the versions that its catalogs lack.
     dates: SingleFlightCache<(CatalogId, EntryId), Option<Timestamp>>,
 }
@@ -59,9 +61,33 @@ impl MirrorReader {
         self.mirror.clone().await
     }
 
-    /// The recorded rules. A static web server has none, because it does not serve their file.
-    pub(super) async fn rules(&self) -> Result<&Arc<RecordedRules>, Diagnostic> {
-        self.rules.get_or_try_init(async || self.mirror().await?.recorded_rules().await).await
+    /// The mirror's rules, and the statuses for the entry `id`, which `catalog` need not have. Both are
+    /// requested at once.
+    pub(super) async fn denials(
+        &self,
+        catalog: &CatalogId,
+        id: &EntryId,
+    ) -> Result<MirrorDenials, Diagnostic> {
+        let rules = self.rules.get_or_init(async || self.mirror().await?.rules_for_clients().await);
+        let (catalog, rules) = try_join(self.catalog(catalog), async { Ok(rules.await) }).await?;
+
+        let entry = catalog.get(id);
+        let is_own_release = entry.is_some_and(|entry| entry.is_own_release(&catalog.id));
+        let lists = match rules {
+            Ok(rules) => rules.lists_for_clients(is_own_release),
+            // The statuses still count.
+            Err(error) if ReleasePolicy::is_outage(error) => {
+                ReleasePolicy::warn_about_outage(error);
+                Vec::new()
+            }
+            Err(error) => return Err(error.clone()),
+        };
+
+        let entry = match entry.map(Entry::status) {
+            Some(Status::Denied { reason }) => Some(BlockReason::in_mirror(reason.as_ref())),
+            Some(_) | None => None,
+        };
+        Ok(MirrorDenials { lists, entry, tags: catalog.tag_statuses() })
     }
 
     /// The error for an address that the mirror does not have, or for one `version` of it.
@@ -83,8 +109,8 @@ impl MirrorReader {
         version: impl fmt::Display,
         status: &Status,
     ) -> Diagnostic {
-        let error = ErrorKind::NotFound
-            .error(format!("`{addr}` {version} is {status} (in `{}`)", self.location));
+        let kind = if status.is_denied() { ErrorKind::Denied } else { ErrorKind::NotFound };
+        let error = kind.error(format!("`{addr}` {version} is {status} (in `{}`)", self.location));
 
         if status.is_pruned() {
             return error.hint(restore_hint(Some(format!("{addr}@{version}")), &self.location));

@@ -28,7 +28,7 @@ pub struct CatalogSnapshot {
 pub struct ReadOnlyMirror {
     backend: Arc<dyn MirrorRead>,
     /// The same backend, if it is a web server.
-    server: Option<Arc<HttpBackend>>,
+    pub(super) server: Option<Arc<HttpBackend>>,
     /// The same backend, unless it is a web server, which cannot be listed.
     storage: Option<Arc<dyn MirrorWrite>>,
     pub(crate) rules: Arc<RulesCache>,

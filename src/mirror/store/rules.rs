@@ -43,6 +43,24 @@ impl ReadOnlyMirror {
         }
     }
 
+    /// The recorded rules, and those that a server applies without recording them. A static web server
+    /// has none, because it does not serve their file. A run asks only once.
+    ///
+    /// Fails like [`Self::recorded_rules`].
+    pub(crate) async fn rules_for_clients(&self) -> Result<Arc<RecordedRules>, Diagnostic> {
+        let Some(server) = &self.server else {
+            return match self.known_rules().await {
+                // S3 refuses a missing file to a reader who may not list the bucket. A refused login
+                // shows in the request for the catalog.
+                Err(error) if error.kind() == ErrorKind::Authentication => Ok(Arc::default()),
+                rules => rules,
+            };
+        };
+
+        let Some(bytes) = server.rules_for_clients().await? else { return Ok(Arc::default()) };
+        RecordedRules::parse(bytes).map(Arc::new).map_err(|error| self.unreadable(&error))
+    }
+
     async fn read_rules(&self) -> Result<RulesSnapshot, Diagnostic> {
         let known = self.rules.lock().clone();
         if let Some(known) = known

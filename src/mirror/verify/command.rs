@@ -259,7 +259,7 @@ impl<'a> Verifier<'a> {
 
         let clients = context.clients(FetchRules::only_from(requirements.location))?;
         let check = LockVerifier {
-            source: &*clients.source,
+            source: &clients.source,
             downloader: &clients.downloader(&*reporter, None),
             mirror,
             trust: &self.trust,

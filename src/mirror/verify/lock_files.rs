@@ -24,8 +24,9 @@ use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::task::{SingleFlightCache, run_blocking};
 use provender_packages::provider::verify::UnpackedPackage;
 use provender_packages::provider::{
-    CachedProviderFetcher, PackageError, PackageLocation, PackageMeta, PackageSource, PreparedWork,
-    ProviderDownloader, SourceError, UnpackMode, WorkerSlot, open_download_file, run_largest_first,
+    CachedProviderFetcher, PackageError, PackageLocation, PackageMeta, PackageSource, PolicySource,
+    PreparedWork, ProviderDownloader, SourceError, UnpackMode, WorkerSlot, open_download_file,
+    run_largest_first,
 };
 use provender_packages::report::{
     CheckedDetails, Finding, FindingKind, FindingSubject, PackageOutcome, VerifyReport,
@@ -43,7 +44,7 @@ use crate::{Catalog, CatalogId, CatalogSnapshot, Mirror};
 /// The mirror that lock files are compared with.
 pub(crate) struct LockVerifier<'a> {
     /// Reads the mirror's packages.
-    pub(crate) source: &'a dyn PackageSource,
+    pub(crate) source: &'a PolicySource,
     pub(crate) downloader: &'a ProviderDownloader<'a>,
     /// Reads the mirror's catalogs; `None` for a network mirror.
     pub(crate) mirror: Option<&'a Mirror>,

@@ -18,8 +18,8 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind, warning, with_caus
 use provender_foundation::version::{ModuleVersion, Version};
 use provender_packages::context::{FetchRules, MirrorLocation, RunContext};
 use provender_packages::provider::{
-    PackageSource, PlatformChoice, ProviderRequirement, RequirementKind, VersionCandidates,
-    VersionChoice,
+    PackageSource, PlatformChoice, PolicySource, ProviderRequirement, RequirementKind,
+    VersionCandidates, VersionChoice,
 };
 use provender_packages::report::{
     Action, Finding, FindingKind, FindingSubject, ModuleOutcome, Summary,
@@ -129,7 +129,7 @@ impl CheckedRequirements {
         }
         self.add_named_modules(requirements.modules, &group.context, reader).await;
 
-        let stored = StoredProviderSelector { check, group, source: &*clients.source, reader };
+        let stored = StoredProviderSelector { check, group, source: &clients.source, reader };
         let selected = stored.select(&requirements.providers, self).await;
 
         self.direct.extend(requirements.direct);
@@ -169,7 +169,7 @@ impl CheckedRequirements {
         });
 
         for mut outcome in unselected.chain(modules.outcomes) {
-            let missing = outcome.error.take_if(|error| error.kind() == ErrorKind::NotFound);
+            let missing = outcome.error.take_if(|error| error.kind().is_unavailable());
             if let Some(error) = missing {
                 let mut finding = Finding::new(FindingKind::Missing, outcome.subject());
                 finding.needs_manual_fix = denied.contains(&finding.subject);
@@ -207,7 +207,7 @@ impl CheckedRequirements {
             CallPackage::Failed { mismatch: Some(mismatch), .. } => {
                 self.findings.push(mismatch.describe(finding(FindingKind::Mismatch)).manual());
             }
-            CallPackage::Failed { error, .. } if error.kind() == ErrorKind::NotFound => {
+            CallPackage::Failed { error, .. } if error.kind().is_unavailable() => {
                 let missing = finding(FindingKind::Missing).because(reason(error));
                 self.findings.push(Finding { needs_manual_fix: is_denied, ..missing });
             }
@@ -273,7 +273,7 @@ fn is_on_local_disk(module: &ResolvedCall) -> bool {
 struct StoredProviderSelector<'a> {
     check: &'a CoverageVerifier<'a>,
     group: &'a TargetGroup<'a>,
-    source: &'a dyn PackageSource,
+    source: &'a PolicySource,
     reader: &'a MirrorReader,
 }
 
@@ -319,7 +319,7 @@ impl StoredProviderSelector<'_> {
                     *releases.entry((addr, version)).or_insert(true) &= kind.is_from_pattern();
                 }
                 Ok(None) => {}
-                Err(error) if error.kind() == ErrorKind::NotFound => {
+                Err(error) if error.kind().is_unavailable() => {
                     let candidates = CandidateEntries::for_provider(addr, constraints);
                     let needs_manual_fix =
                         candidates.report_denial(&self.group.context, self.reader).await;

@@ -145,6 +145,11 @@ impl CacheDir {
             if write_mode == WriteMode::Write {
                 cache.remove_stale_files()?;
                 cache.modules().remove_stale_files()?;
+
+                // The listings have the names of private branches, and only serve cached modules.
+                if kept.modules.is_empty() {
+                    cache.forget_refs()?;
+                }
             }
         }
 

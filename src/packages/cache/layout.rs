@@ -71,8 +71,12 @@ impl CacheLayout {
         self.root.join("tools").join(format!("{}.json", fs::sha256_path_text(program)))
     }
 
+    pub(crate) fn refs(&self) -> ConfinedPath {
+        self.root.join("refs")
+    }
+
     pub(crate) fn listed_refs(&self, key: Sha256Digest) -> ConfinedPath {
-        self.root.join("refs").join(format!("{key}.json"))
+        self.refs().join(format!("{key}.json"))
     }
 
     pub(crate) fn locks(&self) -> ConfinedPath {

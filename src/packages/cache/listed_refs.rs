@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use provender_foundation::fs::{self, DiskError};
 use provender_foundation::hash::Sha256Digest;
 use provender_protocols::git::Refs;
 
@@ -17,6 +18,11 @@ impl PackageCache {
         }
 
         Some(Refs::new(&read_json(&self.layout().listed_refs(key))?, None))
+    }
+
+    /// Removes all listings. Blocks the thread.
+    pub(crate) fn forget_refs(&self) -> Result<(), DiskError> {
+        fs::remove_dir_all(&self.layout().refs())
     }
 
     /// Stores the commit of each of `refs`. Blocks the thread.

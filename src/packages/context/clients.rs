@@ -22,20 +22,21 @@ use crate::context::mirror_location::{MirrorLocation, missing_mirror};
 use crate::context::overrides::{DevOverride, dev_overrides};
 use crate::context::package_sources::{PackageSources, Sources};
 use crate::context::run_context::RunContext;
+use crate::gate::ReleasePolicy;
 use crate::module::{
     ModuleDownloader, ModuleMirror, ModuleResolver, ModuleVersionCache, RefsCache,
     UncatalogedModules,
 };
 use crate::provider::{
-    NetworkMirrorMethods, PackageSizes, PackageSource, PluginCache, PolicySource,
-    ProviderDownloader, ReleasePolicy, SignaturePolicy,
+    NetworkMirrorMethods, PackageSizes, PluginCache, PolicySource, ProviderDownloader,
+    SignaturePolicy,
 };
 use crate::report::Reporter;
 
 /// The clients that fetch providers and modules for one tool.
 pub struct Clients {
     pub http: Client,
-    pub source: Box<dyn PackageSource>,
+    pub source: Box<PolicySource>,
     /// How `providers lock` selects the mirror of `source`, e.g. `-fs-mirror=DIR`, if that is known.
     pub mirror_option: Option<ShellWords>,
     /// Providers under development, which are not installed.
@@ -105,11 +106,10 @@ impl RunContext<'_> {
 
         let listing = ListingClient::new(&sources.http, &sources.discovery, sources.retry);
         Ok(Clients {
-            source: Box::new(PolicySource::new(
-                providers,
-                sources.registries_with(http, Arc::new(discovery)),
-                Arc::clone(&policy),
-            )),
+            source: Box::new(
+                PolicySource::new(providers.into(), Arc::clone(&policy))
+                    .with_registries(sources.registries_with(http, Arc::new(discovery))),
+            ),
             mirror_option: sources.mirror_option(),
             dev_overrides: dev_overrides(sources.dev_overrides(), self.environment, sources.tool),
             plugin_cache: self.plugin_cache(&sources.config, sources.tool),
@@ -153,6 +153,14 @@ impl RunContext<'_> {
             stall_timeout: self.settings.retry.stall_timeout,
             ..GitClient::default()
         }
+    }
+
+    /// A resolver that finds packages only in the cache and on this machine's disk.
+    pub fn offline_resolver(&self, tool: Tool) -> ModuleResolver {
+        let mut resolver = ModuleResolver::offline(tool, self.policy());
+        resolver.downloader.git = self.local_git();
+        resolver.refs = RefsCache::new(self.cache.trusted_dir());
+        resolver
     }
 
     fn git(&self, sources: &PackageSources) -> GitClient {
@@ -296,6 +304,8 @@ impl RunContext<'_> {
 
         Ok(PackageSources {
             url_rewrites: rules.url_rewrites(&kind),
+            is_mirror_from_checkout: self.settings.source.is_none()
+                && matches!(self.settings.configured_mirror(&self.project), Ok(Some(mirror)) if mirror.checkout_file.is_some()),
             kind,
             direct: self.direct_sources(rules),
             kind_without_mirror: rules.sources.source_kind(None, Ok(None))?,

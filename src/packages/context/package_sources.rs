@@ -63,6 +63,8 @@ pub struct PackageSources {
     pub(super) direct: DirectSources,
     /// The source of the providers in `direct`.
     pub(super) kind_without_mirror: SourceKind,
+    /// Whether the mirror of `kind` is the choice of a project file in the checkout.
+    pub(super) is_mirror_from_checkout: bool,
     pub(super) url_rewrites: UrlRewrites,
     pub config: CliConfig,
     pub http: Client,
@@ -100,7 +102,9 @@ impl PackageSources {
     /// Fails if `-plugin-dir` is malformed.
     pub(super) fn build(&self, methods: NetworkMirrorMethods) -> Result<Sources, Diagnostic> {
         let sources = self.build_kind(&self.kind)?;
-        let has_exceptions = !self.direct.is_empty() || !methods.direct.is_empty();
+        let permitted = self.permitting_methods();
+        let has_exceptions =
+            !self.direct.is_empty() || !methods.direct.is_empty() || permitted.is_some();
         if !has_exceptions || !matches!(self.kind, SourceKind::Mirror(..)) {
             return Ok(sources);
         }
@@ -110,9 +114,18 @@ impl PackageSources {
             without_mirror: self.build_kind(&self.kind_without_mirror)?.providers,
             direct: self.direct.clone(),
             methods,
+            permitted: permitted.map(<[_]>::to_vec),
             backend_host: self.backend_host.clone(),
         });
         Ok(Sources { providers, modules: sources.modules })
+    }
+
+    /// The installation methods, if the mirror may supply only the providers that one of them matches.
+    /// A checkout chooses where a provider comes from, but cannot allow one that the machine forbids.
+    fn permitting_methods(&self) -> Option<&[InstallationMethod]> {
+        let applies =
+            self.is_mirror_from_checkout && self.kind_without_mirror.uses_installation_methods();
+        self.installation().filter(|_| applies).map(|block| &*block.methods)
     }
 
     fn build_kind(&self, kind: &SourceKind) -> Result<Sources, Diagnostic> {
@@ -142,6 +155,9 @@ impl PackageSources {
     pub fn chain(&self, addr: &ProviderAddr) -> Result<SourceChain, Diagnostic> {
         if let SourceKind::Mirror(location, _) = &self.kind
             && !self.direct.has_provider(addr)
+            && self
+                .permitting_methods()
+                .is_none_or(|all| all.iter().any(|method| method.serves(addr)))
         {
             return Ok(self.mirror_chain(location));
         }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use parking_lot::Mutex;
@@ -27,7 +28,7 @@ use crate::context::package_sources::MirrorSourceFactory;
 use crate::context::remote_access::RemoteAccess;
 use crate::context::settings::Settings;
 use crate::context::temp_dir::TempLocation;
-use crate::provider::ReleasePolicy;
+use crate::gate::ReleasePolicy;
 use crate::report::Reporter;
 
 /// The settings of a run for one directory and tool, and the factory for its clients and caches.
@@ -62,6 +63,7 @@ pub struct RunContext<'e> {
 pub struct SharedState {
     /// One policy for each distinct set of rules.
     policies: Mutex<Vec<Arc<ReleasePolicy>>>,
+    is_mirror_login_optional: Arc<AtomicBool>,
     /// The revoked keys that this run knows of.
     pub(super) revocations: RevokedKeys,
     pub(super) listed_refs: ListedRefs,
@@ -93,6 +95,7 @@ impl<'e> RunContext<'e> {
         let temp = Arc::new(TempLocation::new(environment));
         let shared = SharedState {
             policies: Mutex::default(),
+            is_mirror_login_optional: Arc::default(),
             revocations: RevokedKeys::default(),
             listed_refs: ListedRefs::default(),
             remote: RemoteAccess::new(environment, choice.tool, working_dir, &temp),
@@ -327,9 +330,21 @@ impl<'e> RunContext<'e> {
             return Arc::clone(known);
         }
 
-        let policy = Arc::new(ReleasePolicy::new(rules));
+        let mut policy = ReleasePolicy::new(rules);
+        policy.is_login_optional = Arc::clone(&self.shared.is_mirror_login_optional);
+        let policy = Arc::new(policy);
         policies.push(Arc::clone(&policy));
         policy
+    }
+
+    /// Lets a mirror that refuses the login count as down, for a run that changes nothing.
+    pub fn make_mirror_login_optional(&self) {
+        self.shared.is_mirror_login_optional.store(true, Ordering::Relaxed);
+    }
+
+    /// Whether [`Self::make_mirror_login_optional`] was called.
+    pub fn is_mirror_login_optional(&self) -> bool {
+        self.shared.is_mirror_login_optional.load(Ordering::Relaxed)
     }
 
     /// Names the hosts whose releases had no date, so that their age was not checked.

@@ -138,8 +138,7 @@ impl ModuleJob {
 /// A call, and the package that it leads to.
 pub struct ResolvedModuleJob {
     pub job: ModuleJob,
-    pub release: Admitted,
-    pub package: ModulePackage,
+    pub package: Admitted<ModulePackage>,
     /// The module's directory in the package, as the call names it.
     pub subdir: Subdir,
 }

@@ -7,15 +7,16 @@ use async_trait::async_trait;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use provender_foundation::address::{ModuleAddr, PackageSubdir, Release, RemoteModule};
+use provender_foundation::address::{GitRelease, ModuleAddr, PackageSubdir, Release, RemoteModule};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::ConfinedPath;
 use provender_foundation::hash::{PackageIdentity, Sha256Digest};
 use provender_foundation::version::ModuleVersion;
 use provender_protocols::git::{GitSource, LockedCommit, Refs, TagDates};
 use provender_protocols::registry::SpecifiedModule;
-use provender_settings::BlockedRelease;
+use provender_settings::{BlockReason, BlockedRelease};
 
+use crate::gate::MirrorDenials;
 use crate::module::download::{ModuleDownload, ModuleDownloadError, ModuleDownloader};
 
 /// A version of a registry module in a mirror.
@@ -63,6 +64,33 @@ pub struct TagStatuses {
 impl TagStatuses {
     pub fn is_empty(&self) -> bool {
         self.denied.is_empty() && self.deprecated.is_empty() && self.moving.is_empty()
+    }
+
+    /// Fails if one of the tags of `release` is denied. Without any, the ref has the status of its
+    /// name, or else of `HEAD`.
+    pub fn check(&self, release: &GitRelease) -> Result<(), Box<BlockedRelease>> {
+        let name = release.git_ref().name();
+        let Some((tag, reason)) = self.denial(name, release.tags.as_deref().unwrap_or_default())
+        else {
+            return Ok(());
+        };
+
+        let denied = Release::Git(release.with_tags(Some(vec![tag.to_owned()])));
+        Err(BlockedRelease::new(denied, BlockReason::in_mirror(reason.as_ref())))
+    }
+
+    /// The denied tag among the `releases` that the ref `name` stands for, and the reason.
+    pub fn denial<'s>(
+        &'s self,
+        name: &'s str,
+        releases: &'s [String],
+    ) -> Option<(&'s str, &'s Option<String>)> {
+        if releases.is_empty() {
+            return Some((name, self.denied.get(name).or(self.denied.get("HEAD"))?));
+        }
+
+        let denied = self.moving.get(name).unwrap_or(&self.denied);
+        releases.iter().find_map(|tag| Some((&**tag, denied.get(tag)?)))
     }
 
     /// Adds what only `other` says.
@@ -118,17 +146,18 @@ pub trait ModuleMirror: fmt::Debug + Send + Sync {
         addr: &ModuleAddr,
     ) -> Result<BTreeMap<ModuleVersion, Timestamp>, Diagnostic>;
 
-    /// The mirror's denial of `release`, which is from `source`; `None` if it has none.
+    /// What the gate needs to tell which releases of `source` the mirror denies, whether it has them or
+    /// not. `version` is that of a registry module.
     ///
     /// Fails if the mirror cannot be read.
-    async fn denial(
+    async fn denials(
         &self,
         source: CatalogSource<'_>,
-        release: &Release,
-    ) -> Result<Option<Box<BlockedRelease>>, Diagnostic>;
+        version: Option<&ModuleVersion>,
+    ) -> Result<MirrorDenials, Diagnostic>;
 
-    /// Whether the mirror denies some tags of the repository `source`. Fails like [`Self::denial`].
-    async fn denies_tags(&self, source: CatalogSource<'_>) -> Result<bool, Diagnostic>;
+    /// Whether the mirror can hand out the ref of `source`.
+    async fn has_ref(&self, source: &GitSource, downloader: &ModuleDownloader) -> bool;
 
     /// When a version was released; `None` if the mirror does not know.
     ///

@@ -49,12 +49,12 @@ pub use lock::verify::{
     UnverifiedModule, check_directory, check_downloaded, check_files, is_locked_package,
 };
 pub use mirror::{CatalogSource, MirroredRelease, ModuleMirror, TagStatuses, UncatalogedModules};
-pub use resolve::admission::{tags_after_ref, tags_of_commit};
 pub use resolve::location::FetchedRelease;
 pub use resolve::releases::{OfflineVersions, VersionListingMirror};
 pub(crate) use resolve::resolver::ModuleVersionCache;
 pub use resolve::resolver::{ModuleResolver, RefsCache};
 pub use resolve::selection::prerelease_syntax;
+pub use resolve::tag_search::{tags_after_ref, tags_of_commit};
 pub use resolve::tags::GitModule;
 pub use resolve::versions::{list_module_versions, list_tags, module_versions_error};
 pub use visitor::{ModuleVisitor, VisitDriver, fetch_each, visit_modules};

@@ -12,7 +12,8 @@ use provender_foundation::secret::RedactedUrl;
 use provender_foundation::version::Version;
 use provender_protocols::registry::{DiscoveryClient, ServiceId};
 
-use crate::provider::select::release_policy::ReleasePolicy;
+use crate::gate::ReleasePolicy;
+use crate::provider::PolicySource;
 use crate::provider::select::version_selection::{VersionCandidates, versions_error};
 use crate::provider::source::{ChainedSource, PackageSource, SourceChain};
 use crate::report::package_error;
@@ -89,7 +90,7 @@ pub struct ExplainedHost {
 
 /// Queries every method that applies to the provider. Unlike in an installation, a method that
 /// fails is reported, and the rest are still queried.
-pub async fn explain(chain: &SourceChain, request: &ExplainRequest) -> SourceExplanation {
+pub async fn explain(chain: &Arc<SourceChain>, request: &ExplainRequest) -> SourceExplanation {
     let addr = &request.request.addr;
     let mut methods = Vec::new();
     for chained in chain.sources() {
@@ -141,7 +142,7 @@ async fn explain_method(chained: &ChainedSource, addr: &ProviderAddr) -> Explain
 }
 
 async fn select_version(
-    chain: &SourceChain,
+    chain: &Arc<SourceChain>,
     request: &ExplainRequest,
 ) -> Result<Version, Diagnostic> {
     if let Some(version) = &request.root_version {
@@ -152,13 +153,8 @@ async fn select_version(
     let available = chain.available_versions(addr).await;
     let available = available.map_err(|source| versions_error(addr, source))?;
 
-    let candidates = VersionCandidates {
-        source: chain,
-        policy: &request.policy,
-        addr,
-        available: &available,
-        locked: None,
-    };
+    let source = PolicySource::new(chain.clone(), Arc::clone(&request.policy));
+    let candidates = VersionCandidates::new(&source, addr, &available, None);
     candidates.select_newest(&request.request.constraints).await
 }
 

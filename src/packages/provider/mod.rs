@@ -33,8 +33,6 @@ pub use fetch::streaming_unpack::UnpackMode;
 pub use install::plugin_cache::{PluginCache, PluginCacheLock, StagedEntry};
 pub use install::providers_dir::{HardLinks, HardlinkPool, ProvidersDir, StagedPackage};
 pub use locked_hashes::{LockMode, LockedHashes, has_checksums};
-pub(crate) use select::release_policy::with_min_age_hint;
-pub use select::release_policy::{ReleaseDate, ReleasePolicy};
 pub use select::requirement::{ProviderRequirement, RequirementKind, VersionChoice, VersionLimit};
 pub use select::resolution::{PlatformChoice, Resolution, RetainedVersions, SkipReason, resolve};
 pub use select::version_selection::{
@@ -44,10 +42,8 @@ pub use select::versions::{list_versions, report_registry_warnings};
 pub use source::{
     AcceptedLayouts, ChainedSource, DownloadUrl, ExpectedChecksums, FilesystemMirrorSource,
     HashTrust, MirrorUse, NetworkMirrorSource, OfflineSource, OriginPolicy, OriginSource,
-    PackageLocation, PackageMeta, PackageSource, ReleaseChecksums, SourceChain, SourceError,
-    SourceFilter, SourceTrust, StoredArchive, Supplier, add_to_mirror_hint, attribute_to_mirror,
-    restore_hint,
+    PackageLocation, PackageMeta, PackageSource, PolicySource, ReleaseChecksums, SourceChain,
+    SourceError, SourceFilter, SourceTrust, StoredArchive, Supplier, add_to_mirror_hint,
+    attribute_to_mirror, restore_hint,
 };
-pub(crate) use source::{
-    AliasSource, NetworkMirrorMethods, OciMirrorSource, PolicySource, RoutingSource,
-};
+pub(crate) use source::{AliasSource, NetworkMirrorMethods, OciMirrorSource, RoutingSource};

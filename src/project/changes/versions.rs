@@ -10,6 +10,7 @@ use serde::Serialize;
 use provender_foundation::address::{PackageId, ProviderAddr};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::version::Version;
+use provender_packages::provider::PackageSource;
 use provender_protocols::signature::Verdict;
 
 use crate::changes::{DependencyAddr, Release};

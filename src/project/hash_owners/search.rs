@@ -9,7 +9,8 @@ use provender_foundation::diagnostic::{Classify, Diagnostic, ErrorKind};
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_packages::provider::verify::PackageExpectation;
 use provender_packages::provider::{
-    CachedProviderFetcher, ExpectedChecksums, PackageError, PackageMeta, ProviderDownloader,
+    CachedProviderFetcher, ExpectedChecksums, PackageError, PackageMeta, PackageSource,
+    ProviderDownloader,
 };
 use provender_packages::report::package_error;
 use provender_protocols::signature::Shasums;

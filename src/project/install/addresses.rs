@@ -14,9 +14,9 @@ use provender_packages::context::{FetchRules, RunContext, SourceChoice, parse_pl
 use provender_packages::gate::Purpose;
 use provender_packages::module::{InstallModuleRequest, install_module};
 use provender_packages::provider::{
-    CachedProviderFetcher, LockedHashes, PackageError, PackageMeta, PlatformChoice, PreparedWork,
-    ProviderRequirement, ProvidersDir, RequirementKind, VersionChoice, WorkerSlot, resolve,
-    run_largest_first,
+    CachedProviderFetcher, LockedHashes, PackageError, PackageMeta, PackageSource, PlatformChoice,
+    PreparedWork, ProviderRequirement, ProvidersDir, RequirementKind, VersionChoice, WorkerSlot,
+    resolve, run_largest_first,
 };
 use provender_packages::report::{Action, PackageOutcome, Summary, package_span};
 use provender_protocols::http::SpecifiedBy;
@@ -156,7 +156,7 @@ async fn install_providers(
     let work = |(id, meta): (PackageId, PackageMeta), slot: WorkerSlot| async move {
         let installed = async {
             let admitted = installer.cached_fetcher.admit(&id, Purpose::Recheck).await?;
-            installer.install(&admitted, &id, Some(meta), LockedHashes::Unlocked, &slot).await
+            installer.install(&admitted, Some(meta), LockedHashes::Unlocked, &slot).await
         };
         match installed.await {
             Ok(package) => finished(PackageOutcome::new(

@@ -15,8 +15,8 @@ use provender_packages::gate::Admitted;
 use provender_packages::provider::verify::UnpackedPackage;
 use provender_packages::provider::{
     CachedProviderFetcher, FetchedProviderPackage, LockedHashes, PackageError, PackageLocation,
-    PackageMeta, PluginCache, PluginCacheLock, ProviderDownloader, ProvidersDir, StagedPackage,
-    Supplier, UnpackMode, WorkerSlot, tolerate_cache_error, warn_cache_unusable,
+    PackageMeta, PackageSource, PluginCache, PluginCacheLock, ProviderDownloader, ProvidersDir,
+    StagedPackage, Supplier, UnpackMode, WorkerSlot, tolerate_cache_error, warn_cache_unusable,
 };
 use provender_packages::report::{PackageStage, WriteMode};
 use provender_protocols::signature::Verdict;
@@ -36,8 +36,7 @@ impl ProviderInstaller<'_> {
     /// matches a locked hash. `meta` is `None` if the source has not been queried yet.
     pub(crate) async fn install(
         &self,
-        _: &Admitted,
-        id: &PackageId,
+        id: &Admitted<PackageId>,
         meta: Option<PackageMeta>,
         locked_hashes: LockedHashes<'_>,
         slot: &WorkerSlot,

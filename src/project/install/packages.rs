@@ -18,7 +18,8 @@ use provender_foundation::task::run_blocking;
 use provender_packages::cache::PackageCache;
 use provender_packages::gate::Admitted;
 use provender_packages::provider::{
-    PackageError, PackageMeta, PreparedWork, ProviderDownloader, WorkerSlot, run_largest_first,
+    PackageError, PackageMeta, PackageSource, PreparedWork, ProviderDownloader, WorkerSlot,
+    run_largest_first,
 };
 use provender_packages::report::{Destination, WriteMode, package_error, package_span};
 
@@ -72,7 +73,7 @@ async fn record_and_write_locks(
 /// A package that is missing in some root modules.
 struct MissingPackage<'a> {
     id: PackageId,
-    missing: Vec<(&'a PendingInstall<'a>, Admitted, ProviderPlan)>,
+    missing: Vec<(&'a PendingInstall<'a>, Admitted<PackageId>, ProviderPlan)>,
     /// The source's description of the package, if the first root module in `missing` downloads it.
     meta: Option<Result<PackageMeta, PackageError>>,
 }
@@ -137,7 +138,7 @@ impl InstallRun<'_> {
         &self,
         install: &PendingInstall<'_>,
         id: &PackageId,
-    ) -> Result<Option<(Admitted, ProviderPlan)>, PackageError> {
+    ) -> Result<Option<(Admitted<PackageId>, ProviderPlan)>, PackageError> {
         let _permit = self.check_permits.acquire().await;
         let provider = ProviderInRoot::new(install, id, self.downloader);
 

@@ -15,8 +15,8 @@ use provender_packages::cache::NeededContent;
 use provender_packages::gate::{Admitted, Purpose};
 use provender_packages::provider::verify::LockMatch;
 use provender_packages::provider::{
-    CachedProviderFetcher, LockMode, LockedHashes, PackageError, PackageMeta, ProviderDownloader,
-    Supplier, WorkerSlot,
+    CachedProviderFetcher, LockMode, LockedHashes, PackageError, PackageMeta, PackageSource,
+    ProviderDownloader, Supplier, WorkerSlot,
 };
 use provender_packages::report::{Action, Destination, PackageOutcome};
 
@@ -59,10 +59,10 @@ impl<'p> ProviderInRoot<'p> {
     /// Decides how the package gets into its destination. Changes nothing in the root module.
     ///
     /// Fails if the gate refuses the release.
-    pub(super) async fn plan(&self) -> Result<(Admitted, ProviderPlan), PackageError> {
+    pub(super) async fn plan(&self) -> Result<(Admitted<PackageId>, ProviderPlan), PackageError> {
         let plan = self.find_nearest_copy().await?;
 
-        // The fetcher and the source ask the mirror for the packages that they supply.
+        // The fetcher and the source fail if the mirror refuses to tell its denials.
         let purpose = match plan {
             ProviderPlan::Keep | ProviderPlan::Link(_) => Purpose::Keep,
             ProviderPlan::FromCache | ProviderPlan::Download => Purpose::Recheck,
@@ -141,19 +141,22 @@ impl<'p> ProviderInRoot<'p> {
     }
 
     /// Applies [`ProviderPlan::Keep`].
-    pub(super) async fn keep(&self, _: &Admitted) -> Result<PackageResult, PackageError> {
-        self.make_executable().await?;
+    pub(super) async fn keep(
+        &self,
+        id: &Admitted<PackageId>,
+    ) -> Result<PackageResult, PackageError> {
+        self.make_executable(id).await?;
         Ok(self.unchanged_result(Action::Kept, None))
     }
 
     /// Applies [`ProviderPlan::Link`].
     pub(super) async fn link(
         &self,
-        _: &Admitted,
+        admitted: &Admitted<PackageId>,
         entry: PluginCacheEntry,
     ) -> Result<PackageResult, PackageError> {
         let PendingInstall { state, providers_dir, .. } = self.install;
-        let id = self.id.clone();
+        let id = PackageId::clone(admitted);
         if entry.verdict.is_some() {
             tracing::warn!(
                 "{id} is used from the plugin cache without verification, as \
@@ -167,7 +170,7 @@ impl<'p> ProviderInRoot<'p> {
         let providers_dir = providers_dir.clone();
         let h1 = entry.h1.clone();
         run_blocking(move || cache.link(&id, &h1, &providers_dir)).await?;
-        self.make_executable().await?;
+        self.make_executable(admitted).await?;
 
         // The plugin cache does not have the publisher's checksums.
         if entry.verdict.is_some() {
@@ -184,13 +187,13 @@ impl<'p> ProviderInRoot<'p> {
     /// module that has got the package from the cache.
     pub(super) async fn install(
         &self,
-        admitted: &Admitted,
+        admitted: &Admitted<PackageId>,
         meta: Option<PackageMeta>,
         previous: &mut Option<(Self, HashedPackage)>,
         slot: &WorkerSlot,
     ) -> Result<PackageResult, PackageError> {
         let PendingInstall { state, providers_dir, .. } = self.install;
-        let id = self.id.clone();
+        let id = PackageId::clone(admitted);
 
         if self.install.destination == Destination::Cache {
             let cached =
@@ -211,8 +214,8 @@ impl<'p> ProviderInRoot<'p> {
             providers_dir,
             plugin_cache: state.root.plugin_cache,
         };
-        let installed = installer.install(admitted, &id, meta, self.locked_hashes(), slot).await?;
-        self.make_executable().await?;
+        let installed = installer.install(admitted, meta, self.locked_hashes(), slot).await?;
+        self.make_executable(admitted).await?;
         if installed.supplier == Supplier::Cache {
             *previous =
                 Some((Self::new(self.install, self.id, &self.downloader), installed.clone()));
@@ -238,9 +241,9 @@ impl<'p> ProviderInRoot<'p> {
     }
 
     /// Sets the plugin's executable bit, which files that did not come from an archive may lack.
-    async fn make_executable(&self) -> Result<(), PackageError> {
+    async fn make_executable(&self, id: &PackageId) -> Result<(), PackageError> {
         let providers_dir = self.install.providers_dir.clone();
-        let id = self.id.clone();
+        let id = id.clone();
         Ok(run_blocking(move || providers_dir.make_executable(&id)).await?)
     }
 

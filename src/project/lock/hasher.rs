@@ -12,8 +12,8 @@ use provender_packages::context::RunContext;
 use provender_packages::provider::verify::{PackageExpectation, UnpackedPackage};
 use provender_packages::provider::{
     CachedProviderFetcher, FetchedProviderPackage, LockedHashes, MirrorUse, PackageError,
-    PackageLocation, PackageMeta, PackageSource, ProviderDownloader, Supplier, UnpackMode,
-    WorkerSlot, tolerate_cache_error,
+    PackageLocation, PackageMeta, PackageSource, PolicySource, ProviderDownloader, Supplier,
+    UnpackMode, WorkerSlot, tolerate_cache_error,
 };
 use provender_packages::report::{PackageStage, WriteMode};
 use provender_protocols::signature::GpgEnforcement;
@@ -69,7 +69,7 @@ pub(crate) enum HashLookup {
 impl<'a> PackageHasher<'a> {
     /// Creates a hasher whose downloads go to the cache, or else to `temp_dir`.
     pub fn new(
-        source: &'a dyn PackageSource,
+        source: &'a PolicySource,
         downloader: &'a ProviderDownloader<'a>,
         temp_dir: &'a Path,
     ) -> Self {

@@ -24,8 +24,8 @@ use provender_foundation::diagnostic::{
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::version::Version;
 use provender_packages::provider::{
-    MirrorUse, PackageError, PackageMeta, PackageSource, PreparedWork, ProviderDownloader,
-    Supplier, WorkerSlot, run_largest_first, run_unsized,
+    MirrorUse, PackageError, PackageMeta, PackageSource, PolicySource, PreparedWork,
+    ProviderDownloader, Supplier, WorkerSlot, run_largest_first, run_unsized,
 };
 use provender_packages::report::{
     Action, PackageOutcome, WriteMode, package_error, package_span, release_span,
@@ -511,8 +511,7 @@ impl<'a> LockRun<'a, '_> {
 
                 let is_published = match &mut registry {
                     Some(Some((source, owners))) => {
-                        Box::pin(self.is_published(*source, owners, state, &id, &hashed, slot))
-                            .await
+                        Box::pin(self.is_published(source, owners, state, &id, &hashed, slot)).await
                     }
                     Some(None) | None => None,
                 };
@@ -538,7 +537,7 @@ impl<'a> LockRun<'a, '_> {
     /// has published no locked package either, as for a company's own builds.
     async fn is_published(
         &self,
-        registry: &dyn PackageSource,
+        registry: &PolicySource,
         owners: &mut HashOwners,
         state: &LockingState<'_>,
         id: &PackageId,

@@ -99,7 +99,7 @@ pub(super) async fn warn_about_moving_sources(plans: &[&LockPlan<'_>], jobs: usi
     }
 
     for (locations, what, pin) in [
-        (branches, "the tip of a branch", "a tag or commit with `?ref=`"),
+        (branches, "the tip of a branch or moving tag", "a release or commit with `?ref=`"),
         (constraints, "the newest version of a module", "an exact version with `?version=`"),
     ] {
         if let Some(first) = locations.first() {

@@ -36,7 +36,6 @@ pub(crate) use diff::{LockDiff, ModuleChange, ProviderChange, note_kept_provider
 pub(crate) use driver::{Batch, ParsePurpose, ParsedRoot, run_in_batches};
 pub use loader::{CachedPackageLoader, LoadedPackage, ModuleReadMode, PackageLoader};
 pub use modules::ModuleReadOptions;
-pub use old_entry::names_release;
 pub(crate) use overrides::RejectedVersions;
 pub use overrides::{ModuleSelector, VersionOverrides};
 pub(crate) use providers::{ProviderSelection, select_providers};

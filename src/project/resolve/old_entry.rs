@@ -71,7 +71,7 @@ impl OldEntry {
     /// Whether the package of `job` has to match this entry.
     pub(super) fn is_binding(&self, job: &ModuleJob) -> bool {
         let is_release = match GitModule::from_call(&job.call) {
-            Some(module) => names_release(module.reference()),
+            Some(module) => module.git_ref().is_named_like_release(),
             None => self.entry.version.is_some(),
         };
         is_release && !self.is_named
@@ -84,31 +84,5 @@ fn is_same_release(locked: Option<&ModuleVersion>, selected: Option<&ModuleVersi
     match (locked, selected) {
         (Some(locked), Some(selected)) => locked.cmp_precedence(selected).is_eq(),
         (locked, selected) => locked == selected,
-    }
-}
-
-/// Whether a git ref contains three numbers that are joined by dots, whatever surrounds them.
-pub fn names_release(reference: &str) -> bool {
-    let is_digit = |c: char| c.is_ascii_digit();
-    let is_number = |text: &str| !text.is_empty() && text.chars().all(is_digit);
-
-    let parts: Vec<&str> = reference.split('.').collect();
-    parts.windows(3).any(|parts| {
-        parts[0].ends_with(is_digit) && is_number(parts[1]) && parts[2].starts_with(is_digit)
-    })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn release_tag_has_three_numbers_anywhere() {
-        for tag in ["1.2.3", "v.1.2.3", "vpc1.2.3", "v1.2.3.RELEASE", "1.2.3/v2", "2026.01.02-a"] {
-            assert!(names_release(tag), "{tag}");
-        }
-        for tag in ["", "main", "v1", "v1.2", "1.2.x", "1..3", "1.2-3.4", "v.1.2"] {
-            assert!(!names_release(tag), "{tag}");
-        }
     }
 }

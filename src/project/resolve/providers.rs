@@ -13,8 +13,8 @@ use provender_foundation::diagnostic::{
 use provender_foundation::version::{Prereleases, Version, VersionConstraints};
 use provender_packages::gate::{Purpose, admit_provider};
 use provender_packages::provider::{
-    MirrorUse, SourceError, VersionCandidates, VersionChoice, report_registry_warnings,
-    versions_error,
+    MirrorUse, PackageSource, SourceError, VersionCandidates, VersionChoice,
+    report_registry_warnings, versions_error,
 };
 use provender_packages::report::{outdated_lock_error, provider_span, update_locks_hint};
 use provender_protocols::registry::AvailableVersions;
@@ -70,6 +70,34 @@ pub(crate) async fn select_providers(
         versions,
     };
     roots.into_iter().zip(versions).map(select).collect()
+}
+
+/// Replaces each version that the mirror of its root module denies with that error. A locked version is
+/// selected without the mirror, and `install` asks the gate for each package later.
+pub(crate) async fn refuse_denied(
+    roots: &[&ConfiguredRoot<'_>],
+    selections: &mut [SelectedProviders],
+    jobs: usize,
+) {
+    let versions = roots.iter().zip(selections).flat_map(|(root, selection)| {
+        selection.versions.iter_mut().map(|(addr, version)| (root.source, addr, version))
+    });
+    stream::iter(versions)
+        .for_each_concurrent(jobs, async |(source, addr, selected)| {
+            let Ok(version) = selected else { return };
+
+            // A mirror among the installation methods works without its catalogs.
+            let purpose = match source.mirror_use(addr).await {
+                MirrorUse::Always => Purpose::Keep,
+                MirrorUse::InsteadOfRegistry => Purpose::Recheck,
+                MirrorUse::Never | MirrorUse::BesideRegistry => return,
+            };
+            let admission = admit_provider(source, addr, version, purpose).await;
+            if let Err(error) = admission.and_then(|admission| Ok(admission?)) {
+                *selected = Err(error);
+            }
+        })
+        .await;
 }
 
 impl ProviderSelection<'_> {

@@ -14,7 +14,7 @@ use crate::resolve::driver::{Batch, ParsePurpose, run_in_batches};
 use crate::resolve::loader::{CachedPackageLoader, ModuleReadMode};
 use crate::resolve::modules::{ModuleReadOptions, ModuleTree, resolve_trees};
 use crate::resolve::overrides::VersionOverrides;
-use crate::resolve::providers::{ProviderSelection, select_providers};
+use crate::resolve::providers::{ProviderSelection, refuse_denied, select_providers};
 use crate::resolve::resolved::{LoadedLocks, ProviderConstraints, ResolvedRoot};
 use crate::roots::{ConfiguredRoot, DependencyScope, SourceId, installed_requirements};
 
@@ -116,7 +116,11 @@ impl<'r> Resolver<'r> {
             }
         }
 
-        let mut selections = select_providers(readable, self.options.jobs).await.into_iter();
+        let sources: Vec<_> = readable.iter().map(|selection| selection.root).collect();
+        let mut selections = select_providers(readable, self.options.jobs).await;
+        refuse_denied(&sources, &mut selections, self.options.jobs).await;
+
+        let mut selections = selections.into_iter();
         let mut next = || selections.next().expect("each readable root module has one");
         results.into_iter().map(|result| Ok(result?.with_selection(next()))).collect()
     }

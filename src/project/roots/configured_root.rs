@@ -15,8 +15,9 @@ use provender_packages::cache::PackageCache;
 use provender_packages::context::{
     Clients, DevOverride, FetchRules, IgnoredSettings, RunContext, SourceKind,
 };
+use provender_packages::gate::ReleasePolicy;
 use provender_packages::module::ModuleResolver;
-use provender_packages::provider::{PackageSource, PluginCache, ProviderDownloader, ReleasePolicy};
+use provender_packages::provider::{PluginCache, PolicySource, ProviderDownloader};
 use provender_packages::report::Reporter;
 use provender_protocols::http::Client;
 use provender_protocols::signature::ExpiredKeyPolicy;
@@ -72,7 +73,7 @@ pub struct ConfiguredRoot<'s> {
     /// Equal for root modules that can share responses and packages.
     pub source_id: SourceId,
     /// Lists the versions of providers, and locates their packages.
-    pub source: &'s dyn PackageSource,
+    pub source: &'s PolicySource,
     /// How `providers lock` selects the mirror of `source`, for hints.
     pub mirror_option: Option<&'s ShellWords>,
     /// Selects and locates the packages of its module calls.

@@ -15,6 +15,7 @@ use crate::roots::configured_root::ConfiguredRoot;
 /// What Terragrunt would download now for a source that can move.
 #[derive(Debug)]
 pub enum UnpinnedSource {
+    /// The commit of a branch, or of a tag such as `v1`.
     Branch(CommitId),
     Constraint(ModuleVersion),
 }
@@ -43,7 +44,10 @@ impl UnpinnedSource {
 
         let module = GitModule::from_call(call).filter(|module| module.pinned_commit().is_none());
         let Some(module) = module else { return Ok(None) };
-        Ok(refs.get(resolver, &module).await?.branch_head(module.reference()).map(Self::Branch))
+        let refs = refs.get(resolver, &module).await?;
+        let tag = refs.tag_commit(module.reference());
+        let moving_tag = tag.filter(|_| !module.git_ref().is_named_like_release());
+        Ok(moving_tag.or_else(|| refs.branch_head(module.reference())).map(Self::Branch))
     }
 
     /// The commit or version that would run, and the one that is `locked`; `None` if they are

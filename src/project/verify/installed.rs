@@ -31,7 +31,7 @@ use provender_packages::module::{
     ChangedFiles, ModuleInstaller, ModuleVerification, read_module_lock,
 };
 use provender_packages::provider::{
-    PackageError, ProviderDownloader, ProvidersDir, WorkerSlot, run_unsized,
+    PackageError, PackageSource, ProviderDownloader, ProvidersDir, WorkerSlot, run_unsized,
 };
 use provender_packages::report::{
     CheckedDetails, CheckedPackage, Finding, FindingKind, FindingSubject, VerifyReport,

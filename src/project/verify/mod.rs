@@ -211,7 +211,7 @@ pub(crate) async fn check_published(
     for (locks, clients) in &clients {
         let registry = if mirror.is_some() { None } else { clients.modules.registry.as_ref() };
         providers.push(RegistryVerifier {
-            source: &*clients.source,
+            source: &clients.source,
             discovery: registry.map(ModuleRegistryClient::discovery),
             downloader: clients.downloader(&*reporter, cache.as_ref()),
             locks,

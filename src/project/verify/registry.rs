@@ -11,10 +11,12 @@ use futures_util::{StreamExt, stream};
 use tracing::Instrument;
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
-use provender_foundation::diagnostic::{Classify, ErrorKind, with_causes};
+use provender_foundation::diagnostic::{Classify, Diagnostic, ErrorKind, ReasonKind, with_causes};
 use provender_foundation::version::Version;
+use provender_packages::gate::{Purpose, admit_provider};
 use provender_packages::provider::{
-    PackageError, PackageMeta, PackageSource, ProviderDownloader, SourceError, run_unsized,
+    PackageError, PackageMeta, PackageSource, PolicySource, ProviderDownloader, SourceError,
+    run_unsized,
 };
 use provender_packages::report::{
     CheckedDetails, Finding, FindingKind, FindingSubject, PackageOutcome, VerifyReport,
@@ -36,7 +38,7 @@ const INCOMPLETE_RELEASE_HINT: &str = "the registry does not serve all of this r
 
 /// The lock files of one tool, and the registries as that tool sees them.
 pub(crate) struct RegistryVerifier<'s> {
-    pub(crate) source: &'s dyn PackageSource,
+    pub(crate) source: &'s PolicySource,
     /// `None` under `--offline` and `--mirror`.
     pub(crate) discovery: Option<&'s DiscoveryClient>,
     pub(crate) downloader: ProviderDownloader<'s>,
@@ -195,7 +197,7 @@ fn register_hosts(lock: &ParsedLockFile, rules: &AccessRules) {
 /// The metadata of a published package; `None` if its version is not listed. Some registries keep
 /// the documents of versions that they no longer list, but the tools reject such versions.
 async fn fetch_metadata(
-    source: &dyn PackageSource,
+    source: &PolicySource,
     discovery: Option<&DiscoveryClient>,
     id: &PackageId,
 ) -> Result<Option<PackageMeta>, SourceError> {
@@ -210,10 +212,22 @@ async fn fetch_metadata(
         Box::pin(discovery.check_available(host, ServiceId::PROVIDERS_V1)).await?;
     }
 
-    if available?.versions.iter().any(|entry| entry.version == id.version) {
-        source.package_meta(id).await.map(Some)
-    } else {
-        Ok(None)
+    let is_listed = available.as_ref().is_ok_and(|available| available.get(&id.version).is_some());
+    if is_listed {
+        return source.package_meta(id).await.map(Some);
+    }
+
+    // A mirror does not list what it denies, and need not have all that is published.
+    let admission = admit_provider(source, &id.addr, &id.version, Purpose::Recheck).await?;
+    admission.map_err(Diagnostic::from)?;
+    match available?.mirror_location.as_ref() {
+        Some(mirror) => Err(match source.package_meta(id).await {
+            Err(error) if !error.is_not_found() || error.to_diagnostic().reason().is_some() => {
+                error
+            }
+            Ok(_) | Err(_) => SourceError::not_mirrored(id, mirror, false),
+        }),
+        None => Ok(None),
     }
 }
 
@@ -229,6 +243,18 @@ fn record_source_error(
     locks: &PackageLocks<'_>,
     error: SourceError,
 ) {
+    // These have the same error as in `install`, and nothing to do with what is published.
+    let cause = error.to_diagnostic();
+    let is_unmirrored =
+        cause.reason().is_some_and(|reason| matches!(reason.kind, ReasonKind::NotMirrored(_)));
+    if is_unmirrored || cause.kind() == ErrorKind::Denied {
+        let in_root =
+            |lock: &ParsedLockFile| cause.clone().in_root("check", lock.location.name.as_deref());
+        results.failures.extend(locks.iter().map(|(lock, _)| in_root(lock)));
+        results.checked.entry(id).or_default();
+        return;
+    }
+
     let lacks_platform = error.is_missing_platform();
     let lacks_version = error.is_not_found() && !matches!(error, SourceError::Offline(_));
     let kind = if lacks_platform || lacks_version {

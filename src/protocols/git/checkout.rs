@@ -15,7 +15,7 @@ use std::path::Path;
 use std::pin::pin;
 use std::time::Duration;
 
-use provender_foundation::address::OutsidePackageError;
+use provender_foundation::address::{OutsidePackageError, RefKind};
 use provender_foundation::archive::{ModuleLimits, is_within_limits};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::{self, ConfinedPath, DiskError, SafePath};
@@ -25,6 +25,7 @@ use provender_foundation::task::run_blocking;
 use crate::git::client::{GitClient, LfsPointers};
 use crate::git::error::GitError;
 use crate::git::lfs::find_pointer;
+use crate::git::refs::Head;
 use crate::git::repository::{GitRepository, require_utf8};
 use crate::git::source::GitSource;
 use crate::git::source_errors;
@@ -51,6 +52,7 @@ pub struct GitCheckout {
     lfs_pointers: LfsPointers,
     /// The commit of the main repository, once its files are written.
     commit: Option<CommitId>,
+    is_branch_like_release: bool,
     has_lfs_pointers: bool,
 }
 
@@ -59,6 +61,8 @@ pub struct GitCheckout {
 pub struct FinishedCheckout {
     /// The commit of the main repository.
     pub commit: CommitId,
+    /// Whether the ref has the name of a release, but is a branch.
+    pub is_branch_like_release: bool,
     /// Whether any repository has git-lfs pointers in place of its large files.
     pub has_lfs_pointers: bool,
 }
@@ -109,6 +113,7 @@ impl GitCheckout {
             submodule_count: 0,
             lfs_pointers: LfsPointers::Warn,
             commit: None,
+            is_branch_like_release: false,
             has_lfs_pointers: false,
         }
     }
@@ -142,6 +147,13 @@ impl GitCheckout {
             .await?;
         self.commit.get_or_insert_with(|| commit.clone());
 
+        // Most clones of a release are shallow, and then have no branch to ask git about.
+        if job.source.git_ref().kind() == RefKind::Release
+            && matches!(repository.head, Some(Head::Branch(_)))
+        {
+            self.is_branch_like_release = repository.is_branch(&job.source).await?;
+        }
+
         if has_attributes
             && let Some(file) = find_pointer(&repository.workspace, dir.unchecked()).await?
         {
@@ -167,7 +179,8 @@ impl GitCheckout {
     /// Fails if no repository was checked out.
     pub fn finish(self) -> Result<FinishedCheckout, GitError> {
         let commit = self.commit.ok_or_else(source_errors::bad_url)?;
-        Ok(FinishedCheckout { commit, has_lfs_pointers: self.has_lfs_pointers })
+        let Self { is_branch_like_release, has_lfs_pointers, .. } = self;
+        Ok(FinishedCheckout { commit, is_branch_like_release, has_lfs_pointers })
     }
 
     /// Lets git write files to `dir`, and stops it if there are too many.
@@ -373,7 +386,7 @@ impl CheckoutJob {
         let error = error.context(format!("cannot fetch the submodule `{}`", path.escape_debug()));
         if !matches!(
             error.kind(),
-            ErrorKind::Remote | ErrorKind::Authentication | ErrorKind::NotFound
+            ErrorKind::Remote | ErrorKind::Authentication | ErrorKind::NotFound | ErrorKind::Denied
         ) {
             return error;
         }

@@ -1,21 +1,16 @@
-//! Selects the locked commit of a branch that has moved since.
+//! Selects the locked commit of a ref that has moved since.
 //!
-//! Only branches are expected to move. For a tag or a commit id, the ref decides, so that a moved
-//! tag fails the comparison with the module lock instead of going unnoticed (promise 4).
+//! Branches and tags such as `v1` are expected to move. For the tag of a release or a commit id, the
+//! ref decides, so that a moved release fails the comparison with the module lock instead of going
+//! unnoticed (promise 4).
 
+use provender_foundation::address::{GitRef, RefKind};
 use provender_foundation::hash::CommitId;
 
 use crate::git::error::GitError;
-use crate::git::refs::{BRANCH_PREFIX, DEFAULT_BRANCH_ALIASES, Head, TAG_PREFIX};
+use crate::git::refs::{Head, TAG_PREFIX};
 use crate::git::repository::{CommitLookup, GitRepository};
 use crate::git::source::{CommitScope, GitSource, LockedCommit};
-
-/// Where a clone has the branches of its origin.
-const CLONED_BRANCH_PREFIX: &str = "refs/remotes/origin/";
-
-/// The prefixes with which a `ref` can name a branch (`gitrevisions(7)`).
-const BRANCH_SPELLINGS: [&str; 6] =
-    ["", "origin/", "remotes/origin/", CLONED_BRANCH_PREFIX, "heads/", BRANCH_PREFIX];
 
 /// Like `--unshallow`, but also valid if the clone already has the whole history.
 const WHOLE_HISTORY: &str = "--depth=2147483647";
@@ -32,9 +27,9 @@ impl GitRepository {
             return Ok(CommitLookup::Found(tip));
         };
 
-        if locked.id == tip || !self.is_branch(source, &tip).await? {
+        if locked.id == tip || !self.may_move(source).await? {
             Ok(CommitLookup::Found(tip))
-        } else if self.has_locked(&locked, &tip).await? {
+        } else if self.has_locked(source, &locked, &tip).await? {
             Ok(CommitLookup::Found(locked.id))
         } else {
             Ok(CommitLookup::MissingLocked { tip, locked })
@@ -53,7 +48,7 @@ impl GitRepository {
         if locked.scope == CommitScope::Repository {
             let options: &[&str] = if is_shallow { &["--depth=1"] } else { &[] };
             match self.fetch(options, &[locked.id.to_string()]).await {
-                Ok(()) => return self.has_locked(locked, tip).await,
+                Ok(()) => return self.has_locked(source, locked, tip).await,
                 // A complete clone has no more history to fetch as a fallback, so return the error
                 // for the caller to retry.
                 Err(error) if error.is_transient() && !is_shallow => return Err(error),
@@ -70,52 +65,67 @@ impl GitRepository {
             return Ok(false);
         }
 
-        self.fetch(&[WHOLE_HISTORY], &[tip.to_string()]).await?;
-        self.has_locked(locked, tip).await
+        let mut refspecs = vec![tip.to_string()];
+        if !self.is_branch(source).await? {
+            refspecs.push(format!("+{TAG_PREFIX}*:{TAG_PREFIX}*"));
+        }
+        self.fetch(&[WHOLE_HISTORY], &refspecs).await?;
+        self.has_locked(source, locked, tip).await
     }
 
-    /// Whether the ref of `source`, which leads to `tip`, is a branch or the default branch.
-    async fn is_branch(&self, source: &GitSource, tip: &CommitId) -> Result<bool, GitError> {
-        let Some(name) = source.reference.as_deref() else {
-            return Ok(true);
-        };
+    async fn may_move(&self, source: &GitSource) -> Result<bool, GitError> {
+        let reference = source.git_ref();
         if source.commit().is_some() {
             return Ok(false);
+        }
+
+        // A branch or a tag, such as `20260101`, may have a name that passes for a short commit id.
+        let may_be_tag = reference.kind() != RefKind::Commit || self.has_tag(reference).await?;
+        Ok((may_be_tag && !reference.is_named_like_release()) || self.is_branch(source).await?)
+    }
+
+    /// Whether the ref of `source` is a branch in this clone.
+    pub(super) async fn is_branch(&self, source: &GitSource) -> Result<bool, GitError> {
+        let reference = source.git_ref();
+        if reference.is_default_branch() || self.is_head_alias(reference.name()) {
+            return Ok(reference.branch_name().is_some());
         }
         if source.depth.is_some() {
             // `git clone --branch` detaches `HEAD` for a tag.
             return Ok(matches!(self.head, Some(Head::Branch(_))));
         }
-        if self.is_head_alias(name) {
-            return Ok(true);
-        }
 
         // A tag hides any other branch of the same name.
-        if self.first_commit(&[format!("{TAG_PREFIX}{name}")], None).await?.is_some() {
-            return Ok(false);
-        }
-        if DEFAULT_BRANCH_ALIASES.contains(&name) {
-            return Ok(true);
-        }
-
-        let branches = BRANCH_SPELLINGS.iter().filter_map(|prefix| name.strip_prefix(prefix));
-        let refs: Vec<_> =
-            branches.map(|branch| format!("{CLONED_BRANCH_PREFIX}{branch}")).collect();
-        Ok(self.first_commit(&refs, None).await?.as_ref() == Some(tip))
+        let Some(name) = reference.branch_name() else { return Ok(false) };
+        let branch = self.first_commit(&[format!("refs/remotes/origin/{name}")], None).await?;
+        Ok(branch.is_some() && !self.has_tag(reference).await?)
     }
 
-    /// Whether the repository has the locked commit. With [`CommitScope::Branch`], the commit must
-    /// also be an ancestor of `tip`.
-    async fn has_locked(&self, locked: &LockedCommit, tip: &CommitId) -> Result<bool, GitError> {
+    async fn has_tag(&self, reference: GitRef<'_>) -> Result<bool, GitError> {
+        let Some(name) = reference.tag_name() else { return Ok(false) };
+        Ok(self.first_commit(&[format!("{TAG_PREFIX}{name}")], None).await?.is_some())
+    }
+
+    /// Whether the repository has the locked commit within its [`CommitScope`]. `tip` is the commit
+    /// of the ref of `source`.
+    async fn has_locked(
+        &self,
+        source: &GitSource,
+        locked: &LockedCommit,
+        tip: &CommitId,
+    ) -> Result<bool, GitError> {
         let found = self.first_commit(&[locked.id.to_string()], Some(&locked.id)).await?;
         if found.as_ref() != Some(&locked.id) {
             return Ok(false);
         }
-
-        match locked.scope {
-            CommitScope::Repository => Ok(true),
-            CommitScope::Branch => self.is_ancestor(&locked.id, tip).await,
+        if locked.scope == CommitScope::Repository || self.is_ancestor(&locked.id, tip).await? {
+            return Ok(true);
         }
+
+        // A moving tag may go from one release branch to the next.
+        let tags = self.peeled_tags().await?.tags_at(&locked.id.to_string());
+        Ok(tags.iter().any(|tag| GitRef::parse(tag).is_named_like_release())
+            && !self.is_branch(source).await?)
     }
 
     async fn is_ancestor(&self, commit: &CommitId, tip: &CommitId) -> Result<bool, GitError> {

@@ -5,12 +5,10 @@
 
 use std::collections::BTreeMap;
 
+use provender_foundation::address::{GitRef, RefKind};
 use provender_foundation::hash::CommitId;
 
 use crate::git::source::GitSource;
-
-/// Other names of the default branch in a clone.
-pub(crate) const DEFAULT_BRANCH_ALIASES: [&str; 2] = ["origin", "origin/HEAD"];
 
 pub const BRANCH_PREFIX: &str = "refs/heads/";
 pub const TAG_PREFIX: &str = "refs/tags/";
@@ -141,21 +139,41 @@ impl Refs {
 
     /// The commit of the tag that a `ref` names.
     pub fn tag_commit(&self, reference: &str) -> Option<CommitId> {
-        let mut prefixes = ["", "tags/", TAG_PREFIX].into_iter();
-        prefixes.find_map(|prefix| self.commit(TAG_PREFIX, reference.strip_prefix(prefix)?))
+        let parsed = Some(GitRef::parse(reference)).filter(|parsed| parsed.is_tip())?;
+        self.commit(TAG_PREFIX, reference).or_else(|| self.commit(TAG_PREFIX, parsed.tag_name()?))
     }
 
     /// The newest commit of the branch that a `ref` names; `None` if it may name a tag.
     pub fn branch_head(&self, reference: &str) -> Option<CommitId> {
-        if self.tag_commit(reference).is_some() {
+        let parsed = GitRef::parse(reference);
+        if !parsed.is_tip() || self.tag_commit(reference).is_some() {
             return None;
         }
-        if reference == "HEAD" || DEFAULT_BRANCH_ALIASES.contains(&reference) {
+        if parsed.is_default_branch() {
             return self.head_commit();
         }
 
-        let mut prefixes = ["", "origin/", "heads/", BRANCH_PREFIX].into_iter();
-        prefixes.find_map(|prefix| self.commit(BRANCH_PREFIX, reference.strip_prefix(prefix)?))
+        let spelled_out = || self.commit(BRANCH_PREFIX, parsed.branch_name()?);
+        self.commit(BRANCH_PREFIX, reference).or_else(spelled_out)
+    }
+
+    /// Whether git takes the ref of `source` for a branch. A tag hides the branch of its name, except
+    /// from a clone with a `depth`.
+    pub fn is_branch(&self, source: &GitSource) -> bool {
+        let parsed = source.git_ref();
+        let has = |prefix, name: Option<&str>| name.and_then(|name| self.commit(prefix, name));
+
+        has(BRANCH_PREFIX, parsed.branch_name()).is_some()
+            && (source.depth.is_some() || has(TAG_PREFIX, parsed.tag_name()).is_none())
+    }
+
+    /// Adds the releases of an `earlier` listing whose tags have been deleted since.
+    pub fn add_deleted_releases(&mut self, earlier: Self) {
+        for (name, target) in earlier.by_name {
+            if GitRef::parse(&name).kind() == RefKind::Release {
+                self.by_name.entry(name).or_insert(target);
+            }
+        }
     }
 
     fn head_commit(&self) -> Option<CommitId> {

@@ -11,7 +11,7 @@ use crate::git::client::GitClient;
 use crate::git::command::{CommandKind, GitInput};
 use crate::git::error::{GitError, NO_REF_HINT};
 use crate::git::local_repository::pack_names;
-use crate::git::refs::{DEFAULT_BRANCH_ALIASES, Head, parse_head};
+use crate::git::refs::{Head, parse_head};
 use crate::git::remote::GitRemote;
 use crate::git::source::{GitSource, LockedCommit};
 use crate::git::workspace::GitWorkspace;
@@ -240,7 +240,7 @@ impl GitRepository {
             // A clone with a limited depth has only this ref.
             Some(_) if source.depth.is_some() => vec!["HEAD".to_owned()],
             Some(name) if self.is_head_alias(name) => vec![self.head_ref()],
-            Some(name) if DEFAULT_BRANCH_ALIASES.contains(&&**name) => {
+            Some(name) if source.git_ref().is_default_branch() => {
                 vec![name.clone(), self.head_ref()]
             }
             Some(name) => vec![name.clone(), format!("refs/remotes/origin/{name}")],

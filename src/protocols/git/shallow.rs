@@ -109,7 +109,7 @@ impl GitClient {
             return Ok(None);
         }
 
-        // A tag that has left its locked commit needs no history: the module lock rejects it anyway.
+        // A release that has left its locked commit needs no history: the module lock rejects it anyway.
         let expected = job.source.commit();
         let commit = match repository.look_up(&source).await? {
             CommitLookup::Found(commit) => commit,

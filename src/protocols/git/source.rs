@@ -16,7 +16,8 @@ use std::net::Ipv6Addr;
 use url::Url;
 
 use provender_foundation::address::{
-    Organisation, RemoteModule, RepositoryName, commit_prefix, encode_pairs, query_pairs, unescape,
+    GitRef, Organisation, RefKind, RemoteModule, RepositoryName, encode_pairs, query_pairs,
+    unescape,
 };
 use provender_foundation::hash::CommitId;
 use provender_foundation::secret::{Secret, may_have_secrets};
@@ -72,9 +73,9 @@ pub enum CommitScope {
     /// The commit may be anywhere in the repository, so a force push breaks nothing as long as the
     /// server keeps the commit.
     Repository,
-    /// The commit must be in the history of the branch. Hosts also serve the commits of forks and
-    /// pull requests, so an untrusted module lock could otherwise select an attacker's code
-    /// (promise 3).
+    /// The commit must be in the history of the ref, or for a moving tag, be a release. Hosts also
+    /// serve the commits of forks and pull requests, so an untrusted module lock could otherwise
+    /// select an attacker's code (promise 3).
     Branch,
 }
 
@@ -216,15 +217,18 @@ impl GitSource {
         parse_pinned_commit(self.reference.as_ref()?)
     }
 
+    pub fn git_ref(&self) -> GitRef<'_> {
+        GitRef::or_default_branch(self.reference.as_deref())
+    }
+
     /// Whether the ref may be a commit id, in full or in part.
     pub fn may_pin_commit(&self) -> bool {
-        self.reference.as_deref().and_then(commit_prefix).is_some()
+        self.git_ref().kind() == RefKind::Commit
     }
 
     /// Whether the ref may depend on this tag, as `refs/tags/v1` and `v1~2` depend on `v1`.
     pub fn may_refer_to_tag(&self, tag: &str) -> bool {
-        let name = self.reference.as_deref().and_then(|name| name.split(['~', '^']).next());
-        matches!(name.and_then(|name| name.strip_suffix(tag)), Some("" | "tags/" | "refs/tags/"))
+        self.git_ref().tag_name() == Some(tag) || self.reference.as_deref() == Some(tag)
     }
 
     /// Whether the repository is on the local disk.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::http::request::Parts;
 use axum::response::{IntoResponse, Response};
 
-use provender_mirror::backend::PULL_THROUGH_HEADER;
+use provender_mirror::backend::{PULL_THROUGH_HEADER, SERVER_RULES_QUERY};
 use provender_mirror::layout::provider_archive;
 use provender_mirror::{Catalog, CatalogId, Entry, EntryId, MirrorPath, PackageFile};
 
@@ -20,11 +20,16 @@ use crate::state::ServerState;
 pub(crate) async fn get_catalog(
     state: &ServerState,
     id: &CatalogId,
+    request: &Parts,
 ) -> Result<Response, RequestError> {
     // Clients need the rules for the releases that no catalog has.
     if *id == CatalogId::RULES {
         let rules = state.mirror.recorded_rules().await?;
-        return Ok(Reply::List(rules.render().into()).into_response());
+        let body = match request.uri.query() {
+            Some(SERVER_RULES_QUERY) => rules.render_with(&state.policy.current().releases),
+            Some(_) | None => rules.render(),
+        };
+        return Ok(Reply::List(body.into()).into_response());
     }
 
     let stored = find_catalog(state, id).await?;

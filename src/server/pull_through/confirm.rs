@@ -7,6 +7,7 @@ use provender_foundation::address::ProviderAddr;
 use provender_foundation::diagnostic::{Diagnostic, with_causes};
 use provender_mirror::catalog::ProviderRelease;
 use provender_mirror::{Catalog, CatalogId, Entry, EntryContents, EntryId};
+use provender_packages::provider::PackageSource;
 use provender_packages::report::SilentReporter;
 
 use crate::pull_through::monitor::{UpstreamMonitor, check_upstream};

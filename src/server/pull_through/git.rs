@@ -287,7 +287,9 @@ fn moved_tags(stored: &Repository, origin: &Refs) -> BTreeSet<String> {
 fn none_if_missing_or_private<T>(result: Result<T, Diagnostic>) -> Result<Option<T>, Diagnostic> {
     match result {
         Ok(value) => Ok(Some(value)),
-        Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::Authentication) => {
+        Err(error)
+            if error.kind().is_unavailable() || error.kind() == ErrorKind::Authentication =>
+        {
             tracing::debug!("{}", with_causes(&error));
             Ok(None)
         }

@@ -195,7 +195,7 @@ impl PullThrough {
 /// may name private URLs.
 fn upstream_error(metrics: &Metrics, subject: &str, error: &Diagnostic) -> RequestError {
     let kind = error.kind();
-    if kind == ErrorKind::NotFound {
+    if kind.is_unavailable() {
         tracing::debug!("{}", with_causes(error));
         return upstream_not_found();
     }

@@ -6,9 +6,10 @@ use std::sync::Arc;
 use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::{Diagnostic, shell, warning};
 use provender_packages::context::{FetchRules, PackageSources, RunContext, SentCredentials};
+use provender_packages::gate::ReleasePolicy;
 use provender_packages::module::{ModuleDownloader, ModuleResolver};
 use provender_packages::provider::{
-    OriginPolicy, OriginSource, PackageSizes, PackageSource, ProviderDownloader, SignaturePolicy,
+    OriginPolicy, OriginSource, PackageSizes, PolicySource, ProviderDownloader, SignaturePolicy,
 };
 use provender_packages::report::Reporter;
 use provender_protocols::http::{Client, RetryPolicy};
@@ -16,7 +17,7 @@ use provender_protocols::registry::{
     DiscoveryClient, ModuleRegistryClient, ProviderRegistryClient,
 };
 use provender_protocols::signature::{ExpiredKeyPolicy, GpgEnforcement};
-use provender_settings::InstallationMethodKind;
+use provender_settings::{InstallationMethodKind, ReleaseRules};
 
 use crate::pull_through::Upstreams;
 
@@ -25,7 +26,7 @@ use crate::pull_through::Upstreams;
 /// (promise 6).
 #[derive(Debug)]
 pub(crate) struct OriginClients {
-    pub(crate) source: Box<dyn PackageSource>,
+    pub(crate) source: PolicySource,
     pub(crate) modules: ModuleResolver,
     pub(crate) discovery: Arc<DiscoveryClient>,
     pub(crate) tool: Tool,
@@ -113,11 +114,14 @@ fn build_factory(
                 oci: Some(remote.registry(&http)),
                 ..downloader.clone()
             },
-            ..ModuleResolver::offline(tool)
+            ..ModuleResolver::offline(tool, Arc::new(ReleasePolicy::new(ReleaseRules::default())))
         };
 
         OriginClients {
-            source: Box::new(OriginSource::new(providers, policy.clone())),
+            source: PolicySource::new(
+                Arc::new(OriginSource::new(providers, policy.clone())),
+                Arc::clone(&modules.policy),
+            ),
             modules,
             discovery,
             tool,

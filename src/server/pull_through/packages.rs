@@ -26,6 +26,7 @@ use provender_foundation::task::run_blocking;
 use provender_mirror::layout::provider_archive;
 use provender_mirror::providers::{MirrorProviderWriter, ProviderOptions};
 use provender_mirror::{CatalogId, EntryId, PackageFile};
+use provender_packages::provider::PackageSource;
 use provender_packages::report::Reporter;
 use provender_protocols::http::MAX_BUFFERED_BYTES;
 
@@ -163,7 +164,7 @@ async fn download(
     let pull = Pull::begin(state, provider.catalog.id.clone(), entry.clone()).await?;
     let writer = MirrorProviderWriter {
         mirror: &pull.mirror(),
-        source: &*origins.source,
+        source: &origins.source,
         downloader: &origins.downloader(reporter),
         trust: &rules.trust,
         options: ProviderOptions {

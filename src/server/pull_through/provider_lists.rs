@@ -12,6 +12,7 @@ use tokio::time::Instant;
 use provender_foundation::address::ProviderAddr;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_mirror::{Catalog, EntryId, Status, index};
+use provender_packages::provider::PackageSource;
 use provender_protocols::registry::{
     AvailableVersion, AvailableVersions, Deprecation, ListedVersion, MirrorIndex, VersionsResponse,
 };

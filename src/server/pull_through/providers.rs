@@ -17,7 +17,9 @@ use provender_mirror::layout::provider_archive;
 use provender_mirror::providers::preview_package;
 use provender_mirror::trust::TrustError;
 use provender_mirror::{Catalog, CatalogId, Entry, EntryId};
-use provender_packages::provider::{ExpectedChecksums, PackageMeta, ReleaseChecksums};
+use provender_packages::provider::{
+    ExpectedChecksums, PackageMeta, PackageSource, ReleaseChecksums,
+};
 use provender_protocols::registry::{
     ArchiveEntry, AvailableVersions, PackageResponse, VersionDocument,
 };

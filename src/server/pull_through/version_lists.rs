@@ -11,6 +11,7 @@ use futures_util::future::BoxFuture;
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_mirror::{Catalog, CatalogId, Entry, EntryContents, EntryId};
+use provender_packages::provider::PackageSource;
 use provender_protocols::registry::{AvailableVersions, ServiceId};
 
 use crate::error::RequestError;

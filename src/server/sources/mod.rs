@@ -37,8 +37,9 @@ use provender_foundation::task::SingleFlightCache;
 use provender_mirror::git::RepositoryCopy;
 use provender_mirror::{Catalog, MirrorDownloads};
 use provender_packages::context::{FetchRules, MirrorLocation, RunContext, SourceKind};
+use provender_packages::gate::ReleasePolicy;
 use provender_packages::module::UncatalogedModules;
-use provender_settings::environment;
+use provender_settings::{ReleaseRules, environment};
 
 use crate::error::RequestError;
 use crate::routing::request::header_text;
@@ -165,8 +166,8 @@ type Decisions = SingleFlightCache<(String, Option<String>), Decision>;
 /// The catalog and the copy of each repository that has been opened, by URL.
 type Copies = HashMap<String, (Arc<Catalog>, Arc<Mutex<Option<RepositoryCopy>>>)>;
 
-/// The denial, if any, of each source, version and commit that the gate has judged in this run.
-type Verdicts = HashMap<String, Option<Diagnostic>>;
+/// The verdict on each source, version and commit that the gate has judged in this run.
+type Verdicts = HashMap<String, supply::Verdict>;
 
 struct Decision {
     route: Route,
@@ -210,7 +211,7 @@ impl SourceState<'_> {
         let downloads = self.downloads.get_or_init(|| {
             // The shims apply the project's rules, since each unit may have its own.
             let mut downloads = MirrorDownloads::new(context, location)?;
-            downloads.resolver.policy = Arc::default();
+            downloads.resolver.policy = Arc::new(ReleasePolicy::new(ReleaseRules::default()));
             downloads.resolver.uncataloged = UncatalogedModules::FetchFromOrigin;
             Ok(downloads)
         });

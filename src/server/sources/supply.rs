@@ -4,15 +4,13 @@ use axum::http::StatusCode;
 
 use provender_configuration::UnresolvedCall;
 use provender_exec::Route;
-use provender_foundation::address::{CallKey, GitRelease, ModuleSource, Release, Tool};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ReasonKind, with_causes};
+use provender_foundation::address::{CallKey, ModuleSource, Release, Tool};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
 use provender_foundation::hash::CommitId;
 use provender_foundation::version::ModuleVersion;
 use provender_mirror::MirrorDownloads;
-use provender_packages::gate::Purpose;
-use provender_packages::module::{CatalogSource, tags_of_commit};
-use provender_packages::provider::{ReleaseDate, ReleasePolicy};
-use provender_protocols::git::GitSource;
+use provender_packages::gate::{Purpose, ReleasePolicy};
+use provender_packages::module::CatalogSource;
 
 use crate::error::RequestError;
 use crate::sources::{SourceState, Verdicts};
@@ -25,6 +23,17 @@ pub(super) enum Refusal {
     Missing(Diagnostic),
     /// `direct` matches, or the mirror has been down before.
     NotAsked,
+}
+
+/// What the mirror's rules say about one release.
+#[derive(Clone)]
+pub(super) enum Verdict {
+    Admitted,
+    /// The release is denied, or the rules cannot be read.
+    Refused(Diagnostic),
+    /// A commit may be a denied release whose tag is missing. The unit's comment or project file can
+    /// tell, which only the shim reads.
+    LeftToShim,
 }
 
 impl SourceState<'_> {
@@ -48,7 +57,7 @@ impl SourceState<'_> {
 
         // The gate soon gives up on a slow mirror, but an air gap has no origin to turn to. So read the
         // catalog first. The client retries a transient error.
-        if let Err(error) = downloads.modules().denies_tags(catalog).await {
+        if let Err(error) = downloads.modules().denials(catalog, version).await {
             if !ReleasePolicy::is_outage(&error) {
                 return Err(Refusal::Denied(error));
             }
@@ -63,9 +72,13 @@ impl SourceState<'_> {
             && git.reference.is_none()
         {
             // A clone may name its ref only afterwards, so this stands for the whole repository.
-            find_release_denial(downloads, git, Release::repository(&git.url)).await
+            let gate = resolver.repository_gate(git, Purpose::Keep).await;
+            gate.and_then(|gate| Ok(gate.check(&Release::repository(&git.url))?)).err()
         } else {
-            find_denial(&mut verdicts, downloads, source, version, None).await
+            match judge(&mut verdicts, downloads, source, version, None).await {
+                Verdict::Refused(denial) => Some(denial),
+                Verdict::Admitted | Verdict::LeftToShim => None,
+            }
         };
         drop(verdicts);
 
@@ -90,12 +103,15 @@ impl SourceState<'_> {
 
         let mut verdicts = self.verdicts.lock().await;
         self.server.served.share_outage(policy);
-        let denial =
-            find_denial(&mut verdicts, downloads, &source, version.as_ref(), commit.as_ref()).await;
+        let verdict =
+            judge(&mut verdicts, downloads, &source, version.as_ref(), commit.as_ref()).await;
         self.server.served.share_outage(policy);
 
-        let Some(denial) = denial else { return Some(Route::Mirror) };
-        Some(self.route_without_mirror(Refusal::Denied(denial)))
+        match verdict {
+            Verdict::Admitted => Some(Route::Mirror),
+            Verdict::Refused(denial) => Some(self.route_without_mirror(Refusal::Denied(denial))),
+            Verdict::LeftToShim => None,
+        }
     }
 
     /// Keeps the reason for the end of the run, and returns the answer for a shim.
@@ -121,14 +137,14 @@ impl SourceState<'_> {
     }
 }
 
-/// The reason if the gate refuses the release of `source`, or cannot judge it.
-async fn find_denial(
+/// Asks the gate about the release of `source`, once in a run.
+async fn judge(
     verdicts: &mut Verdicts,
     downloads: &MirrorDownloads,
     source: &ModuleSource,
     version: Option<&ModuleVersion>,
     commit: Option<&CommitId>,
-) -> Option<Diagnostic> {
+) -> Verdict {
     let key = format!("{} {version:?} {commit:?}", source.id());
     if let Some(known) = verdicts.get(&key) {
         return known.clone();
@@ -137,61 +153,19 @@ async fn find_denial(
     let mut call = UnresolvedCall::from_command_line(0, source.clone(), None);
     call.key = CallKey::unit_source();
 
-    let denial = match downloads.resolver.admit_call(&call, version, commit, Purpose::Keep).await {
-        Ok(Some(Err(denied))) => Some(Diagnostic::from(denied)),
-        Err(error) => Some(error),
-        Ok(_) => Box::pin(find_denied_tag_at_origin(downloads, source, commit)).await,
+    let verdict = match downloads.resolver.admit_call(&call, version, commit, Purpose::Keep).await {
+        Ok(Some(Ok(_)) | None) => Verdict::Admitted,
+        Ok(Some(Err(denied))) => Verdict::Refused(denied.into()),
+        Err(doubt) if doubt.kind() == ErrorKind::Denied => Verdict::LeftToShim,
+        Err(error) => Verdict::Refused(error),
     };
-    verdicts.insert(key, denial.clone());
-    denial
-}
-
-/// A commit or a moving tag that the mirror lacks comes from its origin. Only that knows whether it
-/// is a release that the mirror's rules deny.
-async fn find_denied_tag_at_origin(
-    downloads: &MirrorDownloads,
-    source: &ModuleSource,
-    commit: Option<&CommitId>,
-) -> Option<Diagnostic> {
-    let resolver = &downloads.resolver;
-    let ModuleSource::Remote(module) = source else { return None };
-    let open = GitRelease::from_remote(module).filter(|release| release.tags.is_none())?;
-    let git = GitSource::parse(module.url()).ok().filter(|git| !git.is_local())?;
-
-    if resolver.direct.has_call(source)
-        || resolver.policy.is_mirror_unreachable()
-        || !downloads.has_rule_for_tags(&git).await.ok()?
-        || downloads.repository(&git).await.is_ok()
-    {
-        return None;
-    }
-
-    let refs = resolver.downloader.git.list_refs(&git).await.ok()?;
-    for tag in tags_of_commit(&refs, &open.reference?, commit, &[]) {
-        let denial = find_release_denial(downloads, &git, Release::tag(&git.url, &tag)).await;
-        if denial.is_some() {
-            return denial;
-        }
-    }
-    None
-}
-
-/// Asks the gate about a `release` of the repository `git`, whose tags need no search.
-async fn find_release_denial(
-    downloads: &MirrorDownloads,
-    git: &GitSource,
-    release: Release,
-) -> Option<Diagnostic> {
-    let denial = downloads.modules().denial(CatalogSource::Repository(git), &release);
-    let date = async { Ok(ReleaseDate::Undated) };
-    let admission =
-        downloads.resolver.policy.admit(release.clone(), Purpose::Keep, denial, date).await;
-    admission.and_then(|admission| Ok(admission?)).err()
+    verdicts.insert(key, verdict.clone());
+    verdict
 }
 
 fn classify(error: Diagnostic) -> Refusal {
     // A server that pulls through may deny a release only when it is asked for it.
-    if error.reason().is_some_and(|reason| reason.kind == ReasonKind::Denied) {
+    if error.kind() == ErrorKind::Denied {
         return Refusal::Denied(error);
     }
 

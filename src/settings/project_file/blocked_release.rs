@@ -151,6 +151,11 @@ impl BlockedRelease {
 }
 
 impl BlockReason {
+    /// Says that a mirror denies a release for this `reason`.
+    pub fn in_mirror(reason: Option<&String>) -> Self {
+        Self::Denied { reason: reason.cloned(), file: IN_THIS_MIRROR.to_owned() }
+    }
+
     /// When the release reaches the minimum age. `None` if waiting does not unblock it.
     pub fn until(&self) -> Option<Timestamp> {
         match self {
@@ -186,8 +191,9 @@ impl Classify for BlockedRelease {
             return block.classify();
         }
 
+        let kind = if self.is_denied() { ErrorKind::Denied } else { ErrorKind::NotFound };
         let Some(version) = self.name.version().filter(|_| !self.has_ambiguous_url()) else {
-            return ErrorKind::NotFound.hints(self.source_hints());
+            return kind.hints(self.source_hints());
         };
 
         let addr = self.name.address();
@@ -198,13 +204,8 @@ impl Classify for BlockedRelease {
         let needed = (!needed_by.is_empty()).then(|| hint!("it is needed by {needed_by}"));
 
         let hints = match &self.reason {
-            BlockReason::Denied { file, .. } => {
-                let place = if file == IN_THIS_MIRROR {
-                    " to the operator's file of rules, and record that in the mirror with `--config`"
-                } else {
-                    " to the end of the project file"
-                };
-                vec![hint!("to use it anyway, add ").item(allow).text(place)]
+            BlockReason::Denied { .. } => {
+                vec![hint!("to use it anyway, add ").item(allow).text(self.place_of_exception())]
             }
             BlockReason::Deleted => vec![hint!(
                 "ask for another version; if a lock file has this one, run ",
@@ -231,7 +232,7 @@ impl Classify for BlockedRelease {
         let reason = (is_denied && needed.is_none()).then(|| ReasonKind::Denied.with([fact]));
         let replaceable = (is_denied && self.remedy == Remedy::OtherVersion).then_some(addr);
 
-        let classification = ErrorKind::NotFound.hints(needed.into_iter().chain(hints));
+        let classification = kind.hints(needed.into_iter().chain(hints));
         classification.with_reason(reason).with_denied_package(replaceable)
     }
 
@@ -250,6 +251,17 @@ impl BlockedRelease {
         !self.is_ambiguous() && self.name.source().is_some_and(PathPattern::is_ambiguous)
     }
 
+    /// Where an `allow` block lifts the denial, as the end of a hint.
+    fn place_of_exception(&self) -> &'static str {
+        if matches!(&self.reason, BlockReason::Denied { file, .. } if file == IN_THIS_MIRROR) {
+            " to the operator's file of rules, and record that in the mirror with `--config`"
+        } else if self.name.version().is_none() {
+            " to the end of that file"
+        } else {
+            " to the end of the project file"
+        }
+    }
+
     /// The ways out for a repository or an archive that is or may be denied as a whole.
     fn source_hints(&self) -> impl Iterator<Item = String> {
         let rewrite = self.has_ambiguous_url().then(|| {
@@ -257,7 +269,7 @@ impl BlockedRelease {
         });
         let exception = self.name.source().and_then(PathPattern::suggest).map(|pattern| {
             let pattern = pattern.escape_debug();
-            format!("to use it anyway, add `allow \"{pattern}\" {{}}` to the end of that file")
+            format!("to use it anyway, add `allow \"{pattern}\" {{}}`{}", self.place_of_exception())
         });
         rewrite.into_iter().chain(exception)
     }

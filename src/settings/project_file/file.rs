@@ -133,6 +133,17 @@ impl LoadedProjectFile {
 
     fn parse(path: PathBuf, bytes: &[u8]) -> Result<Self, Diagnostic> {
         let text = text::decode(bytes);
+
+        // HCL ends a comment only at a line feed, so the rules after it would be part of it.
+        if text.split("\r\n").any(|part| part.trim_end().contains('\r')) {
+            let name = path.user_display();
+            return Err(ErrorKind::Usage
+                .error(format!(
+                    "the project file `{name}` has a carriage return without a line feed"
+                ))
+                .hint("save it with LF or CRLF line ends"));
+        }
+
         match ProjectFile::parse(&text, &path.user_display().to_string()) {
             Ok(file) => Ok(Self { path, file }),
             Err(error) => {

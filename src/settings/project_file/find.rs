@@ -5,7 +5,7 @@
 //! - *A link to a file of this machine*, so that messages quote it: problems of a file outside the
 //!   repository are not shown.
 //! - *A file in a directory that all users share*, such as `/tmp`: outside of a repository, system
-//!   directories are not searched, and a file above the start must have the start's owner.
+//!   directories are not searched, and a file above the start without the start's owner is an error.
 //! - *A download with its own `.git` or project file*, to replace the rules or the mirror: neither
 //!   counts.
 //! - *Thousands of rules or patterns*, each of which takes memory, and time for every version: the
@@ -170,10 +170,7 @@ impl ProjectFiles {
             return Ok(None);
         }
         if scope.is_foreign(&path) {
-            warning!("ignoring `{}`, because it belongs to another user", path.user_display())
-                .hint(format!("to apply it, pass {}", shell::option("--config", path.display())))
-                .warn();
-            return Ok(None);
+            return Err(foreign_file(&path));
         }
 
         // Without `.git`, the outermost file is the highest that is known to be part of the copy.
@@ -185,6 +182,16 @@ impl ProjectFiles {
         };
         LoadedProjectFile::read_in_repository(&path, root).map(Some)
     }
+}
+
+/// The file may be a stranger's, or hold the rules of this project. Neither may be guessed.
+fn foreign_file(file: &Path) -> Diagnostic {
+    let apply = shell::option("--config", file.display());
+
+    ErrorKind::Usage
+        .error(format!("the project file `{}` belongs to another user", file.user_display()))
+        .hint(format!("to apply it, pass {apply}, or set `PROVENDER_CONFIG`"))
+        .hint("if it is not part of your project, name your own file that way; it may be empty")
 }
 
 fn not_checked_out(file: &Path, top: &Path) -> Diagnostic {

@@ -11,8 +11,10 @@ use provender_foundation::address::{
 };
 use provender_foundation::diagnostic::Classify;
 use provender_foundation::hcl::HclMessage;
+use provender_foundation::version::TagConstraint;
 
 use crate::project_file::release_pattern::ReleasePattern;
+use crate::project_file::rule::RuleAction;
 use crate::project_file::source_pattern::SourcePattern;
 
 /// What a label names in registries, and in all other sources.
@@ -52,6 +54,21 @@ pub(super) fn read_label(text: &str) -> Result<Label, HclMessage> {
         }
         (Err(_), Err(problem)) if is_source => Err(invalid_source(problem)),
         (Err(error), Err(_)) => Err(error),
+    }
+}
+
+/// Like [`read_label`], for a block. `allow` also takes `REPOSITORY@COMMIT`.
+pub(super) fn read_rule_label(text: &str, action: RuleAction) -> Result<Label, HclMessage> {
+    let (address, versions) = split_versions(text);
+    let commit = versions.and_then(TagConstraint::for_commit).filter(|_| {
+        action == RuleAction::Allow && (PathPattern::looks_like(address) || has_git_host(address))
+    });
+
+    match commit.map(|commit| SourcePattern::for_refs(address, commit)) {
+        Some(Ok(sources)) => {
+            Ok(Label { releases: ReleasePattern::Nothing, sources: Some(sources) })
+        }
+        Some(Err(_)) | None => read_label(text),
     }
 }
 

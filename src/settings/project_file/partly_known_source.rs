@@ -32,7 +32,7 @@ impl ReleaseRules {
         for Self { file, rules, .. } in self.files() {
             if let Some(rule @ Rule { action: RuleAction::Deny, .. }) = rules.iter().rfind(decides)
             {
-                return Err(ErrorKind::NotFound.error(may_be_denied(file, rule)));
+                return Err(ErrorKind::Denied.error(may_be_denied(file, rule)));
             }
         }
 

@@ -27,7 +27,9 @@ use provender_foundation::version::{LatestVersions, ModuleConstraints, VersionGr
 use crate::duration::parse_duration;
 use crate::project_file::age_rules::AgeOverride;
 use crate::project_file::file::{MirrorEntry, ProjectFile};
-use crate::project_file::label::{Label, parse, read_label, read_releases, with_hcl_errors};
+use crate::project_file::label::{
+    Label, parse, read_label, read_releases, read_rule_label, with_hcl_errors,
+};
 use crate::project_file::release_pattern::{DirectSources, ReleasePattern};
 use crate::project_file::release_rules::ReleaseRules;
 use crate::project_file::rule::{Rule, RuleAction};
@@ -283,7 +285,7 @@ impl ProjectReader<'_> {
         }
 
         if let Some(Label { releases, sources }) =
-            self.problems.decode_label(block, "an address", read_label)
+            self.problems.decode_label(block, "an address", |text| read_rule_label(text, action))
         {
             let label = block.labels.first().map(ToString::to_string).unwrap_or_default();
             if action == RuleAction::Deprecate

@@ -5,7 +5,8 @@ use std::slice;
 use provender_foundation::address::{RepositoryName, Tool, split_subdir};
 use provender_foundation::version::ModuleConstraints;
 
-use crate::project_file::label::{Label, read_label};
+use crate::project_file::blocked_release::IN_THIS_MIRROR;
+use crate::project_file::label::{Label, read_rule_label};
 use crate::project_file::release_pattern::ReleasePattern;
 use crate::project_file::release_rules::ReleaseRules;
 use crate::project_file::rule::{Rule, RuleAction};
@@ -13,7 +14,7 @@ use crate::project_file::rule::{Rule, RuleAction};
 impl Rule {
     /// The block with these parts; `None` if the label is invalid.
     pub fn parse(action: RuleAction, label: &str, reason: Option<String>) -> Option<Self> {
-        let Label { releases, sources } = read_label(label).ok()?;
+        let Label { releases, sources } = read_rule_label(label, action).ok()?;
         Some(Self { action, releases, sources, reason, label: label.to_owned(), line: 0 })
     }
 
@@ -24,9 +25,14 @@ impl Rule {
 }
 
 impl ReleaseRules {
-    /// The rules of a file with these `blocks`. `origin` stands for its path in messages.
-    pub fn from_blocks(origin: &str, blocks: Vec<Rule>) -> Self {
-        Self { file: origin.to_owned(), rules: blocks, ..Self::default() }
+    /// The rules of a mirror that has these `blocks`.
+    pub fn in_mirror(blocks: Vec<Rule>) -> Self {
+        Self { file: IN_THIS_MIRROR.to_owned(), rules: blocks, ..Self::default() }
+    }
+
+    /// The blocks of each file, the outermost first.
+    pub fn blocks_by_file(&self) -> impl Iterator<Item = &[Rule]> {
+        self.files().map(|file| &*file.rules)
     }
 
     /// The blocks that a mirror records, in the order of their file.

@@ -8,10 +8,12 @@ use provender_foundation::address::{
     GitRelease, Hostname, ModuleAddr, ModuleSource, ProviderAddr, Release, Tool,
 };
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::version::{ModuleVersion, Version};
+use provender_foundation::version::{ModuleVersion, Version, VersionTag};
 
 use crate::project_file::age_rules::{AgeLimit, AgeRules};
-use crate::project_file::blocked_release::{BlockReason, BlockedRelease, MissingHost, Remedy};
+use crate::project_file::blocked_release::{
+    BlockReason, BlockedRelease, IN_THIS_MIRROR, MissingHost, Remedy,
+};
 use crate::project_file::release_pattern::{DirectSources, KnownProviders, ReleasePattern};
 use crate::project_file::rule::{Rule, RuleAction, may_be_denied};
 use crate::project_file::source_pattern::SourcePattern;
@@ -130,7 +132,11 @@ impl ReleaseRules {
             return Err(self.denied(release, file, rule));
         }
 
-        // A block without a host may as well be meant for a public package of the same name.
+        // A block without a host may as well be meant for a public package of the same name. A mirror
+        // serves many projects, so there it always is.
+        if self.file == IN_THIS_MIRROR {
+            return Ok(());
+        }
         let Some((file, rule)) = self.first_denial(|rule| rule.decides_on_any_host(real)) else {
             return Ok(());
         };
@@ -205,6 +211,20 @@ impl ReleaseRules {
         self.can_deny() && blocks.filter_map(|rule| rule.sources.as_ref()).any(is_open)
     }
 
+    /// The tags that `deny` blocks name exactly, in the repository of `release`.
+    pub fn exactly_denied_tags(&self, release: &Release) -> Vec<VersionTag> {
+        let blocks = self.blocks().filter(|rule| rule.action == RuleAction::Deny);
+        let patterns = blocks.filter_map(|rule| rule.sources.as_ref());
+        patterns.filter(|own| own.may_name(release)).filter_map(SourcePattern::exact_tag).collect()
+    }
+
+    /// Whether an `allow` block names the very ref of `release`, such as its commit.
+    pub fn allows_by_name(&self, release: &Release) -> bool {
+        let blocks = self.blocks().filter(|rule| rule.action == RuleAction::Allow);
+        let mut patterns = blocks.filter_map(|rule| rule.sources.as_ref());
+        patterns.any(|own| own.matching_tag(release).is_some() && own.matches(release))
+    }
+
     /// Whether the rules deny every possible version of an address. `is_match` says whether a
     /// pattern names that address.
     pub fn denies_all_versions(&self, is_match: impl Fn(&ReleasePattern) -> bool) -> bool {
@@ -268,19 +288,13 @@ impl ReleaseRules {
         files.find_map(|rules| rules.find_denial(decides)).or_else(|| self.find_rule(decides))
     }
 
-    /// The denial of `release`, if its [`Self::mirror_rule`] is a `deny` block.
-    pub fn mirror_denial(&self, release: &Release) -> Option<Box<BlockedRelease>> {
-        let rule = self.mirror_rule(release).filter(|rule| rule.action == RuleAction::Deny)?;
-        Some(BlockedRelease::new(release.clone(), self.denied_by(rule)))
-    }
-
     /// The reason that the `deny` block `rule` of this file gives.
     pub fn denied_by(&self, rule: &Rule) -> BlockReason {
         BlockReason::Denied { reason: rule.reason.clone(), file: self.file.clone() }
     }
 
     /// `release` under its real host, and then under aliases such as `localterraform.com`.
-    fn names_of(&self, release: &Release) -> Vec<Release> {
+    pub fn names_of(&self, release: &Release) -> Vec<Release> {
         let mut names = vec![release.clone()];
         match release {
             Release::Provider(addr, version) => {

@@ -42,6 +42,11 @@ impl Rule {
         split_versions(&self.label).1
     }
 
+    /// Whether the label names only one directory of a repository.
+    pub fn has_directory(&self) -> bool {
+        self.sources.as_ref().is_some_and(SourcePattern::has_directory)
+    }
+
     /// Whether the label names one provider or module without a host, and so names it on the public
     /// registries.
     fn names_public_package(&self) -> bool {
@@ -91,7 +96,10 @@ impl Rule {
     /// Whether this `allow` or `deny` block applies to `release`. For an ambiguous address, a `deny`
     /// block does if it may match, and an `allow` block only if it must.
     pub(super) fn decides(&self, release: &Release) -> bool {
+        let is_branch = matches!(release, Release::Git(git) if git.is_branch);
         let has_source = |own: &SourcePattern| match self.action {
+            // Anybody who may push a branch can name it like an allowed release.
+            RuleAction::Allow if is_branch && self.versions().is_some() => false,
             RuleAction::Allow => own.covers(release) != Some(false) && own.names(release),
             RuleAction::Deny => own.covers(release) == Some(true) && own.may_name(release),
             RuleAction::Deprecate => false,

@@ -3,7 +3,7 @@
 use provender_foundation::address::{
     Getter, ModuleSource, PathPattern, Release, Tool, split_subdir,
 };
-use provender_foundation::version::TagConstraint;
+use provender_foundation::version::{TagConstraint, VersionTag};
 
 /// What the label of a block says about sources that are not registries.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -30,6 +30,13 @@ impl SourcePattern {
             return Ok(Self { is_git_only: true, ..Self::whole(PathPattern::parse(address)?) });
         };
 
+        let tags = TagConstraint::parse(tags)
+            .ok_or("expected a tag with a version, or a version constraint, after the `@`")?;
+        Self::for_refs(address, tags)
+    }
+
+    /// Like [`Self::for_repository`], for the refs that meet `tags`.
+    pub(super) fn for_refs(address: &str, tags: TagConstraint) -> Result<Self, String> {
         let (package, subdir) = match ModuleSource::parse(address, Tool::Tofu) {
             Ok(ModuleSource::Remote(module)) => match module.getter() {
                 Getter::Git => (module.package().to_owned(), module.subdir().to_owned()),
@@ -45,8 +52,6 @@ impl SourcePattern {
             return Err("a pattern with `**` cannot have a version".into());
         }
 
-        let tags = TagConstraint::parse(tags)
-            .ok_or("expected a tag with a version, or a version constraint, after the `@`")?;
         let names = PathPattern::parse(&package)?;
         Ok(Self { names, is_git_only: true, subdir: subdir.to_lowercase(), tags: Some(tags) })
     }
@@ -59,6 +64,16 @@ impl SourcePattern {
 
         let tag = git.tags.iter().flatten().find(|tag| constraint.allows(tag));
         tag.or(git.reference.as_ref().filter(|reference| constraint.names(reference)))
+    }
+
+    /// The release that the pattern names exactly, if it does.
+    pub(super) fn exact_tag(&self) -> Option<VersionTag> {
+        self.tags.as_ref()?.exact_tag()
+    }
+
+    /// Whether the pattern has only one directory of its repository.
+    pub(super) fn has_directory(&self) -> bool {
+        !self.subdir.is_empty()
     }
 
     /// Whether the pattern is certain to name the repository or archive of `release`.

@@ -78,13 +78,12 @@ impl UpgradeGoals {
     ) {
         let is_replacing = self.leeway == Leeway::Replace;
 
-        // The releases do not show what only a mirror denies, nor what a moved tag is locked at.
-        if is_replacing && dependency.denied_release().is_none() {
-            let is_named_provider = dependency.is_selected() && dependency.id.key().is_none();
-            if let Some(current) = &mut dependency.current {
-                let is_hidden = is_named_provider && !dependency.releases.contains(current);
-                current.is_denied = is_hidden || dependency.is_refused;
-            }
+        // The releases do not show what a moved tag is locked at.
+        if is_replacing
+            && dependency.denied_release().is_none()
+            && let Some(current) = &mut dependency.current
+        {
+            current.is_denied = dependency.is_refused;
         }
 
         let releases = if is_in_way || (is_replacing && dependency.denied_release().is_some()) {

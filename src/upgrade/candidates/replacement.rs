@@ -15,7 +15,7 @@ use provender_foundation::diagnostic::{Diagnostic, Hint, Suggestion, hint};
 use provender_foundation::fs;
 use provender_foundation::version::ModuleVersion;
 use provender_packages::context::{FetchRules, RunContext};
-use provender_packages::provider::{MirrorUse, ProviderDownloader};
+use provender_packages::provider::{MirrorUse, PackageSource, ProviderDownloader};
 use provender_packages::report::{SilentReporter, format_names};
 use provender_project::{
     ConfiguredRoot, DependencyAddr, Release, ReleaseKind, SearchMode, SelectedRoots, UnlockedUnits,

@@ -11,12 +11,12 @@ use provender_foundation::address;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::secret::sanitize_server_text;
 use provender_foundation::version::LatestVersions;
-use provender_packages::gate::{Admission, Purpose, admit_provider};
+use provender_packages::gate::{Admission, Purpose, ReleaseDate, admit_provider};
 use provender_packages::module::{
-    ModuleDownloadError, ModuleInstallError, OfflineVersions, module_versions_error,
+    GitModule, ModuleDownloadError, ModuleInstallError, OfflineVersions, module_versions_error,
 };
 use provender_packages::provider::{
-    ReleaseDate, VersionSelection, report_registry_warnings, select_latest, versions_error,
+    PackageSource, VersionSelection, report_registry_warnings, select_latest, versions_error,
 };
 use provender_packages::report::{WarningMode, labelled_span};
 use provender_project::{ConfiguredRoot, DependencyAddr, Release, SourceId};
@@ -67,7 +67,7 @@ impl ReleaseLists {
     ) -> Result<Option<Release>, Diagnostic> {
         let releases = self.get(root, package).await?;
 
-        let filter = ReleaseFilter { root, package, current, dependency: None };
+        let filter = ReleaseFilter { root, package, git: None, current, dependency: None };
         let selection = filter.newest_stable(&releases).await?;
         Ok(selection.newest().filter(|newest| Some(*newest) > current).cloned())
     }
@@ -122,19 +122,27 @@ pub(super) fn apply_rules(
     release
 }
 
-/// The `deny` block that matches `release`, if any.
-pub(super) fn denial(
+/// Why the project or the mirror denies `release`, if either does. `git` is the source of a tag.
+pub(super) async fn denial(
     root: &ConfiguredRoot<'_>,
     package: &DependencyAddr,
+    git: Option<&GitModule>,
     release: &Release,
-) -> Option<Box<BlockedRelease>> {
-    root.module_resolver.policy.rules.check(&release.identity(package)?).err()
+) -> Result<Option<Box<BlockedRelease>>, Diagnostic> {
+    if release.identity(package).is_none() {
+        return Ok(None);
+    }
+
+    let filter = ReleaseFilter { root, package, git, current: Some(release), dependency: None };
+    Ok(filter.admit(release).await?.err())
 }
 
 /// The release policy of a root module for one package.
 pub(super) struct ReleaseFilter<'p> {
     root: &'p ConfiguredRoot<'p>,
     package: &'p DependencyAddr,
+    /// The source of the releases, if they are tags or commits.
+    git: Option<&'p GitModule>,
     /// The current release, which is exempt from the minimum age.
     current: Option<&'p Release>,
     /// `None` for `tree`, which has no git tags.
@@ -144,7 +152,8 @@ pub(super) struct ReleaseFilter<'p> {
 impl<'p> ReleaseFilter<'p> {
     pub(super) fn new(root: &'p ConfiguredRoot<'p>, dependency: &'p Dependency) -> Self {
         let current = dependency.current.as_ref();
-        Self { root, package: &dependency.package, current, dependency: Some(dependency) }
+        let git = dependency.tag_source.as_ref();
+        Self { root, package: &dependency.package, git, current, dependency: Some(dependency) }
     }
 
     /// Asks the gate about `release`. May request its date.
@@ -162,12 +171,12 @@ impl<'p> ReleaseFilter<'p> {
                     .map_err(|error| module_versions_error(&addr, ModuleInstallError::Call(error)))
             }
             tag => {
+                let git = self.git.expect("only a repository has other releases").source();
+                let gate = resolver.repository_gate(git, purpose).await?;
+
                 // The head of a branch is no release, so only its repository counts.
-                let repository = || address::Release::repository(&self.package.address());
-                let identity = tag.unwrap_or_else(repository);
-                let denial = async { Ok(None) };
-                let date = Box::pin(self.tag_date(release));
-                resolver.policy.admit(identity, purpose, denial, date).await
+                let identity = tag.unwrap_or_else(|| address::Release::repository(&git.url));
+                gate.admit(identity, purpose, Box::pin(self.tag_date(release))).await
             }
         }
     }
@@ -178,7 +187,7 @@ impl<'p> ReleaseFilter<'p> {
             return Ok(ReleaseDate::Undated);
         };
         let is_named = release.tag().is_some() && dependency.requirement().allows(release);
-        let (Some(module), false) = (&dependency.tag_source, is_named) else {
+        let (Some(module), false) = (self.git, is_named) else {
             return Ok(ReleaseDate::Undated);
         };
 
@@ -204,11 +213,6 @@ impl<'p> ReleaseFilter<'p> {
             |release: &Release| release.deprecation.is_none() || self.current == Some(release);
 
         let mut matching: Vec<_> = releases.iter().filter(|release| matches(release)).collect();
-
-        // What only a mirror denies is passed over, like the versions that it does not list.
-        matching.retain(|release| {
-            !release.is_denied || denial(self.root, self.package, release).is_some()
-        });
         if matching.iter().any(|release| is_advised(release) && !release.is_denied) {
             matching.retain(|release| is_advised(release));
         }

@@ -217,8 +217,8 @@ fn module_lock_of_the_unit_applies_in_its_working_directory() {
     let fixture = &modules.base;
     let repository = modules.repository("net");
     write_program(fixture, "bin/terraform", PRINT_ARGS);
-    repository.commit([("main.tf", "# locked")], "v1");
-    let configuration = call("net", &repository.source("?ref=v1"));
+    repository.commit([("main.tf", "# locked")], "v1.0.0");
+    let configuration = call("net", &repository.source("?ref=v1.0.0"));
     let working_dir = "unit/.terragrunt-cache/a/b";
     for dir in ["unit", working_dir] {
         fixture.cx.write(&format!("{dir}/main.tf"), &configuration);
@@ -226,7 +226,7 @@ fn module_lock_of_the_unit_applies_in_its_working_directory() {
     }
     fixture.run(["lock", "-C", "unit"]).expect_code(0);
 
-    repository.commit([("main.tf", "# moved")], "v1");
+    repository.commit([("main.tf", "# moved")], "v1.0.0");
     let init = format!("--no-cache -C {working_dir} terraform init -lockfile=readonly");
     assert_eq!(exec(fixture, &init).expect_code(exit_code::TOOL_ERROR).stdout, "");
 

@@ -212,7 +212,7 @@ fn start_below_the_top_of_a_copy_finds_all_files() {
 }
 
 #[test]
-fn file_of_another_user_above_the_start_is_ignored_as_root() {
+fn file_of_another_user_above_the_start_is_an_error_as_root() {
     let mut fixture = fixture();
     check_out(&fixture, Checkout::CopyWithoutGit, &[(".", &deny("planted"))]);
     let file = fixture.cx.work_dir().join("provender.hcl");
@@ -223,8 +223,10 @@ fn file_of_another_user_above_the_start_is_ignored_as_root() {
     fixture.run(["install", "--chdir=envs/prod"]).expect_failure(exit_code::NOT_FOUND, "planted");
 
     fixture.cx.set_work_dir(fixture.cx.work_dir().join("envs/prod"));
-    let outcome = fixture.run(["install"]);
-    assert!(outcome.code == 0 && outcome.stderr.contains("belongs to another user"), "{outcome}");
+    fixture.run(["install"]).expect_failure(exit_code::USAGE, "belongs to another user");
+
+    fixture.cx.write("provender.hcl", "");
+    fixture.run(["install", "--config=provender.hcl"]).expect_code(0);
 }
 
 #[test]

@@ -5,6 +5,7 @@
 
 use std::io::Write as _;
 
+use super::installation::{downloader, install_module_calls, offline_resolver};
 use provender_foundation::address::Tool;
 use provender_packages::module::ModuleResolver;
 use provender_packages::report::Action;
@@ -15,7 +16,6 @@ use provender_test_support::vectors::cases;
 use provender_test_support::{Reply, TestServer};
 use serde_json::Value;
 
-use super::installation::{downloader, install_module_calls};
 use super::registry_client::block_on;
 use super::support::{Report, check_eq, flag, text_at};
 use super::tar_archives::{entry_mode, gz, tar, tar_gz};
@@ -52,7 +52,7 @@ fn archive(case: &Value) -> Result<(), String> {
     let http = Client::new(ClientOptions::default()).unwrap();
     let origins = ModuleResolver {
         downloader: downloader(&http, Tool::Terraform),
-        ..ModuleResolver::offline(Tool::Terraform)
+        ..offline_resolver(Tool::Terraform)
     };
 
     let summary = block_on(install_module_calls(root.path(), &origins, &http, Tool::Terraform))?;

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::Duration;
 
 use provender_configuration::lockfile::ProviderLocks;
@@ -10,9 +11,11 @@ use provender_configuration::{RootModule, ToolChoice};
 use provender_foundation::address::{ProviderAddr, Tool};
 use provender_foundation::archive::ModuleLimits;
 use provender_foundation::diagnostic::Diagnostic;
+use provender_packages::gate::ReleasePolicy;
 use provender_packages::module::{ChangedFiles, ModuleDownloader, ModuleResolver};
 use provender_packages::provider::{
-    LockMode, OfflineSource, PackageSizes, PackageSource, ProviderDownloader, SignaturePolicy,
+    LockMode, OfflineSource, PackageSizes, PackageSource, PolicySource, ProviderDownloader,
+    SignaturePolicy,
 };
 use provender_packages::report::{SilentReporter, Summary, WriteMode};
 use provender_project::{
@@ -21,7 +24,7 @@ use provender_project::{
 use provender_protocols::git::GitClient;
 use provender_protocols::http::{Client, ClientOptions, RetryPolicy};
 use provender_protocols::signature::{ExpiredKeyPolicy, GpgEnforcement};
-use provender_settings::Environment;
+use provender_settings::{Environment, ReleaseRules};
 use provender_test_support::TestServer;
 
 use super::registry_client::block_on;
@@ -62,9 +65,14 @@ pub(super) fn one_fast_retry() -> RetryPolicy {
     }
 }
 
+/// A resolver without rules, which makes no request.
+pub(super) fn offline_resolver(tool: Tool) -> ModuleResolver {
+    ModuleResolver::offline(tool, Arc::new(ReleasePolicy::new(ReleaseRules::default())))
+}
+
 /// Installs for `linux_amd64`.
 pub(super) fn install_provider(
-    source: &dyn PackageSource,
+    source: Arc<dyn PackageSource>,
     http: &Client,
     spec: &InstallSpec<'_>,
 ) -> InstalledProvider {
@@ -99,7 +107,7 @@ pub(super) fn install_provider(
         &Environment::default(),
         ToolChoice::explicit(Tool::Terraform),
     );
-    let resolver = ModuleResolver::offline(Tool::Terraform);
+    let resolver = offline_resolver(Tool::Terraform);
 
     let installing = install_root(
         module,
@@ -116,7 +124,7 @@ pub(super) fn install_provider(
 /// Installs what one root module requires.
 pub(super) async fn install_root(
     mut module: RootModule,
-    source: &dyn PackageSource,
+    source: Arc<dyn PackageSource>,
     modules: &ModuleResolver,
     downloader: &ProviderDownloader<'_>,
     platform: &str,
@@ -125,6 +133,7 @@ pub(super) async fn install_root(
     // Without `HOME`, the installation would create its file locks in the user's real data directory.
     module.user_data_dir = None;
 
+    let source = &PolicySource::new(source, Arc::clone(&modules.policy));
     let overridden = BTreeMap::new();
     let plugin_cache = None;
     let root = ConfiguredRoot {
@@ -236,7 +245,7 @@ pub(super) async fn install_module_calls(
 
     let summary = install_root(
         module,
-        &source,
+        Arc::new(source),
         resolver,
         &downloader,
         "linux_amd64",

@@ -2,6 +2,7 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use provender_packages::provider::{
     AcceptedLayouts, ChainedSource, FilesystemMirrorSource, SourceChain, SourceFilter, SourceTrust,
@@ -69,7 +70,7 @@ fn chosen(case: &Value) -> Result<(), String> {
         constraint: case["constraint"].as_str(),
         prior_lock: None,
     };
-    let installed = install_provider(&chain, &trusting_client(None), &spec);
+    let installed = install_provider(Arc::new(chain), &trusting_client(None), &spec);
     installed.check_outcome(true)?;
 
     let expect = &case["expect"];

@@ -2,6 +2,7 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use provender_foundation::address::{PackageId, ProviderAddr, ProviderSource, Tool};
 use provender_mirror::layout::{provider_archive, unpacked_provider};
@@ -77,7 +78,7 @@ fn installed_from(case: &Value, root: &Path) -> InstalledProvider {
         constraint: case["constraint"].as_str(),
         prior_lock: case["prior_lock"].as_str(),
     };
-    install_provider(&source, &trusting_client(None), &spec)
+    install_provider(Arc::new(source), &trusting_client(None), &spec)
 }
 
 fn searched(case: &Value) -> Result<(), String> {

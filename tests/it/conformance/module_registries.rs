@@ -6,6 +6,7 @@
 use std::path::Path;
 use std::sync::Arc;
 
+use super::installation::{downloader, install_module_calls, offline_resolver};
 use provender_foundation::address::Tool;
 use provender_packages::module::ModuleResolver;
 use provender_packages::report::{Action, Summary};
@@ -18,7 +19,6 @@ use provender_test_support::vectors::cases;
 use provender_test_support::{Reply, TestServer};
 use serde_json::Value;
 
-use super::installation::{downloader, install_module_calls};
 use super::registry_client::{block_on, fast_retry};
 use super::support::{Report, check_eq, flag, text_at};
 use super::tar_archives::tar_gz;
@@ -157,7 +157,7 @@ fn resolver(http: &Client, environment: &Environment, tool: Tool) -> ModuleResol
     ModuleResolver {
         registry: Some(ModuleRegistryClient::new(http.clone(), discovery, retry)),
         downloader: downloader(http, tool),
-        ..ModuleResolver::offline(tool)
+        ..offline_resolver(tool)
     }
 }
 

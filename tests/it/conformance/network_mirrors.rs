@@ -59,7 +59,7 @@ fn installed(case: &Value, server: &TestServer) -> Result<(), String> {
         prior_lock: case["prior_lock"].as_str(),
     };
     let source = source(server, &base, &environment);
-    let installed = install_provider(&source, &trusting_client(Some(server)), &spec);
+    let installed = install_provider(Arc::new(source), &trusting_client(Some(server)), &spec);
 
     let expect = &case["expect"];
     installed.check_outcome(flag(expect, "ok"))?;

@@ -7,12 +7,13 @@
 
 use std::fs;
 use std::path::Path;
+use std::sync::Arc;
 
+use super::installation::{install_root, offline_resolver};
 use provender_configuration::lockfile::ProviderLocks;
 use provender_configuration::{RootModule, ToolChoice};
 use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::Diagnostic;
-use provender_packages::module::ModuleResolver;
 use provender_packages::provider::{
     OriginPolicy, OriginSource, PackageSizes, ProviderDownloader, SignaturePolicy,
 };
@@ -26,7 +27,6 @@ use provender_test_support::vectors::{cases, serve_routes};
 use provender_test_support::{TestServer, tree};
 use serde_json::Value;
 
-use super::installation::install_root;
 use super::registry_client::{Clients, block_on, demo_provider};
 use super::support::{Report, check_eq, flag, text_at, texts};
 
@@ -147,10 +147,10 @@ async fn run(case: &Value, server: &TestServer, dir: &Path) -> Result<Summary, D
 
     let module =
         RootModule::new(dir, &Environment::default(), ToolChoice::explicit(Tool::Terraform));
-    let resolver = ModuleResolver::offline(Tool::Terraform);
+    let resolver = offline_resolver(Tool::Terraform);
     install_root(
         module,
-        &source,
+        Arc::new(source),
         &resolver,
         &downloader,
         text_at(case, "platform"),

@@ -537,6 +537,10 @@ fn mirror_that_is_down_is_asked_once() {
     let mirror = TestServer::builder().start();
     mirror.intercept(|_| Some(Reply::status(503)));
 
+    // The request for the rules runs beside these, and ends with them.
+    let catalog_requests =
+        || mirror.request_lines().iter().filter(|line| !line.contains("/archives/")).count();
+
     let requests = |dirs: &[&str]| {
         for dir in dirs {
             let source = repository(origins.context(), &origins.git_host, dir);
@@ -550,17 +554,17 @@ fn mirror_that_is_down_is_asked_once() {
         let outcome =
             origins.context().run(start.into_iter().chain(PLAN_ALL.split(' '))).expect_code(0);
         assert_eq!(outcome.stderr.matches("warning:").count(), 1, "{outcome}");
-        mirror.request_lines().len()
+        catalog_requests()
     };
 
     assert_eq!(requests(&["a"]), requests(&["b", "c"]));
 
     // The downloads stay, and no call of the tool asks again.
-    let once = mirror.request_lines().len();
+    let once = catalog_requests();
     mirror.clear_requests();
     let start = ["exec", "--mirror", &mirror.url("/"), "--", "terragrunt"];
     origins.context().run(start.into_iter().chain(PLAN_ALL.split(' '))).expect_code(0);
-    assert_eq!(mirror.request_lines().len(), once);
+    assert_eq!(catalog_requests(), once);
 }
 
 #[test]

@@ -10,7 +10,7 @@ use provender_foundation::address::{PackageId, Platform, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ResultExt as _, warning};
 use provender_foundation::fs::{ConfinedPath, Durability, TempDir, TempFile};
 use provender_packages::provider::{
-    PackageMeta, SkipReason, SourceError, UnpackMode, WorkerSlot, versions_error,
+    PackageMeta, PackageSource, SkipReason, SourceError, UnpackMode, WorkerSlot, versions_error,
 };
 use provender_packages::report::pluralize;
 use provender_protocols::registry::AvailableVersion;

@@ -170,7 +170,7 @@ impl<'g> CachedModuleFetcher<'g> {
 
     /// The repository and ref of a call, if git will have to fetch them from their origin.
     pub(crate) fn git_download(&self, resolved: &ResolvedModuleJob) -> Option<GitSource> {
-        let ModulePackage::Remote(module) = &resolved.package else { return None };
+        let ModulePackage::Remote(module) = &*resolved.package else { return None };
         if module.module.getter() != Getter::Git || self.resolver.mirror_for(module).is_some() {
             return None;
         }
@@ -187,7 +187,7 @@ impl<'g> CachedModuleFetcher<'g> {
         &self,
         resolved: &ResolvedModuleJob,
     ) -> Option<(ModuleCache, ModulePointer)> {
-        let ModulePackage::Remote(module) = &resolved.package else { return None };
+        let ModulePackage::Remote(module) = &*resolved.package else { return None };
         let origin = ModulePackageSource::Source(module.clone());
         let is_asked = module.module.getter() == Getter::Git
             && GitSource::from_module(module).is_ok_and(|source| source.commit().is_none())
@@ -271,7 +271,7 @@ impl<'g> CachedModuleFetcher<'g> {
         &self,
         ResolvedModuleJob { job, package, subdir, .. }: &ResolvedModuleJob,
     ) -> Result<(ModulePackageSource, Subdir), ModuleInstallError> {
-        let (addr, version) = match package {
+        let (addr, version) = match &**package {
             ModulePackage::Release(addr, version) => (addr, version),
             ModulePackage::Remote(module) => {
                 return Ok((ModulePackageSource::Source(module.clone()), subdir.clone()));
@@ -439,7 +439,7 @@ impl<'g> CachedModuleFetcher<'g> {
         content: &ConfinedPath,
     ) -> Result<FreshPackage, ModuleInstallError> {
         let is_from_mirror = matches!(
-            &resolved.package,
+            &*resolved.package,
             ModulePackage::Remote(module) if self.resolver.mirror_for(module).is_some()
         );
         let cached = if is_from_mirror {
@@ -467,7 +467,7 @@ impl<'g> CachedModuleFetcher<'g> {
         let located;
         let origin =
             if let (ModulePackage::Release(addr, version), ModulePackageSource::Cached { .. }) =
-                (&resolved.package, origin)
+                (&*resolved.package, origin)
             {
                 // The cached package is gone or damaged, so ask the registry for its location after
                 // all.
@@ -492,6 +492,9 @@ impl<'g> CachedModuleFetcher<'g> {
             }
             // A mirror has packed the repository, whose files git would have written.
             ModuleDownload::Files(_) => run_blocking(move || fs::set_default_modes(&dir)).await?,
+            ModuleDownload::Checkout(checkout) if checkout.is_branch_like_release => {
+                self.resolver.remember_branch(&resolved.job.call, &checkout.commit).await;
+            }
             ModuleDownload::Checkout(_) | ModuleDownload::Symlink(_) => {}
         }
 
@@ -518,7 +521,7 @@ impl<'g> CachedModuleFetcher<'g> {
         content: &ConfinedPath,
     ) -> Result<(ModuleDownload, Option<ModulePackageSource>), ModuleInstallError> {
         let locked = resolved.job.locked_commit();
-        let ModulePackage::Release(addr, version) = &resolved.package else {
+        let ModulePackage::Release(addr, version) = &*resolved.package else {
             return Ok((self.resolver.fetch(origin, locked.as_ref(), content).await?, None));
         };
 

@@ -18,6 +18,7 @@ use provender_foundation::diagnostic::{
 use provender_foundation::fs;
 use provender_foundation::hash::CommitId;
 
+use crate::gate::Purpose;
 use crate::module::error::ModuleInstallError;
 use crate::module::install::changes::ModuleChanges;
 use crate::module::install::decision::ChangedFiles;
@@ -47,6 +48,7 @@ pub(super) struct TreeCheck<'c> {
     /// The calls of modules that are not local.
     pub(super) calls: BTreeMap<CallKey, UnresolvedCall>,
     pub(super) problems: BTreeMap<CallKey, Problem>,
+    denials: BTreeMap<CallKey, Diagnostic>,
     /// The directory from which each module that stays has to be loaded, as the manifest spells it.
     pub(super) dirs: BTreeMap<CallKey, String>,
     /// The modules that stay although they differ from their packages.
@@ -70,6 +72,7 @@ impl<'c> TreeCheck<'c> {
             jobs: installer.jobs,
             calls: BTreeMap::new(),
             problems: BTreeMap::new(),
+            denials: BTreeMap::new(),
             dirs: BTreeMap::new(),
             changed: Vec::new(),
             warnings: Vec::new(),
@@ -124,6 +127,19 @@ impl<'c> TreeCheck<'c> {
         })
     }
 
+    /// The project's denial of the locked release of `call`, if the source itself names a denied one.
+    async fn find_denial(&self, call: &UnresolvedCall) -> Option<Diagnostic> {
+        let resolver = self.tree.finder.fetcher.resolver();
+        let locked = find_pinning_entry(self.tree.finder.lock, call)?;
+        let version = locked.version.as_ref();
+        resolver.policy.rules.check_call(&call.source, version).err()?;
+
+        // The name may be that of a branch.
+        let admission =
+            resolver.admit_call(call, version, locked.identity.commit(), Purpose::Audit);
+        admission.await.and_then(|admission| Ok(admission.transpose()?)).err()
+    }
+
     /// Records the result of each call. Returns the modules that `install` would keep.
     pub(super) async fn check_calls(
         &mut self,
@@ -135,6 +151,9 @@ impl<'c> TreeCheck<'c> {
         let mut modules = Vec::new();
         for (result, call) in checked {
             let key = call.key.clone();
+            if let Some(denied) = self.find_denial(&call).await {
+                self.denials.insert(key.clone(), denied);
+            }
             self.calls.insert(key.clone(), call);
 
             match result {
@@ -313,11 +332,8 @@ impl TreeCheck<'_> {
 
         let resolver = self.tree.finder.fetcher.resolver();
         let call_error = |error| resolver.call_error("verify", call, Some(lock), error);
-        if let Some(locked) = locked
-            && let Err(denied) =
-                resolver.policy.rules.check_call(&call.source, locked.version.as_ref())
-        {
-            return drift.denied.push(call_error(ModuleInstallError::Call(denied)));
+        if let Some(denied) = self.denials.get(&call.key) {
+            return drift.denied.push(call_error(ModuleInstallError::Call(denied.clone())));
         }
 
         let difference = match problem.filter(|_| self.is_fixed(call)) {

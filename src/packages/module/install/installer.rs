@@ -456,8 +456,7 @@ impl TreeInstaller<'_, '_> {
     /// may fetch the locked package into the cache, and save its list of files.
     async fn check_installed(
         &self,
-        call: &UnresolvedCall,
-        _: &Admitted,
+        call: &Admitted<&UnresolvedCall>,
     ) -> Result<InstallState, ModuleInstallError> {
         // The lock entry also holds with `--upgrade` and below a replaced module, for which the
         // new manifest has no records.
@@ -494,7 +493,7 @@ impl TreeInstaller<'_, '_> {
         let mut state = match admission {
             None => InstallState::Missing,
             Some(Err(_)) => InstallState::Outdated,
-            Some(Ok(admitted)) => self.check_installed(call, &admitted).await?,
+            Some(Ok(admitted)) => self.check_installed(&admitted.for_package(call)).await?,
         };
         if self.destination == Destination::Preview {
             return Ok(state);

@@ -137,14 +137,20 @@ pub fn find_counterpart_entry<'l>(
     lock.calls.get(&call.key).filter(|locked| locked.source.is_counterpart_of(&call.source.id()))
 }
 
-/// The entry that fixes the files of a call: that of [`find_lock_entry`], or else one in the other
-/// tool's registry that matches the call in all but its host (promise 4).
+/// The entry that fixes the files of a call: its own in any spelling of the source, or else one in the
+/// other tool's registry that matches the call in all but its host (promise 4).
 pub fn find_binding_entry<'l>(
     lock: &'l ModuleLock,
     call: &UnresolvedCall,
 ) -> Option<&'l LockedModule> {
-    let entry = find_lock_entry(lock, call).or_else(|| find_counterpart_entry(lock, call));
-    entry.filter(|locked| fits_version_and_dir(locked, call))
+    let locked = lock.calls.get(&call.key)?;
+    let source = call.source.id();
+    if locked.source != source && git_release(&source).is_some() {
+        return has_same_pin(&locked.source, &source).then_some(locked);
+    }
+
+    let is_same = locked.source == source || locked.source.is_counterpart_of(&source);
+    (is_same && fits_version_and_dir(locked, call)).then_some(locked)
 }
 
 /// The entry for a `call` that was renamed, added or spelled differently: that of a call with the
@@ -170,7 +176,10 @@ pub(crate) fn find_entry_of_source(
         entry_for_source(locked, &source).filter(|entry| {
             fits_version_and_dir(entry, call)
                 && pins_package(entry, &call.source)
-                && rules.check_call(&call.source, entry.version.as_ref()).is_ok()
+                && entry
+                    .version
+                    .as_ref()
+                    .is_none_or(|version| rules.check_call(&call.source, Some(version)).is_ok())
         })
     };
     if let Some(entry) = own.and_then(reuse) {
@@ -339,6 +348,7 @@ mod tests {
             (tag, "hg::https://github.com/acme/net?ref=v1", false),
             ("github.com/acme/net", "github.com/acme/net?ref=HEAD", true),
             ("github.com/acme/net?ref=refs/heads/a", "github.com/acme/net?ref=a", true),
+            ("github.com/acme/net?ref=heads/a", "github.com/acme/net?ref=remotes/origin/a", true),
             ("github.com/acme/net?ref=refs/heads/a", "github.com/acme/net?ref=refs/tags/a", false),
             ("git::file:///srv/net", "git::file:///srv/net//sub?depth=1", true),
             ("git::file:///srv/net", "git::file:///srv/Net", false),

@@ -1,32 +1,22 @@
-//! Finds the facts about a module that the gate needs: its tags, the mirror's denial and its date.
-//!
-//! A commit id and a tag that moves are judged as the release at their commit, whose tags the
-//! repository knows. If it cannot be asked, the cache has its last listing. The comment after the source
-//! is used without either, or if the repository has lost the tag, as a bad release often does.
+//! Finds the facts about a module that the gate needs: the mirror's denials, its tags and its date.
 
 use std::iter;
-use std::sync::Arc;
-use std::sync::atomic::Ordering;
 
 use provender_configuration::UnresolvedCall;
 use provender_foundation::address::{
-    GitRelease, ModuleAddr, ModuleSource, Release, RemoteModule, commit_prefix, release_tags,
+    GitRelease, ModuleAddr, ModuleSource, RefKind, Release, RemoteModule,
 };
-use provender_foundation::diagnostic::{Diagnostic, Location, with_causes};
-use provender_foundation::fs::read_capped;
-use provender_foundation::hash::{CommitId, Sha256Digest};
-use provender_foundation::hcl::{ArgumentSpans, MAX_CONFIG_BYTES};
-use provender_foundation::task::run_blocking;
-use provender_foundation::version::{ModuleVersion, VersionTag};
-use provender_protocols::git::Refs;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::hash::CommitId;
+use provender_foundation::version::ModuleVersion;
+use provender_protocols::git::GitSource;
 use provender_protocols::registry::SpecifiedModule;
 
-use crate::cache::PackageCache;
-use crate::gate::{Admission, Purpose};
-use crate::module::mirror::CatalogSource;
+use crate::gate::{Admission, Gate, MirrorDenials, Purpose, ReleaseDate, with_min_age_hint};
+use crate::module::mirror::{CatalogSource, ModuleMirror};
 use crate::module::resolve::resolver::ModuleResolver;
+use crate::module::resolve::tag_search::TagSearch;
 use crate::module::resolve::tags::GitModule;
-use crate::provider::{ReleaseDate, with_min_age_hint};
 
 impl ModuleResolver {
     /// Asks the gate about the module of `call`; `None` for a registry module without a `version`.
@@ -61,11 +51,10 @@ impl ModuleResolver {
         purpose: Purpose,
     ) -> Result<Admission, Diagnostic> {
         let release = Release::module(addr, version);
+        let denials =
+            denials(self.registry_mirror(addr), CatalogSource::Registry(addr), Some(version));
+        let gate = Box::pin(self.policy.gate(&release, purpose, denials)).await?;
 
-        let denial = async {
-            let Some(mirror) = self.registry_mirror(addr) else { return Ok(None) };
-            mirror.denial(CatalogSource::Registry(addr), &release).await
-        };
         let date = async {
             let released = self.release_date(addr, version).await.map_err(|error| {
                 let message = format!("cannot find out when version {version} was released");
@@ -79,7 +68,31 @@ impl ModuleResolver {
             Ok(released.map_or(ReleaseDate::Undated, ReleaseDate::Known))
         };
 
-        Box::pin(self.policy.admit(release.clone(), purpose, denial, date)).await
+        Box::pin(gate.admit(release, purpose, date)).await
+    }
+
+    /// The gate for all refs of the repository `source`. Fails like [`Self::admit_call`].
+    pub async fn repository_gate(
+        &self,
+        source: &GitSource,
+        purpose: Purpose,
+    ) -> Result<Gate<'_>, Diagnostic> {
+        let denials =
+            denials(self.repository_mirror(source), CatalogSource::Repository(source), None);
+        Box::pin(self.policy.gate(&Release::repository(&source.url), purpose, denials)).await
+    }
+
+    /// Fails if a rule that the mirror which `mirror` fills has recorded denies a repository or an
+    /// archive. That mirror judges a commit or a moving tag once it has the tags.
+    pub async fn check_destination(&self, module: &SpecifiedModule) -> Result<(), Diagnostic> {
+        let mut release = Release::from_remote(&module.module);
+        if let Release::Git(named @ GitRelease { tags: Some(_), .. }) = &release
+            && let Ok(source) = GitSource::from_module(module)
+        {
+            let is_denied = |release: &Release| self.policy.recorded_denial(release).is_some();
+            release = self.tag_or_branch(&GitModule(source), named, None, is_denied).await;
+        }
+        self.policy.recorded_denial(&release).map_or(Ok(()), |denied| Err(denied.into()))
     }
 
     /// Like [`Self::admit_call`], for a repository or an archive.
@@ -93,41 +106,45 @@ impl ModuleResolver {
         let package = module.with_subdir("");
         let package = SpecifiedModule { module: package, specified_by: call.origin.into() };
         let git = GitModule::from_call(call);
-        let source = match &git {
-            Some(git) => Some(CatalogSource::Repository(git.source())),
-            None if GitRelease::from_remote(module).is_some() => None,
-            None => Some(CatalogSource::Archive(&package.module)),
-        };
-        let mirror = self.mirror_for(&package).zip(source).filter(|_| purpose.asks_mirror());
+        let mut release = Release::from_remote(module);
 
         // A source that is denied whatever its tags are is refused before any request.
-        let rules = &self.policy.rules;
-        let mut release = Release::from_remote(module);
-        if let Release::Git(open @ GitRelease { tags: None, .. }) = &release
-            && rules.check(&release).is_ok()
-        {
-            let mirror_denies_tags = async {
-                let Some((mirror, source)) = mirror else { return Ok(None) };
-                mirror.denies_tags(source).await.map(Some)
-            };
-            let may_be_denied = rules.depends_on_tags(&release)
-                || self.policy.ask_mirror(mirror_denies_tags).await? == Some(true);
-            let may_move = open.reference.as_deref().and_then(commit_prefix).is_none();
+        let (open, mirror) = match &release {
+            Release::Git(named) => {
+                (Release::Git(named.with_tags(None)), git.as_ref().and(self.mirror_for(&package)))
+            }
+            Release::Archive(_) | Release::Provider(..) | Release::Module(..) => {
+                (release.clone(), self.mirror_for(&package))
+            }
+        };
+        let source = match &git {
+            Some(git) => CatalogSource::Repository(git.source()),
+            None => CatalogSource::Archive(&package.module),
+        };
+        let gate = self.policy.gate(&open, purpose, denials(mirror, source, None)).await?;
 
-            if may_be_denied || (may_move && purpose.checks_age() && rules.can_hold_back()) {
-                let commit = if purpose == Purpose::Add { None } else { commit };
-                let search = TagSearch { resolver: self, call, open, may_be_denied };
-                release = search.find(git.as_ref(), commit).await?;
+        if let Release::Git(named) = &release
+            && gate.check(&open).is_ok()
+        {
+            let commit = if purpose == Purpose::Add { None } else { commit };
+            let may_be_denied = gate.depends_on_tags(&open);
+            let may_be_too_new = named.git_ref().kind() == RefKind::MovingTag
+                && purpose.checks_age()
+                && self.policy.rules.can_hold_back();
+
+            if named.tags.is_none() && (may_be_denied || may_be_too_new) {
+                let search =
+                    TagSearch { resolver: self, gate: &gate, open: named, commit, may_be_denied };
+                release = search.find(call, git.as_ref()).await?;
+            } else if may_be_denied && let Some(git) = &git {
+                let is_denied = |release: &Release| gate.check(release).is_err();
+                release = self.tag_or_branch(git, named, commit, is_denied).await;
             }
         }
 
-        let denial = async {
-            let Some((mirror, source)) = mirror else { return Ok(None) };
-            mirror.denial(source, &release).await
-        };
         let known = if purpose == Purpose::Add { commit } else { None };
         let date = self.moving_tag_date(git.as_ref(), &release, known);
-        Box::pin(self.policy.admit(release.clone(), purpose, denial, date)).await
+        Box::pin(gate.admit(release.clone(), purpose, date)).await
     }
 
     /// The date of the release that a moving tag points to, unless that is the `known` commit. A tag
@@ -154,175 +171,14 @@ impl ModuleResolver {
     }
 }
 
-/// The search for the tags of a release whose ref does not tell them.
-struct TagSearch<'s> {
-    resolver: &'s ModuleResolver,
-    call: &'s UnresolvedCall,
-    open: &'s GitRelease,
-    /// Whether a denial depends on the tags, and not only the minimum age.
-    may_be_denied: bool,
-}
-
-impl TagSearch<'_> {
-    /// The release at `commit`, or else at the commit that the ref now names. `git` is `None` for an
-    /// address that git must not get.
-    ///
-    /// Fails if a denial depends on the tags, and neither a listing nor a comment tells them.
-    async fn find(
-        &self,
-        git: Option<&GitModule>,
-        commit: Option<&CommitId>,
-    ) -> Result<Release, Diagnostic> {
-        let reference = self.open.reference.clone().unwrap_or_default();
-        let location = self.call.location.clone();
-        let written = reference.clone();
-        let commented = run_blocking(move || commented_tags(&location, &written)).await;
-
-        let Some(git) = git else { return Ok(self.judge(None, commit, commented)) };
-        let error = match Box::pin(self.list_refs(git)).await {
-            Ok(refs) => return Ok(self.judge(Some(&refs), commit, commented)),
-            Err(error) => error,
-        };
-
-        let has_comment = !commented.is_empty();
-        let release = self.judge(None, commit, commented);
-        if !self.may_be_denied || has_comment || self.is_denied(&release) {
-            tracing::info!("{}", with_causes(&error));
-            return Ok(release);
-        }
-
-        let error = error.context(format!("cannot tell whether `{reference}` is a denied release"));
-        if self.resolver.refs.requires_tags.load(Ordering::Relaxed) {
-            return Err(error);
-        }
-        tracing::warn!("{}", with_causes(&error));
-        Ok(release)
+/// Asks `mirror`, if the module has one.
+async fn denials(
+    mirror: Option<&dyn ModuleMirror>,
+    source: CatalogSource<'_>,
+    version: Option<&ModuleVersion>,
+) -> Result<MirrorDenials, Diagnostic> {
+    match mirror {
+        Some(mirror) => mirror.denials(source, version).await,
+        None => Ok(MirrorDenials::default()),
     }
-
-    /// The release according to the repository's `refs`, and to the `commented` tags.
-    fn judge(
-        &self,
-        refs: Option<&Refs>,
-        commit: Option<&CommitId>,
-        mut commented: Vec<VersionTag>,
-    ) -> Release {
-        let reference = self.open.reference.as_deref().unwrap_or_default();
-        let tags = match refs {
-            Some(refs) => {
-                // A tag that exists belongs to another commit, as in "a fix on top of v1.2.0".
-                let listed: Vec<_> = version_tags(refs.tag_names()).collect();
-                let tags = tags_of_commit(refs, reference, commit, &commented);
-                commented.retain(|tag| listed.iter().all(|other| other.version() != tag.version()));
-                tags
-            }
-            None => release_tags(reference, &[], &[]),
-        };
-
-        // Anybody can write a comment, so it can get a commit denied, but not allowed.
-        let has_release = version_tags(tags.clone()).any(|tag| tag.precision() == 3);
-        let by_comment = self.with_tags(commented.iter().map(ToString::to_string).collect());
-        if !has_release && !commented.is_empty() && self.is_denied(&by_comment) {
-            return by_comment;
-        }
-
-        // Without the repository, `v1` is refused only if the end of its range is denied, too.
-        if let (None, Some(short)) = (refs, version_tags(tags.clone()).next()) {
-            let last = format!(
-                "{}{}.{}{}",
-                short.prefix(),
-                short.version_text(),
-                u32::MAX,
-                short.suffix()
-            );
-            if !self.is_denied(&self.with_tags(vec![last])) {
-                return Release::Git(self.open.clone());
-            }
-        }
-        self.with_tags(tags)
-    }
-
-    /// The refs of the repository. If a denial depends on them and they cannot be listed, those of the
-    /// last listing.
-    async fn list_refs(&self, git: &GitModule) -> Result<Arc<Refs>, Diagnostic> {
-        let resolver = self.resolver;
-        let listed = resolver.refs.get(resolver, git).await;
-        let (Some(dir), true) = (resolver.refs.cache_dir.clone(), self.may_be_denied) else {
-            return listed;
-        };
-
-        // A mirror may have other tags than the origin, and peels them only for some refs. The listing
-        // of any source is the last resort, as for a cache that was filled through a mirror.
-        let mirror = resolver.mirror_id.map(|id| id.to_string()).unwrap_or_default();
-        let keys = [mirror.as_str(), "any"].map(|source| {
-            let key = format!("{} {} {source}", git.source().url, git.reference());
-            Sha256Digest::compute(key.as_bytes())
-        });
-        run_blocking(move || {
-            let Some(cache) = PackageCache::open_existing(dir) else { return listed };
-            if let Ok(refs) = &listed {
-                for key in keys {
-                    cache.remember_refs(key, refs);
-                }
-            }
-
-            let remembered = || keys.iter().find_map(|key| cache.listed_refs(*key));
-            listed.or_else(|error| remembered().map(Arc::new).ok_or(error))
-        })
-        .await
-    }
-
-    fn with_tags(&self, tags: Vec<String>) -> Release {
-        Release::Git(GitRelease { tags: Some(tags), ..self.open.clone() })
-    }
-
-    fn is_denied(&self, release: &Release) -> bool {
-        self.resolver.policy.rules.check(release).is_err()
-    }
-}
-
-/// The [`release_tags`] of `reference` in a repository with these `refs`, which must be peeled. A
-/// tag is judged at the `locked` commit, if there is one. A branch is no release.
-pub fn tags_of_commit(
-    refs: &Refs,
-    reference: &str,
-    locked: Option<&CommitId>,
-    commented: &[VersionTag],
-) -> Vec<String> {
-    let commit = match (refs.tag_commit(reference), commit_prefix(reference)) {
-        (None, Some(prefix)) => Some(prefix.to_ascii_lowercase()),
-        (None, None) if refs.branch_head(reference).is_some() => return Vec::new(),
-        (current, _) => locked.or(current.as_ref()).map(ToString::to_string),
-    };
-
-    let at_commit = commit.map(|commit| refs.tags_at(&commit)).unwrap_or_default();
-    release_tags(reference, &at_commit, commented)
-}
-
-fn version_tags(names: Vec<String>) -> impl Iterator<Item = VersionTag> {
-    names.into_iter().filter_map(|name| VersionTag::parse(&name))
-}
-
-/// The tags in the comment after the source with `reference`, in the block at `location`. Blocks the
-/// thread.
-fn commented_tags(location: &Location, reference: &str) -> Vec<VersionTag> {
-    // A call from the command line has no file.
-    let Ok(bytes) = read_capped(&location.file, MAX_CONFIG_BYTES) else { return Vec::new() };
-    tags_after_ref(&String::from_utf8_lossy(&bytes), location.line, reference)
-}
-
-/// The tags in the comment after the first source with `reference` in `text`, from `line` on.
-pub fn tags_after_ref(text: &str, line: usize, reference: &str) -> Vec<VersionTag> {
-    let mut lines = (1..).zip(text.lines()).skip(line.saturating_sub(1));
-    let line = lines.find(|(_, line)| line.contains(reference));
-    let comment = line.and_then(|(number, _)| ArgumentSpans::scan(text).comment(text, number));
-    let comment = comment.unwrap_or_default();
-
-    // A bare `1.5` is more likely the version of something else.
-    let is_release =
-        |tag: &VersionTag| !tag.prefix().is_empty() || tag.version().segment_count() > 2;
-    VersionTag::find_all(&text[comment])
-        .into_iter()
-        .map(|(tag, _)| tag)
-        .filter(is_release)
-        .collect()
 }

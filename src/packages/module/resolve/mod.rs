@@ -10,5 +10,6 @@ pub(super) mod location;
 pub(super) mod releases;
 pub(super) mod resolver;
 pub(super) mod selection;
+pub(super) mod tag_search;
 pub(super) mod tags;
 pub(super) mod versions;

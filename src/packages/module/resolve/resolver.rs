@@ -24,13 +24,12 @@ use provender_protocols::registry::{ModuleRegistryClient, SpecifiedModule};
 use provender_settings::{DirectSources, Environment};
 
 use crate::cache::{CacheLimitation, ReleaseScope};
-use crate::gate::{Admitted, Purpose};
+use crate::gate::{Admitted, Purpose, ReleasePolicy};
 use crate::module::download::{ModuleDownloadError, ModuleDownloader, Subdir};
 use crate::module::error::ModuleInstallError;
 use crate::module::job::{ModuleJob, ModulePackage, ResolvedModuleJob};
 use crate::module::mirror::{CatalogSource, ModuleMirror, UncatalogedModules};
 use crate::module::resolve::releases::OfflineVersions;
-use crate::provider::ReleasePolicy;
 
 /// Selects the version of a module call, locates its package, and downloads it without the cache.
 ///
@@ -69,7 +68,7 @@ pub(crate) type ModuleVersionCache = SingleFlightCache<ModuleAddr, Vec<ModuleVer
 impl ModuleResolver {
     /// Creates a resolver that makes no requests, so only local directories and archives can be
     /// used.
-    pub fn offline(tool: Tool) -> Self {
+    pub fn offline(tool: Tool, policy: Arc<ReleasePolicy>) -> Self {
         Self {
             registry: None,
             downloader: ModuleDownloader {
@@ -85,7 +84,7 @@ impl ModuleResolver {
             mirror_id: None,
             direct: DirectSources::default(),
             uncataloged: UncatalogedModules::Fail,
-            policy: Arc::default(),
+            policy,
             is_behind_mirror: false,
             cache_limitation: None,
             version_cache: ModuleVersionCache::default(),
@@ -122,6 +121,12 @@ impl ModuleResolver {
     /// The mirror that replaces the server of `module`.
     pub(crate) fn mirror_for(&self, module: &SpecifiedModule) -> Option<&dyn ModuleMirror> {
         if self.bypasses_mirror(module) { None } else { self.mirror.as_deref() }
+    }
+
+    /// The mirror that replaces the server of the repository `source`.
+    pub(super) fn repository_mirror(&self, source: &GitSource) -> Option<&dyn ModuleMirror> {
+        let is_direct = source.is_local() || self.direct.has_source(&source.url);
+        if is_direct { None } else { self.mirror.as_deref() }
     }
 
     /// The digest of the mirror that says where the ref of `package` points; `None` if its origin
@@ -171,11 +176,11 @@ impl ModuleResolver {
         self.register_call_host(&job.call);
 
         match self.resolve_package(&job, offline).await {
-            Ok((release, package, subdir)) => {
-                if let ModulePackage::Release(_, version) = &package {
+            Ok((package, subdir)) => {
+                if let ModulePackage::Release(_, version) = &*package {
                     job.version = Some(version.clone());
                 }
-                Ok(ResolvedModuleJob { job, release, package, subdir })
+                Ok(ResolvedModuleJob { job, package, subdir })
             }
             Err(error) => Err((job, error)),
         }
@@ -185,7 +190,7 @@ impl ModuleResolver {
         &self,
         job: &ModuleJob,
         offline: OfflineVersions<'_>,
-    ) -> Result<(Admitted, ModulePackage, Subdir), ModuleInstallError> {
+    ) -> Result<(Admitted<ModulePackage>, Subdir), ModuleInstallError> {
         let call = &job.call;
         let directory = || call.source.directory().map_err(ModuleDownloadError::from);
 
@@ -194,7 +199,7 @@ impl ModuleResolver {
                 let subdir = Subdir::Literal(directory()?);
                 let version = self.version_for(job, addr, offline).await?;
                 let release = Box::pin(self.admit_version(addr, &version, Purpose::Keep)).await??;
-                Ok((release, ModulePackage::Release(addr.clone(), version), subdir))
+                Ok((release.for_package(ModulePackage::Release(addr.clone(), version)), subdir))
             }
             ModuleSource::Remote(module) => {
                 let purpose = if job.locked.is_some() { Purpose::Keep } else { Purpose::Add };
@@ -209,7 +214,7 @@ impl ModuleResolver {
 
                 let specified_by = SpecifiedBy::from(call.origin);
                 let module = SpecifiedModule { module: module.with_subdir(""), specified_by };
-                Ok((release, ModulePackage::Remote(module), subdir))
+                Ok((release.for_package(ModulePackage::Remote(module)), subdir))
             }
             ModuleSource::Local(path) => Err(ModuleDownloadError::no_local(path.as_ref()).into()),
         }

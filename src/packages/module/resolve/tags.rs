@@ -9,16 +9,16 @@ use tokio::sync::Mutex;
 
 use provender_configuration::UnresolvedCall;
 use provender_foundation::address::{
-    Getter, ModuleSource, RemoteModule, SourceAuthor, evident_tags, short_repository,
+    Getter, GitRef, ModuleSource, RefKind, RemoteModule, SourceAuthor, short_repository,
 };
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::hash::CommitId;
 use provender_foundation::secret::redact_url;
 use provender_protocols::git::{GitSource, Refs, TagDates};
 
+use crate::gate::with_min_age_hint;
 use crate::module::mirror::{CatalogSource, ModuleMirror, TagStatuses};
 use crate::module::resolve::resolver::{KnownDates, ModuleResolver, RefsCache, RefsKey};
-use crate::provider::with_min_age_hint;
 
 /// How many tags the first request for dates fetches. One of the newest is usually old enough.
 const FIRST_BATCH_LEN: usize = 8;
@@ -28,7 +28,7 @@ const BATCH_GROWTH: usize = 16;
 
 /// The git source of a module call.
 #[derive(Debug, Clone)]
-pub struct GitModule(GitSource);
+pub struct GitModule(pub(super) GitSource);
 
 impl GitModule {
     /// Returns `None` if the source is not a git source, or cannot be installed.
@@ -68,13 +68,17 @@ impl GitModule {
         resolver.downloader.git.expected_tags.add(&self.0, tags);
     }
 
-    pub(super) fn source(&self) -> &GitSource {
+    pub fn source(&self) -> &GitSource {
         &self.0
     }
 
     /// The `ref` of the source, or `HEAD` if it has none.
     pub fn reference(&self) -> &str {
         self.0.reference.as_deref().unwrap_or("HEAD")
+    }
+
+    pub fn git_ref(&self) -> GitRef<'_> {
+        self.0.git_ref()
     }
 
     /// The commit, if the source's `ref` is a full commit id.
@@ -189,15 +193,14 @@ async fn locate<'r>(
 ) -> Result<(RefsKey, Option<&'r Arc<dyn ModuleMirror>>), Diagnostic> {
     resolver.policy.rules.check_source(&source.url)?;
 
-    let bypasses_mirror = source.is_local()
-        || resolver.direct.has_source(&source.url)
+    let bypasses_mirror = resolver.repository_mirror(source).is_none()
         || resolver.falls_back(CatalogSource::Repository(source)).await?;
     let mirror = if bypasses_mirror { None } else { resolver.mirror.as_ref() };
 
-    let peeled_for = match &source.reference {
-        _ if source.may_pin_commit() => Some(String::new()),
-        Some(reference) if evident_tags(reference).is_none() => Some(reference.clone()),
-        Some(_) | None => None,
+    let peeled_for = match source.git_ref().kind() {
+        RefKind::Commit => Some(String::new()),
+        RefKind::MovingTag => source.reference.clone(),
+        RefKind::Release | RefKind::Branch => None,
     };
     let key = RefsKey {
         url: source.url_with_user(),

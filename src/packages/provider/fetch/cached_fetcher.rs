@@ -4,12 +4,14 @@
 use std::sync::Arc;
 
 use provender_foundation::address::PackageId;
+use provender_foundation::diagnostic::{Classify, ErrorKind};
 use provender_foundation::fs::{self, ConfinedPath, TempFile};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::task::run_blocking;
 
 use crate::cache::{CacheEntry, CacheError, NeededContent, PackageCache};
 use crate::gate::{Admitted, Purpose, admit_provider};
+use crate::provider::PolicySource;
 use crate::provider::error::PackageError;
 use crate::provider::fetch::downloader::{
     ProviderDownloader, VerifiedDownload, lock_entry, open_download_file, tolerate_cache_error,
@@ -30,7 +32,7 @@ use crate::provider::verify::{PublishedHashes, TrustSource, VerifiedPackage};
 /// holds a `VerifiedPackage`. If the cache's disk fails, the fetcher continues without the cache.
 #[derive(Clone, Copy)]
 pub struct CachedProviderFetcher<'a> {
-    pub source: &'a dyn PackageSource,
+    pub source: &'a PolicySource,
     pub downloader: &'a ProviderDownloader<'a>,
 }
 
@@ -131,9 +133,13 @@ impl CachedProviderFetcher<'_> {
         };
 
         let candidates = self.cached_digests(id, locked_hashes, needed).await?;
-        // A denied version is not taken from the cache, so that the source reports the reason.
-        if !candidates.is_empty() && self.admit(id, Purpose::Keep).await.is_err() {
-            return Ok(None);
+        // Without the mirror's denials, the package has to come from the mirror.
+        if !candidates.is_empty() {
+            match self.admit(id, Purpose::Keep).await {
+                Err(error) if error.kind() == ErrorKind::Denied => return Err(error),
+                Err(_) => return Ok(None),
+                Ok(_) => {}
+            }
         }
 
         for digest in candidates {
@@ -163,10 +169,14 @@ impl CachedProviderFetcher<'_> {
     }
 
     /// Asks the gate about the release of package `id`. Fails if that is refused.
-    pub async fn admit(&self, id: &PackageId, purpose: Purpose) -> Result<Admitted, PackageError> {
+    pub async fn admit(
+        &self,
+        id: &PackageId,
+        purpose: Purpose,
+    ) -> Result<Admitted<PackageId>, PackageError> {
         let admission = admit_provider(self.source, &id.addr, &id.version, purpose).await;
-        let admission = admission.map_err(SourceError::Other)?;
-        Ok(admission.map_err(|denied| SourceError::NotFound(denied.into()))?)
+        let admitted = admission.and_then(|admission| Ok(admission?));
+        Ok(admitted.map_err(SourceError::Other)?.for_package(id.clone()))
     }
 
     fn accepts_cached(&self, package: &VerifiedPackage, trust_source: &TrustSource) -> bool {

@@ -3,7 +3,6 @@
 //! `version_selection` chooses among the versions of a source, within the `release_policy`.
 //! `resolution` turns each `requirement` into exact packages.
 
-pub(super) mod release_policy;
 pub(super) mod requirement;
 pub(super) mod resolution;
 pub(super) mod version_selection;

@@ -13,6 +13,7 @@ use provender_foundation::version::{Prereleases, Version};
 use provender_protocols::registry::{AvailableVersion, AvailableVersions};
 use provender_settings::{BlockedRelease, ReleaseRules};
 
+use crate::provider::PolicySource;
 use crate::provider::select::requirement::{ProviderRequirement, RequirementKind, VersionChoice};
 use crate::provider::select::version_selection::{
     ChoiceError, ChosenVersions, VersionCandidates, versions_error,
@@ -86,7 +87,7 @@ pub struct Resolution {
 /// Selects the packages for `requirements`, for up to `jobs` providers at once. Exact versions for
 /// listed platforms need no request. A panic fails only its own provider.
 pub async fn resolve(
-    source: &dyn PackageSource,
+    source: &PolicySource,
     requirements: &[ProviderRequirement],
     platforms: &PlatformChoice,
     prereleases: Prereleases,
@@ -129,7 +130,7 @@ pub async fn resolve(
 }
 
 async fn resolve_provider(
-    source: &dyn PackageSource,
+    source: &PolicySource,
     addr: &ProviderAddr,
     requirements: &[&ProviderRequirement],
     platforms: &PlatformChoice,

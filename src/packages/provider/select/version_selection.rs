@@ -9,16 +9,14 @@ use provender_protocols::registry::AvailableVersions;
 use provender_settings::{BlockReason, BlockedRelease};
 
 use crate::gate::{Admission, Admitted, Purpose, admit_provider};
-use crate::provider::select::release_policy::ReleasePolicy;
 use crate::provider::select::requirement::{RequirementKind, VersionChoice};
-use crate::provider::source::{MirrorUse, PackageSource, SourceError};
-use crate::provider::{add_to_mirror_hint, attribute_to_mirror};
+use crate::provider::source::{PackageSource, SourceError};
+use crate::provider::{PolicySource, add_to_mirror_hint, attribute_to_mirror};
 use crate::report::{WarningMode, attribute_to_registry, deny_hint};
 
 /// The versions of a provider that a source has.
 pub struct VersionCandidates<'a> {
-    pub(crate) source: &'a dyn PackageSource,
-    pub(crate) policy: &'a ReleasePolicy,
+    pub(crate) source: &'a PolicySource,
     pub(crate) addr: &'a ProviderAddr,
     pub(crate) available: &'a AvailableVersions,
     /// The version in the lock file, to which the minimum age does not apply.
@@ -193,12 +191,12 @@ impl<V> VersionSelection<V> {
 impl<'a> VersionCandidates<'a> {
     /// The `available` versions, under the release policy of `source`.
     pub fn new(
-        source: &'a dyn PackageSource,
+        source: &'a PolicySource,
         addr: &'a ProviderAddr,
         available: &'a AvailableVersions,
         locked: Option<&'a Version>,
     ) -> Self {
-        Self { source, policy: source.policy(), addr, available, locked }
+        Self { source, addr, available, locked }
     }
 
     /// The versions that match `choice`. Fails if no version matches.
@@ -218,7 +216,7 @@ impl<'a> VersionCandidates<'a> {
             VersionChoice::Latest(_) => true,
             VersionChoice::Nearest(previous) => {
                 // Only an upgrade replaces a locked version that is denied.
-                self.policy.rules.check_provider(self.addr, previous)?;
+                self.source.policy().rules.check_provider(self.addr, previous)?;
                 false
             }
         };
@@ -236,7 +234,7 @@ impl<'a> VersionCandidates<'a> {
         }
 
         let unsupported = std::mem::take(&mut selection.unsupported);
-        let versions = selection.into_versions(self.policy.warnings())?;
+        let versions = selection.into_versions(self.source.policy().warnings())?;
         if !versions.is_empty() {
             return Ok(ChosenVersions { versions, unsupported });
         }
@@ -250,18 +248,8 @@ impl<'a> VersionCandidates<'a> {
     }
 
     async fn select_exactly(&self, version: &Version) -> Result<ChosenVersions, ChoiceError> {
-        self.policy.rules.check_provider(self.addr, version)?;
-        let mut denial = self.source.denial_reason(self.addr, version).await;
-
-        // A mirror among the installation methods works without its catalogs.
-        if denial.is_err() && self.source.mirror_use(self.addr).await != MirrorUse::Always {
-            denial = Ok(None);
-        }
-
-        match denial.map_err(|error| versions_error(self.addr, error))? {
-            Some(denied) => Err(denied.into()),
-            None => Ok(ChosenVersions { versions: vec![version.clone()], unsupported: Vec::new() }),
-        }
+        admit_provider(self.source, self.addr, version, Purpose::Recheck).await??;
+        Ok(ChosenVersions { versions: vec![version.clone()], unsupported: Vec::new() })
     }
 
     /// The newest version that constraints and rules allow, by the tools' rule for prereleases.
@@ -290,7 +278,7 @@ impl<'a> VersionCandidates<'a> {
     /// Whether `version` is eligible in a selection that skips releases which the tools cannot run.
     /// The plugin protocol is checked before the age, because an unsupported release has no date.
     async fn check_one_of_many(&self, version: &Version) -> Result<Eligibility, Diagnostic> {
-        if let Err(denied) = self.policy.rules.check_provider(self.addr, version) {
+        if let Err(denied) = self.source.policy().rules.check_provider(self.addr, version) {
             return Ok(Eligibility::Blocked(denied));
         }
         if self.is_unsupported(version).await {
@@ -415,6 +403,8 @@ pub(crate) fn no_matching_version(
 
 #[cfg(test)]
 mod tests {
+    use std::sync::Arc;
+
     use std::cell::Cell;
     use std::num::NonZeroUsize;
 
@@ -423,8 +413,10 @@ mod tests {
 
     use provender_foundation::address::Release;
 
+    use provender_settings::ReleaseRules;
+
     use super::*;
-    use crate::provider::ReleaseDate;
+    use crate::gate::{MirrorDenials, ReleaseDate, ReleasePolicy};
     use crate::provider::source::OfflineSource;
 
     fn available_versions(versions: &[&str]) -> AvailableVersions {
@@ -472,7 +464,12 @@ mod tests {
     fn select(constraints: &str, choice: &VersionChoice, prereleases: Prereleases) -> Vec<String> {
         let addr = ProviderAddr::parse_canonical("example.com/acme/net").unwrap();
         let available = available_versions(&["1.0.0", "1.2.0", "2.0.0-rc1", "1.1.0"]);
-        let source = OfflineSource::for_network_mirror(None);
+        let policy = Arc::new(ReleasePolicy::new(ReleaseRules::default()));
+        let source = PolicySource::new(Arc::new(OfflineSource::for_network_mirror(None)), policy);
+
+        // The wait for a mirror needs a timer.
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_time().build().unwrap();
+        let _guard = runtime.enter();
         let candidates = VersionCandidates::new(&source, &addr, &available, None);
         let constraints = constraints.parse().unwrap();
 
@@ -528,8 +525,10 @@ mod tests {
                 }
 
                 let date = async { Ok(ReleaseDate::Undated) };
-                let policy = ReleasePolicy::default();
-                policy.admit(name, Purpose::Select, async { Ok(None) }, date).await
+                let policy = ReleasePolicy::new(ReleaseRules::default());
+                let denials = async { Ok(MirrorDenials::default()) };
+                let gate = policy.gate(&name, Purpose::Audit, denials).await?;
+                gate.admit(name, Purpose::Select, date).await
             };
 
             let selection =

@@ -12,15 +12,16 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use jiff::Timestamp;
 
-use provender_foundation::address::{PackageId, ProviderAddr};
+use provender_foundation::address::{PackageId, ProviderAddr, Release};
 use provender_foundation::diagnostic::{
     Diagnostic, ErrorKind, Suggestion, UserDisplay, hint, warning,
 };
 use provender_foundation::version::Version;
 use provender_protocols::registry::{AvailableVersion, AvailableVersions};
 use provender_protocols::signature::Verdict;
-use provender_settings::{BlockedRelease, InstallationMethod, InstallationMethodKind};
+use provender_settings::{InstallationMethod, InstallationMethodKind};
 
+use crate::gate::MirrorDenials;
 use crate::provider::source::error::SourceError;
 use crate::provider::source::filesystem_mirror::{AcceptedLayouts, FilesystemMirrorSource};
 use crate::provider::source::package_meta::{PackageMeta, SourceTrust};
@@ -341,31 +342,33 @@ impl PackageSource for SourceChain {
         Ok(latest)
     }
 
-    /// The denial of a mirror, unless another source offers the version.
-    async fn denial_reason(
+    /// The denials of a mirror that denies the version, unless another source offers it.
+    async fn denials(
         &self,
         addr: &ProviderAddr,
         version: &Version,
-    ) -> Result<Option<Box<BlockedRelease>>, SourceError> {
+    ) -> Result<MirrorDenials, SourceError> {
         if self.mirror_use(addr).await != MirrorUse::InsteadOfRegistry {
-            return Ok(None);
+            return Ok(MirrorDenials::default());
         }
 
-        let mut denial = None;
+        let release = Release::provider(addr, version);
+        let mut denying = None;
         let mut others = Vec::new();
         for source in self.matching_sources(addr).await? {
-            match source.source.denial_reason(addr, version).await? {
-                Some(denied) => denial = Some(denied),
-                None => others.push(source),
+            let denials = source.source.denials(addr, version).await?;
+            match denials.check(&release) {
+                Ok(()) => others.push(source),
+                Err(_) => denying = Some(denials),
             }
         }
 
         for source in others {
-            if denial.is_some() && source.offers(addr, version).await? {
-                return Ok(None);
+            if denying.is_some() && source.offers(addr, version).await? {
+                denying = None;
             }
         }
-        Ok(denial)
+        Ok(denying.unwrap_or_default())
     }
 
     async fn mirror_use(&self, addr: &ProviderAddr) -> MirrorUse {

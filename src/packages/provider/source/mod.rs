@@ -31,5 +31,5 @@ pub use package_meta::{
     SourceTrust, StoredArchive, Supplier,
 };
 pub use package_source::{MirrorUse, PackageSource};
-pub(crate) use policy_source::PolicySource;
+pub use policy_source::PolicySource;
 pub(crate) use routing_source::{AliasSource, NetworkMirrorMethods, RoutingSource};

@@ -13,8 +13,8 @@ use provender_foundation::version::Version;
 use provender_protocols::http::UrlRenewal;
 use provender_protocols::registry::{AvailableVersion, AvailableVersions, NetworkMirrorClient};
 use provender_protocols::signature::Verdict;
-use provender_settings::BlockedRelease;
 
+use crate::gate::MirrorDenials;
 use crate::provider::source::error::SourceError;
 use crate::provider::source::package_meta::{
     DownloadUrl, ExpectedChecksums, HashTrust, PackageLocation, PackageMeta, SourceTrust,
@@ -124,13 +124,13 @@ impl PackageSource for NetworkMirrorSource {
         }))
     }
 
-    async fn denial_reason(
+    async fn denials(
         &self,
         addr: &ProviderAddr,
         version: &Version,
-    ) -> Result<Option<Box<BlockedRelease>>, SourceError> {
-        let Some(catalogs) = &self.catalogs else { return Ok(None) };
-        catalogs.denial_reason(addr, version).await
+    ) -> Result<MirrorDenials, SourceError> {
+        let Some(catalogs) = &self.catalogs else { return Ok(MirrorDenials::default()) };
+        catalogs.denials(addr, version).await
     }
 
     /// A mirror need not list any hashes, so any cached verdict is at least as good.

@@ -1,7 +1,7 @@
 //! The trait that registries and mirrors implement as sources of provider packages.
 
 use std::fmt;
-use std::sync::{Arc, LazyLock};
+use std::sync::Arc;
 
 use async_trait::async_trait;
 use jiff::Timestamp;
@@ -10,9 +10,8 @@ use provender_foundation::address::{PackageId, ProviderAddr};
 use provender_foundation::version::Version;
 use provender_protocols::registry::AvailableVersions;
 use provender_protocols::signature::Verdict;
-use provender_settings::BlockedRelease;
 
-use crate::provider::select::release_policy::{ReleaseDate, ReleasePolicy};
+use crate::gate::MirrorDenials;
 use crate::provider::source::error::SourceError;
 use crate::provider::source::package_meta::PackageMeta;
 use crate::provider::verify::TrustSource;
@@ -73,31 +72,16 @@ pub trait PackageSource: Send + Sync + fmt::Debug {
         source.release_date(&addr, version).await
     }
 
-    /// Asks a public registry for the date that [`Self::release_date`] does not know.
-    async fn registry_date(&self, _addr: &ProviderAddr, _version: &Version) -> ReleaseDate {
-        ReleaseDate::Undated
-    }
-
-    /// The registries behind a mirror, if that of `addr` can be asked and lists `version`. They get no
-    /// credentials.
-    async fn registry_with(
-        &self,
-        _addr: &ProviderAddr,
-        _version: &Version,
-    ) -> Option<&dyn PackageSource> {
-        None
-    }
-
-    /// Why this source does not offer a version; `None` if the version is not denied there.
+    /// What the gate needs to tell whether this source denies a version, which it need not have.
     ///
     /// Fails if the source cannot be queried, or its response is invalid.
-    async fn denial_reason(
+    async fn denials(
         &self,
         addr: &ProviderAddr,
         version: &Version,
-    ) -> Result<Option<Box<BlockedRelease>>, SourceError> {
-        let Some((source, addr)) = self.wrapped(addr) else { return Ok(None) };
-        source.denial_reason(&addr, version).await
+    ) -> Result<MirrorDenials, SourceError> {
+        let Some((source, addr)) = self.wrapped(addr) else { return Ok(MirrorDenials::default()) };
+        source.denials(&addr, version).await
     }
 
     /// Whether this source could have given package `id` this verdict, backed by this
@@ -118,11 +102,5 @@ pub trait PackageSource: Send + Sync + fmt::Debug {
     async fn mirror_use(&self, addr: &ProviderAddr) -> MirrorUse {
         let Some((source, addr)) = self.wrapped(addr) else { return MirrorUse::Always };
         source.mirror_use(&addr).await
-    }
-
-    /// The rules for which releases may be selected; by default, all.
-    fn policy(&self) -> &ReleasePolicy {
-        static NONE: LazyLock<ReleasePolicy> = LazyLock::new(ReleasePolicy::default);
-        &NONE
     }
 }

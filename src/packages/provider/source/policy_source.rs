@@ -14,8 +14,9 @@ use provender_foundation::diagnostic::with_causes;
 use provender_foundation::task::SingleFlightCache;
 use provender_foundation::version::Version;
 use provender_protocols::registry::AvailableVersions;
+use provender_settings::ReleaseRules;
 
-use crate::provider::select::release_policy::{ReleaseDate, ReleasePolicy};
+use crate::gate::{ReleaseDate, ReleasePolicy};
 use crate::provider::source::error::SourceError;
 use crate::provider::source::package_meta::PackageMeta;
 use crate::provider::source::package_source::{MirrorUse, PackageSource};
@@ -26,30 +27,71 @@ const REGISTRY_TIMEOUT: Duration = Duration::from_secs(5);
 /// A source with a release policy. Version selection applies the policy to versions, since it knows
 /// which are locked. This type checks the age of each package.
 #[derive(Debug)]
-pub(crate) struct PolicySource {
-    source: Box<dyn PackageSource>,
+pub struct PolicySource {
+    source: Arc<dyn PackageSource>,
     policy: Arc<ReleasePolicy>,
     /// The registries, which are only asked, without credentials, for what a mirror cannot show.
-    registries: Box<dyn PackageSource>,
+    registries: Option<Box<Self>>,
     /// Keeps failures, too, so that an air gap costs one attempt for each provider.
     listings: SingleFlightCache<ProviderAddr, Result<Arc<AvailableVersions>, ReleaseDate>>,
 }
 
 impl PolicySource {
-    pub(crate) fn new(
-        source: Box<dyn PackageSource>,
-        registries: Box<dyn PackageSource>,
-        policy: Arc<ReleasePolicy>,
-    ) -> Self {
-        Self { source, policy, registries, listings: SingleFlightCache::default() }
+    pub fn new(source: Arc<dyn PackageSource>, policy: Arc<ReleasePolicy>) -> Self {
+        Self { source, policy, registries: None, listings: SingleFlightCache::default() }
+    }
+
+    /// The same source with the `registries` behind it. No rule applies to what they show.
+    pub(crate) fn with_registries(self, registries: Box<dyn PackageSource>) -> Self {
+        let policy = Arc::new(ReleasePolicy::new(ReleaseRules::default()));
+        Self { registries: Some(Box::new(Self::new(registries.into(), policy))), ..self }
+    }
+
+    /// Asks a public registry for the date that [`PackageSource::release_date`] does not know.
+    pub(crate) async fn registry_date(
+        &self,
+        addr: &ProviderAddr,
+        version: &Version,
+    ) -> ReleaseDate {
+        let is_public =
+            Tool::ALL.map(Tool::default_host).contains(&addr.hostname().for_comparison());
+        let is_mirrored = is_public && self.source.mirror_use(addr).await != MirrorUse::Never;
+        let Some(registries) = self.registries.as_deref().filter(|_| is_mirrored) else {
+            return ReleaseDate::Undated;
+        };
+
+        let listing = self.listings.get_or_init(addr.clone(), || registries.list(addr)).await;
+        match &*listing {
+            Ok(available) if available.get(version).is_some() => {}
+            Ok(_) => return ReleaseDate::Unavailable,
+            Err(result) => return *result,
+        }
+
+        match registries.release_date(addr, version).await {
+            Ok(date) => date.map_or(ReleaseDate::Undated, ReleaseDate::Known),
+            Err(error) => {
+                tracing::info!("cannot ask the registry for a date: {}", with_causes(&error));
+                ReleaseDate::Unavailable
+            }
+        }
+    }
+
+    /// The registries behind a mirror, if that of `addr` can be asked and lists `version`.
+    pub async fn registry_with(&self, addr: &ProviderAddr, version: &Version) -> Option<&Self> {
+        let registries = self.registries.as_deref()?;
+        let listing = self.listings.get_or_init(addr.clone(), || registries.list(addr));
+        let listing = tokio::time::timeout(REGISTRY_TIMEOUT, listing).await.ok()?;
+        let is_listed = matches!(&*listing, Ok(available) if available.get(version).is_some());
+        is_listed.then_some(registries)
+    }
+
+    pub fn policy(&self) -> &ReleasePolicy {
+        &self.policy
     }
 
     /// The versions in the registry, or else the result for all of them.
-    async fn list_in_registry(
-        &self,
-        addr: &ProviderAddr,
-    ) -> Result<Arc<AvailableVersions>, ReleaseDate> {
-        self.registries.available_versions(addr).await.map_err(|error| {
+    async fn list(&self, addr: &ProviderAddr) -> Result<Arc<AvailableVersions>, ReleaseDate> {
+        self.source.available_versions(addr).await.map_err(|error| {
             // In-house providers often have an address on a public host.
             if error.is_unknown_provider() {
                 return ReleaseDate::Undated;
@@ -77,43 +119,5 @@ impl PackageSource for PolicySource {
 
     fn wrapped(&self, addr: &ProviderAddr) -> Option<(&dyn PackageSource, ProviderAddr)> {
         Some((&*self.source, addr.clone()))
-    }
-
-    async fn registry_date(&self, addr: &ProviderAddr, version: &Version) -> ReleaseDate {
-        let is_public =
-            Tool::ALL.map(Tool::default_host).contains(&addr.hostname().for_comparison());
-        if !is_public || self.source.mirror_use(addr).await == MirrorUse::Never {
-            return ReleaseDate::Undated;
-        }
-
-        let listing = self.listings.get_or_init(addr.clone(), || self.list_in_registry(addr)).await;
-        match &*listing {
-            Ok(available) if available.get(version).is_some() => {}
-            Ok(_) => return ReleaseDate::Unavailable,
-            Err(result) => return *result,
-        }
-
-        match self.registries.release_date(addr, version).await {
-            Ok(date) => date.map_or(ReleaseDate::Undated, ReleaseDate::Known),
-            Err(error) => {
-                tracing::info!("cannot ask the registry for a date: {}", with_causes(&error));
-                ReleaseDate::Unavailable
-            }
-        }
-    }
-
-    async fn registry_with(
-        &self,
-        addr: &ProviderAddr,
-        version: &Version,
-    ) -> Option<&dyn PackageSource> {
-        let listing = self.listings.get_or_init(addr.clone(), || self.list_in_registry(addr));
-        let listing = tokio::time::timeout(REGISTRY_TIMEOUT, listing).await.ok()?;
-        let is_listed = matches!(&*listing, Ok(available) if available.get(version).is_some());
-        is_listed.then_some(&*self.registries)
-    }
-
-    fn policy(&self) -> &ReleasePolicy {
-        &self.policy
     }
 }

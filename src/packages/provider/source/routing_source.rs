@@ -6,9 +6,12 @@ use std::sync::Arc;
 use async_trait::async_trait;
 
 use provender_foundation::address::{Hostname, PackageId, ProviderAddr};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
+use provender_foundation::version::Version;
 use provender_protocols::registry::AvailableVersions;
 use provender_settings::{DirectSources, InstallationMethod};
 
+use crate::gate::MirrorDenials;
 use crate::provider::source::error::SourceError;
 use crate::provider::source::package_meta::PackageMeta;
 use crate::provider::source::package_source::PackageSource;
@@ -21,6 +24,8 @@ pub(crate) struct RoutingSource {
     pub(crate) direct: DirectSources,
     /// Empty unless the command follows the user's `network_mirror` block for this mirror.
     pub(crate) methods: NetworkMirrorMethods,
+    /// If set, a provider that none of these methods matches is left to them, and so refused.
+    pub(crate) permitted: Option<Vec<InstallationMethod>>,
     /// The host that `localterraform.com` stands for.
     pub(crate) backend_host: Option<Hostname>,
 }
@@ -43,12 +48,16 @@ impl NetworkMirrorMethods {
 }
 
 impl RoutingSource {
+    fn is_forbidden(&self, addr: &ProviderAddr) -> bool {
+        self.permitted.as_ref().is_some_and(|all| !all.iter().any(|method| method.serves(addr)))
+    }
+
     fn route(&self, addr: &ProviderAddr) -> &dyn PackageSource {
         // Installation methods see the alias, as in the tools.
         let real_addr = addr.resolve_alias(self.backend_host.as_ref());
         let is_direct = self.direct.has_provider(&real_addr) || self.methods.bypasses_mirror(addr);
 
-        if is_direct { &*self.without_mirror } else { &*self.mirror }
+        if is_direct || self.is_forbidden(addr) { &*self.without_mirror } else { &*self.mirror }
     }
 }
 
@@ -63,6 +72,20 @@ impl PackageSource for RoutingSource {
 
     async fn package_meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
         self.route(&id.addr).package_meta(id).await
+    }
+
+    /// Also fails for a forbidden provider, so that a copy in the checkout does not count either.
+    async fn denials(
+        &self,
+        addr: &ProviderAddr,
+        version: &Version,
+    ) -> Result<MirrorDenials, SourceError> {
+        if self.is_forbidden(addr)
+            && let Err(refusal) = self.without_mirror.available_versions(addr).await
+        {
+            return Err(Diagnostic::from(refusal).with_kind(ErrorKind::Denied).into());
+        }
+        self.route(addr).denials(addr, version).await
     }
 
     fn wrapped(&self, addr: &ProviderAddr) -> Option<(&dyn PackageSource, ProviderAddr)> {

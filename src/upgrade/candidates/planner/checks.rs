@@ -2,6 +2,7 @@
 
 use provender_foundation::address::{PackageId, Platform};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
+use provender_packages::provider::PackageSource;
 use provender_project::{DependencyAddr, PlatformDetector, Release};
 
 use crate::candidates::blocker::UpgradeBlocker;

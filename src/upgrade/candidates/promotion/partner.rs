@@ -5,12 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use provender_configuration::RootModule;
 use provender_configuration::lockfile::{LockedModule, ModuleLock, ProviderLocks};
 use provender_foundation::address::{
-    CallKey, GitRelease, ModuleSource, PackageSubdir, commit_prefix,
+    CallKey, GitRef, GitRelease, ModuleSource, PackageSubdir, RefKind,
 };
 use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::module::read_module_lock;
 use provender_packages::report::format_names;
-use provender_project::{DependencyAddr, Release, names_release, read_locks_leniently};
+use provender_project::{DependencyAddr, Release, read_locks_leniently};
 
 use crate::candidates::dependency::{Dependency, DependencyId, UpgradeGoal, UpgradeRule};
 use crate::candidates::goals::is_same_package;
@@ -195,7 +195,10 @@ impl Partner {
         let has_tags =
             !is_moving && dependency.releases.iter().any(|listed| listed.tag().is_some());
         let tag = listed(&|listed| listed.is_tag_at(&release.name))
-            .or_else(|| (has_tags && names_release(&release.name)).then(|| release.clone()))
+            .or_else(|| {
+                (has_tags && GitRef::parse(&release.name).is_named_like_release())
+                    .then(|| release.clone())
+            })
             .or_else(|| listed(&|listed| listed.is_tag_at(&commit.name)));
         tag.map(Some).ok_or_else(|| format!("{revision}, and only version tags can be compared"))
     }
@@ -255,8 +258,6 @@ fn git_release(source: &ModuleSource) -> Option<GitRelease> {
 /// The release of a git source whose `ref` is expected to move.
 fn moving_ref(source: &ModuleSource) -> Option<GitRelease> {
     git_release(source).filter(|git| {
-        git.reference
-            .as_deref()
-            .is_none_or(|name| !names_release(name) && commit_prefix(name).is_none())
+        !git.git_ref().is_named_like_release() && git.git_ref().kind() != RefKind::Commit
     })
 }

@@ -4,14 +4,15 @@ use std::cell::OnceCell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use provender_foundation::address::{evident_tags, release_tags};
+use provender_foundation::address::release_tags;
 use provender_foundation::diagnostic::{Hint, Suggestion, hint, warning};
 use provender_foundation::hash::CommitId;
 use provender_foundation::secret::sanitize_server_text;
 use provender_foundation::version::VersionTag;
+use provender_packages::gate::Gate;
 use provender_packages::module::TagStatuses;
 use provender_packages::report::git_ref;
-use provender_project::{ConfiguredRoot, DependencyAddr, Release, ReleaseKind, names_release};
+use provender_project::{ConfiguredRoot, DependencyAddr, Release, ReleaseKind};
 use provender_protocols::git::Refs;
 
 use crate::candidates::dependency::{Dependency, UpgradeGoal, is_patch_of};
@@ -25,6 +26,7 @@ pub(super) struct GitReleases<'g> {
     git: &'g DeclaredGitSource,
     refs: &'g Refs,
     statuses: TagStatuses,
+    gate: Gate<'g>,
     tags_by_commit: OnceCell<BTreeMap<&'g CommitId, Vec<String>>>,
     /// The `ref` in the lock entry, and its commit.
     locked: Option<(String, &'g CommitId)>,
@@ -37,12 +39,13 @@ impl<'g> GitReleases<'g> {
         git: &'g DeclaredGitSource,
         refs: &'g Refs,
         statuses: TagStatuses,
+        gate: Gate<'g>,
     ) -> Self {
         let locked = git.locked.as_ref().and_then(|entry| {
             let reference = git_ref(entry.source.as_str()).unwrap_or_else(|| "HEAD".to_owned());
             Some((reference, entry.identity.commit()?))
         });
-        Self { root, package, git, refs, statuses, tags_by_commit: OnceCell::new(), locked }
+        Self { root, package, git, refs, statuses, gate, tags_by_commit: OnceCell::new(), locked }
     }
 
     /// Sets the releases of `dependency` and its current one, or says why it has none.
@@ -132,7 +135,7 @@ impl<'g> GitReleases<'g> {
 
         // The publisher often deletes a bad release, and a server hides it. That must not keep the
         // upgrade from leaving it. In a comment, a bare number may be the version of anything.
-        let lost = apply_rules(self.root, &self.package, Release::from_lost_tag(tag));
+        let lost = self.apply_rules(Release::from_lost_tag(tag));
         let is_lost = match pinned {
             None => self.refs.branch_head(reference).is_none(),
             Some(commit) => {
@@ -160,7 +163,7 @@ impl<'g> GitReleases<'g> {
     /// locked. Returns `false` for any other ref.
     fn add_moving_ref(&self, dependency: &mut Dependency) -> bool {
         let reference = self.git.module.reference();
-        if self.git.locked.is_some() && names_release(reference) {
+        if self.git.locked.is_some() && self.git.module.git_ref().is_named_like_release() {
             return false;
         }
 
@@ -205,14 +208,18 @@ impl<'g> GitReleases<'g> {
     fn judge(&self, mut release: Release, name: &str, commit: &CommitId) -> Release {
         let tags_by_commit = self.tags_by_commit.get_or_init(|| self.refs.tags_by_commit());
         let at_commit = tags_by_commit.get(commit).map_or(&[][..], Vec::as_slice);
-        release.judged_as =
-            evident_tags(name).unwrap_or_else(|| release_tags(name, at_commit, &[]));
+        release.judged_as = release_tags(name, at_commit, &[]);
 
-        let TagStatuses { denied, deprecated, .. } = &self.statuses;
-        let tags = || release.judged_as.iter();
-        let is_denied = tags().any(|tag| denied.contains_key(tag));
-        let deprecation = tags().find_map(|tag| deprecated.get(tag));
-        let deprecation = deprecation.map(|text| sanitize_server_text(text));
-        apply_rules(self.root, &self.package, Release { is_denied, deprecation, ..release })
+        let deprecation =
+            release.judged_as.iter().find_map(|tag| self.statuses.deprecated.get(tag));
+        release.deprecation = deprecation.map(|text| sanitize_server_text(text));
+        self.apply_rules(release)
+    }
+
+    /// Marks `release` if the project or the mirror denies it, or the project deprecates it.
+    fn apply_rules(&self, mut release: Release) -> Release {
+        let identity = release.identity(&self.package);
+        release.is_denied = identity.is_some_and(|identity| self.gate.check(&identity).is_err());
+        apply_rules(self.root, &self.package, release)
     }
 }

@@ -10,6 +10,7 @@ use provender_foundation::address::{ProviderAddr, release_tags};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::hash::CommitId;
 use provender_foundation::version::VersionTag;
+use provender_packages::gate::Purpose;
 use provender_project::{ConfiguredRoot, DependencyAddr, Release, installed_versions};
 use provender_protocols::git::Refs;
 
@@ -30,16 +31,17 @@ impl ReleaseLists {
         if let (DependencyAddr::Provider(addr), None) = (&dependency.package, &dependency.current) {
             dependency.current = installed_provider(&root.module, addr, dependency);
         }
-        if let Some(current) = &mut dependency.current
-            && let Some(denied) = denial(root, &dependency.package, current)
-        {
-            if denied.is_ambiguous() {
-                dependency.error = Some(denied.into());
-                return;
+        let module = git.as_ref().map(|git| &git.module);
+        if let Some(current) = &mut dependency.current {
+            match denial(root, &dependency.package, module, current).await {
+                Ok(None) => {}
+                Ok(Some(denied)) if !denied.is_ambiguous() => {
+                    tracing::warn!("{denied}");
+                    current.is_denied = true;
+                }
+                Ok(Some(ambiguous)) => return dependency.error = Some(ambiguous.into()),
+                Err(error) => return dependency.error = Some(error),
             }
-
-            tracing::warn!("{denied}");
-            current.is_denied = true;
         }
 
         let may_stay = !dependency.is_selected() && !is_in_way && !dependency.is_refused;
@@ -73,8 +75,12 @@ impl ReleaseLists {
             // A denied tag that has moved on to an allowed release can stay in the source.
             let refs = root.module_resolver.refs.get(root.module_resolver, &git.module).await?;
             let head = git.release_at_head(&refs).map(|tag| Release::from_lost_tag(&tag));
-            let is_denied =
-                head.is_some_and(|head| denial(root, &dependency.package, &head).is_some());
+            let is_denied = match head {
+                Some(head) => {
+                    denial(root, &dependency.package, Some(&git.module), &head).await?.is_some()
+                }
+                None => false,
+            };
             if must_leave || is_denied || git.module.pinned_commit().is_some() {
                 git.resolve_alias(&refs);
             }
@@ -92,16 +98,20 @@ impl ReleaseLists {
             Some(git) => {
                 let refs = root.module_resolver.refs.get(root.module_resolver, &git.module).await?;
                 let statuses = git.module.tag_statuses(root.module_resolver).await?;
+                let gate =
+                    root.module_resolver.repository_gate(git.module.source(), Purpose::Recheck);
                 let package = dependency.package.clone();
-                GitReleases::new(root, package, git, &refs, statuses)
+                GitReleases::new(root, package, git, &refs, statuses, gate.await?)
                     .add_to(dependency, &self.tags);
                 dependency.tag_source = Some(git.module.clone());
             }
         }
 
         dependency.newest = newest_releases(root, dependency).await?;
-        let denied = dependency.denied_release();
-        dependency.denial = denied.and_then(|denied| denial(root, &dependency.package, denied));
+        if let Some(denied) = dependency.denied_release() {
+            let git = dependency.tag_source.as_ref();
+            dependency.denial = denial(root, &dependency.package, git, denied).await?;
+        }
         Ok(())
     }
 }

@@ -151,17 +151,17 @@ fn one_command_accepts_moved_tags_under_any_names() {
     let modules = ModuleFixture::new();
     let repositories = ["net", "dns"].map(|name| modules.repository(name));
     for (number, repository) in repositories.iter().enumerate() {
-        repository.commit([("main.tf", format!("# {number}").as_str())], "v1");
+        repository.commit([("main.tf", format!("# {number}").as_str())], "v1.0.0");
     }
 
-    let [net, dns] = repositories.each_ref().map(|repository| repository.source("?ref=v1"));
+    let [net, dns] = repositories.each_ref().map(|repository| repository.source("?ref=v1.0.0"));
     modules.root("a", [("x", net.as_str()), ("y", dns.as_str())]);
     modules.root("b", [("z", net.as_str())]);
     run(&modules.base, "lock -r").expect_code(0);
 
     for repository in &repositories {
         git(&repository.work, &["update-ref", "-d", "HEAD"]);
-        repository.commit([("main.tf", "# rewritten")], "v1");
+        repository.commit([("main.tf", "# rewritten")], "v1.0.0");
     }
 
     let checks = ["lock --check -r --no-cache", "verify --registry -r"];
@@ -172,7 +172,7 @@ fn one_command_accepts_moved_tags_under_any_names() {
 
         assert_eq!(commands.len(), 1, "{failure}");
         assert!(commands[0].starts_with("provender lock --recursive --upgrade "), "{failure}");
-        assert_eq!(commands[0].matches("?ref=v1'").count(), 2, "{failure}");
+        assert_eq!(commands[0].matches("?ref=v1.0.0'").count(), 2, "{failure}");
     }
 
     // The captured hint has a placeholder for the port.

@@ -96,11 +96,11 @@ fn shallow_clone_is_deepened_if_the_server_refuses_commit_ids() {
 fn moved_tag_fails_even_beside_a_branch_of_its_name() {
     let fixture = ModuleFixture::new();
     let net = fixture.repository("net");
-    net.commit([("main.tf", "# one")], "v1");
-    lock(&fixture, "a", &net.source("?ref=v1"));
-    lock(&fixture, "shallow", &local_source(&net, "?ref=v1&depth=1"));
+    net.commit([("main.tf", "# one")], "v1.0.0");
+    lock(&fixture, "a", &net.source("?ref=v1.0.0"));
+    lock(&fixture, "shallow", &local_source(&net, "?ref=v1.0.0&depth=1"));
 
-    net.commit([("main.tf", "# two")], "v1");
+    net.commit([("main.tf", "# two")], "v1.0.0");
     assert!(
         run(&fixture, "-C shallow install")
             .expect_code(exit_code::VERIFICATION)
@@ -108,7 +108,7 @@ fn moved_tag_fails_even_beside_a_branch_of_its_name() {
             .contains(CHANGED)
     );
 
-    git(&net.work, &["branch", "v1"]);
+    git(&net.work, &["branch", "v1.0.0"]);
     net.publish();
     assert!(
         run(&fixture, "-C a install").expect_code(exit_code::VERIFICATION).stderr.contains(CHANGED)

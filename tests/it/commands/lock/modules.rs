@@ -238,21 +238,22 @@ fn version_in_another_spelling_is_the_same_release() {
 fn moved_tag_is_refused_with_both_commits() {
     let fixture = registry_with_remote_module();
     let dir = repository(&fixture);
-    let source = format!("git::file://{}?ref=v1", dir.display());
+    git(&dir, &["tag", "v1.0.0", "v1"]);
+    let source = format!("git::file://{}?ref=v1.0.0", dir.display());
     fixture.cx.write("main.tf", call("tag", &source) + &call("again", &source));
-    let shown = format!("{}?ref=v1", dir.display());
+    let shown = format!("{}?ref=v1.0.0", dir.display());
 
     run_lock(&fixture, &[]).expect_code(0);
     assert!(module_lock(&fixture).unwrap().contains(&shown));
-    let old = git(&dir, &["rev-parse", "v1"]);
+    let old = git(&dir, &["rev-parse", "v1.0.0"]);
     assert_eq!(locked_value(&fixture, "commit"), old);
     fixture.install(["--locked"]).expect_code(0);
     uninstall(&fixture);
 
     // The new commit has the same files.
     commit(&dir, "# one\n");
-    git(&dir, &["tag", "-f", "v1"]);
-    let new = git(&dir, &["rev-parse", "v1"]);
+    git(&dir, &["tag", "-f", "v1.0.0"]);
+    let new = git(&dir, &["rev-parse", "v1.0.0"]);
 
     let outcome = fixture.install(["--locked", "--no-cache"]).expect_code(exit_code::VERIFICATION);
     let message = format!("got commit `{new}`\n  expected commit `{old}`");

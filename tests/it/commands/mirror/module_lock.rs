@@ -119,7 +119,8 @@ fn a_tag_that_moved_before_it_was_mirrored_leaves_no_repository() {
     let fixture = registry_with_app_module();
     let url = tagged_repository(&fixture, "net", &[("main.tf", "")]);
     let dir = fixture.cx.path("net");
-    locked(&fixture, &call("net", &format!("{url}?ref=v1")));
+    git(&dir, &["tag", "v1.0.0", "v1"]);
+    locked(&fixture, &call("net", &format!("{url}?ref=v1.0.0")));
 
     let mut commits = Vec::new();
     let mut commit = |arguments: &[&str]| {
@@ -128,14 +129,14 @@ fn a_tag_that_moved_before_it_was_mirrored_leaves_no_repository() {
         let head = fs::read_to_string(dir.join(".git/refs/heads/main")).unwrap();
         commits.push(head.trim().to_owned());
     };
-    commit(&["tag", "--force", "v1"]);
+    commit(&["tag", "--force", "v1.0.0"]);
 
     let outcome = mirror(&fixture, &[]).expect_code(exit_code::VERIFICATION);
     let message = format!("{CHANGED}got commit `{}`\n  expected commit `", commits[0]);
     assert!(outcome.stderr.contains(&message), "{outcome}");
     assert_eq!(modules(&fixture), [""; 0]);
 
-    git(&dir, &["tag", "--force", "v1", "v1~1"]);
+    git(&dir, &["tag", "--force", "v1.0.0", "v1.0.0~1"]);
     mirror(&fixture, &[]).expect_code(0);
 }
 

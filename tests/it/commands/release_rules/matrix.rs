@@ -2,7 +2,8 @@
 //! command that selects or runs a package, with a cold and a warm cache and download.
 //!
 //! Every source has the old release 1.0.0 and the new release 1.1.0. The root module `old` is locked
-//! to the first. `new` is locked to the second, and has it installed and mirrored.
+//! to the first. `new` is locked to the second, and has it installed. The mirror `filled` has both, and
+//! `partial` only the first.
 
 use std::cell::Cell;
 use std::path::Path;
@@ -18,7 +19,7 @@ use provender_test_support::fixtures::remote_module::registry_with_remote_module
 use provender_test_support::fixtures::terragrunt::unit_with_source;
 use provender_test_support::fixtures::upgrade::publish_module_releases;
 use provender_test_support::module::{call, versioned_call};
-use provender_test_support::repository::git;
+use provender_test_support::repository::{git, git_with_input};
 use provender_test_support::serve::MirrorServer;
 use provender_test_support::server::Transport;
 use provender_test_support::terraform::find_terragrunt;
@@ -89,7 +90,11 @@ impl Matrix {
         modules.base.cx.env("PROVENDER_CACHE_DIR", cache);
         modules.base.cx.env("TG_TF_PATH", "terraform");
         modules.base.cx.env("TG_NON_INTERACTIVE", "true");
-        write_program(&modules.base, "bin/terraform", "echo 'Terraform v1.9.0'");
+
+        // Only Terragrunt needs a version.
+        let script =
+            if matches!(source, Source::Unit(_)) { "echo 'Terraform v1.9.0'" } else { "true" };
+        write_program(&modules.base, "bin/terraform", script);
 
         let (address, [old, new]) = publish(&modules, source);
         let matrix = Self { source, modules, address, turn: Cell::new(0) };
@@ -101,6 +106,8 @@ impl Matrix {
 
         matrix.download();
         matrix.run("mirror --root old --root new --to filled").expect_code(0);
+        matrix.run("mirror --root old --to partial").expect_code(0);
+        matrix.modules.base.cx.write("new/saved.plan", "");
         matrix
     }
 
@@ -141,6 +148,16 @@ impl Matrix {
         }
     }
 
+    /// Like [`Self::check_rules`], for a rule that does not decide which release `old` moves to.
+    fn check_project_and_mirrors(&self, rule: &str, effect: Effect, index: usize) {
+        let rule = rule.replace("ADDRESS", &self.address);
+        self.modules.base.cx.write("provender.hcl", &rule);
+        self.check_use(&rule, effect);
+
+        self.modules.base.cx.write("provender.hcl", "");
+        self.check_mirrors(&rule, effect, &format!("recorded-{index}"));
+    }
+
     fn check_selection(&self, rule: &str, effect: Effect) {
         for (line, list, field) in [
             ("outdated -C old", "outdated", "compatible"),
@@ -155,16 +172,31 @@ impl Matrix {
     }
 
     fn check_use(&self, rule: &str, effect: Effect) {
-        let lines = ["lock -C new", "lock -C new --check", "mirror --root new --to other"];
-        for line in lines {
-            assert_effect(&self.run(line), effect, &format!("{rule}\n{line}"));
-        }
-        if !self.is_unit() {
-            assert_effect(&self.run("exec -C new -- terraform plan"), effect, rule);
-        }
+        assert_effect(&self.run("mirror --root new --to other"), effect, rule);
+        self.check_verdicts(rule, effect, "");
         self.check_runs(rule, effect, "");
 
         self.run("install -C old --locked").expect_code(0);
+    }
+
+    /// Checks the commands that judge the locked release of `new` without installing it.
+    fn check_verdicts(&self, rule: &str, effect: Effect, options: &str) {
+        let mut lines = vec![format!("lock -C new{options}"), format!("check -C new{options}")];
+        if !self.is_unit() {
+            let tool = format!("exec -C new{options} -- terraform");
+            lines.extend([format!("{tool} plan"), format!("{tool} apply saved.plan")]);
+        }
+        for line in lines {
+            let outcome = self.run(&line);
+            assert_effect(&outcome, effect, &format!("{rule}\n{line}"));
+            assert!(!outcome.to_string().contains("not-published"), "{rule}\n{line}: {outcome}");
+        }
+
+        for command in ["outdated", "upgrade --dry-run"].iter().filter(|_| effect == Effect::Denied)
+        {
+            let outcome = self.run(&format!("{command} -C new{options}"));
+            assert!(outcome.to_string().contains(" is denied"), "{rule}\n{command}: {outcome}");
+        }
     }
 
     /// The commands that install or run `new`, with these `options`.
@@ -220,12 +252,27 @@ impl Matrix {
             MirrorServer::from_command(cx.command(["serve", "filled", "--config", "rules.hcl"]));
 
         for mirror in [format!("../{dir}"), format!("http://{}/", server.address())] {
-            if !self.is_unit() {
-                let line = format!("exec -C new --mirror {mirror} -- terraform plan");
-                assert_effect(&self.run(&line), effect, &format!("{rule}\n{line}"));
-            }
+            self.check_verdicts(rule, effect, &format!(" --mirror {mirror}"));
             self.check_runs(rule, effect, &format!(" --mirror {mirror}"));
             self.run(&format!("install -C old --locked --mirror {mirror}")).expect_code(0);
+        }
+    }
+
+    /// Checks that the installed release is denied by a mirror that does not have it.
+    fn check_mirrors_without_the_release(&self) {
+        let cx = &self.modules.base.cx;
+        let rule = RULES[2].0.replace("ADDRESS", &self.address);
+        cx.write("provender.hcl", "");
+        cx.write("rules.hcl", &rule);
+        self.run("mirror copy --from partial --to lacking").expect_code(0);
+        self.run("mirror verify lacking --fix --config rules.hcl").expect_code(0);
+        let server =
+            MirrorServer::from_command(cx.command(["serve", "partial", "--config", "rules.hcl"]));
+
+        for mirror in ["../lacking".to_owned(), format!("http://{}/", server.address())] {
+            let options = format!(" --mirror {mirror}");
+            self.check_verdicts(&rule, Effect::Denied, &options);
+            self.check_runs(&rule, Effect::Denied, &options);
         }
     }
 }
@@ -271,10 +318,15 @@ fn publish(modules: &ModuleFixture, source: Source) -> (String, [String; 2]) {
         Source::Call(name) | Source::Unit(name) => {
             let repository = modules.repository("acme/vpc");
             let old = release(&repository, "v1.0.0", Some(LONG_AGO));
+            let directory = "commit refs/heads/main\ncommitter t <t@example.test> 0 +0000\ndata 0\n\
+                             from refs/heads/main^0\nM 644 inline net/main.tf\ndata 0\n";
+            git_with_input(&repository.work, &["fast-import", "--quiet"], directory);
+            git(&repository.work, &["tag", "nightly", "main"]);
             let new = release(&repository, "v1.1.0", None);
             for moving in ["v1", "stable"] {
                 git(&repository.work, &["tag", moving, &new]);
             }
+            git(&repository.work, &["branch", "release/1.1.0", &new]);
             repository.publish();
 
             let queries = match name {
@@ -339,6 +391,63 @@ fn rules_hold_for_the_moving_tag_of_a_unit() {
 fn rules_hold_for_other_spellings_of_a_tag() {
     for query in ["?ref=tags/v1.1.0", "//.?ref=refs/tags/v1.1.0"] {
         Matrix::new(Source::Call(Name::Query(query))).check_denials();
+    }
+}
+
+#[test]
+fn rules_of_a_mirror_hold_for_a_version_that_it_lacks() {
+    for source in [Source::Provider, Source::RegistryModule] {
+        Matrix::new(source).check_mirrors_without_the_release();
+    }
+}
+
+#[test]
+fn rules_hold_for_one_directory_of_a_repository() {
+    let matrix = Matrix::new(Source::Call(Name::Query("//net?ref=v1.1.0")));
+
+    for (index, (rule, effect)) in [
+        ("deny \"ADDRESS//net@1.1.0\" {}", Effect::Denied),
+        ("deny \"ADDRESS//dns@1.1.0\" {}", Effect::None),
+        ("deny \"ADDRESS@1.1.0\" {}\nallow \"ADDRESS//dns@1.1.0\" {}", Effect::Denied),
+        ("deny \"ADDRESS@1.1.0\" {}\nallow \"ADDRESS//net@1.1.0\" {}", Effect::None),
+    ]
+    .into_iter()
+    .enumerate()
+    {
+        matrix.check_project_and_mirrors(rule, effect, index);
+    }
+}
+
+#[test]
+fn rules_for_versions_take_no_branch_for_a_release() {
+    let matrix = Matrix::new(Source::Call(Name::Query("?ref=release/1.1.0")));
+
+    for (index, (rule, effect)) in [
+        ("deny \"ADDRESS@>= 1.1\" {}", Effect::None),
+        ("deny \"ADDRESS\" {}\nallow \"ADDRESS@>= 1.0\" {}", Effect::Denied),
+        ("deny \"ADDRESS@release/1.1.0\" {}", Effect::Denied),
+    ]
+    .into_iter()
+    .enumerate()
+    {
+        matrix.check_project_and_mirrors(rule, effect, index);
+    }
+}
+
+#[test]
+fn unit_answers_the_doubt_that_a_mirror_raises_about_its_commit() {
+    let matrix = Matrix::new(Source::Unit(Name::Query("?ref=nightly")));
+    let cx = &matrix.modules.base.cx;
+    cx.write("rules.hcl", format!("deny \"{}@v2.0.0\" {{}}", matrix.address));
+    matrix.run("mirror verify filled --fix --config rules.hcl").expect_code(0);
+    let lock = cx.read("new/.provender.lock.hcl");
+    let commit =
+        lock.split('"').find(|text| text.len() == 40 && !text.contains([' ', ':'])).unwrap();
+
+    let exception = format!("allow \"{}@{commit}\" {{}}", matrix.address);
+    for (rule, effect) in [("", Effect::Denied), (&*exception, Effect::None)] {
+        cx.write("provender.hcl", rule);
+        matrix.check_runs(rule, effect, " --mirror ../filled");
     }
 }
 

@@ -1,9 +1,11 @@
 //! The rules of the project file, across all kinds of sources and commands.
 
+mod deleted_tags;
 mod first_hint;
 mod hints;
 #[cfg(unix)]
 mod matrix;
 mod mirrored_tags;
 mod moving_tags;
+mod never_off;
 mod tags;

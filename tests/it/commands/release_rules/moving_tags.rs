@@ -1,5 +1,6 @@
 //! A tag that moves, such as `v1`, is judged as the release that it points to.
 
+use provender_test_support::exit_code;
 use provender_test_support::fixtures::module_server::ModuleFixture;
 use provender_test_support::repository::{Repository, git};
 
@@ -83,4 +84,56 @@ fn cache_keeps_the_tags_of_a_mirror_from_other_projects() {
 
     cx.run(["lock", "-C", "offline", "--offline"]).expect_code(0);
     assert!(cx.read(&format!("offline/{LOCK}")).contains(&new));
+}
+
+#[test]
+fn moving_tag_stays_at_its_locked_commit() {
+    for reference in ["v1", "refs/tags/v1", "stable", "v1&depth=1"] {
+        let (modules, repository, [_, locked, newer]) = vpc();
+        modules.serve_smart_http();
+        let move_tags = |commit| ["v1", "stable"].map(|tag| move_tag(&repository, tag, commit));
+        move_tags(&locked);
+        use_ref(&modules, &repository, reference);
+        modules.base.run(["lock"]).expect_code(0);
+
+        move_tags(&newer);
+        modules.install(".", ["--locked", "--no-cache"]).expect_code(0);
+        assert_eq!(modules.content(".", "vpc/main.tf").trim(), "# v1.1.0", "{reference}");
+        modules.base.run(["check", "--no-cache"]).expect_code(0);
+    }
+}
+
+#[test]
+fn check_accepts_only_an_ancestor_or_a_release_for_a_moving_tag() {
+    let (modules, repository, [old, ..]) = vpc();
+    let locked = release(&repository, "nightly", None);
+    move_tag(&repository, "v1", &locked);
+    use_ref(&modules, &repository, "v1");
+    modules.base.run(["lock"]).expect_code(0);
+
+    move_tag(&repository, "v1", &old);
+    assert_ne!(modules.base.run(["check", "--no-cache"]).code, 0);
+
+    move_tag(&repository, "v1.3.0", &locked);
+    modules.base.run(["check", "--no-cache"]).expect_code(0);
+}
+
+#[test]
+fn branch_is_no_release_unless_it_has_the_name_of_a_denied_tag() {
+    let (modules, repository, [.., newest]) = vpc();
+    for branch in ["release/1.5.0", "v1.2.0"] {
+        let refspec = format!("{newest}:refs/heads/{branch}");
+        git(&repository.work, &["push", &repository.bare.to_string_lossy(), &refspec]);
+    }
+    repository.publish();
+    use_ref(&modules, &repository, "release/1.5.0");
+    modules.base.run(["lock"]).expect_code(0);
+
+    // The download has shown that it is a branch.
+    deny(&modules, ">= 1.2");
+    modules.install(".", ["--offline"]).expect_code(0);
+    modules.base.run(["verify"]).expect_code(0);
+
+    use_ref(&modules, &repository, "origin/v1.2.0");
+    modules.install(".", []).expect_failure(exit_code::NOT_FOUND, "v1.2.0 is denied");
 }

@@ -56,7 +56,12 @@ pub(super) fn deny(modules: &ModuleFixture, versions: &str) {
     modules.base.cx.write("provender.hcl", rule);
 }
 
-fn pin(modules: &ModuleFixture, repository: &Repository, reference: &str, comment: &str) {
+pub(super) fn pin(
+    modules: &ModuleFixture,
+    repository: &Repository,
+    reference: &str,
+    comment: &str,
+) {
     let text = call("vpc", &repository.source(&format!("?ref={reference}")));
     modules.base.cx.write("main.tf", text.replace("\"\n}", &format!("\" {comment}\n}}")));
 }

@@ -91,7 +91,9 @@ fn network_mirror_serves_with_its_hashes() {
     assert!(outcome.stdout.contains("\"checksum\""), "{outcome}");
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
     assert_eq!(fixture.lock_file(), Some(h1_lock(&fixture, "1.1.0")));
-    assert_eq!(server.requests().len(), 3, "{:?}", server.request_lines());
+
+    // The index, the catalog with the rules, the version and the archive.
+    assert_eq!(server.requests().len(), 5, "{:?}", server.request_lines());
 }
 
 #[test]

@@ -40,6 +40,29 @@ fn installed_provider_is_refused() {
 }
 
 #[test]
+fn static_server_denies_by_its_catalogs_if_the_request_for_its_rules_fails() {
+    let (fixture, server) = installed_from_network_mirror();
+    deny(&fixture, "mirror", &format!("{NET}@< 1.1"));
+    server
+        .intercept(|request| request.path().starts_with("/archives/").then(|| Reply::status(500)));
+
+    fixture.install([]).expect_failure(exit_code::NOT_FOUND, "withdrawn");
+}
+
+#[test]
+fn check_names_a_provider_that_the_mirror_lacks_as_install_does() {
+    let fixture = with_mirrored_versions(&["1.0.0"]);
+    fixture.root([("acme/net", "1.1.0")]);
+    fixture.run(["lock"]).expect_code(0);
+
+    let outcome = fixture.run(["check", "--mirror=mirror"]).expect_code(exit_code::NOT_FOUND);
+
+    let first_hint = outcome.stderr.lines().find(|line| line.starts_with("hint:"));
+    assert!(first_hint.is_some_and(|hint| hint.contains("update the mirror")), "{outcome}");
+    assert!(!outcome.to_string().contains("not-published"), "{outcome}");
+}
+
+#[test]
 fn installed_provider_works_while_its_mirror_is_down() {
     let (fixture, server) = installed_from_network_mirror();
     server.intercept(|_| Some(Reply::status(503)));
@@ -89,7 +112,7 @@ fn installed_provider_works_if_a_web_server_hides_the_catalogs() {
 
 #[cfg(unix)]
 #[test]
-fn exec_asks_the_mirror_before_a_provider_starts_but_not_for_a_saved_plan() {
+fn exec_asks_the_mirror_before_a_provider_starts() {
     use provender_test_support::fixtures::basic::{run_line, write_program};
 
     let (fixture, server) = installed_from_network_mirror();
@@ -98,13 +121,22 @@ fn exec_asks_the_mirror_before_a_provider_starts_but_not_for_a_saved_plan() {
     run_line(&fixture, "exec -- terraform plan").expect_code(0);
 
     deny(&fixture, "mirror", &format!("{NET}@< 1.1"));
-    for command in ["plan", "show"] {
+    for command in ["plan", "show", "apply tfplan"] {
         run_line(&fixture, &format!("exec -- terraform {command}")).expect_failure(1, "withdrawn");
     }
 
-    server.intercept(|_| Some(Reply::status(503)));
-    for (command, is_asked) in [("plan", true), ("apply tfplan", false)] {
-        let outcome = run_line(&fixture, &format!("exec -- terraform {command}")).expect_code(0);
-        assert_eq!(outcome.stderr.contains("cannot ask the mirror"), is_asked, "{outcome}");
+    for (status, command, runs) in [
+        (503, "plan", true),
+        (503, "apply tfplan", true),
+        (401, "show tfplan", true),
+        (401, "validate", true),
+        (401, "plan", false),
+        (401, "apply tfplan", false),
+    ] {
+        server.intercept(move |_| Some(Reply::status(status)));
+        let outcome = run_line(&fixture, &format!("exec -- terraform {command}"));
+        let result = (outcome.code == 0, outcome.stderr.contains("cannot ask the mirror"));
+        assert_eq!(result, (runs, runs), "{status} {command}: {outcome}");
     }
+    run_line(&fixture, "exec --offline -- terraform apply tfplan").expect_code(0);
 }

@@ -14,15 +14,19 @@ fn branch_is_reported_once_by_lock_and_by_the_check_when_it_moves() {
     init_repository(&mut modules.base, "");
     let fixture = &modules.base;
     let repository = modules.repository("infra");
-    repository.commit([("main.tf", "# one")], "v1");
-    for (dir, query) in [("a", "?ref=main"), ("b", ""), ("c", "?ref=v1")] {
+    repository.commit([("main.tf", "# one")], "v1.0.0");
+    for (dir, query) in [("a", "?ref=main"), ("b", ""), ("c", "?ref=v1.0.0")] {
         fixture
             .cx
             .write(&format!("{dir}/terragrunt.hcl"), unit_with_source(&repository.source(query)));
     }
 
     let stderr = run_line(fixture, "lock -r").expect_code(0).stderr;
-    assert_eq!(stderr.matches("the tip of a branch for 2 units").count(), 1, "{stderr}");
+    assert_eq!(
+        stderr.matches("the tip of a branch or moving tag for 2 units").count(),
+        1,
+        "{stderr}"
+    );
     assert!(!run_line(fixture, "lock -r").stderr.contains("warning"));
     run_line(fixture, "verify --registry -r").expect_code(0);
 

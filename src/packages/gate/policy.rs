@@ -8,13 +8,13 @@ use std::time::Duration;
 use jiff::Timestamp;
 use parking_lot::Mutex;
 
-use provender_foundation::address::{Hostname, ModuleSource, ProviderAddr, Release, RemoteModule};
+use provender_foundation::address::{Hostname, ProviderAddr, Release};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, warning, with_causes};
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::version::Version;
 use provender_settings::{AgeLimit, BlockReason, BlockedRelease, ReleaseRules};
 
-use crate::provider::source::{PackageMeta, SourceError};
+use crate::provider::{PackageMeta, SourceError};
 use crate::report::WarningMode;
 
 /// How long a package that is already on this machine waits for its mirror to deny it.
@@ -25,9 +25,17 @@ const DENIAL_TIMEOUT: Duration = Duration::from_secs(10);
 /// `RunContext::policy` creates one policy for each distinct set of rules. The gate asks
 /// it whether a release is denied or too new. It collects the rejected releases, so that a command
 /// can report them or store their status in a mirror.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub struct ReleasePolicy {
     pub rules: ReleaseRules,
+    /// Whether a mirror that refuses the login counts as down. All policies of a run share it.
+    pub(crate) is_login_optional: Arc<AtomicBool>,
+    log: DecisionLog,
+}
+
+/// What a run has learnt and decided under one policy.
+#[derive(Debug, Default)]
+struct DecisionLog {
     undated_hosts: Mutex<BTreeSet<Hostname>>,
     rejected: Mutex<BTreeSet<BlockedRelease>>,
     /// The releases that the destination mirror does not accept, even if the rules allow them.
@@ -43,12 +51,14 @@ pub struct ReleasePolicy {
     hides_warnings: AtomicBool,
     /// Whether a mirror has failed to say what it denies, so that no other package waits for it.
     is_mirror_unreachable: AtomicBool,
+    /// Like `is_mirror_unreachable`, for the requests whose failure causes no warning.
+    has_mirror_failed: AtomicBool,
 }
 
 impl ReleasePolicy {
     /// Creates a policy with no recorded decisions. It warns about skipped releases.
     pub fn new(rules: ReleaseRules) -> Self {
-        Self { rules, ..Self::default() }
+        Self { rules, is_login_optional: Arc::default(), log: DecisionLog::default() }
     }
 
     /// Why a release of this `date` is held back; `None` if it is old enough, or has no date. If a
@@ -63,23 +73,23 @@ impl ReleasePolicy {
             ReleaseDate::Known(released) => limit.block_reason(released, Timestamp::now()),
             ReleaseDate::Unavailable => Some(BlockReason::Undated),
             ReleaseDate::Undated => {
-                self.undated_hosts.lock().extend(release.hostname().cloned());
+                self.log.undated_hosts.lock().extend(release.hostname().cloned());
                 None
             }
         };
         let Some(reason) = reason else {
-            self.accepted.lock().insert(release.clone(), limit);
+            self.log.accepted.lock().insert(release.clone(), limit);
             return None;
         };
 
         let rejected = BlockedRelease::new(release.clone(), reason);
-        self.rejected.lock().insert(BlockedRelease::clone(&rejected));
+        self.log.rejected.lock().insert(BlockedRelease::clone(&rejected));
         Some(rejected)
     }
 
     /// Records the hashes that a lock file has for a version.
     pub fn record_locked(&self, addr: &ProviderAddr, version: &Version, hashes: &[PackageHash]) {
-        let mut locked = self.locked.lock();
+        let mut locked = self.log.locked.lock();
         for hash in hashes {
             locked.entry(Release::provider(addr, version)).or_default().insert(hash.clone());
         }
@@ -108,7 +118,7 @@ impl ReleasePolicy {
         let release = Release::provider(&meta.id.addr, &meta.id.version);
 
         let unless_locked = || {
-            let locked = self.locked.lock();
+            let locked = self.log.locked.lock();
             let locked = locked.get(&release)?;
             let is_locked = if locked.iter().any(|hash| hash.scheme() == HashScheme::Zh) {
                 locked.contains(&PackageHash::zh(meta.announced_digest()?))
@@ -118,26 +128,26 @@ impl ReleasePolicy {
             if is_locked { None } else { self.rules.age_limit(&release) }
         };
 
-        let limit = self.accepted.lock().get(&release).copied().or_else(unless_locked)?;
+        let limit = self.log.accepted.lock().get(&release).copied().or_else(unless_locked)?;
         let reason = limit.block_reason(meta.signed_at()?, Timestamp::now())?;
         Some(BlockedRelease::new(release, reason))
     }
 
-    /// Awaits the `request` for a mirror's denial of a package that is installed or cached. Such a
+    /// Awaits the `request` for a mirror's denials of a package that is installed or cached. Such a
     /// package works without its mirror, so an [outage](Self::is_outage) is only a warning.
     ///
     /// Fails for any other error, which would otherwise lift the mirror's denials.
-    pub(crate) async fn ask_mirror<T>(
+    pub(super) async fn ask_mirror<T>(
         &self,
-        request: impl Future<Output = Result<Option<T>, Diagnostic>>,
+        request: impl Future<Output = Result<T, Diagnostic>>,
     ) -> Result<Option<T>, Diagnostic> {
         if self.is_mirror_unreachable() {
             return Ok(None);
         }
 
         let error = match tokio::time::timeout(DENIAL_TIMEOUT, request).await {
-            Ok(Ok(denial)) => return Ok(denial),
-            Ok(Err(error)) if Self::is_outage(&error) => error,
+            Ok(Ok(denials)) => return Ok(Some(denials)),
+            Ok(Err(error)) if Self::is_outage(&error) || self.tolerates(&error) => error,
             Ok(Err(error)) => return Err(error),
             Err(_) => ErrorKind::Remote.error("the mirror does not respond"),
         };
@@ -145,11 +155,35 @@ impl ReleasePolicy {
         if error.kind() == ErrorKind::Remote && !error.is_permanent() {
             self.set_mirror_unreachable();
         }
-        tracing::info!("{}", with_causes(&error));
+        Self::warn_about_outage(&error);
+        Ok(None)
+    }
+
+    /// Like [`Self::ask_mirror`], for a release that will be requested from the mirror anyway. Also
+    /// works with another program's mirror, which may fail for the name of a catalog.
+    pub(super) async fn try_mirror<T>(
+        &self,
+        request: impl Future<Output = Result<T, Diagnostic>>,
+    ) -> Option<T> {
+        if self.is_mirror_unreachable() || self.log.has_mirror_failed.load(Ordering::Relaxed) {
+            return None;
+        }
+
+        let response = tokio::time::timeout(DENIAL_TIMEOUT, request).await;
+        let denials = response.ok().and_then(Result::ok);
+        self.log.has_mirror_failed.fetch_or(denials.is_none(), Ordering::Relaxed);
+        denials
+    }
+
+    fn tolerates(&self, error: &Diagnostic) -> bool {
+        error.kind() == ErrorKind::Authentication && self.is_login_optional.load(Ordering::Relaxed)
+    }
+
+    pub fn warn_about_outage(error: &Diagnostic) {
+        tracing::info!("{}", with_causes(error));
         warning!("cannot ask the mirror which versions it denies")
             .hint("`--verbose` shows why, and `--offline` does not wait for it")
             .warn();
-        Ok(None)
     }
 
     /// Whether the `error` from reading a catalog means that the mirror is down or gone. One that
@@ -160,69 +194,63 @@ impl ReleasePolicy {
 
     /// Whether the mirror is no longer asked what it denies.
     pub fn is_mirror_unreachable(&self) -> bool {
-        self.is_mirror_unreachable.load(Ordering::Relaxed)
+        self.log.is_mirror_unreachable.load(Ordering::Relaxed)
     }
 
     pub fn set_mirror_unreachable(&self) {
-        self.is_mirror_unreachable.store(true, Ordering::Relaxed);
+        self.log.is_mirror_unreachable.store(true, Ordering::Relaxed);
     }
 
     /// Records denied versions that a registry offers, so that a mirror can store their status.
     pub fn record_denied(&self, denied: impl Iterator<Item = Box<BlockedRelease>>) {
         let certain: Vec<_> = denied.filter(|denied| !denied.is_ambiguous()).collect();
-        self.rejected.lock().extend(certain.into_iter().map(|denied| *denied));
+        self.log.rejected.lock().extend(certain.into_iter().map(|denied| *denied));
     }
 
     /// Makes version selection skip `releases`, which the destination mirror does not accept.
     pub fn refuse(&self, releases: Vec<BlockedRelease>) {
         let by_name = releases.into_iter().map(|release| (release.name.clone(), release));
-        self.refused.lock().extend(by_name);
+        self.log.refused.lock().extend(by_name);
     }
 
     /// Makes version selection skip what these lists of the destination mirror deny.
     pub fn set_recorded_rules(&self, lists: Vec<Arc<ReleaseRules>>) {
-        *self.recorded.lock() = lists;
+        *self.log.recorded.lock() = lists;
     }
 
     /// The denial of a version by a rule that the destination mirror has recorded.
     pub fn recorded_denial(&self, name: &Release) -> Option<Box<BlockedRelease>> {
-        self.recorded.lock().iter().find_map(|list| list.mirror_denial(name))
-    }
-
-    /// Fails if a rule that the destination mirror has recorded denies a repository or an archive.
-    pub fn check_recorded_source(&self, module: &RemoteModule) -> Result<(), Diagnostic> {
-        let source = ModuleSource::Remote(module.clone());
-        self.recorded.lock().iter().try_for_each(|list| list.check_call(&source, None))
+        self.log.recorded.lock().iter().find_map(|list| list.check(name).err())
     }
 
     /// Why the destination mirror does not accept a release, which is then recorded as skipped;
     /// `None` if it does.
-    pub(crate) fn check_destination(&self, name: &Release) -> Option<Box<BlockedRelease>> {
+    pub(super) fn check_destination(&self, name: &Release) -> Option<Box<BlockedRelease>> {
         // A catalog has a module's version in its normal form.
         let name = &match name {
             Release::Module(addr, version) => Release::module(addr, &version.normalized()),
             Release::Provider(..) | Release::Archive(_) | Release::Git(_) => name.clone(),
         };
 
-        let refused = self.refused.lock().get(name).cloned();
+        let refused = self.log.refused.lock().get(name).cloned();
         let refused = refused.or_else(|| self.recorded_denial(name).map(|denied| *denied))?;
-        self.skipped.lock().insert(refused.clone());
+        self.log.skipped.lock().insert(refused.clone());
         Some(Box::new(refused))
     }
 
     /// The releases skipped so far, because the rules or the destination mirror refuse them.
     pub fn skipped_releases(&self) -> BTreeSet<BlockedRelease> {
-        &self.rejected_releases() | &self.skipped.lock()
+        &self.rejected_releases() | &self.log.skipped.lock()
     }
 
     /// Turns off the warnings about skipped releases, for a command whose summary names them.
     pub fn hide_warnings(&self) {
-        self.hides_warnings.store(true, Ordering::Relaxed);
+        self.log.hides_warnings.store(true, Ordering::Relaxed);
     }
 
     /// Whether version selection warns about the releases that it skips.
     pub fn warnings(&self) -> WarningMode {
-        if self.hides_warnings.load(Ordering::Relaxed) {
+        if self.log.hides_warnings.load(Ordering::Relaxed) {
             WarningMode::Hide
         } else {
             WarningMode::Show
@@ -231,12 +259,12 @@ impl ReleasePolicy {
 
     /// The releases that were denied or too new so far.
     pub fn rejected_releases(&self) -> BTreeSet<BlockedRelease> {
-        self.rejected.lock().clone()
+        self.log.rejected.lock().clone()
     }
 
     /// A warning that names the hosts whose releases had no date, if there are any.
     pub(crate) fn undated_warning(&self) -> Option<String> {
-        let undated_hosts = self.undated_hosts.lock();
+        let undated_hosts = self.log.undated_hosts.lock();
         if undated_hosts.is_empty() {
             return None;
         }

@@ -1,0 +1,40 @@
+//! [`MirrorDenials`]: what a mirror tells the gate about one package. The mirror judges nothing for a
+//! client.
+
+use std::sync::Arc;
+
+use provender_foundation::address::{GitRelease, Release};
+use provender_settings::{BlockReason, BlockedRelease, ReleaseRules};
+
+use crate::module::TagStatuses;
+
+/// A mirror's rules, and the statuses in one catalog. A release has to pass all of them, so an `allow`
+/// block lifts only the denials of its own list. The default denies nothing.
+///
+/// The statuses count because a static web server has no rules, and because a transfer or
+/// `mirror delete` can leave a denial without a block.
+#[derive(Debug, Clone, Default)]
+pub struct MirrorDenials {
+    /// The recorded lists of blocks, and those of a server's own files.
+    pub lists: Vec<Arc<ReleaseRules>>,
+    /// The stored denial of the version, the archive or the whole repository.
+    pub entry: Option<BlockReason>,
+    pub tags: TagStatuses,
+}
+
+impl MirrorDenials {
+    /// Fails if the mirror denies `release`. Like a project's rules, it passes a git release as long
+    /// as that depends on unknown tags.
+    pub(crate) fn check(&self, release: &Release) -> Result<(), Box<BlockedRelease>> {
+        match (&self.entry, release) {
+            (Some(reason), Release::Git(git)) => {
+                return Err(BlockedRelease::new(Release::Git(git.with_tags(None)), reason.clone()));
+            }
+            (Some(reason), _) => return Err(BlockedRelease::new(release.clone(), reason.clone())),
+            (None, Release::Git(git @ GitRelease { tags: Some(_), .. })) => self.tags.check(git)?,
+            (None, _) => {}
+        }
+
+        self.lists.iter().try_for_each(|list| list.check(release))
+    }
+}
