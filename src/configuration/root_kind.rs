@@ -217,7 +217,7 @@ impl RootModule {
         copy.dir = dir.unchecked().into();
         copy.working_dir = fs::real_path(&copy.dir).ok()?;
         copy.data_dir = dir.join(data_dir);
-        copy.data_dir_name = data_dir.to_owned();
+        data_dir.clone_into(&mut copy.data_dir_name);
         copy.data_dir.check_no_symlinks().ok()?;
 
         if self.repository.resolve(&copy.working_dir).is_err()

@@ -44,6 +44,7 @@ use std::os::windows::fs::symlink_file as symlink;
 /// [`install_for_call`](crate::install_for_call) creates a checkpoint only if there may be work
 /// after the tool has exited. The shim uses it to check the packages that the tool has added, and
 /// to restore the lock file after a failure.
+#[expect(clippy::struct_excessive_bools, reason = "each turns on a check of its own")]
 pub struct InstallCheckpoint {
     pub(super) root: RootModule,
     /// The lock file before the shim ran; `None` if it cannot be read, and so is not written.

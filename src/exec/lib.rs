@@ -47,7 +47,7 @@ pub use program::{ToolProgram, is_git, is_terragrunt};
 pub use real_tool::RealTool;
 pub use served::{
     DownloadLog, DownloadOutcome, GIT_CALL_HEADER, Question, Route, ServedMirror, WantedRefs,
-    module_name, repository_name, run_git, short_ref,
+    module_name, repository_name, run_git,
 };
 pub use terragrunt::TerragruntRun;
 pub use tool_call::ToolCall;

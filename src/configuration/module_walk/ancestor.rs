@@ -17,6 +17,7 @@ use crate::module_walk::instance::CallArguments;
 
 /// One module in the chain of calls that starts at the root module. `parent` is its caller.
 #[derive(Debug, Clone)]
+#[expect(clippy::struct_excessive_bools, reason = "the facts are independent")]
 pub(super) struct Ancestor {
     /// The source and constraint of the call of this module, or `None` for a local module.
     pub(super) call_id: Option<String>,

@@ -6,6 +6,8 @@
 
 use std::path::Path;
 
+use provender_foundation::address::GitRef;
+
 use super::WantedRefs;
 
 /// The options of Terragrunt's calls that have their value in the next argument.
@@ -110,17 +112,12 @@ fn split_options<'a>(args: &[&'a str]) -> (Vec<&'a str>, Option<&'a str>) {
     (operands, branch)
 }
 
-/// The name of a branch or a tag without its prefix, so that all spellings take the same route.
-pub fn short_ref(name: &str) -> &str {
-    let prefixes = ["refs/remotes/origin/", "refs/heads/", "refs/tags/"];
-    prefixes.iter().find_map(|prefix| name.strip_prefix(prefix)).unwrap_or(name)
-}
-
 /// What a ref or a refspec asks the remote repository for.
 fn wanted_refs(refspec: &str) -> WantedRefs {
     let name = refspec.trim_start_matches('+').split(':').next().unwrap_or_default();
 
-    match short_ref(name) {
+    // All spellings of a branch or a tag take the same route.
+    match GitRef::parse(name.strip_prefix("refs/remotes/origin/").unwrap_or(name)).name() {
         "" | "HEAD" => WantedRefs::Unnamed,
         name if name.contains('*') => WantedRefs::All,
         name => WantedRefs::One(name.to_owned()),

@@ -30,7 +30,6 @@ use crate::files::{join_dirs, write_shims};
 use crate::invocation::ReplacedVariables;
 use crate::program::file_name;
 
-pub use git_call::short_ref;
 pub use git_shim::{GIT_CALL_HEADER, run_git};
 pub use log::{DownloadLog, DownloadOutcome, module_name, repository_name};
 

@@ -183,9 +183,12 @@ impl<'c> UnitSourceVerifier<'c> {
 
         let mut state = self.state();
         self.trace_to_record(&mut differences);
+
+        // The store knows an added file, but not one of another release that a hook has then edited.
         if state != DownloadState::Accepted
             && self.trace_to_store(&mut differences, &expected)
             && !self.is_same_download
+            && !differences.iter().any(FileDifference::is_package_file)
         {
             state = DownloadState::Traceable;
         }

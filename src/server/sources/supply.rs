@@ -4,13 +4,14 @@ use axum::http::StatusCode;
 
 use provender_configuration::UnresolvedCall;
 use provender_exec::Route;
-use provender_foundation::address::{CallKey, ModuleSource, Release, Tool};
+use provender_foundation::address::{CallKey, Getter, ModuleSource, Release, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
 use provender_foundation::hash::CommitId;
 use provender_foundation::version::ModuleVersion;
 use provender_mirror::MirrorDownloads;
 use provender_packages::gate::{Purpose, ReleasePolicy};
 use provender_packages::module::CatalogSource;
+use provender_protocols::git::GitSource;
 
 use crate::error::RequestError;
 use crate::sources::{SourceState, Verdicts};
@@ -55,18 +56,7 @@ impl SourceState<'_> {
             return Err(Refusal::NotAsked);
         }
 
-        // The gate soon gives up on a slow mirror, but an air gap has no origin to turn to. So read the
-        // catalog first. The client retries a transient error.
-        if let Err(error) = downloads.modules().denials(catalog, version).await {
-            if !ReleasePolicy::is_outage(&error) {
-                return Err(Refusal::Denied(error));
-            }
-            if error.kind() == ErrorKind::Remote && !error.is_permanent() {
-                policy.set_mirror_unreachable();
-                self.server.served.share_outage(policy);
-            }
-            return Err(classify(error));
-        }
+        self.read_catalog(downloads, catalog, version).await?;
 
         let denial = if let CatalogSource::Repository(git) = catalog
             && git.reference.is_none()
@@ -88,7 +78,28 @@ impl SourceState<'_> {
         }
     }
 
-    /// Answers the shim of a unit that has downloaded `source`; `None` if that cannot be judged here.
+    /// The gate soon gives up on a slow mirror, but an air gap has no origin to turn to. So this reads
+    /// the catalog first. The client retries a transient error.
+    async fn read_catalog(
+        &self,
+        downloads: &MirrorDownloads,
+        catalog: CatalogSource<'_>,
+        version: Option<&ModuleVersion>,
+    ) -> Result<(), Refusal> {
+        let Err(error) = downloads.modules().denials(catalog, version).await else { return Ok(()) };
+        if !ReleasePolicy::is_outage(&error) {
+            return Err(Refusal::Denied(error));
+        }
+
+        if error.kind() == ErrorKind::Remote && !error.is_permanent() {
+            let policy = &downloads.resolver.policy;
+            policy.set_mirror_unreachable();
+            self.server.served.share_outage(policy);
+        }
+        Err(classify(error))
+    }
+
+    /// Answers the shim of a unit with this `source`; `None` if that cannot be judged here.
     pub(super) async fn keep(
         &self,
         source: &str,
@@ -103,6 +114,30 @@ impl SourceState<'_> {
 
         let mut verdicts = self.verdicts.lock().await;
         self.server.served.share_outage(policy);
+
+        let git = match &source {
+            ModuleSource::Remote(module) if module.getter() == Getter::Git => {
+                GitSource::parse(module.url()).ok()
+            }
+            ModuleSource::Remote(_) | ModuleSource::Registry(_) | ModuleSource::Local(_) => None,
+        };
+        let catalog = match &source {
+            ModuleSource::Registry(module) => Some(CatalogSource::Registry(&module.addr)),
+            ModuleSource::Remote(_) | ModuleSource::Local(_) => {
+                git.as_ref().map(CatalogSource::Repository)
+            }
+        };
+
+        // The first question comes before Terragrunt's download.
+        if let Some(catalog) = catalog
+            && !verdicts.contains_key(&verdict_key(&source, version.as_ref(), commit.as_ref()))
+            && !policy.is_mirror_unreachable()
+            && let Err(Refusal::Missing(error)) =
+                self.read_catalog(downloads, catalog, version.as_ref()).await
+        {
+            self.misses.borrow_mut().push(error);
+        }
+
         let verdict =
             judge(&mut verdicts, downloads, &source, version.as_ref(), commit.as_ref()).await;
         self.server.served.share_outage(policy);
@@ -145,7 +180,7 @@ async fn judge(
     version: Option<&ModuleVersion>,
     commit: Option<&CommitId>,
 ) -> Verdict {
-    let key = format!("{} {version:?} {commit:?}", source.id());
+    let key = verdict_key(source, version, commit);
     if let Some(known) = verdicts.get(&key) {
         return known.clone();
     }
@@ -161,6 +196,14 @@ async fn judge(
     };
     verdicts.insert(key, verdict.clone());
     verdict
+}
+
+fn verdict_key(
+    source: &ModuleSource,
+    version: Option<&ModuleVersion>,
+    commit: Option<&CommitId>,
+) -> String {
+    format!("{} {version:?} {commit:?}", source.id())
 }
 
 fn classify(error: Diagnostic) -> Refusal {

@@ -3,8 +3,8 @@
 use std::path::Path;
 
 use provender_configuration::{RootModule, UnitSource, enclosing_unit};
-use provender_exec::{TerragruntRun, module_name, repository_name, short_ref};
-use provender_foundation::address::{CallKey, ModuleAddr, ModuleSource, Tool};
+use provender_exec::{TerragruntRun, module_name, repository_name};
+use provender_foundation::address::{CallKey, GitRef, ModuleAddr, ModuleSource, Tool};
 use provender_foundation::hash::CommitId;
 use provender_mirror::warn_about_unserved_sources;
 use provender_packages::context::RunContext;
@@ -33,7 +33,9 @@ impl UnitSources {
 
     /// The commits that units have locked for the ref of `git`; `None` if no unit has that source.
     pub(super) fn locked_commits(&self, git: &GitSource) -> Option<Vec<CommitId>> {
-        let name = |git: &GitSource| git.reference.as_deref().map(short_ref).map(str::to_owned);
+        let name = |git: &GitSource| {
+            git.reference.as_deref().map(|own| GitRef::parse(own).name().to_owned())
+        };
         let has_source = |(_, source): &&(RootModule, ModuleSource)| {
             git_source_in(source, &git.url).is_some_and(|own| name(&own) == name(git))
         };

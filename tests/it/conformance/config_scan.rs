@@ -57,7 +57,8 @@ fn configurations_are_scanned_as_the_tools_do() {
 }
 
 /// Cases with sources or versions that Terraform evaluates since 1.15. They were recorded with 1.11.
-const COMPUTED: [&str; 3] = ["json-interpolated-source", "function-in-source", "version-null"];
+const COMPUTED: [&str; 4] =
+    ["json-interpolated-source", "function-in-source", "version-null", "null-version"];
 
 fn skip_reason(case: &Value) -> Option<&'static str> {
     if COMPUTED.contains(&text_at(case, "id")) {

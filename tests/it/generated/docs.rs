@@ -13,6 +13,7 @@ use super::inputs::{command, pages};
 /// Options of other programs that the pages show.
 const FOREIGN_OPTIONS: &[&str] = &[
     "--armor",
+    "--auth-provider-cmd",
     "--autoplan-file-list",
     "--clean",
     "--delete",

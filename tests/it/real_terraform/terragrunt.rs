@@ -111,10 +111,11 @@ impl Live {
         self.base.context.run(start.into_iter().chain(arguments.split(' ')))
     }
 
-    /// Whether Terragrunt is 1.2 or newer.
+    /// Whether Terragrunt says that it is 1.2 or newer. Some builds name no version.
     pub(super) fn is_current(&self) -> bool {
         let version = self.base.context.run_program(&self.terragrunt, ["--version"]).stdout;
-        !["v0.", "v1.0.", "v1.1.", " 0.", " 1.0.", " 1.1."].iter().any(|old| version.contains(old))
+        let numbers = version.split(|c: char| !c.is_ascii_digit()).flat_map(str::parse::<u32>);
+        numbers.ge([1, 2])
     }
 
     /// Gives all files the same date for an even `seed`, and else random ones.

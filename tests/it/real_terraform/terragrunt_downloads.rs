@@ -248,6 +248,22 @@ fn file_that_a_hook_has_edited_goes_when_its_release_deletes_it() {
 }
 
 #[test]
+fn edit_of_a_hook_does_not_hide_an_old_download() {
+    for kind in [Download::Clone, Download::Store, Download::Archive] {
+        let Some(downloads) = Downloads::new(kind) else { return };
+        let source = downloads.publish("stable", &[("main.tf", "# old\n"), ("policy.json", "{}")]);
+        let hook =
+            hook("before", "validate", "cp main.tf a; chmod +w a; echo >>a; mv -f a main.tf");
+        downloads.live.base.context.write("unit/terragrunt.hcl", unit(&source, &hook));
+        downloads.run_alone("unit", &["validate"]);
+        downloads.publish("stable", LOCKED);
+        downloads.lock("unit");
+
+        assert_is_stopped(&downloads.exec("unit", "--no-auto-init -- validate"));
+    }
+}
+
+#[test]
 fn refused_download_is_no_edit_once_its_source_is_right_again() {
     for kind in [Download::Clone, Download::Store, Download::Archive] {
         let Some(downloads) = Downloads::new(kind) else { return };

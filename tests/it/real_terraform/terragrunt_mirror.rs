@@ -337,7 +337,10 @@ fn mirror_names_the_sources_that_cannot_be_served() {
 fn own_messages(origins: &Origins, outcome: &Outcome) -> String {
     let is_ours =
         |line: &&str| ["warning:", "error:", "hint:"].iter().any(|start| line.starts_with(start));
-    let lines: Vec<_> = outcome.stderr.lines().filter(is_ours).collect();
+    let mut lines: Vec<_> = outcome.stderr.lines().filter(is_ours).collect();
+
+    // Terragrunt repeats the error of a command that has failed.
+    lines.dedup();
 
     let root = origins.context().path("").display().to_string();
     lines.join("\n").replace(&origins.git_host.host(), "[HOST]").replace(&root, "[TEMP]/")

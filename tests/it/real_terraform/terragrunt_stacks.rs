@@ -91,7 +91,7 @@ fn content_decides_whether_a_stack_is_current() {
         for seed in 0..3 {
             live.reset_dates(seed);
             let outcome = context.run(["lock", "--recursive"]);
-            assert_eq!(outcome.stderr.contains("has changed since"), is_stale, "{what}: {outcome}");
+            assert_eq!(outcome.stderr.contains("changed since"), is_stale, "{what}: {outcome}");
             assert_eq!(outcome.code == 0, !is_stale, "{what}: {outcome}");
         }
     };

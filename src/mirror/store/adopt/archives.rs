@@ -61,7 +61,7 @@ impl Mirror {
         jobs: usize,
     ) -> Vec<Diagnostic> {
         let mut failures = Vec::new();
-        if !scan.changes_catalog() {
+        if !scan.has_packages() {
             return failures;
         }
 

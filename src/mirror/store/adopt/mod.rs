@@ -130,7 +130,7 @@ impl Mirror {
         Ok(())
     }
 
-    /// Adds to a provider's catalog the packages and fields that only its index files have, and returns
+    /// Adds to a provider's catalog the packages that only its index files list, and returns
     /// whether there were any. Rewrites index files only to repair misplaced hashes. Does nothing
     /// for modules.
     pub(crate) fn adopt<'a>(
@@ -141,9 +141,9 @@ impl Mirror {
             let Some(scan) = self.scan(snapshot.clone()).await? else { return Ok(false) };
             scan.warn();
 
-            if !scan.changes_catalog() {
+            let Some(AdoptedProvider { address, packages, .. }) = scan.summary() else {
                 return Ok(false);
-            }
+            };
 
             *snapshot = scan.snapshot.clone();
             let failures = self.write_adopted(&scan, snapshot, &SilentReporter, DEFAULT_JOBS).await;
@@ -153,10 +153,8 @@ impl Mirror {
 
             self.repair_hashes(snapshot).await?;
 
-            if let Some(AdoptedProvider { address, packages, .. }) = scan.summary() {
-                let packages = pluralize(packages, "provider package");
-                tracing::warn!("adopted {packages} of `{address}` that another program has added");
-            }
+            let packages = pluralize(packages, "provider package");
+            tracing::warn!("adopted {packages} of `{address}` that another program has added");
             Ok(true)
         })
     }

@@ -175,8 +175,8 @@ impl Mirror {
 
         let index_size = listing.documents.get(INDEX_FILE).copied();
         let own_size = mirror_index(&catalog).map(|bytes| bytes.len() as u64);
-        let has_other_index = *dir == catalog.id.index_dir() && index_size != own_size;
-        scan.is_stale |= !versions.is_empty() || has_other_index;
+        scan.is_stale |=
+            !versions.is_empty() || (*dir == catalog.id.index_dir() && index_size != own_size);
 
         // An operator withdraws a version by removing it from `index.json`.
         if index_size.is_some() && (!unknown.is_empty() || scan.snapshot.revision.is_none()) {
@@ -198,9 +198,6 @@ impl Mirror {
                 }
             }
             versions.extend(unknown.into_iter().filter(|version| index.versions.contains(version)));
-        } else if index_size.is_some() && has_other_index {
-            // Only its unknown fields matter, and the catalog replaces an invalid file.
-            let _versions = self.read_index(scan, dir).await?;
         }
 
         self.read_versions(scan, dir, versions).await
@@ -445,11 +442,6 @@ impl MirrorScan {
         if known.map_or(!fields.is_empty(), |known| *known != fields) {
             self.index_fields.insert(name, fields);
         }
-    }
-
-    /// Whether the catalog has to change. Fields alone create no catalog.
-    pub(super) fn changes_catalog(&self) -> bool {
-        self.has_packages() || (!self.index_fields.is_empty() && self.snapshot.revision.is_some())
     }
 
     /// The packages to adopt.

@@ -163,7 +163,7 @@ impl TreeCheck<'_> {
     }
 
     /// Checks the record of a local call. The tools load the directory in the record, and their
-    /// releases spell a local source in different ways.
+    /// releases spell a local source in a package in different ways.
     fn check_local_call(&self, key: &CallKey, module: &TreeModule) -> Option<Finding> {
         let source =
             module.source.as_ref().filter(|source| matches!(source, ModuleSource::Local(_)))?;
@@ -172,7 +172,9 @@ impl TreeCheck<'_> {
         };
 
         let finding = self.call_finding(FindingKind::Mismatch, key, source);
-        if !ModuleSource::is_local(&record.source) {
+        let is_respelled = ModuleSource::is_local(&record.source)
+            && self.calls.keys().any(|call| key.starts_with(&format!("{call}.")));
+        if !is_respelled && !record.satisfies(source, None) {
             let finding = finding.actual(&redact_url(&record.source)).expected(source);
             return Some(finding.because("another source is installed"));
         }

@@ -82,19 +82,16 @@ fn unknown_fields_of_the_index_stay() {
     };
     let archive = format!("/archives/{MACOS}");
 
-    // The first run adopts the packages, and the second only fields.
-    let mut expected = Vec::new();
-    for field in ["use_mirror_credentials", "later"] {
-        for (name, pointer) in
-            [("1.0.0.json", &*archive), ("1.1.0.json", ""), ("index.json", "/versions/1.1.0")]
-        {
-            set(name, pointer, field);
-            expected.push((name, format!("{pointer}/{field}")));
-        }
+    let places = [("1.0.0.json", &*archive), ("1.1.0.json", ""), ("index.json", "/versions/1.1.0")];
+    for (name, pointer) in places {
+        set(name, pointer, "use_mirror_credentials");
+    }
 
+    for _run in ["adopts", "keeps"] {
         fixture.mirror(["--all-versions", "--platform", MACOS, NET]).expect_code(0);
-        for (name, pointer) in &expected {
-            assert_eq!(fixture.mirror_json(name).pointer(pointer), Some(&json!(true)), "{name}");
+        for (name, pointer) in places {
+            let pointer = format!("{pointer}/use_mirror_credentials");
+            assert_eq!(fixture.mirror_json(name).pointer(&pointer), Some(&json!(true)), "{name}");
         }
         verify(&fixture).expect_code(0);
     }
