@@ -158,8 +158,8 @@ pub(super) async fn denial_errors(
     let (mut selections, unreadable) = DependencySnapshot::read(root);
 
     // A saved plan has its own copy of the modules, so they run even if they are not installed.
-    let locked = lock.filter(|_| mode == ShimCheck::SavedPlan).into_iter();
-    for (key, entry) in locked.flat_map(|lock| &lock.calls) {
+    let locked = if mode == ShimCheck::SavedPlan { lock } else { None };
+    for (key, entry) in locked.into_iter().flat_map(|lock| &lock.calls) {
         selections.modules.entry(key.to_string()).or_insert_with(|| ModuleRecord {
             source: entry.source.to_string(),
             version: entry.version.clone(),

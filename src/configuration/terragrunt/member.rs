@@ -166,8 +166,9 @@ fn elements(
         return Ok(members.iter().map(|(key, value)| each(Arc::clone(key), value)).collect());
     }
 
-    let (_, items) = (collection.require_known()?.as_sequence())
-        .ok_or_else(|| EvalError::invalid("`for_each` is neither a set nor a map"))?;
+    let Some((_, items)) = collection.require_known()?.as_sequence() else {
+        return Err(EvalError::invalid("`for_each` is neither a set nor a map"));
+    };
     items.iter().map(|item| Ok(each(expect_string(item)?, item))).collect()
 }
 

@@ -125,7 +125,7 @@ impl PackageSources {
     fn permitting_methods(&self) -> Option<&[InstallationMethod]> {
         let applies =
             self.is_mirror_from_checkout && self.kind_without_mirror.uses_installation_methods();
-        self.installation().filter(|_| applies).map(|block| &*block.methods)
+        if applies { self.installation().map(|block| &*block.methods) } else { None }
     }
 
     fn build_kind(&self, kind: &SourceKind) -> Result<Sources, Diagnostic> {

@@ -45,8 +45,8 @@ impl UnpinnedSource {
         let module = GitModule::from_call(call).filter(|module| module.pinned_commit().is_none());
         let Some(module) = module else { return Ok(None) };
         let refs = refs.get(resolver, &module).await?;
-        let tag = refs.tag_commit(module.reference());
-        let moving_tag = tag.filter(|_| !module.git_ref().is_named_like_release());
+        let is_release = module.git_ref().is_named_like_release();
+        let moving_tag = if is_release { None } else { refs.tag_commit(module.reference()) };
         Ok(moving_tag.or_else(|| refs.branch_head(module.reference())).map(Self::Branch))
     }
 

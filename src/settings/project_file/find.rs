@@ -184,7 +184,7 @@ impl ProjectFiles {
     }
 }
 
-/// The file may be a stranger's, or hold the rules of this project. Neither may be guessed.
+/// The file may be untrusted, or hold the rules of this project. Neither may be guessed.
 fn foreign_file(file: &Path) -> Diagnostic {
     let apply = shell::option("--config", file.display());
 

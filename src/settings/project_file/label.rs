@@ -60,9 +60,9 @@ pub(super) fn read_label(text: &str) -> Result<Label, HclMessage> {
 /// Like [`read_label`], for a block. `allow` also takes `REPOSITORY@COMMIT`.
 pub(super) fn read_rule_label(text: &str, action: RuleAction) -> Result<Label, HclMessage> {
     let (address, versions) = split_versions(text);
-    let commit = versions.and_then(TagConstraint::for_commit).filter(|_| {
-        action == RuleAction::Allow && (PathPattern::looks_like(address) || has_git_host(address))
-    });
+    let may_name_commit =
+        action == RuleAction::Allow && (PathPattern::looks_like(address) || has_git_host(address));
+    let commit = if may_name_commit { versions.and_then(TagConstraint::for_commit) } else { None };
 
     match commit.map(|commit| SourcePattern::for_refs(address, commit)) {
         Some(Ok(sources)) => {

@@ -279,7 +279,7 @@ fn refused_download_is_no_edit_once_its_source_is_right_again() {
         match kind {
             Download::Archive => _ = downloads.publish("v1", LOCKED),
             Download::Clone | Download::Store => {
-                downloads.live.git(&["-C", "../catalog", "tag", "--force", "v1", "HEAD~2"])
+                downloads.live.git(&["-C", "../catalog", "tag", "--force", "v1", "HEAD~2"]);
             }
         }
         assert_is_stopped(&downloads.exec("unit", "-- init"));

@@ -113,8 +113,8 @@ impl TagSearch<'_> {
     /// always match nothing, so only an exact tag counts.
     fn check_deleted_tags(&self, refs: &Refs) -> Result<(), Diagnostic> {
         let open = Release::Git(self.open.clone());
-        let short = VersionTag::parse(self.open.git_ref().name());
-        let short = short.filter(|_| commit_prefix(self.reference()).is_none());
+        let is_commit = commit_prefix(self.reference()).is_some();
+        let short = if is_commit { None } else { VersionTag::parse(self.open.git_ref().name()) };
 
         for tag in self.gate.lists().flat_map(|list| list.exactly_denied_tags(&open)) {
             let is_in_line = short.as_ref().is_none_or(|short| {
@@ -142,7 +142,8 @@ impl TagSearch<'_> {
         // `v1` is refused only if the end of its range is denied, too.
         let tags = release_tags(self.reference(), &[], &[]);
         if let Some(short) = tags.iter().find_map(|tag| VersionTag::parse(tag)) {
-            let (prefix, suffix) = (short.prefix(), short.suffix());
+            let prefix = short.prefix();
+            let suffix = short.suffix();
             let last = format!("{prefix}{}.{}{suffix}", short.version_text(), u32::MAX);
             if !self.is_denied(&self.with_tags(vec![last])) {
                 return Release::Git(self.open.clone());

@@ -56,7 +56,7 @@ impl PolicySource {
         let is_public =
             Tool::ALL.map(Tool::default_host).contains(&addr.hostname().for_comparison());
         let is_mirrored = is_public && self.source.mirror_use(addr).await != MirrorUse::Never;
-        let Some(registries) = self.registries.as_deref().filter(|_| is_mirrored) else {
+        let (Some(registries), true) = (self.registries.as_deref(), is_mirrored) else {
             return ReleaseDate::Undated;
         };
 
