@@ -1,6 +1,6 @@
 //! The gate: decides whether a [`Release`] may be used.
 //!
-//! [`ReleasePolicy::gate`] joins the project's rules with the [`MirrorDenials`] for one package, and
+//! `ReleasePolicy::gate` joins the project's rules with the [`MirrorDenials`] for one package, and
 //! [`Gate::admit`] applies them and the minimum age. Only that creates an [`Admitted`], which the
 //! installers take. Each kind of package only tells the gate how to find the facts:
 //! [`admit_provider`] for providers, and `ModuleResolver::admit_call` for modules.
