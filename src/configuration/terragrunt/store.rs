@@ -53,6 +53,9 @@ impl StoredReleases {
 fn parse_tree(text: &[u8]) -> BTreeMap<String, String> {
     let text = String::from_utf8_lossy(text);
     let entries = text.lines().filter_map(|line| line.split_once(" blob ")?.1.split_once('\t'));
+
+    // Terragrunt misspells a name that git has quoted, also in a download of the right release.
+    let entries = entries.filter(|(_, name)| !name.starts_with('"'));
     entries.map(|(id, name)| (name.to_owned(), id.to_owned())).collect()
 }
 
@@ -69,4 +72,15 @@ fn blob_id(file: &Path) -> Option<String> {
             .filter_map(|half| char::from_digit(half.into(), 16))
             .collect(),
     )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn quoted_name_is_no_file_of_a_release() {
+        let tree = parse_tree(b"100644 blob 1\tapp/main.tf\n100644 blob 2\t\"\\303\\274.md\"\n");
+        assert_eq!(Vec::from_iter(tree.into_keys()), ["app/main.tf"]);
+    }
 }
