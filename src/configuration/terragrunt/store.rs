@@ -81,6 +81,6 @@ mod tests {
     #[test]
     fn quoted_name_is_no_file_of_a_release() {
         let tree = parse_tree(b"100644 blob 1\tapp/main.tf\n100644 blob 2\t\"\\303\\274.md\"\n");
-        assert_eq!(Vec::from_iter(tree.into_keys()), ["app/main.tf"]);
+        assert_eq!(tree.into_keys().collect::<Vec<_>>(), ["app/main.tf"]);
     }
 }
