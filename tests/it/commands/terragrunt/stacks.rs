@@ -179,9 +179,9 @@ fn unit_that_was_added_to_a_generated_stack_is_missed() {
 }
 
 #[test]
-fn stack_file_that_is_newer_than_the_units_of_its_catalog_is_an_error() {
+fn stack_file_with_an_unknown_value_that_is_newer_than_its_units_is_an_error() {
     let fixture = repository();
-    let stack = member("stack", "eu").replace("../x", "git::https://git.test/catalog.git");
+    let stack = member("stack", "eu").replace('}', "  values = { a = run_cmd(\"date\") }\n}");
     fixture.cx.write("prod/terragrunt.stack.hcl", stack);
     generate(&fixture, "");
     let generated =
