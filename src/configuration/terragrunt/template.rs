@@ -154,7 +154,8 @@ impl<'r> GeneratedCopy<'r> {
     fn was_copied(&self, template: &Path, dir: &Path, name: &str) -> bool {
         let manifest = self.read(&dir.join(STACK_MANIFEST_FILE)).unwrap_or_default();
         if !manifest.contains(&0) {
-            return !self.is_newer(&[template]);
+            let is_added = [VALUES_FILE, AUTOINCLUDE_FILE, STACK_AUTOINCLUDE_FILE].contains(&name);
+            return !is_added && !self.is_newer(&[template]);
         }
 
         let manifest = String::from_utf8_lossy(&manifest);
