@@ -71,7 +71,8 @@ pub fn restore(from: &Path, to: &Path) {
 /// Sets the modification time of all files below `root`.
 pub fn set_modified(root: &Path, time: std::time::SystemTime) {
     for name in names(root).iter().filter(|name| !name.ends_with('/')) {
-        let file = fs::File::options().write(true).open(root.join(name));
+        // Windows needs write access for this. Elsewhere, the file may be read-only.
+        let file = fs::File::options().read(true).write(cfg!(windows)).open(root.join(name));
         file.and_then(|file| file.set_modified(time)).expect("the time can be set");
     }
 }
