@@ -225,6 +225,7 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
             [CompletionResult]::new('--config', '--config', [CompletionResultType]::ParameterName, 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]')
             [CompletionResult]::new('--tool', '--tool', [CompletionResultType]::ParameterName, 'Tool to act for')
             [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)')
+            [CompletionResult]::new('--denied', '--denied', [CompletionResultType]::ParameterName, 'Only leave the denied releases, for the nearest newer release, or else the nearest older one')
             [CompletionResult]::new('--major', '--major', [CompletionResultType]::ParameterName, 'Also take new major versions, or minor ones below 1.0, and raise upper bounds')
             [CompletionResult]::new('--patch', '--patch', [CompletionResultType]::ParameterName, 'Take only patch releases, such as 5.1.2 after 5.1.0')
             [CompletionResult]::new('--allow-downgrade', '--allow-downgrade', [CompletionResultType]::ParameterName, 'Also lower the packages that stand in the way of a named version, as little as possible')

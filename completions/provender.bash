@@ -5392,7 +5392,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__upgrade)
-            opts="-r -j -C -q -v -h --except --from --major --patch --allow-downgrade --platform --recursive --no-recursive --root --exclude --mirror --no-mirror --var --var-file --allow-env --dry-run --check --format --min-age --jobs --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --expired-keys --chdir --config --tool --offline --quiet --verbose --json --color --no-progress --help"
+            opts="-r -j -C -q -v -h --except --from --denied --major --patch --allow-downgrade --platform --recursive --no-recursive --root --exclude --mirror --no-mirror --var --var-file --allow-env --dry-run --check --format --min-age --jobs --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --expired-keys --chdir --config --tool --offline --quiet --verbose --json --color --no-progress --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0

@@ -218,6 +218,7 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --config 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]'
             cand --tool 'Tool to act for'
             cand --color 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)'
+            cand --denied 'Only leave the denied releases, for the nearest newer release, or else the nearest older one'
             cand --major 'Also take new major versions, or minor ones below 1.0, and raise upper bounds'
             cand --patch 'Take only patch releases, such as 5.1.2 after 5.1.0'
             cand --allow-downgrade 'Also lower the packages that stand in the way of a named version, as little as possible'

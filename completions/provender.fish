@@ -227,6 +227,7 @@ both\t'One mirror for both (only for `mirror`)'"
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l denied -d 'Only leave the denied releases, for the nearest newer release, or else the nearest older one'
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l major -d 'Also take new major versions, or minor ones below 1.0, and raise upper bounds'
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l patch -d 'Take only patch releases, such as 5.1.2 after 5.1.0'
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l allow-downgrade -d 'Also lower the packages that stand in the way of a named version, as little as possible'

@@ -13,9 +13,7 @@ use provender_foundation::process::run_if_detaching;
 use provender_foundation::secret::register_address;
 use provender_project::check;
 use provender_settings::Environment;
-use provender_upgrade::ConfigTrust;
 
-use crate::commands::verify::VerifyArgs;
 use crate::compatibility::translate_args;
 use crate::credentials_helper::{is_helper_call, run_helper};
 use crate::definition::{Cli, Command};
@@ -108,28 +106,7 @@ fn execute(
         return exec.run(&session, args).map(AnyReport::new);
     }
 
-    with_session(cli, environment, printer, async |session| {
-        let report = dispatch(session, cli).await?;
-        if let Some(trust) = configuration_trust(&cli.command) {
-            session.find_replacements(&report.errors, trust).await;
-        }
-        Ok(report)
-    })
-}
-
-/// How far `command` trusts the configuration; `None` if it selects no versions for root modules.
-fn configuration_trust(command: &Command) -> Option<ConfigTrust> {
-    let is_trusted = matches!(
-        command,
-        Command::Install(_)
-            | Command::Lock(_)
-            | Command::Outdated(_)
-            | Command::Upgrade(_)
-            | Command::Tree(_)
-            | Command::Verify(VerifyArgs { fix: true, .. })
-    );
-    let unreviewed = matches!(command, Command::Check(_)).then_some(ConfigTrust::Unreviewed);
-    unreviewed.or(is_trusted.then_some(ConfigTrust::Trusted))
+    with_session(cli, environment, printer, async |session| dispatch(session, cli).await)
 }
 
 async fn dispatch(session: &Session<'_>, cli: &Cli) -> Result<AnyReport, Diagnostic> {

@@ -1,6 +1,5 @@
 //! `Session`: the context in which a command runs, built from the parsed arguments.
 
-use std::collections::BTreeSet;
 use std::ops::Deref;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -16,7 +15,6 @@ use provender_mirror::OpenMirrors;
 use provender_packages::context::{Console, Recursion, RunContext, RunOptions, SourceArg};
 use provender_packages::report::Reporter;
 use provender_settings::{Environment, RunStart};
-use provender_upgrade::{ConfigTrust, find_replacements};
 
 use crate::args::{ExpiredKeys, GlobalArgs, RootModuleArgs, ToolName};
 use crate::output::{Abbreviations, Format, Printer, ProgressReporter, RunArguments, hint_text};
@@ -66,16 +64,6 @@ impl<'e> Session<'e> {
         *RunArguments::edit() = arguments;
         note_disabled_recursion(&options, &context);
         Ok(Self { context, printer })
-    }
-
-    /// Gives the denials among `errors` the hint that replaces their releases. Does nothing if there
-    /// is no denial.
-    pub(crate) async fn find_replacements(&self, errors: &[Diagnostic], trust: ConfigTrust) {
-        let denied: BTreeSet<_> = errors.iter().filter_map(Diagnostic::denied_package).collect();
-        if !denied.is_empty() {
-            let replacements = Box::pin(find_replacements(self, &denied, trust)).await;
-            RunArguments::edit().replacements = replacements;
-        }
     }
 }
 

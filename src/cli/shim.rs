@@ -17,7 +17,6 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::process::{replace_with, run_and_exit};
 use provender_packages::context::resolve_mirror;
 use provender_settings::Environment;
-use provender_upgrade::ConfigTrust;
 
 use crate::args::{ColorChoice, ToolName};
 use crate::definition::{Cli, Command};
@@ -211,13 +210,6 @@ impl<'s> Shim<'s> {
             let next =
                 Box::pin(install_for_call(session, program, self.call, &self.dir, progress)).await;
             self.printer.print_changes();
-
-            // Applying a saved plan takes no request.
-            if let Ok(NextStep::Stop(errors) | NextStep::StopForModules(errors)) = &next
-                && !self.call.applies_saved_plan()
-            {
-                session.find_replacements(errors, ConfigTrust::Trusted).await;
-            }
             next
         })
     }

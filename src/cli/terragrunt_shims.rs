@@ -8,7 +8,6 @@ use std::process::{self, Output};
 use provender_exec::{GateCall, prepare_terragrunt, run_git};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_settings::Environment;
-use provender_upgrade::ConfigTrust;
 
 use crate::commands::exec::run_user_command;
 use crate::output::{Format, Printer, install_logger};
@@ -67,11 +66,7 @@ fn judge(call: &GateCall, environment: &Environment) -> Result<Result<(), Diagno
     let printer = Printer::new(printer_options(&cli.global, environment));
     install_logger(&printer);
     with_session(&cli, environment, &printer, async |session| {
-        let verdict = Box::pin(call.judge(session)).await;
-        if let Err(error) = &verdict {
-            session.find_replacements(std::slice::from_ref(error), ConfigTrust::Trusted).await;
-        }
-        Ok(verdict)
+        Ok(Box::pin(call.judge(session)).await)
     })
 }
 

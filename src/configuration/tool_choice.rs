@@ -76,9 +76,16 @@ impl ToolChoice {
 
     /// The choice of the project file at `path`.
     pub fn from_project_file(tool: Tool, path: &Path) -> Self {
-        tracing::info!("using `{tool}` because of `{}`", path.display());
+        tracing::debug!("using `{tool}` because of `{}`", path.display());
         let cause = format!("`{}`", path.user_display()).into();
         Self { tool, chosen_by: ToolChoiceOrigin::ProjectFile, cause }
+    }
+
+    /// Says with `-v` what has decided, unless that is the user or the default.
+    pub fn log_cause(&self) {
+        if matches!(self.chosen_by, ToolChoiceOrigin::ProjectFile | ToolChoiceOrigin::Hints) {
+            tracing::info!("using `{}` because of {}", self.tool, self.cause);
+        }
     }
 
     /// Whether the user or a project file has named the tool. Otherwise it is a guess.
@@ -161,7 +168,7 @@ impl ToolChoice {
     /// The tool that all `hints` indicate.
     fn from_hints(mut hints: ToolIndicators, subject: &str) -> Option<Self> {
         let (tool, hint) = hints.pop_first().filter(|_| hints.is_empty())?;
-        tracing::info!("{subject}: using `{tool}` because of `{hint}`");
+        tracing::debug!("{subject}: using `{tool}` because of `{hint}`");
         Some(Self { tool, chosen_by: ToolChoiceOrigin::Hints, cause: format!("`{hint}`").into() })
     }
 }

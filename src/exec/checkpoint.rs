@@ -19,7 +19,7 @@ use provender_foundation::address::{CallKey, ProviderAddr};
 use provender_foundation::archive::hash_module;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint, with_causes};
 use provender_foundation::fs::{self, ConfinedPath, DiskError, Durability};
-use provender_foundation::hcl::MAX_HCL_BYTES;
+use provender_foundation::hcl::MAX_CONFIG_BYTES;
 use provender_foundation::task::run_blocking;
 use provender_packages::context::{Clients, FetchRules, RunContext};
 use provender_packages::gate::{Purpose, admit_provider};
@@ -401,7 +401,7 @@ impl LockFileState {
                 path.read_link().map(Self::Symlink).map_err(DiskError::wrap("read", path))
             }
             Ok(metadata) => {
-                Ok(Self::File(fs::read_capped(path, MAX_HCL_BYTES)?, metadata.permissions()))
+                Ok(Self::File(fs::read_capped(path, MAX_CONFIG_BYTES)?, metadata.permissions()))
             }
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Self::Missing),
             Err(error) => Err(DiskError::wrap("read", path)(error)),

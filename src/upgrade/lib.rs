@@ -9,8 +9,8 @@ mod tree;
 mod upgrade;
 
 pub use candidates::{
-    ConfigTrust, ConstraintChange, EditedFile, HeldBackRelease, Leeway, Replacements,
-    UpgradeBlocker, UpgradeCandidates, UpgradeGoal, UpgradeGoals, find_replacements,
+    ConstraintChange, EditedFile, HeldBackRelease, KeptVersions, Leeway, UpgradeBlocker,
+    UpgradeCandidates, UpgradeGoal, UpgradeGoals,
 };
 pub use outdated::{OutdatedOptions, OutdatedReport, outdated};
 pub use tree::{DependencyEdge, DependencyTree, TreeReport, TreeRequest, tree};

@@ -22,6 +22,11 @@ pub fn git(dir: &Path, arguments: &[&str]) -> String {
     git_with_input(dir, arguments, "")
 }
 
+/// Like [`git`], for a command that may fail, such as a merge. Returns whether it has succeeded.
+pub fn try_git(dir: &Path, arguments: &[&str]) -> bool {
+    run_with_input(isolated_git(dir).args(arguments), b"").status.success()
+}
+
 /// Like [`git`], with text on its standard input.
 #[track_caller]
 pub fn git_with_input(dir: &Path, arguments: &[&str], input: &str) -> String {

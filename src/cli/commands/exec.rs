@@ -13,7 +13,6 @@ use provender_exec::{
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, warning, with_causes};
 use provender_mirror::OpenMirrors;
 use provender_server::SourceServer;
-use provender_upgrade::ConfigTrust;
 
 use crate::args::SourceArgs;
 use crate::interrupt::thread_start_error;
@@ -79,8 +78,6 @@ pub(crate) fn run_user_command(session: &Session<'_>, mut command: UserCommand<'
 
     // Fail as Terragrunt would after the shim's refusal: with its hint, and with exit code 1.
     if let Err(error) = runtime.block_on(Box::pin(refuse_denied_catalogs(session, &run))) {
-        let errors = std::slice::from_ref(&error);
-        runtime.block_on(session.find_replacements(errors, ConfigTrust::Trusted));
         return error.with_kind(ErrorKind::Local);
     }
 

@@ -1,6 +1,6 @@
 //! `provender upgrade`.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use clap::Args;
 
@@ -19,6 +19,7 @@ use crate::session::{CommandOptions, Session};
 #[derive(Debug, Args)]
 #[command(mut_arg("dry_run", |arg| arg.help("Write nothing, and print a diff of the configuration")))]
 #[command(mut_arg("check", |arg| arg.help("Like `--dry-run`, but exit with 11 if a version would change")))]
+#[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
 pub(crate) struct UpgradeArgs {
     /// Upgrade only these providers, modules, repositories or calls, e.g. `hashicorp/aws@5.80.0` or
     /// `module.vpc`
@@ -31,10 +32,18 @@ pub(crate) struct UpgradeArgs {
 
     /// Take what the root module in DIR has locked, or those below DIR; a newer version stays
     ///
-    /// With `--from qa --root prod`, `prod/db` gets the versions of `qa/db`. A package that is not
-    /// the one locked there stays, and fails the command. Addresses and `--except` narrow the upgrade.
-    #[arg(long, value_name = "DIR", conflicts_with = "major")]
-    pub(crate) from: Option<String>,
+    /// With `--from qa --root prod`, `prod/db` gets the versions of `qa/db`. With
+    /// `--from */dev --root */prod`, `db/prod` gets those of `db/dev`. A package that is not the one
+    /// locked there stays, and fails the command. Addresses and `--except` narrow the upgrade.
+    #[arg(long, value_name = "DIR", num_args = 1.., conflicts_with = "major")]
+    pub(crate) from: Vec<String>,
+
+    /// Only leave the denied releases, for the nearest newer release, or else the nearest older one
+    ///
+    /// Root modules that share an edited file move too. It takes another major version only with
+    /// `--major`, and lowers other packages only with `--allow-downgrade`.
+    #[arg(long, conflicts_with_all = ["from", "patch"])]
+    pub(crate) denied: bool,
 
     /// Also take new major versions, or minor ones below 1.0, and raise upper bounds
     #[arg(long)]
@@ -64,11 +73,26 @@ pub(crate) struct UpgradeArgs {
 }
 
 impl UpgradeArgs {
+    /// Moves the words after the first of `--from` to the addresses, unless they are further sources.
+    /// Without another selection, only a directory that is named like the first is one. `base` is the
+    /// directory of `--chdir`.
+    pub(crate) fn split_sources(&mut self, base: &Path) {
+        let Some(first) = self.from.first().map(PathBuf::from) else { return };
+        let has_selection = self.roots.recursive || !self.roots.root.is_empty();
+
+        let is_source = |word: &String| {
+            base.join(word).is_dir()
+                && (has_selection || Path::new(word).file_name() == first.file_name())
+        };
+        self.addresses.extend(self.from.extract_if(1.., |word| !is_source(word)));
+    }
+
     pub(crate) fn options(&self) -> CommandOptions<'_> {
         CommandOptions {
             own: HintArguments::new("upgrade", &self.addresses, &self.platform)
                 .values("--except", &self.except)
-                .values("--from", self.from.as_slice())
+                .values("--from", &self.from)
+                .flag("--denied", self.denied)
                 .flag("--patch", self.patch)
                 .flag("--major", self.major)
                 .flag("--allow-downgrade", self.allow_downgrade),
@@ -82,7 +106,7 @@ impl UpgradeArgs {
 
         let options = UpgradeOptions {
             goals: self.goals()?,
-            from: self.from.as_ref().map(PathBuf::from),
+            from: self.from.iter().map(PathBuf::from).collect(),
             lock: lock_options(session, self.preview),
             needs_details: session.printer.format() == Format::Markdown,
         };
@@ -90,6 +114,12 @@ impl UpgradeArgs {
     }
 
     fn goals(&self) -> Result<UpgradeGoals, Diagnostic> {
+        if self.denied && !self.addresses.is_empty() {
+            return Err(ErrorKind::Usage
+                .error("`--denied` cannot be used with addresses")
+                .hint("to keep a package as it is, name it with `--except`"));
+        }
+
         let default = match (self.major, self.patch) {
             (true, _) => UpgradeGoal::Newest,
             (_, true) => UpgradeGoal::Patch,
@@ -116,7 +146,7 @@ impl UpgradeArgs {
             named.push((address.to_owned(), UpgradeGoal::Exactly(version)));
         }
 
-        let leeway = if self.allow_downgrade { Leeway::Downgrade } else { Leeway::None };
+        let leeway = Leeway::new(self.denied, self.allow_downgrade);
         Ok(UpgradeGoals {
             excepted: self.except.clone(),
             default,

@@ -10,6 +10,8 @@ use provender_foundation::version::VersionSortKey;
 use provender_packages::report::{Action, ModuleOutcome, PackageOutcome, git_ref, pluralize};
 use provender_protocols::signature::Verdict;
 
+use crate::output::version_change::move_mark;
+
 /// Identifies the package that a module call uses, ignoring the `//subdir` of the source.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct ModulePackageKey {
@@ -197,7 +199,10 @@ impl PackageChange {
     /// The notes in parentheses at the end of the line. The usual case needs none: a signed package
     /// for this machine's platform, in one root module.
     fn details(&self, locations: &ChangeLocations) -> Vec<String> {
-        let mut details = Vec::from_iter(self.has_new_hashes.then(|| "new hashes".to_owned()));
+        let mark = self.previous.as_ref().and_then(|previous| move_mark(previous, &self.version));
+        let mut details = Vec::from_iter(mark.map(str::to_owned));
+        details.extend(self.has_new_hashes.then(|| "new hashes".to_owned()));
+
         let platforms: BTreeSet<_> = locations.roots.values().flatten().collect();
         if platforms.iter().any(|platform| **platform != Platform::current()) {
             let platforms: Vec<_> = platforms.iter().map(ToString::to_string).collect();

@@ -9,12 +9,12 @@ use std::path::MAIN_SEPARATOR;
 
 use provender_foundation::diagnostic::{
     Diagnostic, ErrorKind, ErrorScope, Hint, Problem, ReasonKind, RequestFailure, Snippet,
-    UserDisplay,
+    Suggestion, UserDisplay, hint,
 };
 use provender_project::exclusion_hint;
 
 use crate::output::abbreviation::{format_list, is_verbose, omitted_roots_note, root_module_dir};
-use crate::output::hints::{RunArguments, hint_text, replacement_hint};
+use crate::output::hints::{RunArguments, hint_text};
 use crate::output::reasons::{fact_lines, headline, in_roots, package_list};
 
 #[derive(Default)]
@@ -111,8 +111,8 @@ fn has_variants(errors: &[&Diagnostic]) -> bool {
 pub(super) fn hint_texts(errors: &[&Diagnostic]) -> Vec<String> {
     let mut hints = Vec::new();
     for error in errors {
-        let denied = error.denied_package();
-        let replacement = denied.map(|package| replacement_hint(package, root_name(error)));
+        let upgrade = Suggestion::UpgradeDenied { crosses_major: false, allows_downgrade: false };
+        let replacement = error.denied_package().map(|_| hint!("run ", upgrade, " to replace it"));
 
         for mut hint in replacement.into_iter().chain(error.hints()) {
             if let Some(ErrorScope::Roots(dirs)) = error.scope() {
@@ -263,7 +263,7 @@ impl ErrorReport {
 
 #[cfg(test)]
 mod tests {
-    use provender_foundation::diagnostic::{Location, LocationStyle, Problems, Suggestion, hint};
+    use provender_foundation::diagnostic::{Location, LocationStyle, Problems};
 
     use super::*;
 

@@ -10,10 +10,9 @@ use url::Url;
 
 use provender_foundation::diagnostic::{
     Hint, LockGoal, LockSuggestion, MirrorAddition, ShellWords, Suggestion, Suggestions,
-    UpgradeTarget, hint, shell,
+    UpgradeTarget, shell,
 };
 use provender_packages::context::resolve_mirror;
-use provender_upgrade::Replacements;
 
 use crate::output::hint_source::{HintSource, RunSource};
 
@@ -49,27 +48,11 @@ pub(crate) struct RunArguments {
     pub(crate) assumed_roots: Vec<String>,
     /// The `-test-directory` of the run. Of our commands, only `lock` has that option.
     pub(crate) test_dir: Option<String>,
-    /// How to leave the denied releases that the run has met, once that is known.
-    pub(crate) replacements: Replacements,
 }
 
 /// The text of `hint`, with commands that have the arguments of this process.
 pub(crate) fn hint_text(hint: &Hint) -> String {
     hint.render(|suggestions| CURRENT.read().commands(suggestions))
-}
-
-/// The first hint for a denied release of `package` in the root module with the name `root`.
-pub(super) fn replacement_hint(package: &str, root: Option<&str>) -> Hint {
-    // Even in a run over several root modules, an error may name none.
-    let current = CURRENT.read();
-    let mut planned = current.replacements.iter();
-    let planned = planned.find(|(name, _)| root.is_none() || name.as_deref() == root);
-
-    let upgrade = Suggestion::Upgrade(Some(package.to_owned()));
-    planned.map_or_else(
-        || hint!("run ", upgrade, " to select another version"),
-        |(_, hint)| hint.clone(),
-    )
 }
 
 impl RunArguments {
@@ -269,8 +252,7 @@ impl RunArguments {
             return vec![shell::literal("--recursive")];
         }
 
-        let changes_others = (changes_valid_locks(suggestion) && roots.len() != self.root_count)
-            || matches!(suggestion, Suggestion::UpgradeTo { has_other_roots: true, .. });
+        let changes_others = changes_valid_locks(suggestion) && roots.len() != self.root_count;
 
         if !roots.is_empty() && (changes_others || self.root_count == 0) {
             roots.iter().map(|root| shell::option("--root", root)).collect()
@@ -329,7 +311,6 @@ fn changes_valid_locks(suggestion: &Suggestion) -> bool {
         return matches!(
             suggestion,
             Suggestion::Upgrade(_)
-                | Suggestion::UpgradeTo { .. }
                 | Suggestion::ReinstallModules
                 | Suggestion::LockFromMirror { .. }
         );
@@ -354,9 +335,11 @@ fn spell(suggestion: &Suggestion) -> (&'static str, Vec<ShellWords>) {
         }
         Suggestion::Upgrade(None) | Suggestion::ApplyUpgrades => ("upgrade", vec![]),
         Suggestion::Upgrade(Some(package)) => ("upgrade", vec![shell::value(package)]),
-        Suggestion::UpgradeTo { targets, allows_downgrade, .. } => {
-            let option = allows_downgrade.then(|| shell::literal("--allow-downgrade"));
-            ("upgrade", targets.iter().map(shell::value).chain(option).collect())
+        Suggestion::UpgradeDenied { crosses_major, allows_downgrade } => {
+            let mut words = vec![shell::literal("--denied")];
+            words.extend(crosses_major.then(|| shell::literal("--major")));
+            words.extend(allows_downgrade.then(|| shell::literal("--allow-downgrade")));
+            ("upgrade", words)
         }
         Suggestion::AllowDowngrade => ("upgrade", vec![shell::literal("--allow-downgrade")]),
         Suggestion::VerifyPublished | Suggestion::VerifyWithoutMirror => {

@@ -17,8 +17,8 @@ use provender_project::{
 use provender_upgrade::{UpgradeCandidates, UpgradeGoal};
 
 use crate::output::abbreviation::{abbreviate, is_verbose};
-use crate::output::lines::Lines;
-use crate::output::version_change::{change_mark, describe_content, platforms_sentence};
+use crate::output::lines::{Lines, sanitize_line};
+use crate::output::version_change::{change_mark, describe_content, new_hashes_sentence};
 
 /// The maximum lengths of a name in characters, and of a list in bytes. Together they keep a row below
 /// the length at which [`Lines`] would cut it, which could leave a code span open.
@@ -58,7 +58,7 @@ pub(super) fn changes_table(changes: &VersionChanges, release_details: ReleaseDe
         }
     }
 
-    with_paragraphs(table(&header, rows), platforms_sentence(changes, code))
+    with_paragraphs(table(&header, rows), new_hashes_sentence(changes, code))
 }
 
 /// A table of the versions that `outdated` has found. Each group of rows has the same versions.
@@ -117,6 +117,16 @@ pub(super) fn held_back_list(rows: &[UpgradeCandidates]) -> Vec<String> {
         format!("- {}: {reason}", words.join(" "))
     });
     lines.collect()
+}
+
+/// An item of a list with a message, which may quote a registry or a module.
+pub(super) fn list_item(message: &str, roots: &BTreeSet<String>) -> String {
+    let text = abbreviate(&redact(&sanitize_line(message).replace('`', "")));
+    if roots.is_empty() {
+        format!("- `{text}`")
+    } else {
+        format!("- in {}: `{text}`", roots_cell(roots))
+    }
 }
 
 /// Appends `paragraphs`. Without a blank line, one would become a row of the table before it.

@@ -18,6 +18,7 @@ use provender_packages::report::{
 use crate::output::changes::{action_verb, describe_verdict};
 use crate::output::hints::hint_text;
 use crate::output::printer::{Printer, Verbosity};
+use crate::output::version_change::move_mark;
 
 /// Draws bars if the printer supports them, and records each finished package.
 pub(crate) struct ProgressReporter {
@@ -287,6 +288,11 @@ fn module_line(outcome: &ModuleOutcome) -> String {
     words.push(format!("`{source}`"));
     words.extend(previous.as_ref().map(|previous| format!("{previous} ->")));
     words.extend(outcome.version_label());
+
+    let versions = previous.as_ref().zip(outcome.version_label());
+    words.extend(
+        versions.and_then(|(old, new)| move_mark(old, &new)).map(|mark| format!("({mark})")),
+    );
     words.join(" ")
 }
 
@@ -296,7 +302,9 @@ fn outcome_line(outcome: &PackageOutcome, tool: Tool) -> String {
     let verdict = outcome.verdict.as_ref().map(describe_verdict);
 
     let size = outcome.size.map(format_bytes);
-    let details: Vec<String> = verdict.into_iter().chain(size).collect();
+    let new = outcome.id.version.to_string();
+    let mark = outcome.previous.as_ref().and_then(|old| move_mark(&old.to_string(), &new));
+    let details: Vec<_> = mark.map(str::to_owned).into_iter().chain(verdict).chain(size).collect();
     let details =
         if details.is_empty() { String::new() } else { format!(" ({})", details.join(", ")) };
 

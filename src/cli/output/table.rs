@@ -237,6 +237,15 @@ fn cut_start(cell: &str, width: usize) -> String {
         return cell.to_owned();
     }
 
+    // A module is known by its name, and not by its subdirectory.
+    if let Some((package, subdir)) =
+        cell.split_once("//").filter(|(start, _)| !start.ends_with(':'))
+    {
+        let package = cut_start(package, width.saturating_sub(length("//…")));
+        let subdir = cut_start(subdir, width.saturating_sub(length(&package) + length("//")));
+        return format!("{package}//{subdir}");
+    }
+
     let ends = cell.char_indices().map(|(start, _)| &cell[start..]);
     let mut ends = ends.skip_while(|end| length(end) >= width).peekable();
     let longest = ends.peek().copied().unwrap_or_default();
@@ -277,6 +286,14 @@ mod tests {
 
         let text = table.render_within(usize::MAX).to_string();
         assert!(text.ends_with(&format!("{}…  y\n", "x".repeat(MAX_CELL_CHARS))));
+    }
+
+    #[test]
+    fn module_keeps_its_name_rather_than_its_subdirectory() {
+        let cell = "acme-modules/project-factory/google//modules/project";
+
+        assert_eq!(cut_start(cell, 28), "…/project-factory/google//…t");
+        assert_eq!(cut_start(cell, 48), "acme-modules/project-factory/google//…/project");
     }
 
     #[test]

@@ -2,8 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use provender_foundation::address::{GitRef, RefKind};
 use provender_foundation::hash::CommitId;
-use provender_project::{ChangeKind, ContentChange, VersionChange, VersionChanges};
+use provender_project::{ChangeKind, ContentChange, Release, VersionChange, VersionChanges};
 
 use crate::output::abbreviation::format_list;
 
@@ -46,6 +47,15 @@ pub(super) fn change_mark(kind: ChangeKind) -> Option<&'static str> {
     }
 }
 
+/// The [`change_mark`] of a move between two versions or git revisions, as they are printed.
+pub(super) fn move_mark(old: &str, new: &str) -> Option<&'static str> {
+    // A short commit may look like a version.
+    if [old, new].iter().any(|name| GitRef::parse(name).kind() == RefKind::Commit) {
+        return None;
+    }
+    change_mark(ChangeKind::of_move(&Release::from_reference(old), &Release::from_reference(new)))
+}
+
 /// What has changed under the same version, e.g. `commit changed from 1a2b3c4 to 5d6e7f8`.
 pub(super) fn describe_content(content: &ContentChange, quote: Quote) -> String {
     match content {
@@ -74,7 +84,7 @@ fn shorten(hash: &str) -> String {
 }
 
 /// One sentence for all providers that have only gained hashes.
-pub(super) fn platforms_sentence(changes: &VersionChanges, quote: Quote) -> Option<String> {
+pub(super) fn new_hashes_sentence(changes: &VersionChanges, quote: Quote) -> Option<String> {
     let mut packages = BTreeSet::new();
     let mut roots = BTreeSet::new();
     for (change, details) in &changes.0 {
@@ -85,8 +95,9 @@ pub(super) fn platforms_sentence(changes: &VersionChanges, quote: Quote) -> Opti
     }
 
     let packages = Vec::from_iter(packages);
+    let [names, roots] = [format_list(&packages), in_roots(&roots, quote)];
     (!packages.is_empty())
-        .then(|| format!("new platforms for {}{}", format_list(&packages), in_roots(&roots, quote)))
+        .then(|| format!("new hashes for {names}{roots}; only `provender check` verifies them"))
 }
 
 /// The end of a line that names `roots`. Empty if that would only be the current directory.

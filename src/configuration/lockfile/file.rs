@@ -8,7 +8,7 @@ use provender_foundation::diagnostic::{
 };
 use provender_foundation::fs;
 use provender_foundation::fs::{DiskError, LinkedFile, ReadRoot, ReadRootError};
-use provender_foundation::hcl::{HclFileError, MAX_HCL_BYTES};
+use provender_foundation::hcl::{HclFileError, MAX_CONFIG_BYTES, MAX_HCL_BYTES};
 use provender_foundation::text;
 
 use crate::lockfile::modules::MODULE_LOCK_NAME;
@@ -42,14 +42,15 @@ impl From<LockFileError> for Diagnostic {
     }
 }
 
-/// The hint for an unresolved merge conflict in a lock file. It names no side of git's, because a
-/// merge and a rebase swap them, and the wrong side undoes the upgrades of the main branch.
+/// The hint for an unresolved merge conflict in a lock file.
 pub(super) fn conflict_hint() -> Hint {
-    hint!(
-        "take the main branch's lock files, run ",
-        Suggestion::lock(),
-        ", and repeat your own upgrades"
-    )
+    hint!("run ", Suggestion::lock(), " to resolve it")
+}
+
+/// The maximum size in bytes of the lock file at `path`. A module lock has a line for each call, so
+/// it grows with the configuration.
+pub fn max_lock_file_bytes(path: &Path) -> u64 {
+    if path.ends_with(MODULE_LOCK_NAME) { MAX_CONFIG_BYTES } else { MAX_HCL_BYTES }
 }
 
 /// The error for a lock file that has to exist.
@@ -86,11 +87,10 @@ impl LockFileText {
         }
 
         let to_error = |error| DiskError::wrap("read", path)(io::Error::other(error));
+        let max_size = max_lock_file_bytes(path);
         let LinkedFile { bytes, outside: outside_error } = match read_root {
-            Some(read_root) => {
-                read_root.read_following_links(path, MAX_HCL_BYTES).map_err(to_error)?
-            }
-            None => LinkedFile { bytes: fs::read_capped(path, MAX_HCL_BYTES)?, outside: None },
+            Some(read_root) => read_root.read_following_links(path, max_size).map_err(to_error)?,
+            None => LinkedFile { bytes: fs::read_capped(path, max_size)?, outside: None },
         };
 
         let text = if path.ends_with(MODULE_LOCK_NAME) {

@@ -10,7 +10,7 @@ mod modules;
 mod providers;
 mod update;
 
-pub use file::{LockFileError, LockFileText, no_lock_file};
+pub use file::{LockFileError, LockFileText, max_lock_file_bytes, no_lock_file};
 pub use location::{LockFilePath, LockFiles, LockOwner};
 pub use modules::{LockedModule, MODULE_LOCK_NAME, ModuleLock};
 pub use providers::{

@@ -22,7 +22,7 @@ use crate::invocation::Invocation;
 use crate::program::{ToolProgram, file_name};
 use crate::terragrunt::{TerragruntRun, predict_download};
 use crate::tool_call::ShimCheck;
-use crate::unit_source::{admit_submodules, is_replaced, source_call};
+use crate::unit_source::{admit_future_submodules, admit_submodules, is_replaced, source_call};
 use crate::working_dir::LoadedUnit;
 
 /// The context of `dir`, if a rule or a mirror can deny something there. The tool's shim reports an
@@ -112,7 +112,9 @@ impl GateCall {
         admit(locked).await?;
 
         if let Some(downloaded) = &downloaded {
-            admit_submodules(context, downloaded).await?;
+            admit_submodules(context, &downloaded.dir).await?;
+        } else if may_run_hook && let Some(call) = &call {
+            admit_future_submodules(context, &unit.root, call, locked).await?;
         }
 
         // Terragrunt ignores the lock. It keeps a download from git, but looks for the newest version in

@@ -14,7 +14,9 @@ mod files;
 mod record;
 mod repair;
 
-use provender_configuration::lockfile::{MODULE_LOCK_NAME, ModuleLock};
+use std::path::Path;
+
+use provender_configuration::lockfile::{LockedModule, MODULE_LOCK_NAME, ModuleLock};
 use provender_configuration::{
     DownloadedSource, HookScope, ModuleWalk, RootModule, UnitSource, UnresolvedCall,
 };
@@ -24,8 +26,10 @@ use provender_foundation::diagnostic::{
 };
 use provender_foundation::fs;
 use provender_foundation::hcl::MAX_HCL_BYTES;
-use provender_packages::context::RunContext;
-use provender_packages::module::{find_binding_entry, read_module_lock};
+use provender_packages::context::{FetchRules, RunContext};
+use provender_packages::module::{
+    CachedModuleFetcher, ChangeFinder, ModulesDir, ScratchDir, find_binding_entry, read_module_lock,
+};
 
 use crate::denied::{admit_source, admit_unit_source};
 use crate::tool_call::{ShimCheck, ToolCall, ToolCommand};
@@ -57,7 +61,7 @@ pub(super) async fn check_unit_source(
         lock.as_ref().zip(call.as_ref()).and_then(|(lock, call)| find_binding_entry(lock, call));
     Box::pin(admit_unit_source(context, loaded, call.as_ref(), locked, Some(downloaded), mode))
         .await?;
-    admit_submodules(context, downloaded).await?;
+    admit_submodules(context, &downloaded.dir).await?;
 
     // Another address is fine if the user has asked for it. Otherwise we have misread the unit, and
     // have applied the lock and the rules to a source that does not run (promise 4).
@@ -98,13 +102,39 @@ pub(super) async fn check_unit_source(
         .map_err(add_hint)
 }
 
-/// Fails if a submodule of `downloaded` is in a denied repository. Blocks the thread.
+/// Like [`admit_submodules`], for a source that Terragrunt has yet to download. If we cannot fetch it,
+/// the tool's shim judges the download.
+pub(super) async fn admit_future_submodules(
+    context: &RunContext<'_>,
+    unit: &RootModule,
+    call: &UnresolvedCall,
+    locked: Option<&LockedModule>,
+) -> Result<(), Diagnostic> {
+    let clients = context.clients(FetchRules::INSTALL)?;
+    let cache = context.writable_cache();
+    let finder = ChangeFinder {
+        fetcher: &CachedModuleFetcher::for_install(&clients.modules, cache.as_ref()),
+        scratch: &ScratchDir::new(&context.temp_dir()),
+        modules_dir: &ModulesDir::for_root(unit),
+        lock: &ModuleLock::default(),
+    };
+
+    match Box::pin(finder.fetch_package(call, locked)).await.map_err(Diagnostic::from) {
+        Ok(package) => admit_submodules(context, &package.downloaded.root_dir).await,
+        Err(error) if error.kind() == ErrorKind::Denied => Err(error),
+        Err(error) => {
+            tracing::info!("cannot look for submodules: {error}");
+            Ok(())
+        }
+    }
+}
+
+/// Fails if a submodule of the package in `dir` is in a denied repository. Blocks the thread.
 pub(super) async fn admit_submodules(
     context: &RunContext<'_>,
-    downloaded: &DownloadedSource,
+    dir: &Path,
 ) -> Result<(), Diagnostic> {
-    let text =
-        fs::read_capped(&downloaded.dir.join(".gitmodules"), MAX_HCL_BYTES).unwrap_or_default();
+    let text = fs::read_capped(&dir.join(".gitmodules"), MAX_HCL_BYTES).unwrap_or_default();
     let text = String::from_utf8_lossy(&text);
 
     let settings = text.lines().filter_map(|line| line.split_once('='));

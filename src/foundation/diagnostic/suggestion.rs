@@ -26,13 +26,10 @@ pub enum Suggestion {
     InstallMissing,
     /// Upgrade one package, or all packages.
     Upgrade(Option<String>),
-    /// Move packages to certain versions.
-    UpgradeTo {
-        /// Each is `ADDRESS@VERSION`.
-        targets: BTreeSet<String>,
+    /// Leave the denied releases.
+    UpgradeDenied {
+        crosses_major: bool,
         allows_downgrade: bool,
-        /// Whether the command includes root modules that are not in this run.
-        has_other_roots: bool,
     },
     /// Repeat this upgrade, and let it lower the packages that are in its way.
     AllowDowngrade,

@@ -131,7 +131,7 @@ pub fn read_hcl_file<T: Send>(
 }
 
 /// The offset of the first line with a marker from a failed `git` merge.
-fn find_conflict_marker(text: &str) -> Option<usize> {
+pub fn find_conflict_marker(text: &str) -> Option<usize> {
     let is_marker = |line: &&str| line.starts_with("<<<<<<<") || line.starts_with(">>>>>>>");
     let line = text.lines().find(is_marker)?;
     Some(line.as_ptr().addr() - text.as_ptr().addr())

@@ -16,7 +16,9 @@ pub mod structure;
 mod template;
 
 pub use constant::{Constant, MAX_VALUE_DEPTH};
-pub use decoder::{HclDecoder, HclFileError, HclMessage, HclProblem, read_hcl_file};
+pub use decoder::{
+    HclDecoder, HclFileError, HclMessage, HclProblem, find_conflict_marker, read_hcl_file,
+};
 pub use expression::{
     BinaryOperator, Conditional, Expression, ForExpression, FunctionCall, Splat, TemplatePart,
     UnaryOperator,

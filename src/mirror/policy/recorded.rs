@@ -139,7 +139,7 @@ impl RecordedRules {
     /// The lists that a release has to pass. Another mirror's operator does not know the releases that
     /// are published to this one.
     pub(crate) fn lists_for_clients(&self, is_own_release: bool) -> Vec<Arc<ReleaseRules>> {
-        let received = self.received.iter().filter(|_| !is_own_release);
+        let received = if is_own_release { &[] } else { self.received.as_slice() };
         let recorded = self.own.iter().chain(received).map(|list| &list.rules);
         recorded.chain(&self.server).cloned().collect()
     }

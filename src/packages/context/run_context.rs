@@ -91,6 +91,7 @@ impl<'e> RunContext<'e> {
 
         let settings = Settings::new(options, environment, &dir, working_dir.to_owned())?;
         let choice = settings.tool_for(&options.root_dir(&dir))?;
+        choice.log_cause();
 
         let temp = Arc::new(TempLocation::new(environment));
         let shared = SharedState {

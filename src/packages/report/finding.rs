@@ -165,7 +165,7 @@ impl FindingKind {
             Self::ManuallyEdited => FindingKindSpec::new("hand-edited", ErrorKind::Difference, "a lock file has a list of hashes that no tool would write")
                 .with_hint(|_| hint!("compare the lock file with its last reviewed version").and(hint!(Suggestion::lock(), " writes it as the tools do"))),
             Self::InvalidLockFile => FindingKindSpec::new("bad-lock", ErrorKind::Local, "a lock file cannot be parsed, or has an unresolved merge conflict")
-                .with_hint(|_| hint!(Suggestion::lock(), " repairs `constraints`").and(hint!("after a merge conflict, take the main branch's lock files, run ", Suggestion::lock(), ", and repeat your own upgrades"))),
+                .with_hint(|_| hint!(Suggestion::lock(), " repairs `constraints`, and resolves a merge conflict")),
         }
     }
 

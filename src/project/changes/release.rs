@@ -6,8 +6,8 @@ use std::fmt;
 use serde::{Serialize, Serializer};
 
 use provender_foundation::address::{
-    self, GitRelease, ModuleAddr, ModuleSource, Platform, ProviderAddr, short_source, split_query,
-    split_subdir,
+    self, GitRelease, ModuleAddr, ModuleSource, Platform, ProviderAddr, Tool, short_source,
+    split_query, split_subdir,
 };
 use provender_foundation::hash::CommitId;
 use provender_foundation::version::{MajorMinor, ModuleVersion, Version, VersionTag};
@@ -30,6 +30,18 @@ impl DependencyAddr {
                 Self::Remote(split_query(source.id().as_str()).0.to_owned())
             }
         }
+    }
+
+    /// The same package in the other tool's registry, if this one is in that of either tool.
+    pub(crate) fn counterpart(&self) -> Option<Self> {
+        Tool::ALL.into_iter().find_map(|tool| match self {
+            Self::Provider(addr) => addr.with_default_registry(tool).map(Self::Provider),
+            Self::Module(addr) => {
+                let path = addr.to_string().strip_prefix(tool.other().default_host())?.to_owned();
+                ModuleAddr::parse(path.strip_prefix('/')?, tool).ok().map(Self::Module)
+            }
+            Self::Remote(_) => None,
+        })
     }
 
     /// The full address, for JSON.

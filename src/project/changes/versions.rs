@@ -53,34 +53,38 @@ pub enum ChangeKind {
     Major,
     /// Any other move, also between refs that have no order.
     Version,
-    /// Only the hashes of further platforms are new.
+    /// Hashes are only added. They may be those of further platforms.
     Platforms,
 }
 
 impl VersionChange {
     pub fn kind(&self) -> ChangeKind {
-        let (old, new) = match (&self.content, &self.old, &self.new) {
-            (Some(ContentChange::MoreHashes), ..) => return ChangeKind::Platforms,
-            (Some(_), ..) => return ChangeKind::Content,
-            (None, None, _) => return ChangeKind::Added,
-            (None, _, None) => return ChangeKind::Removed,
-            (None, Some(old), Some(new)) => (old, new),
-        };
+        match (&self.content, &self.old, &self.new) {
+            (Some(ContentChange::MoreHashes), ..) => ChangeKind::Platforms,
+            (Some(_), ..) => ChangeKind::Content,
+            (None, None, _) => ChangeKind::Added,
+            (None, _, None) => ChangeKind::Removed,
+            (None, Some(old), Some(new)) => ChangeKind::of_move(old, new),
+        }
+    }
+}
 
+impl ChangeKind {
+    pub fn of_move(old: &Release, new: &Release) -> Self {
         if !old.has_version() || !new.has_version() {
-            ChangeKind::Version
+            Self::Version
         } else if new.version.total_cmp(&old.version).is_lt() {
-            ChangeKind::Downgrade
+            Self::Downgrade
         } else if new.version.is_compatible_with(&old.version) {
-            ChangeKind::Version
+            Self::Version
         } else {
-            ChangeKind::Major
+            Self::Major
         }
     }
 }
 
 /// The affected root modules, the release date and the signers of a change.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct ChangeDetails {
     /// The index of an affected root module, whose package sources are asked for the details.
     index: usize,
@@ -111,6 +115,33 @@ impl VersionChanges {
         let mut changes = Vec::from_iter(&self.0);
         changes.sort_by_key(|(change, _)| change.kind() != ChangeKind::Content);
         changes
+    }
+
+    /// The changes without those that only move a package to the other tool's registry, and the
+    /// packages that have moved. A move to another version stays as one change.
+    pub fn without_registry_moves(&self) -> (Self, BTreeSet<&DependencyAddr>) {
+        let mut rest = self.0.clone();
+        let mut moved = BTreeSet::new();
+
+        for (arrival, details) in &self.0 {
+            let (Some(new), Some(package)) = (&arrival.new, arrival.package.counterpart()) else {
+                continue;
+            };
+            let old = arrival.old.as_ref().unwrap_or(new).clone();
+            let removal = VersionChange { package, old: Some(old), new: None, content: None };
+            let Some(removed) = self.0.get(&removal) else { continue };
+
+            let roots: BTreeSet<_> = details.roots.intersection(&removed.roots).collect();
+            moved.extend((!roots.is_empty()).then_some(&arrival.package));
+            for change in [&removal].into_iter().chain(arrival.old.is_none().then_some(arrival)) {
+                if let Some(details) = rest.get_mut(change) {
+                    details.roots.retain(|root| !roots.contains(root));
+                }
+            }
+        }
+
+        rest.retain(|_, details| !details.roots.is_empty());
+        (Self(rest), moved)
     }
 
     /// Looks up release dates and signers. A failed lookup is only a warning.

@@ -15,6 +15,7 @@ use serde::{Serialize, Serializer};
 
 use provender_configuration::lockfile::{
     LOCK_FILE_NAME, MODULE_LOCK_NAME, ModuleLock, NonCanonicalConstraints, ProviderLocks,
+    max_lock_file_bytes,
 };
 use provender_foundation::address::{Tool, clean_path};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, hint, shell};
@@ -123,8 +124,11 @@ pub async fn diff(
     // A root module that has lost its module lock may still call those modules.
     let unseen: BTreeSet<_> =
         unlocked.lock_dirs.iter().filter_map(|dir| name_in(&scope, dir)).collect();
-    let mut files = changed_lock_files(&repository, [&old, &new], &scope).await?;
-    files.retain(|file| file.name != MODULE_LOCK_NAME || !unseen.contains(file.root));
+    let (mut files, module_locks) = tokio::try_join!(
+        changed_lock_files(&repository, [&old, &new], &scope, LOCK_FILE_NAME),
+        changed_lock_files(&repository, [&old, &new], &scope, MODULE_LOCK_NAME),
+    )?;
+    files.extend(module_locks.into_iter().filter(|file| !unseen.contains(file.root)));
 
     let commits = [old_commit.as_ref(), new_commit.as_ref()];
     let (changes, failures) = compare_files(context, &files, commits);
@@ -209,6 +213,7 @@ async fn changed_lock_files<'s>(
     repository: &Repository,
     snapshots: [&'s Snapshot; 2],
     scope: &str,
+    name: &'static str,
 ) -> Result<Vec<ChangedFile<'s>>, Diagnostic> {
     let dirs: BTreeSet<_> = snapshots.iter().flat_map(|snapshot| snapshot.dirs.keys()).collect();
 
@@ -216,18 +221,16 @@ async fn changed_lock_files<'s>(
     let mut candidates = Vec::new();
     for dir in dirs {
         let Some(root) = name_in(scope, dir) else { continue };
-        for name in [LOCK_FILE_NAME, MODULE_LOCK_NAME] {
-            let contents = snapshots.map(|snapshot| snapshot.file(dir, name));
-            candidates.extend((contents[0] != contents[1]).then_some((root, name, contents)));
-        }
+        let contents = snapshots.map(|snapshot| snapshot.file(dir, name));
+        candidates.extend((contents[0] != contents[1]).then_some((root, contents)));
     }
 
-    let contents =
-        candidates.iter().flat_map(|(_, _, contents)| contents.iter().flatten().copied());
-    let mut read = repository.read(&contents.collect::<Vec<_>>()).await?.into_iter();
+    let contents = candidates.iter().flat_map(|(_, contents)| contents.iter().flatten().copied());
+    let max_size = max_lock_file_bytes(Path::new(name));
+    let mut read = repository.read(&contents.collect::<Vec<_>>(), max_size).await?.into_iter();
 
     let mut files = Vec::new();
-    for (root, name, contents) in candidates {
+    for (root, contents) in candidates {
         let bytes = contents.map(|content| content.and_then(|_| read.next()));
         if !matches!(&bytes, [Some(Ok(old)), Some(Ok(new))] if old == new) {
             files.push(ChangedFile { root, name, bytes });

@@ -3,6 +3,7 @@
 
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::hash::CommitId;
+use provender_foundation::hcl::MAX_HCL_BYTES;
 use provender_packages::module::tags_after_ref;
 
 use crate::changes::{Release, VersionChange, VersionChanges};
@@ -46,7 +47,7 @@ async fn changed_texts(
         contents.extend((other.configuration.get(path) != Some(content)).then_some(content));
     }
 
-    let read = repository.read(&contents).await?.into_iter().flatten();
+    let read = repository.read(&contents, MAX_HCL_BYTES).await?.into_iter().flatten();
     Ok(read.map(|bytes| String::from_utf8_lossy(&bytes).into_owned()).collect())
 }
 

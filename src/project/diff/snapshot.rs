@@ -142,7 +142,11 @@ impl Repository {
     }
 
     /// Reads all `contents`, in order. One git process reads the blobs, each of them once.
-    pub(super) async fn read(&self, contents: &[&Content]) -> Result<Vec<FileBytes>, Diagnostic> {
+    pub(super) async fn read(
+        &self,
+        contents: &[&Content],
+        max_size: u64,
+    ) -> Result<Vec<FileBytes>, Diagnostic> {
         let mut ids = BTreeSet::new();
         for content in contents {
             if let Content::Blob(id) = content {
@@ -150,13 +154,13 @@ impl Repository {
             }
         }
 
-        let blobs = self.history.read_blobs(&ids, MAX_HCL_BYTES).await?;
+        let blobs = self.history.read_blobs(&ids, max_size).await?;
 
         let root = &self.root;
         Ok(parallel_map(contents, |content| match content {
             Content::Blob(id) => blobs[id].clone(),
             Content::File(path) => {
-                let bytes = root.read_capped(&root.dir().join(path), MAX_HCL_BYTES);
+                let bytes = root.read_capped(&root.dir().join(path), max_size);
                 bytes.map(Arc::from).map_err(|error| ErrorKind::Local.error(error.to_string()))
             }
         }))

@@ -3,6 +3,7 @@
 //! This file finds the root modules and returns the report.
 //!
 //! - `run` has the steps.
+//! - `merge` resolves the merge conflicts in lock files first.
 //! - `plan` holds the new locks of a root module, and writes or compares them. `write` does that
 //!   for one file.
 //! - `providers` hashes all provider packages, and `hasher` hashes a single package.
@@ -10,6 +11,7 @@
 //! - `warnings` names the locks that will not hold.
 
 mod hasher;
+mod merge;
 mod plan;
 mod platforms;
 mod providers;
@@ -17,7 +19,7 @@ mod run;
 mod warnings;
 mod write;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -167,10 +169,11 @@ pub async fn lock(
     let unlocked =
         if locks_all_providers { UnlockedUnits::Refused } else { UnlockedUnits::Skipped };
 
-    let request = LockRequest {
+    let mut request = LockRequest {
         roots: found.with_sources(context, unlocked).await,
         only_providers,
         only_modules,
+        merges: BTreeMap::new(),
         scope: selection.scope,
         is_upgrade: selection.is_upgrade,
         unused_entries,
@@ -202,6 +205,8 @@ pub async fn lock(
 
     let writes = request.options.write_mode == WriteMode::Write;
     let markers = writes.then(|| found.mark_assumed_roots(context));
+    Box::pin(merge::resolve_conflicts(context, &downloader, &mut request)).await;
+
     let resolved =
         Box::pin(resolve_for_lock(&downloader, &request, ModuleReadMode::Packages)).await;
     let (mut roots, mut changes) = Box::pin(lock_resolved(&downloader, &request, resolved)).await;

@@ -1,6 +1,6 @@
 //! `lock`: resolves all root modules, hashes their providers, and writes the lock files last.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use provender_foundation::address::{Platform, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, LockSuggestion, Suggestion, hint};
@@ -36,6 +36,9 @@ pub(crate) struct LockRequest<'s> {
     pub(crate) only_providers: BTreeSet<ProviderAddr>,
     /// The modules that the user names, which needs `--upgrade`.
     pub(crate) only_modules: Vec<ModuleSelector>,
+    /// The root modules whose lock files have had a merge conflict, by index, with the error if it
+    /// remains.
+    pub(crate) merges: BTreeMap<usize, Result<(), Diagnostic>>,
     pub(crate) scope: DependencyScope,
     /// `--upgrade`: selects the newest versions that the constraints allow.
     pub(crate) is_upgrade: bool,
@@ -52,6 +55,7 @@ impl<'s> LockRequest<'s> {
             roots,
             only_providers: BTreeSet::new(),
             only_modules: Vec::new(),
+            merges: BTreeMap::new(),
             scope: DependencyScope::All,
             is_upgrade: false,
             unused_entries: UnusedEntries::RemoveIfSafe,
@@ -64,6 +68,25 @@ impl<'s> LockRequest<'s> {
     /// Whether the user names providers or modules.
     fn has_names(&self) -> bool {
         !self.only_providers.is_empty() || !self.only_modules.is_empty()
+    }
+
+    /// A resolver for the root modules, which reads their modules from `files`.
+    pub(super) fn resolver<'r>(
+        &'r self,
+        downloader: &ProviderDownloader<'r>,
+        files: ModuleReadMode,
+    ) -> Resolver<'r> {
+        let options = ResolveOptions {
+            verb: self.options.write_mode.verb("lock"),
+            scope: self.scope,
+            files,
+            // A cached module says nothing about what its source serves today.
+            cache: if files == ModuleReadMode::Published { None } else { downloader.cache },
+            reporter: downloader.reporter,
+            jobs: self.options.jobs,
+            temp_dir: &self.options.temp_dir,
+        };
+        Resolver::new(&self.roots, options)
     }
 
     fn overrides(&self) -> VersionOverrides {
@@ -97,6 +120,12 @@ pub(crate) async fn lock_resolved(
         });
         needed.extend(resolved.iter().flat_map(|resolved| needed_lock_files(root, resolved)));
         plans.push(resolved.map(|resolved| plan(root, resolved, request, downloader.reporter)));
+    }
+
+    for &index in request.merges.keys() {
+        if let Ok(plan) = &mut plans[index] {
+            plan.state.keep_complete_entries();
+        }
     }
 
     let readable: Vec<_> = plans.iter().flatten().collect();
@@ -162,21 +191,20 @@ pub(crate) async fn resolve_for_lock(
     let temp_dir = ConfinedPath::new(&request.options.temp_dir);
     run_blocking(move || fs::try_remove_stale_temps(&temp_dir)).await;
 
-    let options = ResolveOptions {
-        verb: request.options.write_mode.verb("lock"),
-        scope: request.scope,
-        files,
-        // A cached module says nothing about what its source serves today.
-        cache: if files == ModuleReadMode::Published { None } else { downloader.cache },
-        reporter: downloader.reporter,
-        jobs: request.options.jobs,
-        temp_dir: &request.options.temp_dir,
-    };
-    let resolver = Resolver::new(&request.roots, options);
+    let resolver = request.resolver(downloader, files);
     let overrides = request.overrides();
-    let pinned: Vec<_> = request.roots.iter().map(|root| (root, &overrides)).collect();
+    let after_merge = VersionOverrides { is_merge: true, ..overrides.clone() };
+    let mut pinned: Vec<_> = request.roots.iter().map(|root| (root, &overrides)).collect();
+    for &index in request.merges.keys() {
+        pinned[index].1 = &after_merge;
+    }
 
     let mut results = resolver.resolve_modules(&pinned).await;
+    for (&index, merge) in &request.merges {
+        if let Err(error) = merge {
+            results[index] = Err(error.clone());
+        }
+    }
     reject_unknown_names(&mut results, request);
 
     let constraints = |_, resolved: &ResolvedRoot| providers_to_lock(resolved, request);

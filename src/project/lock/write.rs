@@ -9,6 +9,7 @@ use provender_configuration::STACK_LOCKS_DIR;
 use provender_configuration::lockfile::{LockFilePath, LockOwner, MODULE_LOCK_NAME, ModuleLock};
 use provender_foundation::address::CallKey;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ReasonDetail, UserDisplay};
+use provender_foundation::hcl::{MAX_CONFIG_BYTES, MAX_HCL_BYTES};
 use provender_foundation::task::run_blocking;
 use provender_packages::module::read_module_lock;
 use provender_packages::report::{
@@ -140,7 +141,8 @@ async fn write_module_lock(
 
     let file = &root.lock_files.modules;
     let reporter = state.options.reporter;
-    let outcome = write_lock_file(file, new.render(), is_covered, write_mode, reporter).await?;
+    let outcome =
+        write_lock_file(file, readable_text(new)?, is_covered, write_mode, reporter).await?;
     if outcome != WriteOutcome::WouldChange {
         return Ok(outcome);
     }
@@ -158,6 +160,18 @@ async fn write_module_lock(
         format!("the module lock `{MODULE_LOCK_NAME}` would change: {}", changes.join("; "));
     state.add_difference(outdated_lock_error(message, facts));
     Ok(outcome)
+}
+
+/// The text of `lock`. Fails if it is beyond the limits of its reader, which no small one is.
+fn readable_text(lock: &ModuleLock) -> Result<String, Diagnostic> {
+    let text = lock.render();
+    let size = text.len() as u64;
+
+    if size > MAX_CONFIG_BYTES || (size > MAX_HCL_BYTES && ModuleLock::parse(&text).is_err()) {
+        let message = format!("{} calls are too many for one module lock", lock.calls.len());
+        return Err(ErrorKind::Local.error(message).hint("split the root module"));
+    }
+    Ok(text)
 }
 
 pub(crate) fn change_action(change: &ModuleChange, write_mode: WriteMode) -> Action {

@@ -6,6 +6,7 @@
 //! modules and require providers.
 
 use std::collections::BTreeMap;
+use std::fmt::Display;
 use std::path::PathBuf;
 use std::slice;
 
@@ -13,7 +14,7 @@ use provender_configuration::lockfile::LockedModule;
 use provender_configuration::{ModuleWalk, ParsedPackages, RootModule, UnresolvedCall};
 use provender_foundation::address::{CallKey, ModuleSource};
 use provender_foundation::archive::ModuleHashes;
-use provender_foundation::diagnostic::{Diagnostic, LockSuggestion, hint};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, LockSuggestion, hint};
 use provender_foundation::fs;
 use provender_foundation::version::ModuleVersion;
 use provender_packages::gate::Purpose;
@@ -55,6 +56,8 @@ pub(super) struct ModuleTree<'t> {
     manifest: ModulesManifest,
     /// The index of the module lock in `locks`.
     pins: PinIndex,
+    /// The index of the fallback entries in `overrides`.
+    fallback_pins: PinIndex,
     walk: ModuleWalk,
     calls: BTreeMap<CallKey, ResolvedCall>,
 }
@@ -155,9 +158,18 @@ impl<'t> ModuleTree<'t> {
             }
         }
 
-        let calls = BTreeMap::new();
-        let pins = PinIndex::default();
-        Self { root, overrides, locks, reading, modules_dir, manifest, pins, walk, calls }
+        Self {
+            root,
+            overrides,
+            locks,
+            reading,
+            modules_dir,
+            manifest,
+            pins: PinIndex::default(),
+            fallback_pins: PinIndex::default(),
+            walk,
+            calls: BTreeMap::new(),
+        }
     }
 
     /// The root module, after its calls have been followed. Blocks the thread.
@@ -218,7 +230,7 @@ impl<'t> ModuleTree<'t> {
         let fallback = &self.overrides.fallback_entries;
         if job.locked.is_none() && !fallback.calls.is_empty() {
             let call = job.call.clone();
-            let fallback = (fallback, &PinIndex::default());
+            let fallback = (fallback, &self.fallback_pins);
             job.locked = ModuleJob::keeping(call, Some(fallback), None, &self.walk, rules).locked;
         }
         if self.reading.files == ModuleReadMode::Published {
@@ -341,21 +353,21 @@ impl<'t> ModuleTree<'t> {
             self.reading.files,
             ModuleReadMode::Packages | ModuleReadMode::PackagesOrInstalled
         );
+        let resolver = self.reading.loader.resolver();
         if error.is_offline() && job.locked.is_some() && uses_cache {
-            tracing::warn!(
-                "module `{}` from `{}` was not read, so the locks of what it requires are kept unchecked: {} ({})",
-                call.key,
-                call.source.redacted(),
-                self.reading.loader.resolver().offline_reason(),
-                call.location
-            );
+            warn_about_unread(call, resolver.offline_reason());
             return CallPackage::Unread;
         }
 
         let mismatch = error.mismatch().cloned().map(Box::new);
-        let resolver = self.reading.loader.resolver();
         let error =
             resolver.call_error(self.reading.verb, call, self.locks.modules.as_ref(), error);
+
+        let is_unavailable = mismatch.is_some() || error.kind() == ErrorKind::Remote;
+        if self.overrides.is_merge && job.locked.is_some() && is_unavailable {
+            warn_about_unread(call, error.chain().nth(1).unwrap_or(&error));
+            return CallPackage::Unread;
+        }
         CallPackage::Failed { error, mismatch }
     }
 
@@ -380,6 +392,15 @@ impl<'t> ModuleTree<'t> {
 
         self.add_call(job, package);
     }
+}
+
+fn warn_about_unread(call: &UnresolvedCall, cause: impl Display) {
+    tracing::warn!(
+        "module `{}` from `{}` was not read, so the locks of what it requires are kept unchecked: {cause} ({})",
+        call.key,
+        call.source.redacted(),
+        call.location
+    );
 }
 
 /// Trees whose calls go to a loader together. `ModuleJob::tree_index` is an index into them.

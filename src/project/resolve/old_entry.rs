@@ -41,7 +41,7 @@ impl OldEntry {
         let source = job.call.source.id();
         let others = (!source.has_unknown_values()).then(|| pins.candidates(lock, &source));
         let own = lock.calls.get(&job.call.key);
-        let entries = own.into_iter().chain(others.into_iter().flatten().map(|(_, entry)| entry));
+        let entries = own.into_iter().chain(others.into_iter().flatten());
         let entries = entries.filter_map(|entry| entry_for_source(entry, &source));
 
         // The two registries may differ. That matters only if this call's entry is to be replaced.

@@ -28,6 +28,9 @@ pub struct VersionOverrides {
     pub rejected_versions: RejectedVersions,
     /// Whether the modules in `direct` are left out, as for a mirror.
     pub skips_direct: bool,
+    /// Whether the lock files come from a merge. Their entries then stay as the two sides have them,
+    /// even if a source no longer has the package.
+    pub is_merge: bool,
 }
 
 /// What happens to a provider whose locked version the constraints no longer allow.

@@ -13,7 +13,7 @@ use provender_configuration::RootModuleKind;
 use provender_configuration::lockfile::{
     LOCK_FILE_NAME, LockOwner, MODULE_LOCK_NAME, ProviderLock, ProviderLocks,
 };
-use provender_foundation::address::{PackageId, ProviderAddr, Tool};
+use provender_foundation::address::{PackageId, Platform, ProviderAddr, Tool};
 use provender_foundation::diagnostic::{
     Diagnostic, ErrorKind, ErrorScope, Hint, LockSuggestion, Suggestion, hint, warning,
 };
@@ -205,6 +205,32 @@ impl<'r> LockingState<'r> {
         let hashes: BTreeSet<_> = self.existing_hashes(id).iter().cloned().chain(added).collect();
         let hashes = hashes.into_iter().collect();
         Arc::new(ProviderLock { version: id.version.clone(), constraints, hashes })
+    }
+
+    /// Keeps the entries that have a hash for each of the usual platforms, without asking their
+    /// source which platforms these are. Does nothing if the user names other platforms.
+    pub(crate) fn keep_complete_entries(&mut self) {
+        let platforms = &self.root.platforms;
+        let current = BTreeSet::from([Platform::current()]);
+        if platforms != self.root.project_platforms.unwrap_or(&current) {
+            return;
+        }
+
+        let mut kept = BTreeMap::new();
+        for (addr, version) in self.providers() {
+            let Ok(version) = version.clone() else { continue };
+            let id = PackageId { addr: addr.clone(), version, platform: Platform::current() };
+
+            let existing = self.existing_lock(&id);
+            if existing.is_some_and(|lock| lock.count_hashes(HashScheme::H1) >= platforms.len()) {
+                kept.insert(addr.clone(), self.new_lock(&id, Vec::new()));
+            }
+        }
+
+        self.skipped.extend(kept.keys().cloned());
+        if let Some(locks) = &mut self.results.get_mut().locks {
+            locks.providers.extend(kept);
+        }
     }
 
     /// The text of its lock file with these locks.

@@ -55,7 +55,7 @@ pub struct ConfigRequirements {
     /// Whether a state or a hook may need entries of `source_locks` that nothing else requires.
     pub(crate) may_need_source_locks: bool,
     /// The hosts of registries that only third-party modules need.
-    pub(crate) third_party_hosts: BTreeSet<Hostname>,
+    pub third_party_hosts: BTreeSet<Hostname>,
     /// The backend that is declared or may be generated; `None` for the default local state.
     pub backend: Option<StateLocation>,
     /// The host that `localterraform.com` stands for.

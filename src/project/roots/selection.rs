@@ -52,6 +52,7 @@ impl SelectedRoots {
         fetch_rules: FetchRules<'_>,
     ) -> Result<(), Diagnostic> {
         self.roots.extend(others);
+        context.announce_roots(&self.roots);
 
         let dirs = self.roots.iter().map(|root| (root.dir.as_path(), root.tool.tool));
         self.sources = SourcePool::new(context, dirs, fetch_rules)?;
@@ -111,8 +112,15 @@ pub(crate) async fn name_roots(
     context: &RunContext<'_>,
     found: &[DiscoveredRootModule],
 ) -> Vec<NamedRoot> {
+    // Other root modules may have joined the one in `--chdir`, which has no name of its own.
+    let has_names = context.settings.has_many_roots() || found.len() > 1;
+    let name = |root: &DiscoveredRootModule| match root.name.as_str() {
+        "" => ".".to_owned(),
+        name => name.to_owned(),
+    };
+
     let roots = found.iter().map(|root| NamedRoot {
-        name: context.settings.has_many_roots().then(|| root.name.clone()),
+        name: has_names.then(|| name(root)),
         module: context.root_module(root.dir.clone(), root.tool.clone()),
     });
 

@@ -111,6 +111,24 @@ impl History {
         })
     }
 
+    /// The newest commit of the current branch that has added `text` to the file at `path`, or has
+    /// removed it. A merge counts for all that it has brought in.
+    ///
+    /// Fails if git cannot read the commits.
+    pub async fn last_commit_with(
+        &self,
+        text: &str,
+        path: &str,
+    ) -> Result<Option<CommitId>, GitError> {
+        let search = format!("-S{text}");
+        let path = format!(":(literal){path}");
+        let mut arguments = vec!["log", "-1", "--first-parent", "-m", "--no-patch", "--format=%H"];
+        arguments.extend(["--no-textconv", &search, "--", &path]);
+
+        let output = self.git(&arguments, GitInput::Nothing).await?;
+        Ok(String::from_utf8_lossy(&output).trim().parse().ok())
+    }
+
     /// All files of `commit`, without those of submodules.
     ///
     /// Fails if git cannot read the commit.

@@ -7,6 +7,7 @@
 use provender_foundation::address::{GitRef, RefKind};
 use provender_foundation::hash::CommitId;
 
+use crate::git::client::GitClient;
 use crate::git::error::GitError;
 use crate::git::refs::{Head, TAG_PREFIX};
 use crate::git::repository::{CommitLookup, GitRepository};
@@ -14,6 +15,32 @@ use crate::git::source::{CommitScope, GitSource, LockedCommit};
 
 /// Like `--unshallow`, but also valid if the clone already has the whole history.
 const WHOLE_HISTORY: &str = "--depth=2147483647";
+
+impl GitClient {
+    /// The one of two commits in the repository of `source` that descends from the other. `None` if
+    /// neither does, or the repository lacks one.
+    ///
+    /// Fails if the repository cannot be cloned.
+    pub async fn descendant<'c>(
+        &self,
+        source: &GitSource,
+        [one, other]: [&'c CommitId; 2],
+    ) -> Result<Option<&'c CommitId>, GitError> {
+        let source = GitSource { depth: None, ..source.clone() };
+        let mut attempts = self.start_attempts(&source).await?;
+        let repository = loop {
+            match self.clone_remote(attempts.remote(), &attempts.remote().source).await {
+                Ok(repository) => break repository,
+                Err(error) => attempts.retry(error).await?,
+            }
+        };
+
+        if repository.is_ancestor(one, other).await? {
+            return Ok(Some(other));
+        }
+        Ok(repository.is_ancestor(other, one).await?.then_some(one))
+    }
+}
 
 impl GitRepository {
     /// Looks for the commit to check out for `source`. Makes no requests.

@@ -55,6 +55,9 @@ pub struct TrackedFile {
     pub is_symlink: bool,
     /// Whether a sparse checkout leaves the file out of the work tree.
     pub is_skipped: bool,
+    /// 0, unless the file has a merge conflict. It is then listed for the common ancestor (1), for
+    /// our side (2) and for their side (3).
+    pub stage: usize,
 }
 
 impl GitClient {
@@ -238,9 +241,16 @@ fn parse_tracked_file(record: &[u8]) -> Option<TrackedFile> {
     let is_skipped = fields.next()? == "S";
     let is_symlink = fields.next()? == "120000";
     let blob = BlobId(fields.next()?.to_owned());
+    let stage = fields.next()?.parse().ok()?;
 
     // Git lists `./` if the directory itself is a submodule that is not checked out.
-    (path != b"./").then(|| TrackedFile { path: parse_path(path), blob, is_symlink, is_skipped })
+    (path != b"./").then(|| TrackedFile {
+        path: parse_path(path),
+        blob,
+        is_symlink,
+        is_skipped,
+        stage,
+    })
 }
 
 /// Git prints the bytes of a path on Unix, and UTF-8 elsewhere.

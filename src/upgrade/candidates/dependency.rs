@@ -65,8 +65,29 @@ pub enum Leeway {
     None,
     /// Lower them, as with `--allow-downgrade`.
     Downgrade,
-    /// Raise or lower them. The only goal is to leave the denied releases.
+    /// Raise them. The only goal is to leave the denied releases, as with `--denied`.
     Replace,
+    /// Like `Replace`, but also lower them.
+    ReplaceOrDowngrade,
+}
+
+impl Leeway {
+    pub fn new(leaves_denied: bool, allows_downgrade: bool) -> Self {
+        match (leaves_denied, allows_downgrade) {
+            (false, false) => Self::None,
+            (false, true) => Self::Downgrade,
+            (true, false) => Self::Replace,
+            (true, true) => Self::ReplaceOrDowngrade,
+        }
+    }
+
+    pub(crate) fn leaves_denied(self) -> bool {
+        matches!(self, Self::Replace | Self::ReplaceOrDowngrade)
+    }
+
+    pub(crate) fn allows_downgrade(self) -> bool {
+        matches!(self, Self::Downgrade | Self::ReplaceOrDowngrade)
+    }
 }
 
 /// When a dependency is upgraded.
@@ -239,6 +260,22 @@ impl Dependency {
         !self.is_own && self.id.key().is_some()
     }
 
+    /// Takes a named version back from a call in a downloaded module that excludes it, unless the
+    /// user lets that module move for it. The version is then for the user's own calls.
+    pub(super) fn keep_if_caller_excludes_goal(&mut self) {
+        let is_named = matches!(self.goal, UpgradeGoal::Exactly(_)) && !self.is_promoted();
+        let is_excluded = self.releases_in_goal().any(|goal| !self.requirement().allows(goal));
+
+        if is_named && is_excluded && self.is_nested() && self.leeway == Leeway::None {
+            tracing::warn!(
+                "`{}` keeps its version where a downloaded module needs that",
+                self.package
+            );
+            self.goal = UpgradeGoal::Compatible;
+            self.selection = UpgradeRule::IfNeeded;
+        }
+    }
+
     pub(super) fn is_promoted(&self) -> bool {
         self.promotion == Some(Ok(()))
     }
@@ -347,14 +384,15 @@ impl Dependency {
         let usable = self.releases.iter().filter(|release| !release.is_denied && matches(release));
         let mut releases: Vec<_> = usable.cloned().collect();
 
-        // The sort is stable, so the newest of equally good releases stays first.
+        // The sort is stable, so put the newer releases in ascending order first.
+        let newer_count = releases.iter().take_while(|release| *release > start).count();
+        releases[..newer_count].reverse();
         releases.sort_by_cached_key(|release| {
             let is_compatible = release.version.is_compatible_with(&start.version);
             let is_newer = release > start;
-            let major = (!is_compatible && is_newer).then(|| release.version.numbers()[0]);
             let advantages =
                 (release == start, release.deprecation.is_none(), is_compatible, is_newer);
-            (Reverse(advantages), is_newer && !written.allows(release), major)
+            (Reverse(advantages), is_newer && !written.allows(release))
         });
         releases
     }

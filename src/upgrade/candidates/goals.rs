@@ -21,9 +21,18 @@ pub struct UpgradeGoals {
     pub excepted: Vec<String>,
     pub default: UpgradeGoal,
     pub leeway: Leeway,
-    /// For [`Leeway::Replace`]: the denied dependencies that may leave their major version, each
+    /// For `--denied --major`: the denied dependencies that may leave their major version, each
     /// with the directory of its root module.
     pub major_steps: BTreeSet<(PathBuf, DependencyId)>,
+}
+
+/// Why a dependency moves that the user has not selected.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum MoveCause {
+    /// It keeps another dependency from its goal.
+    InWay,
+    /// Another root module or call has to edit a constraint that both use.
+    SharedConstraint,
 }
 
 impl UpgradeGoals {
@@ -36,6 +45,11 @@ impl UpgradeGoals {
             leeway: Leeway::None,
             major_steps: BTreeSet::new(),
         }
+    }
+
+    /// Whether every dependency is upgraded, unless it is excepted.
+    pub(super) fn selects_all(&self) -> bool {
+        self.named.is_empty() && !self.leeway.leaves_denied()
     }
 
     /// The last address that refers to `dependency`, with its goal.
@@ -55,13 +69,17 @@ impl UpgradeGoals {
         let named = self.find_named(dependency);
 
         dependency.leeway = self.leeway;
-        dependency.goal = self.default.clone();
+        dependency.goal = if self.leeway.leaves_denied() {
+            UpgradeGoal::Compatible
+        } else {
+            self.default.clone()
+        };
         dependency.selection = if self.excepted.iter().any(|name| names(name, dependency)) {
             UpgradeRule::Excepted
         } else if let Some((_, goal)) = named {
             dependency.goal = goal.clone();
             UpgradeRule::Selected
-        } else if self.named.is_empty() {
+        } else if self.selects_all() {
             UpgradeRule::Selected
         } else {
             UpgradeRule::IfNeeded
@@ -69,34 +87,34 @@ impl UpgradeGoals {
     }
 
     /// Sets the goals that depend on the releases of `dependency`, which belongs to the root module
-    /// in `dir`. `is_in_way` says whether it has to move so that another one can reach its goal.
+    /// in `dir`. `cause` is set if it has to move for another dependency.
     pub(super) fn apply_to_releases(
         &self,
         dependency: &mut Dependency,
         dir: &Path,
-        is_in_way: bool,
+        cause: Option<MoveCause>,
     ) {
-        let is_replacing = self.leeway == Leeway::Replace;
+        let leaves_denied =
+            self.leeway.leaves_denied() && dependency.selection != UpgradeRule::Excepted;
 
         // The releases do not show what a moved tag is locked at.
-        if is_replacing
+        if leaves_denied
             && dependency.denied_release().is_none()
             && let Some(current) = &mut dependency.current
         {
             current.is_denied = dependency.is_refused;
         }
 
-        let releases = if is_in_way || (is_replacing && dependency.denied_release().is_some()) {
-            Some(self.alternatives(dependency, dir))
-        } else {
-            self.named_releases(dependency)
-        };
+        let releases =
+            if cause.is_some() || (leaves_denied && dependency.denied_release().is_some()) {
+                Some(self.alternatives(dependency, dir, cause))
+            } else {
+                self.named_releases(dependency)
+            };
 
         if let Some(releases) = releases {
             dependency.goal = UpgradeGoal::FirstOf(releases);
             dependency.selection = UpgradeRule::Selected;
-        } else if is_replacing {
-            dependency.selection = UpgradeRule::IfNeeded;
         }
     }
 
@@ -115,25 +133,35 @@ impl UpgradeGoals {
         (!releases.is_empty()).then_some(releases)
     }
 
-    /// The releases that a dependency may take if it is denied, or in the way of another one.
-    fn alternatives(&self, dependency: &Dependency, dir: &Path) -> Vec<Release> {
+    /// The releases that a dependency may take if it is denied, or has to move for another one.
+    fn alternatives(
+        &self,
+        dependency: &Dependency,
+        dir: &Path,
+        cause: Option<MoveCause>,
+    ) -> Vec<Release> {
         let denied = dependency.denied_release();
         let Some(start) = denied.or(dependency.current.as_ref()) else { return Vec::new() };
 
-        let mut steps = self.major_steps.iter().filter(|(root, _)| root == dir);
-        let takes_majors = steps.any(|(_, id)| denied.is_none() || *id == dependency.id);
+        let is_sharing = cause == Some(MoveCause::SharedConstraint);
+        let may_fall = self.leeway.allows_downgrade() || denied.is_some() || is_sharing;
+        let takes_majors = self.major_steps.iter().any(|(root, id)| {
+            is_sharing || (root == dir && (denied.is_none() || *id == dependency.id))
+        });
+
         let mut releases = dependency.nearest_releases(|release| {
-            let is_in_reach = match self.leeway {
-                Leeway::Replace => {
-                    takes_majors || release.version.is_compatible_with(&start.version)
-                }
-                Leeway::Downgrade | Leeway::None => release < start,
+            let is_in_reach = if self.leeway.leaves_denied() {
+                (takes_majors || release.version.is_compatible_with(&start.version))
+                    && (may_fall || release > start)
+            } else {
+                release < start
             };
             is_in_reach && release != start && !release.version.is_prerelease()
         });
 
         // A module is in the way as it is. A provider may fit again once the modules have moved.
-        let position = if dependency.id.key().is_some() { releases.len() } else { 0 };
+        let position =
+            if dependency.id.key().is_some() && !is_sharing { releases.len() } else { 0 };
         releases.insert(position, start.clone());
         releases
     }

@@ -10,7 +10,7 @@
 //! | `blocker` | why a release cannot be taken |
 //! | `rewrite` | the new text of a constraint |
 //! | `conflicts` | the pure search for the new module version that causes a conflict |
-//! | `replacement` | the command that replaces denied releases |
+//! | `denied` | the further root modules, the checks and the hints of `--denied` |
 //! | `resolution` | the dependencies of a resolved root module |
 //! | `sources` | requests for versions and dates |
 //! | `files` | finds a version in a file; `unselected_roots` finds the file's other users |
@@ -23,6 +23,7 @@
 mod blocker;
 mod choice;
 mod conflicts;
+mod denied;
 mod dependency;
 mod files;
 mod generated;
@@ -30,7 +31,6 @@ mod goals;
 mod locals;
 mod planner;
 mod promotion;
-mod replacement;
 mod report;
 mod resolution;
 mod rewrite;
@@ -38,13 +38,14 @@ mod sources;
 mod unselected_roots;
 
 pub use blocker::{HeldBackRelease, UpgradeBlocker};
+pub(crate) use denied::{DeniedRun, OriginReleases, widen_run};
 pub use dependency::{Leeway, UpgradeGoal};
 pub use files::EditedFile;
 pub use goals::UpgradeGoals;
 pub(crate) use goals::{names_package, not_required};
 pub(crate) use planner::{UpgradePlan, UpgradePlanner, UpgradeRequest};
+pub use promotion::KeptVersions;
 pub(crate) use promotion::PromotionSource;
-pub use replacement::{ConfigTrust, Replacements, find_replacements};
 pub use report::{ConstraintChange, UpgradeCandidates};
 pub(crate) use report::{release_changes, warn_about_unknown_constraints};
 pub(crate) use sources::ReleaseLists;

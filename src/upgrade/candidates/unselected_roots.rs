@@ -1,7 +1,7 @@
 //! The files that others depend on: root modules that an upgrade does not lock, and the callers of
 //! local modules. An edit could break them.
 
-use std::cell::{OnceCell, RefCell};
+use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
@@ -36,7 +36,7 @@ struct UnselectedRoots {
 /// A root module that an upgrade does not lock.
 #[derive(Debug)]
 pub(crate) struct UnselectedRoot {
-    pub(crate) name: String,
+    name: String,
     pub(crate) module: RootModule,
     /// Tells the user how to include this root module in the upgrade. `None` if the files that it
     /// uses may be edited anyway.
@@ -56,8 +56,6 @@ pub(super) struct ProtectedFiles<'r> {
     called_in_run: BTreeSet<PathBuf>,
     used_by_others: OnceCell<BTreeMap<PathBuf, UpgradeBlocker>>,
     used_by_failed: BTreeMap<PathBuf, UpgradeBlocker>,
-    /// The files for which [`Self::blocker`] has named a root module outside of the run.
-    refused: RefCell<BTreeSet<PathBuf>>,
     /// The locals that were checked, with the reason not to edit them.
     locals: BTreeMap<LocalString, Option<UpgradeBlocker>>,
     /// The scopes of the root modules in the run and outside of it, by their directories.
@@ -74,7 +72,6 @@ impl<'r> ProtectedFiles<'r> {
             called_in_run: BTreeSet::new(),
             used_by_others: OnceCell::new(),
             used_by_failed: BTreeMap::new(),
-            refused: RefCell::default(),
             locals: BTreeMap::new(),
             scopes: BTreeMap::new(),
             originals: TemplateOriginals::default(),
@@ -127,10 +124,10 @@ impl<'r> ProtectedFiles<'r> {
         excluded.map(|root| root.name.as_str()).collect()
     }
 
-    /// The root modules outside of the run that have kept a file from being edited. Blocks the
+    /// The root modules outside of the run that keep one of `files` from being edited. Blocks the
     /// thread.
-    pub(super) fn blocking_roots(&self) -> Vec<&UnselectedRoot> {
-        self.users(&self.refused.borrow()).into_iter().filter(|root| root.hint.is_some()).collect()
+    pub(super) fn blocking_roots(&self, files: &BTreeSet<PathBuf>) -> Vec<&UnselectedRoot> {
+        self.users(files).into_iter().filter(|root| root.hint.is_some()).collect()
     }
 
     fn users(&self, files: &BTreeSet<PathBuf>) -> Vec<&UnselectedRoot> {
@@ -195,10 +192,6 @@ impl<'r> ProtectedFiles<'r> {
             }
             files
         });
-
-        if used_by_others.contains_key(file) || of_local.is_some() {
-            self.refused.borrow_mut().insert(file.to_owned());
-        }
 
         let in_template = || file.ancestors().find_map(|dir| self.others().templates.get(dir));
         let is_own = |root: &ConfiguredRoot<'_>| {

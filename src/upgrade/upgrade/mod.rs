@@ -23,8 +23,8 @@ use provender_project::{
 };
 
 use crate::candidates::{
-    Leeway, PromotionSource, UpgradeGoals, UpgradePlan, UpgradePlanner, UpgradeRequest,
-    release_changes, warn_about_unknown_constraints,
+    DeniedRun, Leeway, OriginReleases, PromotionSource, UpgradeGoals, UpgradePlan, UpgradePlanner,
+    UpgradeRequest, release_changes, warn_about_unknown_constraints, widen_run,
 };
 use crate::upgrade::write::write_upgrade;
 
@@ -34,8 +34,8 @@ pub use report::UpgradeReport;
 #[derive(Debug)]
 pub struct UpgradeOptions {
     pub goals: UpgradeGoals,
-    /// The root module or the stage whose locked versions are the goals, relative to `--chdir`.
-    pub from: Option<PathBuf>,
+    /// The root modules or the stages whose locked versions are the goals, relative to `--chdir`.
+    pub from: Vec<PathBuf>,
     pub lock: LockOptions,
     /// Whether to look up the release dates and signers of the new versions.
     pub needs_details: bool,
@@ -53,15 +53,22 @@ pub async fn upgrade(
     context.note_configured_mirror();
 
     let mode = SearchMode::strict_if(options.lock.is_check);
-    let found = SelectedRoots::find(context, mode, FetchRules::RESOLVE).await?;
+    let mut found = SelectedRoots::find(context, mode, FetchRules::RESOLVE).await?;
+    let mut goals = options.goals;
+    let denied = if goals.leeway.leaves_denied() {
+        Box::pin(widen_run(context, &mut found, &mut goals)).await?
+    } else {
+        DeniedRun::default()
+    };
+
     let roots = found.with_sources(context, UnlockedUnits::Skipped).await;
-    let source = match &options.from {
-        Some(dir) => Some(PromotionSource::read(context, dir, &roots).await?),
-        None => None,
+    let source = match options.from.as_slice() {
+        [] => None,
+        dirs => Some(PromotionSource::read(context, dirs, &roots).await?),
     };
     let request = UpgradeRequest {
         roots: &roots,
-        goals: options.goals,
+        goals,
         source: source.as_ref(),
         options: options.lock,
         context,
@@ -73,7 +80,7 @@ pub async fn upgrade(
 
     let writes = request.options.write_mode == WriteMode::Write;
     let markers = writes.then(|| found.mark_assumed_roots(context));
-    let mut result = Box::pin(upgrade_roots(&downloader, &request)).await;
+    let mut result = Box::pin(upgrade_roots(&downloader, &request, &denied)).await;
     if writes && let Ok(report) = &mut result {
         report.roots.update_copies(context, &roots).await;
     }
@@ -94,11 +101,16 @@ pub async fn upgrade(
 async fn upgrade_roots(
     downloader: &ProviderDownloader<'_>,
     request: &UpgradeRequest<'_>,
+    denied: &DeniedRun,
 ) -> Result<UpgradeReport, Diagnostic> {
     let mut planner = UpgradePlanner::new(downloader, request, ModuleReadMode::Packages).await?;
     let writes = request.options.write_mode == WriteMode::Write;
+    let mut origins = OriginReleases::default();
     let (mut locks, files) = loop {
         planner.plan().await;
+        if Box::pin(origins.reject_steps_back(request.context, &mut planner)).await {
+            continue;
+        }
 
         let prepared =
             prepare_locks(&mut planner, downloader, &request.options).boxed_local().await;
@@ -115,9 +127,7 @@ async fn upgrade_roots(
 
     planner.preview_majors();
     let downgrade = Box::pin(downgrade_hint(&planner, downloader, request)).await;
-    if let Some(source) = &request.source {
-        source.warn_about_kept_versions(&planner.roots);
-    }
+    let kept = request.source.map(|source| source.kept_versions(&planner.roots));
 
     planner.warn_about_excluded_roots(&files);
     if writes {
@@ -147,10 +157,14 @@ async fn upgrade_roots(
             }
         }
 
-        summary.failures.extend(plan.errors().into_iter().map(|error| match &downgrade {
-            Some(hint) => error.hint_first(hint.clone()),
-            None => error,
-        }));
+        let hint = denied.hints.get(&root.module.dir).or(downgrade.as_ref());
+        for mut error in plan.errors() {
+            // The usual hint of a denial is this very command.
+            if request.goals.leeway.leaves_denied() {
+                error = error.with_denied_package(None);
+            }
+            summary.failures.push(hint.into_iter().cloned().fold(error, Diagnostic::hint_first));
+        }
         summary.failures.extend(plan.downgrade_errors());
         candidates.extend(plan.candidates());
         results.push(Ok(summary));
@@ -166,9 +180,19 @@ async fn upgrade_roots(
         changes,
         constraint_changes: constraint_changes.collect(),
         candidates,
+        kept: kept.unwrap_or_default(),
+        sharing_roots: sharing_roots(&planner.roots, request.roots.len() - denied.added_roots),
         write_mode,
         is_check,
     })
+}
+
+/// The root modules that change because of a file that they share. Those after the first `selected`
+/// have joined the run for that reason.
+fn sharing_roots(plans: &[UpgradePlan<'_>], selected: usize) -> BTreeSet<String> {
+    let plans = plans.iter().enumerate().filter(|(_, plan)| plan.is_active());
+    let sharing = plans.filter(|(index, plan)| *index >= selected || !plan.followers.is_empty());
+    sharing.filter_map(|(_, plan)| plan.root.name.clone()).collect()
 }
 
 /// The hint that names all that `--allow-downgrade` would lower, if a named version is blocked and

@@ -10,7 +10,9 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
 use provender_packages::report::{WriteMode, pluralize};
 use provender_project::{Release, RunSummary, VersionChanges};
 
-use crate::candidates::{ConstraintChange, EditedFile, HeldBackRelease, UpgradeCandidates};
+use crate::candidates::{
+    ConstraintChange, EditedFile, HeldBackRelease, KeptVersions, UpgradeCandidates,
+};
 
 /// What an upgrade has changed, or would change.
 #[derive(JsonSchema)]
@@ -25,6 +27,10 @@ pub struct UpgradeReport {
     pub constraint_changes: BTreeSet<ConstraintChange>,
     /// The rows that `outdated` would have shown.
     pub candidates: Vec<UpgradeCandidates>,
+    /// What a promotion leaves as it is.
+    pub kept: KeptVersions,
+    /// The root modules that `--denied` changes because they share an edited file.
+    pub sharing_roots: BTreeSet<String>,
     pub write_mode: WriteMode,
     /// `--check`: a change is an error.
     pub(super) is_check: bool,

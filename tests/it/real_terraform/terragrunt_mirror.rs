@@ -481,7 +481,9 @@ fn denied_submodule_stops_its_unit() {
     let url = inner.source("").replace("git::", "");
     git(&origins.context().path("work-modules"), &["submodule", "--quiet", "add", &url, "inner"]);
     origins.modules.commit([], "v2");
+    let hook = "  before_hook \"h\" {\n    commands = [\"init\"]\n    execute = [\"cat\", \"main.tf\"]\n  }\n";
     origins.write_unit("git", &origins.modules.source("//inner?ref=v2"), "");
+    origins.write_unit("hooked", &origins.modules.source("//inner?ref=v2"), hook);
     origins.lock_and_mirror(&[]);
 
     deny_in_mirror(&origins, &[&format!("{}/inner", origins.git_host.host())]);
@@ -489,6 +491,7 @@ fn denied_submodule_stops_its_unit() {
     for _run in ["with a new download", "with the same one"] {
         let outcome = origins.terragrunt(PLAN_ALL).expect_code(1);
         assert!(outcome.stderr.contains("/inner` is denied"), "{outcome}");
+        assert!(!outcome.to_string().contains("from-submodule"), "{outcome}");
     }
 }
 

@@ -8,21 +8,24 @@ use provender_project::{ChangeKind, DiffReport};
 use crate::output::abbreviation::format_long_list;
 use crate::output::markdown::{ReleaseDetails, changes_table, code, with_paragraphs};
 use crate::output::version_change::{
-    Quote, change_mark, describe_change, in_roots, literal, platforms_sentence,
+    Quote, change_mark, describe_change, in_roots, literal, new_hashes_sentence,
 };
 use crate::output::{Printer, Report};
 
 impl Report for DiffReport {
     fn print_text(&self, printer: &Printer) {
+        let (changes, moved) = self.changes.without_registry_moves();
+
         let mut lines = Vec::new();
-        for (change, details) in self.changes.for_review() {
+        for (change, details) in changes.for_review() {
             if change.kind() != ChangeKind::Platforms {
                 let mark = change_mark(change.kind()).map(|mark| format!(" ({mark})"));
                 let roots = in_roots(&details.roots, literal);
                 lines.push(describe_change(change) + &mark.unwrap_or_default() + &roots);
             }
         }
-        lines.extend(platforms_sentence(&self.changes, literal));
+        lines.extend(new_hashes_sentence(&changes, literal));
+        lines.extend(move_sentence(moved.len()));
 
         if lines.is_empty() && self.failures.is_empty() {
             printer.summary("no locked package has changed");
@@ -34,7 +37,9 @@ impl Report for DiffReport {
 
     /// Markdown is the only other format of `diff`.
     fn print_third_format(&self, printer: &Printer) {
-        let mut sentences = unlocked_sentences(self, code);
+        let (changes, moved) = self.changes.without_registry_moves();
+        let mut sentences = Vec::from_iter(move_sentence(moved.len()));
+        sentences.extend(unlocked_sentences(self, code));
 
         // The errors go to stderr, and a reviewer would take the table for complete.
         if !self.failures.is_empty() {
@@ -42,13 +47,19 @@ impl Report for DiffReport {
             sentences.push(format!("**not compared:** {files} that cannot be read"));
         }
 
-        let table = changes_table(&self.changes, ReleaseDetails::Omitted);
+        let table = changes_table(&changes, ReleaseDetails::Omitted);
         printer.output(with_paragraphs(table, sentences));
     }
 
     fn errors(&self) -> Vec<Diagnostic> {
         self.failures.clone()
     }
+}
+
+/// Their hashes are new, since the two registries have different builds.
+fn move_sentence(count: usize) -> Option<String> {
+    let packages = pluralize(count, "package");
+    (count > 0).then(|| format!("moved {packages} to the other tool's registry, with new hashes"))
 }
 
 fn unlocked_sentences(report: &DiffReport, quote: Quote) -> Vec<String> {

@@ -35,7 +35,7 @@ struct RootModuleGroup {
     roots: Vec<String>,
     /// The files and lines of each step, keyed by the index of the path and of the step in it.
     locations: BTreeMap<(usize, usize), BTreeSet<String>>,
-    /// How many requirements have no path, because they allow the newest version.
+    /// How many requirements have no path, because they allow the newest version, or repeat another.
     omitted: usize,
 }
 
@@ -54,9 +54,21 @@ pub(crate) fn inverted_tree_lines(trees: &[DependencyTree], depth: usize) -> Lin
         }
 
         for targets in by_package.values() {
+            // A module that is called many times has the same constraint each time.
+            let mut seen = BTreeSet::new();
             let (paths, omitted): (Vec<_>, Vec<_>) =
                 paths_to_root(tree, targets, depth).into_iter().partition(|path| {
-                    shows_all || targets.len() == 1 || excluded_version(path[0]).is_some()
+                    let is_wanted =
+                        shows_all || targets.len() == 1 || excluded_version(path[0]).is_some();
+                    let is_first = path.get(1).is_none_or(|call| {
+                        seen.insert((
+                            &call.address,
+                            &call.version,
+                            path[0].location.line,
+                            &path[0].location.file,
+                        ))
+                    });
+                    is_wanted && (is_first || is_verbose())
                 });
 
             let group = groups.entry(TreeShape::new(tree, targets, &paths)).or_default();

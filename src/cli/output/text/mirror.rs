@@ -364,16 +364,24 @@ fn mirrored_table(listed: &[&ListedEntry], detail: Detail) -> Table {
 
 /// One line for each entry that `prune` removes from the index files, or whose files it deletes.
 fn prune_lines(entries: &[ListedEntry]) -> Lines {
-    let headers =
-        ["action", "address", "version", "platforms", "size", DATE_HEADER, "requested by"];
-    let mut table = Table::new(&headers);
-    for entry in entries {
-        let action = [if entry.status.is_listed() { "remove" } else { "delete" }.to_owned()];
-        table.add_row(
-            [&action[..], &content_cells(entry, Detail::Full), &request_cells(entry)].concat(),
-        );
-    }
-    table.render()
+    let table = Detail::fitting_table(|detail| {
+        let mut headers = vec!["action", "address", "version", "platforms", "size"];
+        let has_requests = detail == Detail::Full;
+        if has_requests {
+            headers.extend([DATE_HEADER, "requested by"]);
+        }
+
+        let mut table = Table::new(&headers);
+        for entry in entries {
+            let mut cells =
+                vec![if entry.status.is_listed() { "remove" } else { "delete" }.to_owned()];
+            cells.extend(content_cells(entry, detail));
+            cells.extend(has_requests.then(|| request_cells(entry)).into_iter().flatten());
+            table.add_row(cells);
+        }
+        table
+    });
+    table.render_fitted(&["address", "version"])
 }
 
 fn content_cells(entry: &ListedEntry, detail: Detail) -> [String; 4] {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use provender_foundation::diagnostic::{Diagnostic, warning};
-use provender_packages::report::{WriteMode, pluralize};
+use provender_packages::report::{WriteMode, format_names, pluralize};
 use provender_project::{ChangeDetails, VersionChange};
 use provender_upgrade::{
     ConstraintChange, EditedFile, UpgradeCandidates, UpgradeGoal, UpgradeReport,
@@ -12,8 +12,9 @@ use provender_upgrade::{
 
 use crate::output::Report;
 use crate::output::abbreviation::{format_long_list, is_verbose};
+use crate::output::error_report::ErrorReport;
 use crate::output::lines::{Lines, sanitize_line};
-use crate::output::markdown::{ReleaseDetails, changes_table, held_back_list};
+use crate::output::markdown::{ReleaseDetails, changes_table, held_back_list, list_item};
 use crate::output::printer::Printer;
 use crate::output::text::outdated::{held_back_sentences, unchecked_lines};
 use crate::output::version_change::{change_mark, describe_change};
@@ -59,6 +60,11 @@ impl Report for UpgradeReport {
             lines.extend(["", "Held back:", ""]);
             lines.extend(held_back);
         }
+        let left_out = left_out_list(self);
+        if !self.changes.0.is_empty() && !left_out.is_empty() {
+            lines.extend(["", "Left out:", ""]);
+            lines.extend(left_out);
+        }
         printer.output(lines);
     }
 
@@ -67,8 +73,36 @@ impl Report for UpgradeReport {
     }
 }
 
+/// For a pull request: what a promotion has kept, the calls that were not compared, and the errors.
+fn left_out_list(report: &UpgradeReport) -> Vec<String> {
+    let no_roots = BTreeSet::new();
+    let errors = report.roots.errors();
+
+    let mut lines: Vec<_> =
+        report.kept.iter().map(|(text, roots)| list_item(text, roots)).collect();
+    for line in unchecked_lines(&report.candidates, 0) {
+        lines.push(list_item(&line, &no_roots));
+    }
+    for ErrorReport { message, causes, .. } in ErrorReport::deduplicate(&errors) {
+        lines.push(list_item(&[vec![message], causes].concat().join(": "), &no_roots));
+    }
+    lines
+}
+
 /// Reports the dependencies that are held back, are not checked, or need `--major`.
 fn print_blockers(report: &UpgradeReport, printer: &Printer) {
+    for (text, roots) in &report.kept {
+        if roots.is_empty() {
+            tracing::warn!("{text}");
+        } else {
+            tracing::warn!("in {}, {text}", format_names(roots));
+        }
+    }
+    if !report.sharing_roots.is_empty() {
+        let names = format_names(&report.sharing_roots);
+        printer.note(&format!("note: this also changes {names}, because of a shared file"));
+    }
+
     // A provider with unknown constraints already has a warning, with a hint.
     let rows = report.candidates.iter().filter(|row| !row.is_held_by_unknown_constraints());
     for (sentence, remedy) in held_back_sentences(rows) {

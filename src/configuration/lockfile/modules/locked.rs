@@ -44,6 +44,16 @@ impl LockedModule {
         }
     }
 
+    /// What tells this package from others of its address: the version, the short commit, or else
+    /// the hash.
+    pub fn pin(&self) -> String {
+        match (&self.version, self.identity.commit()) {
+            (Some(version), _) => version.to_string(),
+            (None, Some(commit)) => commit.short().to_owned(),
+            (None, None) => self.hash.all.to_string(),
+        }
+    }
+
     /// The start of the module's directory that its source does not name: what a registry has chosen,
     /// or a pattern has matched. `None` if the directory contradicts the source.
     pub fn base_directory(&self) -> Option<PackageSubdir> {

@@ -2,6 +2,10 @@
 //!
 //! Packages are sorted by address and version, and their calls by key. So a new call moves no other
 //! line, and git can merge two branches that add different calls.
+//!
+//! If an address has several blocks, a comment repeats the pin on the line of each call. A call that
+//! moves to another block then changes its line. Otherwise git would merge a call that another
+//! branch adds beside it into the wrong block.
 
 use std::collections::BTreeMap;
 use std::fmt::{self, Display, Formatter};
@@ -31,8 +35,14 @@ impl ModuleLock {
             packages.entry(package).or_default().push(Call { key, subdir, module });
         }
 
+        let mut block_counts = BTreeMap::<_, usize>::new();
+        for (address, ..) in packages.keys() {
+            *block_counts.entry(address.clone()).or_default() += 1;
+        }
+
         let blocks = packages.into_iter().map(|((address, _, arguments), calls)| {
-            PackageBlock { address, arguments, calls }.to_string()
+            let has_siblings = block_counts[&address] > 1;
+            PackageBlock { address, arguments, calls, has_siblings }.to_string()
         });
         format!("{HEADER}\nformat = {FORMAT}\n{}", blocks.collect::<String>())
     }
@@ -43,6 +53,8 @@ struct PackageBlock<'l> {
     address: String,
     arguments: Arguments,
     calls: Vec<Call<'l>>,
+    /// Whether another block has the same address.
+    has_siblings: bool,
 }
 
 struct Call<'l> {
@@ -68,12 +80,18 @@ impl Display for PackageBlock<'_> {
         writeln!(f, "{}", aligned("  ", &arguments))?;
         for call in &self.calls {
             let key = HclString(call.key);
+            let comment =
+                if self.has_siblings { format!(" # {}", call.module.pin()) } else { String::new() };
+
             match &call.arguments(&base)[..] {
-                [] => writeln!(f, "  module {key} {{}}"),
+                [] => writeln!(f, "  module {key} {{}}{comment}"),
                 [(name, value)] => {
-                    writeln!(f, "  module {key} {{ {name} = {} }}", HclString(value))
+                    writeln!(f, "  module {key} {{ {name} = {} }}{comment}", HclString(value))
                 }
-                several => writeln!(f, "  module {key} {{\n{}  }}", aligned("    ", several)),
+                several => {
+                    let arguments = aligned("    ", several);
+                    writeln!(f, "  module {key} {{{comment}\n{arguments}  }}{comment}")
+                }
             }?;
         }
         writeln!(f, "}}")

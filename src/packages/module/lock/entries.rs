@@ -3,8 +3,8 @@
 //! Sources share a locked package if they have one repository and one ref, however they are spelled,
 //! or if they differ only in their subdirectory (promise 4).
 
-use std::cell::OnceCell;
-use std::collections::BTreeMap;
+use std::cell::{OnceCell, RefCell};
+use std::collections::{BTreeMap, BTreeSet};
 
 use provender_configuration::lockfile::{
     LockFileError, LockFileText, LockedModule, MODULE_LOCK_NAME, ModuleLock,
@@ -196,13 +196,38 @@ pub(crate) fn find_entry_of_source(
 
     // Prefer an entry whose call is gone, and then one with the same last name. Both suggest that
     // this call or its parent was renamed.
-    let others = pins.candidates(lock, &source).filter(|(key, _)| has_same_values(key));
-    let usable = others.filter_map(|(key, locked)| Some((key, locked, reuse(locked)?)));
-    let best = usable.max_by_key(|&(key, locked, _)| {
-        let has_same_name = key.rsplit('.').next() == call.key.rsplit('.').next();
-        (!walk.may_call(key), has_same_name, locked.source == source, &locked.version)
-    });
-    best.map(|(_, _, entry)| entry)
+    let group = pins.group(lock, &source)?;
+    let best_of = |keys: &[CallKey]| {
+        let usable =
+            keys.iter().filter(|key| has_same_values(key) && reuse(&lock.calls[*key]).is_some());
+        let best = usable.max_by_key(|&key| {
+            let locked = &lock.calls[key];
+            (!walk.may_call(key), locked.source == source, &locked.version)
+        });
+        best.cloned()
+    };
+
+    // Thousands of calls may ask the same question, which depends on the call only for masked values.
+    let name = last_name(&call.key);
+    let best = |name: Option<&str>, keys: &[CallKey]| {
+        if source.has_unknown_values() {
+            return best_of(keys);
+        }
+        let constraints = call.constraints.as_ref().map(ToString::to_string);
+        let question = (source.to_string(), constraints, name.map(str::to_owned));
+        group.answers.borrow_mut().entry(question).or_insert_with(|| best_of(keys)).clone()
+    };
+
+    let namesake = group.by_name.get(name).and_then(|keys| best(Some(name), keys));
+    let key = best(None, &group.keys)
+        .into_iter()
+        .chain(namesake)
+        .max_by_key(|key| !walk.may_call(key))?;
+    reuse(&lock.calls[&key])
+}
+
+fn last_name(key: &str) -> &str {
+    key.rsplit('.').next().unwrap_or(key)
 }
 
 fn fits_version_and_dir(locked: &LockedModule, call: &UnresolvedCall) -> bool {
@@ -295,25 +320,49 @@ fn git_release(source: &ModuleSourceId) -> Option<GitRelease> {
 /// The calls of one module lock by their pins, so that a new call is not compared with every entry.
 /// It is built on first use.
 #[derive(Debug, Default)]
-pub struct PinIndex(OnceCell<BTreeMap<String, Vec<CallKey>>>);
+pub struct PinIndex(OnceCell<BTreeMap<String, PinGroup>>);
+
+/// A source, its constraints, and the last name that a call has to have, if any.
+type EntryQuestion = (String, Option<String>, Option<String>);
+
+/// The calls that may have one pin, ordered by key.
+#[derive(Debug, Default)]
+struct PinGroup {
+    keys: Vec<CallKey>,
+    by_name: BTreeMap<String, Vec<CallKey>>,
+    /// The first call of each distinct entry.
+    distinct: Vec<CallKey>,
+    /// The calls whose entries [`find_entry_of_source`] has chosen.
+    answers: RefCell<BTreeMap<EntryQuestion, Option<CallKey>>>,
+}
 
 impl PinIndex {
-    /// The entries that may have the pin of `source`, ordered by key. Always pass the same `lock`.
+    /// The distinct entries that may have the pin of `source`. Always pass the same `lock`.
     pub fn candidates<'l>(
         &'l self,
         lock: &'l ModuleLock,
         source: &ModuleSourceId,
-    ) -> impl Iterator<Item = (&'l CallKey, &'l LockedModule)> + use<'l> {
+    ) -> impl Iterator<Item = &'l LockedModule> + use<'l> {
+        let keys = self.group(lock, source).into_iter().flat_map(|group| &group.distinct);
+        keys.filter_map(|key| lock.calls.get(key))
+    }
+
+    fn group(&self, lock: &ModuleLock, source: &ModuleSourceId) -> Option<&PinGroup> {
         let index = self.0.get_or_init(|| {
-            let mut index = BTreeMap::<_, Vec<_>>::new();
+            let mut index = BTreeMap::<_, PinGroup>::new();
+            let mut seen = BTreeSet::new();
             for (key, locked) in &lock.calls {
-                index.entry(pin_key(&locked.source)).or_default().push(key.clone());
+                let group = index.entry(pin_key(&locked.source)).or_default();
+                group.keys.push(key.clone());
+                group.by_name.entry(last_name(key).to_owned()).or_default().push(key.clone());
+
+                if seen.insert((locked.source.as_str(), locked.pin(), locked.directory.as_str())) {
+                    group.distinct.push(key.clone());
+                }
             }
             index
         });
-
-        let keys = index.get(&pin_key(source)).into_iter().flatten();
-        keys.filter_map(|key| lock.calls.get_key_value(key))
+        index.get(&pin_key(source))
     }
 }
 

@@ -11,7 +11,7 @@ use provender_configuration::UnresolvedCall;
 use provender_foundation::address::{
     Getter, GitRef, ModuleSource, RefKind, RemoteModule, SourceAuthor, short_repository,
 };
-use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::hash::CommitId;
 use provender_foundation::secret::redact_url;
 use provender_protocols::git::{GitSource, Refs, TagDates};
@@ -61,6 +61,22 @@ impl GitModule {
             (_, Some(mirror)) => mirror.tag_statuses(&self.0, &resolver.downloader).await,
             (_, None) => Ok(TagStatuses::default()),
         }
+    }
+
+    /// The one of two commits that descends from the other; `None` if neither does.
+    ///
+    /// Fails if the repository cannot be cloned, or if it comes from a mirror.
+    pub async fn descendant<'c>(
+        &self,
+        resolver: &ModuleResolver,
+        commits: [&'c CommitId; 2],
+    ) -> Result<Option<&'c CommitId>, Diagnostic> {
+        if let (_, Some(_)) = locate(resolver, &self.0).await? {
+            return Err(ErrorKind::NotFound
+                .error("a mirror does not show which commit is newer")
+                .hint("to ask the repository, pass `--no-mirror`"));
+        }
+        Ok(resolver.downloader.git.descendant(&self.0, commits).await?)
     }
 
     /// Makes `resolver` fetch all of `tags` as soon as it needs one of them.

@@ -20,10 +20,9 @@ use provender_project::{
 
 use crate::candidates::blocker::{HeldBackRelease, UpgradeBlocker};
 use crate::candidates::dependency::{
-    Constraint, Dependency, DependencyId, Editability, Leeway, Requirement, UpgradeGoal,
-    UpgradeRule,
+    Constraint, Dependency, DependencyId, Editability, Requirement, UpgradeGoal, UpgradeRule,
 };
-use crate::candidates::files::Edits;
+use crate::candidates::files::{Edits, TextSpan};
 use crate::candidates::rewrite::with_upper_bound;
 
 /// The releases of a dependency that have turned out not to work. The current one is exempt.
@@ -108,7 +107,7 @@ impl UpgradeChoice {
         let DependencyId::Provider(addr) = &dependency.id else { return None };
         let locked = dependency.locked.as_ref()?.provider_version()?;
         let selected = self.release.as_ref()?.provider_version()?;
-        if dependency.is_selected() || dependency.leeway != Leeway::None || selected >= locked {
+        if dependency.is_selected() || dependency.leeway.allows_downgrade() || selected >= locked {
             return None;
         }
 
@@ -130,6 +129,21 @@ impl UpgradeChoice {
             return !releases.any(|release| Some(release) == self.release.as_ref());
         }
         self.is_unsatisfied()
+    }
+
+    /// The constraints that the best release would need edited, if they were the dependency's alone.
+    pub(super) fn wanted_edits(&self) -> Vec<TextSpan> {
+        let dependency = &self.dependency;
+        let Some(best) = self.select(&dependency.constraints) else { return Vec::new() };
+
+        let constraints = dependency.constraints.iter();
+        let edited = constraints.filter(|own| dependency.rewrite(own, best) != own.text);
+        edited.filter_map(|constraint| Some(constraint.spans()?.version.clone())).collect()
+    }
+
+    /// Whether the dependency has been given up after an error of its own.
+    pub(super) fn is_given_up(&self) -> bool {
+        self.dependency.blocked.is_none() && self.rejections.rest.is_some()
     }
 
     /// Whether all constraints would allow `release` after the edits that `--major` makes.
@@ -280,16 +294,14 @@ impl UpgradeChoice {
     pub(super) fn error(&self) -> Option<Diagnostic> {
         let dependency = &self.dependency;
 
-        // A promotion that was given up has its own error.
-        let is_given_up = dependency.is_promoted()
-            && dependency.blocked.is_none()
-            && self.rejections.rest.is_some();
+        let is_given_up = dependency.is_promoted() && self.is_given_up();
         if dependency.error.is_some() || is_given_up || !self.misses_goal() {
             return dependency.error.clone();
         }
 
         let package = &dependency.package;
         Some(match (&dependency.goal, dependency.releases_in_goal().next(), &dependency.denial) {
+            (_, _, Some(denial)) if dependency.leeway.leaves_denied() => denial.clone().into(),
             (UpgradeGoal::Exactly(version), None, _) if dependency.is_promoted() => {
                 let message = format!(
                     "the tested version {version} of `{package}` is denied, or its source lacks it"

@@ -78,7 +78,8 @@ fn common_releases(members: &[&UpgradeChoice]) -> Option<Vec<Release>> {
         return None;
     }
 
-    let first = members.first()?;
+    // A member that has to leave a denied release knows the best order.
+    let first = members.iter().min_by_key(|member| member.dependency.denied_release().is_none())?;
     let releases = first.acceptable(&first.constraints).find_map(|candidate| {
         let own = members.iter().map(|member| {
             let mut releases = member.dependency.releases_in_goal();

@@ -9,6 +9,7 @@ mod checks;
 mod root;
 mod way_back;
 
+use std::collections::BTreeSet;
 use std::rc::Rc;
 
 use futures_util::future::LocalBoxFuture;
@@ -21,14 +22,14 @@ use provender_packages::context::RunContext;
 use provender_packages::provider::ProviderDownloader;
 use provender_packages::report::{WriteMode, format_names};
 use provender_project::{
-    ConfiguredRoot, DependencyScope, LockOptions, ModuleReadMode, PlatformDetector, ReleaseKind,
-    ResolveOptions, ResolvedRoot, Resolver, VersionOverrides,
+    ConfiguredRoot, DependencyAddr, DependencyScope, LockOptions, ModuleReadMode, PlatformDetector,
+    ReleaseKind, ResolveOptions, ResolvedRoot, Resolver, VersionOverrides,
 };
 
-use crate::candidates::choice::choose_all;
+use crate::candidates::choice::{UpgradeChoice, choose_all};
 use crate::candidates::conflicts::ConflictSearch;
 use crate::candidates::dependency::{Dependency, DependencyId};
-use crate::candidates::files::{ConfigFiles, EditedFile, Edits};
+use crate::candidates::files::{ConfigFiles, EditedFile, Edits, TextSpan};
 use crate::candidates::goals::UpgradeGoals;
 use crate::candidates::planner::root::{Choices, ModuleUpgrades};
 use crate::candidates::promotion::{Partner, PromotionSource};
@@ -74,6 +75,8 @@ pub(crate) struct UpgradePlanner<'r> {
     files: ConfigFiles,
     pub(super) protected: ProtectedFiles<'r>,
     lookup: ReleaseLists,
+    /// The modules that the user's own files call, in any root module.
+    own_packages: BTreeSet<DependencyAddr>,
 }
 
 impl<'r> UpgradePlanner<'r> {
@@ -105,6 +108,7 @@ impl<'r> UpgradePlanner<'r> {
             files: ConfigFiles::default(),
             protected: ProtectedFiles::new(request.context, request.roots),
             lookup: ReleaseLists::default(),
+            own_packages: BTreeSet::new(),
         };
 
         planner.read_current().boxed_local().await;
@@ -171,6 +175,7 @@ impl<'r> UpgradePlanner<'r> {
 
             let has_changed = self.check_releases().boxed_local().await
                 || self.resolve_moved_modules().boxed_local().await
+                || self.select_followers()
                 || self.change_plans(UpgradePlan::clear_way)
                 || self.change_plans(|plan| plan.reject_conflicts(ConflictSearch::Single))
                 || self.change_plans(|plan| plan.reject_conflicts(ConflictSearch::Combined));
@@ -178,6 +183,22 @@ impl<'r> UpgradePlanner<'r> {
                 return;
             }
         }
+    }
+
+    /// The constraints that the plan would edit if no other root module or call used them.
+    pub(super) fn wanted_edits(&self) -> BTreeSet<TextSpan> {
+        let choices = self.roots.iter().flat_map(|plan| plan.choices.values());
+        choices.flat_map(UpgradeChoice::wanted_edits).collect()
+    }
+
+    /// For `--denied`, moves all users of a constraint together. Returns whether one was added.
+    fn select_followers(&mut self) -> bool {
+        if !self.request.goals.leeway.leaves_denied() {
+            return false;
+        }
+
+        let edited = self.wanted_edits();
+        self.change_plans(|plan| plan.follow_edits(&edited))
     }
 
     /// Whether `upgrade` would succeed with this plan.
@@ -425,7 +446,7 @@ impl<'r> UpgradePlanner<'r> {
                 }
             }
 
-            plan.is_selected |= (goals.named.is_empty() && source.is_none())
+            plan.is_selected |= (goals.selects_all() && source.is_none())
                 || declarations.iter().any(|declared| declared.dependency.is_selected());
             resolutions.push((index, resolution, declarations));
         }
@@ -433,16 +454,21 @@ impl<'r> UpgradePlanner<'r> {
         let mut pending = Vec::new();
         for (index, _, declarations) in &mut resolutions {
             let plan = &self.roots[*index];
-            if plan.is_selected {
+            if plan.is_selected || goals.leeway.leaves_denied() {
                 pending.extend(declarations.iter_mut().map(|declared| (plan, declared)));
             }
         }
 
         let lookups = stream::iter(pending).map(|(plan, declared)| {
-            let is_in_way = plan.in_way.contains(&declared.dependency.id);
+            let is_in_way = plan.move_cause(&declared.dependency.id).is_some();
             self.lookup.complete(plan.root, declared, is_in_way).boxed_local()
         });
         lookups.buffer_unordered(self.request.options.jobs).collect::<()>().await;
+
+        let declared = resolutions.iter().flat_map(|(_, _, declarations)| declarations);
+        let own =
+            declared.map(|declared| &declared.dependency).filter(|dependency| dependency.is_own);
+        self.own_packages.extend(own.map(|dependency| dependency.package.clone()));
 
         for (index, mut resolution, declarations) in resolutions {
             let plan = &mut self.roots[index];
@@ -451,8 +477,13 @@ impl<'r> UpgradePlanner<'r> {
                     partner.set_goal(&mut dependency);
                 }
 
-                let is_in_way = plan.in_way.contains(&dependency.id);
-                goals.apply_to_releases(&mut dependency, &plan.root.module.dir, is_in_way);
+                if self.own_packages.contains(&dependency.package) {
+                    dependency.keep_if_caller_excludes_goal();
+                }
+
+                let cause = plan.move_cause(&dependency.id);
+                goals.apply_to_releases(&mut dependency, &plan.root.module.dir, cause);
+                plan.is_selected |= dependency.is_selected();
 
                 let dependency = Rc::new(dependency);
                 if dependency.is_own {

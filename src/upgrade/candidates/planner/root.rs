@@ -5,7 +5,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use provender_configuration::lockfile::ProviderLock;
-use provender_foundation::address::{CallKey, PackageId, ProviderAddr};
+use provender_foundation::address::{CallKey, Hostname, PackageId, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
 use provender_foundation::version::{Version, VersionConstraints};
 use provender_project::{ConfiguredRoot, Release, ResolvedRoot, ToleratedFailures};
@@ -49,10 +49,14 @@ pub(crate) struct UpgradePlan<'r> {
     pub(crate) majors: Choices,
     /// The dependencies that have to move so that another one can reach its goal.
     pub(crate) in_way: BTreeSet<DependencyId>,
-    /// Whether `latest` predates an addition to `in_way`.
+    /// The dependencies that share a constraint which another root module or call has to edit.
+    pub(crate) followers: BTreeSet<DependencyId>,
+    /// Whether `latest` predates an addition to `in_way` or `followers`.
     pub(super) needs_resolution: bool,
 
     pub(super) own: OriginalDeclarations,
+    /// The hosts that only downloaded modules name.
+    pub(crate) third_party_hosts: BTreeSet<Hostname>,
     pub(super) provider_locks: BTreeMap<ProviderAddr, Arc<ProviderLock>>,
     /// The releases in the lock files, if a module could not be read before the upgrade.
     pub(crate) locked_releases: ResolvedReleases,
@@ -82,6 +86,8 @@ impl<'r> UpgradePlan<'r> {
             choices: Choices::new(),
             majors: Choices::new(),
             in_way: BTreeSet::new(),
+            followers: BTreeSet::new(),
+            third_party_hosts: BTreeSet::new(),
             needs_resolution: false,
             own: OriginalDeclarations::default(),
             provider_locks: BTreeMap::new(),
@@ -100,6 +106,7 @@ impl<'r> UpgradePlan<'r> {
     /// file has.
     pub(super) fn keep_locks(&mut self, resolved: &ResolvedRoot) {
         self.provider_locks.clone_from(&resolved.locks().usable.providers);
+        self.third_party_hosts.clone_from(&resolved.required().third_party_hosts);
 
         if !resolved.required().unresolved.is_empty() {
             self.locked_releases = locked_releases(resolved);
@@ -112,7 +119,7 @@ impl<'r> UpgradePlan<'r> {
     }
 
     /// Whether the upgrade locks this root module.
-    pub(super) fn is_active(&self) -> bool {
+    pub(crate) fn is_active(&self) -> bool {
         self.is_selected && !self.has_failed
     }
 
@@ -127,6 +134,10 @@ impl<'r> UpgradePlan<'r> {
         errors.extend(self.latest.errors.iter().map(|error| self.in_root(error.clone())));
         if self.is_active() {
             errors.extend(self.choice_errors());
+        } else if !self.is_selected {
+            // `--denied` cannot tell whether such a dependency would have selected the root module.
+            let unknown = self.before.dependencies.values().filter_map(|own| own.error.clone());
+            errors.extend(unknown.map(|error| self.in_root(error)));
         }
         errors
     }
@@ -404,7 +415,9 @@ fn protect_constraints(
 
     for constraint in &mut constraints {
         let Some(spans) = constraint.spans() else { continue };
-        let may_be_edited = may_move && dependency.may_rewrite(constraint);
+        // A denial may also lower a minimum.
+        let may_be_edited =
+            may_move && (dependency.may_rewrite(constraint) || dependency.leeway.leaves_denied());
         if may_be_edited && let Some(blocker) = protected.blocker(spans) {
             constraint.access = Editability::ReadOnly(blocker);
         } else if called.contains(&spans.version) {

@@ -12,6 +12,8 @@ use crate::candidates::blocker::UpgradeBlocker;
 use crate::candidates::choice::UpgradeChoice;
 use crate::candidates::conflicts::with_callers;
 use crate::candidates::dependency::{Constraint, DependencyId, Leeway, UpgradeRule};
+use crate::candidates::files::TextSpan;
+use crate::candidates::goals::MoveCause;
 use crate::candidates::planner::UpgradePlan;
 use crate::candidates::rewrite::lower_bound;
 
@@ -33,6 +35,34 @@ impl UpgradePlan<'_> {
             }
         }
         !ids.is_empty()
+    }
+
+    /// Selects the dependencies that have one of the `edited` constraints. Returns whether there was
+    /// any.
+    pub(super) fn follow_edits(&mut self, edited: &BTreeSet<TextSpan>) -> bool {
+        let mut has_changed = false;
+        for (id, choice) in &self.choices {
+            let mut spans = choice.dependency.constraints.iter().filter_map(Constraint::spans);
+            if choice.dependency.selection == UpgradeRule::IfNeeded
+                && spans.any(|spans| edited.contains(&spans.version))
+                && self.followers.insert(id.clone())
+            {
+                self.own.calls.remove(id);
+                has_changed = true;
+            }
+        }
+
+        self.is_selected |= has_changed;
+        self.needs_resolution |= has_changed;
+        has_changed
+    }
+
+    /// Why the dependency `id` has to move, if it does so for another one.
+    pub(super) fn move_cause(&self, id: &DependencyId) -> Option<MoveCause> {
+        if self.in_way.contains(id) {
+            return Some(MoveCause::InWay);
+        }
+        self.followers.contains(id).then_some(MoveCause::SharedConstraint)
     }
 
     /// Whether a version that the user has named cannot be selected.
@@ -60,7 +90,7 @@ impl UpgradePlan<'_> {
                 let mut downloaded =
                     excluding(choice, current).filter(|constraint| constraint.owner().is_some());
                 downloaded.any(|constraint| {
-                    dependency.leeway == Leeway::Replace || !is_above(constraint, current)
+                    dependency.leeway.leaves_denied() || !is_above(constraint, current)
                 })
             });
             let is_in_way = dependency.id.key().is_none() && is_excluded && self.can_move(choice);
@@ -70,7 +100,7 @@ impl UpgradePlan<'_> {
         let calls_against = |release: &Release| -> Option<BTreeSet<_>> {
             let calls = excluding(choice, release).map(|constraint| {
                 let call = self.movable_call(constraint.owner()?)?;
-                let may_help = dependency.leeway == Leeway::Replace
+                let may_help = dependency.leeway.leaves_denied()
                     || is_above(constraint, release)
                     || call.new_release().is_some();
                 may_help.then(|| call.dependency.id.clone())
@@ -97,7 +127,7 @@ impl UpgradePlan<'_> {
             return dependency.selection != UpgradeRule::Excepted;
         }
 
-        let is_free = dependency.leeway == Leeway::Replace || self.in_way.contains(&dependency.id);
+        let is_free = dependency.leeway.leaves_denied() || self.in_way.contains(&dependency.id);
         is_free && choice.new_release().is_some()
     }
 }

@@ -146,7 +146,7 @@ fn json_has_the_error_of_each_root_module() {
 }
 
 #[test]
-fn merge_conflict_names_the_lock_file_and_the_main_branch() {
+fn merge_conflict_outside_of_git_names_the_lock_file() {
     for path in ["a/.terraform.lock.hcl", "a/.provender.lock.hcl"] {
         let fixture = Fixture::standard();
         fixture.root_in("a", [("acme/net", "")]);
@@ -155,7 +155,7 @@ fn merge_conflict_names_the_lock_file_and_the_main_branch() {
         let outcome = fixture.run(["lock", "-r"]).expect_code(exit_code::LOCAL);
 
         assert!(outcome.stderr.contains(path), "{outcome}");
-        assert!(outcome.stderr.contains("take the main branch's lock files"), "{outcome}");
+        assert!(outcome.stderr.contains("has no conflict markers"), "{outcome}");
     }
 }
 

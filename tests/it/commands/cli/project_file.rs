@@ -119,7 +119,7 @@ fn project_file_is_searched_up_to_the_repository_root_unless_named() {
 fn tool_from_the_project_file_does_not_count_as_explicit() {
     let fixture = fixture("tool = \"tofu\"\n");
     fixture.cx.write("main.tf", "variable \"v\" {}\nmodule \"m\" {\n  source = var.v\n}\n");
-    let reason = "using `tofu` because of `[TEMP]/place/provender.hcl`";
+    let reason = "using `tofu` because of `provender.hcl`";
 
     let outcome = fixture.run(["-v", "lock", "--var", "v=./m"]);
     assert!(outcome.stderr.contains(reason), "{outcome}");
@@ -339,7 +339,7 @@ fn a_locked_version_that_is_denied_is_an_error_until_it_is_allowed_again() {
     --- stderr
     error: `registry.example.test/acme/net` 2.1.0 is denied: deletes buckets (provender.hcl)
 
-    hint: run `provender upgrade registry.example.test/acme/net@2.0.0` to replace it
+    hint: run `provender upgrade --denied` to replace it
     hint: to use it anyway, add `allow "registry.example.test/acme/net@2.1.0" {}` to the end of the project file
     "#);
 

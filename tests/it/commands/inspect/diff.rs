@@ -119,8 +119,8 @@ fn screen_has_changed_hashes_first_and_fits_80_columns() {
     + hashicorp/random 3.6.0 (added) in dns
     ~ github.com/acme/network v1.2.0 -> v1.10.0 in envs/dev, envs/prod,
       envs/staging and 1 more
-    new platforms for hashicorp/tls in envs/dev, envs/prod, envs/staging and
-      1 more
+    new hashes for hashicorp/tls in envs/dev, envs/prod, envs/staging and 1
+      more; only `provender check` verifies them
     no module lock, so not compared: the remote modules of legacy
     ");
 }
@@ -138,7 +138,7 @@ fn markdown_has_marks_and_links() {
     | `hashicorp/random` |  | `3.6.0` **added** ([release](https://registry.terraform.io/providers/hashicorp/random/3.6.0)) | `dns` |
     | `github.com/acme/network` | `v1.2.0` | `v1.10.0` ([compare](https://github.com/acme/network/compare/v1.2.0...v1.10.0)) | `envs/` (`dev`, `prod`, `staging`, `test`) |
 
-    new platforms for `hashicorp/tls` in `envs/dev`, `envs/prod`, `envs/staging` and 1 more
+    new hashes for `hashicorp/tls` in `envs/dev`, `envs/prod`, `envs/staging` and 1 more; only `provender check` verifies them
 
     no module lock, so not compared: the remote modules of `legacy`
     ");
@@ -172,7 +172,7 @@ fn json_has_full_addresses_and_commits() {
 #[test]
 fn only_new_platforms_are_quiet() {
     let changed = |counts| format!("! hashicorp/aws 5.0.0: hashes changed ({counts})\n");
-    let quiet = "new platforms for hashicorp/aws\n".to_owned();
+    let quiet = "new hashes for hashicorp/aws; only `provender check` verifies them\n".to_owned();
 
     for (hashes, expected) in [
         (vec![zh('1'), h1('a'), h1('a')], "no locked package has changed\n".to_owned()),
@@ -637,10 +637,7 @@ fn major_step_is_marked_across_a_move_to_the_other_tool() {
 
     assert_snapshot!(diff_text(&cx, &[]), @"
     ~ registry.opentofu.org/hashicorp/aws 5.0.0 -> 6.0.0 (major)
-    + registry.opentofu.org/hashicorp/null 3.0.0 (added)
-    - registry.terraform.io/hashicorp/aws 5.0.0 (removed)
-    - registry.terraform.io/hashicorp/null 3.0.0 (removed)
     ~ registry.opentofu.org/acme/vpc/aws 1.0.0 -> 2.0.0 (major)
-    - registry.terraform.io/acme/vpc/aws 1.0.0 (removed)
+    moved 3 packages to the other tool's registry, with new hashes
     ");
 }

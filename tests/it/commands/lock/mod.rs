@@ -7,6 +7,8 @@ mod fresh_clone;
 mod hash_rules;
 mod ignored;
 mod layout;
+mod merge;
+mod merge_sequences;
 mod minimal;
 mod module_format;
 mod module_tree;

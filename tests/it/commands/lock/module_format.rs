@@ -142,15 +142,15 @@ fn each_package_is_listed_once() {
       commit = "1111111111111111111111111111111111111111"
       hash   = "h1:aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaA="
 
-      module "c" { subdirectory = "sub" }
-      module "f" {}
+      module "c" { subdirectory = "sub" } # 1111111
+      module "f" {} # 1111111
     }
 
     package "git::https://h.test/net.git?ref=main" {
       commit = "2222222222222222222222222222222222222222"
       hash   = "h1:aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaA="
 
-      module "b" {}
+      module "b" {} # 2222222
     }
 
     package "h.test/acme/vpc/aws" {
@@ -301,4 +301,19 @@ fn newer_format_asks_for_an_upgrade() {
     hint: upgrade `provender`
     ");
     assert_eq!(fixture.cx.read(MODULE_LOCK), text);
+}
+
+#[test]
+fn module_lock_beyond_two_megabytes_is_read_and_survives_a_rename() {
+    let fixture = registry_with_remote_module();
+    let padding = "x".repeat(200);
+    let source = format!("{HOST}/acme/far/any");
+
+    for prefix in ["old", "new"] {
+        let calls = (0..10_000).map(|number| call(&format!("{prefix}{number}{padding}"), &source));
+        fixture.cx.write("main.tf", calls.collect::<String>());
+        run_line(&fixture, "lock").expect_code(0);
+    }
+
+    assert!(fixture.cx.read(MODULE_LOCK).len() > 2 << 20);
 }

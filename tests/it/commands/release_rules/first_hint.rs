@@ -173,13 +173,19 @@ fn first_hint_works(source: Source) {
             let commands: Vec<_> = hint.split("`provender ").skip(1).collect();
             let [pasted] = commands[..] else { panic!("{case}") };
             let base = &project.modules.base;
-            run_line(base, pasted.split('`').next().unwrap()).expect_code(0);
+            let mut outcome = run_line(base, pasted.split('`').next().unwrap());
+            if source == Source::NestedModule {
+                // Only an older release of the calling module helps, which needs an option.
+                let (_, next) = outcome.stderr.split_once("hint: run `provender ").expect(&case);
+                outcome = run_line(base, next.split('`').next().unwrap());
+            }
+            let outcome = outcome.expect_code(0);
 
             // A moving tag stays in the source, so no shared file changes.
             let is_for_all = command == "check";
             let reaches_dev =
                 !is_for_all && layout != Layout::OwnFiles && source != Source::Git(Ref::MovedTag);
-            assert_eq!(hint.contains("also changes"), reaches_dev, "{case}");
+            assert_eq!(outcome.stderr.contains("also changes"), reaches_dev, "{case}: {outcome}");
 
             let top = if dir == "." { "." } else { ".." };
             let roots = if is_for_all || reaches_dev { "--recursive" } else { "--root prod" };
@@ -189,7 +195,7 @@ fn first_hint_works(source: Source) {
 
     let mut project = Project::new(source, Layout::OwnFiles);
     project.deny("< 5");
-    let hint = project.first_hint(".", "check");
+    let hint = project.first_hint(".", "upgrade --denied --recursive");
     assert!(hint.contains("no other release") && !hint.contains("`provender"), "{hint}");
 }
 

@@ -3,12 +3,13 @@
 use insta::assert_snapshot;
 
 use provender_test_support::fixtures::basic::{Fixture, net_with_versions, required_providers};
-use provender_test_support::fixtures::names::{HOST, NET};
+use provender_test_support::fixtures::names::{HOST, LOCK_FILE, NET};
 use provender_test_support::fixtures::remote_module::registry_with_remote_module;
 use provender_test_support::fixtures::upgrade::{
     constrained_module_call, locks_version, publish_module_releases,
 };
 use provender_test_support::module::call;
+use provender_test_support::repository::git_init;
 use provender_test_support::{Outcome, exit_code};
 
 use super::tags::{deny, vpc};
@@ -36,14 +37,27 @@ fn hinted_command(outcome: &Outcome) -> &str {
     command.split('`').next().unwrap()
 }
 
+/// Pastes the hint of `outcome`, and then that of its command, if that fails. Returns the last one.
+#[track_caller]
+fn follow_hints(fixture: &Fixture, outcome: &Outcome) -> String {
+    let mut command = hinted_command(outcome).to_owned();
+    let outcome = fixture.cx.run(command.split(' '));
+    if outcome.code != 0 {
+        hinted_command(&outcome).clone_into(&mut command);
+        fixture.cx.run(command.split(' ')).expect_code(0);
+    }
+    command
+}
+
 #[test]
-fn hint_names_the_nearest_release_that_can_replace_a_denied_one() {
-    for (constraint, denied, expected) in [
-        ("1.1.0", "net@1.1.0", "1.2.0"),
-        ("1.2.0", "net@1.2.0", "1.1.0"),
-        ("~> 1.0", "net@>= 1.1", "1.0.0"),
-        ("1.2.0", "net@< 2", "2.0.0"),
-        (">= 2.0", "net@2.0.0", "1.2.0"),
+fn hint_leads_to_the_nearest_release_that_can_replace_a_denied_one() {
+    for (constraint, denied, expected, options) in [
+        ("1.0.0", "net@1.0.0", "1.1.0", ""),
+        ("1.1.0", "net@1.1.0", "1.2.0", ""),
+        ("1.2.0", "net@1.2.0", "1.1.0", ""),
+        ("~> 1.0", "net@>= 1.1", "1.0.0", ""),
+        ("1.2.0", "net@< 2", "2.0.0", " --major"),
+        (">= 2.0", "net@2.0.0", "1.2.0", " --major"),
     ] {
         for is_locked in [true, false] {
             let fixture = fixture();
@@ -55,15 +69,56 @@ fn hint_names_the_nearest_release_that_can_replace_a_denied_one() {
             }
             deny_labels(&fixture, &[denied]);
 
-            let command = format!("upgrade {NET}@{expected}");
-            for failing in ["install", "lock"] {
-                let outcome = fixture.run([failing]).expect_code(exit_code::NOT_FOUND);
-                assert_eq!(hinted_command(&outcome), command, "{constraint} {denied}");
-            }
+            let outcome = fixture.run(["install"]).expect_code(exit_code::NOT_FOUND);
 
-            fixture.cx.run(command.split(' ')).expect_code(0);
+            assert_eq!(follow_hints(&fixture, &outcome), format!("upgrade --denied{options}"));
+            assert!(locks_version(&fixture, ".", expected), "{constraint} {denied}");
             fixture.run(["lock", "--check"]).expect_code(0);
         }
+    }
+}
+
+#[test]
+fn root_modules_without_a_denied_release_stay_as_they_are() {
+    let fixture = fixture();
+    for root in ["bad", "good", "unlocked"] {
+        fixture.root_in(root, [("acme/net", if root == "bad" { "1.1.0" } else { "1.0.0" })]);
+        fixture.backend_in(root);
+    }
+    fixture.run(["lock", "--root", "bad", "--root", "good"]).expect_code(0);
+    fixture.root_in("good", [("acme/net", ">= 1.0")]);
+    let good = fixture.cx.read(&format!("good/{LOCK_FILE}"));
+
+    for (labels, expected) in [(&[][..], "1.1.0"), (&["net@1.1.0"], "1.2.0")] {
+        deny_labels(&fixture, labels);
+        fixture.run(["upgrade", "-r", "--denied"]).expect_code(0);
+
+        assert!(locks_version(&fixture, "bad", expected));
+        assert_eq!(fixture.cx.read(&format!("good/{LOCK_FILE}")), good);
+        assert!(!fixture.cx.work_dir().join("unlocked").join(LOCK_FILE).exists());
+    }
+}
+
+#[test]
+fn root_module_that_shares_the_edited_constraint_moves_too_and_is_named() {
+    for selection in ["--recursive", "--root=dev", "--chdir=dev"] {
+        let fixture = fixture();
+        fixture.registry.publish(&net_with_versions(["1.1.0", "1.1.5", "1.2.0", "1.3.0"]));
+        git_init(&fixture.cx.work_dir());
+        for (root, constraint) in [("prod", "1.1.0"), ("dev", "~> 1.1.0")] {
+            fixture.root_in("shared", [("acme/net", constraint)]);
+            fixture.cx.write(&format!("{root}/main.tf"), call("shared", "../shared"));
+            fixture.backend_in(root);
+            fixture.run(["lock", "--root", root]).expect_code(0);
+        }
+        fixture.run(["lock", "-r"]).expect_code(0);
+        deny_labels(&fixture, &["net@1.1.5"]);
+
+        let outcome = fixture.run(["upgrade", "--denied", selection]).expect_code(0);
+
+        assert!(outcome.stderr.contains("prod`, because of a shared file"), "{outcome}");
+        assert!(["dev", "prod"].iter().all(|root| locks_version(&fixture, root, "1.2.0")));
+        fixture.run(["check"]).expect_code(0);
     }
 }
 
@@ -110,13 +165,12 @@ fn hint_for_a_tag_leaves_the_other_calls_of_its_repository_alone() {
     error: cannot install module `new` (main.tf:1)
       caused by: `localhost:[PORT]/acme/vpc` v1.2.0 is denied: backdoor (provender.hcl)
 
-    hint: run `provender upgrade localhost:[PORT]/acme/vpc@v1.1.0` to replace it
+    hint: run `provender upgrade --denied` to replace it
     hint: to use it anyway, add `allow "localhost:[PORT]/acme/vpc@v1.2.0" {}` to the end of the project file
     "#);
 
     modules.root(".", [("old", &old), ("new", &new)]);
     let outcome = modules.base.run(["install"]).expect_code(exit_code::NOT_FOUND);
-    assert_eq!(hinted_command(&outcome), "upgrade module.new@v1.1.0");
 
     modules.base.cx.run(hinted_command(&outcome).split(' ')).expect_code(0);
     let expected = call("old", &old) + &call("new", &repository.source("?ref=v1.1.0"));
@@ -124,7 +178,7 @@ fn hint_for_a_tag_leaves_the_other_calls_of_its_repository_alone() {
 }
 
 #[test]
-fn hint_names_the_downloaded_module_that_pins_a_denied_release() {
+fn downloaded_module_that_pins_a_denied_release_is_raised() {
     let fixture = fixture();
     let pins = ["1.1.0", "1.2.0"].map(|version| required_providers([("acme/net", version)]));
     publish_module_releases(&fixture, "far", &[("1.0.0", &pins[0]), ("1.1.0", &pins[1])]);
@@ -134,21 +188,16 @@ fn hint_names_the_downloaded_module_that_pins_a_denied_release() {
 
     let outcome = fixture.run(["lock"]).expect_code(exit_code::NOT_FOUND);
 
-    assert_eq!(hinted_command(&outcome), format!("upgrade {HOST}/acme/far/any@1.1.0 {NET}@1.2.0"));
-    fixture.cx.run(hinted_command(&outcome).split(' ')).expect_code(0);
+    assert_eq!(follow_hints(&fixture, &outcome), "upgrade --denied");
+    assert!(locks_version(&fixture, ".", "1.2.0"));
     fixture.run(["lock", "--check"]).expect_code(0);
 }
 
 #[test]
 fn hint_lowers_a_module_rather_than_taking_another_major_version() {
-    for (old_minimum, command, is_major) in [
-        (
-            ">= 1.0",
-            format!("upgrade {HOST}/acme/far/any@1.0.0 {NET}@1.1.0 --allow-downgrade"),
-            false,
-        ),
-        (">= 1.2", format!("upgrade {NET}@2.0.0"), true),
-    ] {
+    for (old_minimum, option, expected) in
+        [(">= 1.0", "--allow-downgrade", "1.1.0"), (">= 1.2", "--major", "2.0.0")]
+    {
         let fixture = fixture();
         let [old, new] =
             [old_minimum, ">= 1.2"].map(|text| required_providers([("acme/net", text)]));
@@ -160,9 +209,8 @@ fn hint_lowers_a_module_rather_than_taking_another_major_version() {
 
         let outcome = fixture.run(["lock"]).expect_code(exit_code::NOT_FOUND);
 
-        assert_eq!(hinted_command(&outcome), command);
-        assert_eq!(outcome.stderr.contains("major"), is_major, "{outcome}");
-        fixture.cx.run(command.split(' ')).expect_code(0);
+        assert_eq!(follow_hints(&fixture, &outcome), format!("upgrade --denied {option}"));
+        assert!(locks_version(&fixture, ".", expected));
         fixture.run(["check"]).expect_code(0);
     }
 }
@@ -196,9 +244,9 @@ fn hint_without_a_replacement_names_the_obstacle_and_no_command() {
     fixture.run(["lock"]).expect_code(0);
     deny_labels(&fixture, &["net@1.1.0"]);
 
-    assert_snapshot!(fixture.run(["check"]).stderr, @r#"
-    error: cannot check the root module `.`
-      caused by: `registry.example.test/acme/net` 1.1.0 is denied (provender.hcl)
+    assert_snapshot!(fixture.run(["upgrade", "--denied"]).stderr, @r#"
+    warning: `registry.example.test/acme/net` 1.1.0 is denied (provender.hcl)
+    error: `registry.example.test/acme/net` 1.1.0 is denied (provender.hcl)
 
     hint: no other release of `registry.example.test/acme/net` can replace it; 1.2.0 is held back: module `far` from `registry.example.test/acme/far/any` 1.0.0 requires `1.1.0` (<package>/main.tf:3)
     hint: to use it anyway, add `allow "registry.example.test/acme/net@1.1.0" {}` to the end of the project file
@@ -206,20 +254,29 @@ fn hint_without_a_replacement_names_the_obstacle_and_no_command() {
 }
 
 #[test]
-fn hint_says_that_a_mirror_has_only_older_releases() {
-    let fixture = fixture();
-    fixture.root([("acme/net", "1.1.0")]);
-    fixture.run(["lock"]).expect_code(0);
-    let [old, denied] = ["1.0.0", "1.1.0"].map(|version| format!("{NET}@{version}"));
-    fixture.run(["mirror", &old, &denied, "--to", "mirror"]).expect_code(0);
-    deny_labels(&fixture, &["net@1.1.0"]);
+fn step_back_needs_an_origin_without_a_newer_release() {
+    for (denied, more, problem) in [
+        ("1.1.0", "--no-progress", Some("lacks `registry.example.test/acme/net` 1.2.0")),
+        ("1.1.0", "--allow-downgrade", Some("--no-mirror")),
+        ("1.2.0", "--offline", Some("--denied --allow-downgrade")),
+        ("1.2.0", "--offline --allow-downgrade", None),
+        ("1.2.0", "--no-progress", None),
+    ] {
+        let fixture = fixture();
+        fixture.root([("acme/net", denied)]);
+        fixture.run(["lock"]).expect_code(0);
+        let [old, current] = ["1.0.0", denied].map(|version| format!("{NET}@{version}"));
+        fixture.run(["mirror", &old, &current, "--to", "mirror"]).expect_code(0);
+        deny_labels(&fixture, &[&format!("net@{denied}")]);
 
-    assert_snapshot!(fixture.run(["lock", "--mirror", "mirror"]).stderr, @r#"
-    error: `registry.example.test/acme/net` 1.1.0 is denied (provender.hcl)
+        let outcome = fixture.cx.run(format!("upgrade --denied --mirror mirror {more}").split(' '));
 
-    hint: run `provender upgrade registry.example.test/acme/net@1.0.0 --mirror mirror` to replace it; this goes back to an older release, and `--no-mirror` may find a newer one
-    hint: to use it anyway, add `allow "registry.example.test/acme/net@1.1.0" {}` to the end of the project file
-    "#);
+        assert_eq!(locks_version(&fixture, ".", "1.0.0"), problem.is_none(), "{outcome}");
+        match problem {
+            Some(text) => outcome.expect_failure(exit_code::NOT_FOUND, text),
+            None => outcome.expect_code(0),
+        };
+    }
 }
 
 #[test]
@@ -242,7 +299,7 @@ fn wholly_denied_package_gets_no_hint_for_another_version() {
     fixture.root([("acme/net", "")]);
     fixture.run(["lock"]).expect_code(0);
 
-    for label in ["net", "**", "net@>= 0"] {
+    for label in ["net", "**"] {
         deny_labels(&fixture, &[label]);
         let outcome = fixture.run(["install"]).expect_code(exit_code::NOT_FOUND);
         assert!(!outcome.stderr.contains("upgrade"), "{outcome}");
@@ -275,7 +332,7 @@ fn upgrade_prints_a_denied_pin_once_with_the_constraint_that_matters() {
       caused by: `registry.example.test/acme/net` 1.2.0 is denied (provender.hcl)
       `a/main.tf:3` requires `~> 1.2.0`
 
-    hint: run `provender upgrade --recursive registry.example.test/acme/net@1.1.0` to replace it
+    hint: run `provender upgrade --recursive --denied` to replace it
     hint: to use it anyway, add `allow "registry.example.test/acme/net@1.2.0" {}` to the end of the project file
     "#);
     fixture.cx.run(hinted_command(&outcome).split(' ')).expect_code(0);

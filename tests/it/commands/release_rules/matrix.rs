@@ -192,8 +192,9 @@ impl Matrix {
             assert!(!outcome.to_string().contains("not-published"), "{rule}\n{line}: {outcome}");
         }
 
-        for command in ["outdated", "upgrade --dry-run"].iter().filter(|_| effect == Effect::Denied)
-        {
+        let commands: &[&str] =
+            if effect == Effect::Denied { &["outdated", "upgrade --dry-run"] } else { &[] };
+        for command in commands {
             let outcome = self.run(&format!("{command} -C new{options}"));
             assert!(outcome.to_string().contains(" is denied"), "{rule}\n{command}: {outcome}");
         }

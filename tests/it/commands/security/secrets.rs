@@ -717,7 +717,7 @@ fn empty_file_does_not_leak_the_environment() {
     }
 
     let outcome = fixture.cx.run(["install", "-v"]).expect_code(exit_code::NOT_FOUND);
-    let expected = "`[TEMP]/place`: using `tofu` because of `x.tofu`";
+    let expected = "using `tofu` because of `x.tofu`";
     assert!(outcome.stderr.contains(expected), "{outcome}");
 
     fixture.cx.env("PROVENDER_TOOL", "tofu");

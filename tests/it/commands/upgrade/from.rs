@@ -317,3 +317,51 @@ fn other_commit_is_no_alarm_unless_a_release_has_changed() {
         assert!(modules.base.cx.read("prod/main.tf").contains(expected), "{dev} and {prod}");
     }
 }
+
+/// Components with their stages below them. Only `db/dev` is ahead.
+fn with_components() -> Fixture {
+    let fixture =
+        Fixture::with_providers([ProviderSpec::new("acme/net").version("1.0.0").version("1.1.0")]);
+    for root in ["db/dev", "db/prod", "web/dev", "web/prod", "cache/prod"] {
+        fixture.root_in(root, [("acme/net", if root == "db/dev" { "1.1.0" } else { "1.0.0" })]);
+        fixture.run(["lock", "--root", root, "--platform", LINUX]).expect_code(0);
+    }
+    fixture
+}
+
+#[test]
+fn several_sources_pair_with_the_stages_of_their_components() {
+    for line in [
+        "--from db/dev web/dev --root db/prod web/prod",
+        "--root db/prod web/prod --from db/dev web/dev net",
+        "--from db/dev web/dev --root db web/prod web/dev",
+    ] {
+        let fixture = with_components();
+
+        run_upgrade(&fixture, &line.split(' ').collect::<Vec<_>>()).expect_code(0);
+
+        for (root, version) in [("db/prod", "1.1.0"), ("web/dev", "1.0.0"), ("web/prod", "1.0.0")] {
+            assert!(locks_version(&fixture, root, version), "{line}: {root}");
+        }
+    }
+}
+
+#[test]
+fn unclear_pair_is_refused_before_anything_changes() {
+    let fixture = with_components();
+    let line = "--from db/dev web/dev --root db/prod cache/prod";
+
+    run_upgrade(&fixture, &line.split(' ').collect::<Vec<_>>())
+        .expect_failure(exit_code::USAGE, "`cache/prod` has no clear partner");
+
+    assert!(locks_version(&fixture, "db/prod", "1.0.0"));
+}
+
+#[test]
+fn pull_request_names_what_is_not_promoted() {
+    let fixture = with_two_environments();
+
+    let outcome = promote(&fixture, &["--format", "markdown"]).expect_code(0);
+
+    assert!(outcome.stdout.contains(&format!("- in `prod`: `{DNS} stays at 2.0.0")), "{outcome}");
+}

@@ -8,7 +8,9 @@ use provender_test_support::fixtures::basic::{
 };
 use provender_test_support::fixtures::names::{HOST, LOCK_FILE, MODULE_LOCK};
 use provender_test_support::fixtures::remote_module::registry_with_remote_module;
-use provender_test_support::fixtures::upgrade::{describe_rows, publish_module_releases};
+use provender_test_support::fixtures::upgrade::{
+    constrained_module_call, describe_rows, publish_module_releases,
+};
 
 /// A registry with `acme/net` 1.0.0 to 1.3.0, and with modules whose releases 1.0.0, 1.1.0 and so on
 /// have these constraints on it.
@@ -169,4 +171,22 @@ fn allow_downgrade_lowers_nothing_for_a_newer_version() {
 
     run_line(&fixture, "upgrade net@1.3.0 --allow-downgrade").expect_code(exit_code::NOT_FOUND);
     assert_eq!(changes(&fixture, "--allow-downgrade"), [""; 0]);
+}
+
+#[test]
+fn named_version_is_for_own_calls_if_a_downloaded_module_excludes_it() {
+    let fixture = registry_with_remote_module();
+    let call = constrained_module_call("\"~> 1.0\"");
+    publish_module_releases(&fixture, "far", &[("1.0.0", ""), ("2.0.0", "")]);
+    publish_module_releases(&fixture, "app", &[("1.0.0", &call)]);
+    fixture.cx.write("app.tf", call.replace("far", "app"));
+    fixture.run(["lock"]).expect_code(0);
+    let target = format!("{HOST}/acme/far/any@2.0.0");
+
+    fixture.run(["upgrade", &target]).expect_failure(exit_code::NOT_FOUND, "cannot select");
+
+    fixture.cx.write("far.tf", call);
+    let outcome = fixture.run(["upgrade", &target]).expect_code(0);
+    assert!(outcome.stderr.contains("keeps its version where a downloaded module"), "{outcome}");
+    assert!(fixture.cx.read("far.tf").contains("~> 2.0"));
 }

@@ -1,0 +1,237 @@
+//! Finds the root modules that `--from` names, and gives each root module of the run its partner.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
+use provender_foundation::fs::{normalize_path, real_path, to_slash_string};
+use provender_packages::context::RunContext;
+use provender_packages::report::format_names;
+use provender_project::{ConfiguredRoot, SearchMode, locate_lock_files, search_below};
+
+use crate::candidates::planner::UpgradePlan;
+use crate::candidates::promotion::Partner;
+
+/// A sentence for each thing that a promotion leaves as it is, with the root modules that it concerns.
+pub type KeptVersions = BTreeMap<String, BTreeSet<String>>;
+
+/// The root modules that `--from` names. Only their lock files are read, so their configuration
+/// need not be resolvable.
+#[derive(Debug)]
+pub(crate) struct PromotionSource {
+    /// The directories, as the user wrote them.
+    names: String,
+    /// The locked root modules, by their directories.
+    partners: BTreeMap<PathBuf, Partner>,
+    /// The role of each root module of the run.
+    roles: Vec<Role>,
+}
+
+#[derive(Debug, PartialEq, Eq)]
+enum Role {
+    /// It takes the versions of the partner in this directory.
+    Target(PathBuf),
+    Unpaired,
+    /// It is among the partners, and so never changes.
+    Source,
+}
+
+impl PromotionSource {
+    /// Finds the partners of `targets` in `dirs`, which are relative to `--chdir`.
+    ///
+    /// Fails if there is none, if a target could have several, or if lock files are invalid.
+    pub(crate) async fn read(
+        context: &RunContext<'_>,
+        dirs: &[PathBuf],
+        targets: &[ConfiguredRoot<'_>],
+    ) -> Result<Self, Diagnostic> {
+        let names = format_names(dirs.iter().map(|dir| to_slash_string(dir)));
+        let tops: BTreeSet<_> = dirs.iter().map(|dir| context.resolve_path(dir)).collect();
+
+        let mut partners = BTreeMap::new();
+        for top in &tops {
+            partners.extend(read_partners(context, top).await?);
+        }
+
+        let roles = assign_roles(context, &tops, &partners, targets)?;
+        if roles.iter().all(|role| *role == Role::Source) {
+            return Err(ErrorKind::Usage
+                .error("`--from` names every root module of the run, so none can take its versions")
+                .hint("name the root modules to upgrade with `--root DIR`"));
+        }
+        if !roles.iter().any(|role| matches!(role, Role::Target(_))) {
+            return Err(ErrorKind::NotFound
+                .error(format!("no root module has a partner below {names}"))
+                .hint("name two directories of one level, such as `--from qa/eu --root prod/eu`"));
+        }
+        Ok(Self { names, partners, roles })
+    }
+
+    /// The partner of the root module that has this `index` in the run.
+    pub(crate) fn partner(&self, index: usize) -> Option<&Partner> {
+        let Role::Target(dir) = &self.roles[index] else { return None };
+        self.partners.get(dir)
+    }
+
+    /// The root modules and the dependencies of `plans` that are not promoted.
+    pub(crate) fn kept_versions(&self, plans: &[UpgradePlan<'_>]) -> KeptVersions {
+        let unpaired =
+            format!("nothing is promoted, for lack of a locked partner below {}", self.names);
+
+        let mut kept = KeptVersions::new();
+        for (plan, role) in plans.iter().zip(&self.roles) {
+            let texts = plan.partner.map(|partner| partner.describe_kept(&plan.latest));
+            let unpaired = (*role == Role::Unpaired).then(|| unpaired.clone());
+
+            for text in texts.into_iter().flatten().chain(unpaired) {
+                kept.entry(text).or_default().extend(plan.root.name.clone());
+            }
+        }
+        kept
+    }
+}
+
+/// The locked root modules that the directory `top` stands for. Fails if there is none.
+async fn read_partners(
+    context: &RunContext<'_>,
+    top: &Path,
+) -> Result<BTreeMap<PathBuf, Partner>, Diagnostic> {
+    let found = match search_below(context, top, SearchMode::Lenient).await? {
+        Some(below) => below.roots.into_iter().map(|root| (root.dir, root.tool)).collect(),
+        None => vec![(top.to_owned(), context.settings.tool_for(top)?)],
+    };
+    let mut roots: Vec<_> =
+        found.into_iter().map(|(dir, tool)| context.root_module(dir, tool)).collect();
+    locate_lock_files(context, &mut roots).await;
+
+    let mut partners = BTreeMap::new();
+    for root in roots.iter().filter(|root| root.lock_files.any_exists()) {
+        partners.insert(root.dir.clone(), Partner::read(context.name_of(&root.dir), root)?);
+    }
+    if partners.is_empty() {
+        return Err(ErrorKind::Local
+            .error(format!("`{}` has no lock files to take versions from", context.name_of(top)))
+            .hint("pass the directory of a root module that is locked to `--from`"));
+    }
+    Ok(partners)
+}
+
+/// Each of the directories `tops` offers at most one partner to a target. Of several, the target
+/// takes the one that shares the most parts of its path.
+fn assign_roles(
+    context: &RunContext<'_>,
+    tops: &BTreeSet<PathBuf>,
+    partners: &BTreeMap<PathBuf, Partner>,
+    targets: &[ConfiguredRoot<'_>],
+) -> Result<Vec<Role>, Diagnostic> {
+    let settings = &context.settings;
+    let mut stages = settings.roots.clone();
+    stages.retain(|dir| targets.iter().all(|target| target.module.dir != *dir));
+    stages.extend(settings.is_recursive.then(|| context.dir.clone()));
+
+    let sources: BTreeSet<_> = partners.keys().filter_map(|dir| real_path(dir).ok()).collect();
+    let is_source = |dir: &Path| real_path(dir).is_ok_and(|dir| sources.contains(&dir));
+    let dirs = targets.iter().map(|target| target.module.dir.as_path());
+    let target_names: Vec<_> =
+        dirs.clone().filter(|dir| !is_source(dir)).map(|dir| context.name_of(dir)).collect();
+
+    let offers: Vec<(_, Vec<_>)> = tops
+        .iter()
+        .map(|top| (top, partners.keys().filter_map(|dir| dir.strip_prefix(top).ok()).collect()))
+        .collect();
+
+    let role = |dir: &Path| {
+        if is_source(dir) {
+            return Ok(Role::Source);
+        }
+
+        let offered = offers.iter().filter_map(|(top, known)| {
+            let (dir, partner) =
+                partners.get_key_value(&top.join(find_partner(dir, &stages, known)?))?;
+            Some((partner.name.as_str(), dir))
+        });
+        let offered: BTreeMap<_, _> = offered.collect();
+
+        let names: Vec<_> = offered.keys().copied().collect();
+        let name = match names[..] {
+            [] => return Ok(Role::Unpaired),
+            [only] if tops.len() == 1 => only,
+            _ => closest_partner(&context.name_of(dir), &names, &target_names)?,
+        };
+        Ok(Role::Target(offered[name].clone()))
+    };
+    dirs.map(role).collect()
+}
+
+/// The one of `partners` that shares the most parts of its path with `target`.
+///
+/// Fails if several share as many, or if that partner is closer to another of the `targets`.
+fn closest_partner<'p>(
+    target: &str,
+    partners: &[&'p str],
+    targets: &[String],
+) -> Result<&'p str, Diagnostic> {
+    let shared = |one: &str, other: &str| {
+        one.split('/').filter(|part| other.split('/').any(|own| own == *part)).count()
+    };
+
+    let most = partners.iter().map(|partner| shared(target, partner)).max().unwrap_or_default();
+    let mut closest = partners.to_vec();
+    closest.retain(|partner| shared(target, partner) == most);
+
+    match closest[..] {
+        [only] if targets.iter().all(|other| shared(other, only) <= most) => Ok(only),
+        _ => Err(ErrorKind::Usage
+            .error(format!("`{target}` has no clear partner among {}", format_names(partners)))
+            .hint("promote it in a run of its own, with one directory after `--from`")),
+    }
+}
+
+/// Which of the `known` paths belongs to the root module in `dir`. That is its path from one of the
+/// `stages`, or for a root module that the user has named, the longest end of its path. The empty
+/// path stands for a single root module, which serves all.
+fn find_partner(dir: &Path, stages: &[PathBuf], known: &[&Path]) -> Option<PathBuf> {
+    let in_stage = stages.iter().find_map(|stage| dir.strip_prefix(stage).ok());
+    let is_partner = |path: &&&Path| match in_stage {
+        Some(own) => **path == own || path.as_os_str().is_empty(),
+        None => normalize_path(dir).ends_with(path),
+    };
+    known.iter().filter(is_partner).max_by_key(|path| path.iter().count()).map(PathBuf::from)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn closest_partner_shares_the_most_parts_with_no_other_target() {
+        for (target, partners, expected) in [
+            ("db/prod", "db/dev web/dev", Some("db/dev")),
+            ("eu/db/prod", "eu/db/dev us/db/dev eu/web/dev", Some("eu/db/dev")),
+            ("cache/prod", "db/dev web/dev", None),
+            ("db/prod", "db/dev db/qa", None),
+            ("eu/cache/prod", "eu/db/dev us/db/dev", None),
+        ] {
+            let partners: Vec<_> = partners.split(' ').collect();
+            let targets = [target, "eu/db/prod"].map(str::to_owned);
+            assert_eq!(closest_partner(target, &partners, &targets).ok(), expected, "{target}");
+        }
+    }
+
+    #[test]
+    fn partner_has_the_same_path_below_its_stage() {
+        for (dir, stage, known, expected) in [
+            ("/prod/db", "/prod", "db,web", Some("db")),
+            ("/prod/eu/db", "/prod", "db,eu/db", Some("eu/db")),
+            ("/prod/eu/db", "/prod", "db", None),
+            ("/prod/db", "/prod", "", Some("")),
+            ("/prod/eu/db", "/other", "db,eu/db,us/db", Some("eu/db")),
+            ("/prod/mydb", "/other", "db", None),
+            ("/prod/db", "/other", "", Some("")),
+        ] {
+            let known: Vec<_> = known.split(',').map(Path::new).collect();
+            let partner = find_partner(Path::new(dir), &[stage.into()], &known);
+            assert_eq!(partner.as_deref(), expected.map(Path::new), "{dir} among {known:?}");
+        }
+    }
+}

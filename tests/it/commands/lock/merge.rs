@@ -1,0 +1,259 @@
+//! `lock` resolves the merge conflicts in lock files.
+
+use insta::assert_snapshot;
+
+use provender_test_support::fixtures::basic::{Fixture, net_with_versions, run_line};
+use provender_test_support::fixtures::module_server::ModuleFixture;
+use provender_test_support::fixtures::names::{HOST, LOCK_FILE, MODULE_LOCK};
+use provender_test_support::fixtures::remote_module::registry_with_remote_module;
+use provender_test_support::fixtures::upgrade::{locks_version, publish_module_releases};
+use provender_test_support::module::{call, versioned_call};
+use provender_test_support::repository::{commit_all, git, git_init, try_git};
+use provender_test_support::{Outcome, exit_code};
+
+fn checkout() -> Fixture {
+    let fixture = registry_with_remote_module().locking_only_linux();
+    fixture.registry.publish(&net_with_versions(["1.0.0", "1.1.0", "1.2.0", "1.3.0"]));
+    let releases = ["1.0.0", "1.1.0", "1.2.0", "1.3.0"].map(|version| (version, ""));
+    publish_module_releases(&fixture, "far", &releases);
+    git_init(&fixture.cx.work_dir());
+    fixture
+}
+
+/// Locks the provider and the call `far` at `version`, and then allows every 1.x.
+fn lock_at(fixture: &Fixture, version: &str) {
+    for constraint in [version, "~> 1.0"] {
+        constrain(fixture, constraint);
+        run_line(fixture, "lock --allow-downgrade").expect_code(0);
+    }
+}
+
+fn constrain(fixture: &Fixture, constraint: &str) {
+    fixture.root([("acme/net", constraint)]);
+    fixture.cx.write("far.tf", versioned_call("far", &format!("{HOST}/acme/far/any"), constraint));
+}
+
+/// Commits the checkout, and each change on a branch of its own. Then runs git's `command` on `ours`.
+fn conflict(fixture: &Fixture, command: &str, ours: impl Fn(), theirs: impl Fn()) {
+    let dir = fixture.cx.work_dir();
+    commit_all(&dir, "base");
+    for (name, change) in [("theirs", &theirs as &dyn Fn()), ("ours", &ours)] {
+        git(&dir, &["checkout", "--quiet", "-b", name, "main"]);
+        change();
+        commit_all(&dir, name);
+    }
+    assert!(!try_git(&dir, &[command, "theirs"]));
+}
+
+/// A checkout in which our side has moved from 1.0.0 to 1.2.0, and theirs to 1.1.0.
+fn two_upgrades(command: &str) -> Fixture {
+    let fixture = checkout();
+    lock_at(&fixture, "1.0.0");
+    conflict(&fixture, command, || lock_at(&fixture, "1.2.0"), || lock_at(&fixture, "1.1.0"));
+    fixture
+}
+
+#[track_caller]
+fn assert_locked(fixture: &Fixture, version: &str) {
+    assert!(locks_version(fixture, ".", version), "{}", fixture.cx.read(LOCK_FILE));
+    assert!(fixture.cx.read(MODULE_LOCK).contains(&format!("version = \"{version}\"")));
+    run_line(fixture, "check").expect_code(0);
+}
+
+/// The words of the first command of `program` in the hints of `outcome`.
+fn hinted<'o>(outcome: &'o Outcome, program: &str) -> Vec<&'o str> {
+    let (_, rest) = outcome.stderr.split_once(&format!("`{program} ")).unwrap();
+    rest.split('`').next().unwrap().split(' ').collect()
+}
+
+#[test]
+fn newer_version_wins_without_a_request() {
+    for command in ["merge", "rebase", "cherry-pick"] {
+        let fixture = two_upgrades(command);
+        let requests = fixture.registry.requests().len();
+
+        let outcome = run_line(&fixture, "lock").expect_code(0);
+
+        assert_eq!(fixture.registry.requests().len(), requests, "{command}");
+        assert_locked(&fixture, "1.2.0");
+        insta::allow_duplicates! {
+            assert_snapshot!(outcome.stderr, @"
+            note: both sides have changed `registry.example.test/acme/net`: 1.2.0 wins over 1.1.0
+            note: both sides have changed module `far`: 1.2.0 wins over 1.1.0
+            resolved the conflict in `.provender.lock.hcl`
+            resolved the conflict in `.terraform.lock.hcl`
+            ");
+        }
+    }
+}
+
+#[test]
+fn version_that_is_denied_or_does_not_fit_loses() {
+    let rules =
+        format!("deny \"{HOST}/acme/net@1.2.0\" {{}}\ndeny \"{HOST}/acme/far/any@1.2.0\" {{}}\n");
+
+    for is_denied in [true, false] {
+        let fixture = two_upgrades("merge");
+        if is_denied {
+            fixture.cx.write("provender.hcl", &rules);
+        } else {
+            constrain(&fixture, "!= 1.2.0");
+        }
+
+        run_line(&fixture, "lock").expect_code(0);
+
+        assert_locked(&fixture, "1.1.0");
+    }
+}
+
+#[test]
+fn downgrade_of_one_side_stays() {
+    let fixture = checkout();
+    lock_at(&fixture, "1.2.0");
+    let narrow = || {
+        fixture.cx.write("more/main.tf", fixture.cx.read("main.tf").replace("~> 1.0", "< 2.0"));
+        fixture.cx.write("more.tf", call("more", "./more"));
+        run_line(&fixture, "lock").expect_code(0);
+    };
+    conflict(&fixture, "merge", narrow, || lock_at(&fixture, "1.0.0"));
+
+    run_line(&fixture, "lock").expect_code(0);
+
+    assert_locked(&fixture, "1.0.0");
+}
+
+#[test]
+fn only_lock_changes_a_conflicted_file() {
+    let fixture = two_upgrades("merge");
+    let before = fixture.cx.read(LOCK_FILE);
+
+    for line in ["lock --check", "install", "check", "upgrade", "outdated", "tree", "list", "diff"]
+    {
+        let outcome = run_line(&fixture, line).expect_code(exit_code::LOCAL);
+        assert!(outcome.to_string().contains("`provender lock"), "{line}: {outcome}");
+    }
+    let preview = run_line(&fixture, "lock --dry-run").expect_code(0);
+
+    assert!(preview.stderr.contains("would resolve"), "{preview}");
+    assert_eq!(fixture.cx.read(LOCK_FILE), before);
+}
+
+#[test]
+fn conflict_in_the_configuration_comes_first() {
+    let fixture = two_upgrades("merge");
+    fixture.cx.write("more.tf", "<<<<<<< HEAD\n=======\n>>>>>>> theirs\n");
+
+    run_line(&fixture, "lock").expect_failure(exit_code::LOCAL, "more.tf");
+
+    assert!(fixture.cx.read(LOCK_FILE).contains("<<<<<<<"));
+}
+
+#[test]
+fn file_that_is_resolved_by_hand_stays() {
+    let fixture = two_upgrades("merge");
+    git(&fixture.cx.work_dir(), &["checkout", "--theirs", LOCK_FILE, MODULE_LOCK]);
+
+    run_line(&fixture, "lock").expect_code(0);
+
+    assert_locked(&fixture, "1.1.0");
+}
+
+#[test]
+fn remedy_works_if_the_markers_are_added_or_committed() {
+    for is_committed in [false, true] {
+        let fixture = two_upgrades("merge");
+        let dir = fixture.cx.work_dir();
+        git(&dir, &["add", "."]);
+        if is_committed {
+            commit_all(&dir, "markers");
+        }
+
+        let outcome = run_line(&fixture, "lock").expect_code(exit_code::LOCAL);
+        git(&dir, &hinted(&outcome, "git"));
+        run_line(&fixture, "lock").expect_code(0);
+
+        assert_locked(&fixture, "1.2.0");
+    }
+}
+
+fn git_checkout() -> ModuleFixture {
+    let modules = ModuleFixture::new();
+    git_init(&modules.base.cx.work_dir());
+    modules
+}
+
+fn relock(modules: &ModuleFixture, name: &str, source: &str) {
+    modules.base.cx.write(&format!("{name}.tf"), call(name, source));
+    run_line(&modules.base, &format!("lock --no-cache --upgrade module.{name}")).expect_code(0);
+}
+
+#[test]
+fn descendant_wins_and_unrelated_commits_are_an_error() {
+    for is_rewritten in [false, true] {
+        let modules = git_checkout();
+        let net = modules.repository("net");
+        let source = net.source("?ref=main");
+        let first = net.commit([("main.tf", "# base")], "base");
+        relock(&modules, "net", &source);
+
+        let advance = |text: &str| {
+            if is_rewritten {
+                git(&net.work, &["reset", "--hard", &first]);
+            }
+            net.commit([("main.tf", text)], "tip");
+            relock(&modules, "net", &source);
+        };
+        // In a rebase, the newer commit is on their side.
+        conflict(&modules.base, "rebase", || advance("# newer"), || advance("# older"));
+
+        let outcome = run_line(&modules.base, "lock");
+        if is_rewritten {
+            let outcome = outcome.expect_failure(exit_code::VERIFICATION, "neither commit");
+            modules.base.cx.run(hinted(&outcome, "provender")).expect_code(0);
+        }
+
+        let newest = git(&net.work, &["rev-parse", "HEAD"]);
+        assert!(modules.base.cx.read(MODULE_LOCK).contains(&newest));
+    }
+}
+
+#[test]
+fn two_contents_of_a_release_are_an_error_in_any_calls() {
+    let modules = git_checkout();
+    let net = modules.repository("net");
+    modules.base.cx.write("main.tf", "");
+    let add = |name: &str| {
+        net.commit([("main.tf", &format!("# {name}"))], "v1.0.0");
+        relock(&modules, name, &net.source("?ref=v1.0.0"));
+    };
+    conflict(&modules.base, "merge", || add("a"), || add("b"));
+
+    let outcome = run_line(&modules.base, "lock").expect_code(exit_code::VERIFICATION);
+
+    for revision in ["HEAD", "HEAD~1"] {
+        assert!(outcome.stderr.contains(&git(&net.work, &["rev-parse", revision])), "{outcome}");
+    }
+    modules.base.cx.run(hinted(&outcome, "provender")).expect_code(0);
+    run_line(&modules.base, "check").expect_code(0);
+}
+
+#[test]
+fn tag_that_has_moved_keeps_the_commit_of_its_side() {
+    let modules = git_checkout();
+    let [net, dns] = ["net", "dns"].map(|name| modules.repository(name));
+    let [reviewed, _] = [&net, &dns].map(|module| module.commit([("main.tf", "")], "v1.0.0"));
+    modules.base.cx.write("main.tf", "");
+    conflict(
+        &modules.base,
+        "merge",
+        || relock(&modules, "net", &net.source("?ref=v1.0.0")),
+        || relock(&modules, "dns", &dns.source("?ref=v1.0.0")),
+    );
+    net.commit([("main.tf", "# other code")], "v1.0.0");
+
+    let outcome = run_line(&modules.base, "lock").expect_code(0);
+
+    assert!(outcome.stderr.contains("warning: module `net`"), "{outcome}");
+    assert!(modules.base.cx.read(MODULE_LOCK).contains(&reviewed));
+    run_line(&modules.base, "check").expect_code(exit_code::VERIFICATION);
+}
