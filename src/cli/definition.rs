@@ -175,6 +175,10 @@ pub(crate) enum Command {
     /// unless you pass `--major` or name a version. If one dependency cannot be upgraded, the
     /// others still are.
     ///
+    /// For each module that changes, names the arguments, outputs and provider configurations that
+    /// break your own calls. That does not change the exit code. Markdown also quotes the module's
+    /// changelog.
+    ///
     /// A path such as `.` or `./envs/prod` is short for `--root`.
     #[command(arg = third_format(Format::Markdown), args = shared_options(DOWNLOAD))]
     #[command(short_help_adds = &["check", "chdir", "tool", "min-age"])]

@@ -52,10 +52,10 @@ pub use module_walk::{
 pub use root_kind::{has_module_files, has_unit_file};
 pub use root_module::{RootModule, RootModuleKind, data_dir};
 pub use scan::{
-    CallSource, Declarations, DeclaredProvider, DeclaredValue, ModuleCall, ModuleInterface,
-    ModuleKind, ModuleScan, Requirements, ScanError, ServiceBackend, StateLocation,
-    clear_parse_cache, find_unpaired_tofu_file, has_unread_tests, is_configuration_file,
-    is_override_file, literal_call_sources, scan_module,
+    CallSource, CallUsage, Declarations, DeclaredProvider, DeclaredValue, ModuleCall, ModuleFiles,
+    ModuleInterface, ModuleKind, ModuleScan, Requirements, ScanError, ServiceBackend,
+    StateLocation, clear_parse_cache, find_unpaired_tofu_file, has_unread_tests,
+    is_configuration_file, is_override_file, literal_call_sources, scan_module,
 };
 pub use stack_catalogs::{CatalogCalls, StackCatalogs, catalogs_of_stack};
 pub use state::{

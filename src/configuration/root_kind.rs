@@ -11,10 +11,11 @@ use provender_foundation::fs::{ConfinedPath, Durability, ReadRoot};
 use crate::eval::{EvalError, ModuleInputs};
 use crate::lockfile::{LOCK_FILE_NAME, LockFileText, LockFiles, ModuleLock};
 use crate::root_module::{RootModule, RootModuleKind};
-use crate::scan::{ScanError, is_configuration_file, is_stack};
+use crate::scan::{CallUsage, ModuleFiles, ScanError, is_configuration_file, is_stack};
 use crate::terragrunt::{
     Unit, UnitDownload, UnitEnvironment, UnitSource, UnresolvedUnitPart, unit_file,
 };
+use crate::tfvars::load_working_copy_tfvars;
 use crate::working_copy::{DOWNLOAD_DIR, DownloadedSource, is_working_copy, path_hash};
 
 /// The directory in the user's data directory that has the path of each unit's last working copy.
@@ -84,6 +85,30 @@ impl RootModule {
             return Ok(ModuleInputs::for_root());
         };
         Unit::read_inputs(&self.spelled_dir(), &self.repository, environment)
+    }
+
+    /// The `inputs` that this unit sets; `None` if it is invalid, or is not a unit. Blocks the thread.
+    pub fn read_unit_usage(&self) -> Option<CallUsage> {
+        let RootModuleKind::Unit(environment) = &self.kind else { return None };
+        Unit::read_usage(&self.spelled_dir(), &self.repository, environment).ok()
+    }
+
+    /// The variables that the environment and `.tfvars` files are known to set for this unit, if its
+    /// source is `source`. Blocks the thread.
+    pub fn unit_variable_names(&self, source: &ModuleFiles) -> BTreeSet<String> {
+        let mut inputs = self.inputs();
+        if let Ok(Some(unit)) = self.read_unit() {
+            let ModuleFiles { dir, package } = source;
+            load_working_copy_tfvars(
+                &self.dir,
+                &self.repository,
+                &unit,
+                dir,
+                Some(package),
+                &mut inputs,
+            );
+        }
+        inputs.variables.into_keys().collect()
     }
 
     /// The files that Terragrunt evaluates for this unit; none if it is invalid. Blocks the thread.

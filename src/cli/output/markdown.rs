@@ -155,7 +155,7 @@ pub(super) fn code(text: &str) -> String {
 }
 
 /// Replaces the code spans that start after [`MAX_LIST_LEN`] by their number.
-fn shorten_list(text: String) -> String {
+pub(super) fn shorten_list(text: String) -> String {
     let mut late = text.match_indices('`').step_by(2).filter(|(start, _)| *start > MAX_LIST_LEN);
     match late.next() {
         Some((end, _)) => {

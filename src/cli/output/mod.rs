@@ -15,6 +15,7 @@ mod dialog;
 mod error_report;
 mod hint_source;
 mod hints;
+mod impact;
 mod json;
 mod lines;
 mod logger;

@@ -9,7 +9,7 @@ use provender_foundation::diagnostic::Location;
 use provender_foundation::version::{ModuleConstraints, ModuleVersion, VersionConstraints};
 
 use crate::module_walk::{ModuleWalk, parse_call};
-use crate::scan::{DeclaredProvider, ModuleCall, Requirements, is_override_file};
+use crate::scan::{DeclaredProvider, ModuleCall, ModuleFiles, Requirements, is_override_file};
 
 /// Stands for the directory of a downloaded package in paths that users see.
 pub const PACKAGE_PLACEHOLDER: &str = "<package>";
@@ -30,6 +30,8 @@ pub struct GraphModule {
     pub version: Option<ModuleVersion>,
     /// Whether the module's files were available. If not, its providers and calls are unknown.
     pub is_read: bool,
+    /// Where the module was read, if it is in a package.
+    pub files: Option<Arc<ModuleFiles>>,
     /// The module's provider requirements, sorted by address. A provider has one entry for each
     /// constraint, or a single entry if it has no constraint.
     pub providers: Arc<[DeclaredProvider]>,
@@ -81,6 +83,9 @@ impl ModuleWalk {
             let node = modules.entry(key.clone()).or_default();
             node.version.clone_from(&module.version);
             node.is_read = true;
+            node.files = module.package.clone().map(|package| {
+                Arc::new(ModuleFiles { dir: self.root_dir.join(&module.dir), package })
+            });
             node.required_versions =
                 declarations.tool_versions.constraints(self.tool, root_versions);
             node.providers = Arc::clone(shared);
@@ -100,10 +105,11 @@ impl ModuleWalk {
         if let Some(call) = self.unit_source_call() {
             // The source provides the files of the root module, so both were read together.
             let version = root.version.take();
+            let files = root.files.take();
             let is_read = root.is_read;
             root.calls.push(CallKey::unit_source());
             let source =
-                GraphModule { call: Some(call), version, is_read, ..GraphModule::default() };
+                GraphModule { call: Some(call), version, is_read, files, ..GraphModule::default() };
             modules.insert(CallKey::unit_source(), source);
         }
 

@@ -105,6 +105,8 @@ pub struct TreeModule {
     pub scan: ModuleScan,
     /// Whether the module is on the user's disk and was not downloaded.
     pub(crate) is_first_party: bool,
+    /// The package that contains the module, if any.
+    package: Option<ReadRoot>,
 }
 
 /// The package, directory and version of a module.
@@ -210,8 +212,14 @@ impl ModuleWalk {
         walk.backend_host = root.backend_host(scan.declarations.state.as_ref());
         walk.follow_calls(&CallKey::root(), &instance, &scan, &Arc::new(caller));
 
-        let root =
-            TreeModule { source: None, version: None, dir: ".".to_owned(), scan, is_first_party };
+        let root = TreeModule {
+            source: None,
+            version: None,
+            dir: ".".to_owned(),
+            scan,
+            is_first_party,
+            package: None,
+        };
         walk.modules.insert(CallKey::root(), root);
         Ok(walk)
     }
@@ -566,6 +574,7 @@ impl ModuleWalk {
             dir: ready.dir,
             scan,
             is_first_party: parent.is_first_party,
+            package: ready.package,
         };
         self.modules.insert(ready.key, module);
     }

@@ -1,10 +1,13 @@
-//! Reads the inputs, outputs and providers of a module, for its documentation.
+//! Reads the inputs, outputs and providers of a module, for its documentation and for comparing
+//! two of its versions.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Path, PathBuf};
 
 use provender_foundation::address::{ProviderAddr, Tool};
+use provender_foundation::fs::ReadRoot;
+use provender_foundation::hcl::{Constant, MAX_CONFIG_BYTES};
 use provender_foundation::task::with_large_stack;
 use provender_foundation::version::VersionConstraints;
 
@@ -14,10 +17,18 @@ use crate::scan::file_set::{FileSet, ModuleKind, is_ignored};
 use crate::scan::module::Module;
 use crate::scan::parse_cache::parse;
 use crate::scan::problem::ConfigProblems;
+use crate::scan::required_providers::member;
 use crate::scan::requirements::RequirementCollector;
 use crate::scan::schema;
 use crate::scan::source_file::SourceFile;
 use crate::scan::syntax::Content;
+
+/// The directory of a module in a package, which may be temporary.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub struct ModuleFiles {
+    pub dir: PathBuf,
+    pub package: ReadRoot,
+}
 
 /// The declarations of one module, with override files applied. Nothing is evaluated.
 #[derive(Debug, Default)]
@@ -25,8 +36,11 @@ pub struct ModuleInterface {
     pub inputs: BTreeMap<String, DeclaredValue>,
     pub outputs: BTreeMap<String, DeclaredValue>,
     /// The required providers, including those that resources only imply, but not computed ones.
-    /// Addresses have the default host of [`Self::TOOL`].
+    /// Addresses have the default host of the tool.
     pub providers: BTreeMap<ProviderAddr, VersionConstraints>,
+    /// The `configuration_aliases` that a call has to pass, such as `aws.west`, by the local name
+    /// of their provider.
+    pub provider_aliases: BTreeMap<String, BTreeSet<String>>,
     /// The first error in the files, with its location. The other fields may then be incomplete.
     pub problem: Option<String>,
 }
@@ -40,23 +54,39 @@ pub struct DeclaredValue {
     /// The `default` expression as written. An input without a default is required.
     pub default: Option<String>,
     pub is_sensitive: bool,
+    /// The message of the `deprecated` argument.
+    pub deprecation: Option<String>,
 }
 
 impl ModuleInterface {
-    /// The tool whose rules apply. OpenTofu reads the files of both tools.
+    /// The tool whose rules apply in [`Self::parse`]. OpenTofu reads the files of both tools.
     pub const TOOL: Tool = Tool::Tofu;
 
     /// Reads the contents of one directory's files, by name. Blocks the thread.
     ///
     /// Fails if no thread can be started. Invalid files are not an error.
     pub fn parse(files: BTreeMap<String, Vec<u8>>) -> io::Result<Self> {
-        with_large_stack(move || Self::parse_files(files))
+        with_large_stack(move || Self::parse_files(files, Self::TOOL))
     }
 
-    fn parse_files(mut files: BTreeMap<String, Vec<u8>>) -> Self {
+    /// Reads the files that `tool` would read in a module on disk. Blocks the thread.
+    ///
+    /// Fails if a file cannot be read, or is a symlink out of the package.
+    pub fn read(module: &ModuleFiles, tool: Tool) -> io::Result<Self> {
+        let set = FileSet::list(&module.dir, tool, ModuleKind::Child)?;
+
+        let mut files = BTreeMap::new();
+        for file in set.primary.into_iter().chain(set.overrides) {
+            let bytes = module.package.read_capped(&module.dir.join(file.path), MAX_CONFIG_BYTES);
+            files.insert(file.name, bytes.map_err(io::Error::other)?);
+        }
+        with_large_stack(move || Self::parse_files(files, tool))
+    }
+
+    fn parse_files(mut files: BTreeMap<String, Vec<u8>>, tool: Tool) -> Self {
         let names = files.keys().filter(|name| !is_ignored(name));
         let names: Vec<_> = names.map(|name| (name.clone(), PathBuf::from(name))).collect();
-        let set = FileSet::from_names(&names, Self::TOOL, ModuleKind::Child);
+        let set = FileSet::from_names(&names, tool, ModuleKind::Child);
 
         let mut interface = Self::default();
         let mut module = Module::default();
@@ -75,7 +105,9 @@ impl ModuleInterface {
             interface.add_values(&parse(&source, &schema::INTERFACE, &mut problems));
 
             let content = parse(&source, &schema::CONFIGURATION, &mut problems);
-            let mut decoder = DeclarationDecoder { tool: Self::TOOL, problems: &mut problems };
+            interface.add_provider_aliases(&content);
+
+            let mut decoder = DeclarationDecoder { tool, problems: &mut problems };
             if index < set.primary.len() {
                 module.add_file(&content, &mut decoder);
             } else {
@@ -83,7 +115,7 @@ impl ModuleInterface {
             }
         }
 
-        let collector = RequirementCollector::new(&module, Self::TOOL, &mut problems);
+        let collector = RequirementCollector::new(&module, tool, &mut problems);
         interface.providers = collector.requirements.providers;
         if let Err(error) = problems.into_result(Path::new(".")) {
             interface.problem = error.problems().first().map(ToString::to_string);
@@ -98,6 +130,23 @@ impl ModuleInterface {
             }
         }
     }
+
+    /// An entry in an override file replaces the whole entry.
+    fn add_provider_aliases(&mut self, file: &Content) {
+        let blocks = file.blocks("terraform");
+        let blocks = blocks.flat_map(|block| block.content.blocks("required_providers"));
+        for entry in blocks.flat_map(|block| &block.content.attributes) {
+            self.provider_aliases.insert(entry.name.clone(), configuration_aliases(&entry.value));
+        }
+    }
+}
+
+fn configuration_aliases(requirement: &Constant) -> BTreeSet<String> {
+    let Constant::Object(members) = requirement else { return BTreeSet::new() };
+    let Some(Constant::List(aliases)) = member(members, "configuration_aliases") else {
+        return BTreeSet::new();
+    };
+    aliases.iter().filter_map(|alias| Some(alias.reference_names()?.join("."))).collect()
 }
 
 impl DeclaredValue {
@@ -114,6 +163,9 @@ impl DeclaredValue {
         }
         if let Some(sensitive) = block.attribute("sensitive") {
             self.is_sensitive = sensitive.value.to_text().as_deref() != Some("false");
+        }
+        if let Some(deprecated) = block.attribute("deprecated") {
+            self.deprecation = deprecated.value.to_text();
         }
     }
 }

@@ -55,6 +55,15 @@ pub(super) fn read(
     content
 }
 
+/// Receives the keys that lead to a value, its text if it is a string, and its byte offset.
+type StringVisitor<'v> = dyn FnMut(&[&str], &str, usize) + 'v;
+
+/// Calls `visit` for each scalar of a valid file, outside of comments.
+pub(super) fn visit_strings(file: &SourceFile, visit: &mut StringVisitor<'_>) {
+    let root = RawJson { file, parts: &PartCount::default(), raw: file.text().trim_start() };
+    root.visit_strings(&[], 0, visit);
+}
+
 /// A value that has not been parsed yet. It is a slice of the file's text, so its location is
 /// known.
 #[derive(Clone, Copy)]
@@ -65,9 +74,31 @@ struct RawJson<'f> {
 }
 
 impl RawJson<'_> {
+    fn offset(self) -> usize {
+        self.raw.as_ptr().addr() - self.file.text().as_ptr().addr()
+    }
+
     fn location(self) -> Location {
-        let offset = self.raw.as_ptr().addr() - self.file.text().as_ptr().addr();
-        self.file.location(offset)
+        self.file.location(self.offset())
+    }
+
+    fn visit_strings(self, path: &[&str], depth: usize, visit: &mut StringVisitor<'_>) {
+        if depth > MAX_VALUE_DEPTH {
+            return;
+        }
+
+        if let Some(members) = self.members() {
+            for (key, member) in members.iter().filter(|(key, _)| key != COMMENT) {
+                member.visit_strings(&[path, &[key.as_str()]].concat(), depth + 1, visit);
+            }
+        } else if let Some(items) = self.items() {
+            for item in items {
+                item.visit_strings(path, depth + 1, visit);
+            }
+        } else {
+            let text: String = serde_json::from_str(self.raw).unwrap_or_default();
+            visit(path, &text, self.offset());
+        }
     }
 
     fn is_null(self) -> bool {

@@ -6,7 +6,8 @@
 //! `scanner` runs the steps. `file_set` lists the files, `native` and `json` read the blocks that
 //! `schema` selects, `module` merges them, and `requirements` collects the providers.
 //! `parse_cache` chooses between the two, and saves `native` from parsing the same text again.
-//! `interface` reads inputs, outputs and providers from files in memory, for documentation.
+//! `interface` reads the inputs, outputs and providers of a module, and `call_usage` those that its
+//! callers use.
 //!
 //! Untrusted modules are read as well. Attacks and their defences:
 //! - *A configuration file too large to parse*: more than
@@ -24,6 +25,7 @@
 //!   (promise 5).
 //! - *Control characters in names*, to forge lines of output: escaped in messages.
 
+mod call_usage;
 mod declaration;
 mod file_set;
 mod generated_text;
@@ -32,6 +34,7 @@ mod json;
 mod local_calls;
 mod module;
 mod module_call;
+mod module_references;
 mod native;
 mod overlay;
 mod parse_cache;
@@ -49,10 +52,11 @@ mod tool_hints;
 mod tool_versions;
 mod unknown_block;
 
+pub use call_usage::CallUsage;
 pub(crate) use file_set::{DEFAULT_TEST_DIR, is_json, is_stack, is_stack_file};
 pub use file_set::{ModuleKind, has_unread_tests, is_configuration_file, is_override_file};
 pub(crate) use generated_text::GeneratedText;
-pub use interface::{DeclaredValue, ModuleInterface};
+pub use interface::{DeclaredValue, ModuleFiles, ModuleInterface};
 pub(crate) use local_calls::LocalCalls;
 pub use local_calls::literal_call_sources;
 pub use module_call::{CallSource, ModuleCall};

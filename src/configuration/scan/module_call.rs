@@ -78,6 +78,16 @@ impl ModuleCall {
 const META_ARGUMENTS: [&str; 6] =
     ["source", "version", "providers", "count", "for_each", "depends_on"];
 
+/// The arguments of a `module` block that set variables.
+pub(super) fn input_arguments(block: &Block) -> impl Iterator<Item = &Attribute> {
+    let arguments = block.content.attributes.iter();
+    let arguments = arguments.filter(|argument| !META_ARGUMENTS.contains(&argument.name.as_str()));
+    let escaped = block.content.blocks("_").flat_map(|inner| &inner.content.attributes);
+
+    // If an argument is also in the `_` block, `init` takes the plain argument. Only `plan` fails.
+    escaped.chain(arguments)
+}
+
 /// A call as written in its file, before override files are applied.
 #[derive(Debug, Clone)]
 pub(super) struct ModuleBlock {
@@ -92,21 +102,11 @@ pub(super) struct ModuleBlock {
 
 impl ModuleBlock {
     pub(super) fn new(block: &Block) -> Self {
-        let arguments = block
-            .content
-            .attributes
-            .iter()
-            .filter(|attribute| !META_ARGUMENTS.contains(&attribute.name.as_str()));
-        let escaped = block.content.blocks("_");
-        let escaped = escaped.flat_map(|inner| &inner.content.attributes);
-
         Self {
             name: block.labels[0].clone(),
             source: block.content.attribute("source").cloned(),
             version: block.content.attribute("version").cloned(),
-            // If an argument is also in the `_` block, `init` takes the plain argument. Only `plan`
-            // fails.
-            arguments: escaped.chain(arguments).map(Attribute::to_name_and_text).collect(),
+            arguments: input_arguments(block).map(Attribute::to_name_and_text).collect(),
             location: block.location.clone(),
             test_file: None,
         }

@@ -166,7 +166,7 @@ fn installable(source: Option<ProviderSource>) -> Option<ProviderAddr> {
 }
 
 /// The value of `key` in an object. If the key appears twice, the later value wins.
-fn member<'m>(members: &'m [(String, Constant)], key: &str) -> Option<&'m Constant> {
+pub(super) fn member<'m>(members: &'m [(String, Constant)], key: &str) -> Option<&'m Constant> {
     members.iter().rfind(|(name, _)| name == key).map(|(_, value)| value)
 }
 

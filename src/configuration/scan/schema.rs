@@ -125,9 +125,9 @@ const VARIABLE_ARGUMENTS: [&str; 4] = ["const", "nullable", "sensitive", "epheme
 const ESCAPED: BlockSchema = evaluated("_", 0, deferred(&[], NameFilter::All));
 
 const DOCUMENTED_VALUE: BodySchema =
-    deferred(&["description", "sensitive"], NameFilter::Only(&["type", "default"]));
+    deferred(&["description", "sensitive", "deprecated"], NameFilter::Only(&["type", "default"]));
 
-/// The `variable` and `output` blocks, for the documentation of a module.
+/// The `variable` and `output` blocks of a module.
 pub(super) static INTERFACE: BodySchema = body(&[], INTERFACE_BLOCKS);
 
 const INTERFACE_BLOCKS: &[BlockSchema] =

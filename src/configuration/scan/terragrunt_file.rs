@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use provender_foundation::diagnostic::Location;
 use provender_foundation::fs::ReadRoot;
+use provender_foundation::hcl::key_lines;
 
 use crate::eval::{ExpressionText, Variable};
 use crate::scan::file_set::ConfigFile;
@@ -25,6 +27,8 @@ pub(crate) struct TerragruntFile {
     pub(crate) path: PathBuf,
     /// The arguments outside of blocks, such as `inputs`.
     pub(crate) arguments: Expressions,
+    /// The line of `inputs`, or 1 if there are none.
+    pub(crate) inputs_line: usize,
     pub(crate) locals: Expressions,
     pub(crate) terraform: Expressions,
     /// The lines of the arguments in the `terraform` block, by name.
@@ -90,6 +94,7 @@ impl TerragruntFile {
         Self {
             path: path.to_owned(),
             arguments: expressions(&content.attributes),
+            inputs_line: content.attribute("inputs").map_or(1, |inputs| inputs.location.line),
             locals: expressions(merged("locals")),
             terraform: expressions(merged("terraform")),
             terraform_lines: merged("terraform")
@@ -119,6 +124,21 @@ impl TerragruntFile {
 
     pub(crate) fn dir(&self) -> &Path {
         self.path.parent().unwrap_or(&self.path)
+    }
+
+    /// Pairs each of `names` with the line of its key in `inputs`, or with that of `inputs` itself if
+    /// the key is written elsewhere.
+    pub(crate) fn locate_inputs<'n>(
+        &self,
+        names: impl Iterator<Item = &'n str>,
+    ) -> Vec<(String, Location)> {
+        let mut keys = BTreeMap::new();
+        if let Some(ExpressionText::Native(text)) = self.arguments.get("inputs") {
+            keys = key_lines(text);
+        }
+
+        let line = |name: &str| self.inputs_line + keys.get(name).copied().unwrap_or(0);
+        names.map(|name| (name.to_owned(), Location::new(&self.path, line(name)))).collect()
     }
 
     /// The arguments of the file and of its blocks that can decide packages, by the name of their block.

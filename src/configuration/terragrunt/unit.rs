@@ -11,7 +11,7 @@ use provender_foundation::fs::{self, ReadRoot};
 use provender_foundation::task::with_large_stack;
 
 use crate::eval::{EvalError, ModuleInputs, expect_string};
-use crate::scan::{Expressions, ScanError, TerragruntFile};
+use crate::scan::{CallUsage, Expressions, ScanError, TerragruntFile};
 use crate::terragrunt::download::{UnitDownload, keeps_lock_file};
 use crate::terragrunt::environment::UnitEnvironment;
 use crate::terragrunt::file_names::{AUTOINCLUDE_FILE, UNIT_FILES, unit_file};
@@ -20,7 +20,7 @@ use crate::terragrunt::hooks::merged_hooks;
 use crate::terragrunt::scope::{Scope, UnitContext};
 use crate::terragrunt::source::{UnitSource, with_subdir_before_query};
 use crate::terragrunt::unresolved::{UnresolvedUnitPart, block_name};
-use crate::terragrunt::variables::unit_inputs;
+use crate::terragrunt::variables::{unit_inputs, unit_usage};
 
 /// A Terragrunt unit: the source module and the generated files that Terragrunt combines with the
 /// unit's directory before it runs the tool.
@@ -103,6 +103,15 @@ impl Unit {
         environment: &UnitEnvironment,
     ) -> Result<ModuleInputs, ScanError> {
         with_scope(dir, repository, environment, |_, _, files| unit_inputs(&files))
+    }
+
+    /// The names and locations of the `inputs` of the unit in `dir`.
+    pub(crate) fn read_usage(
+        dir: &Path,
+        repository: &ReadRoot,
+        environment: &UnitEnvironment,
+    ) -> Result<CallUsage, ScanError> {
+        with_scope(dir, repository, environment, |_, _, files| unit_usage(&files))
     }
 
     /// The files that the source, the generated files and the `inputs` of the unit in `dir` come from.

@@ -7,7 +7,7 @@ use crate::eval::{
     EvalError, EvalResult, InputValue, ModuleInputs, Unknown, Value, ValueRestriction, encode_json,
     expect_string, merge,
 };
-use crate::scan::Expressions;
+use crate::scan::{CallUsage, Expressions};
 use crate::terragrunt::hooks::{HookScope, merged_hooks};
 use crate::terragrunt::scope::Scope;
 
@@ -49,6 +49,29 @@ pub(super) fn unit_inputs(files: &[Option<Scope<'_>>]) -> ModuleInputs {
         }
     }
     inputs
+}
+
+/// The names in the `inputs` of each of the merged `files`, as far as they can be computed.
+pub(super) fn unit_usage(files: &[Option<Scope<'_>>]) -> CallUsage {
+    let is_incomplete = files.iter().any(Option::is_none);
+    let mut usage = CallUsage { is_incomplete, ..CallUsage::default() };
+
+    for scope in files.iter().flatten().filter(|scope| scope.file.arguments.contains_key("inputs"))
+    {
+        let value =
+            scope.argument(&["inputs"], 0).unwrap_or_else(|error| Unknown::Any(error).into());
+        let members = if let Some(Unknown::Object { members, .. }) = value.as_unknown() {
+            Some(members)
+        } else {
+            value.as_mapping().map(|(_, members)| members)
+        };
+
+        usage.is_incomplete |= value.as_unknown().is_some();
+        let names = members.into_iter().flatten().map(|(name, _)| &**name);
+        usage.inputs.extend(scope.file.locate_inputs(names));
+    }
+
+    usage
 }
 
 fn merged_inputs(scopes: &[&Scope<'_>]) -> EvalResult {

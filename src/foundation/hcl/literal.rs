@@ -140,7 +140,7 @@ impl Argument {
 }
 
 /// The name in a leading `.name` or `["name"]`, and the tokens after it.
-fn split_step<'t, 'f>(tokens: &'t [Token<'f>]) -> Option<(&'f str, &'t [Token<'f>])> {
+pub(super) fn split_step<'t, 'f>(tokens: &'t [Token<'f>]) -> Option<(&'f str, &'t [Token<'f>])> {
     match tokens {
         [dot, name, tail @ ..] if dot.is_symbol(".") && name.kind == TokenKind::Name => {
             Some((name.text, tail))

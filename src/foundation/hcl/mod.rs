@@ -12,6 +12,7 @@ mod lexer;
 mod literal;
 mod number;
 mod parser;
+mod reference;
 pub mod structure;
 mod template;
 
@@ -27,6 +28,7 @@ pub use lexer::{SyntaxError, decode};
 pub use literal::{Argument, ArgumentSpans, leading_comments};
 pub use number::{Number, may_be_number};
 pub use parser::{parse_expression, parse_template};
+pub use reference::{Reference, key_lines};
 pub use structure::{Attribute, Block, Body, list_item_offsets, scan};
 
 /// The maximum size in bytes of one expression, and of a file that is parsed completely. Parsing

@@ -39,6 +39,7 @@ mod unselected_roots;
 
 pub use blocker::{HeldBackRelease, UpgradeBlocker};
 pub(crate) use denied::{DeniedRun, OriginReleases, widen_run};
+pub(crate) use dependency::DependencyId;
 pub use dependency::{Leeway, UpgradeGoal};
 pub use files::EditedFile;
 pub use goals::UpgradeGoals;

@@ -26,6 +26,7 @@ use crate::candidates::{
     DeniedRun, Leeway, OriginReleases, PromotionSource, UpgradeGoals, UpgradePlan, UpgradePlanner,
     UpgradeRequest, release_changes, warn_about_unknown_constraints, widen_run,
 };
+use crate::impact::find_impacts;
 use crate::upgrade::write::write_upgrade;
 
 pub use report::UpgradeReport;
@@ -37,7 +38,7 @@ pub struct UpgradeOptions {
     /// The root modules or the stages whose locked versions are the goals, relative to `--chdir`.
     pub from: Vec<PathBuf>,
     pub lock: LockOptions,
-    /// Whether to look up the release dates and signers of the new versions.
+    /// Whether to look up the release dates, signers and changelogs of the new versions.
     pub needs_details: bool,
 }
 
@@ -80,7 +81,8 @@ pub async fn upgrade(
 
     let writes = request.options.write_mode == WriteMode::Write;
     let markers = writes.then(|| found.mark_assumed_roots(context));
-    let mut result = Box::pin(upgrade_roots(&downloader, &request, &denied)).await;
+    let mut result =
+        Box::pin(upgrade_roots(&downloader, &request, &denied, options.needs_details)).await;
     if writes && let Ok(report) = &mut result {
         report.roots.update_copies(context, &roots).await;
     }
@@ -102,6 +104,7 @@ async fn upgrade_roots(
     downloader: &ProviderDownloader<'_>,
     request: &UpgradeRequest<'_>,
     denied: &DeniedRun,
+    needs_details: bool,
 ) -> Result<UpgradeReport, Diagnostic> {
     let mut planner = UpgradePlanner::new(downloader, request, ModuleReadMode::Packages).await?;
     let writes = request.options.write_mode == WriteMode::Write;
@@ -141,6 +144,9 @@ async fn upgrade_roots(
         report_moves(locks.values().map(|lock| &lock.state));
     }
 
+    let upgraded = locks.iter().map(|(index, lock)| (&planner.roots[*index], &lock.state.resolved));
+    let impacts = find_impacts(upgraded, &request.context.dir, needs_details);
+
     let mut changes = VersionChanges::default();
     let mut candidates = Vec::new();
     let mut results = Vec::new();
@@ -178,6 +184,7 @@ async fn upgrade_roots(
         files,
         dir: request.context.dir.clone(),
         changes,
+        impacts,
         constraint_changes: constraint_changes.collect(),
         candidates,
         kept: kept.unwrap_or_default(),

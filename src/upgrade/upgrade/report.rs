@@ -13,6 +13,7 @@ use provender_project::{Release, RunSummary, VersionChanges};
 use crate::candidates::{
     ConstraintChange, EditedFile, HeldBackRelease, KeptVersions, UpgradeCandidates,
 };
+use crate::impact::{FindingRow, Impact, Impacts};
 
 /// What an upgrade has changed, or would change.
 #[derive(JsonSchema)]
@@ -23,6 +24,8 @@ pub struct UpgradeReport {
     /// The paths of `files` are shown relative to this directory.
     pub dir: PathBuf,
     pub changes: VersionChanges,
+    /// What `changes` break in the user's files.
+    pub impacts: Impacts,
     /// The edits that `changes` does not explain, because the version stays.
     pub constraint_changes: BTreeSet<ConstraintChange>,
     /// The rows that `outdated` would have shown.
@@ -91,6 +94,9 @@ struct UpgradeRow<'r> {
     new: Option<&'r Release>,
     /// Empty for a single root module.
     roots: &'r BTreeSet<String>,
+    /// What the new version of a module breaks in your own calls.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    findings: Vec<FindingRow<'r>>,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -108,6 +114,7 @@ impl Serialize for UpgradeReport {
             old: change.old.as_ref(),
             new: change.new.as_ref(),
             roots: &details.roots,
+            findings: self.impacts.get(change).map(Impact::rows).unwrap_or_default(),
         });
 
         let document = UpgradeDocument {

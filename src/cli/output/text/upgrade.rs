@@ -13,6 +13,7 @@ use provender_upgrade::{
 use crate::output::Report;
 use crate::output::abbreviation::{format_long_list, is_verbose};
 use crate::output::error_report::ErrorReport;
+use crate::output::impact::{finding_lines, with_impacts};
 use crate::output::lines::{Lines, sanitize_line};
 use crate::output::markdown::{ReleaseDetails, changes_table, held_back_list, list_item};
 use crate::output::printer::Printer;
@@ -65,7 +66,7 @@ impl Report for UpgradeReport {
             lines.extend(["", "Left out:", ""]);
             lines.extend(left_out);
         }
-        printer.output(lines);
+        printer.output(with_impacts(lines, &self.impacts));
     }
 
     fn errors(&self) -> Vec<Diagnostic> {
@@ -130,9 +131,13 @@ fn new_major_versions(rows: &[UpgradeCandidates]) -> Vec<String> {
     Vec::from_iter(releases)
 }
 
-/// The changed versions and constraints, and the edited files.
+/// The changed versions with what they break, the changed constraints, and the edited files.
 fn result_lines(report: &UpgradeReport) -> Vec<String> {
-    let mut lines: Vec<_> = report.changes.0.iter().map(change_line).collect();
+    let mut lines = Vec::new();
+    for (change, details) in &report.changes.0 {
+        lines.push(change_line(change, details));
+        lines.extend(report.impacts.get(change).into_iter().flat_map(finding_lines));
+    }
     if lines.is_empty() {
         lines.push("no version changes".to_owned());
     }
@@ -156,7 +161,7 @@ fn result_lines(report: &UpgradeReport) -> Vec<String> {
     lines
 }
 
-fn change_line((change, details): (&VersionChange, &ChangeDetails)) -> String {
+fn change_line(change: &VersionChange, details: &ChangeDetails) -> String {
     // The sign says that a package is added or removed.
     let is_moved = change.old.is_some() && change.new.is_some();
     let mark = change_mark(change.kind()).filter(|_| is_moved).map(str::to_owned);

@@ -3,10 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::rc::Rc;
+use std::sync::Arc;
 
 use provender_configuration::lockfile::LockedModule;
 use provender_configuration::{
-    DeclaredProvider, DependencyGraph, GraphCall, RootModule, UnresolvedPartKind, stack_lock_dir,
+    DeclaredProvider, DependencyGraph, GraphCall, ModuleFiles, RootModule, UnresolvedPartKind,
+    stack_lock_dir,
 };
 use provender_foundation::address::{CallKey, ModuleSource, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, Location, UserDisplay};
@@ -30,6 +32,8 @@ pub(crate) struct ResolvedDependencies {
     pub(crate) dependencies: BTreeMap<DependencyId, Rc<Dependency>>,
     /// The version of each registry module that was read.
     pub(crate) module_versions: BTreeMap<DependencyId, ModuleVersion>,
+    /// Where each module of a package was read.
+    pub(crate) module_files: BTreeMap<DependencyId, Arc<ModuleFiles>>,
     /// The `required_version` constraints of all modules.
     pub(crate) tool_constraints: Vec<Constraint>,
     /// The keys of the calls that were not read, with the error if a package has failed.
@@ -104,7 +108,7 @@ impl DependencyReader<'_> {
             declarations.push(DeclaredDependency { dependency, git: None });
         }
 
-        for (key, _, written) in required.graph.calls() {
+        for (key, module, written) in required.graph.calls() {
             let Some(called) = self.resolved.calls().get(key) else { continue };
             let id = DependencyId::Call(key.clone());
 
@@ -114,6 +118,7 @@ impl DependencyReader<'_> {
             if let Some(version) = &called.version {
                 resolution.module_versions.insert(id.clone(), version.normalized());
             }
+            resolution.module_files.extend(module.files.clone().map(|files| (id.clone(), files)));
 
             if let Some(known) = own.calls.get(&id) {
                 resolution.dependencies.insert(id, Rc::clone(known));

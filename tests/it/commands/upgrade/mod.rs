@@ -3,6 +3,7 @@
 mod from;
 #[cfg(unix)]
 mod git;
+mod impact;
 mod locals;
 mod obstacles;
 mod stages;

@@ -1,0 +1,79 @@
+//! What a new version of a module breaks in its calls.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use provender_project::VersionChange;
+
+/// The impact of each upgrade of a module that the user's own files call.
+pub type Impacts = BTreeMap<VersionChange, Impact>;
+
+/// What one change of a version means for all of its calls.
+#[derive(Debug, Default)]
+pub struct Impact {
+    /// Each finding once, with all lines that it concerns.
+    pub findings: BTreeMap<Finding, BTreeSet<FileLine>>,
+    /// The parts of the package's changelogs between the two versions, if they were requested. They
+    /// are untrusted Markdown.
+    pub changelogs: BTreeSet<String>,
+}
+
+/// A way in which an upgrade breaks a call.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
+pub struct Finding {
+    pub kind: FindingKind,
+    /// The input, output or provider configuration.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub name: Option<String>,
+    /// The publisher's message for a deprecation, or why the calls were not compared.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub message: Option<String>,
+}
+
+// The order is that of the report.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum FindingKind {
+    // A unit sets an input that the module has lost. No tool reports that.
+    IgnoredInput,
+    RemovedArgument,
+    MissingInput,
+    // A unit's input may still come from the environment of the real run.
+    PossiblyMissingInput,
+    RemovedOutput,
+    MissingProvider,
+    DeprecatedArgument,
+    NotCompared,
+}
+
+/// A line in one of the user's files.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
+pub struct FileLine {
+    pub file: String,
+    pub line: usize,
+}
+
+impl Finding {
+    pub(super) fn new(kind: FindingKind, name: &str) -> Self {
+        Self { kind, name: Some(name.to_owned()), message: None }
+    }
+
+    pub(super) fn not_compared(reason: &str) -> Self {
+        Self { kind: FindingKind::NotCompared, name: None, message: Some(reason.to_owned()) }
+    }
+}
+
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct FindingRow<'r> {
+    #[serde(flatten)]
+    finding: &'r Finding,
+    locations: &'r BTreeSet<FileLine>,
+}
+
+impl Impact {
+    pub(crate) fn rows(&self) -> Vec<FindingRow<'_>> {
+        self.findings.iter().map(|(finding, locations)| FindingRow { finding, locations }).collect()
+    }
+}
