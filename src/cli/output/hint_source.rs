@@ -81,6 +81,7 @@ fn chooses_source(suggestion: &Suggestion) -> bool {
         suggestion,
         Suggestion::LockFromMirror { .. }
             | Suggestion::VerifyWithoutMirror
+            | Suggestion::UpgradeWithoutMirror(_)
             | Suggestion::MirrorAllPlatforms
     )
 }

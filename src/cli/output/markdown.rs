@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use jiff::Timestamp;
 
 use provender_foundation::address::{Hostname, RepositoryName, Tool, split_subdir};
+use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::secret::redact;
 use provender_packages::report::pluralize;
 use provender_project::{
@@ -17,6 +18,7 @@ use provender_project::{
 use provender_upgrade::{UpgradeCandidates, UpgradeGoal};
 
 use crate::output::abbreviation::{abbreviate, is_verbose};
+use crate::output::error_report::ErrorReport;
 use crate::output::lines::{Lines, sanitize_line};
 use crate::output::version_change::{change_mark, describe_content, new_hashes_sentence};
 
@@ -127,6 +129,39 @@ pub(super) fn list_item(message: &str, roots: &BTreeSet<String>) -> String {
     } else {
         format!("- in {}: `{text}`", roots_cell(roots))
     }
+}
+
+/// A code block for every error with its hints.
+pub(super) fn error_blocks(errors: &[Diagnostic]) -> Vec<String> {
+    ErrorReport::deduplicate(errors)
+        .iter()
+        .flat_map(|error| code_block(error_lines(error)))
+        .collect()
+}
+
+/// A blank line and `block` as code; nothing if it is empty.
+pub(super) fn code_block(block: Vec<String>) -> Vec<String> {
+    if block.is_empty() {
+        return block;
+    }
+
+    let fence = fence_around(&block);
+    [vec![String::new(), format!("{fence}text")], block, vec![fence]].concat()
+}
+
+fn error_lines(error: &ErrorReport) -> Vec<String> {
+    let mut lines = vec![format!("error: {}", error.message)];
+    lines.extend(error.causes.iter().map(|cause| format!("  caused by: {cause}")));
+    lines.extend(error.problems.iter().map(|problem| format!("  {}", problem.message)));
+    lines.extend(error.hints.iter().map(|hint| format!("hint: {hint}")));
+    lines
+}
+
+/// A code fence that is longer than any run of backticks in `block`, so that no line can close it.
+fn fence_around(block: &[String]) -> String {
+    let runs = block.iter().flat_map(|line| line.split(|c| c != '`'));
+    let longest = runs.map(str::len).max().unwrap_or_default();
+    "`".repeat(longest.max(2) + 1)
 }
 
 /// Appends `paragraphs`. Without a blank line, one would become a row of the table before it.

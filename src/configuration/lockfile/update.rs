@@ -5,7 +5,7 @@
 
 use std::path::Path;
 
-use provender_foundation::hcl::leading_comments;
+use provender_foundation::hcl::{find_conflict_marker, leading_comments};
 
 use crate::lockfile::file::LockFileText;
 use crate::lockfile::modules::{MODULE_LOCK_NAME, ModuleLock};
@@ -27,7 +27,8 @@ pub fn updated_lock_text(path: &Path, rendered: &str) -> Option<String> {
         return None;
     }
 
-    let comments = with_header_of(leading_comments(&old), rendered);
+    let before_conflict = &old[..find_conflict_marker(&old).unwrap_or(old.len())];
+    let comments = with_header_of(leading_comments(before_conflict), rendered);
     // A symlink must not bring the text of another file into the repository (promise 5).
     if comments.trim().is_empty() || path.is_symlink() {
         return Some(rendered.to_owned());

@@ -4,8 +4,8 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::report::{Action, pluralize};
 use provender_project::CheckReport;
 
-use crate::output::error_report::ErrorReport;
 use crate::output::lines::Lines;
+use crate::output::markdown::{code_block, error_blocks};
 use crate::output::text::findings::finding_lines;
 use crate::output::text::summary::{module_count, package_ids};
 use crate::output::{Printer, Report, stdout_width};
@@ -58,29 +58,7 @@ fn markdown_lines(report: &CheckReport) -> Lines {
     let mut lines =
         Lines::from(format!("**`provender check` {verdict}:** {}", summary_line(report)));
 
-    let mut blocks = vec![Vec::from_iter(finding_lines(&report.published.findings, None))];
-    blocks.extend(ErrorReport::deduplicate(&errors).iter().map(error_lines));
-
-    for block in blocks.into_iter().filter(|block| !block.is_empty()) {
-        let fence = fence_around(&block);
-        lines.extend([String::new(), format!("{fence}text")]);
-        lines.extend(block);
-        lines.push(fence);
-    }
+    lines.extend(code_block(Vec::from_iter(finding_lines(&report.published.findings, None))));
+    lines.extend(error_blocks(&errors));
     lines
-}
-
-fn error_lines(error: &ErrorReport) -> Vec<String> {
-    let mut lines = vec![format!("error: {}", error.message)];
-    lines.extend(error.causes.iter().map(|cause| format!("  caused by: {cause}")));
-    lines.extend(error.problems.iter().map(|problem| format!("  {}", problem.message)));
-    lines.extend(error.hints.iter().map(|hint| format!("hint: {hint}")));
-    lines
-}
-
-/// A code fence that is longer than any run of backticks in `block`, so that no line can close it.
-fn fence_around(block: &[String]) -> String {
-    let runs = block.iter().flat_map(|line| line.split(|c| c != '`'));
-    let longest = runs.map(str::len).max().unwrap_or_default();
-    "`".repeat(longest.max(2) + 1)
 }

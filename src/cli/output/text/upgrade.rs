@@ -12,10 +12,11 @@ use provender_upgrade::{
 
 use crate::output::Report;
 use crate::output::abbreviation::{format_long_list, is_verbose};
-use crate::output::error_report::ErrorReport;
 use crate::output::impact::{finding_lines, with_impacts};
 use crate::output::lines::{Lines, sanitize_line};
-use crate::output::markdown::{ReleaseDetails, changes_table, held_back_list, list_item};
+use crate::output::markdown::{
+    ReleaseDetails, changes_table, error_blocks, held_back_list, list_item,
+};
 use crate::output::printer::Printer;
 use crate::output::text::outdated::{held_back_sentences, unchecked_lines};
 use crate::output::version_change::{change_mark, describe_change};
@@ -77,16 +78,12 @@ impl Report for UpgradeReport {
 /// For a pull request: what a promotion has kept, the calls that were not compared, and the errors.
 fn left_out_list(report: &UpgradeReport) -> Vec<String> {
     let no_roots = BTreeSet::new();
-    let errors = report.roots.errors();
-
     let mut lines: Vec<_> =
         report.kept.iter().map(|(text, roots)| list_item(text, roots)).collect();
     for line in unchecked_lines(&report.candidates, 0) {
         lines.push(list_item(&line, &no_roots));
     }
-    for ErrorReport { message, causes, .. } in ErrorReport::deduplicate(&errors) {
-        lines.push(list_item(&[vec![message], causes].concat().join(": "), &no_roots));
-    }
+    lines.extend(error_blocks(&report.roots.errors()));
     lines
 }
 

@@ -3,7 +3,7 @@
 use std::fmt::{self, Display, Formatter, Write};
 
 use provender_foundation::address::{ProviderAddr, Tool};
-use provender_foundation::hcl::leading_comments;
+use provender_foundation::hcl::{find_conflict_marker, leading_comments};
 
 use crate::lockfile::providers::locks::{ProviderLock, ProviderLocks};
 
@@ -59,7 +59,8 @@ pub(crate) fn is_header(line: &str) -> bool {
 
 /// The tool that wrote `text` according to the comments at its top, or `None` if it was neither.
 pub fn parse_header_tool(text: &str) -> Option<Tool> {
-    let command = leading_comments(text).lines().find_map(header_command)?;
+    let before_conflict = &text[..find_conflict_marker(text).unwrap_or(text.len())];
+    let command = leading_comments(before_conflict).lines().find_map(header_command)?;
     Tool::ALL.into_iter().find(|tool| command.strip_suffix(" init") == Some(tool.name()))
 }
 

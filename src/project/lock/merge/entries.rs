@@ -110,7 +110,7 @@ impl<K: Ord + Clone, E: Entry> MergedEntries<K, E> {
     }
 
     /// A sentence for each entry that gives up the change of a side. `name` is its subject.
-    pub(super) fn describe_losses(&self, name: impl Fn(&K) -> String) -> Vec<String> {
+    pub(super) fn describe_losses(&self, name: impl Fn(&K, &E) -> String) -> Vec<String> {
         let mut sentences = Vec::new();
         for (key, lost) in &self.alternatives {
             let Some(chosen) = self.chosen.get(key).filter(|chosen| !chosen.has_same_pin(lost))
@@ -118,7 +118,7 @@ impl<K: Ord + Clone, E: Entry> MergedEntries<K, E> {
                 continue;
             };
 
-            let [name, chosen, lost] = [name(key), chosen.pin(), lost.pin()];
+            let [name, chosen, lost] = [name(key, chosen), chosen.pin(), lost.pin()];
             if self.swapped.contains(key) && !self.contested.contains(key) {
                 sentences.push(format!("{name} stays at {chosen}: {lost} is ruled out"));
             } else if self.contested.contains(key) {

@@ -8,24 +8,26 @@ mod entries;
 mod root;
 mod stages;
 
-use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use futures_util::{StreamExt, stream};
 
 use provender_configuration::RootModule;
 use provender_configuration::lockfile::{LockFilePath, LockFileText};
-use provender_foundation::diagnostic::{Diagnostic, UserDisplay, hint};
+use provender_foundation::address::Platform;
+use provender_foundation::diagnostic::{Diagnostic, UserDisplay};
 use provender_foundation::fs::{self, ConfinedPath};
 use provender_foundation::hcl::find_conflict_marker;
 use provender_foundation::task::parallel_map;
 use provender_packages::context::RunContext;
 use provender_packages::provider::ProviderDownloader;
-use provender_packages::report::{WriteMode, pluralize};
+use provender_packages::report::{WriteMode, format_names, pluralize};
 
 use crate::lock::merge::root::{MergeRun, RootMerge};
 use crate::lock::merge::stages::read_stages;
+use crate::lock::platforms::PlatformDetector;
 use crate::lock::run::LockRequest;
 use crate::resolve::ModuleReadMode;
 use crate::roots::{DependencyScope, locate_lock_files, update_lock_file};
@@ -64,9 +66,26 @@ pub(super) async fn resolve_conflicts(
 
     let write_mode = request.options.write_mode;
     let mut texts = MergedTexts::new();
+    let mut losses = BTreeMap::<_, BTreeSet<_>>::new();
     for (index, result) in merge_all(context, downloader, request, &conflicted).await {
-        let result = result.and_then(|merged| write_new_texts(merged, &mut texts, write_mode));
+        let root = &mut request.roots[index];
+        let result = result.and_then(|merged| {
+            root.platforms.extend(merged.platforms);
+            for sentence in merged.losses {
+                losses.entry(sentence).or_default().extend(root.name.clone());
+            }
+            write_new_texts(merged.texts, &mut texts, write_mode)
+        });
         request.merges.insert(index, result);
+    }
+
+    for (sentence, roots) in losses {
+        let place = match roots.len() {
+            0 => String::new(),
+            1 => format!(" in {}", format_names(&roots)),
+            count => format!(" in {count} root modules"),
+        };
+        downloader.reporter.note(&format!("note: {sentence}{place}"));
     }
     note_resolved_files(downloader, &texts, write_mode);
 
@@ -87,28 +106,35 @@ pub(super) async fn resolve_conflicts(
 /// The new text of each file, by its real path.
 type MergedTexts = BTreeMap<PathBuf, String>;
 
+/// The result for one root module.
+struct MergedRoot {
+    texts: MergedTexts,
+    /// A sentence for each change of a side that is given up.
+    losses: Vec<String>,
+    /// The platforms that it needs besides the requested ones.
+    platforms: BTreeSet<Platform>,
+}
+
 /// Merges the `conflicted` files of the root modules with these indices, and keeps their order.
 async fn merge_all(
     context: &RunContext<'_>,
     downloader: &ProviderDownloader<'_>,
     request: &LockRequest<'_>,
     conflicted: &[(usize, ConflictedFiles)],
-) -> Vec<(usize, Result<MergedTexts, Diagnostic>)> {
+) -> Vec<(usize, Result<MergedRoot, Diagnostic>)> {
     let paths = conflicted.iter().flat_map(|(_, files)| files.iter().flatten());
     let stages = read_stages(&context.local_git(), paths).await;
     let resolver = request.resolver(downloader, ModuleReadMode::Packages);
     let run = MergeRun::new(&resolver, &request.only_modules);
+    let detector = PlatformDetector::new(downloader, &request.options);
 
     let merge = async |index: usize, files: &ConflictedFiles| -> Result<_, Diagnostic> {
         let root = &request.roots[index];
         let mut merge = RootMerge::new(root, files, &stages)?;
         merge.fit_configuration(&run).await?;
 
-        for sentence in merge.describe_losses() {
-            let note = hint!("note: {sentence}");
-            downloader.reporter.suggest(&note);
-        }
-        Ok(merge.texts())
+        let platforms = merge.added_platforms(&detector).await;
+        Ok(MergedRoot { texts: merge.texts(), losses: merge.describe_losses(), platforms })
     };
     let merges =
         stream::iter(conflicted).map(async |(index, files)| (*index, merge(*index, files).await));

@@ -4,7 +4,7 @@
 //! denied, gives way to that of the other side, and the resolution is repeated.
 
 use std::cell::RefCell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 use std::sync::Arc;
@@ -15,11 +15,11 @@ use provender_configuration::lockfile::{
     LockedModule, ModuleLock, NonCanonicalConstraints, ProviderLock, ProviderLocks,
 };
 use provender_configuration::{RootModuleKind, UnresolvedCall};
-use provender_foundation::address::{CallKey, ProviderAddr, split_subdir};
+use provender_foundation::address::{CallKey, Platform, ProviderAddr, short_source, split_subdir};
 use provender_foundation::diagnostic::{
     Diagnostic, ErrorKind, Hint, LockSuggestion, UserDisplay, hint, shell,
 };
-use provender_foundation::hash::CommitId;
+use provender_foundation::hash::{CommitId, HashScheme};
 use provender_foundation::hcl::HclFileError;
 use provender_foundation::version::Prereleases;
 use provender_packages::module::{GitModule, describe_identity, find_binding_entry};
@@ -27,6 +27,7 @@ use provender_packages::module::{GitModule, describe_identity, find_binding_entr
 use crate::lock::merge::entries::{Entry, MergedEntries, ProviderEntries};
 use crate::lock::merge::stages::{Stages, StagesByPath};
 use crate::lock::merge::{ConflictedFiles, MergedTexts};
+use crate::lock::platforms::PlatformDetector;
 use crate::resolve::{ModuleSelector, ResolvedRoot, Resolver, VersionOverrides};
 use crate::roots::ConfiguredRoot;
 
@@ -60,6 +61,7 @@ pub(super) struct RootMerge<'m> {
     /// The merged dependency lock file, without its entries.
     frame: ProviderLocks,
     providers: MergedEntries<ProviderAddr, Arc<ProviderLock>>,
+    base_providers: ProviderEntries,
     modules: MergedEntries<CallKey, LockedModule>,
     module_stages: Stages<BTreeMap<CallKey, LockedModule>>,
 }
@@ -96,7 +98,15 @@ impl<'m> RootMerge<'m> {
         let module_stages =
             parse(module_file.as_ref(), stages, |text| Ok(ModuleLock::parse(text)?.calls))?;
         let modules = MergedEntries::new(&module_stages);
-        Ok(Self { root, files, frame, providers, modules, module_stages })
+        Ok(Self {
+            root,
+            files,
+            frame,
+            providers,
+            base_providers: entries.base,
+            modules,
+            module_stages,
+        })
     }
 
     /// Takes the alternatives that the merged configuration and the denials ask for.
@@ -125,11 +135,28 @@ impl<'m> RootMerge<'m> {
 
     /// The lines that tell the user which changes of a side are given up.
     pub(super) fn describe_losses(&self) -> Vec<String> {
-        let place = self.root.name.as_ref().map(|name| format!(" in `{name}`")).unwrap_or_default();
-
-        let mut sentences = self.providers.describe_losses(|addr| format!("`{addr}`{place}"));
-        sentences.extend(self.modules.describe_losses(|key| format!("module `{key}`{place}")));
+        let mut sentences = self.providers.describe_losses(|addr, _| format!("`{addr}`"));
+        sentences.extend(self.modules.describe_losses(|_, entry| {
+            format!("module `{}`", short_source(&split_subdir(entry.source.as_str()).package))
+        }));
         sentences
+    }
+
+    /// The platforms that a side has added to a version that has lost. The other version needs them, too.
+    pub(super) async fn added_platforms(
+        &self,
+        detector: &PlatformDetector<'_>,
+    ) -> BTreeSet<Platform> {
+        let count = |lock: &Arc<ProviderLock>| lock.count_hashes(HashScheme::H1);
+
+        let mut platforms = BTreeSet::new();
+        for (addr, lost) in &self.providers.alternatives {
+            let Some(chosen) = self.providers.chosen.get(addr) else { continue };
+            if count(lost) > count(chosen).max(self.base_providers.get(addr).map_or(0, count)) {
+                platforms.extend(detector.for_new_version(self.root, addr, Some(lost)).await);
+            }
+        }
+        platforms
     }
 
     pub(super) fn texts(&self) -> MergedTexts {

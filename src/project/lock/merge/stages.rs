@@ -118,9 +118,13 @@ async fn remedy(
     let Some(commit) = history.last_commit_with("<<<<<<<", &relative).await? else {
         return Ok(RESTORE_HINT.into());
     };
+    let Some(parent) = history.resolve(&format!("{commit}~1")).await? else {
+        return Ok(hint!(
+            "{RESTORE_HINT}; in a shallow clone, run `git fetch --unshallow` to find one"
+        ));
+    };
     let commit = commit.short();
-    let command = shell::literal("git checkout").value(format!("{commit}~1"));
-    let command = command.literal("--").append(paths);
+    let command = shell::literal("git checkout").value(parent.short()).literal("--").append(paths);
 
     let restore =
         hint!("commit {commit} has the markers, so run {command}, and then ", Suggestion::lock());

@@ -155,12 +155,15 @@ fn step_back_error(
 ) -> Option<Diagnostic> {
     let package = &dependency.package;
     let error = match fix {
-        Ok(fix) => ErrorKind::NotFound
-            .error(format!(
-                "the mirror lacks `{package}` {}, which can replace the denied release",
-                fix?
-            ))
-            .hint("add that release to the mirror, or pass `--no-mirror`"),
+        Ok(fix) => {
+            let fix = fix?;
+            let command = Suggestion::UpgradeWithoutMirror(format!("{package}@{}", fix.version));
+            ErrorKind::NotFound
+                .error(format!(
+                    "the mirror lacks `{package}` {fix}, which can replace the denied release"
+                ))
+                .hint(hint!("add that release to the mirror, or run ", command))
+        }
         Err(_) if dependency.leeway.allows_downgrade() => return None,
         Err(error) => {
             let message = format!(
@@ -172,7 +175,7 @@ fn step_back_error(
                 .context(message)
                 .with_kind(ErrorKind::NotFound)
                 .with_only_hint(hint!("if there is none, run ", command, " to go back"))
-                .hint("otherwise, update the mirror, or pass `--no-mirror` where the origin is in reach")
+                .hint("otherwise, add the newer release to the mirror")
         }
     };
     Some(error)

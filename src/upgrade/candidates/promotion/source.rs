@@ -53,6 +53,12 @@ impl PromotionSource {
             partners.extend(read_partners(context, top).await?);
         }
 
+        if partners.is_empty() {
+            return Err(ErrorKind::Local
+                .error(format!("{names} has no lock files to take versions from"))
+                .hint("pass the directory of a root module that is locked to `--from`"));
+        }
+
         let roles = assign_roles(context, &tops, &partners, targets)?;
         if roles.iter().all(|role| *role == Role::Source) {
             return Err(ErrorKind::Usage
@@ -91,7 +97,7 @@ impl PromotionSource {
     }
 }
 
-/// The locked root modules that the directory `top` stands for. Fails if there is none.
+/// The locked root modules that the directory `top` stands for.
 async fn read_partners(
     context: &RunContext<'_>,
     top: &Path,
@@ -107,11 +113,6 @@ async fn read_partners(
     let mut partners = BTreeMap::new();
     for root in roots.iter().filter(|root| root.lock_files.any_exists()) {
         partners.insert(root.dir.clone(), Partner::read(context.name_of(&root.dir), root)?);
-    }
-    if partners.is_empty() {
-        return Err(ErrorKind::Local
-            .error(format!("`{}` has no lock files to take versions from", context.name_of(top)))
-            .hint("pass the directory of a root module that is locked to `--from`"));
     }
     Ok(partners)
 }
@@ -153,24 +154,40 @@ fn assign_roles(
         let offered: BTreeMap<_, _> = offered.collect();
 
         let names: Vec<_> = offered.keys().copied().collect();
+        let target = context.name_of(dir);
         let name = match names[..] {
-            [] => return Ok(Role::Unpaired),
-            [only] if tops.len() == 1 => only,
-            _ => closest_partner(&context.name_of(dir), &names, &target_names)?,
+            [] => None,
+            [only] if tops.len() == 1 => {
+                (!is_other_component(&target, only, &target_names)).then_some(only)
+            }
+            _ => closest_partner(&target, &names, &target_names)?,
         };
-        Ok(Role::Target(offered[name].clone()))
+        Ok(name.map_or(Role::Unpaired, |name| Role::Target(offered[name].clone())))
     };
     dirs.map(role).collect()
 }
 
-/// The one of `partners` that shares the most parts of its path with `target`.
+/// Whether `partner` is a stage of another component, as `db/dev` is for `web/prod` if `db/prod` is
+/// among the `targets`. A shell's `*/dev` may match only one directory.
+fn is_other_component(target: &str, partner: &str, targets: &[String]) -> bool {
+    let [target, partner] = [target, partner].map(Path::new);
+    let Some(component) = partner.parent().filter(|dir| Some(*dir) != target.parent()) else {
+        return false;
+    };
+
+    let stage = component.join(target.file_name().unwrap_or_default());
+    !component.as_os_str().is_empty() && targets.iter().any(|other| Path::new(other) == stage)
+}
+
+/// The one of `partners` that shares the most parts of its path with `target`. `None` if each of
+/// those is closer to another of the `targets`.
 ///
-/// Fails if several share as many, or if that partner is closer to another of the `targets`.
+/// Fails if several share as many.
 fn closest_partner<'p>(
     target: &str,
     partners: &[&'p str],
     targets: &[String],
-) -> Result<&'p str, Diagnostic> {
+) -> Result<Option<&'p str>, Diagnostic> {
     let shared = |one: &str, other: &str| {
         one.split('/').filter(|part| other.split('/').any(|own| own == *part)).count()
     };
@@ -179,8 +196,10 @@ fn closest_partner<'p>(
     let mut closest = partners.to_vec();
     closest.retain(|partner| shared(target, partner) == most);
 
+    let is_taken = |partner: &&str| targets.iter().any(|other| shared(other, partner) > most);
     match closest[..] {
-        [only] if targets.iter().all(|other| shared(other, only) <= most) => Ok(only),
+        _ if closest.iter().all(is_taken) => Ok(None),
+        [only] => Ok(Some(only)),
         _ => Err(ErrorKind::Usage
             .error(format!("`{target}` has no clear partner among {}", format_names(partners)))
             .hint("promote it in a run of its own, with one directory after `--from`")),
@@ -206,11 +225,11 @@ mod tests {
     #[test]
     fn closest_partner_shares_the_most_parts_with_no_other_target() {
         for (target, partners, expected) in [
-            ("db/prod", "db/dev web/dev", Some("db/dev")),
-            ("eu/db/prod", "eu/db/dev us/db/dev eu/web/dev", Some("eu/db/dev")),
+            ("db/prod", "db/dev web/dev", Some(Some("db/dev"))),
+            ("eu/db/prod", "eu/db/dev us/db/dev eu/web/dev", Some(Some("eu/db/dev"))),
+            ("eu/cache/prod", "eu/db/dev us/db/dev", Some(None)),
             ("cache/prod", "db/dev web/dev", None),
             ("db/prod", "db/dev db/qa", None),
-            ("eu/cache/prod", "eu/db/dev us/db/dev", None),
         ] {
             let partners: Vec<_> = partners.split(' ').collect();
             let targets = [target, "eu/db/prod"].map(str::to_owned);

@@ -62,10 +62,7 @@ fn inverted_tree_names_the_constraint_that_holds_a_package_back() {
     ├── module `a.far` from `registry.example.test/acme/far/any` 1.0.0 requires `< 2.0.0` (<package>/versions.tf:3), which excludes 2.0.0
     │   └── module `a` from `./app` requires `~> 1.0` (app/main.tf:3)
     │       └── the root module requires it (main.tf:10)
-    ├── module `b.far` from `registry.example.test/acme/far/any` 1.0.0 requires `< 2.0.0` (<package>/versions.tf:3), which excludes 2.0.0
-    │   └── module `b` from `./app` requires `~> 1.0` (app/main.tf:3)
-    │       └── the root module requires it (main.tf:13)
-    └── 1 other requirement (`-v` shows all)
+    └── 2 other requirements (`-v` shows all)
     --- stderr
     ");
 

@@ -4,12 +4,12 @@ use insta::assert_snapshot;
 
 use provender_test_support::fixtures::basic::{Fixture, net_with_versions, run_line};
 use provender_test_support::fixtures::module_server::ModuleFixture;
-use provender_test_support::fixtures::names::{HOST, LOCK_FILE, MODULE_LOCK};
+use provender_test_support::fixtures::names::{HOST, LINUX, LOCK_FILE, MACOS, MODULE_LOCK};
 use provender_test_support::fixtures::remote_module::registry_with_remote_module;
 use provender_test_support::fixtures::upgrade::{locks_version, publish_module_releases};
 use provender_test_support::module::{call, versioned_call};
 use provender_test_support::repository::{commit_all, git, git_init, try_git};
-use provender_test_support::{Outcome, exit_code};
+use provender_test_support::{Outcome, ProviderSpec, exit_code};
 
 fn checkout() -> Fixture {
     let fixture = registry_with_remote_module().locking_only_linux();
@@ -79,7 +79,7 @@ fn newer_version_wins_without_a_request() {
         insta::allow_duplicates! {
             assert_snapshot!(outcome.stderr, @"
             note: both sides have changed `registry.example.test/acme/net`: 1.2.0 wins over 1.1.0
-            note: both sides have changed module `far`: 1.2.0 wins over 1.1.0
+            note: both sides have changed module `registry.example.test/acme/far/any`: 1.2.0 wins over 1.1.0
             resolved the conflict in `.provender.lock.hcl`
             resolved the conflict in `.terraform.lock.hcl`
             ");
@@ -120,6 +120,32 @@ fn downgrade_of_one_side_stays() {
     run_line(&fixture, "lock").expect_code(0);
 
     assert_locked(&fixture, "1.0.0");
+}
+
+#[test]
+fn licence_and_added_platform_survive_a_conflict_at_the_top_of_the_file() {
+    let fixture = Fixture::with_providers([ProviderSpec::new("acme/net")
+        .platforms([LINUX, MACOS])
+        .version("1.0.0")
+        .version("1.1.0")]);
+    git_init(&fixture.cx.work_dir());
+    let lock = |version: &str, platforms: &str| {
+        for constraint in [version, "~> 1.0"] {
+            fixture.root([("acme/net", constraint)]);
+            run_line(&fixture, &format!("lock --platform {platforms}")).expect_code(0);
+        }
+    };
+    lock("1.0.0", LINUX);
+    fixture.cx.write(LOCK_FILE, format!("# Licence\n{}", fixture.cx.read(LOCK_FILE)));
+    conflict(&fixture, "merge", || lock("1.0.0", MACOS), || lock("1.1.0", LINUX));
+    let text = fixture.cx.read(LOCK_FILE).replacen("provider \"", "<<<<<<< HEAD\nprovider \"", 1);
+    fixture.cx.write(LOCK_FILE, text);
+
+    run_line(&fixture, &format!("lock --platform {LINUX}")).expect_code(0);
+
+    assert!(fixture.cx.read(LOCK_FILE).starts_with("# Licence\n"));
+    assert!(locks_version(&fixture, ".", "1.1.0"));
+    run_line(&fixture, &format!("lock --check --platform {LINUX},{MACOS}")).expect_code(0);
 }
 
 #[test]

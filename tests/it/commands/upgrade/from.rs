@@ -334,7 +334,8 @@ fn several_sources_pair_with_the_stages_of_their_components() {
     for line in [
         "--from db/dev web/dev --root db/prod web/prod",
         "--root db/prod web/prod --from db/dev web/dev net",
-        "--from db/dev web/dev --root db web/prod web/dev",
+        "--from db/dev web/dev --root db web/prod web/dev cache/prod",
+        "--from db/dev --root db/prod web/prod",
     ] {
         let fixture = with_components();
 
