@@ -13,7 +13,7 @@ use provender_test_support::fixtures::real_tool::RealToolFixture;
 use provender_test_support::module::call;
 use provender_test_support::repository::{create_tagged, git};
 use provender_test_support::server::Transport;
-use provender_test_support::{Reply, TestRegistry, TestServer, terraform, tree};
+use provender_test_support::{Reply, TestContext, TestRegistry, TestServer, terraform, tree};
 
 const ARCHIVED: [(&str, u32); 6] = [
     ("main.tf", 0o644),
@@ -67,6 +67,16 @@ fn create_repository(dir: &Path, submodule: &Path) {
     git(dir, &["commit", "--quiet", "--message", "more"]);
 }
 
+fn run_with_umask(context: &TestContext, umask: &str, dir: &str, program: &Path, arguments: &str) {
+    let script = format!("umask {umask} && cd {dir} && exec \"$0\" {arguments}");
+    let arguments = ["-c", &script, program.to_str().unwrap()];
+    context.run_program(Path::new("/bin/sh"), arguments).expect_code(0);
+}
+
+fn mode(path: &Path) -> String {
+    format!("{:o}", path.metadata().unwrap().permissions().mode() & 0o7777)
+}
+
 /// The mode and the content of each file of the installed modules in `root`.
 fn installed_files(root: &Path) -> BTreeMap<String, String> {
     let dir = root.join(".terraform/modules");
@@ -75,10 +85,10 @@ fn installed_files(root: &Path) -> BTreeMap<String, String> {
         let path = dir.join(&name);
         let is_own = name.split('/').any(|part| [".git", ".provender"].contains(&part));
         if path.is_file() && name.contains('/') && !is_own {
-            let mode = path.metadata().unwrap().permissions().mode() & 0o7777;
+            let mode = mode(&path);
             // It is chance which call of a package the tool downloads, and gives the hidden files.
             let name = if name.contains("/.") { name.replace("second", "first") } else { name };
-            files.insert(name, format!("{mode:o} {}", fs::read(path).unwrap().escape_ascii()));
+            files.insert(name, format!("{mode} {}", fs::read(path).unwrap().escape_ascii()));
         }
     }
     files
@@ -115,9 +125,7 @@ fn modules_have_the_bytes_and_modes_that_the_tool_gives_them() {
                     context.write(&format!("{dir}/.provender.lock.hcl"), lock);
                 }
 
-                let script = format!("umask {umask} && cd {dir} && exec \"$0\" {arguments}");
-                let arguments = ["-c", &script, program.to_str().unwrap()];
-                context.run_program(Path::new("/bin/sh"), arguments).expect_code(0);
+                run_with_umask(context, umask, &dir, program, arguments);
                 installed_files(&context.work_dir().join(dir))
             };
 
@@ -145,6 +153,32 @@ fn modules_have_the_bytes_and_modes_that_the_tool_gives_them() {
                 context.write(&format!("{dir}/.provender.lock.hcl"), lock);
                 fixture.provender(&["verify", "-C", &dir]);
             }
+        }
+    }
+}
+
+/// An image is often built as root, and run as another user.
+#[test]
+fn directories_have_the_modes_that_the_tool_gives_them() {
+    for tool in terraform::all_without_tls() {
+        let fixture = RealToolFixture::with_tool(&tool, &TestRegistry::new([]));
+        let context = &fixture.context;
+        let server = TestServer::builder().transport(Transport::Plain).start();
+        let entries = ["main.tf", "bin/run"].map(|name| archive_entry(name, 0o666, b"#\n"));
+        server.route("/m.zip", Reply::body(zip(&entries)));
+        let calls = ["first", "second"].map(|name| call(name, &server.url("/m.zip")));
+
+        let install = |dir: &str, program: &Path, arguments: &str| {
+            context.write(&format!("{dir}/main.tf"), calls.concat());
+            run_with_umask(context, "022", dir, program, arguments);
+
+            let modules = context.work_dir().join(dir).join(".terraform/modules");
+            ["first", "first/bin", "second", "second/bin"].map(|name| mode(&modules.join(name)))
+        };
+
+        let theirs = install("theirs", &tool.program, "init");
+        for dir in ["cold", "warm"] {
+            assert_eq!(install(dir, &context.binary, "install"), theirs, "{dir}");
         }
     }
 }

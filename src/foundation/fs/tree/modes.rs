@@ -2,7 +2,6 @@
 //! (facts/modules 4.2), and `archive_file` puts them into its hash.
 
 use std::collections::BTreeMap;
-use std::io;
 use std::path::Path;
 
 use serde::{Deserialize, Serialize};
@@ -15,8 +14,6 @@ use crate::fs::{system, to_slash_string};
 const OWNER_READ: u32 = 0o400;
 const OWNER_EXECUTE: u32 = 0o100;
 const ANY_EXECUTE: u32 = 0o111;
-const OTHERS_WRITE: u32 = 0o002;
-const OWNER_AND_GROUP: u32 = 0o770;
 const USUAL: u32 = 0o755;
 
 /// The permission bits of the files that have neither 644 nor 755, by their relative paths with `/`.
@@ -65,22 +62,12 @@ pub fn set_default_modes(dir: &ConfinedPath) -> Result<(), DiskError> {
     for_each_file(dir, |path, _, mode| set_permission_bits(path, like(allowed, mode)))
 }
 
-/// Gives a file the permission bits of `mode`, and lets its owner read it. If everybody may then write
-/// it, its directory is closed to others first, so that they cannot change a checked module. A failure
-/// is only logged, since some mounts have no modes.
+/// Gives a file the permission bits of `mode`, and lets its owner read it. A failure is only logged,
+/// since some mounts have no modes.
 pub(crate) fn set_permission_bits(path: &Path, mode: u32) {
-    let dir = if mode & OTHERS_WRITE == 0 { None } else { path.parent() };
-    let closed = dir.map_or(Ok(()), close_to_others);
-
-    if let Err(error) = closed.and_then(|()| system::change_mode(path, mode | OWNER_READ)) {
+    if let Err(error) = system::change_mode(path, mode | OWNER_READ) {
         tracing::info!("cannot set the mode of `{}`: {error}", path.display());
     }
-}
-
-/// Leaves `dir` as it is if the umask lets everybody write there anyway.
-fn close_to_others(dir: &Path) -> io::Result<()> {
-    let mode = system::identity(&dir.metadata()?).mode;
-    if mode & OTHERS_WRITE == 0 { system::change_mode(dir, mode & OWNER_AND_GROUP) } else { Ok(()) }
 }
 
 /// `bits`, without those for execution unless the owner may execute a file with this `mode`.
@@ -102,33 +89,4 @@ fn for_each_file(
         }
     }
     Ok(())
-}
-
-#[cfg(test)]
-#[cfg(unix)]
-mod tests {
-    use std::fs::{self, Permissions};
-    use std::os::unix::fs::PermissionsExt;
-
-    use super::*;
-
-    #[test]
-    fn others_cannot_reach_a_file_that_everybody_may_write() {
-        for (dir_mode, file_mode, expected) in [
-            (0o755, 0o666, 0o750),
-            (0o755, 0o777, 0o750),
-            (0o755, 0o664, 0o755),
-            (0o777, 0o666, 0o777),
-        ] {
-            let dir = tempfile::tempdir().unwrap();
-            let file = dir.path().join("main.tf");
-            fs::write(&file, "").unwrap();
-            fs::set_permissions(dir.path(), Permissions::from_mode(dir_mode)).unwrap();
-
-            set_permission_bits(&file, file_mode);
-
-            let mode = |path: &Path| path.metadata().unwrap().permissions().mode() & 0o777;
-            assert_eq!([mode(dir.path()), mode(&file)], [expected, file_mode]);
-        }
-    }
 }
