@@ -1,8 +1,8 @@
 //! How packages leave a catalog. It keeps a *record* of their digests and tags, because it would
 //! otherwise accept a replaced release when they are mirrored again (promise 3).
 //!
-//! The stored format calls all records `evicted`. Packed bytes never change, so the same files always
-//! come back with the same digest.
+//! The stored format calls all records `evicted`. A package is packed as it was before, so the same files
+//! always come back with the same digest.
 
 use std::sync::Arc;
 

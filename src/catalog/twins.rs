@@ -9,6 +9,7 @@ use std::cmp::Ordering;
 use std::sync::Arc;
 
 use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::hash::Sha256Digest;
 use provender_foundation::version::{ModuleVersion, Version};
 
 use crate::{Catalog, CatalogId, Entry, EntryContents, EntryId, replaced_error};
@@ -38,6 +39,13 @@ impl Catalog {
     /// Whether the version `id` is new to this catalog, and a twin of one that has or had packages.
     pub fn is_later_twin(&self, id: &EntryId) -> bool {
         self.earlier_names(&self.id, id).next().is_some()
+    }
+
+    /// The digests that the entry `id` and its twins have, or had before they were removed.
+    pub fn known_digests(&self, id: &EntryId) -> Vec<Sha256Digest> {
+        let all = self.entries.iter().chain(&self.evicted);
+        let named = all.filter(|(other, _)| *other == id || are_twins(other, id));
+        named.flat_map(|(_, entry)| entry.files(&self.id)).map(|file| file.sha256).collect()
     }
 
     /// Whether the entry `id` has packages, or had some that were removed.
@@ -138,8 +146,6 @@ fn has_same_files(stored: &EntryContents, new: &EntryContents) -> bool {
 #[cfg(test)]
 mod tests {
     use serde_json::{from_value, json};
-
-    use provender_foundation::hash::Sha256Digest;
 
     use super::*;
     use crate::Overwrite;

@@ -34,9 +34,9 @@ pub use layout::is_plugin_name;
 pub use module::{
     ChecksumSource, FileChanges, FileList, HiddenFiles, ModuleArchiveError, ModuleChecksum,
     ModuleFilesError, ModuleFormat, ModuleHashError, ModuleHashes, ModuleLimits, ModuleWriter,
-    PackedFiles, SkippedEntries, UrlFormat, check_hash_coverage, check_installable, check_size,
-    digest_module, hash_installable, hash_module, is_visible_copy, is_within_limits, pack_module,
-    unpack_module,
+    PackedFiles, PackedModes, SkippedEntries, UrlFormat, check_hash_coverage, check_installable,
+    check_size, digest_module, hash_installable, hash_module, is_visible_copy, is_within_limits,
+    pack_module, unpack_module,
 };
 pub use streaming::{StreamedContents, StreamingArchive};
 pub use unpack::{PackageContents, inspect, unpack};

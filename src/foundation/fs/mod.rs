@@ -75,7 +75,7 @@ pub use tree::fingerprint::{
     fingerprint_files, fingerprint_paths, fingerprint_tree, list_dirs_recursively,
     restore_fingerprints, touch, wait_for_clock_tick,
 };
-pub(crate) use tree::modes::set_permission_bits;
 pub use tree::modes::{FileModes, set_default_modes};
+pub(crate) use tree::modes::{permission_bits, set_permission_bits};
 pub use tree::repeated_copy::RepeatedCopy;
 pub use tree::walk::{DirWalk, WalkLimits, file_names, sorted_entries, walk, walk_unsorted};

@@ -7,10 +7,10 @@
 use std::path::Path;
 
 use provender_foundation::address::{Getter, ModuleAddr, PackageSubdir, RemoteModule};
-use provender_foundation::archive::{SkippedEntries, check_size, pack_module};
+use provender_foundation::archive::{SkippedEntries, check_size};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::{self, ConfinedPath};
-use provender_foundation::hash::PackageIdentity;
+use provender_foundation::hash::{PackageIdentity, Sha256Digest};
 use provender_foundation::secret::redact_known_secrets;
 use provender_foundation::task::run_blocking;
 use provender_foundation::version::ModuleVersion;
@@ -24,6 +24,7 @@ use provender_protocols::registry::SpecifiedModule;
 
 use crate::catalog::{Archive, ModulePackage, ModuleRelease};
 use crate::git::repair_repository;
+use crate::modules::packing::PackedModule;
 use crate::{CatalogId, Entry, EntryContents, EntryId, Mirror, Overwrite, PackageFile, StagedFile};
 
 /// A package that is ready to be stored.
@@ -45,6 +46,8 @@ pub(super) struct ModuleStager<'d> {
     pub(crate) dir: &'d ConfinedPath,
     /// The commit to take if the origin leads to a git branch.
     pub(crate) locked: Option<LockedCommit>,
+    /// The digests that the mirror knows for the package's name. The same files get one of them again.
+    pub(crate) known: Vec<Sha256Digest>,
 }
 
 impl ModuleStager<'_> {
@@ -122,19 +125,19 @@ impl ModuleStager<'_> {
         files: &UnverifiedModule,
         label: &str,
     ) -> Result<(StagedFile, ModulePackage), Diagnostic> {
-        let dir = files.root_dir.clone();
+        let module = files.clone();
+        let known = self.known.clone();
+        let dir = self.dir.clone();
         let limits = self.origins.downloader.limits;
-        let archive = fs::TempFile::create_beside(self.dir)?;
-        let pack = move || pack_module(&dir, archive.file(), limits).map(|links| (archive, links));
-        let (archive, links) = run_blocking(pack).await?;
+        let packed = run_blocking(move || PackedModule::new(&module, &known, &dir, limits)).await?;
 
-        for name in links {
+        for name in &packed.unresolved_links {
             tracing::warn!(
                 "{label}: the link `{name}` leads out of the module or in a circle; the mirror stores it as a text file"
             );
         }
 
-        let file = StagedFile::copy(self.mirror, self.catalog, archive.path()).await?;
+        let file = StagedFile::copy(self.mirror, self.catalog, packed.file.path()).await?;
         let package = describe(&file, &files.identity);
         Ok((file, package))
     }
@@ -237,12 +240,9 @@ pub async fn is_release_unchanged(
     let subdir = (!prefix.is_root()).then(|| prefix.to_string());
 
     let limits = origins.downloader.limits;
-    let digest = run_blocking(move || {
-        let archive = fs::TempFile::create_beside(&dir)?;
-        pack_module(&files.root_dir, archive.file(), limits)?;
-        Ok::<_, Diagnostic>(fs::sha256_file(archive.path())?)
-    });
-    Ok(digest.await? == stored.sha256 && subdir == stored.subdir)
+    let known = [stored.sha256];
+    let packed = run_blocking(move || PackedModule::new(&files, &known, &dir, limits)).await?;
+    Ok(packed.sha256 == stored.sha256 && subdir == stored.subdir)
 }
 
 /// Fetches a missing or damaged package from its origin again. Never accepts other bytes than its
@@ -265,7 +265,9 @@ pub(crate) async fn repair_module(
 
     let stored = catalog.module_package(&file.entry);
     let locked = stored.and_then(|(package, _)| package.commit.as_ref()).map(LockedCommit::trusted);
-    let downloader = ModuleStager { origins, mirror, catalog: &catalog.id, dir: &dir, locked };
+    let known = vec![file.sha256];
+    let downloader =
+        ModuleStager { origins, mirror, catalog: &catalog.id, dir: &dir, locked, known };
     let download = match (&catalog.id, &file.entry, entry.contents()) {
         (CatalogId::Module(addr), EntryId::Module(version), _) => {
             downloader.release(addr, version).await?

@@ -6,11 +6,13 @@
 //!   locks.
 //! - The stored packages enter their catalogs in batches: `addresses` writes these after each level
 //!   of calls, and `run` writes the rest at its end.
-//! - `download` turns an origin's package into one file, and `reader` unpacks such files.
+//! - `download` turns an origin's package into one file, with `packing`, and `reader` unpacks such
+//!   files.
 
 mod addresses;
 mod download;
 mod packages;
+mod packing;
 mod reader;
 mod run;
 mod tree;
@@ -18,6 +20,7 @@ mod writer;
 
 pub(crate) use download::{fetch_release, repair_module};
 pub use download::{is_release_unchanged, release_subdir};
+pub(crate) use packing::PackedModule;
 pub(crate) use reader::{MirrorModuleReader, unpack_package};
 pub(crate) use run::{MirroredModules, ModuleMirrorRun, OfferedVersions};
 pub use writer::mirror_release;

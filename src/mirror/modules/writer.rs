@@ -166,6 +166,9 @@ impl<'w> MirrorModuleWriter<'w> {
             return Ok(None);
         }
 
+        let earlier = self.earlier_catalogs(&catalog.id).await?;
+        let catalogs = earlier.iter().map(Arc::as_ref).chain([catalog]);
+
         let dir = self.create_temp_dir().await?;
         let downloader = ModuleStager {
             origins: self.origins,
@@ -173,6 +176,7 @@ impl<'w> MirrorModuleWriter<'w> {
             catalog: &catalog.id,
             dir: &dir,
             locked: expected.commit(),
+            known: catalogs.flat_map(|catalog| catalog.known_digests(entry)).collect(),
         };
         let StagedModule { file, mut contents, files, prefix, skipped } = match package {
             ModulePackage::Release(addr, version) => downloader.release(addr, version).await?,
@@ -188,7 +192,7 @@ impl<'w> MirrorModuleWriter<'w> {
         // follows in `write_catalogs`.
         let is_new = catalog.clone().merge(contents.clone(), overwrite)?;
         if overwrite == Overwrite::Refuse {
-            self.check_later_name(&catalog.id, &contents).await?;
+            earlier.iter().try_for_each(|other| other.check_later_name(&catalog.id, &contents))?;
         }
 
         // Check this before `put`, after which a restored file would look as if it had been there.
@@ -205,15 +209,11 @@ impl<'w> MirrorModuleWriter<'w> {
         Ok(Some(StoredPackage { files, prefix, action, entries: Vec::new() }))
     }
 
-    /// Fails if clients would take a downloaded version for one with other files, which the mirror had
-    /// before this run.
-    async fn check_later_name(
-        &self,
-        id: &CatalogId,
-        new: &EntryContents,
-    ) -> Result<(), Diagnostic> {
+    /// The catalogs of all spellings of a registry module, as they were before this run. Clients could
+    /// take a downloaded version for one of theirs.
+    async fn earlier_catalogs(&self, id: &CatalogId) -> Result<Arc<Vec<Arc<Catalog>>>, Diagnostic> {
         if !matches!(id, CatalogId::Module(_)) {
-            return Ok(());
+            return Ok(Arc::default());
         }
 
         let read = async || {
@@ -223,9 +223,7 @@ impl<'w> MirrorModuleWriter<'w> {
             }
             Ok::<_, Diagnostic>(catalogs)
         };
-        let earlier = self.earlier.get_or_try_init(id.clone(), read).await?;
-
-        earlier.iter().try_for_each(|catalog| catalog.check_later_name(id, new))
+        self.earlier.get_or_try_init(id.clone(), read).await
     }
 
     /// Asks Terraform's public registry again for a date that an earlier run may have failed to get.

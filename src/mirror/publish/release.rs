@@ -8,7 +8,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use provender_foundation::address::PackageSubdir;
-use provender_foundation::archive::PackedFiles;
+use provender_foundation::archive::{PackedFiles, PackedModes};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::{ConfinedPath, TempDir, sha256_file};
 use provender_foundation::task::run_cpu_bound;
@@ -70,7 +70,7 @@ impl ReleaseFiles {
         scratch: &ConfinedPath,
     ) -> Result<Self, Diagnostic> {
         let archive = scratch.join("module.zip");
-        files.write(archive.create_new()?)?;
+        files.write(archive.create_new()?, PackedModes::Normalized)?;
 
         let archive = archive.unchecked().to_owned();
         let manifest =

@@ -186,6 +186,7 @@ pub async fn import(
         mode,
         git: local_git(context),
         spellings: Spellings::list(&mirror).await?,
+        temp_dir: context.temp_dir(),
         jobs: context.settings.jobs,
     };
 
@@ -311,6 +312,7 @@ pub async fn copy(
         mode,
         git: local_git(context),
         spellings: Spellings::list(&mirror).await?,
+        temp_dir: context.temp_dir(),
         jobs: context.settings.jobs,
     };
     let mut update = Box::pin(importer.copy(&source)).await;

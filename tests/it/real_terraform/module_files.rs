@@ -9,9 +9,14 @@ use flate2::Compression;
 use flate2::write::GzEncoder;
 
 use provender_test_support::archive::{archive_entry, zip};
-use provender_test_support::fixtures::real_tool::RealToolFixture;
+use provender_test_support::fixtures::names::HOST;
+use provender_test_support::fixtures::publish::run_words;
+use provender_test_support::fixtures::real_tool::{
+    RealToolFixture, publish_module_version, services,
+};
 use provender_test_support::module::call;
 use provender_test_support::repository::{create_tagged, git};
+use provender_test_support::serve::MirrorServer;
 use provender_test_support::server::Transport;
 use provender_test_support::{Reply, TestContext, TestRegistry, TestServer, terraform, tree};
 
@@ -180,5 +185,55 @@ fn directories_have_the_modes_that_the_tool_gives_them() {
         for dir in ["cold", "warm"] {
             assert_eq!(install(dir, &context.binary, "install"), theirs, "{dir}");
         }
+    }
+}
+
+#[test]
+fn mirrors_give_a_registry_module_the_bytes_and_modes_of_its_registry() {
+    for tool in terraform::all() {
+        let registry = TestRegistry::new([]);
+        let entries = ARCHIVED.map(|(name, mode)| archive_entry(name, mode, b"#\n"));
+        publish_module_version(&registry, "acme/zip/any", "1.0.0", &entries);
+        publish_module_version(&registry, "acme/tar/any", "1.0.0", &entries);
+        let location = Reply::status(204).header("X-Terraform-Get", "/m.tar.gz");
+        registry.route("/v1/modules/acme/tar/any/1.0.0/download", location);
+        registry.route("/m.tar.gz", Reply::body(tar_gz()));
+
+        let mut context = TestContext::new();
+        context.config(&services(&registry));
+        let calls = ["zip", "tar"].map(|name| call(name, &format!("{HOST}/acme/{name}/any")));
+        let install = |context: &TestContext, dir: &str, program: &Path, arguments: &str| {
+            context.write(&format!("{dir}/main.tf"), calls.concat());
+            run_with_umask(context, "027", dir, program, arguments);
+            installed_files(&context.work_dir().join(dir))
+        };
+        let theirs = install(&context, "theirs", &tool.program, "init");
+        assert_eq!(theirs.len(), 2 * ARCHIVED.len(), "{theirs:?}");
+
+        let run = |line: &str| run_words(&context, line).expect_code(0);
+        run("mirror --root theirs --to mirror");
+        run("mirror copy --from mirror --to copy");
+        let export = run("mirror export export.tar --mirror mirror --json").result();
+        let digest = export["digest"].as_str().unwrap();
+        run(&format!("mirror import export.tar --digest {digest} --mirror imported"));
+        let server = MirrorServer::start(&context, "mirror");
+
+        for (index, mirror) in
+            ["../mirror", "../copy", "../imported", &server.url].iter().enumerate()
+        {
+            for cache in ["cold", "warm"] {
+                let arguments = format!("install --mirror {mirror} --cache-dir ../cache{index}");
+                let ours =
+                    install(&context, &format!("{cache}{index}"), &context.binary, &arguments);
+                assert_eq!(ours, theirs, "{mirror} {cache}");
+            }
+        }
+
+        let mut client = TestContext::new();
+        let service = format!("http://{}/modules/{HOST}/", server.address());
+        client.config(&format!(
+            "host \"{HOST}\" {{\n services = {{ \"modules.v1\" = \"{service}\" }}\n}}\n"
+        ));
+        assert_eq!(install(&client, "served", &tool.program, "init"), theirs);
     }
 }

@@ -36,7 +36,7 @@ pub use hash::{
     ModuleHashError, ModuleHashes, check_hash_coverage, digest_module, hash_installable,
     hash_module, is_visible_copy,
 };
-pub use pack::{PackedFiles, pack_module};
+pub use pack::{PackedFiles, PackedModes, pack_module};
 pub use unpack::{SkippedEntries, unpack_module};
 pub use writer::ModuleWriter;
 

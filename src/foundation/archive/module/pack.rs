@@ -1,5 +1,6 @@
 //! Packing a module's directory as a flat zip archive (facts/modules 6.4). It contains only regular
-//! files, so that every tool unpacks it the same way, and the same files give the same bytes.
+//! files, so that every tool unpacks it the same way, and the same files and modes give the
+//! same bytes.
 //!
 //! The directory may be an untrusted repository. Threats and mitigations:
 //! - *A link to a local file outside*: links are followed only if they never leave the directory;
@@ -21,12 +22,22 @@ use zip::{CompressionMethod, DateTime, System, ZIP64_BYTES_THR, ZipWriter};
 use crate::address::contains_git_dir;
 use crate::archive::module::files::{FileFilter, GIT_DIR_NAME, ModuleLimits};
 use crate::diagnostic::{Diagnostic, ErrorKind};
-use crate::fs::{ConfinedPath, DiskError, SafePath, open_file};
+use crate::fs::{ConfinedPath, DiskError, SafePath, open_file, permission_bits};
 
 /// The start of the placeholder text that replaces a symlink that is not followed. It is part of
 /// locked hashes, and keeps a link from having the hash of an ordinary file whose text is the
 /// link's target (promise 4).
 const PLACEHOLDER_PREFIX: &str = "provender: unresolved symbolic link to ";
+
+/// The permission bits that an archive states for its files. It never has special bits.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum PackedModes {
+    /// 755 if the owner may execute a file, and otherwise 644. These do not depend on a umask.
+    Normalized,
+    /// The bits on disk, for files that were unpacked from an archive. Windows has none, and
+    /// normalizes them.
+    Original,
+}
 
 /// Packs the files below `dir` into `out`. Returns the names of links that could not be
 /// followed. Blocks the thread.
@@ -36,13 +47,14 @@ pub fn pack_module(
     dir: &Path,
     out: impl Write,
     limits: ModuleLimits,
+    modes: PackedModes,
 ) -> Result<Vec<String>, Diagnostic> {
     let files = PackedFiles::select(dir, limits, None)?;
     if files.0.is_empty() {
         return Err(ErrorKind::Verification.error("the module has no files"));
     }
 
-    files.write(out)?;
+    files.write(out, modes)?;
     Ok(files.unresolved_links())
 }
 
@@ -121,13 +133,13 @@ impl PackedFiles {
     /// Writes the files to `out` as a zip archive with fixed timestamps. Blocks the thread.
     ///
     /// Fails if a file cannot be read, or `out` cannot be written.
-    pub fn write(&self, out: impl Write) -> Result<(), Diagnostic> {
+    pub fn write(&self, out: impl Write, modes: PackedModes) -> Result<(), Diagnostic> {
         let mut out = DeferredErrorWriter { writer: io::BufWriter::new(out), result: Ok(()) };
         let mut archive = ZipWriter::new_stream(&mut out);
 
         for (name, file) in &self.0 {
             match file {
-                PackedFile::Content(path) => add_file(&mut archive, name, path)?,
+                PackedFile::Content(path) => add_file(&mut archive, name, path, modes)?,
                 PackedFile::Placeholder(text) => {
                     archive.start_file(name, file_options(0o644)).map_err(write_error)?;
                     archive.write_all(text.as_bytes()).map_err(write_error)?;
@@ -161,13 +173,19 @@ fn add_file<W: Write + Seek>(
     archive: &mut ZipWriter<W>,
     name: &str,
     path: &Path,
+    modes: PackedModes,
 ) -> Result<(), Diagnostic> {
     let mut file = open_file(path).map_err(DiskError::wrap("open", path))?;
-    let mode = if crate::fs::is_owner_executable(file.get_ref()) { 0o755 } else { 0o644 };
-    let size = file.get_ref().metadata().map_err(DiskError::wrap("read", path))?.len();
+    let metadata = file.get_ref().metadata().map_err(DiskError::wrap("read", path))?;
+
+    let normalized = if crate::fs::is_owner_executable(file.get_ref()) { 0o755 } else { 0o644 };
+    let mode = match modes {
+        PackedModes::Normalized => normalized,
+        PackedModes::Original => permission_bits(&metadata).unwrap_or(normalized),
+    };
 
     // Deflate can make a file larger.
-    let options = file_options(mode).large_file(size > ZIP64_BYTES_THR / 2);
+    let options = file_options(mode).large_file(metadata.len() > ZIP64_BYTES_THR / 2);
     archive.start_file(name, options).map_err(write_error)?;
     io::copy(&mut file, archive).map_err(write_error)?;
     Ok(())
@@ -383,9 +401,17 @@ mod tests {
     use std::fs;
     use std::os::unix::fs::{PermissionsExt, symlink};
 
+    fn pack_normalized(
+        dir: &Path,
+        out: impl Write,
+        limits: ModuleLimits,
+    ) -> Result<Vec<String>, Diagnostic> {
+        pack_module(dir, out, limits, PackedModes::Normalized)
+    }
+
     fn pack_dir(dir: &Path) -> (tempfile::NamedTempFile, Vec<String>) {
         let out = tempfile::NamedTempFile::new().unwrap();
-        let skipped = pack_module(dir, out.as_file(), ModuleLimits::default()).unwrap();
+        let skipped = pack_normalized(dir, out.as_file(), ModuleLimits::default()).unwrap();
         (out, skipped)
     }
 
@@ -425,7 +451,7 @@ mod tests {
 
     #[test]
     fn failed_write_is_reported() {
-        let result = pack_module(module().path(), &mut [0; 10][..], ModuleLimits::default());
+        let result = pack_normalized(module().path(), &mut [0; 10][..], ModuleLimits::default());
         assert!(result.unwrap_err().to_string().contains("cannot write"));
     }
 
@@ -485,7 +511,7 @@ mod tests {
         }
 
         let limits = ModuleLimits { entries: 1000, ..ModuleLimits::default() };
-        let result = pack_module(root.path(), io::sink(), limits);
+        let result = pack_normalized(root.path(), io::sink(), limits);
         assert!(result.unwrap_err().to_string().contains("more than"));
     }
 
@@ -494,7 +520,7 @@ mod tests {
         let root = module();
         let pack = |limits| {
             let out = tempfile::tempfile().unwrap();
-            pack_module(root.path(), &out, limits)
+            pack_normalized(root.path(), &out, limits)
         };
         let limits = |bytes, entries| ModuleLimits { bytes, entries };
 
@@ -506,7 +532,7 @@ mod tests {
 
         let empty = tempfile::tempdir().unwrap();
         let out = tempfile::tempfile().unwrap();
-        let result = pack_module(empty.path(), &out, ModuleLimits::default());
+        let result = pack_normalized(empty.path(), &out, ModuleLimits::default());
         assert!(result.unwrap_err().to_string().contains("no files"));
     }
 

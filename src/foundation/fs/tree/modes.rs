@@ -2,6 +2,7 @@
 //! (facts/modules 4.2), and `archive_file` puts them into its hash.
 
 use std::collections::BTreeMap;
+use std::fs::Metadata;
 use std::path::Path;
 
 use serde::{Deserialize, Serialize};
@@ -60,6 +61,11 @@ pub fn set_default_modes(dir: &ConfinedPath) -> Result<(), DiskError> {
     let path = dir.checked()?;
     let allowed = system::identity(&path.metadata().map_err(DiskError::wrap("access", path))?).mode;
     for_each_file(dir, |path, _, mode| set_permission_bits(path, like(allowed, mode)))
+}
+
+/// The permission bits of a file; `None` on Windows, which has none.
+pub(crate) fn permission_bits(metadata: &Metadata) -> Option<u32> {
+    cfg!(unix).then(|| system::identity(metadata).mode & 0o777)
 }
 
 /// Gives a file the permission bits of `mode`, and lets its owner read it. A failure is only logged,

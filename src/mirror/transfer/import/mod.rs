@@ -1,14 +1,17 @@
 //! Verifies an export or another mirror, and adds its contents to a mirror.
 //!
 //! [`Importer::add_catalog`] has the steps: `plan` decides what changes, `signatures` verifies the
-//! releases, `packages` stores their files, and `summary` reports the result.
+//! releases, `packages` stores their files, and `summary` reports the result. `repacked` helps the plan
+//! with modules that the two mirrors have packed differently.
 
 mod packages;
 mod plan;
+mod repacked;
 mod signatures;
 mod summary;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use futures_util::{StreamExt, stream};
@@ -58,6 +61,7 @@ pub(crate) struct Importer<'a> {
     /// Opens changed repositories; `None` without `git`.
     pub(crate) git: Option<GitClient>,
     pub(crate) spellings: Spellings,
+    pub(crate) temp_dir: PathBuf,
     pub(crate) jobs: usize,
 }
 
@@ -97,6 +101,8 @@ struct CatalogImport {
     signers: BTreeMap<EntryId, Vec<VerifiedKey>>,
     /// The packages that the mirror lacks.
     needed: Vec<PackageFile>,
+    /// The source's files for the modules that have the destination's digests in `original`.
+    repacked: BTreeMap<EntryId, PackageFile>,
     /// The packages that the destination had before the import.
     inventory: StoredPackages,
     failed: BTreeSet<EntryId>,

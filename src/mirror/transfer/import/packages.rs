@@ -61,19 +61,20 @@ impl Importer<'_> {
             return verify_h1(copy.to_path_buf(), claimed).await;
         }
 
-        let content = match pass {
-            ImportPass::Verify(export, temporary) => {
-                let content = extract(export, file, temporary.join("package")).await?;
-                return verify_h1(content.path().to_owned(), claimed).await;
-            }
-            ImportPass::Store(export) => extract(export, file, staging).await?,
-            ImportPass::Copy(source) => {
-                let original = addition.original.stored_file(file);
-                let content = download(source, &original, staging).await?;
-                verify_h1(content.path().to_owned(), claimed).await?;
-                content
-            }
+        let beside = match pass {
+            ImportPass::Verify(_, temporary) => temporary.join("package"),
+            ImportPass::Store(_) | ImportPass::Copy(_) => staging,
         };
+        let content = match addition.repacked.get(&file.entry) {
+            Some(sent) => self.receive_repacked(pass, sent, file.sha256, beside).await?,
+            None => pass.receive(&addition.original.stored_file(file), beside).await?,
+        };
+
+        match pass {
+            ImportPass::Verify(..) => return verify_h1(content.path().to_owned(), claimed).await,
+            ImportPass::Store(_) => {}
+            ImportPass::Copy(_) => verify_h1(content.path().to_owned(), claimed).await?,
+        }
 
         let file = target;
 
@@ -165,6 +166,20 @@ impl Importer<'_> {
         }
 
         Ok(new)
+    }
+}
+
+impl ImportPass<'_> {
+    /// Copies the source's package `file` to a temporary file, and compares it with its digest.
+    pub(super) async fn receive(
+        self,
+        file: &PackageFile,
+        beside: ConfinedPath,
+    ) -> Result<TempFile, Diagnostic> {
+        match self {
+            Self::Verify(export, _) | Self::Store(export) => extract(export, file, beside).await,
+            Self::Copy(source) => download(source, file, beside).await,
+        }
     }
 }
 

@@ -16,7 +16,7 @@ use crate::catalog::{ReservationState, VersionReservation};
 use crate::policy::Subject;
 use crate::transfer::import::{CatalogImport, ImportPass, Importer};
 use crate::transfer::receipt::StoredPackages;
-use crate::{Catalog, CatalogSnapshot, Entry, EntryId, Overwrite, Status};
+use crate::{Catalog, CatalogSnapshot, Entry, EntryId, Overwrite, PackageFile, Status};
 
 impl Importer<'_> {
     pub(super) async fn plan(
@@ -35,6 +35,8 @@ impl Importer<'_> {
 
         let mut earlier = self.spellings.read_others(self.mirror, &original).await?;
         earlier.push(Arc::clone(&snapshot.catalog));
+        let repacked =
+            self.keep_known_digests(pass, &mut original, &snapshot.catalog, &earlier).await;
 
         // Report conflicts with stored archives only in the storing pass, so that they do not abort
         // the whole import.
@@ -47,8 +49,8 @@ impl Importer<'_> {
         // Drop the source's file names and external URLs. A hostile source could otherwise choose
         // which files are written here (promise 2).
         let incoming = &original.without_external().with_standard_names();
-        let incoming =
-            &self.filter.select(incoming, |file| !pass.omits(file) || inventory.has(file));
+        let is_sent = |file: &PackageFile| !pass.omits(repacked.get(&file.entry).unwrap_or(file));
+        let incoming = &self.filter.select(incoming, |file| is_sent(file) || inventory.has(file));
 
         let now = Timestamp::now();
         let mut failed = BTreeSet::new();
@@ -117,6 +119,7 @@ impl Importer<'_> {
             merged,
             signers: BTreeMap::new(),
             needed,
+            repacked,
             inventory,
             failed,
             summary,

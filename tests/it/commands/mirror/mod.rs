@@ -32,6 +32,8 @@ mod many_modules;
 mod mirror_requirements;
 mod module_lock;
 #[cfg(unix)]
+#[cfg(unix)]
+mod module_modes;
 mod module_policy;
 mod modules;
 #[cfg(unix)]
