@@ -52,6 +52,10 @@ impl RunSource {
             return HintSource::Configured;
         }
 
+        if matches!(suggestion, Suggestion::Lock(lock) if lock.ignores_mirror) {
+            return HintSource::NoMirror;
+        }
+
         // Only this check has to be told of a network mirror, and then gets modules elsewhere.
         if let (Suggestion::VerifyPublished, Some(url)) = (suggestion, &self.network_mirror) {
             return HintSource::Mirror(url.as_str());

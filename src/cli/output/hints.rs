@@ -413,6 +413,7 @@ fn combine_locks(suggestions: &Suggestions) -> Suggestions {
         let Suggestion::Lock(lock) = suggestion else { return suggestions.clone() };
         shared.goal.clone_from(&lock.goal);
         shared.allows_downgrade |= lock.allows_downgrade;
+        shared.ignores_mirror |= lock.ignores_mirror;
         shared.platforms.extend(lock.platforms.iter().cloned());
 
         // A suggestion without root modules applies to the whole run, which has the key `None`.

@@ -100,7 +100,12 @@ impl Suggestion {
         }
 
         let Self::Lock(lock) = self else { return self.clone() };
-        LockSuggestion { goal: lock.goal.clone(), ..LockSuggestion::default() }.into()
+        LockSuggestion {
+            goal: lock.goal.clone(),
+            ignores_mirror: lock.ignores_mirror,
+            ..LockSuggestion::default()
+        }
+        .into()
     }
 }
 
@@ -145,6 +150,8 @@ pub struct LockSuggestion {
     pub allows_downgrade: bool,
     /// Whether to remove unused providers, even if a state may need them.
     pub prunes: bool,
+    /// Whether the packages must come from their origins, even if the run has a mirror.
+    pub ignores_mirror: bool,
     /// The platforms whose hashes are missing.
     pub platforms: BTreeSet<String>,
     pub upgrades: BTreeSet<UpgradeTarget>,

@@ -18,7 +18,7 @@ use provender_foundation::task::SingleFlightCache;
 use provender_foundation::version::ModuleVersion;
 use provender_packages::module::{
     ModuleDownload, ModuleDownloadError, ModuleInstallError, ModuleMismatch, ModulePackage,
-    ModuleResolver, ScratchDir, UnverifiedModule, check_directory, check_downloaded,
+    ModuleResolver, PackageRoute, ScratchDir, UnverifiedModule, check_directory, check_downloaded,
 };
 use provender_packages::report::{Action, WriteMode};
 use provender_protocols::git::{GitCheckout, GitSource, LockedCommit, source_errors};
@@ -263,9 +263,12 @@ impl<'w> MirrorModuleWriter<'w> {
         let dir = self.create_temp_dir().await?;
         unpack_package(self.mirror, &file, source, &dir, &self.origins.downloader).await?;
 
+        let mut files = UnverifiedModule::new(stored.identity(), dir.unchecked().to_owned());
+        files.route = PackageRoute::Mirror;
+
         let prefix = stored.subdir.as_deref().unwrap_or_default().parse();
         Ok(Some(StoredPackage {
-            files: UnverifiedModule::new(stored.identity(), dir.unchecked().to_owned()),
+            files,
             prefix: prefix.map_err(ModuleDownloadError::from)?,
             action: Action::Kept,
             entries: Vec::new(),
@@ -482,7 +485,7 @@ impl ExpectedModule {
             if locked.version.is_some() {
                 let named = PackageSubdir::from_source(locked.source.as_str())
                     .map_err(ModuleDownloadError::from)?;
-                check_directory(locked, &prefix.join(&named))?;
+                check_directory(locked, &prefix.join(&named), files.route)?;
             }
 
             check_downloaded(files, files.hash().await?, locked)?;

@@ -85,7 +85,7 @@ impl Classify for ModuleInstallError {
     fn classify(&self) -> Classification {
         match self {
             Self::Fetch(error) => error.classify(),
-            Self::LockMismatch(mismatch) => ErrorKind::Verification.hint(mismatch.hint(None)),
+            Self::LockMismatch(mismatch) => ErrorKind::Verification.hints(mismatch.hints(None)),
             Self::Blocked(release) => release.classify(),
             Self::Call(error) | Self::Other(error) => error.classify(),
         }

@@ -44,7 +44,7 @@ pub use lock::entries::{
     PinIndex, UnlockedReason, entry_for_source, find_binding_entry, find_counterpart_entry,
     find_lock_entry, find_unlocked_reason, locked_versions_note, pins_package, read_module_lock,
 };
-pub use lock::mismatch::{ModuleMismatch, describe_identity, relock_command};
+pub use lock::mismatch::{ModuleMismatch, PackageRoute, describe_identity, relock_command};
 pub use lock::verify::{
     UnverifiedModule, check_directory, check_downloaded, check_files, is_locked_package,
 };

@@ -497,11 +497,11 @@ async fn hash_module(
     let dir = fs::to_slash_string(&directory.to_path(&downloaded.root_dir));
     if let Some(counterpart) = counterpart {
         check_files(&downloaded, hashes, counterpart, &job.call.source)?;
-        check_directory(counterpart, &directory)?;
+        check_directory(counterpart, &directory, downloaded.route)?;
     }
 
     let entry = if let Some(locked) = locked {
-        check_directory(&locked, &directory)?;
+        check_directory(&locked, &directory, downloaded.route)?;
         LockedModule { directory, ..locked }
     } else {
         let may_be_packed = job.version.is_some() && downloaded.identity.commit().is_some();

@@ -29,10 +29,11 @@ use crate::module::fetch::package_source::ModulePackageSource;
 use crate::module::fetch::scratch_dir::ScratchDir;
 use crate::module::install::modules_dir::SharedFileList;
 use crate::module::job::{ModuleJob, ModulePackage, ResolvedModuleJob};
-use crate::module::lock::mismatch::ModuleMismatch;
+use crate::module::lock::mismatch::{ModuleMismatch, PackageRoute};
 use crate::module::lock::verify::{
     UnverifiedModule, check_directory, check_files, check_package, check_package_of_job,
 };
+use crate::module::mirror::UncatalogedModules;
 use crate::module::resolve::releases::OfflineVersions;
 use crate::module::resolve::resolver::ModuleResolver;
 
@@ -216,8 +217,9 @@ impl<'g> CachedModuleFetcher<'g> {
         let job = &resolved.job;
         let locked = job.binding_entry();
         let (origin, subdir) = self.locate(resolved).await?;
+        let route = self.route(resolved, &origin);
         if let (Subdir::Literal(directory), Some(locked)) = (&subdir, locked) {
-            check_directory(locked, directory)?;
+            check_directory(locked, directory, route)?;
         }
 
         let copies = self.copies_for(&origin);
@@ -239,7 +241,7 @@ impl<'g> CachedModuleFetcher<'g> {
         }
 
         let directory = subdir.locate(target.unchecked()).await?;
-        locked.map_or(Ok(()), |locked| check_directory(locked, &directory))?;
+        locked.map_or(Ok(()), |locked| check_directory(locked, &directory, route))?;
         Ok(InstalledPackage { identity, subdir: directory, file_list })
     }
 
@@ -254,7 +256,8 @@ impl<'g> CachedModuleFetcher<'g> {
     ) -> Result<FetchedModulePackage, ModuleInstallError> {
         let (origin, subdir) = self.locate(resolved).await?;
 
-        if let Some(downloaded) = self.cache.find_in_place(resolved, &origin).await {
+        if let Some(mut downloaded) = self.cache.find_in_place(resolved, &origin).await {
+            downloaded.route = self.route(resolved, &origin);
             scratch.add_cached_package(&downloaded.root_dir);
             return Ok(FetchedModulePackage { downloaded, subdir });
         }
@@ -302,6 +305,18 @@ impl<'g> CachedModuleFetcher<'g> {
         Ok(location)
     }
 
+    fn route(&self, resolved: &ResolvedModuleJob, origin: &ModulePackageSource) -> PackageRoute {
+        let is_mirrored = match &*resolved.package {
+            ModulePackage::Release(..) => matches!(origin, ModulePackageSource::Mirrored(_)),
+            // A network mirror usually has no modules, which then come from their origins.
+            ModulePackage::Remote(module) => {
+                self.resolver.mirror_for(module).is_some()
+                    && self.resolver.uncataloged == UncatalogedModules::Fail
+            }
+        };
+        if is_mirrored { PackageRoute::Mirror } else { PackageRoute::Origin }
+    }
+
     fn copies_for(&self, origin: &ModulePackageSource) -> PackageCopies {
         let mut copies = self.copies.lock();
         Arc::clone(copies.entry(origin.key()).or_default())
@@ -340,7 +355,7 @@ impl<'g> CachedModuleFetcher<'g> {
         let current = find_copy(&copies, target, None)
             .filter(|copy| requested.is_none() || copy.downloaded.identity.commit().is_none())
             .or_else(|| find_substitute(&copies, requested.as_ref()?));
-        let FreshPackage { fetched, files, is_current, renewed } = match (restored, current) {
+        let FreshPackage { fetched, mut files, is_current, renewed } = match (restored, current) {
             (Some(files), _) => FreshPackage::from_cache(files, origin),
             (None, Some(current)) => return Ok(current),
             (None, None) => match self.fetch_from_source(resolved, origin, &content).await {
@@ -352,6 +367,7 @@ impl<'g> CachedModuleFetcher<'g> {
                 }
             },
         };
+        files.route = self.route(resolved, origin);
 
         if !matches!(fetched, ModuleDownload::Symlink(_)) {
             let content = content.clone();
@@ -667,5 +683,5 @@ pub async fn check_current_package(
         check_package(downloaded, Some(locked)).await?;
     }
 
-    check_directory(locked, &package.subdir.locate(&downloaded.root_dir).await?)
+    check_directory(locked, &package.subdir.locate(&downloaded.root_dir).await?, downloaded.route)
 }

@@ -633,7 +633,7 @@ impl TreeInstaller<'_, '_> {
         check_package_of_job(&downloaded, &resolved.job).await?;
         let directory = subdir.locate(&downloaded.root_dir).await?;
         let locked = resolved.job.binding_entry();
-        locked.map_or(Ok(()), |locked| check_directory(locked, &directory))?;
+        locked.map_or(Ok(()), |locked| check_directory(locked, &directory, downloaded.route))?;
 
         // For a unit or a stack, `install` only fills the cache, which a dry run has now done, too.
         let action = match self.write_mode {

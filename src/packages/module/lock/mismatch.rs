@@ -24,9 +24,18 @@ pub struct ModuleMismatch {
     pub difference: Option<UnhashedDifference>,
     /// Whether git wrote the files on this machine, so that its settings may explain the mismatch.
     pub is_checkout: bool,
+    pub route: PackageRoute,
     /// In a move to the other tool, the registry that the package comes from. `locked` is then from
     /// the old tool's registry.
     pub new_registry: Option<Hostname>,
+}
+
+/// Who has supplied a package, and so may be the cause of a mismatch.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum PackageRoute {
+    Origin,
+    /// A mirror keeps its copy after the publisher has replaced the release.
+    Mirror,
 }
 
 /// A difference between two packages that their hash does not show.
@@ -60,17 +69,35 @@ pub fn relock_command(
     })
 }
 
-/// The hint for a package that differs from `locked`. `relock` is `None` if the call is unknown.
-pub(crate) fn changed_hint(locked: &LockedModule, relock: Option<LockSuggestion>) -> Hint {
+/// The hints for a package that differs from `locked`. `relock` is `None` if the call is unknown.
+pub(crate) fn changed_hints(
+    locked: &LockedModule,
+    route: PackageRoute,
+    relock: Option<LockSuggestion>,
+) -> Vec<Hint> {
     let cause = if locked.source.has_unknown_values() {
         hint!("check whether a masked value in the source has changed")
     } else {
         hint!("ask the publisher why it changed")
     };
 
+    // Locking from a mirror could put its old copy back into the lock file.
     let by_source = || LockSuggestion::default().upgrade(locked.source.to_string(), None);
-    let command = relock.unwrap_or_else(by_source);
-    cause.and("if the change is legitimate, run ").command(command).text(" to lock it again")
+    let ignores_mirror = route == PackageRoute::Mirror;
+    let command = LockSuggestion { ignores_mirror, ..relock.unwrap_or_else(by_source) };
+    let relock =
+        cause.and("if the change is legitimate, run ").command(command).text(" to lock it again");
+
+    route.old_copy_hint().into_iter().chain([relock]).collect()
+}
+
+impl PackageRoute {
+    fn old_copy_hint(self) -> Option<Hint> {
+        (self == Self::Mirror).then(|| {
+            hint!("if the lock file is right, the mirror has an old copy")
+                .and("fill the mirror with `provender mirror --replace`")
+        })
+    }
 }
 
 impl ModuleMismatch {
@@ -84,7 +111,7 @@ impl ModuleMismatch {
             .error(format!("{} {}", self.locked.label(), self.problem()))
             .caused_by(&Problems::from_messages(&self.details()))
             .with_reason(ReasonKind::ChangedModule.with([fact]))
-            .hint(self.hint(Some(relock)))
+            .with_hints(self.hints(Some(relock)))
     }
 
     /// Adds the problem and its first difference to `finding`.
@@ -97,6 +124,9 @@ impl ModuleMismatch {
     fn problem(&self) -> String {
         match (&self.new_registry, &self.identity) {
             (Some(host), _) => format!("is locked with other files than `{host}` has for it"),
+            (None, Some(_)) if self.is_packed_differently() => {
+                "differs between this source and the one that it was locked from".to_owned()
+            }
             (None, Some(_)) => "has changed since it was locked".to_owned(),
             (None, None) => "is installed, but its files differ from the locked ones".to_owned(),
         }
@@ -135,14 +165,36 @@ impl ModuleMismatch {
         details
     }
 
-    pub(crate) fn hint(&self, relock: Option<LockSuggestion>) -> Hint {
+    /// Whether a registry module was locked as a commit and has come as an archive, or the reverse.
+    /// That happens if only some machines use a proxy, which packs the commits of a registry.
+    fn is_packed_differently(&self) -> bool {
+        let Some(identity) = &self.identity else { return false };
+
+        self.new_registry.is_none()
+            && self.locked.version.is_some()
+            && identity.commit().is_some() != self.locked.identity.commit().is_some()
+    }
+
+    pub(crate) fn hints(&self, relock: Option<LockSuggestion>) -> Vec<Hint> {
         match &self.identity {
             Some(commit @ PackageIdentity::Commit(_)) if *commit == self.locked.identity => {
-                self.same_commit_hint()
+                vec![self.same_commit_hint()]
             }
-            Some(_) => changed_hint(&self.locked, relock),
-            None => hint!("find out who changed the files")
-                .and(hint!(Suggestion::RepairInstalled, " installs the locked files again")),
+            // Locking again would only move the error to the other machines.
+            Some(_) if self.is_packed_differently() => {
+                let cause = hint!(
+                    "a proxy that packs a commit as an archive loses its symlinks, and the files with `export-ignore`"
+                );
+                let remedy = hint!(
+                    "use one source on all machines, such as the same `host` block, and lock the module from there"
+                );
+                [cause, remedy].into_iter().chain(self.route.old_copy_hint()).collect()
+            }
+            Some(_) => changed_hints(&self.locked, self.route, relock),
+            None => vec![
+                hint!("find out who changed the files")
+                    .and(hint!(Suggestion::RepairInstalled, " installs the locked files again")),
+            ],
         }
     }
 
@@ -172,6 +224,7 @@ impl ModuleMismatch {
             hash: hash.cloned(),
             difference: None,
             is_checkout: false,
+            route: PackageRoute::Origin,
             new_registry: None,
         }
     }

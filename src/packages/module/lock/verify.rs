@@ -21,7 +21,9 @@ use provender_foundation::task::run_blocking;
 use crate::module::error::ModuleInstallError;
 use crate::module::install::modules_dir::ModulesDir;
 use crate::module::job::ModuleJob;
-use crate::module::lock::mismatch::{ModuleMismatch, UnhashedDifference, changed_hint};
+use crate::module::lock::mismatch::{
+    ModuleMismatch, PackageRoute, UnhashedDifference, changed_hints,
+};
 
 /// A fetched package on disk. Clones share its hash, which is computed on first use.
 #[derive(Debug, Clone)]
@@ -32,6 +34,7 @@ pub struct UnverifiedModule {
     /// Whether git is known to have written the files on this machine. If they come from a mirror's
     /// archive, a commit in `identity` is only that mirror's claim.
     pub is_checkout: bool,
+    pub route: PackageRoute,
     /// The modes that the files of an archive get when they are installed.
     pub(crate) modes: Option<FileModes>,
     hash: Arc<OnceCell<ModuleHashes>>,
@@ -40,7 +43,14 @@ pub struct UnverifiedModule {
 impl UnverifiedModule {
     /// Wraps the package in `root_dir` without reading its files.
     pub fn new(identity: PackageIdentity, root_dir: PathBuf) -> Self {
-        Self { identity, root_dir, is_checkout: false, modes: None, hash: Arc::default() }
+        Self {
+            identity,
+            root_dir,
+            is_checkout: false,
+            route: PackageRoute::Origin,
+            modes: None,
+            hash: Arc::default(),
+        }
     }
 
     pub(crate) fn with_hashes(
@@ -187,6 +197,7 @@ pub fn check_downloaded(
 
     Err(Box::new(ModuleMismatch {
         is_checkout: downloaded.is_checkout,
+        route: downloaded.route,
         difference,
         ..ModuleMismatch::new(locked, Some(identity), Some(hash))
     }))
@@ -210,6 +221,7 @@ fn find_unhashed_difference(
 pub fn check_directory(
     locked: &LockedModule,
     actual: &PackageSubdir,
+    route: PackageRoute,
 ) -> Result<(), ModuleInstallError> {
     let LockedModule { source, directory: expected, .. } = locked;
 
@@ -224,7 +236,7 @@ pub fn check_directory(
     let error = ErrorKind::Verification.error(format!(
         "`{source}` is now in the directory `{actual}` of its package, but `{expected}` is locked"
     ));
-    Err(ModuleInstallError::Call(error.hint(changed_hint(locked, None))))
+    Err(ModuleInstallError::Call(error.with_hints(changed_hints(locked, route, None))))
 }
 
 /// Whether one package may be the other's files, packed again. Only a registry module can be both

@@ -4,7 +4,7 @@ use std::fs;
 
 use provender_configuration::lockfile::ModuleLock;
 use provender_test_support::archive::{archive_file, zip};
-use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::basic::{Fixture, run_line};
 use provender_test_support::fixtures::module_mirror::{
     app_address, mirror_dir, registry_with_app_module, repository_catalog, tagged_repository,
 };
@@ -94,6 +94,54 @@ fn already_mirrored_module_is_compared_with_the_lock() {
     mirror(&fixture, &[]).expect_code(0);
     let outcome = mirror(&fixture, &[]).expect_code(0);
     assert!(outcome.stdout.contains(" and 2 modules"), "{outcome}");
+}
+
+#[test]
+fn hints_for_an_old_copy_replace_it_and_never_lock_it() {
+    let fixture = registry_with_app_module();
+    fixture.mirror([&app_address()]).expect_code(0);
+    replace(&fixture, "# new");
+    locked(&fixture, &call("app", &app_address()));
+    let install =
+        || run_line(&fixture, "-C root install --no-cache --modules-only --mirror ../mirror");
+
+    for outcome in [mirror(&fixture, &[]), install()] {
+        let outcome =
+            outcome.expect_failure(exit_code::VERIFICATION, "`provender mirror --replace`");
+        let relock = outcome.stderr.lines().find(|line| line.contains("provender lock")).unwrap();
+        assert!(relock.contains(" --no-mirror`") && !relock.contains(" --mirror"), "{outcome}");
+    }
+
+    mirror(&fixture, &["--replace"]).expect_code(0);
+    install().expect_code(0);
+}
+
+#[test]
+#[cfg(unix)]
+fn proxy_that_loses_a_symlink_is_not_taken_for_the_publisher() {
+    use provender_test_support::fixtures::module_mirror::{commit_changes, locate};
+
+    let fixture = registry_with_app_module();
+    let repository = tagged_repository(&fixture, "base", &[("main.tf", "# base")]);
+    let dir = fixture.cx.path("base");
+    std::os::unix::fs::symlink("main.tf", dir.join("link")).unwrap();
+    commit_changes(&dir);
+    git(&dir, &["archive", "--output=../base.tar.gz", "HEAD"]);
+    let archive = fs::read(fixture.cx.path("base.tar.gz")).unwrap();
+    fixture.registry.route("/base.tar.gz", Reply::body(archive));
+
+    for (laptop, ci) in [(&*repository, "/base.tar.gz"), ("/base.tar.gz", &*repository)] {
+        locate(&fixture, "acme/base/any", "1.1.0", laptop);
+        locked(&fixture, &call("base", &format!("{HOST}/acme/base/any")));
+        locate(&fixture, "acme/base/any", "1.1.0", ci);
+
+        let outcome = run_line(&fixture, "-C root install --no-cache --modules-only")
+            .expect_failure(exit_code::VERIFICATION, "loses its symlinks");
+        for blame in ["publisher", "has changed", "--upgrade"] {
+            assert!(!outcome.stderr.contains(blame), "{outcome}");
+        }
+        tree::remove_path(&fixture.cx.work_dir().join("root"));
+    }
 }
 
 #[test]
