@@ -181,7 +181,7 @@ impl Client {
             // Further headers may have secrets that only the caller knows.
             let secrets = sent_secrets(&response, &request.url, request.bearer);
             if request.headers.is_empty() {
-                response.details.reason = refusal_reason(&response, &secrets);
+                response.details.reason = refusal_reason(&response, &request.url, &secrets);
             }
 
             // The body of an error is only used in messages, so masking a secret in it breaks

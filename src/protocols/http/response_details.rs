@@ -6,6 +6,7 @@
 
 use std::time::{Duration, SystemTime};
 
+use reqwest::StatusCode;
 use reqwest::header::{CONTENT_TYPE, HeaderMap, PROXY_AUTHENTICATE, WWW_AUTHENTICATE};
 use serde_json::Value;
 use url::Url;
@@ -43,7 +44,7 @@ pub struct ResponseDetails {
     pub(crate) sent: SentAuthentication,
     /// The name of the `.netrc` file for hints; `None` if its logins would not be sent to this URL.
     pub(crate) netrc: Option<String>,
-    /// The reason in the body of a response with status 403. It is safe to print.
+    /// The reason in the body of an error response. It is safe to print.
     pub(crate) reason: Option<String>,
     /// The wait that the server requests before a retry.
     pub(crate) retry_after: Option<Duration>,
@@ -118,13 +119,19 @@ impl ResponseDetails {
 
     /// Like [`Self::hints`], for a request that is not about one package.
     pub(crate) fn host_hints(&self, resource: RequestedResource) -> Vec<Hint> {
+        self.reason_hint().into_iter().chain(self.status_hints(resource)).collect()
+    }
+
+    /// Quotes the reason in the response, if it has one.
+    pub fn reason_hint(&self) -> Option<Hint> {
+        self.reason.as_ref().map(|reason| hint!("the response says: {reason}"))
+    }
+
+    fn status_hints(&self, resource: RequestedResource) -> Vec<Hint> {
         let host = &self.host;
 
         let hint = match (self.status, resource) {
-            (401 | 403, resource) => {
-                let reason = self.reason.iter().map(|reason| hint!("the response says: {reason}"));
-                return reason.chain(self.refusal_hints(resource)).collect();
-            }
+            (401 | 403, resource) => return self.refusal_hints(resource),
             (407, _) => match &self.proxy {
                 Some(proxy) => proxy.login_hint(&self.challenges).into(),
                 None => hint!(
@@ -257,12 +264,15 @@ pub(crate) fn starts_like_web_page(body: &[u8]) -> bool {
     text::decode(prefix).trim_ascii_start().starts_with('<')
 }
 
-// Reads the reason that a server or a proxy gives for status 403.
+// Reads the reason that a server or a proxy gives for an error status.
 //
 // The body is untrusted, and may repeat a secret of the request in any form (promise 5).
 
 /// The members of a JSON error that have its text, at any depth.
 const TEXT_MEMBERS: [&str; 5] = ["errors", "error", "detail", "message", "title"];
+
+/// A shorter value in a query is no signature.
+const MIN_SIGNATURE_LEN: usize = 8;
 
 /// The secrets that a request for `url` has sent to the server or to the proxy of `response`.
 pub(super) fn sent_secrets(response: &Response, url: &Url, bearer: Option<&Secret>) -> Vec<Secret> {
@@ -271,11 +281,14 @@ pub(super) fn sent_secrets(response: &Response, url: &Url, bearer: Option<&Secre
     proxy_login.chain(in_url).chain(bearer.cloned()).collect()
 }
 
-/// The reason in a plain text or in JSON, as one short line without `secrets`.
-pub(super) fn refusal_reason(response: &Response, secrets: &[Secret]) -> Option<String> {
-    if response.status != 403 {
-        return None;
-    }
+/// The reason in a plain text or in JSON, as one short line without the `secrets` of the request for
+/// `url`. `None` if it only repeats the status.
+pub(crate) fn refusal_reason(response: &Response, url: &Url, secrets: &[Secret]) -> Option<String> {
+    // Any value in the query of a signed URL may be its signature.
+    let query = [url, &response.final_url].into_iter().flat_map(Url::query_pairs);
+    let signatures = query.filter(|(_, value)| value.len() >= MIN_SIGNATURE_LEN);
+    let signatures = signatures.map(|(_, value)| Secret::new(value));
+    let secrets: Vec<_> = secrets.iter().cloned().chain(signatures).collect();
 
     let mask = |body, secret: &Secret| secret.redact_bytes(body);
     let body = secrets.iter().fold(response.body.clone(), mask);
@@ -298,7 +311,15 @@ pub(super) fn refusal_reason(response: &Response, secrets: &[Secret]) -> Option<
     }
 
     let words: Vec<_> = words.into_iter().filter(|word| !word.is_empty()).collect();
-    Some(sanitize_server_text(&words.join(" ").replace('`', "'")))
+    let reason = sanitize_server_text(&words.join(" ").replace('`', "'"));
+    (!repeats_status(&reason, response.status)).then_some(reason)
+}
+
+/// Whether `text` is no more than `404`, `Not Found` or both.
+fn repeats_status(text: &str, status: u16) -> bool {
+    let name = StatusCode::from_u16(status).ok().and_then(|status| status.canonical_reason());
+    let rest = text.trim_start_matches(&status.to_string()).trim();
+    rest.is_empty() || name.is_some_and(|name| rest.eq_ignore_ascii_case(name))
 }
 
 fn find_text(error: &Value) -> Option<&str> {

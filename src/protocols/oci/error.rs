@@ -9,7 +9,9 @@ use provender_foundation::diagnostic::{
 use provender_foundation::json;
 use provender_foundation::secret::RedactedUrl;
 
-use crate::http::{HttpError, RequestedResource, Response, ResponseDetails, SentAuthentication};
+use crate::http::{
+    HttpError, RequestedResource, Response, ResponseDetails, SentAuthentication, refusal_reason,
+};
 use crate::oci::manifest::ArtifactType;
 
 /// The action of a push that replaces the manifest of a tag.
@@ -73,7 +75,11 @@ impl OciError {
         let status = response.status;
         let code = sanitize(&first.code);
         let reason = match (code.as_str(), first.message.as_str(), first.detail.as_str()) {
-            ("", _, _) => format!("status {status}"),
+            // A proxy has its own format. The client has masked its secrets in the body.
+            ("", _, _) => match refusal_reason(response, &response.final_url, &[]) {
+                Some(reason) => format!("{reason} (status {status})"),
+                None => format!("status {status}"),
+            },
             (code, "", _) => code.to_owned(),
             (code, message, Some(detail)) if !detail.is_empty() => {
                 format!("{message}: {detail} ({code})")

@@ -224,11 +224,12 @@ impl ApiResponse {
         let host = &self.host;
         let response = format!("{} from `{}`", self.response.status, self.url());
         let error = |problem| ErrorKind::Authentication.error(format!("host `{host}` {problem}"));
+        let reason = self.response.details.reason_hint();
 
         if self.is_unencrypted {
             let problem =
                 format!("requires credentials ({response}), but none are sent without TLS");
-            return error(problem).hint(
+            return error(problem).with_hints(reason).hint(
                 "ask its operator for https, or name that URL in a `host` block of your CLI configuration",
             );
         }
@@ -236,7 +237,7 @@ impl ApiResponse {
             let problem = format!(
                 "requires credentials ({response}), but none are sent to addresses that come from a mirror or its clients"
             );
-            return error(problem).with_hints(
+            return error(problem).with_hints(reason).with_hints(
                 host_and_port(&host.url("/")).map(|address| allow_host_hint(&address)),
             );
         }
@@ -310,7 +311,7 @@ fn unexpected_status(
     if status == 423 {
         // Terragrunt's provider cache sends this status. If the word "locked" follows it in our
         // output, Terragrunt hides the error and goes on.
-        return error.hint("if Terragrunt runs with `--provider-cache` or `TG_PROVIDER_CACHE`, leave that out; `provender` has its own cache");
+        return error.with_hints(response.details.reason_hint()).hint("if Terragrunt runs with `--provider-cache` or `TG_PROVIDER_CACHE`, leave that out; `provender` has its own cache");
     }
     error.with_hints(response.details.hints(resource))
 }

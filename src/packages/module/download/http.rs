@@ -284,11 +284,13 @@ impl HttpModuleDownloader {
 
 fn status_error(response: &Response) -> ModuleDownloadError {
     let url = RedactedUrl::new(&response.final_url);
-    let mut error = source_errors::unexpected_status(&url, response.status)
+    let error = source_errors::unexpected_status(&url, response.status)
         .with_request_failure(response.details.request_failure());
-    if error.hints().is_empty() {
-        error = error.with_hints(response.details.hints(RequestedResource::Package));
-    }
+    let error = if error.hints().is_empty() {
+        error.with_hints(response.details.hints(RequestedResource::Package))
+    } else {
+        error.with_hints(response.details.reason_hint())
+    };
     ModuleDownloadError::from_status(response.status, error)
 }
 

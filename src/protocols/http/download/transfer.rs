@@ -29,9 +29,6 @@ use crate::http::transport_error::TransportError;
 /// program busy forever.
 const MIN_PROGRESS_BYTES: u64 = 1 << 20;
 
-/// A shorter value in a query is no signature.
-const MIN_SIGNATURE_LEN: usize = 8;
-
 pub(crate) struct Transfer<'a> {
     client: &'a Client,
     request: &'a DownloadRequest,
@@ -254,14 +251,14 @@ impl<'a> Transfer<'a> {
             }
             206 if is_range_request => self.accept_partial_response(&stream)?,
             416 if is_range_request => return Err(self.reject_range(&stream.url)),
-            403 => return Err(Box::pin(self.read_refusal(stream)).await),
+            400.. => return Err(Box::pin(self.read_refusal(stream)).await),
             _ => return Err(HttpError::from_status(&stream.url, &stream.details)),
         }
 
         Ok(stream)
     }
 
-    /// The error for a response with status 403, with the reason in its body.
+    /// The error for a response with an error status, with the reason in its body.
     async fn read_refusal(&self, stream: ResponseStream) -> HttpError {
         let read = read_response(stream, MAX_ERROR_BODY_SIZE, OverflowPolicy::Truncate);
         let mut response = match read.await {
@@ -269,13 +266,8 @@ impl<'a> Transfer<'a> {
             Err(error) => return error,
         };
 
-        // Any value in the query of a signed URL may be its signature.
-        let mut secrets = sent_secrets(&response, &self.url, self.bearer());
-        let query = [&self.url, &response.final_url].into_iter().flat_map(Url::query_pairs);
-        let signatures = query.filter(|(_, value)| value.len() >= MIN_SIGNATURE_LEN);
-        secrets.extend(signatures.map(|(_, value)| Secret::new(value)));
-
-        response.details.reason = refusal_reason(&response, &secrets);
+        let secrets = sent_secrets(&response, &self.url, self.bearer());
+        response.details.reason = refusal_reason(&response, &self.url, &secrets);
         HttpError::from_status(&response.final_url, &response.details)
     }
 

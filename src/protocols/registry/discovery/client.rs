@@ -248,7 +248,8 @@ fn parse_response(
             return Err(match status {
                 401 | 403 | 407 => ErrorKind::Authentication.error(message).with_hints(hints),
                 408 | 429 | 451 | 500.. => ErrorKind::Remote.error(message).with_hints(hints),
-                _ => bad_discovery(host, format!("{message}, expected 200 or 404")),
+                _ => bad_discovery(host, format!("{message}, expected 200 or 404"))
+                    .with_hints(response.details.reason_hint()),
             });
         }
     }

@@ -5,7 +5,7 @@ use std::net::{TcpListener, TcpStream};
 use std::thread;
 
 use insta::assert_snapshot;
-use provender_test_support::fixtures::basic::Fixture;
+use provender_test_support::fixtures::basic::{Fixture, net_with_one_version};
 #[cfg(unix)]
 use provender_test_support::fixtures::module_server::ModuleFixture;
 use provender_test_support::fixtures::names::{HOST, LINUX};
@@ -227,4 +227,29 @@ fn proxy_that_does_not_reach_a_host_suggests_direct() {
     fixture.cx.write("main.tf", call("inner", "behind.example.test/acme/inner/any"));
 
     fixture.mirror(["--root", "."]).expect_failure(exit_code::REMOTE, "add `direct = [");
+}
+
+#[test]
+fn reason_of_every_refusal_is_quoted_without_the_token() {
+    const TOKEN: &str = "correct-horse-battery-staple";
+    let download = paths::download("acme/net", "1.0.0", LINUX);
+    let archive = paths::archive("acme/net", "1.0.0", LINUX);
+
+    for status in [400, 401, 409, 423, 451] {
+        for path in [&download, &archive] {
+            let mut fixture = Fixture::with_providers([net_with_one_version()]);
+            fixture.cx.env(format!("TF_TOKEN_{}", HOST.replace('.', "_")), TOKEN);
+            fixture.root([("acme/net", "1.0.0")]);
+            fixture.registry.route_fn(path, move |request| {
+                let login = request.header("authorization").unwrap_or_default();
+                let message = format!("Held until Friday {login}");
+                Reply::json(&serde_json::json!({ "message": message })).with_status(status)
+            });
+
+            let outcome = fixture.run(["install", "--platform", LINUX]);
+
+            assert!(outcome.stderr.contains("the response says: Held until Friday"), "{outcome}");
+            assert!(!outcome.stderr.contains(TOKEN), "{outcome}");
+        }
+    }
 }
