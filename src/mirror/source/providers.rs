@@ -289,6 +289,16 @@ impl PackageSource for MirrorSource {
         }
     }
 
+    async fn platforms(
+        &self,
+        addr: &ProviderAddr,
+        version: &Version,
+    ) -> Result<Vec<Platform>, SourceError> {
+        let catalog = self.catalog(addr).await?;
+        let Some(source) = self.uncataloged.source(&catalog) else { return Ok(Vec::new()) };
+        source.platforms(addr, version).await
+    }
+
     async fn release_date(
         &self,
         addr: &ProviderAddr,

@@ -29,7 +29,7 @@ pub type RetainedVersions = BTreeMap<ProviderAddr, BTreeSet<Version>>;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum PlatformChoice {
     Listed(BTreeSet<Platform>),
-    /// All platforms that the registry lists for a version.
+    /// All platforms that the source lists for a version.
     All,
 }
 
@@ -212,7 +212,7 @@ async fn resolve_provider(
     }
 
     resolution.add_matched(addr, &choices);
-    resolution.add_choices(addr, &choices, platforms, &response);
+    resolution.add_choices(source, addr, &choices, platforms, &response).await;
     resolution
 }
 
@@ -268,8 +268,9 @@ impl Resolution {
     }
 
     /// Adds the versions that the requirements of one provider have chosen.
-    fn add_choices(
+    async fn add_choices(
         &mut self,
+        source: &PolicySource,
         addr: &ProviderAddr,
         choices: &[(ChosenVersions, &RequirementKind)],
         platforms: &PlatformChoice,
@@ -290,12 +291,13 @@ impl Resolution {
         self.unsupported.extend(skipped.difference(&versions).map(release));
 
         for version in versions {
-            self.add_version(addr, version, platforms, response.get(version));
+            self.add_version(source, addr, version, platforms, response.get(version)).await;
         }
     }
 
-    fn add_version(
+    async fn add_version(
         &mut self,
+        source: &PolicySource,
         addr: &ProviderAddr,
         version: &Version,
         platforms: &PlatformChoice,
@@ -304,6 +306,16 @@ impl Resolution {
         let listed = entry.map(|entry| entry.platforms.as_slice()).unwrap_or_default();
         let selected: Vec<Platform> = match platforms {
             PlatformChoice::Listed(platforms) => platforms.iter().cloned().collect(),
+            // A network mirror and an OCI registry need a request for each version.
+            PlatformChoice::All if entry.is_some() && listed.is_empty() => {
+                match source.platforms(addr, version).await {
+                    Ok(platforms) => platforms,
+                    Err(error) => {
+                        let context = format!("cannot list the platforms of `{addr}` {version}");
+                        return self.failures.push(Diagnostic::from(error).context(context));
+                    }
+                }
+            }
             PlatformChoice::All => listed.to_vec(),
         };
         if selected.is_empty() {

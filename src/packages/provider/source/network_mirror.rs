@@ -6,7 +6,7 @@ use async_trait::async_trait;
 use jiff::Timestamp;
 use url::Url;
 
-use provender_foundation::address::{PackageId, ProviderAddr};
+use provender_foundation::address::{PackageId, Platform, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, with_causes};
 use provender_foundation::hash::PackageHash;
 use provender_foundation::version::Version;
@@ -108,6 +108,14 @@ impl PackageSource for NetworkMirrorSource {
             },
             trust: SourceTrust::Trusted,
         })
+    }
+
+    async fn platforms(
+        &self,
+        addr: &ProviderAddr,
+        version: &Version,
+    ) -> Result<Vec<Platform>, SourceError> {
+        Ok(self.client.platforms(addr, version).await?)
     }
 
     async fn release_date(

@@ -8,8 +8,8 @@ use std::sync::Arc;
 use async_trait::async_trait;
 
 use provender_foundation::address::{
-    OciNameError, OciRepository, PackageId, ProviderAddr, RepositoryTemplate, tag_to_version,
-    version_to_tag,
+    OciNameError, OciRepository, PackageId, Platform, ProviderAddr, RepositoryTemplate,
+    tag_to_version, version_to_tag,
 };
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
 use provender_foundation::fs::TempFile;
@@ -134,6 +134,20 @@ impl PackageSource for OciMirrorSource {
         addr: &ProviderAddr,
     ) -> Result<Arc<AvailableVersions>, SourceError> {
         self.versions.get_or_try_init(addr.clone(), || self.list_versions(addr)).await
+    }
+
+    async fn platforms(
+        &self,
+        addr: &ProviderAddr,
+        version: &Version,
+    ) -> Result<Vec<Platform>, SourceError> {
+        let repository = self.template.repository(addr).map_err(|error| invalid_name(&error))?;
+        let tag = version_to_tag(&version.to_string()).map_err(|error| invalid_name(&error))?;
+
+        let index = self.client.pull_manifest(&repository, &tag).await.map_err(Diagnostic::from)?;
+        let entries =
+            index.and_then(|pulled| pulled.manifest).into_iter().flat_map(|index| index.content);
+        Ok(entries.filter(Descriptor::is_target).filter_map(|target| target.platform).collect())
     }
 
     async fn package_meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {

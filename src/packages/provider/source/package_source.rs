@@ -6,7 +6,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use jiff::Timestamp;
 
-use provender_foundation::address::{PackageId, ProviderAddr};
+use provender_foundation::address::{PackageId, Platform, ProviderAddr};
 use provender_foundation::version::Version;
 use provender_protocols::registry::AvailableVersions;
 use provender_protocols::signature::Verdict;
@@ -58,6 +58,19 @@ pub trait PackageSource: Send + Sync + fmt::Debug {
     /// For a wrapper: the source that answers the other queries about `addr`, and the address there.
     fn wrapped(&self, _addr: &ProviderAddr) -> Option<(&dyn PackageSource, ProviderAddr)> {
         None
+    }
+
+    /// The platforms of a version that [`Self::available_versions`] lists without any. Empty if they are
+    /// not known here either.
+    ///
+    /// Fails if the source cannot be queried, or its response is invalid.
+    async fn platforms(
+        &self,
+        addr: &ProviderAddr,
+        version: &Version,
+    ) -> Result<Vec<Platform>, SourceError> {
+        let Some((source, addr)) = self.wrapped(addr) else { return Ok(Vec::new()) };
+        source.platforms(&addr, version).await
     }
 
     /// When a version was released; `None` if that is not known here.

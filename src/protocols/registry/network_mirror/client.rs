@@ -23,6 +23,7 @@ use provender_foundation::hash::PackageHash;
 use provender_foundation::json::JsonError;
 use provender_foundation::secret::{RedactedUrl, excerpt, register_path_tokens};
 use provender_foundation::task::SingleFlightCache;
+use provender_foundation::version::Version;
 
 use crate::credentials::Credentials;
 use crate::http::{
@@ -94,9 +95,7 @@ impl NetworkMirrorClient {
     /// Fails if the mirror lacks the version or the platform, the request fails, the document is
     /// malformed, or the archive's URL is invalid or unsafe.
     pub async fn package(&self, id: &PackageId) -> Result<MirroredPackage, ProviderRegistryError> {
-        let key = (id.addr.clone(), id.version.to_string());
-        let fetch = || self.fetch_version_document(id);
-        let version = self.versions.get_or_try_init(key, fetch).await?;
+        let version = self.version_document(&id.addr, &id.version).await?;
         let (document, final_url) = &*version;
 
         let entry = document.archives.get(&id.platform);
@@ -113,6 +112,27 @@ impl NetworkMirrorClient {
         })
     }
 
+    /// The platforms that the mirror has of a version.
+    ///
+    /// Fails if the mirror lacks the version, the request fails, or the document is malformed.
+    pub async fn platforms(
+        &self,
+        addr: &ProviderAddr,
+        version: &Version,
+    ) -> Result<Vec<Platform>, ProviderRegistryError> {
+        let (document, _) = &*self.version_document(addr, version).await?;
+        Ok(document.archives.keys().cloned().collect())
+    }
+
+    async fn version_document(
+        &self,
+        addr: &ProviderAddr,
+        version: &Version,
+    ) -> Result<Arc<(VersionDocument, Url)>, ProviderRegistryError> {
+        let fetch = || self.fetch_version_document(addr, version);
+        self.versions.get_or_try_init((addr.clone(), version.to_string()), fetch).await
+    }
+
     /// Requests a new URL for the archive of package `id`. The caller verifies the archive with the
     /// `hashes` of the first response, so only these can make a plain http URL acceptable.
     ///
@@ -122,7 +142,7 @@ impl NetworkMirrorClient {
         id: &PackageId,
         hashes: &[PackageHash],
     ) -> Result<Url, Diagnostic> {
-        let (document, final_url) = self.fetch_version_document(id).await?;
+        let (document, final_url) = self.fetch_version_document(&id.addr, &id.version).await?;
         let entry = document.archives.get(&id.platform);
         let entry = entry.ok_or_else(|| self.no_platform(id, &document))?;
 
@@ -159,13 +179,14 @@ impl NetworkMirrorClient {
     /// as a failure, so they cannot continue with the next installation method.
     async fn fetch_version_document(
         &self,
-        id: &PackageId,
+        addr: &ProviderAddr,
+        version: &Version,
     ) -> Result<(VersionDocument, Url), ProviderRegistryError> {
-        let description = format!("the archives of `{}` {}", id.addr, id.version);
-        let name = format!("{}.json", id.version);
-        let response = self.get(&id.addr, &name, &description, MAX_VERSION_DOCUMENT_SIZE).await?;
+        let description = format!("the archives of `{addr}` {version}");
+        let name = format!("{version}.json");
+        let response = self.get(addr, &name, &description, MAX_VERSION_DOCUMENT_SIZE).await?;
         if response.status == 404 {
-            return Err(self.not_found_error(id, &response.final_url).await);
+            return Err(self.not_found_error(addr, version, &response.final_url).await);
         }
 
         require_json_success(&response, &description, &self.credentials)?;
@@ -175,10 +196,15 @@ impl NetworkMirrorClient {
         Ok((document, response.final_url))
     }
 
-    async fn not_found_error(&self, id: &PackageId, url: &Url) -> ProviderRegistryError {
-        let release = format!("`{}` {}", id.addr, id.version);
-        match self.index(&id.addr).await {
-            Ok(index) if index.versions.contains(&id.version) => {
+    async fn not_found_error(
+        &self,
+        addr: &ProviderAddr,
+        version: &Version,
+        url: &Url,
+    ) -> ProviderRegistryError {
+        let release = format!("`{addr}` {version}");
+        match self.index(addr).await {
+            Ok(index) if index.versions.contains(version) => {
                 let url = RedactedUrl::new(url);
                 let message = format!(
                     "the network mirror lists {release} but responds with status 404 for it (`{url}`)"

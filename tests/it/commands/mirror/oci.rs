@@ -540,6 +540,19 @@ fn oci_mirror_of_the_cli_configuration_serves_providers() {
 }
 
 #[test]
+fn all_platforms_are_taken_from_a_repository_without_a_catalog() {
+    let (fixture, oci) = fixture(["1.0.0"]);
+    mirror(&fixture, &oci.url("m"), &["--platform", "all"]).expect_code(0);
+    let plain = TestOciRegistry::start(OciAuth::None);
+    oci.copy(&repository(), "1.0.0", &plain, &repository());
+
+    mirror(&fixture, "copy", &["--from", &plain.url("m"), "--platform", "all"]).expect_code(0);
+
+    let list = fixture.run(["mirror", "list", "copy"]).expect_code(0);
+    assert!(list.stdout.contains(LINUX) && list.stdout.contains(DARWIN), "{list}");
+}
+
+#[test]
 fn providers_lock_takes_the_template_of_an_oci_mirror() {
     let (fixture, oci) = fixture(["1.0.0"]);
     mirror(&fixture, &oci.url("m"), &[]).expect_code(0);

@@ -9,6 +9,7 @@ use provender_test_support::fixtures::names::{HOST, LINUX, LOCK_FILE, NET};
 use provender_test_support::fixtures::network_mirror::{
     ListedHashes, fill_network_mirror, lock_entry,
 };
+use provender_test_support::fixtures::real_tool::is_archive;
 use provender_test_support::fixtures::real_tool::package_requests;
 use provender_test_support::module::call;
 use provender_test_support::registry::paths;
@@ -210,6 +211,27 @@ fn hints_do_not_need_the_registry() {
 
     MirrorServer::start(&company.fixture.cx, "copy")
         .wait_for_stderr("only through a `network_mirror` block");
+}
+
+#[test]
+fn every_version_and_platform_of_a_network_mirror_is_mirrored() {
+    let company = Company::new(ListedHashes::H1);
+
+    for (selection, versions) in [
+        ("--root .", 1),
+        (&*format!("{NET} --latest 2"), 2),
+        (&*format!("{NET} --all-versions"), 2),
+    ] {
+        let line = format!("mirror {selection} --platform all --from URL --to copy");
+        company.run(&format!("{line} --dry-run")).expect_code(0);
+        company.run(&line).expect_code(0);
+        company.run(&format!("{line} --check")).expect_code(0);
+
+        let copy = company.fixture.cx.work_dir().join("copy");
+        let archives = tree::names(&copy.join(NET)).into_iter().filter(|name| is_archive(name));
+        assert_eq!(archives.count(), versions * PLATFORMS.len(), "{selection}");
+        tree::remove_path(&copy);
+    }
 }
 
 #[test]
