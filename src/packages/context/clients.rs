@@ -108,7 +108,7 @@ impl RunContext<'_> {
         Ok(Clients {
             source: Box::new(
                 PolicySource::new(providers.into(), Arc::clone(&policy))
-                    .with_registries(sources.registries_with(http, Arc::new(discovery))),
+                    .with_registries(sources.registries_with(http, Arc::new(discovery)), Arc::clone(&self.shared.responding_registries)),
             ),
             mirror_option: sources.mirror_option(),
             dev_overrides: dev_overrides(sources.dev_overrides(), self.environment, sources.tool),

@@ -17,6 +17,7 @@ use provender_foundation::address::{
 };
 use provender_foundation::diagnostic::{Diagnostic, Hint, UserDisplay, warning};
 use provender_foundation::fs::{TempDir, normalize_path, relative_path, to_slash_string};
+use provender_foundation::task::SingleFlightCache;
 use provender_protocols::git::ListedRefs;
 use provender_protocols::signature::RevokedKeys;
 use provender_settings::{CliConfig, Environment, ProjectSettings, environment, home_dir};
@@ -67,6 +68,8 @@ pub struct SharedState {
     /// The revoked keys that this run knows of.
     pub(super) revocations: RevokedKeys,
     pub(super) listed_refs: ListedRefs,
+    /// Whether each registry behind a mirror has responded in time.
+    pub(super) responding_registries: Arc<SingleFlightCache<Hostname, bool>>,
     pub(super) temp: Arc<TempLocation>,
     pub remote: RemoteAccess,
     pub mirrors: Arc<dyn MirrorSourceFactory>,
@@ -99,6 +102,7 @@ impl<'e> RunContext<'e> {
             is_mirror_login_optional: Arc::default(),
             revocations: RevokedKeys::default(),
             listed_refs: ListedRefs::default(),
+            responding_registries: Arc::default(),
             remote: RemoteAccess::new(environment, choice.tool, working_dir, &temp),
             temp,
             mirrors,

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 
-use provender_foundation::address::{PackageId, ProviderAddr, Tool};
+use provender_foundation::address::{Hostname, PackageId, ProviderAddr, Tool};
 use provender_foundation::diagnostic::with_causes;
 use provender_foundation::task::SingleFlightCache;
 use provender_foundation::version::Version;
@@ -34,17 +34,34 @@ pub struct PolicySource {
     registries: Option<Box<Self>>,
     /// Keeps failures, too, so that an air gap costs one attempt for each provider.
     listings: SingleFlightCache<ProviderAddr, Result<Arc<AvailableVersions>, ReleaseDate>>,
+    /// Whether each registry has responded in time. All sources of a run share this, so that an air gap
+    /// costs one timeout.
+    responding_hosts: Arc<SingleFlightCache<Hostname, bool>>,
 }
 
 impl PolicySource {
     pub fn new(source: Arc<dyn PackageSource>, policy: Arc<ReleasePolicy>) -> Self {
-        Self { source, policy, registries: None, listings: SingleFlightCache::default() }
+        Self {
+            source,
+            policy,
+            registries: None,
+            listings: SingleFlightCache::default(),
+            responding_hosts: Arc::default(),
+        }
     }
 
     /// The same source with the `registries` behind it. No rule applies to what they show.
-    pub(crate) fn with_registries(self, registries: Box<dyn PackageSource>) -> Self {
+    pub(crate) fn with_registries(
+        self,
+        registries: Box<dyn PackageSource>,
+        responding_hosts: Arc<SingleFlightCache<Hostname, bool>>,
+    ) -> Self {
         let policy = Arc::new(ReleasePolicy::new(ReleaseRules::default()));
-        Self { registries: Some(Box::new(Self::new(registries.into(), policy))), ..self }
+        Self {
+            registries: Some(Box::new(Self::new(registries.into(), policy))),
+            responding_hosts,
+            ..self
+        }
     }
 
     /// Asks a public registry for the date that [`PackageSource::release_date`] does not know.
@@ -79,8 +96,17 @@ impl PolicySource {
     /// The registries behind a mirror, if that of `addr` can be asked and lists `version`.
     pub async fn registry_with(&self, addr: &ProviderAddr, version: &Version) -> Option<&Self> {
         let registries = self.registries.as_deref()?;
-        let listing = self.listings.get_or_init(addr.clone(), || registries.list(addr));
-        let listing = tokio::time::timeout(REGISTRY_TIMEOUT, listing).await.ok()?;
+        let list = || {
+            let listing = self.listings.get_or_init(addr.clone(), || registries.list(addr));
+            tokio::time::timeout(REGISTRY_TIMEOUT, listing)
+        };
+
+        let responds = || async { list().await.is_ok() };
+        if !*self.responding_hosts.get_or_init(addr.hostname().clone(), responds).await {
+            return None;
+        }
+
+        let listing = list().await.ok()?;
         let is_listed = matches!(&*listing, Ok(available) if available.get(version).is_some());
         is_listed.then_some(registries)
     }

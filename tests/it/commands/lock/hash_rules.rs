@@ -5,9 +5,10 @@ use std::fs;
 use provender_test_support::archive::{archive_file, h1, zip};
 use provender_test_support::fixtures::basic::{Fixture, run_line, run_lock, uninstall};
 use provender_test_support::fixtures::names::{HOST, LINUX, MACOS};
+use provender_test_support::fixtures::network_mirror::lock_entry;
 use provender_test_support::fixtures::real_tool::lock_text;
 use provender_test_support::registry::paths;
-use provender_test_support::{ProviderSpec, Reply, exit_code};
+use provender_test_support::{Fault, ProviderSpec, Reply, exit_code};
 
 const LOCK: &str = ".terraform.lock.hcl";
 const WINDOWS: &str = "windows_amd64";
@@ -220,4 +221,31 @@ fn registry_is_asked_without_a_token_before_a_mirror_adds_a_platform() {
 
     let requests = fixture.registry.requests();
     assert!(requests.iter().all(|request| request.header("authorization").is_none()));
+}
+
+#[test]
+fn silent_registry_is_asked_once_for_all_providers() {
+    const ADDRESSES: [&str; 3] = ["acme/a", "acme/b", "acme/c"];
+    let provider = |address| ProviderSpec::new(address).platforms([LINUX, MACOS]).version("1.0.0");
+    let fixture = Fixture::with_providers(ADDRESSES.map(provider));
+    fixture.root(ADDRESSES.map(|address| (address, "1.0.0")));
+
+    let mut lock = String::new();
+    for address in ADDRESSES {
+        for platform in [LINUX, MACOS] {
+            let name = paths::filename(address, "1.0.0", platform);
+            let archive = fixture.registry.archive_bytes(address, "1.0.0", platform);
+            fixture.cx.write(&format!("mirror/{HOST}/{address}/{name}"), archive);
+        }
+
+        lock += &lock_entry(address, "1.0.0", &[fixture.registry.h1(address, "1.0.0", LINUX)]);
+        fixture.registry.fault(&paths::versions(address), Fault::StallBeforeHead);
+    }
+    fixture.cx.write(LOCK, lock);
+
+    let options = format!("--platform {LINUX},{MACOS} --tool terraform --no-cache --jobs 1");
+    let outcome = run_line(&fixture, &format!("lock --mirror mirror {options}")).expect_code(0);
+
+    assert_eq!(outcome.stderr.matches("trusted the mirror").count(), ADDRESSES.len(), "{outcome}");
+    assert!(fixture.registry.requests().len() <= 1, "{:?}", fixture.registry.request_lines());
 }
