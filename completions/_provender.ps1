@@ -845,7 +845,7 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
         }
         'provender;publish' {
             [CompletionResult]::new('--from', '--from', [CompletionResultType]::ParameterName, 'Publish all versions that this registry has, instead of a directory')
-            [CompletionResult]::new('--include', '--include', [CompletionResultType]::ParameterName, 'Also publish this file or directory of a module, which git does not track; repeatable')
+            [CompletionResult]::new('--include', '--include', [CompletionResultType]::ParameterName, 'Also publish this file or directory of a module, which git ignores or does not track; repeatable')
             [CompletionResult]::new('--key', '--key', [CompletionResultType]::ParameterName, 'Public key that has signed the provider, from `gpg --armor --export`')
             [CompletionResult]::new('--mirror', '--mirror', [CompletionResultType]::ParameterName, 'Write to this directory, bucket or OCI registry instead of uploading')
             [CompletionResult]::new('-j', '-j', [CompletionResultType]::ParameterName, 'Packages to download or check at the same time [default: 24]')

@@ -820,7 +820,7 @@ set edit:completion:arg-completer[provender] = {|@words|
         }
         &'provender;publish'= {
             cand --from 'Publish all versions that this registry has, instead of a directory'
-            cand --include 'Also publish this file or directory of a module, which git does not track; repeatable'
+            cand --include 'Also publish this file or directory of a module, which git ignores or does not track; repeatable'
             cand --key 'Public key that has signed the provider, from `gpg --armor --export`'
             cand --mirror 'Write to this directory, bucket or OCI registry instead of uploading'
             cand -j 'Packages to download or check at the same time [default: 24]'

@@ -799,7 +799,7 @@ complete -c provender -n "__fish_provender_using_subcommand serve" -s v -l verbo
 complete -c provender -n "__fish_provender_using_subcommand serve" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand serve" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand publish" -l from -d 'Publish all versions that this registry has, instead of a directory' -r
-complete -c provender -n "__fish_provender_using_subcommand publish" -l include -d 'Also publish this file or directory of a module, which git does not track; repeatable' -r -F
+complete -c provender -n "__fish_provender_using_subcommand publish" -l include -d 'Also publish this file or directory of a module, which git ignores or does not track; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand publish" -l key -d 'Public key that has signed the provider, from `gpg --armor --export`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand publish" -l mirror -d 'Write to this directory, bucket or OCI registry instead of uploading' -r -f -a "(__fish_complete_directories)"
 complete -c provender -n "__fish_provender_using_subcommand publish" -s j -l jobs -d 'Packages to download or check at the same time [default: 24]' -r

@@ -38,7 +38,7 @@ pub(crate) struct PublishArgs {
     #[arg(long, value_name = "HOST", conflicts_with_all = ["dir", "include", "key"])]
     from: Option<String>,
 
-    /// Also publish this file or directory of a module, which git does not track; repeatable
+    /// Also publish this file or directory of a module, which git ignores or does not track; repeatable
     ///
     /// The path starts from DIR, or from its part before `//`, e.g. `build/function.zip`.
     #[arg(long, value_name = "PATH")]

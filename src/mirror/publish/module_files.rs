@@ -15,12 +15,13 @@ use provender_foundation::fs::{
 };
 use provender_foundation::task::{run_blocking, run_cpu_bound};
 use provender_packages::context::{RunContext, not_a_directory};
+use provender_settings::home_dir;
 
 use crate::catalog::ReleaseSource;
 use crate::index::join_at_most;
 use crate::publish::checkout::{PublishedRepository, check_links};
 use crate::publish::id::invalid;
-use crate::publish::ignore_file::IgnoreFile;
+use crate::publish::ignore_file::{GitignoreFiles, IgnoreFile};
 use crate::publish::module_check::{
     PARENT_HINT, SELECTION_HINT, is_never_published, no_configuration, parse_subdir,
 };
@@ -41,7 +42,7 @@ pub(super) struct ModuleSelection {
     ignored: BTreeSet<String>,
     /// The files and directories of `--include`.
     included: Vec<String>,
-    /// The mirror that the module is published to, which may be below `root`.
+    /// The mirror that the module is published to, relative to `root`, if it is below that.
     mirror: Option<PathBuf>,
 }
 
@@ -88,7 +89,8 @@ impl ModuleSelection {
         }
 
         // A mirror that does not exist yet has no files to leave out.
-        let mirror = mirror.and_then(|mirror| canonicalize(mirror).ok());
+        let mirror = mirror.and_then(|mirror| canonicalize(mirror).ok()).filter(|dir| *dir != root);
+        let mirror = mirror.and_then(|dir| dir.strip_prefix(&root).ok().map(Path::to_owned));
         Ok(Self {
             root,
             subdir,
@@ -148,7 +150,9 @@ impl ModuleSelection {
             None => ReleaseSource::default(),
         };
 
-        let (selected, selection) = run_blocking(move || (self.select(), self)).await;
+        let home = home_dir(context.environment).map(|home| canonicalize(&home).unwrap_or(home));
+        let (selected, selection) =
+            run_blocking(move || (self.select(home.as_deref()), self)).await;
         let (files, left_out) = selected?;
         report_left_out(context, &left_out);
         selection.check_files(&files)?;
@@ -179,37 +183,66 @@ impl ModuleSelection {
         Ok(checkout.source(Some(!changed.is_empty())).await)
     }
 
-    /// Fails if the package would lack configuration only because nobody has run `git add`. The module
-    /// would differ from the one that its author has tested, and a version is published only once.
+    /// Fails if the package would lack a file only because nobody has run `git add`. The module would
+    /// differ from the one that its author has tested, and a version is published only once.
     fn check_untracked(&self, untracked: &[PathBuf]) -> Result<(), Diagnostic> {
         let is_left_out = |path: &&PathBuf| {
             matches!(
                 self.decide(path, false),
-                FileDecision::SkipAndReport(ExclusionReason::Untracked)
+                FileDecision::SkipAndReport(
+                    ExclusionReason::Untracked | ExclusionReason::MayHaveSecrets
+                )
             )
         };
         // The tools skip hidden files, and hidden directories hold caches, such as Terragrunt's.
-        let is_configuration = |name: &String| {
-            is_configuration_file(name) && !name.split('/').any(|part| part.starts_with('.'))
-        };
+        let is_visible = |name: &String| !name.split('/').any(|part| part.starts_with('.'));
 
         let names = untracked.iter().filter(is_left_out).map(|path| to_name(path));
-        let names: Vec<String> = names.filter(is_configuration).collect();
-        let Some(first) = names.first() else { return Ok(()) };
+        let names: Vec<String> = names.filter(is_visible).collect();
+        if names.is_empty() {
+            return Ok(());
+        }
+
+        // Never suggest publishing a secret.
+        let example = names.iter().find(|name| !name.split('/').any(may_have_secrets));
+        let include = shell::option("--include", example.map_or("PATH", String::as_str));
 
         Err(invalid(format!(
-            "the package would lack configuration that git does not track: {}",
+            "the package would lack what git does not track: {}",
             name_list(&names)
         ))
-        .hint(format!(
-            "to publish a file, add it to git, or pass {}",
-            shell::option("--include", first)
-        ))
+        .hint(format!("to publish a file, add it to git, or pass {include}"))
         .hint("to leave it out, name it in `.gitignore` or `.terraformignore`"))
     }
 
+    /// Fails if a package from outside a repository has a file that a `.gitignore` names. That may be a
+    /// saved plan or a key (promise 5), but also a file that the module needs. Blocks the thread.
+    fn check_gitignored(&self, files: &PackedFiles, home: Option<&Path>) -> Result<(), Diagnostic> {
+        let mut gitignores = GitignoreFiles::new(&self.root, home);
+
+        let mut names = Vec::new();
+        for name in files.names() {
+            if !self.is_included(&to_name(Path::new(&name))) && gitignores.ignores(&name)? {
+                names.push(name);
+            }
+        }
+        if names.is_empty() {
+            return Ok(());
+        }
+
+        Err(invalid(format!(
+            "the package would have what `.gitignore` names: {}",
+            name_list(&names)
+        ))
+        .hint("to leave a file out, name it in `.terraformignore`")
+        .hint("to publish it, pass `--include PATH`"))
+    }
+
     /// The files of the package, and those that are left out. Blocks the thread.
-    fn select(&self) -> Result<(PackedFiles, BTreeMap<String, ExclusionReason>), Diagnostic> {
+    fn select(
+        &self,
+        home: Option<&Path>,
+    ) -> Result<(PackedFiles, BTreeMap<String, ExclusionReason>), Diagnostic> {
         let left_out = RefCell::new(BTreeMap::new());
         let is_published = |path: &Path, is_dir| match self.decide(path, is_dir) {
             FileDecision::Publish => true,
@@ -222,6 +255,9 @@ impl ModuleSelection {
         };
 
         let files = PackedFiles::select(&self.root, ModuleLimits::default(), Some(&is_published))?;
+        if self.tracked.is_none() {
+            self.check_gitignored(&files, home)?;
+        }
         Ok((files, left_out.into_inner()))
     }
 
@@ -280,7 +316,7 @@ impl ModuleSelection {
 
     fn decide(&self, path: &Path, is_dir: bool) -> FileDecision {
         let name = to_name(path);
-        let is_mirror = self.mirror.as_ref().is_some_and(|dir| *dir == self.root.join(path));
+        let is_mirror = self.mirror.as_ref().is_some_and(|dir| path.starts_with(dir));
 
         // This check comes first, so that state is not published even if git tracks it.
         if is_mirror || name.split('/').any(|part| is_never_published(part) || is_temp_name(part)) {
@@ -293,15 +329,15 @@ impl ModuleSelection {
         // A path that `--include` names is published even if it looks like a secret. So are the
         // directories above it, which the walk would otherwise not enter.
         let is_tracked = self.tracked.as_ref().is_some_and(|tracked| tracked.contains(&name));
-        let mut included = self.included.iter();
-        if is_tracked || included.clone().any(|included| Path::new(included).starts_with(&name)) {
+        if is_tracked || self.included.iter().any(|included| Path::new(included).starts_with(&name))
+        {
             return FileDecision::Publish;
         }
 
         // Including a directory does not include the secrets in it (promise 5).
         if name.split('/').any(may_have_secrets) {
             FileDecision::SkipAndReport(ExclusionReason::MayHaveSecrets)
-        } else if self.tracked.is_none() || included.any(|dir| Path::new(&name).starts_with(dir)) {
+        } else if self.tracked.is_none() || self.is_included(&name) {
             FileDecision::Publish
         } else if self.ignored.contains(&name) {
             // Git tracks files here, but `.terraformignore` leaves out all of them.
@@ -309,6 +345,11 @@ impl ModuleSelection {
         } else {
             FileDecision::SkipAndReport(ExclusionReason::Untracked)
         }
+    }
+
+    /// Whether `--include` names this file, or one of its directories.
+    fn is_included(&self, name: &str) -> bool {
+        self.included.iter().any(|included| Path::new(name).starts_with(included))
     }
 
     /// Whether a `.terraformignore` matches.

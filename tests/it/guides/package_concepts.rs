@@ -166,6 +166,7 @@ fn check_own_releases(page: &mut Transcript, laptop: &Machine<'_>) {
     machine.commit();
     page.compare(&machine, "Your own releases");
 
+    machine.context.write(".git/info/exclude", "*.tfvars\n");
     machine.context.write("modules/vpc/prod.tfvars", "cidr = \"10.0.0.0/16\"\n");
     page.compare(&machine, "The files of a module");
 }

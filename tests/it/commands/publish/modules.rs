@@ -56,6 +56,7 @@ fn narrowed_package_does_not_call_tracked_neighbours_untracked() {
     git(&cx.work_dir(), &["add", "."]);
     git(&cx.work_dir(), &["commit", "-m", "first"]);
     write_files(&cx, "app/built.zip");
+    cx.write(".gitignore", "*.zip\n");
 
     let stderr =
         run_words(&cx, &format!("publish {VPC}@1.0.0 vpc//app --dry-run")).expect_code(0).stderr;
@@ -73,7 +74,8 @@ fn publish_takes_tracked_files_and_runs_no_repository_command() {
         git(&repository, &["add", "."]);
         git(&repository, &["commit", "-m", "first"]);
     }
-    write_files(&cx, "notes.txt prod.tfvars lib/notes.txt");
+    write_files(&cx, ".notes prod.tfvars lib/.notes");
+    cx.write(".gitignore", "prod.tfvars\n");
     git(&dir, &["config", "core.fsmonitor", "touch ran"]);
 
     assert_eq!(published_files(&cx), json!(["example.tfvars", "lib/lib.tf", "main.tf"]));
@@ -193,7 +195,7 @@ fn init_and_commit(cx: &TestContext) -> String {
 #[test]
 fn untracked_files_are_named_and_can_be_included() {
     let cx = publisher_context();
-    cx.write(".gitignore", "build/\n");
+    cx.write(".gitignore", "build/\nnotes.txt\n");
     init_and_commit(&cx);
     write_files(&cx, "build/a.zip build/.env build/lib/b.py notes.txt .terraform/x");
     let publish = |options: &str| {
@@ -305,7 +307,7 @@ fn own_module_is_found_in_any_case() {
 }
 
 #[test]
-fn untracked_configuration_is_refused_unless_something_decides_about_it() {
+fn untracked_file_is_refused_unless_something_decides_about_it() {
     for (untracked, rule_file, option, is_refused) in [
         ("new.tf", "", "", true),
         ("modules/new/main.tofu", "", "", true),
@@ -314,7 +316,8 @@ fn untracked_configuration_is_refused_unless_something_decides_about_it() {
         ("new.tf", "vpc/.terraformignore", "", false),
         ("override.tf", ".gitignore", "", false),
         ("override.tf", ".git/info/exclude", "", false),
-        ("notes.md", "", "", false),
+        ("templates/init.tftpl", "", "", true),
+        ("terraform.tfstate", "", "", false),
         (".terragrunt-cache/x/main.tf", "", "", false),
     ] {
         let cx = publisher_context();
@@ -333,4 +336,54 @@ fn untracked_configuration_is_refused_unless_something_decides_about_it() {
         }
         publish().expect_code(0);
     }
+}
+
+#[test]
+fn untracked_secret_is_refused_without_advice_to_publish_it() {
+    let cx = publisher_context();
+    init_and_commit(&cx);
+    write_files(&cx, "prod.tfvars");
+
+    run_words(&cx, &format!("publish {VPC}@1.0.0 vpc --dry-run"))
+        .expect_failure(exit_code::VERIFICATION, "does not track: `prod.tfvars`")
+        .expect_failure(exit_code::VERIFICATION, "`--include PATH`");
+}
+
+#[test]
+fn mirror_inside_the_module_is_not_taken_for_untracked_files() {
+    let cx = publisher_context();
+    init_and_commit(&cx);
+
+    for version in ["1.0.0", "1.1.0"] {
+        run_words(&cx, &format!("publish {VPC}@{version} vpc --mirror vpc/m")).expect_code(0);
+    }
+}
+
+#[test]
+fn without_a_repository_gitignored_files_are_refused_until_something_decides() {
+    let cx = publisher_context();
+    write_files(&cx, "tfplan keys/id.pem keys/ca.pem build/a.zip .terraform/x prod.tfvars");
+    cx.write(".gitignore", "/vpc/tfplan\n*.pem\n");
+    cx.write("vpc/.gitignore", "build/\n.terraform/\n*.tfvars\n");
+    cx.write("vpc/keys/.gitignore", "!ca.pem\n");
+    let publish = |options: &str| {
+        run_words(&cx, &format!("publish {VPC}@1.0.0 vpc --dry-run --include build {options}"))
+    };
+
+    assert_snapshot!(publish(""), @"
+    code: 10
+    --- stdout
+    --- stderr
+    error: cannot publish `tf.example.test/acme/vpc/aws` 1.0.0
+      caused by: the package would have what `.gitignore` names: `keys/id.pem`, `tfplan`
+
+    hint: to leave a file out, name it in `.terraformignore`
+    hint: to publish it, pass `--include PATH`
+    ");
+
+    cx.write("vpc/.terraformignore", "tfplan\nid.pem\n.*ignore\n");
+    assert_eq!(
+        publish("--json").expect_code(0).result()["files"],
+        json!(["build/a.zip", "keys/ca.pem", "main.tf"])
+    );
 }
