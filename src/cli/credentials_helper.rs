@@ -1,5 +1,5 @@
 //! The program called as `terraform-credentials-provender`: a credentials helper that stores tokens
-//! in the keyring (facts/login 4.8).
+//! in the keyring, and renews them (facts/login 4.8).
 //!
 //! Hostile input: none is expected, because only the tools call it. Even so, the input is limited
 //! in size and must be a single object, and members that cannot be stored are refused instead of
@@ -11,16 +11,17 @@ use std::path::Path;
 use std::process;
 
 use serde_json::Value;
+use tokio::runtime::Builder;
 
 use provender_foundation::address::Hostname;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::secret::{Secret, sanitize_server_text};
-use provender_protocols::credentials::{
-    CredentialsResponse, HELPER_PROGRAM, KeyringError, KeyringHosts, keyring, token_variable_name,
-};
-use provender_settings::{Environment, user_data_dir};
+use provender_packages::context::helper_http_client;
+use provender_protocols::credentials::{CredentialsResponse, HELPER_PROGRAM, KeyringLogins};
+use provender_settings::Environment;
 
 use crate::exit_codes::exit_code;
+use crate::interrupt::thread_start_error;
 use crate::output::Printer;
 
 /// The limit for standard input, which is far larger than any credentials object.
@@ -72,69 +73,23 @@ fn execute(verb: &str, host: &str) -> Result<Option<Secret>, Diagnostic> {
     }
 
     let host = parse_host(host)?;
-    let data_dir = user_data_dir(&Environment::from_process()).ok_or_else(|| {
+    let environment = Environment::from_process();
+    let logins = KeyringLogins::new(&environment).ok_or_else(|| {
         let message = "cannot find the user's data directory without a home directory";
         ErrorKind::Local.error(message).hint("set `HOME`")
     })?;
-    let hosts = KeyringHosts::in_dir(&data_dir);
 
-    match verb {
-        "get" => {
-            let token = get(&host, &hosts)?;
-            let object = CredentialsResponse::new(token.as_ref()).render();
-            Ok(Some(Secret::new(object)))
+    let runtime = Builder::new_current_thread().enable_all().build();
+    runtime.map_err(|error| thread_start_error(&error))?.block_on(async {
+        match verb {
+            "get" => {
+                let token = logins.token(&host, &helper_http_client(&environment)?).await?;
+                Ok(Some(Secret::new(CredentialsResponse::new(token.as_ref()).render())))
+            }
+            "store" => logins.store_token(&host, parse_token(&read_input()?)?).await.map(|()| None),
+            _ => logins.forget(&host).await.map(|()| None),
         }
-        "store" => {
-            store(&host, &parse_token(&read_input()?)?, &hosts)?;
-            Ok(None)
-        }
-        _ => {
-            keyring::delete_token(&host)?;
-            hosts.remove(&host)?;
-            Ok(None)
-        }
-    }
-}
-
-/// Reads the token of `host` from the keyring. If the keyring is unavailable, fails only for hosts
-/// whose tokens are stored there, because the tools call the helper for every host and stop if it
-/// fails.
-fn get(host: &Hostname, hosts: &KeyringHosts) -> Result<Option<Secret>, Diagnostic> {
-    let token = match keyring::read_token(host) {
-        Ok(token) => token,
-        Err(KeyringError::Unavailable(_)) if !hosts.read()?.contains(host) => return Ok(None),
-        Err(source @ KeyringError::Unavailable(_)) => {
-            let error = Diagnostic::from(source)
-                .context(format!("cannot get the token for `{host}` from the keyring"));
-            let variable = token_variable_name(host).map(|name| format!("or set `{name}`"));
-            return Err(error.with_kind(ErrorKind::Local).with_hints(variable));
-        }
-        Err(error) => return Err(error.into()),
-    };
-
-    // Update the list of hosts, because other programs may have stored or deleted the token.
-    let updated = match token {
-        Some(_) => hosts.add(host),
-        None => hosts.remove(host),
-    };
-    if let Err(error) = updated {
-        tracing::warn!("cannot update the list of hosts in the keyring: {error}");
-    }
-
-    Ok(token)
-}
-
-/// Adds the host to the list before storing its token, so that every token in the keyring is
-/// listed.
-fn store(host: &Hostname, token: &Secret, hosts: &KeyringHosts) -> Result<(), Diagnostic> {
-    let is_new = hosts.add(host)?;
-
-    let stored = keyring::store_token(host, token);
-    if stored.is_err() && is_new {
-        hosts.remove(host)?;
-    }
-
-    Ok(stored?)
+    })
 }
 
 /// Parses a host name from the tools. They pass it in punycode, which the parser of `Hostname`

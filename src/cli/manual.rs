@@ -364,6 +364,10 @@ const LOGIN_FILES: &[(&str, &str)] = &[
         "$XDG_DATA_HOME/provender/keyring-hosts.txt",
         "The hosts whose tokens are in the keyring, for when the keyring is unavailable.",
     ),
+    (
+        "$XDG_DATA_HOME/provender/login-locks/",
+        "Empty lock files, so that only one process renews a login.",
+    ),
 ];
 
 const INSTALL_FILES: &[(&str, &str)] = &[

@@ -3,6 +3,7 @@
 use std::process::Command;
 
 use super::context::TestContext;
+use super::interactive::InteractiveProcess;
 use super::programs;
 
 /// A shell script in such a session, ready to run. Returns `None` and reports a skipped test if the
@@ -23,4 +24,29 @@ pub fn session(context: &TestContext, script: &str) -> Option<Command> {
         .envs(environment)
         .env("XDG_RUNTIME_DIR", context.path("tmp"));
     Some(command)
+}
+
+/// A session that lasts until it is dropped.
+pub struct KeyringSession(Option<InteractiveProcess>);
+
+impl KeyringSession {
+    /// Starts a session, and makes all programs of `context` use it. Returns `None` like [`session`].
+    pub fn start(context: &mut TestContext) -> Option<Self> {
+        let script = "echo \"$DBUS_SESSION_BUS_ADDRESS\" >&2; cat";
+        let process = InteractiveProcess::start(session(context, script)?);
+
+        let address = process.wait_for_line(|line| line.starts_with("unix:"));
+        context.env("DBUS_SESSION_BUS_ADDRESS", address);
+        Some(Self(Some(process)))
+    }
+}
+
+impl Drop for KeyringSession {
+    /// Lets the script end, because a kill would leave the daemons running.
+    fn drop(&mut self) {
+        if let Some(mut process) = self.0.take() {
+            process.close_stdin();
+            process.wait();
+        }
+    }
 }

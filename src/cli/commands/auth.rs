@@ -26,7 +26,7 @@ pub(crate) enum AuthCommand {
     ///
     /// Without hosts, lists every host that has a token in an environment variable, a configuration
     /// file or the `provender` credentials helper. Other credentials helpers cannot list their
-    /// hosts.
+    /// hosts. For a login in the keyring, also shows when its token expires, and whether it renews.
     #[command(short_help_adds = &["tool", "json"])]
     #[command(example = "auth status app.terraform.io")]
     Status {
@@ -47,7 +47,7 @@ pub(crate) enum AuthCommand {
     ///
     /// Creates a link where the tools look for helpers, and prints the block to add to the CLI
     /// configuration. Tokens are then stored in the operating system's keyring instead of a plain
-    /// text file.
+    /// text file, and a login renews itself if its host gives a refresh token.
     #[command(short_help_adds = &["tool"])]
     #[command(example = "auth install-helper")]
     InstallHelper,

@@ -40,7 +40,7 @@ impl UploadClient {
     pub(super) fn new(context: &RunContext<'_>) -> Result<Self, Diagnostic> {
         let http = context.http_client()?;
         let config = context.cli_config();
-        let credentials = context.credentials(&config);
+        let credentials = context.credentials(&config)?;
         let discovery = context.discovery(context.tool, &http, &config, credentials);
 
         Ok(Self { http, discovery })

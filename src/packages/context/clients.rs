@@ -107,8 +107,10 @@ impl RunContext<'_> {
         let listing = ListingClient::new(&sources.http, &sources.discovery, sources.retry);
         Ok(Clients {
             source: Box::new(
-                PolicySource::new(providers.into(), Arc::clone(&policy))
-                    .with_registries(sources.registries_with(http, Arc::new(discovery)), Arc::clone(&self.shared.responding_registries)),
+                PolicySource::new(providers.into(), Arc::clone(&policy)).with_registries(
+                    sources.registries_with(http, Arc::new(discovery)),
+                    Arc::clone(&self.shared.responding_registries),
+                ),
             ),
             mirror_option: sources.mirror_option(),
             dev_overrides: dev_overrides(sources.dev_overrides(), self.environment, sources.tool),
@@ -271,7 +273,7 @@ impl RunContext<'_> {
             }
         }
 
-        let credentials = self.credentials(&config);
+        let credentials = self.credentials(&config)?;
         let with_token =
             credentials.hosts().filter(|host| credentials.configured_token(host).is_some());
 

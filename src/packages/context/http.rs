@@ -13,7 +13,8 @@ use provender_protocols::http::{
 use provender_protocols::login::AuthSession;
 use provender_protocols::registry::DiscoveryClient;
 use provender_settings::{
-    CliConfig, NetrcEntry, credentials_file, environment, home_dir, read_netrc,
+    CliConfig, Environment, NetrcEntry, RetrySettings, credentials_file, environment, home_dir,
+    read_netrc,
 };
 
 use crate::context::run_context::RunContext;
@@ -31,58 +32,14 @@ impl RunContext<'_> {
         logins: Vec<BasicCredentials>,
         access: AccessRules,
     ) -> Result<Client, Diagnostic> {
-        let variable = |name| self.environment.non_empty(name);
-        let default_netrc = if cfg!(windows) { "_netrc" } else { ".netrc" };
-
-        let client = Client::new(ClientOptions {
-            trust_store: TrustStore::new(
-                variable(environment::SSL_CERT_FILE),
-                variable(environment::SSL_CERT_DIR),
-            ),
+        build_client(ClientOptions {
             ca_files: self.settings.ca_files.clone(),
             client_identity: self.settings.client_identity.clone(),
             netrc_credentials: logins,
-            netrc_name: variable(environment::NETRC).unwrap_or(default_netrc).to_owned(),
             access: Arc::new(access),
-            request_timeout: Some(self.settings.retry.registry_timeout),
-            stall_timeout: self.settings.retry.stall_timeout,
-            retry_delay: self.settings.retry.retry_delay,
-            proxies: self.proxies(),
             is_offline: !self.is_online(),
-            ..ClientOptions::default()
-        });
-
-        client
-            .context("cannot set up the HTTP client")
-            .map_err(|error| error.with_kind(ErrorKind::Local))
-    }
-
-    /// Reads the proxy variables. As in Go, the upper-case name has precedence, and an invalid
-    /// value means no proxy.
-    fn proxies(&self) -> Proxies {
-        let variable = |name: &str| {
-            let mut names = [name.to_owned(), name.to_lowercase()].into_iter();
-            names.find_map(|name| self.environment.non_empty(&name).map(|value| (name, value)))
-        };
-        let proxy = |name| {
-            let (name, value) = variable(name)?;
-            let url = ProxyUrl::parse(&name, value);
-            if url.is_none() {
-                // Do not print the value, because it may contain a password.
-                tracing::warn!(
-                    "ignoring `{name}`, which is not a URL such as `http://proxy.example.com:3128`"
-                );
-            }
-            url
-        };
-
-        Proxies {
-            https: proxy(environment::HTTPS_PROXY),
-            http: proxy(environment::HTTP_PROXY),
-            no_proxy: NoProxy::parse(
-                variable(environment::NO_PROXY).map_or("", |(_, value)| value),
-            ),
-        }
+            ..client_options(self.environment, &self.settings.retry)
+        })
     }
 
     /// The logins in `.netrc`.
@@ -112,6 +69,63 @@ impl RunContext<'_> {
     }
 }
 
+/// A client that only variables configure, for the credentials helper, which has no options.
+///
+/// Fails if the client cannot be built.
+pub fn helper_http_client(environment: &Environment) -> Result<Client, Diagnostic> {
+    build_client(client_options(environment, &RetrySettings::from_environment(environment)))
+}
+
+fn build_client(options: ClientOptions) -> Result<Client, Diagnostic> {
+    Client::new(options)
+        .context("cannot set up the HTTP client")
+        .map_err(|error| error.with_kind(ErrorKind::Local))
+}
+
+fn client_options(environment: &Environment, retry: &RetrySettings) -> ClientOptions {
+    let variable = |name| environment.non_empty(name);
+    let default_netrc = if cfg!(windows) { "_netrc" } else { ".netrc" };
+
+    ClientOptions {
+        trust_store: TrustStore::new(
+            variable(environment::SSL_CERT_FILE),
+            variable(environment::SSL_CERT_DIR),
+        ),
+        netrc_name: variable(environment::NETRC).unwrap_or(default_netrc).to_owned(),
+        request_timeout: Some(retry.registry_timeout),
+        stall_timeout: retry.stall_timeout,
+        retry_delay: retry.retry_delay,
+        proxies: proxies(environment),
+        ..ClientOptions::default()
+    }
+}
+
+/// Reads the proxy variables. As in Go, the upper-case name has precedence, and an invalid
+/// value means no proxy.
+fn proxies(environment: &Environment) -> Proxies {
+    let variable = |name: &str| {
+        let mut names = [name.to_owned(), name.to_lowercase()].into_iter();
+        names.find_map(|name| environment.non_empty(&name).map(|value| (name, value)))
+    };
+    let proxy = |name| {
+        let (name, value) = variable(name)?;
+        let url = ProxyUrl::parse(&name, value);
+        if url.is_none() {
+            // Do not print the value, because it may contain a password.
+            tracing::warn!(
+                "ignoring `{name}`, which is not a URL such as `http://proxy.example.com:3128`"
+            );
+        }
+        url
+    };
+
+    Proxies {
+        https: proxy(environment::HTTPS_PROXY),
+        http: proxy(environment::HTTP_PROXY),
+        no_proxy: NoProxy::parse(variable(environment::NO_PROXY).map_or("", |(_, value)| value)),
+    }
+}
+
 fn login_from_netrc(entry: NetrcEntry) -> BasicCredentials {
     BasicCredentials { host: entry.machine, username: entry.login, password: entry.password }
 }
@@ -119,8 +133,10 @@ fn login_from_netrc(entry: NetrcEntry) -> BasicCredentials {
 impl RunContext<'_> {
     /// The registry tokens from `TF_TOKEN_*` variables, the CLI configuration and its credentials
     /// helper.
-    pub fn credentials(&self, config: &CliConfig) -> Credentials {
-        self.credentials_paths().credentials(self.environment, config)
+    ///
+    /// Fails like [`Self::http_client`].
+    pub fn credentials(&self, config: &CliConfig) -> Result<Credentials, Diagnostic> {
+        Ok(self.credentials_paths().credentials(self.environment, config, &self.http_client()?))
     }
 
     /// Reads the CLI configuration and prints its warnings.

@@ -30,6 +30,7 @@ mod temp_dir;
 
 pub use clients::Clients;
 pub use fetch_rules::{FetchRules, IgnoredSettings, SentCredentials, SourceChoice, SourceKind};
+pub use http::helper_http_client;
 pub use mirror_choice::{MirrorAccess, resolve_mirror};
 pub use mirror_location::{MirrorLocation, missing_mirror};
 pub use options::{Recursion, RunOptions, SourceArg, not_a_directory};

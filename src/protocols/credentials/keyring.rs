@@ -3,7 +3,8 @@
 //!
 //! Tokens are stored in the same form as by `terraform-credentials-keychain`, so that both programs
 //! can read each other's tokens: service `terraform`, the host as account, and the JSON object of
-//! the helper protocol as secret (facts/login 4.8).
+//! the helper protocol as secret (facts/login 4.8). What else is known of a login has an entry of its
+//! own, with the service `provender`.
 
 use std::collections::BTreeSet;
 use std::error::Error;
@@ -27,7 +28,7 @@ const REMEDY: &str = if cfg!(feature = "keyring") {
 
 /// Why the keyring cannot be used. Callers may tolerate `Unavailable`.
 #[derive(Debug, thiserror::Error)]
-pub enum KeyringError {
+pub(crate) enum KeyringError {
     /// There is no keyring, or it cannot be reached or unlocked.
     #[error("no keyring is available")]
     Unavailable(#[source] Box<dyn Error + Send + Sync>),
@@ -59,7 +60,7 @@ pub(crate) fn check_support() -> Result<(), KeyringError> {
 ///
 /// Fails with [`KeyringError::Unavailable`] if the keyring cannot be read. Also fails if the entry
 /// has no token.
-pub fn read_token(host: &Hostname) -> Result<Option<Secret>, KeyringError> {
+pub(super) fn read_token(host: &Hostname) -> Result<Option<Secret>, KeyringError> {
     let Some(text) = system::read(host)? else { return Ok(None) };
 
     let token = CredentialsResponse::parse_token(text.as_bytes()).unwrap_or_default();
@@ -73,18 +74,12 @@ pub fn read_token(host: &Hostname) -> Result<Option<Secret>, KeyringError> {
 
 /// Stores the token for `host`, replacing the old one.
 ///
-/// Fails if no keyring is available, or it refuses the token. A refusal also deletes the old token.
-pub fn store_token(host: &Hostname, token: &Secret) -> Result<(), KeyringError> {
+/// Fails if no keyring is available, or it refuses the token.
+pub(super) fn store_token(host: &Hostname, token: &Secret) -> Result<(), KeyringError> {
     system::write(host, &CredentialsResponse::new(Some(token)).render())
 }
 
-/// Removes the token for `host`, if there is one.
-///
-/// Fails with [`KeyringError::Unavailable`] if the keyring cannot be reached or refuses the
-/// deletion.
-pub fn delete_token(host: &Hostname) -> Result<(), KeyringError> {
-    system::delete(host)
-}
+pub(super) use system::{delete_record, delete_token, read_record, write_record};
 
 #[cfg(feature = "keyring")]
 mod system {
@@ -92,31 +87,43 @@ mod system {
 
     use super::{ErrorKind, Hostname, KeyringError};
 
-    /// The service name for tokens.
-    const SERVICE_NAME: &str = "terraform";
+    const TOKEN_SERVICE: &str = "terraform";
+    const RECORD_SERVICE: &str = "provender";
 
     pub(super) fn read(host: &Hostname) -> Result<Option<String>, KeyringError> {
-        if_exists(entry(host)?.get_password())
+        if_exists(entry(TOKEN_SERVICE, host)?.get_password())
     }
 
     pub(super) fn write(host: &Hostname, secret: &str) -> Result<(), KeyringError> {
-        let entry = entry(host)?;
-
-        entry.set_password(secret).map_err(|error| {
-            // Remove the old token, because it would be used as if it were the new one.
-            let _ = entry.delete_credential();
-            // The secret may be too long for the keyring.
-            ErrorKind::Local.error("the keyring cannot store the secret").caused_by(&error).into()
-        })
+        entry(TOKEN_SERVICE, host)?.set_password(secret).map_err(|error| refusal(&error))
     }
 
-    pub(super) fn delete(host: &Hostname) -> Result<(), KeyringError> {
-        if_exists(entry(host)?.delete_credential()).map(drop)
+    pub(crate) fn delete_token(host: &Hostname) -> Result<(), KeyringError> {
+        if_exists(entry(TOKEN_SERVICE, host)?.delete_credential()).map(drop)
     }
 
-    fn entry(host: &Hostname) -> Result<Entry, KeyringError> {
-        let entry = Entry::new(SERVICE_NAME, host.for_comparison());
+    pub(crate) fn read_record(host: &Hostname) -> Result<Option<Vec<u8>>, KeyringError> {
+        if_exists(entry(RECORD_SERVICE, host)?.get_secret())
+    }
+
+    /// Stores bytes, because the Credential Manager takes 2,560 of them, but only half as many
+    /// characters of a password.
+    pub(crate) fn write_record(host: &Hostname, record: &[u8]) -> Result<(), KeyringError> {
+        entry(RECORD_SERVICE, host)?.set_secret(record).map_err(|error| refusal(&error))
+    }
+
+    pub(crate) fn delete_record(host: &Hostname) -> Result<(), KeyringError> {
+        if_exists(entry(RECORD_SERVICE, host)?.delete_credential()).map(drop)
+    }
+
+    fn entry(service: &str, host: &Hostname) -> Result<Entry, KeyringError> {
+        let entry = Entry::new(service, host.for_comparison());
         entry.map_err(|error| KeyringError::Unavailable(error.into()))
+    }
+
+    /// The secret may be too long for the keyring.
+    fn refusal(error: &keyring::Error) -> KeyringError {
+        ErrorKind::Local.error("the keyring cannot store the secret").caused_by(error).into()
     }
 
     fn if_exists<T>(result: Result<T, keyring::Error>) -> Result<Option<T>, KeyringError> {
@@ -139,7 +146,19 @@ mod system {
         check_support()
     }
 
-    pub(super) fn delete(_: &Hostname) -> Result<(), KeyringError> {
+    pub(crate) fn delete_token(_: &Hostname) -> Result<(), KeyringError> {
+        check_support()
+    }
+
+    pub(crate) fn read_record(_: &Hostname) -> Result<Option<Vec<u8>>, KeyringError> {
+        check_support().map(|()| None)
+    }
+
+    pub(crate) fn write_record(_: &Hostname, _: &[u8]) -> Result<(), KeyringError> {
+        check_support()
+    }
+
+    pub(crate) fn delete_record(_: &Hostname) -> Result<(), KeyringError> {
         check_support()
     }
 }
@@ -153,18 +172,18 @@ const MAX_FILE_SIZE: u64 = 1 << 20;
 
 /// `keyring-hosts.txt`: one host per line.
 #[derive(Debug, Clone)]
-pub struct KeyringHosts {
+pub(super) struct KeyringHosts {
     path: PathBuf,
 }
 
 impl KeyringHosts {
     /// The list in the data directory `dir`.
-    pub fn in_dir(dir: &Path) -> Self {
+    pub(super) fn in_dir(dir: &Path) -> Self {
         Self { path: dir.join("keyring-hosts.txt") }
     }
 
     /// The listed hosts. A missing file counts as empty, and invalid lines are skipped.
-    pub fn read(&self) -> Result<BTreeSet<Hostname>, DiskError> {
+    pub(super) fn read(&self) -> Result<BTreeSet<Hostname>, DiskError> {
         let bytes = match fs::read_capped(&self.path, MAX_FILE_SIZE) {
             Ok(bytes) => bytes,
             Err(error) if error.source.kind() == io::ErrorKind::NotFound => Vec::new(),
@@ -177,12 +196,12 @@ impl KeyringHosts {
     }
 
     /// Adds `host`. Returns `false` if it is already in the list. Blocks the thread.
-    pub fn add(&self, host: &Hostname) -> Result<bool, DiskError> {
+    pub(super) fn add(&self, host: &Hostname) -> Result<bool, DiskError> {
         self.edit(|hosts| hosts.insert(host.clone()))
     }
 
     /// Removes `host`. Returns `false` if it is not in the list. Blocks the thread.
-    pub fn remove(&self, host: &Hostname) -> Result<bool, DiskError> {
+    pub(super) fn remove(&self, host: &Hostname) -> Result<bool, DiskError> {
         self.edit(|hosts| hosts.remove(host))
     }
 

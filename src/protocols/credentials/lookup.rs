@@ -7,12 +7,18 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use provender_foundation::address::Hostname;
-use provender_foundation::diagnostic::{Diagnostic, Hint, Suggestion, UserDisplay, hint};
+use provender_foundation::diagnostic::{Diagnostic, Hint, Suggestion, UserDisplay, hint, warning};
 use provender_foundation::secret::Secret;
 use provender_foundation::task::SingleFlightCache;
 use provender_settings::{CliConfig, Environment, SettingLocation, TF_TOKEN_PREFIX};
 
-use crate::credentials::helper::CredentialsHelper;
+use crate::credentials::helper::{CredentialsHelper, HELPER_NAME};
+use crate::credentials::keyring_logins::KeyringLogins;
+use crate::credentials::login_record::{LoginExpiry, LoginRecord, now};
+use crate::http::Client;
+
+/// How many seconds a run waits after a failed renewal before it tries again.
+const RENEWAL_RETRY_DELAY: i64 = 60;
 
 /// Where a token comes from. Displays as a phrase for messages.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -41,6 +47,8 @@ pub struct HostCredentials {
     /// The token without surrounding white space. It is not empty and is valid in a header.
     pub token: Secret,
     pub source: CredentialsSource,
+    /// When to look the token up again, in seconds since 1970. A server outlasts many tokens.
+    renew_at: Option<i64>,
 }
 
 /// Finds the token for a host as Terraform does: in `TF_TOKEN_*` variables, then in `credentials`
@@ -60,6 +68,8 @@ pub struct Credentials {
     /// The credentials file, which is the only file that `login` edits.
     pub(super) login_file: Option<PathBuf>,
     helper: Option<CredentialsHelper>,
+    /// If the helper is this program: its logins, and the client that renews them.
+    pub(super) keyring: Option<(KeyringLogins, Client)>,
     cache: Arc<SingleFlightCache<Hostname, Option<HostCredentials>>>,
 }
 
@@ -104,11 +114,16 @@ impl Credentials {
     }
 
     /// The token for exactly this host, including the port and without parent domains. Each host is
-    /// looked up once per run.
+    /// looked up once per run, and again when its login has to be renewed.
     ///
     /// If the helper fails, logs a warning and returns no token.
     pub async fn for_host(&self, host: &Hostname) -> Option<HostCredentials> {
         let cached = self.cache.get_or_init(host.clone(), || self.look_up(host)).await;
+
+        let renew_at = cached.as_ref().as_ref().and_then(|credentials| credentials.renew_at);
+        if renew_at.is_some_and(|time| time <= now()) {
+            return self.cache.replace(host.clone(), self.look_up(host).await).as_ref().clone();
+        }
         cached.as_ref().clone()
     }
 
@@ -123,7 +138,7 @@ impl Credentials {
 
         let result = self.query_helper(host).await;
         let credentials = result.unwrap_or_else(|error| {
-            tracing::warn!("not using a token for `{host}`: {error}");
+            warning!("not using a token for `{host}`: {error}").with_hints(error.hints()).warn();
             None
         });
         if credentials.is_none() {
@@ -168,16 +183,47 @@ impl Credentials {
             return Ok(None);
         };
 
-        let token = helper.get(host).await?.as_ref().and_then(usable_token);
+        let (token, record) = match &self.keyring {
+            Some((logins, http)) => {
+                let login = logins.current(host, http).await?;
+                login.map_or((None, None), |login| (Some(login.token), login.record))
+            }
+            None => (helper.get(host).await?, None),
+        };
+
+        let due_at =
+            record.filter(|record| record.expiry().renews).as_ref().map(LoginRecord::due_at);
+        let renew_at =
+            due_at.map(|time| if time > now() { time } else { now() + RENEWAL_RETRY_DELAY });
+
         let source = CredentialsSource::Helper(helper.name().to_owned());
-        Ok(token.map(|token| HostCredentials { token, source }))
+        let token = token.as_ref().and_then(usable_token);
+        Ok(token.map(|token| HostCredentials { token, source, renew_at }))
+    }
+
+    /// Like [`Self::query_helper`], but renews nothing. Returns the source of the token, and its expiry
+    /// if that is known.
+    pub(crate) async fn describe_helper_token(
+        &self,
+        host: &Hostname,
+    ) -> Result<Option<(CredentialsSource, Option<LoginExpiry>)>, Diagnostic> {
+        let Some((logins, _)) = &self.keyring else {
+            return Ok(self
+                .query_helper(host)
+                .await?
+                .map(|credentials| (credentials.source, None)));
+        };
+
+        let login = logins.stored(host).await?.filter(|login| usable_token(&login.token).is_some());
+        let source = CredentialsSource::Helper(HELPER_NAME.to_owned());
+        Ok(login.map(|login| (source, login.record.as_ref().map(LoginRecord::expiry))))
     }
 
     /// The token from a variable or file for exactly this host.
     pub fn configured_token(&self, host: &Hostname) -> Option<HostCredentials> {
         let entry = self.entries.get(host)?;
         let token = usable_token(entry.token.as_ref()?)?;
-        Some(HostCredentials { token, source: entry.source.clone() })
+        Some(HostCredentials { token, source: entry.source.clone(), renew_at: None })
     }
 
     /// Where the usable token for `host` comes from. A helper counts only after it was asked.

@@ -5,6 +5,7 @@
 //! - `token_storage`: chooses where `login` stores a token.
 //! - `file`, `helper`, `keyring`: `credentials.tfrc.json`, credentials helpers and the operating
 //!   system's keyring.
+//! - `keyring_logins`: this program as the helper, which renews a login by its `login_record`.
 //!
 //! `login` obtains tokens; `http` and `registry` send them. Tokens are
 //! [`Secret`](provender_foundation::secret::Secret)s and never appear in messages.
@@ -16,7 +17,9 @@
 
 mod file;
 mod helper;
-pub mod keyring;
+pub(crate) mod keyring;
+mod keyring_logins;
+mod login_record;
 mod lookup;
 mod token_storage;
 
@@ -28,13 +31,17 @@ use provender_settings::{
     CliConfig, Environment, UntrustedDirs, credentials_file, helper_dirs, home_dir,
 };
 
+use crate::http::Client;
+
 pub use file::{CredentialsFile, CredentialsFileError, CredentialsResponse};
 #[cfg(unix)]
 #[cfg(test)]
 pub(crate) use helper::write_executable;
 pub use helper::{CredentialsHelper, HELPER_NAME, HELPER_PROGRAM};
 pub(crate) use helper::{HelperOutput, error_message, install_helper, run_helper};
-pub use keyring::{KeyringError, KeyringHosts};
+pub use keyring_logins::KeyringLogins;
+pub use login_record::LoginExpiry;
+pub(crate) use login_record::{NewLogin, RefreshGrant};
 pub(crate) use lookup::usable_token;
 pub use lookup::{Credentials, CredentialsSource, token_variable_name};
 pub use token_storage::TokenStorage;
@@ -43,6 +50,8 @@ pub use token_storage::TokenStorage;
 pub struct CredentialsPaths {
     pub(crate) file: Option<PathBuf>,
     helper_dirs: Vec<PathBuf>,
+    /// `None` if this build has no keyring. The helper may be another build.
+    keyring: Option<KeyringLogins>,
 }
 
 impl CredentialsPaths {
@@ -57,17 +66,26 @@ impl CredentialsPaths {
                 .into_iter()
                 .filter(|dir| !checkout.contains(dir))
                 .collect(),
+            keyring: if cfg!(feature = "keyring") { KeyringLogins::new(environment) } else { None },
         }
     }
 
     /// Creates the token lookup, which tries variables, files and the helper in this order. Logs a
-    /// warning if the configured helper is not installed.
-    pub fn credentials(&self, environment: &Environment, config: &CliConfig) -> Credentials {
+    /// warning if the configured helper is not installed. A login in the keyring is renewed through `http`.
+    pub fn credentials(
+        &self,
+        environment: &Environment,
+        config: &CliConfig,
+        http: &Client,
+    ) -> Credentials {
         let mut credentials = Credentials::new(environment, config);
         credentials.login_file.clone_from(&self.file);
 
         match self.helper(config) {
-            Some(Ok(helper)) => credentials = credentials.with_helper(helper),
+            Some(Ok(helper)) => {
+                credentials.keyring = helper.keyring.clone().map(|logins| (logins, http.clone()));
+                credentials = credentials.with_helper(helper);
+            }
             Some(Err(error)) => tracing::warn!("ignoring the credentials helper: {error}"),
             None => {}
         }
@@ -81,6 +99,7 @@ impl CredentialsPaths {
         config: &CliConfig,
     ) -> Option<Result<CredentialsHelper, Diagnostic>> {
         let setting = config.helpers.values().next()?;
-        Some(CredentialsHelper::find(setting, &self.helper_dirs))
+        let helper = CredentialsHelper::find(setting, &self.helper_dirs);
+        Some(helper.map(|helper| helper.with_keyring(self.keyring.as_ref())))
     }
 }

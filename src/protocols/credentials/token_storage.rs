@@ -12,6 +12,7 @@ use provender_settings::CliConfig;
 use crate::credentials::file::{self, EditOutcome};
 use crate::credentials::helper::CredentialsHelper;
 use crate::credentials::keyring;
+use crate::credentials::keyring_logins::KeyringLogins;
 
 /// Where `login` stores a token: the credentials file or a credentials helper.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -72,6 +73,14 @@ impl TokenStorage {
         Ok(Self::File(file.to_owned()))
     }
 
+    /// The logins in the keyring, if the storage is this program as the helper.
+    pub(crate) fn keyring(&self) -> Option<&KeyringLogins> {
+        match self {
+            Self::File(_) => None,
+            Self::Helper(helper) => helper.keyring.as_ref(),
+        }
+    }
+
     /// The error for a user without a home directory.
     pub(crate) fn no_home() -> Diagnostic {
         let message = "cannot find the credentials file without a home directory";
@@ -91,15 +100,12 @@ impl TokenStorage {
     pub(crate) async fn get(&self, host: &Hostname) -> Result<Option<Secret>, Diagnostic> {
         match self {
             Self::File(path) => Ok(file::read(path)?.token(host)),
-            Self::Helper(helper) => match helper.get(host).await? {
-                // Our helper reports "no token" even if the keyring is unavailable. Read the
-                // keyring directly, to get an error in that case.
-                None if helper.is_this_program() => {
-                    let host = host.clone();
-                    Ok(run_blocking(move || keyring::read_token(&host)).await?)
-                }
-                token => Ok(token),
-            },
+            // Our helper would renew the login, and report "no token" if the keyring is unavailable.
+            Self::Helper(helper) if helper.keyring.is_some() => {
+                let host = host.clone();
+                Ok(run_blocking(move || keyring::read_token(&host)).await?)
+            }
+            Self::Helper(helper) => helper.get(host).await,
         }
     }
 

@@ -51,14 +51,15 @@ pub async fn auth_status(auth: &AuthSession, hosts: &[Hostname]) -> Result<AuthS
 async fn host_status(host: Hostname, credentials: &Credentials) -> HostStatus {
     if let Some(source) = credentials.configured_source(&host).cloned() {
         let has_token = credentials.configured_token(&host).is_some();
-        return HostStatus { host, source: Some(source), has_token, failure: None };
+        return HostStatus { host, source: Some(source), has_token, expiry: None, failure: None };
     }
 
-    let (source, failure) = match credentials.query_helper(&host).await {
-        Ok(credential) => (credential.map(|credential| credential.source), None),
+    let (found, failure) = match credentials.describe_helper_token(&host).await {
+        Ok(found) => (found, None),
         Err(error) => (None, Some(error)),
     };
-    HostStatus { host, has_token: source.is_some(), source, failure }
+    let (source, expiry) = found.unzip();
+    HostStatus { host, has_token: source.is_some(), source, expiry: expiry.flatten(), failure }
 }
 
 /// The token that requests to `host` would use.
@@ -89,7 +90,7 @@ pub async fn auth_token(auth: &AuthSession, host: &Hostname) -> Result<Secret, D
 // `logout`: deletes a host's token and reports any other source that still has a token for the
 // host (facts/login 5). The token itself stays valid on the server, as with the tools.
 
-/// Deletes the stored token of `host`.
+/// Deletes the stored token of `host`, and its refresh token.
 ///
 /// Fails if the user has configured the token by hand, the credentials file cannot be edited, or
 /// the helper is missing or fails.
@@ -102,7 +103,11 @@ pub async fn log_out(auth: &AuthSession, host: &Hostname) -> Result<LogoutOutcom
         TokenStorage::File(_) => true,
         TokenStorage::Helper(_) => storage.get(host).await?.is_some(),
     };
-    let is_removed = may_have_token && storage.forget(host).await?.changed;
+    let is_removed = match storage.keyring() {
+        // Another program may have deleted the token, and left the refresh token.
+        Some(logins) => logins.forget(host).await.map(|()| may_have_token)?,
+        None => may_have_token && storage.forget(host).await?.changed,
+    };
 
     // Read all sources again, since the deleted token may have hidden another one.
     let credentials = auth.reload_credentials();

@@ -8,16 +8,16 @@ use url::Url;
 
 use provender_foundation::address::{Hostname, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ResultExt};
-use provender_settings::{CliConfig, Environment, home_dir, user_data_dir};
+use provender_settings::{CliConfig, Environment, home_dir};
 
 use crate::credentials::{
-    Credentials, CredentialsHelper, CredentialsPaths, KeyringHosts, TokenStorage,
+    Credentials, CredentialsHelper, CredentialsPaths, NewLogin, TokenStorage,
 };
 use crate::http::Client;
 use crate::login::dialog::LoginDialog;
-use crate::login::oauth::{TokenResponse, request_token};
-use crate::login::outcome::LoginOutcome;
-use crate::registry::DiscoveryClient;
+use crate::login::oauth::request_token;
+use crate::login::outcome::{LoginOutcome, LoginRenewal};
+use crate::registry::{DiscoveryClient, LoginService};
 
 /// The settings and clients that `login`, `logout` and `auth` need to find, obtain and store the
 /// user's tokens.
@@ -45,14 +45,14 @@ impl AuthSession {
     /// The hosts whose tokens this program keeps in the keyring. Empty unless this program is the
     /// configured helper.
     pub(super) fn keyring_hosts(&self) -> Result<BTreeSet<Hostname>, Diagnostic> {
-        let is_helper = matches!(self.helper(), Some(Ok(helper)) if helper.is_this_program());
-        let dir = if is_helper { user_data_dir(&self.environment) } else { None };
-        let hosts = dir.map(|dir| KeyringHosts::in_dir(&dir).read());
-        Ok(hosts.transpose()?.unwrap_or_default())
+        let Some(Ok(CredentialsHelper { keyring: Some(logins), .. })) = self.helper() else {
+            return Ok(BTreeSet::new());
+        };
+        Ok(logins.hosts()?)
     }
 
     pub(super) fn credentials(&self) -> Credentials {
-        self.paths.credentials(&self.environment, &self.config)
+        self.paths.credentials(&self.environment, &self.config, &self.http)
     }
 
     /// The credentials that the CLI configuration has now, after an edit.
@@ -61,7 +61,7 @@ impl AuthSession {
         let config =
             CliConfig::load(self.tool, &self.environment, home.as_deref(), &self.working_dir);
 
-        self.paths.credentials(&self.environment, &config)
+        self.paths.credentials(&self.environment, &config, &self.http)
     }
 
     /// The main CLI configuration file, if it exists.
@@ -81,31 +81,42 @@ pub(super) struct Login<'a> {
 impl Login<'_> {
     pub(super) async fn request_token(
         &self,
+        service: &LoginService,
         endpoint: &Url,
         fields: &[(&str, &str)],
-    ) -> Result<TokenResponse, Diagnostic> {
+    ) -> Result<NewLogin, Diagnostic> {
         let response = request_token(&self.auth.http, endpoint, fields).await;
-        response.with_context(|| format!("cannot get a token for `{}`", self.host))
+        let response =
+            response.with_context(|| format!("cannot get a token for `{}`", self.host))?;
+        Ok(response.into_login(endpoint, &service.client))
     }
 
     pub(super) async fn store_token(
         &self,
-        response: TokenResponse,
+        login: NewLogin,
         account: Option<String>,
     ) -> Result<LoginOutcome, Diagnostic> {
-        let edited = self.storage.store(self.host, &response.access_token).await?;
+        let expires_in = login.expires_in;
+        let renewal = self.store(login).await?;
+
+        let host = self.host.clone();
+        Ok(LoginOutcome { host, storage: self.storage.clone(), account, expires_in, renewal })
+    }
+
+    /// Only the keyring gets a refresh token (promise 5).
+    async fn store(&self, login: NewLogin) -> Result<LoginRenewal, Diagnostic> {
+        let storage = &self.storage;
+        if let Some(logins) = storage.keyring() {
+            let renews = logins.store(self.host, login).await?;
+            return Ok(if renews { LoginRenewal::Automatic } else { LoginRenewal::Manual });
+        }
+
+        let edited = storage.store(self.host, &login.token).await?;
         if let Some(reason) = edited.unreadable_reason {
-            let storage = &self.storage;
             tracing::warn!(
                 "`terraform` and `tofu` cannot read {storage} or any token in it: {reason}"
             );
         }
-
-        Ok(LoginOutcome {
-            host: self.host.clone(),
-            storage: self.storage.clone(),
-            account,
-            expires_in: response.expires_in,
-        })
+        Ok(if login.grant.is_some() { LoginRenewal::NeedsHelper } else { LoginRenewal::Manual })
     }
 }

@@ -62,7 +62,8 @@ impl Login<'_> {
             let code = accept_code(self.host, service, callback)?;
             let uri = redirect_uri(port);
             let fields = authorization_code_form(&service.client, code.expose(), &verifier, &uri);
-            self.store_token(self.request_token(token_endpoint, &fields).await?, None).await
+            self.store_token(self.request_token(service, token_endpoint, &fields).await?, None)
+                .await
         };
         let outcome = exchange_and_store.await;
         if let Some(callback_request) = callback_request {

@@ -10,12 +10,11 @@ use provender_settings::{
     CliConfig, Environment, environment, home_dir, tofu_xdg_config_dir, user_data_dir,
 };
 
-use crate::credentials::{TokenStorage, token_variable_name};
+use crate::credentials::{NewLogin, TokenStorage, token_variable_name};
 use crate::login::auth_session::{AuthSession, Login};
 use crate::login::confirm_hosts::{ConfirmedHosts, confirm_hosts};
 use crate::login::dialog::{BrowserMode, LoginDialog};
 use crate::login::method::{LoginMethod, TFE_V2, discovery_error, select_login_method};
-use crate::login::oauth::TokenResponse;
 use crate::login::outcome::LoginOutcome;
 use crate::login::token::warn_about_unchecked_token;
 
@@ -96,8 +95,7 @@ impl Login<'_> {
             LoginMethod::PasteToken { tfe } => {
                 let token = self.prompt_for_token(&tfe, browser).await?;
                 let account = self.validate_token(&tfe, &token).await?;
-                self.store_token(TokenResponse { access_token: token, expires_in: None }, account)
-                    .await
+                self.store_token(NewLogin::from_token(token), account).await
             }
         }
     }
@@ -120,7 +118,7 @@ impl Login<'_> {
             }
         }
 
-        self.store_token(TokenResponse { access_token: token, expires_in: None }, account).await
+        self.store_token(NewLogin::from_token(token), account).await
     }
 }
 

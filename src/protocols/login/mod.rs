@@ -8,7 +8,7 @@
 //! - `oauth`: the protocol messages, the state and the PKCE verifier.
 //! - `confirm_hosts`: asks before a login uses another host.
 //!
-//! The `credentials` module stores the token.
+//! The `credentials` module stores the token, and renews it.
 //!
 //! Specifications:
 //!
@@ -37,4 +37,4 @@ pub use oauth::{
     AuthorizationRequest, Callback, OAuthState, PkceVerifier, TokenResponse, TokenResponseError,
     authorization_code_form, encode_random_bytes, password_form, redirect_uri,
 };
-pub use outcome::{HostStatus, LoginOutcome, LogoutOutcome};
+pub use outcome::{HostStatus, LoginOutcome, LoginRenewal, LogoutOutcome};

@@ -7,7 +7,7 @@ use serde::{Serialize, Serializer};
 use provender_foundation::address::Hostname;
 use provender_foundation::diagnostic::Diagnostic;
 
-use crate::credentials::{CredentialsSource, TokenStorage};
+use crate::credentials::{CredentialsSource, LoginExpiry, TokenStorage};
 
 /// The result of a successful login, without the token.
 #[derive(Debug, Clone, PartialEq, Eq, JsonSchema)]
@@ -20,6 +20,17 @@ pub struct LoginOutcome {
     pub account: Option<String>,
     /// The lifetime of the token in seconds, if the host returns it.
     pub expires_in: Option<u64>,
+    pub renewal: LoginRenewal,
+}
+
+/// What happens when the token of a login expires.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum LoginRenewal {
+    Automatic,
+    /// The host has given a refresh token, but only the keyring may store one.
+    NeedsHelper,
+    /// The user has to log in again.
+    Manual,
 }
 
 /// Where a token was deleted, and whether the host still has another one.
@@ -42,6 +53,8 @@ pub struct HostStatus {
     pub source: Option<CredentialsSource>,
     /// Whether the source has a usable token.
     pub has_token: bool,
+    /// Known only for a login in the keyring.
+    pub expiry: Option<LoginExpiry>,
     /// Why the credentials helper could not be asked.
     pub failure: Option<Diagnostic>,
 }
@@ -86,6 +99,8 @@ struct LoginDocument {
     account: Option<String>,
     /// In seconds since 1970.
     expires_at: Option<i64>,
+    /// Whether the token will be renewed without another login.
+    renews: bool,
 }
 
 impl Serialize for LoginOutcome {
@@ -97,6 +112,7 @@ impl Serialize for LoginOutcome {
             stored: TokenLocation::from_storage(&self.storage),
             account: self.account.clone(),
             expires_at: self.expires_in.map(|seconds| now.saturating_add_unsigned(seconds)),
+            renews: self.renewal == LoginRenewal::Automatic,
         };
         document.serialize(serializer)
     }
@@ -128,6 +144,10 @@ struct HostRow {
     source: Option<&'static str>,
     location: Option<String>,
     has_token: bool,
+    /// In seconds since 1970. Known only for a login in the keyring.
+    expires_at: Option<i64>,
+    /// Whether the token will be renewed without another login.
+    renews: bool,
     /// Why the helper has failed.
     failure: Option<String>,
 }
@@ -141,6 +161,8 @@ impl Serialize for HostStatus {
             source: token.as_ref().map(|token| token.source),
             location: token.map(|token| token.location),
             has_token: self.has_token,
+            expires_at: self.expiry.map(|expiry| expiry.expires_at),
+            renews: self.expiry.is_some_and(|expiry| expiry.renews),
             failure: self.failure.as_ref().map(ToString::to_string),
         };
         row.serialize(serializer)

@@ -10,11 +10,11 @@ use provender_foundation::address::Hostname;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, warning, with_causes};
 use provender_foundation::secret::{Secret, sanitize_server_text};
 
-use crate::credentials::usable_token;
+use crate::credentials::{NewLogin, usable_token};
 use crate::http::DocumentRequest;
 use crate::login::auth_session::Login;
 use crate::login::dialog::{BrowserMode, input_error, spawn_prompt};
-use crate::login::oauth::{TokenResponse, password_form};
+use crate::login::oauth::password_form;
 use crate::login::open_browser::Browser;
 use crate::registry::LoginService;
 
@@ -98,7 +98,7 @@ impl Login<'_> {
         &self,
         service: &LoginService,
         token_endpoint: &Url,
-    ) -> Result<TokenResponse, Diagnostic> {
+    ) -> Result<NewLogin, Diagnostic> {
         let Self { host, dialog, .. } = self;
         let question = format!("user name for {host}: ");
         let username = spawn_prompt(dialog, move |dialog| dialog.prompt(&question)).await;
@@ -110,7 +110,7 @@ impl Login<'_> {
 
         let scope = service.scopes.join(" ");
         let fields = password_form(&service.client, username.trim(), password.expose(), &scope);
-        self.request_token(token_endpoint, &fields).await
+        self.request_token(service, token_endpoint, &fields).await
     }
 }
 

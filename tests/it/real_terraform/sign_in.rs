@@ -1,4 +1,5 @@
-//! The real tools sign in through npm's `oidc-provider`, and use published releases.
+//! The real tools sign in through npm's `oidc-provider`, and use published releases. Our helper
+//! renews a login there.
 
 use std::fs;
 use std::path::Path;
@@ -20,15 +21,17 @@ const OIDC_PROVIDER: &str = "PROVENDER_OIDC_PROVIDER";
 const BROWSER: &str = "#!/bin/sh\ncurl -sL -b '' --cacert \"$SSL_CERT_FILE\" \
     -H \"X-User: $LOGIN_AS\" \"$1\" >/dev/null 2>&1 &\n";
 
-fn start_issuer(cx: &mut TestContext) -> Option<InteractiveProcess> {
+/// Starts the issuer for the servers of `cx`. Returns it with its URL.
+fn start_issuer(cx: &mut TestContext) -> Option<(InteractiveProcess, String)> {
     let package = programs::from_variable(OIDC_PROVIDER)?;
     let script = cx.write("issuer.mjs", include_str!("issuer.mjs"));
     let mut node = Command::new(programs::find("node")?);
     node.arg(script).arg(package).arg(oidc::CLIENT_SECRET);
 
     let issuer = InteractiveProcess::start(node);
-    configure_sign_in(cx, &issuer.wait_for_url());
-    Some(issuer)
+    let url = issuer.wait_for_url();
+    configure_sign_in(cx, &url);
+    Some((issuer, url))
 }
 
 /// Uploads the real provider `random`, and a module that uses it.
@@ -91,5 +94,84 @@ fn tools_log_in_and_apply_published_releases() {
         run("init").expect_code(0);
         let applied = run("apply -auto-approve -no-color").expect_code(0);
         assert!(applied.stdout.contains("1 added"), "{applied}");
+    }
+}
+
+#[cfg(target_os = "linux")]
+#[cfg(feature = "keyring")]
+mod renewal {
+    use provender_test_support::archive::archive_file;
+    use provender_test_support::fixtures::real_tool::publish_module_version;
+    use provender_test_support::keyring_session::KeyringSession;
+    use provender_test_support::module::call;
+    use provender_test_support::process::{pause_polling, with_timeout};
+    use provender_test_support::{Reply, TestRegistry};
+
+    use super::*;
+
+    /// Whether the issuer accepts this value of `Authorization`.
+    fn is_valid(issuer: &str, authorization: &str) -> bool {
+        let mut curl = Command::new("curl");
+        curl.args(["-qsf", "--noproxy", "*", "-H", &format!("Authorization: {authorization}")]);
+        curl.arg(format!("{issuer}/me")).output().unwrap().status.success()
+    }
+
+    /// A registry whose module needs a valid token of `issuer`.
+    fn private_registry(issuer: String) -> TestRegistry {
+        let registry = TestRegistry::new([]);
+        publish_module_version(&registry, "acme/app/any", "1.0.0", &[archive_file("main.tf", "")]);
+
+        registry.intercept(move |request| {
+            let is_api = ["/versions", "/download"].iter().any(|end| request.target.ends_with(end));
+            let authorization = request.header("authorization").unwrap_or_default();
+            (is_api && !is_valid(&issuer, authorization)).then(|| Reply::status(401))
+        });
+        registry
+    }
+
+    #[test]
+    fn tools_install_a_private_module_after_the_first_token_has_expired() {
+        let Some(curl) = programs::find("curl") else { return };
+        let Some((_process, issuer)) = start_issuer(&mut TestContext::new()) else { return };
+        let registry = private_registry(issuer.clone());
+        let host = format!("127.0.0.1:{}", registry.port());
+
+        for tool in terraform::all() {
+            let mut cx = TestContext::new();
+            let Some(_session) = KeyringSession::start(&mut cx) else { return };
+            let helper = cx.run(["auth", "install-helper"]).expect_code(0).stdout;
+            let modules = registry.url("/v1/modules/");
+            cx.config(&format!(
+                r#"{helper}
+                host "{host}" {{
+                  services = {{
+                    "modules.v1" = "{modules}"
+                    "login.v1" = {{
+                      client = "terraform-cli"
+                      authz = "{issuer}/auth"
+                      token = "{issuer}/token"
+                      scopes = ["openid"]
+                    }}
+                  }}
+                }}
+                "#
+            ));
+
+            let login = cx.spawn_interactive(["login", &host, "--no-browser"]);
+            cx.run_program(&curl, ["-sL", "-b", "", &login.wait_for_url()]).expect_code(0);
+            login.wait().expect_code(0);
+
+            let first = cx.run(["auth", "token", "--offline", &host]).expect_code(0).stdout;
+            let issuer = issuer.clone();
+            with_timeout(move || {
+                while is_valid(&issuer, &format!("Bearer {}", first.trim())) {
+                    pause_polling();
+                }
+            });
+
+            cx.write("main.tf", call("app", &format!("{host}/acme/app/any")));
+            cx.run_program(&tool.program, ["init"]).expect_code(0);
+            assert_eq!(cx.read(".terraform/modules/app/main.tf"), "");
+        }
     }
 }

@@ -1,9 +1,9 @@
 //! The text output of `login`, `logout` and `auth`. It never has a token.
 
 use provender_foundation::diagnostic::{UserDisplay as _, shell};
-use provender_protocols::credentials::HELPER_NAME;
+use provender_protocols::credentials::{HELPER_NAME, LoginExpiry};
 use provender_protocols::login::{
-    AuthStatus, HostStatus, InstalledHelper, LoginOutcome, LogoutOutcome,
+    AuthStatus, HostStatus, InstalledHelper, LoginOutcome, LoginRenewal, LogoutOutcome,
 };
 
 use crate::output::{Lines, Printer, Report, Table};
@@ -48,9 +48,23 @@ fn login_lines(outcome: &LoginOutcome) -> Lines {
         outcome.host, outcome.storage
     ));
 
-    if let Some(seconds) = outcome.expires_in {
-        let login = shell::literal("provender login").value(&outcome.host);
-        lines.push(format!("it expires in {}; to renew it, run {login}", format_duration(seconds)));
+    let Some(seconds) = outcome.expires_in else { return lines };
+    let expiry = format!("it expires in {}", format_duration(seconds));
+    let login = shell::literal("provender login").value(&outcome.host);
+
+    lines.push(match outcome.renewal {
+        LoginRenewal::Automatic => format!("{expiry}, and is renewed automatically"),
+        LoginRenewal::NeedsHelper | LoginRenewal::Manual => {
+            format!("{expiry}; to renew it, run {login}")
+        }
+    });
+
+    // While the credentials file has the host, a login would store its token there again.
+    if outcome.renewal == LoginRenewal::NeedsHelper {
+        let logout = shell::literal("provender logout").value(&outcome.host);
+        lines.push(format!(
+            "to make the login last, run {logout} and `provender auth install-helper`, and log in again"
+        ));
     }
 
     lines
@@ -79,17 +93,38 @@ fn status_lines(statuses: &[HostStatus]) -> Lines {
         return "no tokens found; to ask a credentials helper, name a host".into();
     }
 
-    let mut table = Table::new(&["host", "token", "source"]);
+    let has_expiry = statuses.iter().any(|status| status.expiry.is_some());
+    let mut table = if has_expiry {
+        Table::new(&["host", "token", "source", "expires", "renews"])
+    } else {
+        Table::new(&["host", "token", "source"])
+    };
+
     for status in statuses {
         let source = match (&status.source, &status.failure) {
             (Some(source), _) => source.to_string(),
             (None, Some(failure)) => failure.to_string(),
             (None, None) => "-".to_owned(),
         };
-        table.add_row(vec![status.host.to_string(), token_state(status).to_owned(), source]);
+
+        let mut row = vec![status.host.to_string(), token_state(status).to_owned(), source];
+        if has_expiry {
+            row.extend(expiry_cells(status.expiry));
+        }
+        table.add_row(row);
     }
 
     table.render()
+}
+
+fn expiry_cells(expiry: Option<LoginExpiry>) -> [String; 2] {
+    let Some(expiry) = expiry else { return ["-".to_owned(), "no".to_owned()] };
+
+    let expires = match expiry.seconds_left() {
+        0 => "expired".to_owned(),
+        seconds => format!("in {}", format_duration(seconds)),
+    };
+    [expires, if expiry.renews { "yes" } else { "no" }.to_owned()]
 }
 
 fn token_state(status: &HostStatus) -> &'static str {

@@ -18,6 +18,7 @@ use provender_settings::HelperSetting;
 
 use crate::credentials::file::CredentialsResponse;
 use crate::credentials::helper::search::find_helper;
+use crate::credentials::keyring_logins::KeyringLogins;
 
 pub(crate) use process::{HelperOutput, run_helper};
 pub use search::HELPER_PROGRAM;
@@ -46,6 +47,8 @@ pub struct CredentialsHelper {
     name: String,
     program: PathBuf,
     args: Vec<String>,
+    /// If the helper is this program, its logins, which can be used without running it.
+    pub(crate) keyring: Option<KeyringLogins>,
 }
 
 impl CredentialsHelper {
@@ -65,7 +68,7 @@ impl CredentialsHelper {
             )));
         };
 
-        Ok(Self { name, program, args: setting.args.clone() })
+        Ok(Self { name, program, args: setting.args.clone(), keyring: None })
     }
 
     /// The label of the `credentials_helper` block.
@@ -73,9 +76,10 @@ impl CredentialsHelper {
         &self.name
     }
 
-    /// Whether the helper is this program, which stores tokens in the keyring.
-    pub(crate) fn is_this_program(&self) -> bool {
-        self.name == HELPER_NAME
+    /// Gives the helper these `logins`, if it is this program.
+    pub(super) fn with_keyring(self, logins: Option<&KeyringLogins>) -> Self {
+        let keyring = if self.name == HELPER_NAME { logins.cloned() } else { None };
+        Self { keyring, ..self }
     }
 
     /// The token for `host`; `None` if the helper has none. Fails if the helper cannot run, exits

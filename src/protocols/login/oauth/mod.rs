@@ -14,8 +14,8 @@ pub use authorization::{
     AuthorizationRequest, PkceVerifier, encode_random_bytes, random_bytes, redirect_uri,
 };
 pub use callback::{Callback, OAuthState, parse_pasted_callback};
-pub(crate) use token::request_token;
 pub use token::{TokenResponse, TokenResponseError, authorization_code_form, password_form};
+pub(crate) use token::{renew_login, request_token};
 
 // The `error` and `error_description` of an OAuth server (RFC 6749, 4.1.2.1 and 5.2).
 //

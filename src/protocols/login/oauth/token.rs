@@ -7,7 +7,8 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ResultExt};
 use provender_foundation::json::{self, JsonError};
 use provender_foundation::secret::{RedactedUrl, Secret, sanitize_server_text};
 
-use crate::http::{Client, PostRequest};
+use crate::credentials::{NewLogin, RefreshGrant};
+use crate::http::{Client, PostRequest, Response};
 use crate::login::oauth::OAuthErrorResponse;
 use crate::login::oauth::authorization::PkceVerifier;
 
@@ -24,19 +25,60 @@ pub(crate) async fn request_token(
     endpoint: &Url,
     fields: &[(&str, &str)],
 ) -> Result<TokenResponse, Diagnostic> {
+    let response = post(http, endpoint, fields).await?;
+    parse_response(&response).map_err(|cause| no_token(endpoint, &cause))
+}
+
+/// Exchanges a refresh token (RFC 6749, 6). Returns `None` if the endpoint says that the grant is
+/// invalid, which is the only response that ends a login.
+///
+/// An error quotes nothing of the response, which may repeat the refresh token (promise 5).
+pub(crate) async fn renew_login(
+    http: &Client,
+    grant: &RefreshGrant,
+) -> Result<Option<NewLogin>, Diagnostic> {
+    let endpoint = Url::parse(&grant.endpoint).map_err(|error| {
+        ErrorKind::Local.error("the stored token endpoint is not a URL").caused_by(&error)
+    })?;
+    let mut fields = client_id_field(&grant.client_id);
+    fields.extend([("grant_type", "refresh_token"), ("refresh_token", &grant.refresh_token)]);
+
+    let response = post(http, &endpoint, &fields).await?;
+    match parse_response(&response) {
+        Ok(renewed) => {
+            // Without a new refresh token, the old one stays valid.
+            let login = renewed.into_login(&endpoint, &grant.client_id);
+            Ok(Some(NewLogin { grant: login.grant.or_else(|| Some(grant.clone())), ..login }))
+        }
+        Err(
+            TokenResponseError::Rejected(refusal)
+            | TokenResponseError::Redirected { oauth_error: Some(refusal) },
+        ) if refusal.error() == "invalid_grant" => Ok(None),
+        Err(_) => Err(ErrorKind::Remote.error(format!(
+            "`{}` responded with status {}, and no usable token",
+            RedactedUrl::new(&endpoint),
+            response.status
+        ))),
+    }
+}
+
+async fn post(
+    http: &Client,
+    endpoint: &Url,
+    fields: &[(&str, &str)],
+) -> Result<Response, Diagnostic> {
     let request = PostRequest {
         url: endpoint.clone(),
         fields,
         client_login: None,
         max_size: MAX_RESPONSE_SIZE,
     };
-    let response = http.post_form(&request).await;
-    let response = response.context("cannot reach the token endpoint")?;
+    http.post_form(&request).await.context("cannot reach the token endpoint")
+}
 
+fn parse_response(response: &Response) -> Result<TokenResponse, TokenResponseError> {
     let content_type = response.content_type.as_deref();
-    let location = response.header("location");
-    let parsed = TokenResponse::parse(response.status, content_type, location, &response.body);
-    parsed.map_err(|cause| no_token(endpoint, &cause))
+    TokenResponse::parse(response.status, content_type, response.header("location"), &response.body)
 }
 
 fn no_token(endpoint: &Url, cause: &TokenResponseError) -> Diagnostic {
@@ -120,7 +162,8 @@ pub struct TokenResponse {
     /// The token for the host. It is not empty and valid in a header.
     pub access_token: Secret,
     /// The lifetime of the token in seconds, if the server specifies it.
-    pub(crate) expires_in: Option<u64>,
+    expires_in: Option<u64>,
+    refresh_token: Option<Secret>,
 }
 
 /// Why a token endpoint returned no usable token. No variant contains the response body.
@@ -191,6 +234,16 @@ impl TokenResponse {
 
         fields?.token_response()
     }
+
+    /// The login that `endpoint` has given to the client with this response.
+    pub(crate) fn into_login(self, endpoint: &Url, client_id: &str) -> NewLogin {
+        let grant = self.refresh_token.map(|token| RefreshGrant {
+            endpoint: endpoint.to_string(),
+            client_id: client_id.to_owned(),
+            refresh_token: token.expose().to_owned(),
+        });
+        NewLogin { token: self.access_token, expires_in: self.expires_in, grant }
+    }
 }
 
 /// The OAuth error in the query of a redirect's target. The OTF server reports errors with such a
@@ -225,6 +278,8 @@ struct TokenFields {
     access_token: Option<String>,
     expires_in: Option<Seconds>,
     #[serde(deserialize_with = "json::invalid_as_none")]
+    refresh_token: Option<String>,
+    #[serde(deserialize_with = "json::invalid_as_none")]
     error: Option<String>,
     #[serde(deserialize_with = "json::invalid_as_none")]
     error_description: Option<String>,
@@ -248,6 +303,7 @@ impl TokenFields {
         Self {
             access_token: field("access_token"),
             expires_in: field("expires_in").map(Seconds::Text),
+            refresh_token: field("refresh_token"),
             error: field("error"),
             error_description: field("error_description"),
         }
@@ -272,7 +328,12 @@ impl TokenFields {
             return Err(TokenResponseError::UnusableToken);
         }
 
-        Ok(TokenResponse { access_token: Secret::new(token), expires_in: self.expires_in()? })
+        let refresh_token = self.refresh_token.as_deref().filter(|token| !token.is_empty());
+        Ok(TokenResponse {
+            access_token: Secret::new(token),
+            expires_in: self.expires_in()?,
+            refresh_token: refresh_token.map(Secret::new),
+        })
     }
 
     /// The lifetime of the token in whole seconds; `None` if it is missing, zero or negative.

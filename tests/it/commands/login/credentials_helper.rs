@@ -232,7 +232,7 @@ fn record_keyring_host(fixture: &LoginFixture, host: &str) {
 }
 
 /// Calls this program as the tools call their helper.
-fn call_helper(fixture: &LoginFixture, arguments: &[&str], input: &str) -> Outcome {
+pub(super) fn call_helper(fixture: &LoginFixture, arguments: &[&str], input: &str) -> Outcome {
     let isolated = fixture.cx.command([""; 0]);
     let environment = isolated.get_envs();
     let mut helper = Command::new(plugins(fixture).join("terraform-credentials-provender"));
@@ -318,10 +318,7 @@ fn status_lists_the_hosts_whose_tokens_are_in_the_keyring() {
     record_keyring_host(&fixture, "example.com");
 
     let outcome = fixture.run(["auth", "status"]).expect_code(0);
-    assert!(
-        outcome.stdout.contains("\nexample.com  unknown  the credentials helper provender failed"),
-        "{outcome}"
-    );
+    assert!(outcome.stdout.contains("\nexample.com  unknown  cannot get the token"), "{outcome}");
     assert!(
         outcome.stdout.contains("cannot get the token for example.com from the keyring"),
         "{outcome}"

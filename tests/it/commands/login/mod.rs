@@ -5,4 +5,7 @@ mod credentials;
 #[cfg(unix)]
 mod credentials_helper;
 mod other_hosts;
+#[cfg(target_os = "linux")]
+#[cfg(feature = "keyring")]
+mod renewal;
 mod token;

@@ -48,6 +48,7 @@ fn expiry_is_reported_once_and_nothing_renews_the_token() {
     let advice =
         format!("it expires in 60 seconds; to renew it, run `provender login {}`", fixture.host());
     assert!(outcome.stdout.contains(&advice), "{outcome}");
+    assert!(outcome.stdout.contains("`provender auth install-helper`"), "{outcome}");
 
     let requests = fixture.registry.requests().len();
     fixture.run(["--offline", "auth", "token", &fixture.host()]).expect_code(0);
