@@ -10,7 +10,7 @@ use provender_upgrade::{FileLine, Finding, FindingKind, Impact, Impacts};
 
 use crate::output::abbreviation::{format_list, format_long_list};
 use crate::output::lines::{Lines, sanitize_line};
-use crate::output::markdown::{code, shorten_list};
+use crate::output::markdown::{code, fence_around, shorten_list};
 use crate::output::version_change::{Quote, literal};
 
 /// GitHub takes 65,536 characters for a pull request. The rest is left for what a job adds.
@@ -81,9 +81,7 @@ fn findings_list(impacts: &Impacts, space: usize) -> Lines {
 /// A folded quote of about `space` bytes at most. Empty if not even its first line fits.
 fn changelog_block(change: &VersionChange, text: &str, space: usize) -> Lines {
     let mut quote: Vec<_> = text.lines().map(quoted_line).collect();
-
-    let runs = quote.iter().flat_map(|line| line.split(|c| c != '`'));
-    let fence = "`".repeat(runs.map(str::len).max().unwrap_or(0).max(2) + 1);
+    let fence = fence_around(&quote);
 
     // The blank lines make the title Markdown. As part of the HTML, its code spans would be none.
     let title = format!("Changelog of {}", describe_upgrade(change));

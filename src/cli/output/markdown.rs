@@ -158,7 +158,7 @@ fn error_lines(error: &ErrorReport) -> Vec<String> {
 }
 
 /// A code fence that is longer than any run of backticks in `block`, so that no line can close it.
-fn fence_around(block: &[String]) -> String {
+pub(super) fn fence_around(block: &[String]) -> String {
     let runs = block.iter().flat_map(|line| line.split(|c| c != '`'));
     let longest = runs.map(str::len).max().unwrap_or_default();
     "`".repeat(longest.max(2) + 1)
