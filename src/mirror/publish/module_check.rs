@@ -116,7 +116,8 @@ fn check_names(archive: &Path) -> Result<(), Diagnostic> {
     Ok(())
 }
 
-/// Refuses a file whose real content is elsewhere, since a version cannot be repaired.
+/// Refuses a file whose real content is elsewhere, and a saved plan, since a version cannot be
+/// repaired.
 fn check_contents(root: &Path) -> Result<(), Diagnostic> {
     const START_LEN: u64 = 64;
 
@@ -131,6 +132,15 @@ fn check_contents(root: &Path) -> Result<(), Diagnostic> {
             open_file(entry.path()).and_then(|file| file.take(START_LEN).read_to_end(&mut start));
         read.map_err(DiskError::wrap("read", entry.path()))?;
 
+        if start.starts_with(b"PK") && is_saved_plan(entry.path()) {
+            let name = to_slash_string(entry.relative_path());
+            return Err(invalid(format!(
+                "`{}` is a saved plan, which may contain secrets",
+                name.escape_debug()
+            ))
+            .hint("delete the file, or add it to `.terraformignore`"));
+        }
+
         let found = PLACEHOLDERS.iter().find(|(prefix, ..)| start.starts_with(prefix));
         if let Some((_, kind, remedy)) = found {
             let name = to_slash_string(entry.relative_path());
@@ -140,6 +150,11 @@ fn check_contents(root: &Path) -> Result<(), Diagnostic> {
     }
 
     Ok(())
+}
+
+/// A plan may have any name. It is a zip file with the entry `tfplan`, beside a copy of the state.
+fn is_saved_plan(path: &Path) -> bool {
+    ZipReader::open(path).is_ok_and(|zip| zip.entries().iter().any(|entry| entry.name == b"tfplan"))
 }
 
 /// Checks that all local module calls of the module and its submodules stay inside the package.

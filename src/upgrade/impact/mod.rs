@@ -174,8 +174,9 @@ fn old_files(
     id: &DependencyId,
     change: &VersionChange,
 ) -> Result<Arc<ModuleFiles>, &'static str> {
-    if let (Some(read), Some(old)) = (plan.before.module_versions.get(id), &change.old)
-        && *read != old.version.normalized()
+    let read = plan.before.module_versions.get(id).zip(change.old.as_ref());
+    if read.is_some_and(|(read, old)| *read != old.version.normalized())
+        || plan.excludes_locked_release(id)
     {
         return Err(UNREADABLE_OLD_VERSION);
     }

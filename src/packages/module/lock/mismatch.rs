@@ -95,7 +95,7 @@ impl PackageRoute {
     fn old_copy_hint(self) -> Option<Hint> {
         (self == Self::Mirror).then(|| {
             hint!("if the lock file is right, the mirror has an old copy")
-                .and("fill the mirror with `provender mirror --replace`")
+                .and("fill it again with `mirror --replace` and your usual options")
         })
     }
 }

@@ -106,8 +106,7 @@ fn hints_for_an_old_copy_replace_it_and_never_lock_it() {
         || run_line(&fixture, "-C root install --no-cache --modules-only --mirror ../mirror");
 
     for outcome in [mirror(&fixture, &[]), install()] {
-        let outcome =
-            outcome.expect_failure(exit_code::VERIFICATION, "`provender mirror --replace`");
+        let outcome = outcome.expect_failure(exit_code::VERIFICATION, "`mirror --replace`");
         let relock = outcome.stderr.lines().find(|line| line.contains("provender lock")).unwrap();
         assert!(relock.contains(" --no-mirror`") && !relock.contains(" --mirror"), "{outcome}");
     }

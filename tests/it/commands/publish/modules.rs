@@ -339,6 +339,18 @@ fn untracked_file_is_refused_unless_something_decides_about_it() {
 }
 
 #[test]
+fn saved_plan_is_refused_by_its_content() {
+    use provender_test_support::archive::{archive_file, zip};
+
+    for (entry, code) in [("tfplan", exit_code::VERIFICATION), ("index.js", 0)] {
+        let cx = publisher_context();
+        cx.write("vpc/out", zip(&[archive_file(entry, "")]));
+
+        run_words(&cx, &format!("publish {VPC}@1.0.0 vpc --mirror m")).expect_code(code);
+    }
+}
+
+#[test]
 fn untracked_secret_is_refused_without_advice_to_publish_it() {
     let cx = publisher_context();
     init_and_commit(&cx);

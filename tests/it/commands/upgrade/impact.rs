@@ -464,3 +464,18 @@ fn downgrade_has_findings_but_no_changelog() {
     assert!(outcome.stdout.contains("argument `cluster_name` is gone"), "{outcome}");
     assert!(!outcome.stdout.contains("<details>"), "{outcome}");
 }
+
+#[test]
+fn tag_that_is_edited_by_hand_is_reported_as_not_compared() {
+    let modules = ModuleFixture::new();
+    let repository = modules.repository("net");
+    repository.commit([("main.tf", "variable \"old\" {}")], "v1.0.0");
+    repository.commit([("main.tf", "")], "v2.0.0");
+    modules.root(".", [("m", &repository.source("?ref=v1.0.0"))]);
+    modules.base.run(["lock"]).expect_code(0);
+    modules.root(".", [("m", &repository.source("?ref=v2.0.0"))]);
+
+    let outcome = modules.base.run(["upgrade"]).expect_code(0);
+
+    assert!(outcome.to_string().contains("not compared"), "{outcome}");
+}
