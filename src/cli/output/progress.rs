@@ -365,7 +365,7 @@ mod tests {
 
         assert_eq!(
             outcome_line(&outcome, Tool::Terraform),
-            "mirrored `acme/net` 0.9.0 -> 1.0.0 for `linux_amd64` in `envs/prod` (signed by 0123456789ABCDEF, 2.0 KiB)"
+            "mirrored `acme/net` 0.9.0 -> 1.0.0 for `linux_amd64` in `envs/prod` (major, signed by 0123456789ABCDEF, 2.0 KiB)"
         );
     }
 }

@@ -237,13 +237,14 @@ fn cut_start(cell: &str, width: usize) -> String {
         return cell.to_owned();
     }
 
-    // A module is known by its name, and not by its subdirectory.
-    if let Some((package, subdir)) =
-        cell.split_once("//").filter(|(start, _)| !start.ends_with(':'))
+    // A repository's module is known by its subdirectory, but one of a public registry by its name.
+    if let Some((name, subdir)) = cell.split_once("//")
+        && !name.contains(['.', ':'])
     {
-        let package = cut_start(package, width.saturating_sub(length("//…")));
-        let subdir = cut_start(subdir, width.saturating_sub(length(&package) + length("//")));
-        return format!("{package}//{subdir}");
+        let name = cut_start(name, width.saturating_sub(length("//…")));
+        let subdir = cut_start(subdir, width.saturating_sub(length(&name) + length("//")));
+        let is_legible = subdir.starts_with("…/") || !subdir.starts_with('…');
+        return format!("{name}//{}", if is_legible { &subdir } else { "…" });
     }
 
     let ends = cell.char_indices().map(|(start, _)| &cell[start..]);
@@ -292,7 +293,7 @@ mod tests {
     fn module_keeps_its_name_rather_than_its_subdirectory() {
         let cell = "acme-modules/project-factory/google//modules/project";
 
-        assert_eq!(cut_start(cell, 28), "…/project-factory/google//…t");
+        assert_eq!(cut_start(cell, 28), "…/project-factory/google//…");
         assert_eq!(cut_start(cell, 48), "acme-modules/project-factory/google//…/project");
     }
 

@@ -410,10 +410,10 @@ fn denied_source_does_not_run_from_an_earlier_download() {
     });
     assert_snapshot!(messages.join("\n"), @r#"
     error: `localhost:[PORT]/modules` v2.0.0 is denied: bad (in this mirror)
-    hint: run `provender upgrade --recursive localhost:[PORT]/modules --tool terraform --mirror ../mirror` to select another version
+    hint: run `provender upgrade --recursive --denied --tool terraform --mirror ../mirror` to replace it
     hint: to use it anyway, add `allow "localhost:[PORT]/modules@v2.0.0" {}` to the operator's file of rules, and record that in the mirror with `--config`
     error: `acme/app/any` 1.0.0 is denied: bad (in this mirror)
-    hint: run `provender upgrade --recursive registry.terraform.io/acme/app/any --tool terraform --mirror ../mirror` to select another version
+    hint: run `provender upgrade --recursive --denied --tool terraform --mirror ../mirror` to replace it
     hint: to use it anyway, add `allow "registry.terraform.io/acme/app/any@1.0.0" {}` to the operator's file of rules, and record that in the mirror with `--config`
     "#);
     assert_plans(origins.terragrunt("plan --working-dir allowed"), &["from-v1"]);

@@ -96,7 +96,8 @@ fn hint_removes_an_unused_lock_entry() {
 #[test]
 fn hint_replaces_a_denied_version() {
     let fixture = locked();
-    fixture.cx.write("provender.hcl", format!("deny \"{NET}@2.0.0\" {{ reason = \"broken\" }}\n"));
+    run_line(&fixture, &format!("upgrade {NET}@1.0.0")).expect_code(0);
+    fixture.cx.write("provender.hcl", format!("deny \"{NET}@1.0.0\" {{ reason = \"broken\" }}\n"));
 
     assert_hint_works(&fixture, "install", exit_code::NOT_FOUND, "is denied");
 }
@@ -106,12 +107,8 @@ fn hint_leads_back_from_a_denied_version_that_the_constraints_require() {
     let fixture = locked();
     fixture.root([("acme/net", "~> 2.0")]);
     fixture.cx.write("provender.hcl", format!("deny \"{NET}@2.0.0\" {{}}\n"));
-    let command = format!("upgrade {NET}@1.1.0");
 
-    let failure = run_line(&fixture, "install").expect_code(exit_code::NOT_FOUND);
-    assert!(failure.stderr.contains(&format!("`provender {command}`")), "{failure}");
-
-    run_line(&fixture, &command).expect_code(0);
+    assert_hint_works(&fixture, "upgrade --denied", exit_code::NOT_FOUND, "--denied --major`");
     run_line(&fixture, "install --locked").expect_code(0);
 }
 

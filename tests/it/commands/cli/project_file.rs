@@ -315,9 +315,10 @@ fn hint_leads_from_a_denied_version_that_is_pinned_to_another() {
         }
         fixture.cx.write("provender.hcl", format!("deny \"{NET}@2.0.0\" {{}}\n"));
 
-        let hinted = format!("run `provender upgrade {NET}@2.1.0`");
-        fixture.install([]).expect_failure(exit_code::NOT_FOUND, &hinted);
-        fixture.run(["upgrade", &format!("{NET}@2.1.0")]).expect_code(0);
+        fixture
+            .install([])
+            .expect_failure(exit_code::NOT_FOUND, "run `provender upgrade --denied`");
+        fixture.run(["upgrade", "--denied"]).expect_code(0);
 
         fixture.install([]).expect_code(0);
         assert_eq!(locked_version(&fixture).as_deref(), Some("2.1.0"));

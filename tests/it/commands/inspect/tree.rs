@@ -72,8 +72,7 @@ fn inverted_tree_names_the_constraint_that_holds_a_package_back() {
     .: registry.example.test/acme/far/any 1.0.0 (newest: 2.0.0)
     ├── module `a` from `./app` requires `~> 1.0` (app/main.tf:3), which excludes 2.0.0
     │   └── the root module requires it (main.tf:10)
-    └── module `b` from `./app` requires `~> 1.0` (app/main.tf:3), which excludes 2.0.0
-        └── the root module requires it (main.tf:13)
+    └── 1 other requirement (`-v` shows all)
     --- stderr
     ");
 

@@ -47,7 +47,7 @@ fn changed_module_and_its_provider_are_locked_with_one_download_each() {
     wrote .provender.lock.hcl
     installed 1 provider and 1 module in [TIME]
     --- stderr
-    ~ registry.example.test/acme/net 1.1.0 -> 2.0.0
+    ~ registry.example.test/acme/net 1.1.0 -> 2.0.0 (major)
     + module app from https://localhost:[PORT]/2.0.0.zip
     ");
 

@@ -153,7 +153,7 @@ fn locked_refuses_a_version_that_the_constraints_no_longer_allow() {
     wrote .terraform.lock.hcl
     installed 1 provider in [TIME]
     --- stderr
-    ~ registry.example.test/acme/net 1.0.0 -> 2.0.0
+    ~ registry.example.test/acme/net 1.0.0 -> 2.0.0 (major)
     ");
 }
 

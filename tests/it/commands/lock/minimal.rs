@@ -59,7 +59,7 @@ fn lower_version_and_replacement_of_a_denied_one_need_an_option() {
     for (fixture, option, hinted) in [
         (edited("2.0.0", "< 2.0"), "--allow-downgrade", "lock --allow-downgrade "),
         (edited("2.0.0", "!= 2.0.0"), "--allow-downgrade", "lock --allow-downgrade "),
-        (denied, "--upgrade", "acme/net@1.1.0"),
+        (denied, "--upgrade", "upgrade --denied"),
     ] {
         let before = fixture.lock_file();
 

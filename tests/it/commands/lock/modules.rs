@@ -781,7 +781,7 @@ fn version_change_in_one_of_several_root_modules_names_it() {
     write("legacy", "2.0.0");
     let outcome = fixture.run(["lock", "-r"]).expect_code(0);
 
-    assert_eq!(outcome.stderr.matches("1.0.0 -> 2.0.0 (in legacy)").count(), 2, "{outcome}");
+    assert_eq!(outcome.stderr.matches("1.0.0 -> 2.0.0 (major; in legacy)").count(), 2, "{outcome}");
 }
 
 #[test]

@@ -232,15 +232,15 @@ fn hints_for_a_denied_locked_version_name_what_repairs_it() {
     fixture.mirror(["-r"]).expect_code(0);
     fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/net@2.0.0\" {{}}\n"));
 
-    let upgrade = format!("upgrade --root prod {HOST}/acme/net");
+    let upgrade = "upgrade --recursive --denied";
     let outcome = fixture.mirror(["-r", CONFIG]).expect_code(exit_code::NOT_FOUND);
-    assert!(outcome.stderr.contains(&upgrade), "{outcome}");
+    assert!(outcome.stderr.contains(upgrade), "{outcome}");
 
     let outcome = run_line(&fixture, "mirror verify mirror -r")
         .expect_failure(exit_code::DIFFERENCE, "replace a denied package");
     assert!(!outcome.stderr.contains("--fix"), "{outcome}");
 
-    run_line(&fixture, &upgrade).expect_code(0);
+    run_line(&fixture, &format!("{upgrade} --major")).expect_code(0);
     fixture.mirror(["-r"]).expect_code(0);
 }
 
