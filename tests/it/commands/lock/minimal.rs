@@ -1,14 +1,14 @@
 //! After an edit, `lock` changes as little as it can.
 
-use provender_test_support::exit_code;
 use provender_test_support::fixtures::basic::{Fixture, run_lock};
 use provender_test_support::fixtures::module_server::ModuleFixture;
-use provender_test_support::fixtures::names::{HOST, LINUX};
+use provender_test_support::fixtures::names::{HOST, LINUX, MACOS};
 use provender_test_support::fixtures::remote_module::{
     locked_value, publish_versions, registry_with_remote_module, remote_module_call,
 };
 use provender_test_support::module::call;
 use provender_test_support::repository::git;
+use provender_test_support::{ProviderSpec, exit_code};
 
 /// A root module that has locked `acme/net` at `version`, and now has `constraint`.
 fn edited(version: &str, constraint: &str) -> Fixture {
@@ -195,4 +195,22 @@ fn constraints_that_exclude_each_other_are_one_error_with_their_files() {
         assert_eq!(stderr.matches("main.tf:3").count(), 3, "{line}: {stderr}");
         assert!(!stderr.contains("downgrade"), "{line}: {stderr}");
     }
+}
+
+#[test]
+fn major_version_and_downgrade_are_marked() {
+    let net = ProviderSpec::new("acme/net").platforms([LINUX, MACOS]);
+    let fixture = Fixture::with_providers([net.version("1.0.0").version("2.0.0")]);
+
+    let lines = ["1.0.0", "2.0.0", "1.0.0"].map(|version| {
+        fixture.root([("acme/net", version)]);
+        let arguments = ["lock", "--allow-downgrade", "--platform", LINUX, "--platform", MACOS];
+        fixture.run(arguments).expect_code(0).stderr
+    });
+
+    insta::assert_snapshot!(lines.concat(), @"
+    + registry.example.test/acme/net 1.0.0 (darwin_arm64, linux_amd64)
+    ~ registry.example.test/acme/net 1.0.0 -> 2.0.0 (major; darwin_arm64, linux_amd64)
+    ~ registry.example.test/acme/net 2.0.0 -> 1.0.0 (downgrade; darwin_arm64, linux_amd64)
+    ");
 }

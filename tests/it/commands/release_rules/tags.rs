@@ -88,8 +88,10 @@ fn pinned_commit_is_judged_by_the_tag_that_it_has() {
         assert_eq!((outcome.code != 0, has_reason), (is_denied, is_denied), "{outcome}");
 
         // `upgrade` moves a full commit id, unless the comment names another tag.
-        let has_command = outcome.stderr.contains("provender upgrade");
-        assert_eq!(has_command, reference == denied && comment != "# v1.2.0", "{outcome}");
+        let is_stuck = is_denied && (reference != denied || comment == "# v1.2.0");
+        let upgrade = modules.base.run(["upgrade", "--denied", "--dry-run"]);
+        assert_eq!(upgrade.code != 0, is_stuck, "{upgrade}");
+        assert_eq!(upgrade.stderr.contains("name another tag"), is_stuck, "{upgrade}");
     }
 }
 
