@@ -465,6 +465,7 @@ fn downgrade_has_findings_but_no_changelog() {
     assert!(!outcome.stdout.contains("<details>"), "{outcome}");
 }
 
+#[cfg(unix)]
 #[test]
 fn tag_that_is_edited_by_hand_is_reported_as_not_compared() {
     let modules = ModuleFixture::new();

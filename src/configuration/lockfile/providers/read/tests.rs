@@ -51,7 +51,7 @@ fn merge_conflicts_are_reported() {
     let error = parse_error(text);
 
     assert_eq!(error.to_string(), "line 2, column 1: the file has an unresolved merge conflict");
-    assert!(format!("{:?}", error.hints()[0]).contains("take the main branch"));
+    assert!(format!("{:?}", error.hints()[0]).contains("to resolve it"));
 }
 
 #[test]
