@@ -238,12 +238,12 @@ fn anchors(page: &Path) -> BTreeSet<String> {
 }
 
 #[test]
-fn readme_starts_with_the_commands_to_install_run_and_test() {
+fn readme_starts_with_the_commands_to_run_test_and_install() {
     let readme = read(&repository_root().join("README.md"));
     let blocks: Vec<&str> = readme.split("```").skip(1).step_by(2).collect();
 
-    let expected = "sh\ncargo install --locked --path .\ncargo run --example demo\ncargo test\n";
-    assert_eq!(blocks[0], expected);
+    assert_eq!(blocks[0], "sh\ncargo run --example demo\ncargo test\n");
+    assert_eq!(blocks[1], "sh\ncargo install --locked --path .\n");
 }
 
 #[test]
