@@ -1,6 +1,6 @@
 # docker build -t provender . && docker run --rm --user "$(id -u):$(id -g)" -e HOME=/tmp -v "$PWD:/infra" provender install
 # docker run -p 127.0.0.1:8080:8080 -v mirror:/mirror provender serve /mirror --pull-through --listen 0.0.0.0:8080
-FROM rust:1-slim-trixie AS build
+FROM rust:1.95.0-slim-trixie AS build
 WORKDIR /src
 COPY . .
 RUN bash .ci/notices
