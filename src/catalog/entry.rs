@@ -97,7 +97,7 @@ impl Entry {
         Self { origin: EntryOrigin::Published, provenance, ..Self::new(contents) }
     }
 
-    /// A copy with only the entry's contents, which the catalog keeps for an evicted or reserved
+    /// A copy with only the entry's contents, which the catalog keeps for a removed or reserved
     /// version.
     pub(crate) fn to_record(&self) -> Self {
         let Self {

@@ -147,7 +147,7 @@ impl Catalog {
 
     /// Calls the archives of all entries, records and reservations `module.zip`.
     fn remove_subdir_names(&mut self) {
-        let shared = self.entries.values_mut().chain(self.evicted.values_mut());
+        let shared = self.entries.values_mut().chain(self.records.values_mut());
         let named = shared.filter(|entry| {
             entry.contents.module_package().is_some_and(|package| package.named_by_subdir)
         });

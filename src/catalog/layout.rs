@@ -305,8 +305,10 @@ impl ModulePackage {
     /// no archive, because it would plan with the wrong directory. So the name depends on the subdirectory,
     /// except for the packages that `store/migrate.rs` has not renamed yet.
     pub fn file_name(&self) -> String {
-        let subdir = self.subdir.as_ref().filter(|_| self.named_by_subdir);
-        let Some(subdir) = subdir else { return MODULE_ARCHIVE.to_owned() };
+        let subdir = match &self.subdir {
+            Some(subdir) if self.named_by_subdir => subdir,
+            _ => return MODULE_ARCHIVE.to_owned(),
+        };
 
         let digest = Sha256Digest::compute(subdir.as_bytes()).to_string();
         format!("{SUBDIR_PREFIX}{}.zip", &digest[..SUBDIR_DIGITS])

@@ -103,7 +103,7 @@ pub struct Catalog {
     /// The module versions that may have a twin, in the order of their arrival; see `twins`.
     twin_order: Vec<EntryId>,
     /// The records of the packages that have left the mirror; see `removal`. Never served.
-    evicted: BTreeMap<EntryId, Arc<Entry>>,
+    records: BTreeMap<EntryId, Arc<Entry>>,
     /// The published versions that are pending or deleted. Never served.
     reserved: BTreeMap<EntryId, VersionReservation>,
     /// The first field or variant in the stored file that only a newer `provender` knows; see
@@ -142,8 +142,8 @@ struct CatalogDocument<K, E, V> {
     index_fields: BTreeMap<String, IndexFields>,
     keys: K,
     entries: E,
-    #[serde(default = "Vec::new", skip_serializing_if = "Vec::is_empty")]
-    evicted: Vec<V>,
+    #[serde(rename = "evicted", default = "Vec::new", skip_serializing_if = "Vec::is_empty")]
+    records: Vec<V>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     reserved: Vec<VersionReservation>,
 }
@@ -158,7 +158,7 @@ impl Catalog {
             keys: PinnedKeys::default(),
             entries: BTreeMap::new(),
             twin_order: Vec::new(),
-            evicted: BTreeMap::new(),
+            records: BTreeMap::new(),
             reserved: BTreeMap::new(),
             unknown: UnknownCatalogPart::default(),
         }
@@ -184,10 +184,10 @@ impl Catalog {
             catalog.insert(entry);
         }
 
-        for entry in document.evicted {
+        for entry in document.records {
             let checked = entry.contents.check_readable(&catalog.id);
             checked.map_err(|reason| JsonError::invalid("evicted", &reason))?;
-            catalog.evicted.insert(entry.id(), Arc::new(entry));
+            catalog.records.insert(entry.id(), Arc::new(entry));
         }
 
         for reservation in document.reserved {
@@ -203,9 +203,9 @@ impl Catalog {
     pub fn render(&self) -> Vec<u8> {
         let entries = self.entries_in_list_order();
         let reserved = self.reserved.values().cloned().collect();
-        let evicted = self.evicted.values().map(Arc::as_ref).collect();
+        let records = self.records.values().map(Arc::as_ref).collect();
 
-        self.render_entries(entries, evicted, reserved, self.index_fields.clone())
+        self.render_entries(entries, records, reserved, self.index_fields.clone())
     }
 
     /// Like [`Self::render`], but fails if the result would drop data that a newer `provender` has
@@ -261,7 +261,7 @@ impl Catalog {
     fn render_entries(
         &self,
         entries: impl Serialize,
-        evicted: Vec<&Entry>,
+        records: Vec<&Entry>,
         reserved: Vec<VersionReservation>,
         index_fields: BTreeMap<String, IndexFields>,
     ) -> Vec<u8> {
@@ -274,7 +274,7 @@ impl Catalog {
             index_fields,
             keys,
             entries,
-            evicted,
+            records,
             reserved,
         };
 
@@ -290,12 +290,12 @@ impl Catalog {
         if self.entries.len() > MAX_SMALL_ENTRIES { 33 << 20 } else { 0 }
     }
 
-    /// The entries of every status, without evicted ones. Provider versions come oldest first.
+    /// The entries of every status, without removed ones. Provider versions come oldest first.
     pub fn entries(&self) -> impl DoubleEndedIterator<Item = &Entry> {
         self.entries.values().map(Arc::as_ref)
     }
 
-    /// Whether the catalog has no entries. Pinned keys, evicted entries and reservations do not
+    /// Whether the catalog has no entries. Pinned keys, records of removals and reservations do not
     /// count.
     pub fn is_empty(&self) -> bool {
         self.entries.is_empty()
@@ -307,16 +307,16 @@ impl Catalog {
         self.entries().all(|entry| entry.status.is_denied() && entry.files(&self.id).is_empty())
     }
 
-    /// Whether the catalog has more than denials, or shows that it once had: by a pinned key, an
-    /// evicted entry or a reservation.
+    /// Whether the catalog has more than denials, or shows that it once had: by a pinned key, a
+    /// record of a removal or a reservation.
     pub fn has_history(&self) -> bool {
         !self.has_only_denials()
             || !self.keys.is_empty()
-            || !self.evicted.is_empty()
+            || !self.records.is_empty()
             || self.has_own_releases()
     }
 
-    /// Looks up an entry of any status; `None` if it is unknown or evicted.
+    /// Looks up an entry of any status; `None` if it is unknown or removed.
     pub fn get(&self, id: &EntryId) -> Option<&Entry> {
         self.entries.get(id).map(Arc::as_ref)
     }
@@ -408,7 +408,7 @@ impl Catalog {
 
         let mut catalog = Self::new(self.id.clone());
         catalog.entries.extend(self.entries.get(id).map(pair));
-        catalog.evicted.extend(self.evicted.get(id).map(pair));
+        catalog.records.extend(self.records.get(id).map(pair));
         catalog.reserved.extend(self.reserved.get(id).map(|found| (id.clone(), found.clone())));
         catalog
     }

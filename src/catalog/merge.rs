@@ -67,7 +67,7 @@ impl Catalog {
             if overwrite == Overwrite::Refuse {
                 return Err(replaced_error(&self.entry_name(&entry), &conflict));
             }
-            self.evicted.remove(&entry.id());
+            self.records.remove(&entry.id());
         }
 
         if let Some(stored) = self.get(&entry.id()) {
@@ -95,7 +95,7 @@ impl Catalog {
         }
 
         if self.removed(&entry.id()) == Some(&entry.contents) {
-            self.evicted.remove(&entry.id());
+            self.records.remove(&entry.id());
         }
 
         self.insert(entry);

@@ -1,8 +1,10 @@
 //! How packages leave a catalog. It keeps a *record* of their digests and tags, because it would
 //! otherwise accept a replaced release when they are mirrored again (promise 3).
 //!
-//! The stored format calls all records `evicted`. A package is packed as it was before, so the same files
-//! always come back with the same digest.
+//! A version leaves in up to two steps. A *pruned* one is no longer listed, but its files are still stored.
+//! A *removed* one has lost its files, whether a command has deleted them or a server has evicted them.
+//!
+//! A package is packed as it was before, so the same files always come back with the same digest.
 
 use std::sync::Arc;
 
@@ -52,17 +54,17 @@ impl Catalog {
     /// The recorded contents of an entry, accumulated over all its removals. Some of their packages may
     /// be in the mirror again.
     pub fn removed(&self, id: &EntryId) -> Option<&EntryContents> {
-        self.evicted.get(id).map(|record| &record.contents)
+        self.records.get(id).map(|record| &record.contents)
     }
 
     /// The records of [`Removal::Evicted`], whose files are to be deleted if they exist.
     pub fn evicted_entries(&self) -> impl Iterator<Item = &Entry> {
-        self.evicted.values().map(Arc::as_ref).filter(|record| record.status.is_listed())
+        self.records.values().map(Arc::as_ref).filter(|record| record.status.is_listed())
     }
 
     /// Like [`Self::removed`], for one of [`Self::evicted_entries`].
     pub fn evicted(&self, id: &EntryId) -> Option<&EntryContents> {
-        self.evicted
+        self.records
             .get(id)
             .filter(|record| record.status.is_listed())
             .map(|record| &record.contents)
@@ -71,7 +73,7 @@ impl Catalog {
     /// Whether this very mirror has had the package in `file`, and has removed it. A record that a
     /// transfer has brought does not show that.
     pub fn has_removed(&self, file: &PackageFile) -> bool {
-        let record = self.evicted.get(&file.entry);
+        let record = self.records.get(&file.entry);
         record.is_some_and(|record| {
             record.origin != EntryOrigin::Adopted
                 && record.files(&self.id).iter().any(|removed| removed.is_same_package(file))
@@ -138,7 +140,7 @@ impl Catalog {
             Removal::Evicted => Status::Listed,
             Removal::Deleted => Status::Pruned { at: Timestamp::now() },
         };
-        self.evicted.insert(id.clone(), Arc::new(Entry { status, ..Entry::new(contents) }));
+        self.records.insert(id.clone(), Arc::new(Entry { status, ..Entry::new(contents) }));
     }
 }
 

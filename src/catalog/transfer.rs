@@ -148,15 +148,16 @@ impl Catalog {
         }
     }
 
-    /// The pruned entries, and the records of the entries that are gone.
-    pub fn retired_entries(&self) -> impl Iterator<Item = &Entry> {
+    /// The entries that the mirror no longer offers: pruned ones, whose files are still stored, and the
+    /// records of removed ones, whose files are gone.
+    pub fn pruned_or_removed(&self) -> impl Iterator<Item = &Entry> {
         let pruned = self.entries().filter(|entry| entry.status.is_pruned());
         pruned.chain(self.records().filter(|record| self.get(&record.id()).is_none()))
     }
 
-    /// Lists one of [`Self::retired_entries`] again, with only the packages that `is_taken` accepts.
-    pub fn offer_again(&mut self, retired: &Entry, is_taken: impl Fn(&PackageFile) -> bool) {
-        let mut entry = retired.clone();
+    /// Lists one of [`Self::pruned_or_removed`] again, with only the packages that `is_taken` accepts.
+    pub fn offer_again(&mut self, former: &Entry, is_taken: impl Fn(&PackageFile) -> bool) {
+        let mut entry = former.clone();
         if entry.retain_packages(&self.id, is_taken) {
             self.insert(Entry { status: Status::Listed, ..entry });
         }
@@ -164,7 +165,7 @@ impl Catalog {
 
     /// The records of removed packages.
     pub fn records(&self) -> impl Iterator<Item = &Entry> {
-        self.evicted.values().map(Arc::as_ref)
+        self.records.values().map(Arc::as_ref)
     }
 }
 
@@ -192,7 +193,7 @@ pub fn add_records(catalog: &mut Catalog, from: &Catalog, now: Timestamp) {
             release.external.clear();
             release.remove_foreign_names();
         }
-        catalog.evicted.insert(id, Arc::new(record));
+        catalog.records.insert(id, Arc::new(record));
     }
 }
 
@@ -313,9 +314,9 @@ fn add_status(catalog: &mut Catalog, entry: &Entry) {
 
     // The denial of an archive states a digest, which `mirror delete` would write over the kept one.
     if stored.is_none()
-        && let Some(evicted @ EntryContents::Archive(_)) = catalog.removed(&entry.id())
+        && let Some(record @ EntryContents::Archive(_)) = catalog.removed(&entry.id())
     {
-        changed.contents = evicted.clone();
+        changed.contents = record.clone();
     }
     catalog.insert(changed);
 }

@@ -43,7 +43,7 @@ impl Catalog {
 
     /// The digests that the entry `id` and its twins have, or had before they were removed.
     pub fn known_digests(&self, id: &EntryId) -> Vec<Sha256Digest> {
-        let all = self.entries.iter().chain(&self.evicted);
+        let all = self.entries.iter().chain(&self.records);
         let named = all.filter(|(other, _)| *other == id || are_twins(other, id));
         named.flat_map(|(_, entry)| entry.files(&self.id)).map(|file| file.sha256).collect()
     }
@@ -97,7 +97,7 @@ impl Catalog {
     fn earlier_names(&self, address: &CatalogId, id: &EntryId) -> impl Iterator<Item = &Entry> {
         let is_known = *address == self.id && self.has_had_packages(id);
 
-        let all = self.entries.iter().chain(&self.evicted).take_while(move |_| !is_known);
+        let all = self.entries.iter().chain(&self.records).take_while(move |_| !is_known);
         all.filter(move |(other, _)| *other == id || are_twins(other, id))
             .map(|(_, entry)| Arc::as_ref(entry))
             .filter(|entry| !entry.files(&self.id).is_empty())

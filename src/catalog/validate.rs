@@ -25,8 +25,8 @@ impl Catalog {
         }
 
         // A record may hold an old odd entry, so it only has to be readable.
-        let records = self.evicted.iter().filter(|(id, record)| {
-            earlier.evicted.get(id).is_none_or(|old| !Arc::ptr_eq(old, record))
+        let records = self.records.iter().filter(|(id, record)| {
+            earlier.records.get(id).is_none_or(|old| !Arc::ptr_eq(old, record))
         });
         let reserved = self.reserved.values().map(|reservation| &reservation.entry);
         for entry in records.map(|(_, record)| record.as_ref()).chain(reserved) {

@@ -155,7 +155,10 @@ fn without_default_note(arg: Arg) -> Arg {
 fn long_help(command: Command) -> StyledStr {
     // Only subcommands have a display name, and hidden ones have no page of their own.
     let name = command.get_display_name();
-    let page = name.filter(|_| !command.is_hide_set()).unwrap_or("provender");
+    let page = match name {
+        Some(name) if !command.is_hide_set() => name,
+        _ => "provender",
+    };
 
     let mut closing = Vec::from_iter(name.is_none().then(|| ADDRESS_HELP.to_owned()));
     closing.extend(command.get_after_help().map(|examples| examples.ansi().to_string()));

@@ -167,7 +167,12 @@ impl ToolChoice {
 
     /// The tool that all `hints` indicate.
     fn from_hints(mut hints: ToolIndicators, subject: &str) -> Option<Self> {
-        let (tool, hint) = hints.pop_first().filter(|_| hints.is_empty())?;
+        let is_unanimous = hints.len() == 1;
+        if !is_unanimous {
+            return None;
+        }
+
+        let (tool, hint) = hints.pop_first()?;
         tracing::debug!("{subject}: using `{tool}` because of `{hint}`");
         Some(Self { tool, chosen_by: ToolChoiceOrigin::Hints, cause: format!("`{hint}`").into() })
     }

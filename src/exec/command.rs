@@ -210,7 +210,7 @@ impl<'e> UserCommand<'e> {
         };
 
         let is_explained = meanwhile(has_ended);
-        let final_check = final_check.filter(|_| !is_explained);
+        let final_check = if is_explained { None } else { final_check };
         if let Ok(status) = status.recv() {
             let _has_panicked = send_code.send(final_check.and_then(|check| check(status)));
         }

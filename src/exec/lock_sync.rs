@@ -97,8 +97,9 @@ fn copy_if_changed(
     // If nothing else writes the working copy's file, the unit has every change of it already.
     let download = &unit.download;
     let may_have_own_file = download.keeps_lock_file || download.hooks != HookScope::None;
-    let Some(downloaded) = dir.downloaded.as_ref().filter(|_| may_have_own_file) else {
-        return copy();
+    let downloaded = match &dir.downloaded {
+        Some(downloaded) if may_have_own_file => downloaded,
+        _ => return copy(),
     };
 
     let original = &unit.root.lock_files.providers.current;

@@ -151,10 +151,12 @@ impl RealTool {
         let theirs: Environment =
             variables.map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
 
+        if init_settings(&theirs) != init_settings(&self.environment) {
+            return None;
+        }
+
         let program = ToolSearchPath::new(&theirs).find(self.program.file_name()?)?;
-        canonicalize(program)
-            .ok()
-            .filter(|_| init_settings(&theirs) == init_settings(&self.environment))
+        canonicalize(program).ok()
     }
 
     /// Runs the tool in place of this process. Returns only if it cannot start.

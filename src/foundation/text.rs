@@ -54,9 +54,6 @@ pub fn lines(text: &str) -> impl Iterator<Item = &str> {
     text.lines().flat_map(|line| line.split('\r'))
 }
 
-// Limits the number of parts in a parsed file (promise 8). A limit on its size is not enough,
-// because a part of three bytes takes hundreds in memory.
-
 /// The maximum number of blocks, labels and arguments in a file, or of members and items in JSON.
 /// Generated configurations have tens of thousands.
 pub const MAX_PARTS: usize = 1_000_000;
@@ -66,7 +63,8 @@ pub const MAX_PARTS: usize = 1_000_000;
 #[error("the file has more than {MAX_PARTS} blocks and values")]
 pub struct TooManyParts;
 
-/// The number of parts that a parser has read from one file.
+/// Limits the number of parts in a parsed file (promise 8). A limit on its size is not enough,
+/// because a part of three bytes takes hundreds in memory.
 #[derive(Debug, Default)]
 pub struct PartCount(Cell<usize>);
 

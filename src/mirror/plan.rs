@@ -149,9 +149,9 @@ impl MirrorPlan {
 
         let id = &archive.entry;
         let is_denied = catalog.is_denied(id);
-        let is_retired = catalog.is_unlisted(id) || catalog.removed(id).is_some();
+        let is_pruned_or_removed = catalog.is_unlisted(id) || catalog.removed(id).is_some();
 
-        if is_denied != is_hidden && (is_denied || !is_retired) {
+        if is_denied != is_hidden && (is_denied || !is_pruned_or_removed) {
             self.moves.push(PackageFile { path: archive.other_path(), ..archive });
         } else if !is_denied {
             self.strays.push(path);

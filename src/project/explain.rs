@@ -108,7 +108,7 @@ async fn host_report(
     };
 
     // A network mirror has a URL instead of service discovery.
-    let block = sources.config.hosts.get(registry).filter(|_| mirror.is_none());
+    let block = if mirror.is_none() { sources.config.hosts.get(registry) } else { None };
     let discovered = if mirror.is_none() && !sources.is_offline {
         explain_host(&sources.discovery, registry).await
     } else {

@@ -6,7 +6,7 @@
 //! lock files move to the other tool. `changes` describes changed versions for reviewers. `roots`
 //! has their other shared parts.
 //!
-//! Start reading at `lock`, whose `run` shows the steps of a whole command. Then read
+//! Start reading at the function `lock`, which shows the steps of a whole command. Then read
 //! `ConfiguredRoot` in `roots`, and `Resolver` and `ResolvedRoot` in `resolve`.
 
 mod changes;

@@ -219,7 +219,7 @@ fn version_cells(change: &VersionChange) -> Vec<String> {
         new.push(format!("**same version, but** {}", describe_content(content, code)));
     }
     new.extend(change_mark(change.kind()).map(|mark| format!("**{mark}**")));
-    let new_release = change.new.as_ref().filter(|_| change.content.is_none());
+    let new_release = if change.content.is_none() { change.new.as_ref() } else { None };
     let release = || Some(("release", release_url(&change.package, new_release?)?));
     let link = compare_url(change).map(|url| ("compare", url)).or_else(release);
     new.extend(link.map(|(label, url)| format!("([{label}]({url}))")));
@@ -246,9 +246,10 @@ fn release_cells(details: &ChangeDetails) -> [String; 2] {
 
 /// Names root modules by their directories, so that a long list leaves out no stage.
 fn roots_cell(roots: &BTreeSet<String>) -> String {
+    let is_grouped = roots.len() > MAX_PATHS && !is_verbose();
     let mut dirs = BTreeMap::<_, Vec<_>>::new();
     for root in roots {
-        let start = root.rfind('/').filter(|_| roots.len() > MAX_PATHS && !is_verbose());
+        let start = if is_grouped { root.rfind('/') } else { None };
         let (dir, name) = root.split_at(start.map_or(0, |slash| slash + 1));
         dirs.entry(dir).or_default().push(name);
     }

@@ -167,7 +167,8 @@ pub async fn verify_unit_source(
     let download = &loaded.download;
 
     let pin = find_pin(loaded, source_call(loaded), lock.as_ref())?;
-    let Some((call, pin)) = pin.filter(|_| !is_replaced(loaded, downloaded)) else {
+    let pin = if pin.is_some() && is_replaced(loaded, downloaded) { None } else { pin };
+    let Some((call, pin)) = pin else {
         if lock.as_ref().is_some_and(|lock| lock.calls.contains_key(&CallKey::unit_source())) {
             tracing::warn!(
                 "skipped the source of `{}`, because Terragrunt last ran with another address than the locked one",
@@ -196,9 +197,13 @@ fn find_pin<'l>(
         return Ok(Pin::find(&call, lock).map(|pin| (call, pin)));
     }
 
-    let locked = lock.and_then(|lock| Some((lock, lock.calls.get(&CallKey::unit_source())?)));
-    let Some((lock, locked)) = locked.filter(|_| !unit.has_local_source()) else { return Ok(None) };
-    Ok(Some((locked_call(&unit.root, locked)?, Pin::Locked { lock, locked })))
+    if let Some(lock) = lock
+        && let Some(locked) = lock.calls.get(&CallKey::unit_source())
+        && !unit.has_local_source()
+    {
+        return Ok(Some((locked_call(&unit.root, locked)?, Pin::Locked { lock, locked })));
+    }
+    Ok(None)
 }
 
 /// Warns about a source that has no matching entry in `lock`.

@@ -244,22 +244,19 @@ fn url_hint(text: &str) -> Option<String> {
     Some(format!("give only the host name: `{host}`"))
 }
 
-// International names: the UTS 46 mapping for lookup, used for hosts and the parts of provider
-// addresses (facts/providers 1.3, 1.4, 12.2).
-//
-// The text comes from configurations, lock files and directory names, and ends up in paths and
-// URLs. Attacks and defences:
-//
-// - *A look-alike that maps to a dot, a slash or a colon* (`‥`, `。`, `／`), to produce `..` or
-//   another path after the check: `Idn::map` is the last step. The callers check its result,
-//   hosts for empty labels and address parts for dots; slashes and colons are refused here.
-// - *An encoded name that decodes to something else* (`xn--…`): the callers refuse the prefix.
-
 /// The ASCII characters that host names may not have, except `_`.
 const DENY_LIST_ALLOWING_UNDERSCORE: AsciiDenyList =
     AsciiDenyList::new(true, "!\"#$%&'()*+,/:;<=>?@[\\]^`{|}~");
 
 /// An internationalised name in its ASCII (punycode) and Unicode forms.
+///
+/// The text comes from configurations, lock files and directory names, and ends up in paths and
+/// URLs. Attacks and defences:
+///
+/// - *A look-alike that maps to a dot, a slash or a colon* (`‥`, `。`, `／`), to produce `..` or
+///   another path after the check: `Idn::map` is the last step. The callers check its result,
+///   hosts for empty labels and address parts for dots; slashes and colons are refused here.
+/// - *An encoded name that decodes to something else* (`xn--…`): the callers refuse the prefix.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Idn {
     pub(crate) ascii: String,

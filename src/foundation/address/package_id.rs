@@ -49,19 +49,6 @@ impl fmt::Display for PackageId {
     }
 }
 
-// Checks that a file name in a SHA256SUMS document belongs to a package.
-//
-// A signature covers only names and digests. So the name has to show the type, the version and the
-// platform, or a registry could pass off an old release as a new one (promise 3). Any usual
-// spelling counts:
-//
-// ```text
-// [DIRECTORY/][PREFIX-]TYPE-VERSION-PLATFORM[-SUFFIX].zip
-// [DIRECTORY/][PREFIX-]TYPE-PLATFORM-VERSION.zip
-// ```
-//
-// Case is ignored, and `-`, `_` and `.` all separate words.
-
 const SEPARATORS: [char; 3] = ['-', '_', '.'];
 
 /// Other names for the operating systems and architectures of Go.
@@ -105,6 +92,18 @@ fn is_canonical(filename: &str) -> bool {
     version.strip_prefix('v').unwrap_or(version).parse::<Version>().is_ok()
 }
 
+/// Checks that a file name in a SHA256SUMS document belongs to a package.
+///
+/// A signature covers only names and digests. So the name has to show the type, the version and the
+/// platform, or a registry could pass off an old release as a new one (promise 3). Any usual
+/// spelling counts:
+///
+/// ```text
+/// [DIRECTORY/][PREFIX-]TYPE-VERSION-PLATFORM[-SUFFIX].zip
+/// [DIRECTORY/][PREFIX-]TYPE-PLATFORM-VERSION.zip
+/// ```
+///
+/// Case is ignored, and `-`, `_` and `.` all separate words.
 fn matches_package(id: &PackageId, filename: &str) -> bool {
     // `sha256sum` writes `*` before the names of binary files.
     let name = filename.rsplit(['/', '\\', '*']).next().unwrap_or_default().to_lowercase();

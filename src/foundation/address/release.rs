@@ -257,7 +257,7 @@ pub fn release_tags(
     let reference = GitRef::parse(reference);
     let name = reference.name();
     let is_tag = reference.kind() != RefKind::Commit || at_commit.iter().any(|tag| tag == name);
-    let named = VersionTag::parse(name).filter(|_| is_tag);
+    let named = if is_tag { VersionTag::parse(name) } else { None };
 
     let mut tags: Vec<_> = at_commit.iter().filter_map(|tag| VersionTag::parse(tag)).collect();
     if let Some(named) = named {

@@ -180,16 +180,14 @@ pub fn copy_into(from: &Path, to: &TempFile) -> Result<(), DiskError> {
     Ok(())
 }
 
-// Buffers for reading large files.
-//
-// The kernel copies data three times as fast to memory that starts at a cache line. Large blocks
-// from the allocator do not, because they start with 16 bytes of its own. Hashing with processor
-// instructions is not much faster than the slow copy, so this saves a third of the time.
-
 /// The alignment of buffers: a multiple of the cache line size, which is 64 bytes.
 const PAGE_SIZE: usize = 4096;
 
 /// A buffer that starts at a page boundary.
+///
+/// The kernel copies data three times as fast to memory that starts at a cache line. Large blocks
+/// from the allocator do not, because they start with 16 bytes of its own. Hashing with processor
+/// instructions is not much faster than the slow copy, so this saves a third of the time.
 #[derive(Debug)]
 pub struct ReadBuffer {
     bytes: Vec<u8>,

@@ -204,17 +204,17 @@ fn interpret_try_lock(
     }
 }
 
-// A lock between processes, of the kind that Go and C programs take with `fcntl`. On Unix, it is
-// independent of `FileLock`: neither kind sees the other.
-//
-// Such a lock belongs to the process. It does not exclude other threads, and is lost as soon as
-// the process closes the file anywhere. This module therefore keeps a list of locked files and
-// never opens one of them twice.
-
 /// The files that this process has locked or is about to lock.
 static CLAIMED_PATHS: Mutex<BTreeSet<PathBuf>> = Mutex::new(BTreeSet::new());
 
-/// A held lock. It is released when it is dropped or the process ends in any way. The file is never
+/// A lock between processes, of the kind that Go and C programs take with `fcntl`. On Unix, it is
+/// independent of `FileLock`: neither kind sees the other.
+///
+/// Such a lock belongs to the process. It does not exclude other threads, and is lost as soon as
+/// the process closes the file anywhere. This module therefore keeps a list of locked files and
+/// never opens one of them twice.
+///
+/// It is released when it is dropped or the process ends in any way. The file is never
 /// removed.
 #[derive(Debug)]
 pub struct FcntlLock {

@@ -111,8 +111,6 @@ impl Classify for PackageHashError {
     }
 }
 
-// The hash of a module package, as a value. `archive::hash_module` computes it.
-
 /// The `h1:` hashes of a package's files. The tools omit hidden files when they copy a package to
 /// use it a second time (facts/modules 3.3), so an installed copy may only match the first hash.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -149,11 +149,6 @@ impl Drop for SavedTerminal {
     }
 }
 
-// Starts a child process without the terminal, so that it can neither write to it nor wait for it.
-//
-// That takes a new session, which the standard library starts only with `unsafe`. So this program
-// runs under another name, starts the session, and replaces itself with the command.
-
 const NAME: &str = "provender-detach";
 
 /// The path by which this program can start itself. Unset unless [`run_if_detaching`] was called.
@@ -199,6 +194,9 @@ fn own_program() -> std::io::Result<PathBuf> {
 
 /// A copy of `command`, apart from its streams, that runs without a controlling terminal. Start it
 /// with `ProcessTree::spawn_in_foreground`. `None` if there is no terminal, or no way to leave it.
+///
+/// That takes a new session, which the standard library starts only with `unsafe`. So this program
+/// runs under another name, starts the session, and replaces itself with the command.
 pub fn without_terminal(command: &Command) -> Option<Command> {
     let program = PROGRAM.get()?;
     if !has_controlling_terminal() || !program.exists() {

@@ -118,13 +118,12 @@ fn is_suffix_char(c: char) -> bool {
     c.is_ascii_alphanumeric() || c == '.' || c == '-'
 }
 
-// The order of prereleases in the tools (facts/providers 11.2).
-//
-// It follows semantic versioning, with one defect: when the parts are compared pairwise, the side
-// that runs out of parts first is lower even if the current parts differ, so `z` comes before
-// `a.a`. The defect is reproduced, because the tools select versions by this order.
-
 /// Compares two prereleases. An empty text is a release, which is highest.
+///
+/// The tools' order follows semantic versioning, with one defect (facts/providers 11.2): when the
+/// parts are compared pairwise, the side that runs out of parts first is lower even if the current
+/// parts differ, so `z` comes before `a.a`. The defect is reproduced, because the tools select
+/// versions by this order.
 pub(super) fn compare_prereleases(one: &str, other: &str) -> Ordering {
     if one.is_empty() || other.is_empty() {
         return one.is_empty().cmp(&other.is_empty());

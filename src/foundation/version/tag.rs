@@ -95,6 +95,12 @@ impl VersionTag {
         &self.text[self.span.end..]
     }
 
+    /// A tag above all releases that this short tag stands for, and below the next line of releases:
+    /// for `v1`, above every `v1.x.y` and below `v2.0.0`. It is only for comparisons.
+    pub fn upper_bound(&self) -> String {
+        format!("{}{}.{}{}", self.prefix(), self.version_text(), u32::MAX, self.suffix())
+    }
+
     fn parse_at(text: &str, start: usize) -> Option<Self> {
         let (prefix, rest) = text.split_at(start);
         let name = prefix.strip_suffix(['v', 'V']).unwrap_or(prefix);

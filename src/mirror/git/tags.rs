@@ -26,8 +26,10 @@ pub(crate) async fn retain_releases(
 ) {
     let named = catalog.tag_statuses().moving;
     let may_be_alias = |name: &String| has_moving_tag(catalog, name) && !named.contains_key(name);
-    let is_needed = outcomes.iter().any(|outcome| may_be_alias(&outcome.version));
-    let Some(git) = git.filter(|_| is_needed) else { return };
+    let Some(git) = git else { return };
+    if !outcomes.iter().any(|outcome| may_be_alias(&outcome.version)) {
+        return;
+    }
 
     let refs = async {
         let copy = RepositoryCopy::open(git, mirror, catalog).await?;

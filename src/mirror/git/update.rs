@@ -127,7 +127,10 @@ impl RepositoryWriter<'_> {
         self.store_refs(&mut snapshot, source, &old, new, slot).await?;
 
         // Only now is it known which release a new commit or a new moving tag is.
-        if let Some(copy) = slot.as_ref().filter(|_| !is_checked && !job.is_submodule()) {
+        if let Some(copy) = slot.as_ref()
+            && !is_checked
+            && !job.is_submodule()
+        {
             copy.check_tag(&snapshot.catalog, source, self.rules).await?;
         }
         Ok(Some((commit, action)))

@@ -100,7 +100,8 @@ impl<'r> MirrorRules<'r> {
 
     /// Why `subject` is deprecated, for which its catalog has the reason `stored`.
     pub fn deprecation(self, subject: &Subject, stored: Option<&str>) -> Option<String> {
-        let stored = stored.filter(|_| !self.named.is_some_and(|named| subject.is_exempt(named)));
+        let is_exempt = self.named.is_some_and(|named| subject.is_exempt(named));
+        let stored = if is_exempt { None } else { stored };
 
         self.unrecorded
             .and_then(|rules| subject.deprecation(rules))

@@ -60,7 +60,8 @@ pub type Admission<T = Release> = Result<Admitted<T>, Box<BlockedRelease>>;
 pub enum Purpose {
     /// Choose it from the versions that its source has listed.
     Select,
-    /// Go on with a release that is selected already, and that its source will be asked for.
+    /// Download a release that an earlier step or the lock file has selected, so that its age no longer
+    /// counts.
     Recheck,
     /// Begin to use a release that is not from a list.
     Add,

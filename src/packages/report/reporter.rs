@@ -112,10 +112,8 @@ impl Reporter for SilentReporter {
     fn note(&self, _: &str) {}
 }
 
-// The spans that label each line of `-v` with its package, since several are worked on at once.
-// Without `-v` they are disabled, and no label is formatted.
-
-/// A span whose lines start with `label`.
+/// A span whose lines of `-v` start with `label`, since several packages are worked on at once.
+/// Without `-v` it is disabled, and no label is formatted.
 pub fn labelled_span(label: impl Display) -> Span {
     tracing::info_span!("package", %label)
 }

@@ -65,9 +65,11 @@ impl Snapshot {
         }
 
         let files = self.dirs.entry(dir.to_owned()).or_default();
-        files.extend(
-            content.filter(|_| is_relevant(name)).map(|content| (name.to_owned(), content)),
-        );
+        if let Some(content) = content
+            && is_relevant(name)
+        {
+            files.insert(name.to_owned(), content);
+        }
     }
 }
 

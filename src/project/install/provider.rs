@@ -104,10 +104,10 @@ impl<'p> ProviderInRoot<'p> {
 
     /// Whether the lock file has the hash of the installed files.
     async fn is_installed(&self) -> bool {
-        let lock = self.install.state.existing_lock(self.id);
-        let Some(lock) = lock.filter(|_| self.install.providers_dir.contains(self.id)) else {
+        let Some(lock) = self.install.state.existing_lock(self.id) else { return false };
+        if !self.install.providers_dir.contains(self.id) {
             return false;
-        };
+        }
 
         let providers_dir = self.install.providers_dir.clone();
         let id = self.id.clone();

@@ -103,16 +103,20 @@ impl ResolvedRoot {
         // A run that names only providers leaves the module lock alone.
         let locks_modules =
             !named_modules.is_empty() || !self.constraints().keys().any(&is_named_provider);
-        let module = diff.modules.iter().filter(|_| locks_modules).find_map(|(key, _)| {
-            let (call, file) = overrides.calls.iter().find(|(call, _)| is_in_call(key, call))?;
-            (!is_named(call))
-                .then(|| change_error(ModuleSelector::Call(call.to_string()).to_string(), file))
-        });
+        if locks_modules {
+            for (key, _) in &diff.modules {
+                let overridden = overrides.calls.iter().find(|(call, _)| is_in_call(key, call));
+                if let Some((call, file)) = overridden
+                    && !is_named(call)
+                {
+                    let selector = ModuleSelector::Call(call.to_string());
+                    return Some(change_error(selector.to_string(), file));
+                }
+            }
+        }
 
         let has_named_call = overrides.calls.keys().any(is_named);
-        module.or_else(|| {
-            self.private_provider_error(|addr| has_named_call || is_named_provider(addr))
-        })
+        self.private_provider_error(|addr| has_named_call || is_named_provider(addr))
     }
 
     /// Like [`Self::private_change_error`], for a run that leaves the module lock alone.
@@ -129,8 +133,8 @@ impl ResolvedRoot {
         diff.providers.iter().find_map(|(addr, change)| {
             let is_new_version =
                 matches!(change, ProviderChange::Rejected { .. } | ProviderChange::Move { .. });
-            let file = overrides.of_provider(addr).filter(|_| is_new_version && !is_named(addr))?;
-            Some(change_error(addr.to_string(), file))
+            let file = overrides.of_provider(addr)?;
+            (is_new_version && !is_named(addr)).then(|| change_error(addr.to_string(), file))
         })
     }
 }

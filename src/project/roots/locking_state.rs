@@ -163,7 +163,7 @@ impl<'r> LockingState<'r> {
 
     fn adopted_lock(&self, id: &PackageId) -> Option<&Arc<ProviderLock>> {
         let lock = self.adopted.get(&id.addr).filter(|lock| lock.version == id.version);
-        lock.filter(|_| self.existing_lock(id).is_none())
+        if self.existing_lock(id).is_none() { lock } else { None }
     }
 
     /// The hashes that the package has to match, whether they are locked, adopted or inherited.

@@ -441,8 +441,8 @@ pub(super) fn finish_search(
     // run names several.
     let settings = &context.settings;
     let is_only_search = settings.roots.len() <= 1 || settings.is_recursive;
-    for pattern in settings.exclude_option.iter().filter(|_| is_only_search) {
-        if discovered.unmatched.contains(pattern) {
+    for pattern in &settings.exclude_option {
+        if is_only_search && discovered.unmatched.contains(pattern) {
             let option = shell::option("--exclude", pattern);
             context.note(&format!("note: {option} matches no directory"));
         }

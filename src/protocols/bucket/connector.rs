@@ -358,11 +358,6 @@ fn store_error_kind(error: &HttpError) -> HttpErrorKind {
     }
 }
 
-// Checks and filters the XML listing of a bucket before the `object_store` library parses it.
-//
-// The library reads the key `a/` as `a`. A hostile object could then pass for another one, and the
-// directory markers that some programs create would look like files.
-
 /// The XML element of an object and its child with the key, for S3 and for Azure.
 const ENTRIES: [[&str; 2]; 2] = [["Contents", "Key"], ["Blob", "Name"]];
 
@@ -381,6 +376,9 @@ struct AzurePage {
 }
 
 /// Removes the objects whose keys end with a slash.
+///
+/// The library reads the key `a/` as `a`. A hostile object could then pass for another one, and the
+/// directory markers that some programs create would look like files.
 fn remove_directory_markers(listing: &str) -> String {
     ENTRIES.iter().fold(listing.to_owned(), |listing, [entry, key]| {
         let mut kept = String::with_capacity(listing.len());

@@ -1,4 +1,7 @@
 //! The credentials file, `credentials.tfrc.json`: its format, and how it is changed under a lock.
+//!
+//! If the file is a symbolic link, its target is edited. A new file in place of the link would leave
+//! the old tokens in that target, even after a logout (promise 5).
 
 use std::collections::BTreeMap;
 use std::io::{self, Write as _};
@@ -16,11 +19,6 @@ use provender_foundation::secret::Secret;
 use provender_foundation::task::poll_until_ready;
 use provender_foundation::text::PartCount;
 use provender_settings::hcl1;
-
-// Edits the credentials file, one process at a time (facts/login 4.4).
-//
-// If the file is a symbolic link, its target is edited. A new file in place of the link would leave
-// the old tokens in that target, even after a logout (promise 5).
 
 /// The size limit for the credentials file, far above any real one.
 const MAX_FILE_SIZE: u64 = 4 << 20;
@@ -141,20 +139,19 @@ async fn lock(path: &Path) -> Result<FileLock, Diagnostic> {
     poll_until_ready(try_lock, warn_waiting).await
 }
 
-// Edits `credentials.tfrc.json` and produces the same bytes that terraform would write
-// (facts/login 4.3, 4.4).
-//
-// The file is shared with the tools and other programs, and contains all of the user's logins. The
-// main danger is therefore to lose one of them.
-//
-// | problem | handling |
-// |---|---|
-// | unknown keys, other hosts, unusual numbers | kept exactly as they are |
-// | a truncated file, text after the object, or several `credentials` | refused, never rewritten |
-// | a result that the tools cannot read | written, because the file was unreadable before, and reported |
-
 /// The contents of `credentials.tfrc.json`: `{"credentials": {"HOST": {"token": "…"}}}`, and any
 /// other members.
+///
+/// An edit produces the same bytes that `terraform` would write (facts/login 4.3, 4.4).
+///
+/// The file is shared with the tools and other programs, and contains all of the user's logins. The
+/// main danger is therefore to lose one of them.
+///
+/// | problem | handling |
+/// |---|---|
+/// | unknown keys, other hosts, unusual numbers | kept exactly as they are |
+/// | a truncated file, text after the object, or several `credentials` | refused, never rewritten |
+/// | a result that the tools cannot read | written, because the file was unreadable before, and reported |
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CredentialsFile {
     members: BTreeMap<String, JsonTree>,

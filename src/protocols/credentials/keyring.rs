@@ -163,13 +163,13 @@ mod system {
     }
 }
 
-// The hosts whose tokens are in the keyring, stored in this program's data directory without any
-// secrets. If the keyring is unavailable, as in SSH sessions or CI, the helper uses the list to
-// see which hosts are affected.
-
 /// The size limit for the list of hosts, far above any real one.
 const MAX_FILE_SIZE: u64 = 1 << 20;
 
+/// The hosts whose tokens are in the keyring, stored in this program's data directory without any
+/// secrets. If the keyring is unavailable, as in SSH sessions or CI, the helper uses the list to
+/// see which hosts are affected.
+///
 /// `keyring-hosts.txt`: one host per line.
 #[derive(Debug, Clone)]
 pub(super) struct KeyringHosts {

@@ -306,7 +306,7 @@ impl Credentials {
     /// The source that ends the search for this host without a usable token: an empty variable, or
     /// a block without a string `token`. Used in error messages after a host has refused a request.
     pub fn source_without_usable_token(&self, host: &Hostname) -> Option<&CredentialsSource> {
-        self.configured_source(host).filter(|_| self.configured_token(host).is_none())
+        if self.configured_token(host).is_none() { self.configured_source(host) } else { None }
     }
 }
 
@@ -320,8 +320,6 @@ pub(crate) fn usable_token(token: &Secret) -> Option<Secret> {
 
     Some(Secret::new(text))
 }
-
-// Converts between the names of `TF_TOKEN_*` variables and hosts (facts/login 4.6).
 
 /// The host that a variable is for, or `None` if it is not a token variable with a valid host.
 ///

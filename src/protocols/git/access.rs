@@ -168,8 +168,11 @@ impl GitClient {
         }
 
         let user_config = self.user_config().await?;
-        let short_form = source.with_rewritten_short_form(user_config);
-        let short_form = short_form.filter(|_| self.url_rewrites != UrlRewrites::Ignored);
+        let short_form = if self.url_rewrites == UrlRewrites::Ignored {
+            None
+        } else {
+            source.with_rewritten_short_form(user_config)
+        };
         let source = short_form.as_ref().unwrap_or(source);
 
         // Files that stay on this machine need no access rules, so git has the user's settings.

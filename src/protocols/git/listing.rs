@@ -129,8 +129,6 @@ impl GitClient {
     }
 }
 
-// Finds out when tags were made. A listing of refs has no dates, so the tags have to be fetched.
-
 /// The date of each tag, by its name without `refs/tags/`: its tagger's, or else its commit's. The
 /// author of a tag chooses both.
 pub type TagDates = BTreeMap<String, Timestamp>;

@@ -107,16 +107,14 @@ impl PromptMonitor<'_> {
     }
 }
 
-// Lets one fetch ask for a host's login, while the others wait for the answer.
-//
-// The tools fetch one repository after another, so an askpass program asks once, and a credential
-// helper answers from then on. Our fetches run together. So they start without the askpass
-// program, and the first one that lacks a login runs it.
-
 /// One permit for each host. A semaphore is closed once the user has been asked.
 static HOSTS: Mutex<BTreeMap<String, Arc<Semaphore>>> = Mutex::new(BTreeMap::new());
 
 /// Held by the fetch that asks for a host's login. Dropping it lets the other fetches go on.
+///
+/// The tools fetch one repository after another, so an askpass program asks once, and a credential
+/// helper answers from then on. Our fetches run together. So they start without the askpass
+/// program, and the first one that lacks a login runs it.
 pub(super) struct FirstLogin(OwnedSemaphorePermit);
 
 impl FirstLogin {

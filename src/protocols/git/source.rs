@@ -112,7 +112,11 @@ impl GitSource {
     /// This source with the address `git@HOST:PATH`, if it keeps that spelling and the user has an
     /// `insteadOf` rule for it. Otherwise the URL stays, for which there may be a rule, too.
     pub(super) fn with_rewritten_short_form(&self, config: &GitUserConfig) -> Option<Self> {
-        let address = self.url.strip_prefix("ssh://").filter(|_| self.keeps_short_form)?;
+        if !self.keeps_short_form {
+            return None;
+        }
+
+        let address = self.url.strip_prefix("ssh://")?;
         let (host, path) = address.split_once('/')?;
         let path = String::from_utf8(unescape(path)?).ok()?;
 

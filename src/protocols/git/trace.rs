@@ -257,13 +257,11 @@ fn read_lines(file: &ConfinedPath) -> impl Iterator<Item = String> {
     lines.map(|line| String::from_utf8_lossy(&line).into_owned())
 }
 
-// A file that git writes a trace to.
-//
-// Traces have passwords in headers, addresses and the arguments of helpers, which must not stay on
-// disk (promise 5). On Linux, the file has no name, so that not even a killed run leaves it
-// behind. Its path is then a symlink to a descriptor of this process.
-
 /// A temporary file for one of git's traces. It is removed when this value is dropped.
+///
+/// Traces have passwords in headers, addresses and the arguments of helpers, which must not stay on
+/// disk (promise 5). On Linux, the file has no name, so that not even a killed run leaves it
+/// behind. Its path is then a symlink to a descriptor of this process.
 pub(super) struct TraceFile {
     path: ConfinedPath,
     unnamed: Option<File>,

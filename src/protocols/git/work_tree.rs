@@ -262,9 +262,6 @@ fn parse_path(bytes: &[u8]) -> PathBuf {
     path.into()
 }
 
-// Reads the commit that a work tree has checked out. Git is not run there, because the
-// repository's settings could make it run commands (promise 1).
-
 /// The maximum size of a file with one reference.
 const MAX_REF_BYTES: u64 = 4096;
 /// The maximum size of the file into which `git gc` moves all references.
@@ -272,6 +269,8 @@ const MAX_PACKED_REFS_BYTES: u64 = 16 << 20;
 
 /// The commit in a clone; `None` if `work_tree` has no `.git`, or its branch is in a reftable.
 /// Blocks the thread.
+///
+/// Git is not run there, because the repository's settings could make it run commands (promise 1).
 pub fn checked_out_commit(work_tree: &Path) -> Option<CommitId> {
     let read = |name: &str, limit| {
         let bytes = fs::read_capped(&work_tree.join(".git").join(name), limit).ok()?;

@@ -64,15 +64,14 @@ pub(crate) fn header_str<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a s
     headers.get(name)?.to_str().ok()
 }
 
-// Decodes the content encoding of a response.
-//
-// As in Go, only `gzip` is decoded. Other values, such as `aws-chunked` or `UTF-8`, are mistakes
-// of the server, and the body is taken as it is.
-
 /// How many bytes are decoded at once. They expand to 4 MiB at most, so the caller can apply its
 /// size limit before a gzip bomb fills the memory (promise 8).
 const DECODE_CHUNK_SIZE: usize = 4 << 10;
 
+/// Decodes the content encoding of a response.
+///
+/// As in Go, only `gzip` is decoded. Other values, such as `aws-chunked` or `UTF-8`, are mistakes
+/// of the server, and the body is taken as it is.
 pub(crate) struct GzipDecoder {
     decoder: MultiGzDecoder<Vec<u8>>,
     /// The compressed bytes that have been received but not decoded yet.

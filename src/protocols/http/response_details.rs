@@ -264,10 +264,6 @@ pub(crate) fn starts_like_web_page(body: &[u8]) -> bool {
     text::decode(prefix).trim_ascii_start().starts_with('<')
 }
 
-// Reads the reason that a server or a proxy gives for an error status.
-//
-// The body is untrusted, and may repeat a secret of the request in any form (promise 5).
-
 /// The members of a JSON error that have its text, at any depth.
 const TEXT_MEMBERS: [&str; 5] = ["errors", "error", "detail", "message", "title"];
 
@@ -283,6 +279,8 @@ pub(super) fn sent_secrets(response: &Response, url: &Url, bearer: Option<&Secre
 
 /// The reason in a plain text or in JSON, as one short line without the `secrets` of the request for
 /// `url`. `None` if it only repeats the status.
+///
+/// The body is untrusted, and may repeat a secret of the request in any form (promise 5).
 pub(crate) fn refusal_reason(response: &Response, url: &Url, secrets: &[Secret]) -> Option<String> {
     // Any value in the query of a signed URL may be its signature.
     let query = [url, &response.final_url].into_iter().flat_map(Url::query_pairs);

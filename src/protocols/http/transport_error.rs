@@ -153,7 +153,7 @@ impl TransportError {
         // The system's message for a refused connection only repeats our description.
         let kind = classify(error);
         let has_detail = kind != TransportErrorKind::ConnectionRefused;
-        let detail = innermost_detail(error).filter(|_| has_detail);
+        let detail = if has_detail { innermost_detail(error) } else { None };
 
         Self { is_unexpected_eof: is_unexpected_eof(error), ..Self::new(kind, detail) }
     }

@@ -87,13 +87,13 @@ pub async fn auth_token(auth: &AuthSession, host: &Hostname) -> Result<Secret, D
         .hint(manual_token_hint(host)))
 }
 
-// `logout`: deletes a host's token and reports any other source that still has a token for the
-// host (facts/login 5). The token itself stays valid on the server, as with the tools.
-
 /// Deletes the stored token of `host`, and its refresh token.
 ///
 /// Fails if the user has configured the token by hand, the credentials file cannot be edited, or
 /// the helper is missing or fails.
+///
+/// Reports any other source that still has a token for the host (facts/login 5). The token itself
+/// stays valid on the server, as with the tools.
 pub async fn log_out(auth: &AuthSession, host: &Hostname) -> Result<LogoutOutcome, Diagnostic> {
     let storage =
         TokenStorage::for_host(host, &auth.config, auth.paths.file.as_deref(), auth.helper())?;

@@ -25,10 +25,8 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 
 use crate::login::oauth::{CALLBACK_PATH, Callback, OAuthState, random_bytes};
 
-// Listens for the callback on a port that the host allows, on IPv4 and IPv6 loopback (facts/login
-// 2.2).
-
-/// The loopback sockets of one port.
+/// Listens for the callback on a port that the host allows, on IPv4 and IPv6 loopback (facts/login
+/// 2.2).
 #[derive(Debug)]
 pub(crate) struct CallbackListener {
     port: u16,

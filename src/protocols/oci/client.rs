@@ -164,8 +164,6 @@ pub(super) fn repository_url(repository: &OciRepository, path: &str) -> Url {
     text.parse().expect("a repository has a valid registry and name")
 }
 
-// Authenticates to an OCI registry, with a password or with a token from its token server.
-
 const MAX_TOKEN_RESPONSE_SIZE: u64 = 1 << 20;
 const CLIENT_ID: &str = "provender";
 

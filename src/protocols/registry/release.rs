@@ -30,10 +30,6 @@ impl Deprecation {
     }
 }
 
-// When Terraform's public registry published a release (facts/serving 5.3).
-//
-// Only the registry that has the release is asked, so no other server learns its name.
-
 /// The size limit for the details of a release, which include its documentation.
 const MAX_RESPONSE_SIZE: u64 = 16 << 20;
 
@@ -47,6 +43,8 @@ pub struct ReleaseResponse {
 impl ApiClient {
     /// When the release at `path` was published; `None` if the registry of `host` does not report
     /// it.
+    ///
+    /// Only the registry that has the release is asked, so no other server learns its name.
     pub(crate) async fn published_at(
         &self,
         host: &Hostname,

@@ -192,8 +192,9 @@ impl Classify for BlockedRelease {
         }
 
         let kind = if self.is_denied() { ErrorKind::Denied } else { ErrorKind::NotFound };
-        let Some(version) = self.name.version().filter(|_| !self.has_ambiguous_url()) else {
-            return kind.hints(self.source_hints());
+        let version = match self.name.version() {
+            Some(version) if !self.has_ambiguous_url() => version,
+            _ => return kind.hints(self.source_hints()),
         };
 
         let addr = self.name.address();

@@ -62,9 +62,10 @@ fn lookup(map: &Value, key: &Value, default: Option<&Value>, reason: &EvalError)
     };
 
     // The default of a map is converted to the type of its members.
-    let converted = default.filter(|_| kind != MappingKind::Object);
-    let converted = converted.map(|default| default.with_unknown_type(reason));
-    let default = converted.as_ref().or(default);
+    let default = match default {
+        Some(default) if kind != MappingKind::Object => Some(&default.with_unknown_type(reason)),
+        default => default,
+    };
 
     if let Some(reason) = key.unknown_reason()
         && !members.is_empty()

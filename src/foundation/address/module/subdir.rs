@@ -75,14 +75,12 @@ pub fn clean_path(path: &str) -> String {
     }
 }
 
-// The directory of a module in its package.
-//
-// The text comes from sources, registries, redirects and lock files. A directory outside the
-// package or in `.git` is refused, because it could expose other files. Symlinks are not checked
-// here, since that needs the disk.
-
 /// A directory in a package. `Display` separates its parts by `/`, and prints `.` for the package
 /// itself. A source may contain the wildcards `*` and `?` instead of a name.
+///
+/// The text comes from sources, registries, redirects and lock files. A directory outside the
+/// package or in `.git` is refused, because it could expose other files. Symlinks are not checked
+/// here, since that needs the disk.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct PackageSubdir(String);
 

@@ -12,8 +12,6 @@ pub use addr::{ProviderAddr, ProviderSource};
 pub use pattern::{ProviderPattern, ProviderPatternError};
 pub(crate) use pattern::{WILDCARD, join_parts, parse_part};
 
-// The parts of provider addresses: namespace, type and host (facts/providers 12.2).
-
 /// Normalises the type in the address `text`.
 pub(crate) fn parse_type(text: &str, ty: &str) -> Result<String, ProviderAddrError> {
     normalize_type(ty)

@@ -175,10 +175,8 @@ impl RepositoryMarkers {
     }
 }
 
-// The size limits of a module package, which keep an archive bomb from filling the disk
-// (promise 8).
-
-/// Limits for unpacking a module archive.
+/// The size limits of a module package, which keep an archive bomb from filling the disk
+/// (promise 8).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ModuleLimits {
     /// The total size of all files, and of a decompressed stream.

@@ -69,9 +69,8 @@ pub fn unpack_module(
     writer.finish().map(|()| skipped)
 }
 
-// Unpacks zip archives of modules with the same reader as provider packages. For threats see
-// `unpack` and `archive::zip_reader`.
-
+/// Unpacks zip archives of modules with the same reader as provider packages. For threats see
+/// `unpack` and `archive::zip_reader`.
 fn unpack_zip(path: &Path, writer: &mut ModuleWriter<'_>) -> Result<(), ModuleArchiveError> {
     let archive = ZipReader::open(path)?;
     // Extraction verifies that the archive has exactly the declared size.

@@ -91,9 +91,6 @@ pub fn write_atomically_private(
     temp.persist(path, durability)
 }
 
-// Filling a directory that the user chose, which is empty or missing. Atomic where the system
-// allows it.
-
 /// Whether `dir` is empty or missing.
 ///
 /// Fails if `dir` cannot be listed, e.g. for lack of permission.

@@ -178,11 +178,6 @@ fn rename_in_two_steps(from: &Path, to: &ConfinedPath) -> Result<(), DiskError> 
     remove_all(backup.path().unchecked())
 }
 
-// Retries renames and deletions that another process blocks.
-//
-// On Windows, a virus scanner opens every new program, and nothing above an open file can be
-// renamed or deleted. Other systems never block these calls.
-
 /// The pause before the first retry. It doubles up to [`MAX_PAUSE`].
 const FIRST_PAUSE: Duration = Duration::from_millis(10);
 const MAX_PAUSE: Duration = Duration::from_millis(500);
@@ -194,6 +189,10 @@ pub(crate) fn rename(from: &Path, to: &Path) -> io::Result<()> {
     retry_while_blocked(|| std::fs::rename(from, to))
 }
 
+/// Retries renames and deletions that another process blocks.
+///
+/// On Windows, a virus scanner opens every new program, and nothing above an open file can be
+/// renamed or deleted. Other systems never block these calls.
 pub(crate) fn retry_while_blocked<T>(call: impl FnMut() -> io::Result<T>) -> io::Result<T> {
     retry(call, system::may_be_blocked, sleep)
 }

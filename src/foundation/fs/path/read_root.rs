@@ -335,7 +335,11 @@ impl ReadRoot {
     /// Reads a file inside the root whose path has no symlink and no `..`, so that [`Self::resolve`]
     /// has nothing to check. `None` for any other path, and if the system cannot tell at once.
     pub fn read_plain(&self, path: &Path, max_size: u64) -> Option<io::Result<Vec<u8>>> {
-        let below = path.strip_prefix(&self.dir).ok().filter(|_| self.overlay.is_none())?;
+        if self.overlay.is_some() {
+            return None;
+        }
+
+        let below = path.strip_prefix(&self.dir).ok()?;
         let is_plain = below.components().all(|part| matches!(part, Component::Normal(_)));
         is_plain.then(|| read_without_links(path, max_size))?
     }

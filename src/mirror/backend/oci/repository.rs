@@ -237,10 +237,12 @@ impl Repository<'_> {
             return Ok(());
         }
 
-        let kept = ErrorKind::Remote
-            .error("the registry has accepted the deletion, but keeps the tag")
-            .hint("delete the tag with the registry's own tools, and run the command again");
-        let error = refusal.filter(|_| !is_accepted).unwrap_or(kept);
+        let error = match refusal {
+            Some(refusal) if !is_accepted => refusal,
+            _ => ErrorKind::Remote
+                .error("the registry has accepted the deletion, but keeps the tag")
+                .hint("delete the tag with the registry's own tools, and run the command again"),
+        };
         Err(error.context(format!("cannot remove `{}:{tag}`", self.name)))
     }
 

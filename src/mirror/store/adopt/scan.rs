@@ -529,7 +529,7 @@ fn changed_versions(catalog: &Catalog, dir: &MirrorPath, listing: &DirListing) -
 
     let changed = |(name, size): (&String, &u64)| {
         let version: Version = name.strip_suffix(".json")?.parse().ok()?;
-        let release = catalog.release(&version).filter(|_| is_listed(catalog, &version));
+        let release = if is_listed(catalog, &version) { catalog.release(&version) } else { None };
 
         let own = release.and_then(|release| version_document(catalog, addr, release));
         let is_own = is_index_dir && own.is_some_and(|file| file.bytes.len() as u64 == *size);

@@ -154,13 +154,13 @@ impl Importer<'_> {
         stored: &Catalog,
         inventory: &StoredPackages,
     ) -> Result<(), Diagnostic> {
-        let mut retired: Vec<_> = source.retired_entries().cloned().collect();
-        retired.retain(|entry| {
+        let mut former: Vec<_> = source.pruned_or_removed().cloned().collect();
+        former.retain(|entry| {
             let id = entry.id();
             id != EntryId::Source && stored.get(&id).is_none() && stored.removed(&id).is_none()
         });
 
-        for entry in retired {
+        for entry in former {
             let mut found = Vec::new();
             for file in entry.files(&source.id).iter().filter(|file| inventory.has_stray(file)) {
                 if let Some(stray) = self.mirror.locate(file).await?

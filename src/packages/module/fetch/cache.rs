@@ -102,7 +102,11 @@ impl<'r> ModuleCacheClient<'r> {
         resolved: &ResolvedModuleJob,
         origin: &ModulePackageSource,
     ) -> Option<FileLock> {
-        let cache = self.for_job(&resolved.job).filter(|_| origin.is_cacheable())?;
+        if !origin.is_cacheable() {
+            return None;
+        }
+
+        let cache = self.for_job(&resolved.job)?;
         let key = origin.cache_key(&resolved.package);
 
         let start = Instant::now();
@@ -276,7 +280,11 @@ impl<'r> ModuleCacheClient<'r> {
         version: &ModuleVersion,
     ) -> Option<(ModulePackageSource, PackageSubdir)> {
         // A mirror is always asked, since it may deny the version.
-        let cache = self.for_job(job).filter(|_| self.resolver.registry_mirror(addr).is_none())?;
+        if self.resolver.registry_mirror(addr).is_some() {
+            return None;
+        }
+
+        let cache = self.for_job(job)?;
         let scope = self.resolver.release_scope(addr);
         let is_offline = self.resolver.is_offline_for(addr);
         let identity = job.locked_package().map(|locked| locked.identity.clone());
@@ -372,7 +380,7 @@ async fn restore(
             fs::remove_dir_all(&dest)?;
         }
         let mut copy = UnverifiedModule::new(pointer.identity, dest.unchecked().to_owned());
-        copy.modes = pointer.modes.filter(|_| cache.is_trusted());
+        copy.modes = if cache.is_trusted() { pointer.modes } else { None };
         Ok(copied?.then_some(copy))
     });
     ok_or_warn(restored.await).flatten()

@@ -179,7 +179,7 @@ impl<'g> CachedModuleFetcher<'g> {
         let origin = ModulePackageSource::Source(module.clone());
         let is_available = self.copies.lock().contains_key(&origin.key())
             || self.cache.contains(resolved, &origin);
-        GitSource::from_module(module).ok().filter(|_| !is_available)
+        if is_available { None } else { GitSource::from_module(module).ok() }
     }
 
     /// The cached commit that a call will get unchanged if its server confirms the ref. `None` if

@@ -336,7 +336,11 @@ impl TreeCheck<'_> {
             return drift.denied.push(call_error(ModuleInstallError::Call(denied.clone())));
         }
 
-        let difference = match problem.filter(|_| self.is_fixed(call)) {
+        if !self.is_fixed(call) {
+            return;
+        }
+
+        let difference = match problem {
             None => return,
             Some(Problem::Missing) => {
                 return drift.missing.push(outdated_error(&call.key, "it is missing"));

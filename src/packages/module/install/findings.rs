@@ -65,7 +65,9 @@ impl ModuleInstaller<'_> {
             verified.failures.extend(result.err());
         }
 
-        if let Some(lock) = lock.filter(|_| root.is_unit()) {
+        if let Some(lock) = lock
+            && root.is_unit()
+        {
             explain_old_working_copy(root, lock, &mut verified.findings);
             let modules_dir = ModulesDir::for_root(root);
             let finder = self.change_finder(&modules_dir, lock);
@@ -93,9 +95,11 @@ impl ModuleInstaller<'_> {
 
         // Without a lock, a call that cannot be followed leaves nothing unverified. With one, a call
         // that has unsupported syntax is verified by its entry alone.
-        let failures = walk.failures.into_iter().filter(|_| lock.is_some());
-        let failures = failures.filter(|failure| !failure.problem.is_unsupported());
-        verified.failures.extend(failures.map(Diagnostic::from));
+        if lock.is_some() {
+            let failures =
+                walk.failures.into_iter().filter(|failure| !failure.problem.is_unsupported());
+            verified.failures.extend(failures.map(Diagnostic::from));
+        }
 
         check.verify_locked_calls(verified).await;
         for (key, changes) in &check.changed {
@@ -270,12 +274,10 @@ impl TreeCheck<'_> {
         let expected = modules_dir.manifest_dir(key, &locked.directory);
         let is_own =
             record.dir == expected && modules_dir.is_trusted_dir(key, &record.dir, &record.source);
-        match problem.filter(|_| is_own) {
-            Some(problem) => self.describe_files(mismatch, key, &package, problem).await.map(Some),
-            None => {
-                Ok(Some(mismatch.actual(&record.dir).expected(&expected).because(WRONG_DIRECTORY)))
-            }
+        if is_own && let Some(problem) = problem {
+            return self.describe_files(mismatch, key, &package, problem).await.map(Some);
         }
+        Ok(Some(mismatch.actual(&record.dir).expected(&expected).because(WRONG_DIRECTORY)))
     }
 
     /// Completes the `finding` for a call whose files in `package` have a `problem`.

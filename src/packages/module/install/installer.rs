@@ -449,7 +449,7 @@ impl TreeInstaller<'_, '_> {
 
     /// Why `call` is not locked; `None` if it is, or cannot be.
     fn unlocked_reason(&self, call: &UnresolvedCall) -> Option<UnlockedReason> {
-        find_unlocked_reason(self.lock, call).filter(|_| call.needs_lock_entry())
+        if call.needs_lock_entry() { find_unlocked_reason(self.lock, call) } else { None }
     }
 
     /// Compares the installed module with the call and its lock entry. To find changed files, this

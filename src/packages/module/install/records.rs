@@ -74,7 +74,7 @@ impl InstallRecord {
 
     /// The commit, if it was installed without a lock entry.
     pub(crate) fn unlocked_commit(&self) -> Option<CommitId> {
-        self.commit.as_ref().filter(|_| self.hash.is_none())?.parse().ok()
+        if self.hash.is_some() { None } else { self.commit.as_ref()?.parse().ok() }
     }
 
     /// Whether this record is for exactly the source and the version of `entry`.

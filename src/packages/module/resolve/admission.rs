@@ -106,45 +106,69 @@ impl ModuleResolver {
         let package = module.with_subdir("");
         let package = SpecifiedModule { module: package, specified_by: call.origin.into() };
         let git = GitModule::from_call(call);
-        let mut release = Release::from_remote(module);
+        let named = Release::from_remote(module);
 
-        // A source that is denied whatever its tags are is refused before any request.
-        let (open, mirror) = match &release {
+        // Ask the rules without any tags first, so that a source that is denied whatever its tags are
+        // is refused before any request to its origin.
+        let (untagged, mirror) = match &named {
             Release::Git(named) => {
                 (Release::Git(named.with_tags(None)), git.as_ref().and(self.mirror_for(&package)))
             }
             Release::Archive(_) | Release::Provider(..) | Release::Module(..) => {
-                (release.clone(), self.mirror_for(&package))
+                (named.clone(), self.mirror_for(&package))
             }
         };
         let source = match &git {
             Some(git) => CatalogSource::Repository(git.source()),
             None => CatalogSource::Archive(&package.module),
         };
-        let gate = self.policy.gate(&open, purpose, denials(mirror, source, None)).await?;
+        let gate = self.policy.gate(&untagged, purpose, denials(mirror, source, None)).await?;
 
-        if let Release::Git(named) = &release
-            && gate.check(&open).is_ok()
-        {
-            let commit = if purpose == Purpose::Add { None } else { commit };
-            let may_be_denied = gate.depends_on_tags(&open);
-            let may_be_too_new = named.git_ref().kind() == RefKind::MovingTag
-                && purpose.checks_age()
-                && self.policy.rules.can_hold_back();
+        // A call that is being added gets what its ref points to now, not its earlier commit.
+        let (pinned, earlier) =
+            if purpose == Purpose::Add { (None, commit) } else { (commit, None) };
 
-            if named.tags.is_none() && (may_be_denied || may_be_too_new) {
+        let release = match &named {
+            Release::Git(open) if gate.check(&untagged).is_ok() => {
+                let may_be_denied = gate.depends_on_tags(&untagged);
                 let search =
-                    TagSearch { resolver: self, gate: &gate, open: named, commit, may_be_denied };
-                release = search.find(call, git.as_ref()).await?;
-            } else if may_be_denied && let Some(git) = &git {
-                let is_denied = |release: &Release| gate.check(release).is_err();
-                release = self.tag_or_branch(git, named, commit, is_denied).await;
+                    TagSearch { resolver: self, gate: &gate, open, commit: pinned, may_be_denied };
+                self.identify_release(call, git.as_ref(), search, purpose).await?
             }
+            Release::Git(_) | Release::Archive(_) | Release::Provider(..) | Release::Module(..) => {
+                named.clone()
+            }
+        };
+
+        let date = self.moving_tag_date(git.as_ref(), &release, earlier);
+        Box::pin(gate.admit(release.clone(), purpose, date)).await
+    }
+
+    /// The release that a git ref stands for. The repository is asked for its tags only if a denial
+    /// or the minimum age depends on them.
+    async fn identify_release(
+        &self,
+        call: &UnresolvedCall,
+        git: Option<&GitModule>,
+        search: TagSearch<'_>,
+        purpose: Purpose,
+    ) -> Result<Release, Diagnostic> {
+        let named = search.open;
+        let may_be_too_new = named.git_ref().kind() == RefKind::MovingTag
+            && purpose.checks_age()
+            && self.policy.rules.can_hold_back();
+
+        if named.tags.is_none() && (search.may_be_denied || may_be_too_new) {
+            return search.find(call, git).await;
         }
 
-        let known = if purpose == Purpose::Add { commit } else { None };
-        let date = self.moving_tag_date(git.as_ref(), &release, known);
-        Box::pin(gate.admit(release.clone(), purpose, date)).await
+        if search.may_be_denied
+            && let Some(git) = git
+        {
+            let is_denied = |release: &Release| search.gate.check(release).is_err();
+            return Ok(self.tag_or_branch(git, named, search.commit, is_denied).await);
+        }
+        Ok(Release::Git(named.clone()))
     }
 
     /// The date of the release that a moving tag points to, unless that is the `known` commit. A tag
@@ -158,9 +182,9 @@ impl ModuleResolver {
         let (Some(git), Release::Git(release)) = (git, release) else {
             return Ok(ReleaseDate::Undated);
         };
-        let tag = release.tags.iter().flatten().next();
-        let Some(tag) = tag.filter(|_| release.is_behind_moving_tag()) else {
-            return Ok(ReleaseDate::Undated);
+        let tag = match release.tags.iter().flatten().next() {
+            Some(tag) if release.is_behind_moving_tag() => tag,
+            _ => return Ok(ReleaseDate::Undated),
         };
         if self.refs.get(self, git).await?.tag_commit(tag).as_ref() == known {
             return Ok(ReleaseDate::Undated);

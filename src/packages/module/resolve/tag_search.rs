@@ -139,15 +139,13 @@ impl TagSearch<'_> {
             return denied;
         }
 
-        // `v1` is refused only if the end of its range is denied, too.
+        // `v1` stands for any release from `v1.0.0` on, and most likely for the newest. So a rule such as
+        // `< 1.2` does not deny it: the upper bound of its range has to be denied, too.
         let tags = release_tags(self.reference(), &[], &[]);
-        if let Some(short) = tags.iter().find_map(|tag| VersionTag::parse(tag)) {
-            let prefix = short.prefix();
-            let suffix = short.suffix();
-            let last = format!("{prefix}{}.{}{suffix}", short.version_text(), u32::MAX);
-            if !self.is_denied(&self.with_tags(vec![last])) {
-                return Release::Git(self.open.clone());
-            }
+        if let Some(short) = tags.iter().find_map(|tag| VersionTag::parse(tag))
+            && !self.is_denied(&self.with_tags(vec![short.upper_bound()]))
+        {
+            return Release::Git(self.open.clone());
         }
         self.with_tags(tags)
     }

@@ -27,21 +27,19 @@ pub(crate) use search::install_helper;
 #[cfg(test)]
 pub(crate) use test_script::write_executable;
 
-// Runs a credentials helper, a program that stores tokens for the tools (facts/login 4.8).
-//
-// The user has chosen the program, but its output is still not trusted. `process` limits its time
-// and output.
-//
-// | problem | handling |
-// |---|---|
-// | output that is not a JSON object | an error; the output, which may hold a token, is not shown |
-// | a token in its error messages | masked |
-
 /// The name of this program in `credentials_helper` blocks.
 pub const HELPER_NAME: &str = "provender";
 
 /// An installed `terraform-credentials-NAME` program, with the arguments from its
 /// `credentials_helper` block.
+///
+/// The user has chosen the program, but its output is still not trusted. `process` limits its time
+/// and output.
+///
+/// | problem | handling |
+/// |---|---|
+/// | output that is not a JSON object | an error; the output, which may hold a token, is not shown |
+/// | a token in its error messages | masked |
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CredentialsHelper {
     name: String,

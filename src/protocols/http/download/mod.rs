@@ -101,14 +101,12 @@ pub struct DownloadedFile {
     pub(crate) final_url: Url,
 }
 
-// Download URLs that expire.
-//
-// Some sources sign each URL for a short time, Artifactory for 90 seconds. The tools ask for a URL
-// just before they use it, but ours can wait in a queue. So a source is asked again if its URL is
-// refused.
-
 /// Gets a new download URL from the registry or mirror that issued the first one, which may have
 /// expired.
+///
+/// Some sources sign each URL for a short time, Artifactory for 90 seconds. The tools ask for a URL
+/// just before they use it, but ours can wait in a queue. So a source is asked again if its URL is
+/// refused.
 #[async_trait]
 pub trait UrlRenewal: fmt::Debug + Send + Sync {
     /// Requests the URL of the same package again, without using a cached response.

@@ -78,7 +78,7 @@ impl RangeSource {
         Self {
             client: client.with_specified_by(stream.specified_by),
             url: stream.url.clone(),
-            bearer: bearer.filter(|_| is_sent).cloned(),
+            bearer: if is_sent { bearer.cloned() } else { None },
             validator: validator.clone(),
             total,
         }

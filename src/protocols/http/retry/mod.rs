@@ -18,8 +18,6 @@ use crate::http::client::Client;
 use crate::http::error::HttpError;
 use crate::http::retry::rate_limiter::{Permit, RateLimiter};
 
-// The limits and delays of retries, and which statuses are retried (facts/providers 2.6, 2.7).
-
 /// How often to retry after a transient failure, with exponential backoff.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct RetryPolicy {
@@ -149,16 +147,15 @@ fn random() -> u32 {
     u32::from_le_bytes([a, b, c, d])
 }
 
-// Counts the attempts of one request, and decides whether and when to retry.
-//
-// Our own concurrency must not use up a request's retries. A host that responds with 429 or 503
-// while it serves our other requests is busy with those, so such a refusal does not count as a
-// failure. A host that serves nothing fails after the usual number of retries.
-
 /// How many refusals of one request may go uncounted. Without a limit, a URL that always fails
 /// would be retried for as long as other requests succeed.
 const MAX_UNCOUNTED_REFUSALS: u32 = 20;
 
+/// Counts the attempts of one request, and decides whether and when to retry.
+///
+/// Our own concurrency must not use up a request's retries. A host that responds with 429 or 503
+/// while it serves our other requests is busy with those, so such a refusal does not count as a
+/// failure. A host that serves nothing fails after the usual number of retries.
 pub(crate) struct Attempts<'a> {
     url: &'a Url,
     retry: RetryPolicy,

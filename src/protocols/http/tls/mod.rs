@@ -141,14 +141,6 @@ fn add_ca_file(verifier: &mut CertificateVerifier, path: &Path) -> Result<(), Ht
     Ok(())
 }
 
-// The CA certificates of the system, found as Go finds them.
-//
-// On Unix, these are the certificates of one bundle and of all files in some directories.
-// `SSL_CERT_FILE` replaces only the bundle, and `SSL_CERT_DIR` only the directories. Whatever is
-// missing, unreadable or not a certificate is skipped.
-//
-// macOS and Windows verify certificates themselves. There, both variables only add certificates.
-
 /// Whether the system verifies certificates, instead of keeping its authorities in files.
 const HAS_PLATFORM_VERIFIER: bool = cfg!(any(target_os = "macos", windows));
 
@@ -170,7 +162,13 @@ const DIRS: [&str; 2] = ["/etc/ssl/certs", "/etc/pki/tls/certs"];
 
 const PEM_HEADER: &str = "-----BEGIN CERTIFICATE-----";
 
-/// The files and directories with CA certificates.
+/// The CA certificates of the system, found as Go finds them.
+///
+/// On Unix, these are the certificates of one bundle and of all files in some directories.
+/// `SSL_CERT_FILE` replaces only the bundle, and `SSL_CERT_DIR` only the directories. Whatever is
+/// missing, unreadable or not a certificate is skipped.
+///
+/// macOS and Windows verify certificates themselves. There, both variables only add certificates.
 #[derive(Debug, Clone, Default)]
 pub struct TrustStore {
     bundles: Vec<PathBuf>,

@@ -158,11 +158,6 @@ fn is_ca(certificate: &[u8]) -> bool {
     Certificate::parse(certificate).is_ok_and(|certificate| certificate.is_ca())
 }
 
-// Reads the dates of a trusted certificate, and whether it may issue others (RFC 5280, 4.1,
-// 4.2.1).
-//
-// `webpki` parses these fields too, but does not expose them, and ignores them in a root.
-
 const VERSION: Tag = Tag::ContextSpecific { constructed: true, number: TagNumber(0) };
 const EXTENSIONS: Tag = Tag::ContextSpecific { constructed: true, number: TagNumber(3) };
 
@@ -172,7 +167,9 @@ const BASIC_CONSTRAINTS: ObjectIdentifier = ObjectIdentifier::new_unwrap("2.5.29
 /// The position of `keyCertSign` among the bits of the key usage.
 const KEY_CERT_SIGN: usize = 5;
 
-/// A certificate in DER.
+/// The dates of a trusted certificate, and whether it may issue others (RFC 5280, 4.1, 4.2.1).
+///
+/// `webpki` parses these fields too, but does not expose them, and ignores them in a root.
 pub(crate) struct Certificate<'a> {
     validity: AnyRef<'a>,
     is_version_1: bool,

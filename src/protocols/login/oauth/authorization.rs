@@ -62,9 +62,9 @@ impl AuthorizationRequest<'_> {
     }
 }
 
-// Proof Key for Code Exchange (RFC 7636). Only the method S256 is supported.
-
 /// The code verifier of one login. `Debug` prints a mask.
+///
+/// Of the methods of Proof Key for Code Exchange (RFC 7636), only S256 is supported.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PkceVerifier(Secret);
 

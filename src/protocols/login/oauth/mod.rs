@@ -17,11 +17,9 @@ pub use callback::{Callback, OAuthState, parse_pasted_callback};
 pub use token::{TokenResponse, TokenResponseError, authorization_code_form, password_form};
 pub(crate) use token::{renew_login, request_token};
 
-// The `error` and `error_description` of an OAuth server (RFC 6749, 4.1.2.1 and 5.2).
-//
-// Both may be hostile, so control characters are removed and long texts are truncated.
-
-/// An OAuth error: its code and the server's description.
+/// The `error` and `error_description` of an OAuth server (RFC 6749, 4.1.2.1 and 5.2).
+///
+/// Both may be hostile, so control characters are removed and long texts are truncated.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct OAuthErrorResponse {
     error: String,

@@ -12,14 +12,13 @@ use crate::http::{Client, PostRequest, Response};
 use crate::login::oauth::OAuthErrorResponse;
 use crate::login::oauth::authorization::PkceVerifier;
 
-// Requests a token from a token endpoint: one form, no redirects, a limited response size
-// (facts/login 2.6, 2.7).
-
 /// The size limit for a token response, the same as in Terraform and OpenTofu.
 const MAX_RESPONSE_SIZE: u64 = 1 << 20;
 
 /// Posts `fields` to `endpoint`. An OAuth error is an authentication error; any other invalid
 /// response is a remote error.
+///
+/// It follows no redirect, and limits the size of the response (facts/login 2.6, 2.7).
 pub(crate) async fn request_token(
     http: &Client,
     endpoint: &Url,
@@ -99,9 +98,6 @@ fn no_token(endpoint: &Url, cause: &TokenResponseError) -> Diagnostic {
         .hint("try again; if it keeps failing, contact the operator of the host")
 }
 
-// The form fields that are sent to a token endpoint, in the same order as in the tools
-// (facts/login 2.6, 3).
-
 /// The fields to exchange a code. An empty client id is left out.
 pub fn authorization_code_form<'a>(
     client_id: &'a str,
@@ -143,20 +139,18 @@ fn client_id_field(client_id: &str) -> Vec<(&str, &str)> {
     vec![("client_id", client_id)]
 }
 
-// The response of a token endpoint (facts/login 2.6, 2.7).
-//
-// The endpoint may be hostile.
-//
-// | attack | defence |
-// |---|---|
-// | a redirect, to have the code and verifier sent to another server | redirects are not followed; an error in their query is reported |
-// | a web page instead of a token, or an endless body | the body must be one JSON object or a form, and the caller limits its size |
-// | a token that breaks every later request or adds a header | tokens with control characters are refused |
-// | text that forges lines in the terminal | `sanitize_server_text` |
-//
-// The body itself is never shown, because it may contain a token.
-
-/// The contents of a successful response.
+/// The response of a token endpoint (facts/login 2.6, 2.7).
+///
+/// The endpoint may be hostile.
+///
+/// | attack | defence |
+/// |---|---|
+/// | a redirect, to have the code and verifier sent to another server | redirects are not followed; an error in their query is reported |
+/// | a web page instead of a token, or an endless body | the body must be one JSON object or a form, and the caller limits its size |
+/// | a token that breaks every later request or adds a header | tokens with control characters are refused |
+/// | text that forges lines in the terminal | `sanitize_server_text` |
+///
+/// The body itself is never shown, because it may contain a token.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TokenResponse {
     /// The token for the host. It is not empty and valid in a header.

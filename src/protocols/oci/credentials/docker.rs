@@ -66,13 +66,10 @@ pub(super) enum EntrySource {
     Helper(DockerCredentialHelper),
 }
 
-// Finds and parses the files in which Docker, Podman and similar programs store logins
-// (facts/providers 10.9).
-//
-// The file belongs to the user. Passwords are `Secret`s, and errors contain no values. The
-// caller limits the size. Settings for other programs are ignored.
-
 /// `config.json` of Docker or `auth.json` of Podman.
+///
+/// The file belongs to the user. Passwords are `Secret`s, and errors contain no values. The
+/// caller limits the size. Settings for other programs are ignored.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(crate) struct DockerConfig {
     /// User names and passwords by `DOMAIN` or `DOMAIN/PATH`.
@@ -245,19 +242,18 @@ fn read_entries(file: &Path) -> Result<Vec<CredentialEntry>, DiskError> {
     Ok(logins.chain(helpers).chain(default).collect())
 }
 
-// Runs `docker-credential-NAME`, a program that stores logins for Docker and similar programs.
-//
-// The user has chosen the program, but its output is still not trusted. `run_helper` limits its
-// time and output.
-//
-// | problem | handling |
-// |---|---|
-// | a name that leads to a program outside of `PATH` | reported as not installed |
-// | output that is not a login | an error; the output, which may hold a password, is not shown |
-
 /// All helpers print this if they have no login for a registry.
 const NOT_FOUND_MESSAGE: &str = "credentials not found in native keychain";
 
+/// Runs `docker-credential-NAME`, a program that stores logins for Docker and similar programs.
+///
+/// The user has chosen the program, but its output is still not trusted. `run_helper` limits its
+/// time and output.
+///
+/// | problem | handling |
+/// |---|---|
+/// | a name that leads to a program outside of `PATH` | reported as not installed |
+/// | output that is not a login | an error; the output, which may hold a password, is not shown |
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct DockerCredentialHelper {
     pub(super) name: String,

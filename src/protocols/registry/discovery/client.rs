@@ -284,9 +284,6 @@ pub(crate) fn check_json_type(response: &Response) -> Result<(), String> {
     Err(format!("must have content type `application/json`, got {got}"))
 }
 
-// The media type of a `Content-Type` header, parsed as strictly as in `terraform` and `tofu`
-// (facts/providers 1.8).
-
 /// The part after the first semicolon: a possibly empty list of `name=value` (RFC 9110, 5.6.6).
 static PARAMETER_LIST: LazyLock<Regex> = LazyLock::new(|| {
     let space = r"[ \t]*";
@@ -298,6 +295,8 @@ static PARAMETER_LIST: LazyLock<Regex> = LazyLock::new(|| {
 });
 
 /// The media type in `value` without its parameters; `None` if the header is malformed.
+///
+/// It is as strict as `terraform` and `tofu` are about `Content-Type` (facts/providers 1.8).
 fn parse_media_type(value: &str) -> Option<&str> {
     let (media_type, parameters) = value.split_once(';').unwrap_or((value, ""));
     (parameters.is_empty() || PARAMETER_LIST.is_match(parameters)).then(|| media_type.trim())

@@ -209,12 +209,6 @@ fn redact(value: &str) -> String {
     }
 }
 
-// Resolves the URL of a service (facts/providers 1.13, facts/login 1).
-//
-// The values come from discovery documents and may be hostile. Schemes other than http and https,
-// user information that would become an `Authorization` header, and malformed relative references
-// are refused.
-
 /// Why a value in a discovery document is not a usable URL.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum ServiceUrlError {
@@ -228,6 +222,10 @@ pub enum ServiceUrlError {
 
 /// Resolves `value` against `base`, the final URL of the discovery document. The fragment is
 /// removed.
+///
+/// The values come from discovery documents and may be hostile. Schemes other than http and https,
+/// user information that would become an `Authorization` header, and malformed relative references
+/// are refused.
 pub(crate) fn resolve_service_url(base: &Url, value: &str) -> Result<Url, ServiceUrlError> {
     if has_colon_without_scheme(value) {
         return Err(ServiceUrlError::NotAUrl);

@@ -162,9 +162,6 @@ fn no_listing_error(api: &ApiClient, host: &Hostname) -> Diagnostic {
         ))
 }
 
-// The index of OpenTofu's public registry: one document with all its providers, and one with all
-// its modules (facts/listings 1.4).
-
 /// The size limit for an index. The real documents have tens of megabytes, because they list every
 /// version.
 const MAX_INDEX_SIZE: u64 = 256 << 20;
@@ -173,6 +170,8 @@ const MAX_INDEX_SIZE: u64 = 256 << 20;
 /// stalled download still ends early.
 const DOWNLOAD_TIMEOUT: Duration = Duration::from_secs(1000);
 
+/// The index of OpenTofu's public registry: one document with all its providers, and one with all
+/// its modules (facts/listings 1.4).
 #[derive(Deserialize)]
 struct Index {
     providers: Option<Vec<IndexEntry>>,

@@ -250,10 +250,10 @@ impl PageCursor {
     }
 }
 
-// One page of the paged listing, as clients read it and `serve` writes it (facts/listings 1.1).
-
 /// The response to `GET {SERVICE}[NAMESPACE]?limit=N&offset=N`. Either `providers` or `modules` is
 /// set, depending on the service.
+///
+/// Clients read it, and `serve` writes it (facts/listings 1.1).
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ListingPage {

@@ -2,6 +2,10 @@
 //!
 //! Specification:
 //! <https://developer.hashicorp.com/terraform/internals/module-registry-protocol>
+//!
+//! The responses may be hostile. The caller limits their size, and `json` checks their
+//! types. Versions that cannot be parsed are skipped and reported. A location is only text here,
+//! and the client decides whether to use it.
 
 mod client;
 
@@ -19,13 +23,6 @@ use crate::http::SpecifiedBy;
 use crate::registry::release::Deprecation;
 
 pub use client::{DirectArchive, ModuleLocation, ModuleRegistryClient};
-
-// The two responses of the module registry protocol: `versions` and `download` (facts/modules 2.2,
-// 2.3).
-//
-// The responses may be hostile. The caller limits their size, and `json` checks their
-// types. Versions that cannot be parsed are skipped and reported. A location is only text here,
-// and the client decides whether to use it.
 
 /// The maximum number of invalid versions, and of warnings, that are reported.
 const MAX_REPORTED: usize = 5;
@@ -147,15 +144,13 @@ impl ModuleDownloadResponse {
     }
 }
 
-// A remote module source together with who specified it.
-//
-// This is not part of a registry protocol. It is defined here because the module registry client
-// is the lowest layer that returns one; `git`, `module` and `mirror` use it for all remote
-// sources.
-
 /// A module source and who chose it: the user or a third party. That decides which credentials and
 /// networks a download may use, so that a third party cannot get private files into a mirror
 /// (promise 6).
+///
+/// This is not part of a registry protocol. It is defined here because the module registry client
+/// is the lowest layer that returns one; `git`, `module` and `mirror` use it for all remote
+/// sources.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SpecifiedModule {
     pub module: RemoteModule,

@@ -19,10 +19,8 @@ use provender_foundation::version::Version;
 
 pub use client::{NetworkMirrorClient, mirror_host, require_mirror_success};
 
-// `index.json` of a network mirror, which lists the versions of a provider (facts/providers 7.7,
-// 8.5). It is read from untrusted mirrors. Keys that are not versions are ignored.
-
-/// `index.json`: the versions of a provider in a mirror.
+/// `index.json` of a network mirror, which lists the versions of a provider (facts/providers 7.7,
+/// 8.5). It is read from untrusted mirrors. Keys that are not versions are ignored.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct MirrorIndex {
     /// The valid keys of the `versions` object, oldest first.
@@ -69,17 +67,15 @@ impl MirrorIndex {
     }
 }
 
-// `VERSION.json` of a network mirror, which lists the archives of a version (facts/providers 7.7,
-// 8.5, 8.7).
-//
-// It is read from untrusted mirrors. Attacks and defences:
-//
-// - *A null instead of an archive*, which crashes the tools: an error with the platform.
-// - *A platform that leaves its directory*: only keys that are valid platforms count as archives.
-// - *A `url` that points outside of the mirror*: kept as text and never used as a path. The
-//   downloader decides whether to use it.
-
-/// `VERSION.json`: the archives of a version in a mirror.
+/// `VERSION.json` of a network mirror, which lists the archives of a version (facts/providers 7.7,
+/// 8.5, 8.7).
+///
+/// It is read from untrusted mirrors. Attacks and defences:
+///
+/// - *A null instead of an archive*, which crashes the tools: an error with the platform.
+/// - *A platform that leaves its directory*: only keys that are valid platforms count as archives.
+/// - *A `url` that points outside of the mirror*: kept as text and never used as a path. The
+///   downloader decides whether to use it.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 pub struct VersionDocument {
     /// The archive of each available platform.

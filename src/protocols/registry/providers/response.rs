@@ -292,8 +292,6 @@ fn valid_platforms(listed: &[ListedPlatform]) -> Vec<Platform> {
     platforms
 }
 
-// The plugin protocol versions that `terraform` and `tofu` can run (facts/providers 2.10.1).
-
 /// The supported versions, in the form that messages show.
 pub(crate) const SUPPORTED_PROTOCOLS: &str = ">= 5.0.0, < 7.0.0";
 

@@ -40,8 +40,10 @@ fn denial_reaches_every_name_of_a_release_also_when_it_is_installed() {
     for is_installed in [false, true] {
         let (modules, repository, commit) = mirrored();
         let names = ["v1.2.0", "v1", &commit];
-        for name in names.iter().filter(|_| is_installed) {
-            install(&modules, &repository, name).expect_code(0);
+        if is_installed {
+            for name in names {
+                install(&modules, &repository, name).expect_code(0);
+            }
         }
 
         record(&modules, "v1.2.0");
