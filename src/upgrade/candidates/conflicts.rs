@@ -167,7 +167,7 @@ fn describe_conflict(choice: &UpgradeChoice, constraint: &Constraint) -> String 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::candidates::choice::tests::{choose, downloaded, own, provider};
+    use crate::candidates::testing::{choose, downloaded, own, provider};
 
     fn moved() -> UpgradedCalls {
         UpgradedCalls(["a", "b"].map(|key| key.parse::<CallKey>().unwrap()).into())

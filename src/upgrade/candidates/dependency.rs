@@ -496,3 +496,60 @@ impl Dependency {
 pub(super) fn is_patch_of(version: &ModuleVersion, base: &ModuleVersion) -> bool {
     version.numbers()[..2] == base.numbers()[..2]
 }
+
+#[cfg(test)]
+mod tests {
+    use super::UpgradeGoal::{Compatible, Exactly, Newest, Patch};
+    use super::*;
+    use crate::candidates::testing::{downloaded, goal_versions, mark, own, provider};
+
+    #[test]
+    fn goal_holds_the_releases_from_the_current_one_up_to_its_limit() {
+        let exactly = |version: &str| Exactly(version.parse().unwrap());
+
+        for (current, goal, expected) in [
+            ("1.2.0", Patch, "1.2.0"),
+            ("1.2.0", Compatible, "1.10.0 1.9.0 1.2.0"),
+            ("1.9.0", Newest, "2.1.0 2.0.0 1.10.0 1.9.0"),
+            // Below 1.0, each minor version may break its users.
+            ("0.3.0", Patch, "0.3.4 0.3.0"),
+            ("0.3.0", Compatible, "0.3.4 0.3.0"),
+            // A named version may be older, a prerelease, or unpublished.
+            ("2.0.0", exactly("1.0.0"), "1.0.0"),
+            ("2.0.0", exactly("3.0.0-rc2"), "3.0.0-rc2"),
+            ("2.0.0", exactly("1.5.0"), ""),
+        ] {
+            let dependency = Dependency { goal, ..provider(current, Vec::new()) };
+            assert_eq!(goal_versions(&dependency), expected, "{current}, {:?}", dependency.goal);
+        }
+    }
+
+    #[test]
+    fn goal_starts_at_the_nearest_release_that_the_users_constraints_allow() {
+        for (current, constraint, expected) in [
+            ("1.2.0", own("a", "< 1.5"), "1.10.0 1.9.0 1.2.0"),
+            ("1.0.0", own("a", ">= 2.0"), "2.1.0 2.0.0"),
+            ("2.0.0", own("a", "< 2.0"), "1.10.0"),
+            ("1.9.0", downloaded("m", ">= 2.0"), "1.10.0 1.9.0"),
+            // A prerelease is followed only by the prereleases of its own version.
+            ("3.0.0-rc1", own("a", "3.0.0-rc1"), "3.0.0-rc2 3.0.0-rc1"),
+        ] {
+            let text = constraint.text.clone();
+            let dependency = provider(current, vec![constraint]);
+            assert_eq!(goal_versions(&dependency), expected, "{current} with `{text}`");
+        }
+    }
+
+    #[test]
+    fn denied_release_is_in_no_goal() {
+        for (goal, expected) in [
+            (Compatible, "1.10.0 1.2.0"),
+            (Newest, "2.1.0 2.0.0 1.10.0 1.2.0"),
+            (Exactly("1.9.0".parse().unwrap()), ""),
+        ] {
+            let mut dependency = Dependency { goal, ..provider("1.2.0", Vec::new()) };
+            mark(&mut dependency, "1.9.0", |release| release.is_denied = true);
+            assert_eq!(goal_versions(&dependency), expected, "{:?}", dependency.goal);
+        }
+    }
+}

@@ -256,6 +256,7 @@ fn similar_address(address: &str, dependency: &Dependency) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::candidates::testing::{goal_versions, mark, module, own, provider};
 
     #[test]
     fn address_names_a_package_in_any_spelling() {
@@ -275,6 +276,75 @@ mod tests {
             let package =
                 DependencyAddr::from_source(&ModuleSource::parse(source, Tool::Tofu).unwrap());
             assert_eq!(names_package(address, &package, Tool::Tofu), expected, "{address}");
+        }
+    }
+
+    #[test]
+    fn address_with_several_versions_takes_the_nearest_first() {
+        let named = ["1.2.0", "2.1.0"]
+            .map(|version| ("net".to_owned(), UpgradeGoal::Exactly(version.parse().unwrap())));
+        let goals = UpgradeGoals::new(named.into());
+
+        for (current, expected) in [
+            ("1.2.0", "1.2.0 2.1.0"),
+            ("1.9.0", "1.2.0 2.1.0"),
+            ("2.0.0", "2.1.0 1.2.0"),
+            ("0.9.0", "1.2.0 2.1.0"),
+        ] {
+            assert_eq!(order(&goals, provider(current, Vec::new()), None), expected, "{current}");
+        }
+    }
+
+    /// The releases that `dependency` tries, in their order.
+    fn order(goals: &UpgradeGoals, mut dependency: Dependency, cause: Option<MoveCause>) -> String {
+        goals.apply(&mut dependency);
+        goals.apply_to_releases(&mut dependency, Path::new("root"), cause);
+        goal_versions(&dependency)
+    }
+
+    #[test]
+    fn denied_release_is_replaced_by_the_nearest_newer_one_first() {
+        for (text, deprecated, major_root, expected) in [
+            ("", "", None, "1.9.0 1.10.0 1.0.0"),
+            ("!= 1.9.0", "", None, "1.10.0 1.9.0 1.0.0"),
+            ("", "1.9.0", None, "1.10.0 1.0.0 1.9.0"),
+            ("", "", Some("root"), "1.9.0 1.10.0 1.0.0 2.0.0 2.1.0 0.9.0 0.3.4 0.3.0"),
+            ("", "", Some("other"), "1.9.0 1.10.0 1.0.0"),
+        ] {
+            let mut dependency = provider("1.2.0", vec![own("a", text)]);
+            mark(&mut dependency, "1.2.0", |release| release.is_denied = true);
+            mark(&mut dependency, deprecated, |release| release.deprecation = Some(String::new()));
+
+            let mut goals = UpgradeGoals::new(Vec::new());
+            goals.leeway = Leeway::new(true, false);
+            goals.major_steps.extend(major_root.map(|dir| (dir.into(), dependency.id.clone())));
+
+            let case = format!("`{text}`, deprecated `{deprecated}`, {major_root:?}");
+            assert_eq!(order(&goals, dependency, None), expected, "{case}");
+        }
+    }
+
+    #[test]
+    fn dependency_that_moves_for_another_tries_the_nearest_release_first() {
+        use MoveCause::{InWay, SharedConstraint};
+
+        let net = provider("1.2.0", Vec::new());
+        let vpc = module("vpc", "1.2.0", own("a", ""));
+        let downgrade = Leeway::new(false, true);
+        let denied = Leeway::new(true, false);
+        let both = Leeway::new(true, true);
+
+        for (dependency, leeway, cause, expected) in [
+            (&net, downgrade, InWay, "1.2.0 1.0.0 0.9.0 0.3.4 0.3.0"),
+            (&vpc, downgrade, InWay, "1.0.0 0.9.0 0.3.4 0.3.0 1.2.0"),
+            (&net, denied, InWay, "1.2.0 1.9.0 1.10.0"),
+            (&vpc, denied, InWay, "1.9.0 1.10.0 1.2.0"),
+            (&vpc, both, InWay, "1.9.0 1.10.0 1.0.0 1.2.0"),
+            (&vpc, denied, SharedConstraint, "1.2.0 1.9.0 1.10.0 1.0.0"),
+        ] {
+            let goals = UpgradeGoals { leeway, ..UpgradeGoals::new(Vec::new()) };
+            let actual = order(&goals, dependency.clone(), Some(cause));
+            assert_eq!(actual, expected, "{}, {leeway:?}, {cause:?}", dependency.package);
         }
     }
 }

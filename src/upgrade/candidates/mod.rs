@@ -35,6 +35,8 @@ mod report;
 mod resolution;
 mod rewrite;
 mod sources;
+#[cfg(test)]
+mod testing;
 mod unselected_roots;
 
 pub use blocker::{HeldBackRelease, UpgradeBlocker};

@@ -1,56 +1,5 @@
-use std::path::Path;
-
-use provender_foundation::address::{ProviderAddr, Tool};
-use provender_project::DependencyAddr;
-
 use super::*;
-use crate::candidates::dependency::DependencyId;
-use crate::candidates::files::{TextSpan, VersionSpans};
-
-const VERSIONS: &str =
-    "3.1.0-rc1 3.0.0-rc2 3.0.0-rc1 2.1.0 2.0.0 1.10.0 1.9.0 1.2.0 1.0.0 0.9.0 0.3.4 0.3.0";
-
-fn release(text: &str) -> Release {
-    Release::from_provider(&text.parse().unwrap())
-}
-
-/// A constraint in the user's `file`.
-pub(crate) fn own(file: &str, text: &str) -> Constraint {
-    let version = TextSpan::new(Path::new(file), 0..text.len());
-    let access = Editability::Editable(VersionSpans::new(version));
-    Constraint {
-        text: text.to_owned(),
-        explanation: format!("{file}: {text}"),
-        place: file.to_owned(),
-        access,
-    }
-}
-
-pub(crate) fn downloaded(key: &str, text: &str) -> Constraint {
-    Constraint { access: Editability::Downloaded(key.parse().unwrap()), ..own(key, text) }
-}
-
-/// A provider with all of `VERSIONS`.
-pub(crate) fn provider(current: &str, constraints: Vec<Constraint>) -> Dependency {
-    let addr: ProviderAddr = "h.test/acme/net".parse().unwrap();
-    let id = DependencyId::Provider(addr.clone());
-
-    let mut dependency = Dependency::new(id, DependencyAddr::Provider(addr), Tool::Terraform);
-    dependency.constraints = constraints;
-    dependency.current = Some(release(current));
-    dependency.releases = VERSIONS.split(' ').map(release).collect();
-    dependency.base = dependency.find_base();
-    dependency
-}
-
-pub(crate) fn choose<const N: usize>(dependencies: [Dependency; N]) -> [UpgradeChoice; N] {
-    let mut choices = dependencies.map(|dependency| {
-        let constraints = dependency.constraints.clone();
-        UpgradeChoice::new(Rc::new(dependency), constraints, RejectedReleases::default())
-    });
-    choose_all(&mut choices.each_mut());
-    choices
-}
+use crate::candidates::testing::{choose, downloaded, own, provider};
 
 /// The chosen version, and then each edit.
 fn describe(choice: &UpgradeChoice) -> String {

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use provender_configuration::RootModule;
 use provender_configuration::lockfile::{LockedModule, ModuleLock, ProviderLocks};
 use provender_foundation::address::{
-    CallKey, GitRef, GitRelease, ModuleSource, PackageSubdir, RefKind,
+    CallKey, GitRef, GitRelease, ModuleSource, PackageSubdir, RefKind, Tool,
 };
 use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::module::read_module_lock;
@@ -42,15 +42,25 @@ pub(super) struct LockedCall {
 impl Partner {
     /// Fails if a lock file is invalid.
     pub(super) fn read(name: String, root: &RootModule) -> Result<Self, Diagnostic> {
-        let calls = read_module_lock(root)?.map(|lock| {
+        let modules = read_module_lock(root)?;
+        Ok(Self::new(name, read_locks_leniently(root)?, modules.as_ref(), root.tool))
+    }
+
+    pub(super) fn new(
+        name: String,
+        providers: ProviderLocks,
+        modules: Option<&ModuleLock>,
+        tool: Tool,
+    ) -> Self {
+        let calls = modules.map(|lock| {
             let mut calls = CallsByModule::new();
-            for call in lock.calls.keys().filter_map(|key| LockedCall::new(key, &lock, root)) {
+            for call in lock.calls.keys().filter_map(|key| LockedCall::new(key, lock, tool)) {
                 let packages = calls.entry(call.source.directory().ok()).or_default();
                 packages.entry(DependencyAddr::from_source(&call.source)).or_default().push(call);
             }
             calls
         });
-        Ok(Self { name, providers: read_locks_leniently(root)?, calls })
+        Self { name, providers, calls }
     }
 
     /// The entries of branches and moving tags. A call that has none yet starts with their commits.
@@ -230,9 +240,9 @@ impl Partner {
 
 impl LockedCall {
     /// The call `key` of `lock`; `None` if its source is invalid.
-    fn new(key: &CallKey, lock: &ModuleLock, root: &RootModule) -> Option<Self> {
+    fn new(key: &CallKey, lock: &ModuleLock, tool: Tool) -> Option<Self> {
         let entry = lock.calls.get(key)?.clone();
-        let source = ModuleSource::parse(entry.source.as_str(), root.tool).ok()?;
+        let source = ModuleSource::parse(entry.source.as_str(), tool).ok()?;
         let release = match &entry.version {
             Some(version) => Some(Release::from_module(version)),
             None => git_release(&source)
