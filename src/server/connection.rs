@@ -216,10 +216,8 @@ pub(crate) fn server_config(
         .and_then(|builder| builder.with_no_client_auth().with_single_cert(chain, key))
 }
 
-// Ends a connection whose client has stopped reading, and would otherwise hold the server's
-// resources forever (promise 8).
-
-/// A socket whose writes fail once it has accepted nothing for some time.
+/// A socket whose writes fail once it has accepted nothing for some time. A client that has stopped
+/// reading would otherwise hold the server's resources forever (promise 8).
 #[derive(Debug)]
 struct WriteTimeout {
     socket: TcpStream,

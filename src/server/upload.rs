@@ -75,7 +75,7 @@ impl ServerState {
         catalog: &Catalog,
     ) -> Option<&PullThrough> {
         let is_upstream = self.pulls_from(host) && !self.is_origin_of(host, catalog).await;
-        self.pull_through.as_ref().filter(|_| is_upstream)
+        if is_upstream { self.pull_through.as_ref() } else { None }
     }
 
     /// Whether [`Self::is_origin_of`] holds for every catalog of `host`.
@@ -189,9 +189,6 @@ fn cannot_store(error: impl Into<Diagnostic>) -> RequestError {
     )
 }
 
-// Writes the body of an upload to temporary files. A size limit keeps one upload from filling the
-// disk (promise 8).
-
 /// The limit for the JSON line that starts an upload. It fits SHA256SUMS, its signature and a key
 /// of the largest size.
 const MAX_HEADER_LEN: usize = 1 << 20;
@@ -207,8 +204,10 @@ struct BodyReader {
 }
 
 /// Writes an upload to temporary files, which are deleted after a failure or when the release is
-/// dropped. Fails with 413 before writing anything if the upload is too large, and with 422 if its
-/// body is malformed.
+/// dropped. A size limit keeps one upload from filling the disk (promise 8).
+///
+/// Fails with 413 before writing anything if the upload is too large, and with 422 if its body is
+/// malformed.
 async fn receive(
     id: &ReleaseId,
     token: &str,

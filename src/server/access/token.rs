@@ -179,11 +179,10 @@ fn offered_token(header: &str) -> Option<Secret> {
     String::from_utf8_lossy(&login).split_once(':').map(|(_, password)| Secret::new(password))
 }
 
-// The namespaces to which a token may publish. A token without a grant can only read, so an
-// ordinary client cannot plant a release (promise 9).
-
 /// Parses the text after a token in the token file: nothing, or `publish=NAMESPACE,…`. Returns the
-/// namespaces, or `None` if the text is invalid.
+/// namespaces to which the token may publish, or `None` if the text is invalid.
+///
+/// A token without a grant can only read, so an ordinary client cannot plant a release (promise 9).
 fn parse_grant(text: &str) -> Option<Vec<String>> {
     if text.is_empty() {
         return Some(Vec::new());

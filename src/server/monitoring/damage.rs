@@ -259,13 +259,14 @@ impl ServerState {
         for finding in findings.iter().filter(|finding| !is_harmless(finding)) {
             let Some(problem) = problem(finding.kind) else { continue };
 
-            let version =
-                finding.subject.version_text().filter(|_| finding.kind != FindingKind::WrongIndex);
-            let subject = version
-                .map_or_else(|| catalog.name(), |version| format!("{} {version}", catalog.name()));
+            let is_index = finding.kind == FindingKind::WrongIndex;
+            let subject = match finding.subject.version_text() {
+                Some(version) if !is_index => format!("{} {version}", catalog.name()),
+                Some(_) | None => catalog.name(),
+            };
             let path = format!("`{}`", finding.path.clone().unwrap_or_default().display());
             // No registry has an own release, so `--fix` cannot download it.
-            let is_published = finding.kind != FindingKind::WrongIndex
+            let is_published = !is_index
                 && catalog.entries().any(|entry| {
                     entry.is_published() && entry.id().version() == finding.subject.version_text()
                 });

@@ -74,14 +74,13 @@ fn document(content_type: &'static str, cache_control: &'static str, body: Bytes
     (headers, body).into_response()
 }
 
-// `Urls`: makes every URL in the responses of the registry and network mirror protocols.
-//
-// The URLs are absolute, since Terragrunt's provider cache and Renovate misread relative ones.
-
 const ESCAPED: &AsciiSet =
     &NON_ALPHANUMERIC.remove(b'/').remove(b'.').remove(b'-').remove(b'_').remove(b'+').remove(b':');
 
-/// Builds the URLs for one client. Download URLs are signed if the client has sent a token.
+/// Builds every URL in the responses of the registry and network mirror protocols, for one client.
+/// Download URLs are signed if the client has sent a token.
+///
+/// The URLs are absolute, since Terragrunt's provider cache and Renovate misread relative ones.
 pub(crate) struct Urls<'a> {
     base: BaseUrl,
     signer: Option<UrlSigner<'a>>,

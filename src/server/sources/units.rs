@@ -46,7 +46,7 @@ impl UnitSources {
         let commits = units.filter_map(|(unit, source)| {
             let lock = read_module_lock(unit).ok()??;
             let locked = lock.calls.get(&CallKey::unit_source())?;
-            locked.identity.commit().filter(|_| locked.source == source.id()).cloned()
+            if locked.source == source.id() { locked.identity.commit().cloned() } else { None }
         });
         Some(commits.collect())
     }

@@ -84,7 +84,7 @@ pub(super) async fn build_state(
         publishing,
         metrics: Arc::default(),
         pull_through,
-        capacity: StorageCapacity::new(request.pull.max_size.filter(|_| pulls)),
+        capacity: StorageCapacity::new(if pulls { request.pull.max_size } else { None }),
         mirror,
         repositories: Repositories::new(git),
     })
