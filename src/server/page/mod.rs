@@ -25,7 +25,7 @@ use std::sync::Arc;
 
 use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE, VARY};
 use axum::http::request::Parts;
-use axum::response::{IntoResponse, Response};
+use axum::response::{IntoResponse, Redirect, Response};
 
 pub(super) use directory::CatalogDirectory;
 pub(super) use layout::{error, signed_out, token_form};
@@ -47,6 +47,7 @@ pub(super) async fn get(
         PageRoute::Setup => setup::get(state, request).await,
         PageRoute::Package(Some(id)) => package::get(state, id, request).await,
         PageRoute::Package(None) => Ok(layout::not_found(request, &maud::html! {})),
+        PageRoute::FormAction => Ok(Redirect::to(&layout::root_link(request)).into_response()),
         PageRoute::Style => Ok(asset("text/css; charset=utf-8", include_str!("style.css"))),
         PageRoute::Script => Ok(asset("text/javascript; charset=utf-8", include_str!("copy.js"))),
         PageRoute::Icon => Ok(asset("image/svg+xml", include_str!("icon.svg"))),

@@ -133,6 +133,9 @@ pub(crate) enum PageRoute {
     Style,
     Script,
     Icon,
+    /// A `GET` for the URL to which a form signs in or out. That URL stays in the address bar, so a
+    /// browser may open it again.
+    FormAction,
     /// The page of one package; `None` if the path is not the name of a catalog.
     Package(Option<CatalogId>),
 }
@@ -402,6 +405,7 @@ impl PageRoute {
             ["style.css"] => Self::Style,
             ["copy.js"] => Self::Script,
             ["icon.svg"] => Self::Icon,
+            ["login", "session" | "end"] => Self::FormAction,
             catalog => Self::Package(catalog.join("/").parse().ok()),
         }
     }

@@ -104,6 +104,37 @@ fn sign_in(browser: &mut Browser, token: &str) {
 }
 
 #[test]
+fn sign_in_at_the_url_of_a_form_leads_to_the_home_page() {
+    let fixture = Fixture::standard();
+    let Some(mut browser) = Browser::start(&fixture.cx) else { return };
+    mirror_to(&fixture, "mirror", NET);
+    let server = MirrorServer::start_with_token(&fixture.cx, &["mirror"]);
+    browser.open(&server.url);
+
+    sign_in(&mut browser, "wrong");
+    open_again(&mut browser);
+    sign_in(&mut browser, TOKEN);
+    assert_eq!(browser.evaluate("location.href"), server.url);
+
+    browser.follow(SIGN_OUT);
+    open_again(&mut browser);
+    sign_in(&mut browser, TOKEN);
+    assert_eq!(browser.evaluate("location.href"), server.url);
+
+    // A link must not sign anybody out.
+    browser.open(&format!("{}-/login/end", server.url));
+    assert_has(&browser.text("body"), &["acme/net", "Sign out"], &[]);
+    browser.open(&format!("{}-/login/nope", server.url));
+    assert_eq!(browser.text("h1"), "Not in this mirror");
+}
+
+/// Requests the URL in the address bar with `GET`, as the Enter key or a restored tab does.
+fn open_again(browser: &mut Browser) {
+    let url = browser.evaluate("location.href");
+    browser.open(url.as_str().unwrap());
+}
+
+#[test]
 fn back_button_shows_no_private_page_after_a_sign_out() {
     let fixture = Fixture::standard();
     let Some(mut browser) = Browser::start(&fixture.cx) else { return };
@@ -246,6 +277,9 @@ fn user_of_an_issuer_signs_out() {
     assert_has(&browser.text("main"), &["You have signed out"], &[]);
     browser.open(&format!("{}nope", server.url));
     assert_has(&browser.text("header"), &["Set up"], &["Sign out"]);
+
+    browser.open(&format!("{}-/login/end", server.url));
+    assert_has(&browser.text(".results"), &["acme/net"], &[]);
 }
 
 #[test]
