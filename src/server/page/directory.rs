@@ -11,7 +11,7 @@ use provender_mirror::CatalogId;
 
 use crate::error::RequestError;
 use crate::page::module::SubmoduleIndex;
-use crate::page::search::SearchQuery;
+use crate::page::search::{SearchMatch, SearchQuery};
 use crate::state::ServerState;
 
 /// How many catalogs a page reads at once.
@@ -24,13 +24,12 @@ pub(crate) struct CatalogDirectory {
     sources: Mutex<HashMap<CatalogId, String>>,
 }
 
-/// A catalog, and its address or source.
+/// A catalog, its address or source, and how it matches a search.
 #[derive(Debug)]
 pub(super) struct NamedCatalog {
     pub(super) id: CatalogId,
     pub(super) name: String,
-    /// The submodules that a search has found.
-    pub(super) submodules: Vec<String>,
+    pub(super) hit: SearchMatch,
 }
 
 impl CatalogDirectory {
@@ -51,14 +50,14 @@ impl CatalogDirectory {
         let mut found = Vec::new();
         for (name, id) in all {
             if let Some(hit) = query.find(&id, &name, &state.submodules.get(&id)) {
-                found.push((hit.rank, NamedCatalog { id, name, submodules: hit.submodules }));
+                found.push(NamedCatalog { id, name, hit });
             }
         }
-        found.sort_by_cached_key(|(rank, named)| {
-            (*rank, CatalogKind::new(&named.id), named.name.to_lowercase())
+        found.sort_by_cached_key(|named| {
+            (named.hit.rank, CatalogKind::new(&named.id), named.name.to_lowercase())
         });
 
-        Ok((found.into_iter().map(|(_, named)| named).collect(), is_complete))
+        Ok((found, is_complete))
     }
 
     /// The address or the module source of a catalog, or its id if that needs a catalog that cannot be read.

@@ -14,7 +14,6 @@ use provender_packages::report::pluralize;
 use crate::catalogs::CachedCatalog;
 use crate::error::RequestError;
 use crate::page::directory::{CatalogKind, MAX_CONCURRENT_READS, NamedCatalog};
-use crate::page::search::SearchQuery;
 use crate::page::widgets::{Pagination, Title, parameter, query_link};
 use crate::page::{layout, setup, status, widgets};
 use crate::settings::{BaseUrl, ClientSetup};
@@ -40,7 +39,6 @@ pub(super) async fn render(
         |named: &&NamedCatalog| kind.is_none_or(|kind| CatalogKind::new(&named.id) == kind);
     let found: Vec<_> = all.iter().filter(is_shown).collect();
     let page = Pagination::new(&found, &parameter(request, "page"));
-    let search = SearchQuery::parse(&query);
     let reads: Vec<_> = page.rows.iter().map(|named| state.catalogs.get(&named.id)).collect();
     let catalogs: Vec<_> = stream::iter(reads).buffered(MAX_CONCURRENT_READS).collect().await;
 
@@ -55,7 +53,7 @@ pub(super) async fn render(
         .rows
         .iter()
         .zip(&catalogs)
-        .map(|(named, cached)| row(state, named, cached.as_deref().ok(), search.version()))
+        .map(|(named, cached)| row(state, named, cached.as_deref().ok()))
         .collect();
 
     let content = html! {
@@ -137,15 +135,11 @@ fn nothing_found(state: &ServerState, query: &str) -> Markup {
     }
 }
 
-/// One result. If the search names a `version`, the row shows that instead of the latest.
-fn row(
-    state: &ServerState,
-    named: &NamedCatalog,
-    cached: Option<&CachedCatalog>,
-    version: Option<&str>,
-) -> Markup {
-    let NamedCatalog { id, name, submodules } = named;
+/// One result. If the search names a version, the row shows that instead of the latest.
+fn row(state: &ServerState, named: &NamedCatalog, cached: Option<&CachedCatalog>) -> Markup {
+    let NamedCatalog { id, name, hit } = named;
     let title = Title::new(id, name);
+    let version = hit.version.as_deref();
     let found =
         cached.zip(version).and_then(|(cached, version)| find_version(&cached.catalog, version));
     let query = found.as_ref().map(|(version, _)| query_link(&[("version", version)]));
@@ -156,7 +150,12 @@ fn row(
             div.name {
                 a href={ "-/" (id) (query.unwrap_or_default()) } { (title.text()) }
                 p { (CatalogKind::new(id).name()) " · " bdi { (title.host) } }
-                @if !submodules.is_empty() { (submodule_links(id, submodules)) }
+                @match (&found, version) {
+                    (Some((version, _)), _) => (submodule_links(id, version, &hit.submodules)),
+                    (None, None) => (submodule_links(id, "", &hit.submodules)),
+                    // The links would lead to another version than the one in the query.
+                    (None, Some(_)) => {},
+                }
             }
             @match (cached, &found, version) {
                 (None, _, _) => div.badges { span.badge.bad { "unreadable" } },
@@ -182,13 +181,18 @@ fn find_version<'c>(catalog: &'c Catalog, text: &str) -> Option<(String, &'c Ent
     })
 }
 
-fn submodule_links(id: &CatalogId, submodules: &[String]) -> Markup {
+/// Links to the first `submodules` in `version`, or in the latest version if that is empty.
+fn submodule_links(id: &CatalogId, version: &str, submodules: &[String]) -> Markup {
+    if submodules.is_empty() {
+        return html! {};
+    }
     let (shown, more) = submodules.split_at(submodules.len().min(MAX_SUBMODULES));
 
     html! {
         p.submodules {
             @for path in shown {
-                a href={ "-/" (id) (query_link(&[("submodule", path)])) } { bdi { (path) } }
+                @let query = query_link(&[("version", version), ("submodule", path)]);
+                a href={ "-/" (id) (query) } { bdi { (path) } }
             }
             @if !more.is_empty() { span { "and " (more.len()) " more" } }
         }

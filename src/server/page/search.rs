@@ -1,20 +1,32 @@
 //! Ranks the names of packages for a query, which may be a few words or a pasted source.
 
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use provender_foundation::address::{RepositoryName, Tool, split_query, split_subdir};
+use provender_foundation::version::ModuleVersion;
 use provender_mirror::CatalogId;
 
-/// The words of a search, all of which must match.
+use crate::routing::request::form_field;
+
+/// HCL puts a source in double quotes, and the output of `provender` puts it in backticks.
+const QUOTES: [char; 2] = ['"', '`'];
+
+/// What a visitor searches for.
 #[derive(Debug)]
-pub(super) struct SearchQuery(Vec<Term>);
+pub(super) struct SearchQuery {
+    /// The words, all of which must match.
+    terms: Vec<Term>,
+    /// The version or tag that the results link to. A package that lacks it is still a result.
+    version: Option<String>,
+}
 
 #[derive(Debug)]
 struct Term {
     text: String,
     /// The `//SUBDIR` of a source. It selects a submodule, but need not exist.
     subdir: String,
-    /// The version or tag in `ADDRESS@VERSION`.
+    /// The version or tag in `ADDRESS@VERSION`, or in Terragrunt's `tfr://ADDRESS?version=VERSION`.
     version: Option<String>,
 }
 
@@ -35,55 +47,91 @@ enum Place {
 pub(super) struct SearchMatch {
     /// Lower is better.
     pub(super) rank: usize,
-    /// The submodules that the query has found.
+    /// The submodules that the query has found, the best match first.
     pub(super) submodules: Vec<String>,
+    /// The version or tag to link to, which the package may lack.
+    pub(super) version: Option<String>,
 }
 
 impl SearchQuery {
     pub(super) fn parse(query: &str) -> Self {
-        // Of pasted HCL, only the source counts.
-        let quoted = query.split('"').skip(1).step_by(2).find(|text| text.contains('/'));
-        let words = quoted.unwrap_or(query).split_whitespace();
-        Self(words.map(|word| Term::new(word.trim_matches('"'))).collect())
+        // Of pasted HCL or output, only the source and an exact version count.
+        let parts = query.split(QUOTES);
+        let source = parts.clone().skip(1).step_by(2).find(|text| text.contains('/'));
+        let mut words: Vec<_> = source.unwrap_or(query).split_whitespace().collect();
+        if source.is_some() {
+            let mut first_words = parts.filter_map(|part| part.split_whitespace().next());
+            words.extend(first_words.find(|word| is_version(word)));
+        }
+
+        let mut terms = Vec::new();
+        let mut version = None;
+        for word in words.into_iter().map(|word| word.trim_matches(QUOTES)) {
+            // A version follows a name. The first word may be an IP address.
+            if !terms.is_empty() && is_version(word) {
+                version = Some(word.to_owned());
+            } else {
+                terms.push(Term::new(word));
+            }
+        }
+
+        let version = terms.iter().find_map(|term| term.version.clone()).or(version);
+        Self { terms, version }
     }
 
-    /// The version that the query names. It selects no package, but the place that a result links to.
-    pub(super) fn version(&self) -> Option<&str> {
-        self.0.iter().find_map(|term| term.version.as_deref())
-    }
-
-    /// Matches the package with this `name`, and its `submodules`. `None` if a word is in neither.
+    /// Matches the package with this `name`, and the `submodules` of its latest version. `None` if a
+    /// word is in neither.
     pub(super) fn find(
         &self,
         id: &CatalogId,
         name: &str,
         submodules: &BTreeSet<String>,
     ) -> Option<SearchMatch> {
-        if self.0.is_empty() {
+        if self.terms.is_empty() {
             return Some(SearchMatch::default());
+        }
+
+        // An archive has no versions, but its URL may contain one.
+        let mut version = self.version.clone();
+        if matches!(id, CatalogId::Archive(_))
+            && version.take().is_some_and(|version| !name.contains(&version))
+        {
+            return None;
         }
 
         let address = normalize(&plain_address(name));
         let mut rank = 0;
         let mut found = BTreeSet::new();
-        for term in &self.0 {
+        for term in &self.terms {
             let place = term.find_in_address(id, &address);
-            let is_in_path = place.is_some_and(|place| place < Place::Submodule);
+            let matching: Vec<_> =
+                submodules.iter().filter(|path| term.is_in_submodule(path)).collect();
+            let in_submodule = (!matching.is_empty()).then_some(Place::Submodule);
 
-            let matching: Vec<_> = submodules
-                .iter()
-                .filter(|path| {
-                    normalize(path) == term.subdir || (!is_in_path && term.is_in_submodule(path))
-                })
-                .collect();
-            let in_submodule = submodules.iter().any(|path| term.is_in_submodule(path));
+            let best = place.into_iter().chain(in_submodule).min()?;
+            rank += best as usize;
+            if best == Place::Submodule {
+                found.extend(matching);
+            }
 
-            rank +=
-                place.into_iter().chain(in_submodule.then_some(Place::Submodule)).min()? as usize;
-            found.extend(matching);
+            // Only the submodules of the latest version are known, so take another's as written.
+            let is_module_version = version.is_some() && matches!(id, CatalogId::Module(_));
+            if is_module_version && term.subdir.starts_with("modules/") {
+                found.insert(&term.subdir);
+            } else {
+                found.extend(submodules.iter().filter(|path| term.names_submodule(path)));
+            }
         }
 
-        Some(SearchMatch { rank, submodules: found.into_iter().cloned().collect() })
+        let mut submodules: Vec<_> = found.into_iter().cloned().collect();
+        submodules.sort_by_cached_key(|path| (Reverse(self.count_matches(path)), path.len()));
+        Some(SearchMatch { rank, submodules, version })
+    }
+
+    /// How many words of the query match the submodule at `path`.
+    fn count_matches(&self, path: &str) -> usize {
+        let is_match = |term: &&Term| term.names_submodule(path) || term.is_in_submodule(path);
+        self.terms.iter().filter(is_match).count()
     }
 }
 
@@ -91,9 +139,14 @@ impl Term {
     fn new(word: &str) -> Self {
         // The `@` after a user's name has a host behind it, and then a path.
         let versioned = word.rsplit_once('@').filter(|(_, rest)| !rest.contains([':', '/']));
-        let (word, version) = versioned.unwrap_or((word, ""));
+        let (mut word, version) = versioned.unwrap_or((word, ""));
+        let mut version = version.to_owned();
 
-        let word = word.strip_prefix("tfr://").map_or(word, |rest| rest.trim_start_matches('/'));
+        if let Some(source) = word.strip_prefix("tfr://") {
+            word = source.trim_start_matches('/');
+            let (_, query) = word.split_once('?').unwrap_or_default();
+            version = form_field(query.as_bytes(), "version").unwrap_or(version);
+        }
         let text = normalize(&plain_address(word));
 
         // The mirror may have the package for the other tool's registry.
@@ -102,8 +155,8 @@ impl Term {
 
         Self {
             text: without_host.map_or(text.as_str(), |(_, path)| path).to_owned(),
-            subdir: normalize(&split_subdir(word).subdir),
-            version: (!version.is_empty()).then(|| version.to_owned()),
+            subdir: split_subdir(word).subdir,
+            version: (!version.is_empty()).then_some(version),
         }
     }
 
@@ -136,11 +189,20 @@ impl Term {
         }
     }
 
+    fn names_submodule(&self, path: &str) -> bool {
+        normalize(path) == normalize(&self.subdir)
+    }
+
     /// All submodules are below `modules/`, so that word alone finds none.
     fn is_in_submodule(&self, path: &str) -> bool {
         let word = self.text.strip_prefix("modules/").unwrap_or(&self.text);
         normalize(path.strip_prefix("modules/").unwrap_or(path)).contains(word)
     }
+}
+
+/// Requires a dot, since a number alone is more likely part of a name, as in `route 53`.
+fn is_version(word: &str) -> bool {
+    word.contains('.') && word.parse::<ModuleVersion>().is_ok()
 }
 
 /// A module source as `HOST/PATH`, without its protocol, subdirectory and query.
@@ -156,4 +218,67 @@ fn plain_address(source: &str) -> String {
 /// People rarely know whether a name has hyphens or underscores.
 fn normalize(text: &str) -> String {
     text.to_lowercase().replace('_', "-")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const MODULE: &str = "a.test/acme/fabric/gcp";
+
+    fn find(query: &str, submodules: &[&str]) -> Option<SearchMatch> {
+        let id = format!("modules/{MODULE}").parse().unwrap();
+        let submodules = submodules.iter().map(|name| format!("modules/{name}")).collect();
+        SearchQuery::parse(query).find(&id, MODULE, &submodules)
+    }
+
+    #[test]
+    fn version_may_follow_a_name() {
+        for (query, expected) in [
+            ("acme/fabric/gcp@1.2.0", Some("1.2.0")),
+            ("acme/fabric/gcp 1.2.0", Some("1.2.0")),
+            ("fabric v1.2.0-RC1 route", Some("v1.2.0-RC1")),
+            ("published `a.test/acme/fabric/gcp` 1.2.0 (3 files, 1.5 KiB)", Some("1.2.0")),
+            ("tfr:///acme/fabric/gcp//modules/route53?version=1.2.0", Some("1.2.0")),
+            (r#"source = "acme/fabric/gcp" version = "1.2.0""#, Some("1.2.0")),
+            (r#"source = "acme/fabric/gcp" version = ">= 1.2.0""#, None),
+            ("route 53", None),
+        ] {
+            let found = find(query, &["route53"]).expect(query);
+            assert_eq!(found.version.as_deref(), expected, "{query}");
+        }
+
+        for query in ["1.2.0", "other 1.2.0", "fabric 54"] {
+            assert_eq!(find(query, &["route53"]), None, "{query}");
+        }
+    }
+
+    #[test]
+    fn version_selects_an_archive_by_its_url() {
+        let id = format!("archives/{}", "1".repeat(64)).parse().unwrap();
+        let find = |url| SearchQuery::parse("vpc 1.2.0").find(&id, url, &BTreeSet::new());
+
+        assert_eq!(find("https://a.test/vpc-1.2.0.zip").unwrap().version, None);
+        assert_eq!(find("https://a.test/vpc-1.3.0.zip"), None);
+    }
+
+    #[test]
+    fn submodule_with_the_most_words_and_the_shortest_name_is_first() {
+        let submodules = ["dns", "gcp-net-lb", "net-lb", "net-vpc", "net-vpc-peering", "x-net-vpc"];
+
+        for (query, expected) in [
+            ("net vpc", "net-vpc x-net-vpc net-vpc-peering net-lb gcp-net-lb"),
+            ("peering vpc", "net-vpc-peering net-vpc x-net-vpc"),
+            ("net_vpc", "net-vpc x-net-vpc net-vpc-peering"),
+            ("gcp lb", "gcp-net-lb net-lb"),
+            ("gcp", ""),
+            ("acme/fabric/gcp//modules/net_vpc", "net-vpc"),
+            ("acme/fabric/gcp//modules/Old_One@1.0.0", "Old_One"),
+            ("acme/fabric/gcp//modules/Old_One", ""),
+            ("acme/fabric/gcp//examples/dns@1.0.0", ""),
+        ] {
+            let found = find(query, &submodules).expect(query).submodules;
+            assert_eq!(found.join(" ").replace("modules/", ""), expected, "{query}");
+        }
+    }
 }

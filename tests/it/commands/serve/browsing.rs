@@ -467,8 +467,7 @@ fn search_finds_submodules_sources_and_repository_names() {
         ("modules", ""),
         ("vpc dns", ""),
     ] {
-        let encoded: String = byte_serialize(query.as_bytes()).collect();
-        browser.open(&format!("{}?q={encoded}", server.url));
+        search(&mut browser, &server, query);
         assert_eq!(browser.text(".results a"), expected, "{query}");
     }
 
@@ -483,6 +482,52 @@ fn search_finds_submodules_sources_and_repository_names() {
     browser.save_screenshot("submodules");
     browser.follow(".submodules a");
     assert_has(&browser.text("figure code"), &["//modules/karpenter"], &[]);
+}
+
+fn search(browser: &mut Browser, server: &MirrorServer, query: &str) {
+    let encoded: String = byte_serialize(query.as_bytes()).collect();
+    browser.open(&format!("{}?q={encoded}", server.url));
+}
+
+#[test]
+fn search_leads_to_the_submodule_and_the_version_that_it_names() {
+    let mut fixture = Fixture::standard();
+    let Some(mut browser) = Browser::start(&fixture.cx) else { return };
+    mirror_module_files(&mut fixture, "mirror", &["1.0.0", "2.0.0"], &|version| {
+        let mut names: Vec<_> = (0..58).map(|index| format!("net-{index}")).collect();
+        names.extend(["net-vpc".to_owned(), format!("only_in_{}", &version[..1])]);
+
+        let file = |name| archive_file(&format!("sub/modules/{name}/main.tf"), "");
+        names.into_iter().map(file).chain([archive_file("sub/main.tf", "")]).collect()
+    });
+    mirror_to(&fixture, "mirror", &format!("{NET}@1.0.0"));
+    let server = MirrorServer::start(&fixture.cx, "mirror");
+
+    for (query, submodule, version) in [
+        ("acme/vpc/aws//modules/net-vpc@1.0.0", "net-vpc", "1.0.0"),
+        ("acme/vpc/aws//modules/only_in_1@v1.0.0", "only_in_1", "1.0.0"),
+        ("acme/vpc/aws//modules/net-vpc", "net-vpc", "2.0.0"),
+        ("net vpc", "net-vpc", "2.0.0"),
+        ("vpc net 1.0.0", "net-vpc", "1.0.0"),
+    ] {
+        search(&mut browser, &server, query);
+        browser.follow(".submodules a");
+        let expected = format!("//modules/{submodule}\"\n  version = \"{version}\"");
+        assert_has(&browser.text("figure code"), &[&expected], &[]);
+    }
+
+    for query in [format!("`{HOST}/acme/vpc/aws` 1.0.0"), format!("{NET} 1.0.0")] {
+        search(&mut browser, &server, &query);
+        browser.follow(".results a");
+        assert_eq!(browser.text(".heading .version"), "1.0.0", "{query}");
+    }
+
+    search(&mut browser, &server, "acme/vpc/aws//modules/net-vpc 9.0.0");
+    assert_eq!(browser.text(".results :is(.submodules, .latest)"), "no version 9.0.0");
+
+    search(&mut browser, &server, "acme/vpc/aws//modules/<b>&version=2.0.0@1.0.0");
+    browser.follow(".submodules a");
+    assert_has(&browser.text("main"), &["1.0.0 has no submodule modules/<b>&version=2.0.0"], &[]);
 }
 
 #[test]
