@@ -4,7 +4,7 @@
 //! Only that check decides what is damaged. The slow reading of packages, and a request that fails,
 //! merely name a suspect for it. A page checks its suspects again, so it shows no repaired damage.
 
-use std::collections::{BTreeSet, HashSet};
+use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
@@ -16,7 +16,7 @@ use tokio::time::{sleep, timeout};
 use provender_foundation::diagnostic::{Diagnostic, with_causes};
 use provender_foundation::hash::Sha256Digest;
 use provender_mirror::verify::{CatalogDamage, find_damage};
-use provender_mirror::{Catalog, CatalogId, EntryOrigin, PackageFile};
+use provender_mirror::{Catalog, CatalogId, Entry, EntryId, EntryOrigin, PackageFile};
 use provender_packages::report::{Finding, FindingKind};
 
 use crate::monitoring::notices::Notice;
@@ -48,6 +48,8 @@ pub(crate) struct DamageCheck {
     times: watch::Sender<CheckTimes>,
     /// Held during a check, so that an older result never replaces a newer one.
     guard: Arc<tokio::sync::Mutex<()>>,
+    /// The entries with a missing or damaged package. The notices name only the first of them.
+    entries: Mutex<HashMap<CatalogId, BTreeSet<EntryId>>>,
     /// The packages that had files but no catalog in the last check.
     uncataloged: Mutex<Vec<Notice>>,
     /// The packages of a remote mirror that were served, and so are read once.
@@ -104,9 +106,16 @@ impl ServerState {
         *self.damage.times.borrow()
     }
 
+    /// The entries of a catalog in which the last check found a missing or damaged package.
+    pub(crate) fn damaged_entries(&self, id: &CatalogId) -> BTreeSet<EntryId> {
+        self.damage.entries.lock().get(id).cloned().unwrap_or_default()
+    }
+
     /// Checks the suspects again, or `only` one of them. A slow check ends in the background.
     pub(crate) async fn check_suspects(self: &Arc<Self>, only: Option<&CatalogId>) {
-        let mut ids = self.notices.suspects();
+        // Damage beyond the limit of the notices is not among the suspects.
+        let mut ids = BTreeSet::from_iter(self.notices.suspects());
+        ids.extend(only.filter(|id| !self.damaged_entries(id).is_empty()).cloned());
         ids.retain(|id| only.is_none_or(|only| only == id));
         if ids.is_empty() {
             return;
@@ -221,18 +230,23 @@ impl ServerState {
         let to_read = self.notices.suspected_packages(id);
         let rules = self.policy.current();
 
+        let mut damaged = BTreeSet::new();
         let check = async {
-            let damage = Box::pin(find_damage(&self.mirror, &rules.trust, id, &to_read)).await?;
+            let mut damage =
+                Box::pin(find_damage(&self.mirror, &rules.trust, id, &to_read)).await?;
             if damage.findings.is_empty() && damage.failures.is_empty() {
                 return Ok(Vec::new());
             }
 
             // A catalog that does not exist has no index files to miss.
             let snapshot = self.mirror.read(id).await?;
-            Ok(snapshot
-                .revision
-                .map(|_| self.describe(&snapshot.catalog, damage))
-                .unwrap_or_default())
+            if snapshot.revision.is_none() {
+                return Ok(Vec::new());
+            }
+
+            self.remove_harmless(&snapshot.catalog, &mut damage.findings);
+            damaged = entries_with_bad_package(&snapshot.catalog, &damage.findings);
+            Ok(describe(&snapshot.catalog, damage))
         };
         let notices = check.await.unwrap_or_else(|error: Diagnostic| {
             let problem = "the server cannot read the catalog of this package";
@@ -240,47 +254,28 @@ impl ServerState {
         });
 
         self.notices.set_damage(id, &to_read, notices);
+
+        // Clients can make any name a suspect, so keep no empty sets.
+        if damaged.is_empty() {
+            self.damage.entries.lock().remove(id);
+        } else {
+            self.damage.entries.lock().insert(id.clone(), damaged);
+        }
     }
 
-    /// The notices for `damage`, each with the details that only the log may have.
-    fn describe(&self, catalog: &Catalog, damage: CatalogDamage) -> Vec<(Notice, String)> {
-        // The next request pulls such a package again, and a failed pull has its own notice.
+    /// Removes the findings about missing packages that the next request pulls again. A failed pull has
+    /// its own notice.
+    fn remove_harmless(&self, catalog: &Catalog, findings: &mut Vec<Finding>) {
+        if self.pull_through.is_none() {
+            return;
+        }
+
         let pulled = catalog.entries().filter(|entry| entry.origin() == EntryOrigin::Pulled);
         let pulled: BTreeSet<_> = pulled.map(|entry| entry.id().version()).collect();
-        let is_harmless = |finding: &Finding| {
-            finding.kind == FindingKind::Missing
-                && self.pull_through.is_some()
-                && pulled.contains(&finding.subject.version_text())
-        };
-
-        let mut notices = Vec::new();
-        let mut findings = damage.findings;
-        findings.sort_by_key(|finding| finding.kind == FindingKind::WrongIndex);
-        for finding in findings.iter().filter(|finding| !is_harmless(finding)) {
-            let Some(problem) = problem(finding.kind) else { continue };
-
-            let is_index = finding.kind == FindingKind::WrongIndex;
-            let subject = match finding.subject.version_text() {
-                Some(version) if !is_index => format!("{} {version}", catalog.name()),
-                Some(_) | None => catalog.name(),
-            };
-            let path = format!("`{}`", finding.path.clone().unwrap_or_default().display());
-            // No registry has an own release, so `--fix` cannot download it.
-            let is_published = !is_index
-                && catalog.entries().any(|entry| {
-                    entry.is_published() && entry.id().version() == finding.subject.version_text()
-                });
-            let remedy = if is_published { PUBLISH_REMEDY } else { REPAIR_REMEDY };
-            notices.push((notice(&catalog.id, subject, problem, remedy), path));
-        }
-
-        for error in damage.failures {
-            let problem = "the server cannot check a stored file";
-            let notice = notice(&catalog.id, catalog.name(), problem, REPAIR_REMEDY);
-            notices.push((notice, with_causes(&error)));
-        }
-
-        notices
+        findings.retain(|finding| {
+            finding.kind != FindingKind::Missing
+                || !pulled.contains(&finding.subject.version_text())
+        });
     }
 
     fn log_failure(&self, result: Result<(), Diagnostic>) -> bool {
@@ -288,6 +283,46 @@ impl ServerState {
             |error| self.notices.log(format!("cannot check the mirror: {}", with_causes(&error)));
         result.map_err(log).is_ok()
     }
+}
+
+fn entries_with_bad_package(catalog: &Catalog, findings: &[Finding]) -> BTreeSet<EntryId> {
+    let kinds = [FindingKind::Missing, FindingKind::Mismatch, FindingKind::Damaged];
+    let findings = findings.iter().filter(|finding| kinds.contains(&finding.kind));
+    let versions: BTreeSet<_> = findings.map(|finding| finding.subject.version_text()).collect();
+
+    catalog.entries().map(Entry::id).filter(|id| versions.contains(&id.version())).collect()
+}
+
+/// The notices for `damage`, each with the details that only the log may have.
+fn describe(catalog: &Catalog, damage: CatalogDamage) -> Vec<(Notice, String)> {
+    let mut notices = Vec::new();
+    let mut findings = damage.findings;
+    findings.sort_by_key(|finding| finding.kind == FindingKind::WrongIndex);
+    for finding in &findings {
+        let Some(problem) = problem(finding.kind) else { continue };
+
+        let is_index = finding.kind == FindingKind::WrongIndex;
+        let subject = match finding.subject.version_text() {
+            Some(version) if !is_index => format!("{} {version}", catalog.name()),
+            Some(_) | None => catalog.name(),
+        };
+        let path = format!("`{}`", finding.path.clone().unwrap_or_default().display());
+        // No registry has an own release, so `--fix` cannot download it.
+        let is_published = !is_index
+            && catalog.entries().any(|entry| {
+                entry.is_published() && entry.id().version() == finding.subject.version_text()
+            });
+        let remedy = if is_published { PUBLISH_REMEDY } else { REPAIR_REMEDY };
+        notices.push((notice(&catalog.id, subject, problem, remedy), path));
+    }
+
+    for error in damage.failures {
+        let problem = "the server cannot check a stored file";
+        let notice = notice(&catalog.id, catalog.name(), problem, REPAIR_REMEDY);
+        notices.push((notice, with_causes(&error)));
+    }
+
+    notices
 }
 
 fn notice(id: &CatalogId, subject: String, problem: &str, remedy: &str) -> Notice {

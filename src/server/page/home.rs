@@ -160,7 +160,9 @@ fn row(state: &ServerState, named: &NamedCatalog, cached: Option<&CachedCatalog>
             @match (cached, &found, version) {
                 (None, _, _) => div.badges { span.badge.bad { "unreadable" } },
                 (Some(_), Some((version, entry)), _) => {
-                    @if entry.id().version().is_some() { div.badges { (widgets::status_badge(entry.status())) } }
+                    @if entry.id().version().is_some() {
+                        div.badges { (widgets::status_badge(entry, &state.damaged_entries(id))) }
+                    }
                     div.latest { strong { bdi { (version) } } }
                 },
                 (Some(_), None, Some(version)) => div.latest { p { "no version " bdi { (version) } } },
@@ -205,6 +207,9 @@ fn summary(state: &ServerState, catalog: &Catalog) -> Markup {
         return html! {};
     };
 
+    let needs_attention = !state.notices.for_catalog(catalog).is_empty()
+        || !state.damaged_entries(&catalog.id).is_empty();
+
     let id = latest.id();
     let count = entries.iter().filter(|entry| entry.status().is_listed()).count();
     let blocked = [Status::Denied { reason: None }, Status::HeldBack { until: None }];
@@ -220,9 +225,7 @@ fn summary(state: &ServerState, catalog: &Catalog) -> Markup {
             @for (count, (label, class)) in blocked.filter(|(count, _)| *count > 0) {
                 span.badge.(class) { (count) " " (label) }
             }
-            @if !state.notices.for_catalog(catalog).is_empty() {
-                span.badge.warn { "needs attention" }
-            }
+            @if needs_attention { span.badge.warn { "needs attention" } }
             @if latest.deprecation().is_some() { span.badge.warn { "deprecated" } }
             (widgets::verdict_badge(latest))
         }

@@ -36,6 +36,8 @@ struct PackagePage<'a> {
     /// The selected directory of a registry module; empty for the module itself.
     submodule: String,
     tags: Vec<(&'a str, String)>,
+    /// The entries whose packages are known to be missing or damaged.
+    damaged: BTreeSet<EntryId>,
 }
 
 /// Renders a package's page for the query parameters `version`, `submodule` and `page`.
@@ -47,7 +49,7 @@ pub(super) async fn get(
     let catalog = with_blocked_versions(&find_catalog(state, id).await?.catalog, &state.policy);
 
     let entries = widgets::newest_first(&catalog);
-    let Some(page) = PackagePage::new(request, &state.policy, &catalog, &entries) else {
+    let Some(mut page) = PackagePage::new(request, &state.policy, &catalog, &entries) else {
         return Ok(unknown_version(request, &catalog));
     };
 
@@ -61,6 +63,7 @@ pub(super) async fn get(
         join_all(files.iter().map(|file| state.has_right_size(file))).await;
     }
     state.check_suspects(Some(&catalog.id)).await;
+    page.damaged = state.damaged_entries(&catalog.id);
 
     let usage = page.usage(&Box::pin(usage::address(state, &catalog, page.entry)).await);
     let notices = status::for_package(state, &catalog);
@@ -119,7 +122,8 @@ impl<'a> PackagePage<'a> {
         }
 
         let submodule = parameter(request, "submodule");
-        Some(Self { request, policy, catalog, entries, entry, version, submodule, tags })
+        let damaged = BTreeSet::new();
+        Some(Self { request, policy, catalog, entries, entry, version, submodule, tags, damaged })
     }
 
     /// The 404 for a submodule that the selected version lacks, with a link to that version.
@@ -157,6 +161,8 @@ impl<'a> PackagePage<'a> {
     fn heading(&self, title: &Title<'_>) -> Markup {
         let kind = CatalogKind::new(&self.catalog.id);
         let list = layout::root_link(self.request) + &query_link(&[("kind", kind.name())]);
+        let is_available =
+            self.entry.status().is_listed() && !self.damaged.contains(&self.entry.id());
 
         html! {
             div.wrap.heading {
@@ -174,8 +180,8 @@ impl<'a> PackagePage<'a> {
                 }
                 div.badges {
                     @if let Some(version) = &self.version { span.badge.version { (version) } }
-                    @if self.entry.status().is_listed() { (widgets::verdict_badge(self.entry)) }
-                    @else { (widgets::status_badge(self.entry.status())) }
+                    @if is_available { (widgets::verdict_badge(self.entry)) }
+                    @else { (widgets::status_badge(self.entry, &self.damaged)) }
                 }
             }
         }
@@ -265,7 +271,7 @@ impl<'a> PackagePage<'a> {
 
         let cells = html! {
             td {
-                (widgets::status_badge(entry.status()))
+                (widgets::status_badge(entry, &self.damaged))
                 @if entry.deprecation().is_some() { " " span.badge.warn { "deprecated" } }
                 @if entry.upstream().withdrawn.is_some() { " " span.badge.warn { "withdrawn" } }
                 @if entry.upstream().replaced { " " span.badge.warn { "changed upstream" } }

@@ -1,5 +1,7 @@
 //! The parts that several pages have, and the query strings of their links.
 
+use std::collections::BTreeSet;
+
 use axum::http::request::Parts;
 use jiff::Timestamp;
 use maud::{Markup, html};
@@ -88,8 +90,10 @@ pub(super) fn status_label(status: &Status) -> (&'static str, &'static str) {
     }
 }
 
-pub(super) fn status_badge(status: &Status) -> Markup {
-    let (label, class) = status_label(status);
+/// The status of `entry`. One of the `damaged` entries is not called available.
+pub(super) fn status_badge(entry: &Entry, damaged: &BTreeSet<EntryId>) -> Markup {
+    let is_damaged = entry.status().is_listed() && damaged.contains(&entry.id());
+    let (label, class) = if is_damaged { ("damaged", "bad") } else { status_label(entry.status()) };
     html! { span.badge.(class) { (label) } }
 }
 

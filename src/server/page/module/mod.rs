@@ -36,7 +36,8 @@ use crate::state::ServerState;
 /// Renders the documentation of `entry`, or of its `submodule` if that is not empty.
 ///
 /// It is empty unless clients can install `entry` as a registry module, and `None` if there is no
-/// such submodule. Pulls nothing, and does not count as a use of the package.
+/// such submodule. A package that cannot be read may have any submodule. Pulls nothing, and does not
+/// count as a use of the package.
 pub(super) async fn render(
     state: &Arc<ServerState>,
     catalog: &Catalog,
@@ -56,7 +57,7 @@ pub(super) async fn render(
 
     let root = match documentation(state, &file, subdir, "").await {
         Ok(root) => root,
-        Err(reason) => return submodule.is_empty().then(|| notice(reason)),
+        Err(reason) => return Some(notice(reason)),
     };
 
     let selected = if submodule.is_empty() {
@@ -170,6 +171,7 @@ async fn read_and_keep(state: Arc<ServerState>, file: PackageFile, key: DocsKey)
     let rendered = read_package(&state, &file, render).await.map_err(|error| {
         let cause = with_causes(&error);
         tracing::warn!("cannot show the documentation in `{}`: {cause}", file.path);
+        state.notices.suspect(&file.catalog, [file.path.clone()]);
         UNREADABLE
     })?;
 
