@@ -13,7 +13,7 @@ use provender_project::{
 };
 
 use crate::candidates::{
-    UpgradeCandidates, UpgradeGoal, UpgradeGoals, UpgradePlan, UpgradePlanner, UpgradeRequest,
+    UpgradeCandidates, UpgradePlan, UpgradePlanner, UpgradeRequest, UpgradeTarget, UpgradeTargets,
     warn_about_unknown_constraints,
 };
 
@@ -57,9 +57,10 @@ pub async fn outdated(
     let mode = SearchMode::strict_if(options.is_check);
     let found = SelectedRoots::find(context, mode, FetchRules::RESOLVE).await?;
     let roots = found.with_sources(context, UnlockedUnits::Skipped).await;
-    let named = options.addresses.iter().map(|address| (address.clone(), UpgradeGoal::Compatible));
-    let goals = UpgradeGoals::new(named.collect());
-    let request = UpgradeRequest::preview(context, &roots, goals);
+    let named =
+        options.addresses.iter().map(|address| (address.clone(), UpgradeTarget::Compatible));
+    let targets = UpgradeTargets::new(named.collect());
+    let request = UpgradeRequest::preview(context, &roots, targets);
 
     let reporter = context.reporter();
     let cache = context.writable_cache();

@@ -7,7 +7,7 @@ use clap::Args;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_project::reject_directories;
 use provender_upgrade::{
-    Leeway, UpgradeGoal, UpgradeGoals, UpgradeOptions, UpgradeReport, upgrade,
+    UpgradeMode, UpgradeOptions, UpgradeReport, UpgradeTarget, UpgradeTargets, upgrade,
 };
 
 use crate::args::{PreviewArgs, RootModuleArgs};
@@ -105,7 +105,7 @@ impl UpgradeArgs {
         reject_directories(session, &self.addresses)?;
 
         let options = UpgradeOptions {
-            goals: self.goals()?,
+            targets: self.targets()?,
             from: self.from.iter().map(PathBuf::from).collect(),
             lock: lock_options(session, self.preview),
             needs_details: session.printer.format() == Format::Markdown,
@@ -113,7 +113,7 @@ impl UpgradeArgs {
         upgrade(session, options).await
     }
 
-    fn goals(&self) -> Result<UpgradeGoals, Diagnostic> {
+    fn targets(&self) -> Result<UpgradeTargets, Diagnostic> {
         if self.denied && !self.addresses.is_empty() {
             return Err(ErrorKind::Usage
                 .error("`--denied` cannot be used with addresses")
@@ -121,9 +121,9 @@ impl UpgradeArgs {
         }
 
         let default = match (self.major, self.patch) {
-            (true, _) => UpgradeGoal::Newest,
-            (_, true) => UpgradeGoal::Patch,
-            (false, false) => UpgradeGoal::Compatible,
+            (true, _) => UpgradeTarget::Newest,
+            (_, true) => UpgradeTarget::Patch,
+            (false, false) => UpgradeTarget::Compatible,
         };
 
         let mut named = Vec::new();
@@ -143,15 +143,16 @@ impl UpgradeArgs {
                     "name one version, e.g. `@5.80.0`; for a range, edit `version` in the configuration"
                 })
             })?;
-            named.push((address.to_owned(), UpgradeGoal::Exactly(version)));
+            named.push((address.to_owned(), UpgradeTarget::Exactly(version)));
         }
 
-        let leeway = Leeway::new(self.denied, self.allow_downgrade);
-        Ok(UpgradeGoals {
+        let mode =
+            UpgradeMode { replaces_denied: self.denied, allows_downgrade: self.allow_downgrade };
+        Ok(UpgradeTargets {
             excepted: self.except.clone(),
             default,
-            leeway,
-            ..UpgradeGoals::new(named)
+            mode,
+            ..UpgradeTargets::new(named)
         })
     }
 }

@@ -15,7 +15,7 @@ use provender_project::{
     ChangeDetails, ChangeKind, ContentChange, DependencyAddr, Release, VersionChange,
     VersionChanges,
 };
-use provender_upgrade::{UpgradeCandidates, UpgradeGoal};
+use provender_upgrade::{UpgradeCandidates, UpgradeTarget};
 
 use crate::output::abbreviation::{abbreviate, is_verbose};
 use crate::output::error_report::ErrorReport;
@@ -98,15 +98,16 @@ pub(super) fn held_back_list(rows: &[UpgradeCandidates]) -> Vec<String> {
         let held = row.held_back.iter().map(|held| {
             (&held.release, held.blocker.cause(), code(&held.blocker.reason().replace('`', "")))
         });
-        let beyond_goal = if row.goal == UpgradeGoal::Patch {
+        let beyond_target = if row.target == UpgradeTarget::Patch {
             (row.newest > row.compatible).then_some((&row.newest, "it is not a patch release"))
         } else {
-            let is_major = row.major.is_some() && !row.goal.is_named();
+            let is_major = row.major.is_some() && !row.target.is_explicit();
             is_major.then_some((&row.major, "it is a new major version"))
         };
-        let beyond_goal = beyond_goal.map(|(release, reason)| (release, reason, reason.to_owned()));
+        let beyond_target =
+            beyond_target.map(|(release, reason)| (release, reason, reason.to_owned()));
 
-        for (release, cause, reason) in beyond_goal.into_iter().chain(held) {
+        for (release, cause, reason) in beyond_target.into_iter().chain(held) {
             let group = groups.entry((&row.package, release, cause));
             group.or_insert((reason, BTreeSet::new())).1.extend(row.root.clone());
         }

@@ -69,7 +69,7 @@ impl UpgradeBlocker {
     }
 }
 
-/// The newest release within a dependency's upgrade goal, and why the upgrade cannot take it.
+/// The newest release within a dependency's upgrade target, and why the upgrade cannot take it.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, JsonSchema)]
 #[schemars(with = "HeldBackFields<'static>")]
 pub struct HeldBackRelease {

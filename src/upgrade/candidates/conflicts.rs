@@ -6,7 +6,8 @@ use provender_foundation::address::CallKey;
 use provender_foundation::version::ModuleConstraints;
 
 use crate::candidates::choice::UpgradeChoice;
-use crate::candidates::dependency::{Constraint, Dependency, UpgradeGoal, UpgradeRule};
+use crate::candidates::dependency::{Constraint, Dependency, Selection};
+use crate::candidates::target::UpgradeTarget;
 
 /// A call whose new version has to be rejected.
 #[derive(Debug, PartialEq, Eq)]
@@ -137,11 +138,11 @@ fn describe_conflict(choice: &UpgradeChoice, constraint: &Constraint) -> String 
     };
 
     let requirement = dependency.parse([&constraint.text]);
-    let matching = dependency.releases_in_goal().find(|release| requirement.allows(release));
+    let matching = dependency.releases_in_target().find(|release| requirement.allows(release));
     let newest = dependency.releases.iter().find(|release| requirement.allows(release));
 
     let problem = match (matching, newest) {
-        _ if dependency.selection == UpgradeRule::Excepted => "`--except` rules out",
+        _ if dependency.selection == Selection::Excepted => "`--except` rules out",
         (Some(release), _) => match choice.rejection(release) {
             Some(blocker) => {
                 return format!("{needed}, which is held back: {}", blocker.describe());
@@ -152,13 +153,15 @@ fn describe_conflict(choice: &UpgradeChoice, constraint: &Constraint) -> String 
         (None, Some(newest)) if Some(newest) < dependency.current.as_ref() => {
             "would be a downgrade"
         }
-        (None, Some(newest)) if !newest.is_denied && dependency.goal == UpgradeGoal::Compatible => {
+        (None, Some(newest))
+            if !newest.is_denied && dependency.target == UpgradeTarget::Compatible =>
+        {
             let mut releases =
                 dependency.releases.iter().filter(|release| requirement.allows(release));
             let helps = releases.any(|release| choice.allows_with_major(release));
             if helps { "needs `--major`" } else { "other constraints exclude" }
         }
-        (None, Some(_)) if dependency.goal == UpgradeGoal::Patch => "is not a patch release",
+        (None, Some(_)) if dependency.target == UpgradeTarget::Patch => "is not a patch release",
         (None, _) => "is not available",
     };
     format!("{needed}, which {problem}")

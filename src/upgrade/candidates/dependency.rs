@@ -1,6 +1,5 @@
 //! A provider or a module call of one root module, and the rules for its versions. Has no I/O.
 
-use std::cmp::Reverse;
 use std::rc::Rc;
 
 use provender_foundation::address::{CallKey, ModuleSource, ProviderAddr, Tool};
@@ -14,9 +13,11 @@ use provender_settings::BlockedRelease;
 
 use crate::candidates::blocker::UpgradeBlocker;
 use crate::candidates::files::VersionSpans;
+use crate::candidates::promotion::Promotion;
 use crate::candidates::rewrite::{
-    UpperBounds, lower_bound, lower_minimums, rewrite_constraint, without_passed_bound,
+    UpperBounds, lower_minimums, rewrite_constraint, without_passed_bound,
 };
+use crate::candidates::target::{UpgradeMode, UpgradeTarget};
 
 /// Identifies a dependency within its root module.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -34,65 +35,18 @@ impl DependencyId {
         }
     }
 
+    pub(super) fn is_provider(&self) -> bool {
+        matches!(self, Self::Provider(_))
+    }
+
     pub(super) fn is_call(&self, key: &str) -> bool {
         self.key().is_some_and(|own| own.as_str() == key)
     }
 }
 
-/// How far a dependency may be upgraded.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum UpgradeGoal {
-    /// Within its minor version.
-    Patch,
-    /// Within its major version, or below 1.0 within its minor version.
-    Compatible,
-    Newest,
-    Exactly(ModuleVersion),
-    /// The first of these releases that is possible.
-    FirstOf(Vec<Release>),
-}
-
-impl UpgradeGoal {
-    /// Whether the goal names its releases, so that missing it is an error.
-    pub fn is_named(&self) -> bool {
-        matches!(self, Self::Exactly(_) | Self::FirstOf(_))
-    }
-}
-
-/// What an upgrade may do to the packages that stand in the way of a goal.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Leeway {
-    None,
-    /// Lower them, as with `--allow-downgrade`.
-    Downgrade,
-    /// Raise them. The only goal is to leave the denied releases, as with `--denied`.
-    Replace,
-    /// Like `Replace`, but also lower them.
-    ReplaceOrDowngrade,
-}
-
-impl Leeway {
-    pub fn new(leaves_denied: bool, allows_downgrade: bool) -> Self {
-        match (leaves_denied, allows_downgrade) {
-            (false, false) => Self::None,
-            (false, true) => Self::Downgrade,
-            (true, false) => Self::Replace,
-            (true, true) => Self::ReplaceOrDowngrade,
-        }
-    }
-
-    pub(crate) fn leaves_denied(self) -> bool {
-        matches!(self, Self::Replace | Self::ReplaceOrDowngrade)
-    }
-
-    pub(crate) fn allows_downgrade(self) -> bool {
-        matches!(self, Self::Downgrade | Self::ReplaceOrDowngrade)
-    }
-}
-
 /// When a dependency is upgraded.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum UpgradeRule {
+pub(super) enum Selection {
     /// Whenever possible. Its constraints may be edited.
     Selected,
     /// Only if its constraints rule out the current version, since the user named other
@@ -142,6 +96,8 @@ impl Constraint {
     }
 }
 
+/// A provider or a module call of one root module: what it has, what is available, and how far the
+/// run may move it.
 #[derive(Debug, Clone)]
 pub(crate) struct Dependency {
     pub(super) id: DependencyId,
@@ -151,9 +107,9 @@ pub(crate) struct Dependency {
     pub(super) tool: Tool,
     /// Whether the dependency is a module call in the user's files, not in a downloaded module.
     pub(super) is_own: bool,
-    pub(super) goal: UpgradeGoal,
-    pub(super) selection: UpgradeRule,
-    pub(super) leeway: Leeway,
+    pub(super) target: UpgradeTarget,
+    pub(super) selection: Selection,
+    pub(super) mode: UpgradeMode,
     pub(super) constraints: Vec<Constraint>,
     /// The version in a lock file, even if the constraints no longer allow it.
     pub(super) locked: Option<Release>,
@@ -178,9 +134,8 @@ pub(crate) struct Dependency {
     pub(super) error: Option<Diagnostic>,
     /// Why the dependency has to keep its version, even if newer releases are available.
     pub(super) blocked: Option<UpgradeBlocker>,
-    /// `Ok` if the goal is what the partner of `--from` has locked, or else why it is not.
-    pub(super) promotion: Option<Result<(), String>>,
-    /// The tags that the partner has for this module.
+    pub(super) promotion: Promotion,
+    /// The tags that the partner of `--from` has locked for this module.
     pub(super) tested_tags: Vec<VersionTag>,
 }
 
@@ -230,9 +185,9 @@ impl Dependency {
             source: None,
             tool,
             is_own: false,
-            goal: UpgradeGoal::Compatible,
-            selection: UpgradeRule::Selected,
-            leeway: Leeway::None,
+            target: UpgradeTarget::Compatible,
+            selection: Selection::Selected,
+            mode: UpgradeMode::default(),
             constraints: Vec::new(),
             locked: None,
             is_from_other_tool: false,
@@ -246,13 +201,13 @@ impl Dependency {
             unchecked: None,
             error: None,
             blocked: None,
-            promotion: None,
+            promotion: Promotion::Skip,
             tested_tags: Vec::new(),
         }
     }
 
     pub(super) fn is_selected(&self) -> bool {
-        self.selection == UpgradeRule::Selected
+        self.selection == Selection::Selected
     }
 
     /// Whether a downloaded module has the call.
@@ -260,24 +215,14 @@ impl Dependency {
         !self.is_own && self.id.key().is_some()
     }
 
-    /// Takes a named version back from a call in a downloaded module that excludes it, unless the
-    /// user lets that module move for it. The version is then for the user's own calls.
-    pub(super) fn keep_if_caller_excludes_goal(&mut self) {
-        let is_named = matches!(self.goal, UpgradeGoal::Exactly(_)) && !self.is_promoted();
-        let is_excluded = self.releases_in_goal().any(|goal| !self.requirement().allows(goal));
-
-        if is_named && is_excluded && self.is_nested() && self.leeway == Leeway::None {
-            tracing::warn!(
-                "`{}` keeps its version where a downloaded module needs that",
-                self.package
-            );
-            self.goal = UpgradeGoal::Compatible;
-            self.selection = UpgradeRule::IfNeeded;
-        }
+    /// Whether the user has named its version, as in `aws@5.80.0`.
+    pub(super) fn has_named_version(&self) -> bool {
+        matches!(self.target, UpgradeTarget::Exactly(_)) && !self.is_promoted()
     }
 
+    /// Whether its target is the version that the partner of `--from` has locked.
     pub(super) fn is_promoted(&self) -> bool {
-        self.promotion == Some(Ok(()))
+        matches!(self.promotion, Promotion::Take(_))
     }
 
     pub(super) fn has_unknown_constraints(&self) -> bool {
@@ -323,6 +268,11 @@ impl Dependency {
         self.current.as_ref().filter(|current| !current.is_denied && requirement.allows(current))
     }
 
+    /// Whether the current release can stay under the constraints as they are written.
+    pub(super) fn can_stay(&self) -> bool {
+        self.keepable(&self.constraints).is_some()
+    }
+
     /// The denied release that the dependency has, or else the newest of those that its
     /// constraints allow, if all of them are denied.
     pub(super) fn denied_release(&self) -> Option<&Release> {
@@ -342,95 +292,6 @@ impl Dependency {
             && self.locked.as_ref().is_some_and(|locked| !self.releases.contains(locked))
     }
 
-    /// The version that an upgrade starts from, which fixes the major version.
-    ///
-    /// This is the current version. If the user's constraints rule that out, it is the nearest one
-    /// that they allow, within the same major version if possible.
-    pub(super) fn find_base(&self) -> Option<ModuleVersion> {
-        // A downloaded module cannot take a provider to another major version.
-        let is_call = self.id.key().is_some();
-        let deciding =
-            self.constraints.iter().filter(|constraint| is_call || constraint.owner().is_none());
-        let texts: Vec<&str> = deciding.map(|constraint| constraint.text.as_str()).collect();
-
-        let minimums = texts.iter().copied().filter_map(lower_bound);
-        let Some(current) = &self.current else {
-            return minimums.max_by(ModuleVersion::total_cmp);
-        };
-
-        let requirement = self.parse(&texts);
-        let is_usable = |release: &&Release| !release.is_denied && requirement.allows(release);
-        if is_usable(&current) {
-            return Some(current.version.clone());
-        }
-
-        let (newer, older): (Vec<&Release>, Vec<&Release>) =
-            self.releases.iter().filter(is_usable).partition(|release| *release > current);
-        let nearest = [newer.last(), older.first()].into_iter().flatten();
-        match nearest.min_by_key(|release| !release.version.is_compatible_with(&current.version)) {
-            Some(nearest) => Some(nearest.version.clone()),
-            None => minimums.chain([current.version.clone()]).max_by(ModuleVersion::total_cmp),
-        }
-    }
-
-    /// The usable releases that `matches`, the nearest first: within the same major version if
-    /// possible, newer rather than older, and within the constraints rather than outside.
-    pub(super) fn nearest_releases(&self, matches: impl Fn(&Release) -> bool) -> Vec<Release> {
-        let Some(start) = self.denied_release().or(self.current.as_ref()) else {
-            return Vec::new();
-        };
-        let written = self.requirement();
-
-        let usable = self.releases.iter().filter(|release| !release.is_denied && matches(release));
-        let mut releases: Vec<_> = usable.cloned().collect();
-
-        // The sort is stable, so put the newer releases in ascending order first.
-        let newer_count = releases.iter().take_while(|release| *release > start).count();
-        releases[..newer_count].reverse();
-        releases.sort_by_cached_key(|release| {
-            let is_compatible = release.version.is_compatible_with(&start.version);
-            let is_newer = release > start;
-            let advantages =
-                (release == start, release.deprecation.is_none(), is_compatible, is_newer);
-            (Reverse(advantages), is_newer && !written.allows(release))
-        });
-        releases
-    }
-
-    /// This dependency as `--major` would treat it.
-    pub(super) fn with_major(&self) -> Self {
-        let goal = if self.goal.is_named() { self.goal.clone() } else { UpgradeGoal::Newest };
-        Self { goal, ..self.clone() }
-    }
-
-    /// The releases within its goal, the best first, whatever the constraints say.
-    pub(super) fn releases_in_goal(&self) -> impl Iterator<Item = &Release> {
-        let releases = if let UpgradeGoal::FirstOf(releases) = &self.goal {
-            &releases[..]
-        } else {
-            &self.releases[..]
-        };
-        releases.iter().filter(|release| !release.is_denied && self.is_in_goal(release))
-    }
-
-    fn is_in_goal(&self, release: &Release) -> bool {
-        let version = &release.version;
-
-        let base = match (&self.goal, &self.base) {
-            (UpgradeGoal::Exactly(named), _) => return version.total_cmp(named).is_eq(),
-            (UpgradeGoal::FirstOf(_), _) => return true,
-            (_, None) => return !version.is_prerelease() || self.requirement().allows(release),
-            (_, Some(base)) => base,
-        };
-
-        // A prerelease is followed by the other prereleases of its version, as in Cargo.
-        let is_successor = base.is_prerelease() && base.numbers() == version.numbers();
-        (self.goal == UpgradeGoal::Newest || version.is_compatible_with(base))
-            && (self.goal != UpgradeGoal::Patch || is_patch_of(version, base))
-            && (!version.is_prerelease() || is_successor)
-            && version.total_cmp(base).is_ge()
-    }
-
     /// The text of `constraint` after a move to `release`.
     pub(super) fn rewrite(&self, constraint: &Constraint, release: &Release) -> String {
         if !self.is_selected() || constraint.spans().is_none() {
@@ -447,7 +308,7 @@ impl Dependency {
         }
 
         let keeps_terms = matches!(constraint.access, Editability::EditableIfNeeded(_))
-            || matches!(self.goal, UpgradeGoal::FirstOf(_));
+            || matches!(self.target, UpgradeTarget::FirstOf(_));
         let terms = text.split(',').map(|term| {
             if keeps_terms && self.parse([term.trim()]).allows(release) {
                 return term.to_owned();
@@ -457,7 +318,7 @@ impl Dependency {
         let text = terms.collect::<Vec<_>>().join(",");
 
         // A minimum says what the configuration needs, so it gives way only to a denial, or on request.
-        if self.goal.is_named() && (self.denial.is_some() || self.leeway != Leeway::None) {
+        if self.target.is_explicit() && (self.denial.is_some() || self.mode.may_backtrack()) {
             return lower_minimums(&text, &release.version);
         }
         text
@@ -469,10 +330,10 @@ impl Dependency {
         text.is_empty() || self.parse([text]).allows(release)
     }
 
-    /// Whether the newest release within the upgrade goal differs from the release that the
+    /// Whether the newest release within the upgrade target differs from the release that the
     /// dependency can keep without an edit.
     pub(super) fn may_move(&self) -> bool {
-        let best = self.releases_in_goal().next();
+        let best = self.releases_in_target().next();
         best.is_some() && best != self.keepable(&self.constraints)
     }
 
@@ -483,73 +344,11 @@ impl Dependency {
     }
 
     fn upper_bounds(&self) -> UpperBounds {
-        match self.goal {
-            UpgradeGoal::Patch | UpgradeGoal::Compatible => UpperBounds::Keep,
-            UpgradeGoal::Newest | UpgradeGoal::Exactly(_) | UpgradeGoal::FirstOf(_) => {
+        match self.target {
+            UpgradeTarget::Patch | UpgradeTarget::Compatible => UpperBounds::Keep,
+            UpgradeTarget::Newest | UpgradeTarget::Exactly(_) | UpgradeTarget::FirstOf(_) => {
                 UpperBounds::Raise
             }
-        }
-    }
-}
-
-/// Whether both have the same major and minor version.
-pub(super) fn is_patch_of(version: &ModuleVersion, base: &ModuleVersion) -> bool {
-    version.numbers()[..2] == base.numbers()[..2]
-}
-
-#[cfg(test)]
-mod tests {
-    use super::UpgradeGoal::{Compatible, Exactly, Newest, Patch};
-    use super::*;
-    use crate::candidates::testing::{downloaded, goal_versions, mark, own, provider};
-
-    #[test]
-    fn goal_holds_the_releases_from_the_current_one_up_to_its_limit() {
-        let exactly = |version: &str| Exactly(version.parse().unwrap());
-
-        for (current, goal, expected) in [
-            ("1.2.0", Patch, "1.2.0"),
-            ("1.2.0", Compatible, "1.10.0 1.9.0 1.2.0"),
-            ("1.9.0", Newest, "2.1.0 2.0.0 1.10.0 1.9.0"),
-            // Below 1.0, each minor version may break its users.
-            ("0.3.0", Patch, "0.3.4 0.3.0"),
-            ("0.3.0", Compatible, "0.3.4 0.3.0"),
-            // A named version may be older, a prerelease, or unpublished.
-            ("2.0.0", exactly("1.0.0"), "1.0.0"),
-            ("2.0.0", exactly("3.0.0-rc2"), "3.0.0-rc2"),
-            ("2.0.0", exactly("1.5.0"), ""),
-        ] {
-            let dependency = Dependency { goal, ..provider(current, Vec::new()) };
-            assert_eq!(goal_versions(&dependency), expected, "{current}, {:?}", dependency.goal);
-        }
-    }
-
-    #[test]
-    fn goal_starts_at_the_nearest_release_that_the_users_constraints_allow() {
-        for (current, constraint, expected) in [
-            ("1.2.0", own("a", "< 1.5"), "1.10.0 1.9.0 1.2.0"),
-            ("1.0.0", own("a", ">= 2.0"), "2.1.0 2.0.0"),
-            ("2.0.0", own("a", "< 2.0"), "1.10.0"),
-            ("1.9.0", downloaded("m", ">= 2.0"), "1.10.0 1.9.0"),
-            // A prerelease is followed only by the prereleases of its own version.
-            ("3.0.0-rc1", own("a", "3.0.0-rc1"), "3.0.0-rc2 3.0.0-rc1"),
-        ] {
-            let text = constraint.text.clone();
-            let dependency = provider(current, vec![constraint]);
-            assert_eq!(goal_versions(&dependency), expected, "{current} with `{text}`");
-        }
-    }
-
-    #[test]
-    fn denied_release_is_in_no_goal() {
-        for (goal, expected) in [
-            (Compatible, "1.10.0 1.2.0"),
-            (Newest, "2.1.0 2.0.0 1.10.0 1.2.0"),
-            (Exactly("1.9.0".parse().unwrap()), ""),
-        ] {
-            let mut dependency = Dependency { goal, ..provider("1.2.0", Vec::new()) };
-            mark(&mut dependency, "1.9.0", |release| release.is_denied = true);
-            assert_eq!(goal_versions(&dependency), expected, "{:?}", dependency.goal);
         }
     }
 }

@@ -286,8 +286,8 @@ pub(super) fn files_with_versions(graph: &DependencyGraph) -> BTreeSet<PathBuf> 
 
 /// The directory of `file`, unless that is a file of Terragrunt.
 pub(super) fn module_dir(file: &Path) -> Option<&Path> {
-    file.parent()
-        .filter(|_| is_configuration_file(&file.file_name().unwrap_or_default().to_string_lossy()))
+    let name = file.file_name().unwrap_or_default().to_string_lossy();
+    if is_configuration_file(&name) { file.parent() } else { None }
 }
 
 pub(super) fn module_files(dir: &Path) -> Vec<PathBuf> {

@@ -70,7 +70,7 @@ impl ConfigFiles {
             }
         }
 
-        found.pop().filter(|_| found.is_empty())
+        if found.len() == 1 { found.pop() } else { None }
     }
 
     /// The scopes of `root` and of its local modules. Blocks the thread.

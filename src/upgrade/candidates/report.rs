@@ -17,12 +17,11 @@ use provender_project::{
 
 use crate::candidates::blocker::{HeldBackRelease, UpgradeBlocker};
 use crate::candidates::choice::UpgradeChoice;
-use crate::candidates::dependency::{
-    Constraint, Dependency, DependencyId, Requirement, UpgradeGoal,
-};
+use crate::candidates::dependency::{Constraint, Dependency, DependencyId, Requirement};
 use crate::candidates::planner::UpgradePlan;
 use crate::candidates::resolution::ResolvedReleases;
 use crate::candidates::rewrite::lower_bound;
+use crate::candidates::target::UpgradeTarget;
 
 /// The versions of a provider or a module call in one root module.
 #[derive(Debug, Serialize, JsonSchema)]
@@ -85,7 +84,7 @@ pub struct UpgradeCandidates {
     allows_newer: bool,
     /// How far the run may upgrade the dependency.
     #[serde(skip)]
-    pub goal: UpgradeGoal,
+    pub target: UpgradeTarget,
 }
 
 impl UpgradeCandidates {
@@ -124,10 +123,10 @@ impl UpgradeCandidates {
 pub(crate) fn warn_about_unknown_constraints(rows: &[UpgradeCandidates]) {
     let mut held = BTreeMap::<_, Vec<_>>::new();
     for row in rows {
-        let is_named = row.goal.is_named();
-        if row.has_unknown_constraints && is_named && row.changes_version() {
+        let is_explicit = row.target.is_explicit();
+        if row.has_unknown_constraints && is_explicit && row.changes_version() {
             warn_about_unchecked_upgrade(&row.package.to_string());
-        } else if row.has_unknown_constraints && row.allows_newer && !is_named {
+        } else if row.has_unknown_constraints && row.allows_newer && !is_explicit {
             held.entry(row.package.to_string()).or_default().extend(&row.root);
         }
     }
@@ -229,9 +228,9 @@ impl UpgradePlan<'_> {
 
         // If the user names a version that cannot be taken, that is an error and not "held back".
         // So is a conflict.
-        let goal = choice.map_or(&dependency.goal, |choice| &choice.dependency.goal);
+        let target = choice.map_or(&dependency.target, |choice| &choice.dependency.target);
         let is_error = |choice: &&UpgradeChoice| {
-            goal.is_named() || (choice.is_unsatisfied() && dependency.error.is_none())
+            target.is_explicit() || (choice.is_unsatisfied() && dependency.error.is_none())
         };
         let held_back =
             choice.filter(|choice| !is_error(choice)).and_then(UpgradeChoice::held_back);
@@ -269,14 +268,14 @@ impl UpgradePlan<'_> {
             is_behind,
             has_unknown_constraints,
             allows_newer,
-            goal: goal.clone(),
+            target: target.clone(),
         }
     }
 
     /// The releases before the upgrade. For the dependencies of a module that could not be read then,
     /// such as a denied one, the lock files stand in if `after` still has them.
     pub(crate) fn current_releases(&self, after: &ResolvedReleases) -> ResolvedReleases {
-        let mut releases = self.locked_releases.clone();
+        let mut releases = self.initial.locked_releases.clone();
         releases.retain(|key, _| after.contains_key(key));
 
         releases.extend(self.before.dependencies.values().map(|dependency| {

@@ -81,9 +81,9 @@ pub(super) fn mark(dependency: &mut Dependency, version: &str, change: fn(&mut R
     dependency.releases = releases.into();
 }
 
-/// The releases in the goal of `dependency`, the best first, separated by spaces.
-pub(super) fn goal_versions(dependency: &Dependency) -> String {
-    let names = dependency.releases_in_goal().map(|release| release.name.as_str());
+/// The releases in the target of `dependency`, the best first, separated by spaces.
+pub(super) fn target_versions(dependency: &Dependency) -> String {
+    let names = dependency.releases_in_target().map(|release| release.name.as_str());
     names.collect::<Vec<_>>().join(" ")
 }
 

@@ -17,8 +17,8 @@ use crate::candidates::blocker::UpgradeBlocker;
 use crate::candidates::files::{
     ConfigFiles, EditedFile, LocalString, VersionSpans, files_with_versions, with_originals,
 };
-use crate::candidates::goals::is_same_package;
 use crate::candidates::locals::{Scope, local_graph};
+use crate::candidates::selection::is_same_package;
 
 /// The root modules of the repository that are not in the run.
 #[derive(Debug, Default)]

@@ -7,7 +7,7 @@ use provender_foundation::diagnostic::{Diagnostic, warning};
 use provender_packages::report::{WriteMode, format_names, pluralize};
 use provender_project::{ChangeDetails, VersionChange};
 use provender_upgrade::{
-    ConstraintChange, EditedFile, UpgradeCandidates, UpgradeGoal, UpgradeReport,
+    ConstraintChange, EditedFile, UpgradeCandidates, UpgradeReport, UpgradeTarget,
 };
 
 use crate::output::Report;
@@ -121,7 +121,7 @@ fn print_blockers(report: &UpgradeReport, printer: &Printer) {
 fn new_major_versions(rows: &[UpgradeCandidates]) -> Vec<String> {
     let releases: BTreeSet<_> = rows
         .iter()
-        .filter(|row| row.goal == UpgradeGoal::Compatible)
+        .filter(|row| row.target == UpgradeTarget::Compatible)
         .filter_map(|row| Some(format!("`{}` {}", row.package, row.major.as_ref()?)))
         .collect();
 
@@ -161,7 +161,7 @@ fn result_lines(report: &UpgradeReport) -> Vec<String> {
 fn change_line(change: &VersionChange, details: &ChangeDetails) -> String {
     // The sign says that a package is added or removed.
     let is_moved = change.old.is_some() && change.new.is_some();
-    let mark = change_mark(change.kind()).filter(|_| is_moved).map(str::to_owned);
+    let mark = if is_moved { change_mark(change.kind()).map(str::to_owned) } else { None };
     let roots = (details.roots.len() > 1).then(|| pluralize(details.roots.len(), "root module"));
 
     let notes: Vec<_> = mark.into_iter().chain(roots).collect();

@@ -20,10 +20,11 @@ use provender_project::{
 
 use crate::candidates::blocker::{HeldBackRelease, UpgradeBlocker};
 use crate::candidates::dependency::{
-    Constraint, Dependency, DependencyId, Editability, Requirement, UpgradeGoal, UpgradeRule,
+    Constraint, Dependency, DependencyId, Editability, Requirement, Selection,
 };
 use crate::candidates::files::{Edits, TextSpan};
 use crate::candidates::rewrite::with_upper_bound;
+use crate::candidates::target::UpgradeTarget;
 
 /// The releases of a dependency that have turned out not to work. The current one is exempt.
 #[derive(Debug, Clone, Default)]
@@ -32,6 +33,9 @@ pub(super) struct RejectedReleases {
     /// If set, this blocker also rejects every release that is not in `releases`.
     pub(super) rest: Option<UpgradeBlocker>,
 }
+
+/// The choices of one root module.
+pub(super) type Choices = BTreeMap<DependencyId, UpgradeChoice>;
 
 /// A dependency with its chosen release.
 #[derive(Debug)]
@@ -74,15 +78,15 @@ impl UpgradeChoice {
         mut rejections: RejectedReleases,
     ) -> Self {
         // A user who names the version takes the risk of unknown constraints, and gets a warning.
-        let is_named = dependency.goal.is_named();
+        let is_explicit = dependency.target.is_explicit();
         if let Some(blocker) = &dependency.blocked
-            && !(is_named && dependency.has_unknown_constraints())
+            && !(is_explicit && dependency.has_unknown_constraints())
         {
             rejections.rest = Some(blocker.clone());
         }
 
         // Reject deprecated releases, unless the user has asked for an exact version.
-        if !is_named {
+        if !is_explicit {
             for release in dependency.releases.iter() {
                 if let Some(reason) = &release.deprecation {
                     let blocker = UpgradeBlocker::Other(format!("it is deprecated: {reason}"));
@@ -107,7 +111,7 @@ impl UpgradeChoice {
         let DependencyId::Provider(addr) = &dependency.id else { return None };
         let locked = dependency.locked.as_ref()?.provider_version()?;
         let selected = self.release.as_ref()?.provider_version()?;
-        if dependency.is_selected() || dependency.leeway.allows_downgrade() || selected >= locked {
+        if dependency.is_selected() || dependency.mode.allows_downgrade || selected >= locked {
             return None;
         }
 
@@ -122,10 +126,10 @@ impl UpgradeChoice {
         self.release.is_none() && self.dependency.unchecked.is_none()
     }
 
-    /// Whether the dependency gets no release, or none of those that its goal names.
-    pub(super) fn misses_goal(&self) -> bool {
-        let mut releases = self.dependency.releases_in_goal();
-        if self.dependency.goal.is_named() {
+    /// Whether the dependency gets no release, or none of those that its target lists.
+    pub(super) fn misses_target(&self) -> bool {
+        if self.dependency.target.is_explicit() {
+            let mut releases = self.dependency.releases_in_target();
             return !releases.any(|release| Some(release) == self.release.as_ref());
         }
         self.is_unsatisfied()
@@ -159,18 +163,18 @@ impl UpgradeChoice {
         let newest = || self.acceptable(constraints).next();
 
         match self.dependency.selection {
-            UpgradeRule::Selected => newest().or_else(kept),
-            UpgradeRule::IfNeeded => kept().or_else(newest),
-            UpgradeRule::Excepted => kept(),
+            Selection::Selected => newest().or_else(kept),
+            Selection::IfNeeded => kept().or_else(newest),
+            Selection::Excepted => kept(),
         }
     }
 
-    /// The releases within its goal that `constraints` allow once they are edited, the best first.
+    /// The releases within its target that `constraints` allow once they are edited, the best first.
     pub(super) fn acceptable<'c>(
         &'c self,
         constraints: &'c [Constraint],
     ) -> impl Iterator<Item = &'c Release> {
-        self.dependency.releases_in_goal().filter(|release| self.accepts(release, constraints))
+        self.dependency.releases_in_target().filter(|release| self.accepts(release, constraints))
     }
 
     fn accepts(&self, release: &Release, constraints: &[Constraint]) -> bool {
@@ -224,14 +228,16 @@ impl UpgradeChoice {
         // A lost tag may have come back with another `v`.
         let current = self.dependency.current.as_ref();
         let is_lost = current.is_some_and(|current| matches!(current.kind, ReleaseKind::LostTag));
-        if let Some(spans) = constraint.spans().filter(|_| is_lost || text != constraint.text) {
+        if (is_lost || text != constraint.text)
+            && let Some(spans) = constraint.spans()
+        {
             self.edits.extend(spans.edits(&text, release));
         }
 
         text
     }
 
-    /// Explains why the newest release within the goal was not chosen, if it was not.
+    /// Explains why the newest release within the target was not chosen, if it was not.
     pub(super) fn held_back(&self) -> Option<HeldBackRelease> {
         if let Some(error) = &self.dependency.error {
             let reason = if error.kind() == ErrorKind::Verification {
@@ -243,7 +249,7 @@ impl UpgradeChoice {
             return Some(HeldBackRelease { release: None, blocker });
         }
 
-        let best = self.dependency.releases_in_goal().next()?;
+        let best = self.dependency.releases_in_target().next()?;
         if self.release.as_ref() == Some(best) {
             return None;
         }
@@ -283,9 +289,11 @@ impl UpgradeChoice {
         if own.is_empty() { excluding(&self.constraints) } else { own }
     }
 
-    /// All that keeps the dependency from the best release of its goal.
+    /// All that keeps the dependency from the best release of its target.
     pub(super) fn obstacles(&self) -> BTreeSet<UpgradeBlocker> {
-        let Some(best) = self.dependency.releases_in_goal().next() else { return BTreeSet::new() };
+        let Some(best) = self.dependency.releases_in_target().next() else {
+            return BTreeSet::new();
+        };
         self.rejection(best).cloned().into_iter().chain(self.exclusions(best)).collect()
     }
 
@@ -295,30 +303,32 @@ impl UpgradeChoice {
         let dependency = &self.dependency;
 
         let is_given_up = dependency.is_promoted() && self.is_given_up();
-        if dependency.error.is_some() || is_given_up || !self.misses_goal() {
+        if dependency.error.is_some() || is_given_up || !self.misses_target() {
             return dependency.error.clone();
         }
 
         let package = &dependency.package;
-        Some(match (&dependency.goal, dependency.releases_in_goal().next(), &dependency.denial) {
-            (_, _, Some(denial)) if dependency.leeway.leaves_denied() => denial.clone().into(),
-            (UpgradeGoal::Exactly(version), None, _) if dependency.is_promoted() => {
-                let message = format!(
-                    "the tested version {version} of `{package}` is denied, or its source lacks it"
-                );
-                ErrorKind::NotFound
-                    .error(message)
-                    .hint("if a mirror is behind, update it; otherwise upgrade the partner first")
-            }
-            (UpgradeGoal::Exactly(version), None, _) => ErrorKind::NotFound
-                .error(format!("`{package}` has no usable version {version}"))
-                .hint("name a version that is published, and that no `deny` block matches"),
-            (goal, Some(best), _) if goal.is_named() => self.obstacles_error(best),
-            (_, _, Some(denial)) => {
-                with_problems(denial.clone().into(), self.binding_constraints())
-            }
-            (_, _, None) => self.conflict(),
-        })
+        Some(
+            match (&dependency.target, dependency.releases_in_target().next(), &dependency.denial) {
+                (_, _, Some(denial)) if dependency.mode.replaces_denied => denial.clone().into(),
+                (UpgradeTarget::Exactly(version), None, _) if dependency.is_promoted() => {
+                    let message = format!(
+                        "the tested version {version} of `{package}` is denied, or its source lacks it"
+                    );
+                    ErrorKind::NotFound.error(message).hint(
+                        "if a mirror is behind, update it; otherwise upgrade the partner first",
+                    )
+                }
+                (UpgradeTarget::Exactly(version), None, _) => ErrorKind::NotFound
+                    .error(format!("`{package}` has no usable version {version}"))
+                    .hint("name a version that is published, and that no `deny` block matches"),
+                (target, Some(best), _) if target.is_explicit() => self.obstacles_error(best),
+                (_, _, Some(denial)) => {
+                    with_problems(denial.clone().into(), self.binding_constraints())
+                }
+                (_, _, None) => self.conflict(),
+            },
+        )
     }
 
     /// The error for a named `release` that cannot be taken.
@@ -365,14 +375,14 @@ impl UpgradeChoice {
         let package = &dependency.package;
         if let Some(locked) = &dependency.locked
             && dependency.is_missing_after_move()
-            && dependency.releases_in_goal().next().is_none()
+            && dependency.releases_in_target().next().is_none()
         {
             let message = format!(
                 "`{package}` {locked} is not available for `{}`, and neither is a newer compatible version",
                 dependency.tool
             );
             let has_older = dependency.releases.iter().any(|release| release < locked);
-            let lock = lock_again(has_older && dependency.id.key().is_none());
+            let lock = lock_again(has_older && dependency.id.is_provider());
             let nearest = hint!("to move to the nearest version, run ", lock);
             return ErrorKind::NotFound.error(message).hint(nearest).hint(hint);
         }
@@ -382,7 +392,7 @@ impl UpgradeChoice {
             .map(|constraint| (constraint.text.clone(), constraint.place.clone()));
         let mut reason = conflict_reason(package, places);
         let mut lines = explain(self.written_constraints());
-        if let Some(best) = dependency.releases_in_goal().next()
+        if let Some(best) = dependency.releases_in_target().next()
             && let Some(blocker) = self.rejection(best)
         {
             let fact = ReasonDetail::new(

@@ -82,7 +82,7 @@ fn common_releases(members: &[&UpgradeChoice]) -> Option<Vec<Release>> {
     let first = members.iter().min_by_key(|member| member.dependency.denied_release().is_none())?;
     let releases = first.acceptable(&first.constraints).find_map(|candidate| {
         let own = members.iter().map(|member| {
-            let mut releases = member.dependency.releases_in_goal();
+            let mut releases = member.dependency.releases_in_target();
             let own = releases.find(|own| own.version.total_cmp(&candidate.version).is_eq())?;
             member.accepts(own, &member.constraints).then(|| own.clone())
         });

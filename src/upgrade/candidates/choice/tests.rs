@@ -9,9 +9,9 @@ fn describe(choice: &UpgradeChoice) -> String {
 }
 
 #[test]
-fn choice_stays_within_the_goal_and_is_final() {
-    use UpgradeGoal::{Compatible, Exactly, Newest};
-    for (current, text, goal, expected) in [
+fn choice_stays_within_the_target_and_is_final() {
+    use UpgradeTarget::{Compatible, Exactly, Newest};
+    for (current, text, target, expected) in [
         ("1.0.0", "1.0.0", Compatible, "1.10.0 | 1.10.0"),
         ("1.0.0", "~> 1.0", Newest, "2.1.0 | ~> 2.1"),
         ("1.0.0", ">= 1.0", Compatible, "1.10.0"),
@@ -34,7 +34,10 @@ fn choice_stays_within_the_goal_and_is_final() {
         ("1.2.0-rc1", "1.2.0-rc1", Compatible, "1.10.0 | 1.10.0"),
     ] {
         let run = |current: &str, text: &str| {
-            choose([Dependency { goal: goal.clone(), ..provider(current, vec![own("a", text)]) }])
+            choose([Dependency {
+                target: target.clone(),
+                ..provider(current, vec![own("a", text)])
+            }])
         };
 
         let [first] = run(current, text);
@@ -49,11 +52,11 @@ fn choice_stays_within_the_goal_and_is_final() {
 #[test]
 fn unselected_dependency_moves_only_if_needed() {
     for (selection, written, required, expected) in [
-        (UpgradeRule::IfNeeded, "~> 1.0", ">= 1.0", "1.0.0"),
-        (UpgradeRule::IfNeeded, "~> 1.0", ">= 1.2", "1.10.0"),
-        (UpgradeRule::IfNeeded, "1.0.0", ">= 1.2", "none"),
-        (UpgradeRule::Excepted, "~> 1.0", ">= 1.2", "none"),
-        (UpgradeRule::Selected, ">= 1.0", ">= 2.0", "none"),
+        (Selection::IfNeeded, "~> 1.0", ">= 1.0", "1.0.0"),
+        (Selection::IfNeeded, "~> 1.0", ">= 1.2", "1.10.0"),
+        (Selection::IfNeeded, "1.0.0", ">= 1.2", "none"),
+        (Selection::Excepted, "~> 1.0", ">= 1.2", "none"),
+        (Selection::Selected, ">= 1.0", ">= 2.0", "none"),
     ] {
         let constraints = vec![own("a", written), downloaded("m", required)];
         let [choice] = choose([Dependency { selection, ..provider("1.0.0", constraints) }]);
@@ -85,20 +88,20 @@ fn choice_aligns_pins_after_interrupted_upgrade() {
 
 #[test]
 fn constraint_of_a_called_module_changes_only_where_it_excludes_the_release() {
-    let named = UpgradeGoal::Exactly("1.9.0".parse().unwrap());
+    let named = UpgradeTarget::Exactly("1.9.0".parse().unwrap());
 
-    for (text, goal, expected) in [
-        ("~> 1.0", UpgradeGoal::Compatible, "1.10.0"),
+    for (text, target, expected) in [
+        ("~> 1.0", UpgradeTarget::Compatible, "1.10.0"),
         ("~> 1.0", named.clone(), "1.9.0"),
         ("~> 1.0, < 1.5", named, "1.9.0 | ~> 1.0, < 1.10"),
-        ("~> 1.0", UpgradeGoal::Newest, "2.1.0 | ~> 2.1"),
-        ("~> 1.0.0", UpgradeGoal::Compatible, "1.10.0 | ~> 1.10.0"),
-        ("1.0.0", UpgradeGoal::Compatible, "1.10.0 | 1.10.0"),
+        ("~> 1.0", UpgradeTarget::Newest, "2.1.0 | ~> 2.1"),
+        ("~> 1.0.0", UpgradeTarget::Compatible, "1.10.0 | ~> 1.10.0"),
+        ("1.0.0", UpgradeTarget::Compatible, "1.10.0 | 1.10.0"),
     ] {
         let mut constraint = own("a", text);
         constraint.access = Editability::EditableIfNeeded(constraint.spans().unwrap().clone());
 
-        let [choice] = choose([Dependency { goal, ..provider("1.0.0", vec![constraint]) }]);
+        let [choice] = choose([Dependency { target, ..provider("1.0.0", vec![constraint]) }]);
         assert_eq!(describe(&choice), expected, "{text}");
     }
 }

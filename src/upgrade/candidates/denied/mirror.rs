@@ -28,7 +28,7 @@ pub(crate) struct OriginReleases(
 impl OriginReleases {
     /// Gives up the dependencies that would go back because of their mirror, or may do so. Returns
     /// whether there was any.
-    pub(crate) async fn reject_steps_back(
+    pub(crate) async fn reject_needless_downgrades(
         &mut self,
         context: &RunContext<'_>,
         planner: &mut UpgradePlanner<'_>,
@@ -39,13 +39,13 @@ impl OriginReleases {
             for (id, choice) in &plan.choices {
                 let dependency = &choice.dependency;
                 if let Some((denied, older)) = dependency.denied_release().zip(choice.new_release())
-                    && dependency.leeway.leaves_denied()
+                    && dependency.mode.replaces_denied
                     && !older.is_newer_than(Some(denied))
                     && uses_mirror(context, plan.root, &dependency.package).await
                 {
                     let fix = self.find_fix(context, plan, dependency, denied).await;
                     errors.extend(
-                        step_back_error(dependency, older, fix).map(|error| (id.clone(), error)),
+                        downgrade_error(dependency, older, fix).map(|error| (id.clone(), error)),
                     );
                 }
             }
@@ -111,7 +111,7 @@ async fn list_at_origin(
     let clients = context.for_root(&module.dir, module.tool_choice())?.clients(rules)?;
     let origin = ConfiguredRoot::new(&clients, module.clone());
     let resolver = origin.module_resolver;
-    resolver.register_third_party_hosts(&plan.third_party_hosts);
+    resolver.register_third_party_hosts(&plan.initial.third_party_hosts);
 
     let Some(git) = &dependency.tag_source else {
         return Ok(ReleaseLists::default().get(&origin, &dependency.package).await?.to_vec());
@@ -148,7 +148,7 @@ async fn nearest_missing(
 }
 
 /// Why `dependency` must not go back to `older`, given what its origin has as a `fix`.
-fn step_back_error(
+fn downgrade_error(
     dependency: &Dependency,
     older: &Release,
     fix: Result<Option<Release>, Diagnostic>,
@@ -164,7 +164,7 @@ fn step_back_error(
                 ))
                 .hint(hint!("add that release to the mirror, or run ", command))
         }
-        Err(_) if dependency.leeway.allows_downgrade() => return None,
+        Err(_) if dependency.mode.allows_downgrade => return None,
         Err(error) => {
             let message = format!(
                 "cannot tell whether the mirror lacks a newer release of `{package}`, and it has only {older}"

@@ -18,9 +18,10 @@ use provender_project::{SelectedRoots, UnlockedUnits};
 
 use crate::candidates::blocker::UpgradeBlocker;
 use crate::candidates::choice::UpgradeChoice;
-use crate::candidates::dependency::{DependencyId, Leeway, UpgradeGoal};
-use crate::candidates::goals::UpgradeGoals;
+use crate::candidates::dependency::DependencyId;
 use crate::candidates::planner::{UpgradePlan, UpgradePlanner, UpgradeRequest};
+use crate::candidates::selection::UpgradeTargets;
+use crate::candidates::target::UpgradeTarget;
 
 pub(crate) use mirror::OriginReleases;
 
@@ -30,11 +31,12 @@ struct Trial {
     stuck: BTreeSet<(PathBuf, DependencyId)>,
     /// The root modules outside of the run that use a file which the plan would edit.
     sharing: Vec<DiscoveredRootModule>,
+    /// What keeps the `stuck` dependencies at their releases.
     obstacles: DenialHints,
 }
 
 /// The first hint for each root module that keeps a denied release, by its directory.
-pub(crate) type DenialHints = BTreeMap<PathBuf, Hint>;
+type DenialHints = BTreeMap<PathBuf, Hint>;
 
 /// What `--denied` knows before its real plan.
 #[derive(Default)]
@@ -44,11 +46,12 @@ pub(crate) struct DeniedRun {
     pub(crate) hints: DenialHints,
 }
 
-/// Adds to `found` the root modules that share a file which has to change. With `--major`, adds to `goals` the dependencies that need it.
+/// Adds to `found` the root modules that share a file which has to change, and repeats that for their
+/// files. With `--major`, adds to `targets` the dependencies that need another major version.
 pub(crate) async fn widen_run(
     context: &RunContext<'_>,
     found: &mut SelectedRoots,
-    goals: &mut UpgradeGoals,
+    targets: &mut UpgradeTargets,
 ) -> Result<DeniedRun, Diagnostic> {
     let cache = context.writable_cache();
     let mut added_roots = 0;
@@ -56,12 +59,13 @@ pub(crate) async fn widen_run(
     loop {
         let roots = found.with_sources(context, UnlockedUnits::Skipped).await;
         let downloader = found.downloader(&SilentReporter, cache.as_ref());
-        let mut request = UpgradeRequest::preview(context, &roots, goals.clone());
+        let mut request = UpgradeRequest::preview(context, &roots, targets.clone());
 
-        let Trial { sharing, obstacles, .. } = try_out(&downloader, &mut request).await?;
+        let Trial { sharing, obstacles, .. } =
+            plan_with_fewest_majors(&downloader, &mut request).await?;
         if sharing.is_empty() {
             let hints = suggest_options(&downloader, &request, obstacles).await;
-            *goals = request.goals;
+            *targets = request.targets;
             return Ok(DeniedRun { added_roots, hints });
         }
 
@@ -72,7 +76,7 @@ pub(crate) async fn widen_run(
 
 /// Plans `request`. With `--major`, lets only those dependencies leave their major version that a
 /// plan without it has left stuck.
-async fn try_out(
+async fn plan_with_fewest_majors(
     downloader: &ProviderDownloader<'_>,
     request: &mut UpgradeRequest<'_>,
 ) -> Result<Trial, Diagnostic> {
@@ -80,12 +84,12 @@ async fn try_out(
         let trial =
             Trial::new(&UpgradePlanner::try_out(downloader, request).await?, request.context);
 
-        let goals = &mut request.goals;
-        let takes_majors = goals.default == UpgradeGoal::Newest && trial.sharing.is_empty();
-        if !takes_majors || trial.stuck.is_subset(&goals.major_steps) {
+        let targets = &mut request.targets;
+        let takes_majors = targets.default == UpgradeTarget::Newest && trial.sharing.is_empty();
+        if !takes_majors || trial.stuck.is_subset(&targets.major_steps) {
             return Ok(trial);
         }
-        goals.major_steps.extend(trial.stuck);
+        targets.major_steps.extend(trial.stuck);
     }
 }
 
@@ -120,7 +124,7 @@ fn stuck_choices<'p>(plan: &'p UpgradePlan<'_>) -> impl Iterator<Item = &'p Upgr
     plan.choices.values().filter(|choice| {
         choice.dependency.denied_release().is_some()
             && choice.dependency.is_selected()
-            && choice.misses_goal()
+            && choice.misses_target()
     })
 }
 
@@ -132,8 +136,8 @@ async fn suggest_options(
 ) -> DenialHints {
     let mut open: Vec<_> = hints.keys().cloned().collect();
 
-    let has_major = request.goals.default == UpgradeGoal::Newest;
-    let has_downgrade = request.goals.leeway.allows_downgrade();
+    let has_major = request.targets.default == UpgradeTarget::Newest;
+    let has_downgrade = request.targets.mode.allows_downgrade;
     for (crosses_major, allows_downgrade, effect) in [
         (has_major, true, "lower the packages that are in the way"),
         (true, has_downgrade, "take another major version"),
@@ -144,11 +148,11 @@ async fn suggest_options(
         }
 
         let mut request = request.clone();
-        request.goals.leeway = Leeway::new(true, allows_downgrade);
+        request.targets.mode.allows_downgrade = allows_downgrade;
         if crosses_major {
-            request.goals.default = UpgradeGoal::Newest;
+            request.targets.default = UpgradeTarget::Newest;
         }
-        let Ok(trial) = try_out(downloader, &mut request).await else { continue };
+        let Ok(trial) = plan_with_fewest_majors(downloader, &mut request).await else { continue };
 
         // A root module that shares a file joins only the real run, so it is no obstacle.
         let is_solved = |dir: &mut PathBuf| {
@@ -170,7 +174,7 @@ fn obstacles_hint(choice: &UpgradeChoice) -> Hint {
     }
 
     let obstacles: Vec<_> = choice.obstacles().iter().map(UpgradeBlocker::describe).collect();
-    match choice.dependency.releases_in_goal().next() {
+    match choice.dependency.releases_in_target().next() {
         Some(best) if !obstacles.is_empty() => {
             let obstacles = obstacles.join("; ");
             hint!(

@@ -6,13 +6,20 @@ use provender_packages::provider::PackageSource;
 use provender_project::{DependencyAddr, PlatformDetector, Release};
 
 use crate::candidates::blocker::UpgradeBlocker;
-use crate::candidates::choice::UpgradeChoice;
+use crate::candidates::choice::{RejectedReleases, UpgradeChoice};
 use crate::candidates::dependency::Dependency;
-use crate::candidates::planner::root::{CheckedReleases, UpgradePlan};
+use crate::candidates::planner::UpgradePlan;
 use crate::candidates::sources::ReleaseFilter;
 
 /// How many releases in a row may fail before the older ones are given up.
 const MAX_REJECTED: usize = 100;
+
+/// The newest release that has passed the checks, and the newer releases that have failed them.
+#[derive(Default)]
+pub(super) struct CheckedReleases {
+    pub(super) passed: Option<Release>,
+    pub(super) rejections: RejectedReleases,
+}
 
 impl UpgradePlan<'_> {
     /// Checks the acceptable releases of `choice`, from the best down to the first that passes.
@@ -85,7 +92,7 @@ impl UpgradePlan<'_> {
         let old = dependency.releases.iter().find(|old| Some(*old) == dependency.locked.as_ref());
         let old = old.map_or(&[][..], Release::platforms);
         let may_lack = old.is_empty() || old.iter().any(|platform| is_unlisted(&platform));
-        if may_lack && let Some(lock) = self.provider_locks.get(addr) {
+        if may_lack && let Some(lock) = self.initial.provider_locks.get(addr) {
             let mut kept = Box::pin(detector.for_new_version(root, addr, Some(lock))).await;
             // A platform of the project file that the old version lacks is no obstacle.
             kept.retain(|platform| root.project_platforms.is_none() || old.contains(platform));

@@ -1,18 +1,28 @@
 //! Plans an upgrade of several root modules, without changing a file.
 //!
-//! Each round chooses the newest releases that have not been rejected. `checks` applies the minimum
-//! age and the platforms to them. The root modules whose modules have changed are resolved again.
-//! `way_back` moves what stands in the way of a goal, if the run may. `root` rejects the modules that
-//! cause a conflict. The plan is final when a round finds nothing.
+//! The requirements of a module are only known once it is downloaded. So the planner works in rounds:
+//! it chooses the best releases that have not been rejected, and then tests them. The plan is final
+//! when a round finds no fault. [`UpgradePlanner::plan`] has the steps.
+//!
+//! | file | holds |
+//! |---|---|
+//! | `root` | [`UpgradePlan`]: the state of one root module |
+//! | `load` | turns a resolution into dependencies with their releases and targets |
+//! | `checks` | tests the age and the platforms of a chosen release |
+//! | `trial` | resolves a root module with its chosen releases |
+//! | `rejections` | records the releases that have failed |
+//! | `backtrack` | moves other dependencies so that one can reach its target |
 
+mod backtrack;
 mod checks;
+mod load;
+mod rejections;
 mod root;
-mod way_back;
+mod trial;
 
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-use futures_util::future::LocalBoxFuture;
 use futures_util::{FutureExt, StreamExt, stream};
 use tracing::instrument::WithSubscriber as _;
 use tracing::subscriber::NoSubscriber;
@@ -23,17 +33,15 @@ use provender_packages::provider::ProviderDownloader;
 use provender_packages::report::{WriteMode, format_names};
 use provender_project::{
     ConfiguredRoot, DependencyAddr, DependencyScope, LockOptions, ModuleReadMode, PlatformDetector,
-    ReleaseKind, ResolveOptions, ResolvedRoot, Resolver, VersionOverrides,
+    ResolveOptions, ResolvedRoot, Resolver,
 };
 
-use crate::candidates::choice::{UpgradeChoice, choose_all};
+use crate::candidates::choice::{Choices, UpgradeChoice, choose_all};
 use crate::candidates::conflicts::ConflictSearch;
-use crate::candidates::dependency::{Dependency, DependencyId};
-use crate::candidates::files::{ConfigFiles, EditedFile, Edits, TextSpan};
-use crate::candidates::goals::UpgradeGoals;
-use crate::candidates::planner::root::{Choices, ModuleUpgrades};
-use crate::candidates::promotion::{Partner, PromotionSource};
-use crate::candidates::resolution::{DeclaredDependency, DependencyReader};
+use crate::candidates::dependency::{Constraint, Dependency};
+use crate::candidates::files::{ConfigFiles, EditedFile, TextSpan};
+use crate::candidates::promotion::{PromotionSource, UntestedModule};
+use crate::candidates::selection::UpgradeTargets;
 use crate::candidates::sources::ReleaseLists;
 use crate::candidates::unselected_roots::ProtectedFiles;
 
@@ -43,8 +51,8 @@ pub(crate) use root::UpgradePlan;
 #[derive(Clone)]
 pub(crate) struct UpgradeRequest<'r> {
     pub(crate) roots: &'r [ConfiguredRoot<'r>],
-    pub(crate) goals: UpgradeGoals,
-    /// The root modules whose locked versions replace the default goal.
+    pub(crate) targets: UpgradeTargets,
+    /// The root modules whose locked versions replace the default target.
     pub(crate) source: Option<&'r PromotionSource>,
     pub(crate) options: LockOptions,
     pub(crate) context: &'r RunContext<'r>,
@@ -55,10 +63,10 @@ impl<'r> UpgradeRequest<'r> {
     pub(crate) fn preview(
         context: &'r RunContext<'r>,
         roots: &'r [ConfiguredRoot<'r>],
-        goals: UpgradeGoals,
+        targets: UpgradeTargets,
     ) -> Self {
         let options = LockOptions::new(context, WriteMode::DryRun);
-        Self { roots, goals, source: None, options, context }
+        Self { roots, targets, source: None, options, context }
     }
 }
 
@@ -111,46 +119,19 @@ impl<'r> UpgradePlanner<'r> {
             own_packages: BTreeSet::new(),
         };
 
-        planner.read_current().boxed_local().await;
+        planner.load_current().boxed_local().await;
         planner.check_addresses()?;
         Ok(planner)
     }
 
-    async fn read_current(&mut self) {
-        let roots = self.request.roots.iter();
-        let inputs: Vec<_> =
-            roots.map(|root| (root.clone(), VersionOverrides::default())).collect();
-
-        let mut readable = Vec::new();
-        for (index, result) in self.resolve_modules(&inputs).await.into_iter().enumerate() {
-            match result {
-                Ok(resolved) => {
-                    self.roots[index].keep_locks(&resolved);
-                    let root = &self.roots[index].root.module;
-                    self.protected.add_called_modules(root, &resolved.required().graph);
-                    readable.push((index, resolved));
-                }
-                Err(error) => self.fail_root(index, vec![self.roots[index].in_root(error)]),
-            }
-        }
-
-        let roots = readable.iter().map(|(index, resolved)| (self.roots[*index].root, resolved));
-        self.files.find_ignored(&roots.collect::<Vec<_>>()).await;
-
-        self.take_resolutions(readable).await;
-        for plan in &mut self.roots {
-            plan.before = Rc::clone(&plan.latest);
-        }
-    }
-
     fn check_addresses(&self) -> Result<(), Diagnostic> {
         // A part that could not be read may require the address, and already has its own error.
-        if self.roots.iter().any(|plan| plan.has_failed || !plan.before.errors.is_empty()) {
+        if self.roots.iter().any(|plan| plan.status.has_failed || !plan.before.errors.is_empty()) {
             return Ok(());
         }
 
         let all = self.roots.iter().flat_map(|plan| plan.before.dependencies.values());
-        self.request.goals.check_addresses(&all.map(Rc::as_ref).collect::<Vec<_>>())
+        self.request.targets.check_addresses(&all.map(Rc::as_ref).collect::<Vec<_>>())
     }
 
     /// The finished plan for `request`, without the warnings that the command has printed already.
@@ -168,21 +149,35 @@ impl<'r> UpgradePlanner<'r> {
 
     /// Chooses a release for each dependency. Call this again after rejecting a chosen release.
     pub(crate) async fn plan(&mut self) {
-        loop {
-            self.check_locals();
-            let choices = self.choose(Rc::clone);
-            self.roots.iter_mut().zip(choices).for_each(|(plan, choices)| plan.choices = choices);
-
-            let has_changed = self.check_releases().boxed_local().await
-                || self.resolve_moved_modules().boxed_local().await
-                || self.select_followers()
-                || self.change_plans(UpgradePlan::clear_way)
-                || self.change_plans(|plan| plan.reject_conflicts(ConflictSearch::Single))
-                || self.change_plans(|plan| plan.reject_conflicts(ConflictSearch::Combined));
-            if !has_changed {
-                return;
-            }
+        self.choose_releases();
+        while self.test_choices().await {
+            self.choose_releases();
         }
+    }
+
+    /// Gives each dependency the best release of its target that has not been rejected.
+    fn choose_releases(&mut self) {
+        self.check_locals();
+
+        let choices = self.choose(Rc::clone);
+        for (plan, choices) in self.roots.iter_mut().zip(choices) {
+            plan.choices = choices;
+        }
+    }
+
+    /// Returns whether the releases have to be chosen again. Stops at the first step that learns
+    /// something new, because the later steps would test choices that are out of date.
+    async fn test_choices(&mut self) -> bool {
+        self.check_releases().boxed_local().await
+            || self.resolve_moved_modules().boxed_local().await
+            || self.select_followers()
+            || self.change_plans(UpgradePlan::backtrack)
+            || self.reject_conflicting_modules(ConflictSearch::Single)
+            || self.reject_conflicting_modules(ConflictSearch::Combined)
+    }
+
+    fn reject_conflicting_modules(&mut self, search: ConflictSearch) -> bool {
+        self.change_plans(|plan| plan.reject_conflicting_modules(search))
     }
 
     /// The constraints that the plan would edit if no other root module or call used them.
@@ -193,7 +188,7 @@ impl<'r> UpgradePlanner<'r> {
 
     /// For `--denied`, moves all users of a constraint together. Returns whether one was added.
     fn select_followers(&mut self) -> bool {
-        if !self.request.goals.leeway.leaves_denied() {
+        if !self.request.targets.mode.replaces_denied {
             return false;
         }
 
@@ -201,41 +196,39 @@ impl<'r> UpgradePlanner<'r> {
         self.change_plans(|plan| plan.follow_edits(&edited))
     }
 
-    /// Whether `upgrade` would succeed with this plan.
-    pub(crate) fn succeeds(&self) -> bool {
-        !self.roots.iter().any(UpgradePlan::has_errors)
-    }
-
     /// Finds out what `--major` would select, as far as the modules that were read can tell.
     pub(crate) fn preview_majors(&mut self) {
         let mut rows = self.roots.iter().flat_map(UpgradePlan::candidates);
         if rows.any(|row| row.has_new_major()) {
             let choices = self.choose(|dependency| Rc::new(dependency.with_major()));
-            self.roots.iter_mut().zip(choices).for_each(|(plan, choices)| plan.majors = choices);
+            for (plan, choices) in self.roots.iter_mut().zip(choices) {
+                plan.majors = choices;
+            }
         }
     }
 
     /// Leaves a root module and all of its files as they are. Each of `errors` names it already.
     pub(crate) fn fail_root(&mut self, index: usize, errors: Vec<Diagnostic>) {
         let plan = &mut self.roots[index];
-        plan.has_failed = true;
-        plan.failures.extend(errors);
+        plan.status.has_failed = true;
+        plan.status.errors.extend(errors);
 
         let name = plan.root.name.as_deref().unwrap_or(".");
         self.protected.add_failed_root(name, &plan.root.module);
     }
 
-    /// Gives up a promoted call that would bring other files than the partner has locked. Returns
-    /// whether there was one.
-    pub(crate) fn reject_untested_modules(
-        &mut self,
-        index: usize,
-        resolved: &ResolvedRoot,
-    ) -> bool {
-        match self.roots[index].find_untested_module(resolved) {
-            Some((Some(call), error)) => self.roots[index].give_up(&call, error),
-            Some((None, error)) => self.fail_root(index, vec![error]),
-            None => return false,
+    /// Undoes a promotion that would bring other files than the partner has locked. Returns whether
+    /// there was one.
+    pub(crate) fn reject_untested_module(&mut self, index: usize, resolved: &ResolvedRoot) -> bool {
+        let plan = &mut self.roots[index];
+        let Some(UntestedModule { promoted_call, error }) = plan.find_untested_module(resolved)
+        else {
+            return false;
+        };
+
+        match promoted_call {
+            Some(call) => plan.give_up(&call, error),
+            None => self.fail_root(index, vec![error]),
         }
         true
     }
@@ -258,11 +251,13 @@ impl<'r> UpgradePlanner<'r> {
     /// Finds out what else uses the locals that an upgrade could edit.
     fn check_locals(&mut self) {
         for dependency in self.roots.iter().flat_map(|plan| plan.latest.dependencies.values()) {
-            let locals = dependency
-                .constraints
-                .iter()
-                .filter_map(|constraint| constraint.spans()?.local.as_ref());
-            for local in locals.filter(|_| dependency.with_major().may_move()) {
+            let spans = dependency.constraints.iter().filter_map(Constraint::spans);
+            let locals: Vec<_> = spans.filter_map(|spans| spans.local.as_ref()).collect();
+            if locals.is_empty() || !dependency.with_major().may_move() {
+                continue;
+            }
+
+            for local in locals {
                 self.protected.check_local(local, &dependency.package, &self.files);
             }
         }
@@ -281,7 +276,7 @@ impl<'r> UpgradePlanner<'r> {
         choices
     }
 
-    /// Returns whether a chosen release was rejected.
+    /// Tests the age and the platforms of the chosen releases. Returns whether one was rejected.
     async fn check_releases(&mut self) -> bool {
         let mut pending = Vec::new();
         for (index, plan) in self.roots.iter().enumerate() {
@@ -304,195 +299,10 @@ impl<'r> UpgradePlanner<'r> {
 
     /// Applies `change` to each plan. Returns whether it has changed any.
     fn change_plans(&mut self, change: impl Fn(&mut UpgradePlan<'r>) -> bool) -> bool {
-        self.roots.iter_mut().map(change).filter(|has_changed| *has_changed).count() > 0
-    }
-
-    /// Resolves each root module whose chosen modules differ from those in its latest resolution.
-    /// Returns whether there was any.
-    async fn resolve_moved_modules(&mut self) -> bool {
-        let mut changed = Vec::new();
-        let mut inputs = Vec::new();
-        for (index, plan) in self.roots.iter().enumerate().filter(|(_, plan)| plan.is_active()) {
-            let moves = plan.chosen_moves();
-            if moves != plan.moves || plan.needs_resolution {
-                inputs.push(self.input(index, &moves, Edits::new()));
-                changed.push((index, moves));
-            }
+        let mut has_changed = false;
+        for plan in &mut self.roots {
+            has_changed |= change(plan);
         }
-
-        if changed.is_empty() {
-            return false;
-        }
-
-        let results = self.resolve_modules(&inputs).await;
-        let mut readable = Vec::new();
-        for ((index, moves), result) in changed.into_iter().zip(results) {
-            match result {
-                Ok(resolved) => {
-                    self.roots[index].moves = moves;
-                    readable.push((index, resolved));
-                }
-                Err(error) => self.reject_invalid_module(index, moves, error).await,
-            }
-        }
-
-        self.take_resolutions(readable).await;
-        true
-    }
-
-    /// Rejects the first of `moves` with which the root module is invalid.
-    async fn reject_invalid_module(
-        &mut self,
-        index: usize,
-        moves: ModuleUpgrades,
-        error: Diagnostic,
-    ) {
-        let mut applied = ModuleUpgrades::new();
-        for (key, change) in moves {
-            applied.insert(key.clone(), change);
-
-            let inputs = [self.input(index, &applied, Edits::new())];
-            let result = self.resolve_modules(&inputs).await.pop();
-            if let Some(Err(error)) = result
-                && self.roots[index].reject_for_error(&DependencyId::Call(key), &error)
-            {
-                return;
-            }
-        }
-
-        self.fail_root(index, vec![self.roots[index].in_root(error)]);
-    }
-
-    /// Resolves the root modules that are to be locked, with all edits and chosen releases. Each
-    /// result comes with the index of its plan.
-    pub(crate) async fn resolve_upgraded(&self) -> Vec<(usize, Result<ResolvedRoot, Diagnostic>)> {
-        let active = self.roots.iter().enumerate().filter(|(_, plan)| plan.is_active());
-        let inputs = active.map(|(index, plan)| {
-            let (root, mut overrides) = self.input(index, &plan.moves, plan.edits());
-            overrides.providers = plan.provider_versions();
-            (index, (root, overrides))
-        });
-        let (indices, inputs): (Vec<_>, Vec<_>) = inputs.unzip();
-
-        let results = self.resolve_modules(&inputs).await;
-        let pinned: Vec<_> = inputs.iter().map(|(root, overrides)| (root, overrides)).collect();
-
-        // The other providers keep their entries.
-        let chosen = |index: usize, resolved: &ResolvedRoot| {
-            let (_, overrides) = &inputs[index];
-            let mut constraints = resolved.constraints().clone();
-            constraints.retain(|addr, _| overrides.providers.contains_key(addr));
-            constraints
-        };
-        let results = self.resolver.resolve_providers(&pinned, results, &chosen).await;
-
-        indices.into_iter().zip(results).collect()
-    }
-
-    /// The input for a trial resolution: the root module with `moves` and `edits` applied in
-    /// memory, and the versions that its calls must select.
-    fn input(
-        &self,
-        index: usize,
-        moves: &ModuleUpgrades,
-        mut edits: Edits,
-    ) -> (ConfiguredRoot<'r>, VersionOverrides) {
-        let fallback_entries =
-            self.roots[index].partner.map(Partner::moving_entries).unwrap_or_default();
-        let mut overrides = VersionOverrides { fallback_entries, ..VersionOverrides::default() };
-
-        for (key, (release, own_edits)) in moves {
-            edits.extend(own_edits.clone());
-
-            if matches!(release.kind, ReleaseKind::Module) {
-                overrides.modules.insert(key.clone(), release.version.clone());
-            } else if matches!(release.kind, ReleaseKind::Commit) {
-                overrides.followed_branches.insert(key.clone());
-            }
-        }
-
-        let mut root = self.roots[index].root.clone();
-        root.module = self.files.overlay(&root.module, &edits);
-        (root, overrides)
-    }
-
-    fn resolve_modules<'a>(
-        &'a self,
-        inputs: &'a [(ConfiguredRoot<'r>, VersionOverrides)],
-    ) -> LocalBoxFuture<'a, Vec<Result<ResolvedRoot, Diagnostic>>> {
-        let pinned: Vec<_> = inputs.iter().map(|(root, overrides)| (root, overrides)).collect();
-        async move { self.resolver.resolve_modules(&pinned).await }.boxed_local()
-    }
-
-    /// Replaces the latest resolution of each of these root modules.
-    async fn take_resolutions(&mut self, resolved: Vec<(usize, ResolvedRoot)>) {
-        let UpgradeRequest { goals, source, .. } = self.request;
-
-        let mut resolutions = Vec::new();
-        for (index, resolved) in resolved {
-            let plan = &mut self.roots[index];
-            let reader = DependencyReader {
-                root: &plan.root.module,
-                resolved: &resolved,
-                before: &plan.before,
-                files: &self.files,
-                goals,
-            };
-
-            let (resolution, mut declarations) = reader.read(&mut plan.own);
-            if source.is_some() {
-                for declared in &mut declarations {
-                    plan.select_for_promotion(&mut declared.dependency);
-                }
-            }
-
-            plan.is_selected |= (goals.selects_all() && source.is_none())
-                || declarations.iter().any(|declared| declared.dependency.is_selected());
-            resolutions.push((index, resolution, declarations));
-        }
-
-        let mut pending = Vec::new();
-        for (index, _, declarations) in &mut resolutions {
-            let plan = &self.roots[*index];
-            if plan.is_selected || goals.leeway.leaves_denied() {
-                pending.extend(declarations.iter_mut().map(|declared| (plan, declared)));
-            }
-        }
-
-        let lookups = stream::iter(pending).map(|(plan, declared)| {
-            let is_in_way = plan.move_cause(&declared.dependency.id).is_some();
-            self.lookup.complete(plan.root, declared, is_in_way).boxed_local()
-        });
-        lookups.buffer_unordered(self.request.options.jobs).collect::<()>().await;
-
-        let declared = resolutions.iter().flat_map(|(_, _, declarations)| declarations);
-        let own =
-            declared.map(|declared| &declared.dependency).filter(|dependency| dependency.is_own);
-        self.own_packages.extend(own.map(|dependency| dependency.package.clone()));
-
-        for (index, mut resolution, declarations) in resolutions {
-            let plan = &mut self.roots[index];
-            for DeclaredDependency { mut dependency, .. } in declarations {
-                if let Some(partner) = plan.partner {
-                    partner.set_goal(&mut dependency);
-                }
-
-                if self.own_packages.contains(&dependency.package) {
-                    dependency.keep_if_caller_excludes_goal();
-                }
-
-                let cause = plan.move_cause(&dependency.id);
-                goals.apply_to_releases(&mut dependency, &plan.root.module.dir, cause);
-                plan.is_selected |= dependency.is_selected();
-
-                let dependency = Rc::new(dependency);
-                if dependency.is_own {
-                    plan.own.calls.insert(dependency.id.clone(), Rc::clone(&dependency));
-                }
-                resolution.dependencies.insert(dependency.id.clone(), dependency);
-            }
-            plan.latest = Rc::new(resolution);
-            plan.needs_resolution = false;
-        }
+        has_changed
     }
 }

@@ -1,4 +1,6 @@
 //! Finds the root modules that `--from` names, and gives each root module of the run its partner.
+//!
+//! A *receiver* is a root module of the run, which is to get the versions of its partner.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -30,20 +32,20 @@ pub(crate) struct PromotionSource {
 #[derive(Debug, PartialEq, Eq)]
 enum Role {
     /// It takes the versions of the partner in this directory.
-    Target(PathBuf),
+    Paired(PathBuf),
     Unpaired,
     /// It is among the partners, and so never changes.
     Source,
 }
 
 impl PromotionSource {
-    /// Finds the partners of `targets` in `dirs`, which are relative to `--chdir`.
+    /// Finds the partners of `receivers` in `dirs`, which are relative to `--chdir`.
     ///
-    /// Fails if there is none, if a target could have several, or if lock files are invalid.
+    /// Fails if there is none, if a receiver could have several, or if lock files are invalid.
     pub(crate) async fn read(
         context: &RunContext<'_>,
         dirs: &[PathBuf],
-        targets: &[ConfiguredRoot<'_>],
+        receivers: &[ConfiguredRoot<'_>],
     ) -> Result<Self, Diagnostic> {
         let names = format_names(dirs.iter().map(|dir| to_slash_string(dir)));
         let tops: BTreeSet<_> = dirs.iter().map(|dir| context.resolve_path(dir)).collect();
@@ -59,13 +61,13 @@ impl PromotionSource {
                 .hint("pass the directory of a root module that is locked to `--from`"));
         }
 
-        let roles = assign_roles(context, &tops, &partners, targets)?;
+        let roles = assign_roles(context, &tops, &partners, receivers)?;
         if roles.iter().all(|role| *role == Role::Source) {
             return Err(ErrorKind::Usage
                 .error("`--from` names every root module of the run, so none can take its versions")
                 .hint("name the root modules to upgrade with `--root DIR`"));
         }
-        if !roles.iter().any(|role| matches!(role, Role::Target(_))) {
+        if !roles.iter().any(|role| matches!(role, Role::Paired(_))) {
             return Err(ErrorKind::NotFound
                 .error(format!("no root module has a partner below {names}"))
                 .hint("name two directories of one level, such as `--from qa/eu --root prod/eu`"));
@@ -75,7 +77,7 @@ impl PromotionSource {
 
     /// The partner of the root module that has this `index` in the run.
     pub(crate) fn partner(&self, index: usize) -> Option<&Partner> {
-        let Role::Target(dir) = &self.roles[index] else { return None };
+        let Role::Paired(dir) = &self.roles[index] else { return None };
         self.partners.get(dir)
     }
 
@@ -117,23 +119,23 @@ async fn read_partners(
     Ok(partners)
 }
 
-/// Each of the directories `tops` offers at most one partner to a target. Of several, the target
+/// Each of the directories `tops` offers at most one partner to a receiver. Of several, the receiver
 /// takes the one that shares the most parts of its path.
 fn assign_roles(
     context: &RunContext<'_>,
     tops: &BTreeSet<PathBuf>,
     partners: &BTreeMap<PathBuf, Partner>,
-    targets: &[ConfiguredRoot<'_>],
+    receivers: &[ConfiguredRoot<'_>],
 ) -> Result<Vec<Role>, Diagnostic> {
     let settings = &context.settings;
     let mut stages = settings.roots.clone();
-    stages.retain(|dir| targets.iter().all(|target| target.module.dir != *dir));
+    stages.retain(|dir| receivers.iter().all(|receiver| receiver.module.dir != *dir));
     stages.extend(settings.is_recursive.then(|| context.dir.clone()));
 
     let sources: BTreeSet<_> = partners.keys().filter_map(|dir| real_path(dir).ok()).collect();
     let is_source = |dir: &Path| real_path(dir).is_ok_and(|dir| sources.contains(&dir));
-    let dirs = targets.iter().map(|target| target.module.dir.as_path());
-    let target_names: Vec<_> =
+    let dirs = receivers.iter().map(|receiver| receiver.module.dir.as_path());
+    let receiver_names: Vec<_> =
         dirs.clone().filter(|dir| !is_source(dir)).map(|dir| context.name_of(dir)).collect();
 
     let offers: Vec<(_, Vec<_>)> = tops
@@ -154,54 +156,54 @@ fn assign_roles(
         let offered: BTreeMap<_, _> = offered.collect();
 
         let names: Vec<_> = offered.keys().copied().collect();
-        let target = context.name_of(dir);
+        let receiver = context.name_of(dir);
         let name = match names[..] {
             [] => None,
             [only] if tops.len() == 1 => {
-                (!is_other_component(&target, only, &target_names)).then_some(only)
+                (!is_other_component(&receiver, only, &receiver_names)).then_some(only)
             }
-            _ => closest_partner(&target, &names, &target_names)?,
+            _ => closest_partner(&receiver, &names, &receiver_names)?,
         };
-        Ok(name.map_or(Role::Unpaired, |name| Role::Target(offered[name].clone())))
+        Ok(name.map_or(Role::Unpaired, |name| Role::Paired(offered[name].clone())))
     };
     dirs.map(role).collect()
 }
 
 /// Whether `partner` is a stage of another component, as `db/dev` is for `web/prod` if `db/prod` is
-/// among the `targets`. A shell's `*/dev` may match only one directory.
-fn is_other_component(target: &str, partner: &str, targets: &[String]) -> bool {
-    let [target, partner] = [target, partner].map(Path::new);
-    let Some(component) = partner.parent().filter(|dir| Some(*dir) != target.parent()) else {
+/// among the `receivers`. A shell's `*/dev` may match only one directory.
+fn is_other_component(receiver: &str, partner: &str, receivers: &[String]) -> bool {
+    let [receiver, partner] = [receiver, partner].map(Path::new);
+    let Some(component) = partner.parent().filter(|dir| Some(*dir) != receiver.parent()) else {
         return false;
     };
 
-    let stage = component.join(target.file_name().unwrap_or_default());
-    !component.as_os_str().is_empty() && targets.iter().any(|other| Path::new(other) == stage)
+    let stage = component.join(receiver.file_name().unwrap_or_default());
+    !component.as_os_str().is_empty() && receivers.iter().any(|other| Path::new(other) == stage)
 }
 
-/// The one of `partners` that shares the most parts of its path with `target`. `None` if each of
-/// those is closer to another of the `targets`.
+/// The one of `partners` that shares the most parts of its path with `receiver`. `None` if each of
+/// those is closer to another of the `receivers`.
 ///
 /// Fails if several share as many.
 fn closest_partner<'p>(
-    target: &str,
+    receiver: &str,
     partners: &[&'p str],
-    targets: &[String],
+    receivers: &[String],
 ) -> Result<Option<&'p str>, Diagnostic> {
     let shared = |one: &str, other: &str| {
         one.split('/').filter(|part| other.split('/').any(|own| own == *part)).count()
     };
 
-    let most = partners.iter().map(|partner| shared(target, partner)).max().unwrap_or_default();
+    let most = partners.iter().map(|partner| shared(receiver, partner)).max().unwrap_or_default();
     let mut closest = partners.to_vec();
-    closest.retain(|partner| shared(target, partner) == most);
+    closest.retain(|partner| shared(receiver, partner) == most);
 
-    let is_taken = |partner: &&str| targets.iter().any(|other| shared(other, partner) > most);
+    let is_taken = |partner: &&str| receivers.iter().any(|other| shared(other, partner) > most);
     match closest[..] {
         _ if closest.iter().all(is_taken) => Ok(None),
         [only] => Ok(Some(only)),
         _ => Err(ErrorKind::Usage
-            .error(format!("`{target}` has no clear partner among {}", format_names(partners)))
+            .error(format!("`{receiver}` has no clear partner among {}", format_names(partners)))
             .hint("promote it in a run of its own, with one directory after `--from`")),
     }
 }
@@ -223,8 +225,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn closest_partner_shares_the_most_parts_with_no_other_target() {
-        for (target, partners, expected) in [
+    fn closest_partner_shares_the_most_parts_with_no_other_receiver() {
+        for (receiver, partners, expected) in [
             ("db/prod", "db/dev web/dev", Some(Some("db/dev"))),
             ("eu/db/prod", "eu/db/dev us/db/dev eu/web/dev", Some(Some("eu/db/dev"))),
             ("eu/cache/prod", "eu/db/dev us/db/dev", Some(None)),
@@ -232,8 +234,12 @@ mod tests {
             ("db/prod", "db/dev db/qa", None),
         ] {
             let partners: Vec<_> = partners.split(' ').collect();
-            let targets = [target, "eu/db/prod"].map(str::to_owned);
-            assert_eq!(closest_partner(target, &partners, &targets).ok(), expected, "{target}");
+            let receivers = [receiver, "eu/db/prod"].map(str::to_owned);
+            assert_eq!(
+                closest_partner(receiver, &partners, &receivers).ok(),
+                expected,
+                "{receiver}"
+            );
         }
     }
 

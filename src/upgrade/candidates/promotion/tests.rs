@@ -6,8 +6,11 @@ use provender_foundation::hash::{CommitId, ModuleHash, PackageHash, PackageIdent
 use provender_foundation::version::{VersionConstraints, VersionTag};
 use provender_project::Release;
 
-use super::{Partner, has_same_files};
-use crate::candidates::dependency::{Dependency, UpgradeGoal, UpgradeRule};
+use super::verify::has_same_files;
+use super::{Partner, Promotion, select_for_promotion};
+use crate::candidates::dependency::{Dependency, Selection};
+use crate::candidates::resolution::ResolvedDependencies;
+use crate::candidates::target::UpgradeTarget;
 use crate::candidates::testing::{MODULE, PROVIDER, call, downloaded, module, own, provider};
 
 fn commit(digit: char) -> CommitId {
@@ -15,7 +18,7 @@ fn commit(digit: char) -> CommitId {
 }
 
 fn hash(letter: char) -> PackageHash {
-    format!("h1:{letter}{}=", "A".repeat(42)).parse().unwrap()
+    format!("h1:{letter}").parse().unwrap()
 }
 
 fn git_source(reference: &str) -> String {
@@ -50,11 +53,46 @@ fn partner<'k>(calls: impl IntoIterator<Item = (&'k str, LockedModule)>) -> Part
 
 /// What a promotion from `partner` does with `dependency`, and why.
 fn outcome(partner: &Partner, mut dependency: Dependency) -> String {
-    partner.set_goal(&mut dependency);
-    match (&dependency.promotion, &dependency.goal) {
-        (Some(Ok(())), UpgradeGoal::Exactly(version)) => format!("takes {version}"),
-        (Some(Err(reason)), _) => format!("stays: {reason}"),
-        (_, _) => "skipped".to_owned(),
+    partner.set_target(&mut dependency);
+    match &dependency.promotion {
+        Promotion::Skip => "skipped".to_owned(),
+        Promotion::Take(version) => {
+            assert_eq!(dependency.target, UpgradeTarget::Exactly(version.clone()));
+            format!("takes {version}")
+        }
+        Promotion::Keep(reason) => {
+            assert_eq!(dependency.selection, Selection::IfNeeded);
+            format!("stays: {}", reason.describe("qa"))
+        }
+    }
+}
+
+#[test]
+fn promotion_selects_what_the_partner_has_or_the_user_names() {
+    use Selection::{Excepted, IfNeeded, Selected};
+
+    let net = provider("1.0.0", Vec::new());
+    let added = Dependency { locked: None, ..net.clone() };
+    let vpc = module("vpc", "1.0.0", own("a", ""));
+    let named =
+        Dependency { target: UpgradeTarget::Exactly("1.2.0".parse().unwrap()), ..vpc.clone() };
+
+    let qa = partner([]);
+    let mut before = ResolvedDependencies::default();
+    before.dependencies.insert(vpc.id.clone(), vpc.clone().into());
+
+    for (case, dependency, partner, selection, expected) in [
+        ("the partner has it", &net, Some(&qa), Selected, Selected),
+        ("there is no partner", &net, None, Selected, IfNeeded),
+        ("the partner lacks it", &vpc, Some(&qa), Selected, IfNeeded),
+        ("the user names its version", &named, Some(&qa), Selected, Selected),
+        ("the user names another package", &net, Some(&qa), IfNeeded, IfNeeded),
+        ("a promoted module adds it", &added, Some(&qa), IfNeeded, Selected),
+        ("it is excepted", &added, Some(&qa), Excepted, Excepted),
+    ] {
+        let mut dependency = Dependency { selection, ..dependency.clone() };
+        select_for_promotion(&mut dependency, partner, &before);
+        assert_eq!(dependency.selection, expected, "{case}");
     }
 }
 
@@ -84,16 +122,16 @@ fn promotion_takes_the_partners_version_unless_that_is_a_downgrade() {
 
 #[test]
 fn unselected_dependency_is_promoted_only_if_it_has_to_move() {
-    let named = UpgradeGoal::Exactly("1.2.0".parse().unwrap());
+    let named = UpgradeTarget::Exactly("1.2.0".parse().unwrap());
 
-    for (selection, goal, required, expected) in [
-        (UpgradeRule::IfNeeded, UpgradeGoal::Compatible, ">= 1.0", "skipped"),
-        (UpgradeRule::IfNeeded, UpgradeGoal::Compatible, ">= 1.2", "takes 1.9.0"),
-        (UpgradeRule::Excepted, UpgradeGoal::Compatible, ">= 1.2", "skipped"),
-        (UpgradeRule::Selected, named, ">= 1.0", "skipped"),
+    for (selection, target, required, expected) in [
+        (Selection::IfNeeded, UpgradeTarget::Compatible, ">= 1.0", "skipped"),
+        (Selection::IfNeeded, UpgradeTarget::Compatible, ">= 1.2", "takes 1.9.0"),
+        (Selection::Excepted, UpgradeTarget::Compatible, ">= 1.2", "skipped"),
+        (Selection::Selected, named, ">= 1.0", "skipped"),
     ] {
         let dependency = provider("1.0.0", vec![downloaded("m", required)]);
-        let actual = outcome(&partner([]), Dependency { selection, goal, ..dependency });
+        let actual = outcome(&partner([]), Dependency { target, selection, ..dependency });
         assert_eq!(actual, expected, "{selection:?}, `{required}`");
     }
 }

@@ -24,7 +24,7 @@ use provender_project::{
 use crate::candidates::blocker::UpgradeBlocker;
 use crate::candidates::dependency::{Constraint, Dependency, DependencyId, Editability};
 use crate::candidates::files::{ConfigFiles, VersionSpans, find_in_query};
-use crate::candidates::goals::UpgradeGoals;
+use crate::candidates::selection::UpgradeTargets;
 
 /// The parts of a `ResolvedRoot` that the upgrade planner keeps between its rounds.
 #[derive(Debug, Default)]
@@ -77,7 +77,7 @@ pub(crate) struct DependencyReader<'r> {
     /// The resolution before the upgrade; empty if this is the first.
     pub(crate) before: &'r ResolvedDependencies,
     pub(crate) files: &'r ConfigFiles,
-    pub(crate) goals: &'r UpgradeGoals,
+    pub(crate) targets: &'r UpgradeTargets,
 }
 
 impl DependencyReader<'_> {
@@ -128,10 +128,10 @@ impl DependencyReader<'_> {
         }
 
         for DeclaredDependency { dependency, git } in &mut declarations {
-            self.goals.apply(dependency);
+            self.targets.apply(dependency);
 
             // A unit follows the entries of its new source, which has no hashes for other versions.
-            let has_provider_entry = dependency.id.key().is_none() && dependency.current.is_some();
+            let has_provider_entry = dependency.id.is_provider() && dependency.current.is_some();
 
             if let Some(old) = self.before.dependencies.get(&dependency.id)
                 && !has_provider_entry

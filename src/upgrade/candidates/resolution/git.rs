@@ -15,9 +15,10 @@ use provender_packages::report::git_ref;
 use provender_project::{ConfiguredRoot, DependencyAddr, Release, ReleaseKind};
 use provender_protocols::git::Refs;
 
-use crate::candidates::dependency::{Dependency, UpgradeGoal, is_patch_of};
+use crate::candidates::dependency::Dependency;
 use crate::candidates::resolution::declared::DeclaredGitSource;
 use crate::candidates::sources::{TagSeries, apply_rules};
+use crate::candidates::target::{UpgradeTarget, is_patch_of};
 
 /// What the repository of a call, its mirror and the rules say about its refs.
 pub(super) struct GitReleases<'g> {
@@ -150,12 +151,16 @@ impl<'g> GitReleases<'g> {
     /// The command that leaves a lost tag, unless this run can. It never goes back by itself.
     fn lost_tag_hint(&self, dependency: &Dependency) -> Option<Hint> {
         let is_stuck =
-            !dependency.goal.is_named() && dependency.releases_in_goal().next().is_none();
-        let key = dependency.id.key().filter(|_| is_stuck && dependency.is_own)?;
+            !dependency.target.is_explicit() && dependency.releases_in_target().next().is_none();
+        if !is_stuck || !dependency.is_own {
+            return None;
+        }
+
+        let key = dependency.id.key()?;
         let nearest = dependency.nearest_releases(|release| !release.version.is_prerelease());
 
-        let target = format!("{}@{}", key.address(), nearest.first()?.version);
-        let hint = hint!("to leave it, run ", Suggestion::Upgrade(Some(target)));
+        let argument = format!("{}@{}", key.address(), nearest.first()?.version);
+        let hint = hint!("to leave it, run ", Suggestion::Upgrade(Some(argument)));
         Some(hint.for_roots(self.root.name.as_deref()))
     }
 
@@ -191,14 +196,17 @@ impl<'g> GitReleases<'g> {
             [&current, &head].map(|release| VersionTag::parse(release.judged_as.first()?));
         let is_patch =
             old.zip(new).is_some_and(|(old, new)| is_patch_of(new.version(), old.version()));
-        let head =
-            if dependency.goal == UpgradeGoal::Patch && !is_patch { current.clone() } else { head };
+        let head = if dependency.target == UpgradeTarget::Patch && !is_patch {
+            current.clone()
+        } else {
+            head
+        };
 
         let mut releases = dependency.releases.to_vec();
         let position = releases.iter().position(|release| release.name == reference);
         releases.splice(position.map_or(0..0, |index| index..index + 1), [head]);
         dependency.releases = releases.into();
-        dependency.locked = locked.map(|_| current.clone());
+        dependency.locked = locked.is_some().then(|| current.clone());
         dependency.current = Some(current);
         true
     }

@@ -14,19 +14,20 @@ use provender_packages::gate::Purpose;
 use provender_project::{ConfiguredRoot, DependencyAddr, Release, installed_versions};
 use provender_protocols::git::Refs;
 
-use crate::candidates::dependency::{Constraint, Dependency, UpgradeGoal};
+use crate::candidates::dependency::{Constraint, Dependency};
 use crate::candidates::resolution::declared::{DeclaredDependency, DeclaredGitSource};
 use crate::candidates::resolution::git::GitReleases;
 use crate::candidates::sources::{ReleaseLists, denial, newest_releases};
+use crate::candidates::target::UpgradeTarget;
 
 impl ReleaseLists {
     /// Fills in the available releases and the current version of a dependency. Makes no request if
-    /// the dependency is not selected, is not in the way of another, and can keep its version.
+    /// the dependency is not selected and can keep its version, unless it `must_move` for another.
     pub(crate) async fn complete(
         &self,
         root: &ConfiguredRoot<'_>,
         DeclaredDependency { dependency, git }: &mut DeclaredDependency,
-        is_in_way: bool,
+        must_move: bool,
     ) {
         if let (DependencyAddr::Provider(addr), None) = (&dependency.package, &dependency.current) {
             dependency.current = installed_provider(&root.module, addr, dependency);
@@ -44,12 +45,12 @@ impl ReleaseLists {
             }
         }
 
-        let may_stay = !dependency.is_selected() && !is_in_way && !dependency.is_refused;
-        if may_stay && dependency.keepable(&dependency.constraints).is_some() {
+        let may_stay = !dependency.is_selected() && !must_move && !dependency.is_refused;
+        if may_stay && dependency.can_stay() {
             return;
         }
 
-        if let Err(error) = self.add_releases(root, dependency, git.as_mut(), is_in_way).await {
+        if let Err(error) = self.add_releases(root, dependency, git.as_mut(), must_move).await {
             dependency.releases = Rc::new([]);
             dependency.error = Some(error);
         }
@@ -65,10 +66,10 @@ impl ReleaseLists {
         root: &ConfiguredRoot<'_>,
         dependency: &mut Dependency,
         mut git: Option<&mut DeclaredGitSource>,
-        is_in_way: bool,
+        must_move: bool,
     ) -> Result<(), Diagnostic> {
-        let is_named = matches!(&dependency.goal, UpgradeGoal::Exactly(version) if version.segment_count() >= 3);
-        let must_leave = is_named || is_in_way;
+        let is_named = matches!(&dependency.target, UpgradeTarget::Exactly(version) if version.segment_count() >= 3);
+        let must_leave = is_named || must_move;
         if let Some(git) = git.as_mut().filter(|git| git.alias.is_some())
             && (must_leave || dependency.is_refused)
         {
@@ -138,8 +139,10 @@ impl DeclaredGitSource {
 
         // A branch is no release, whatever its commit.
         let is_tag = refs.tag_commit(self.module.reference()).is_some();
-        let locked =
-            self.locked.as_ref().filter(|_| is_tag).and_then(|entry| entry.identity.commit());
+        let locked = match &self.locked {
+            Some(entry) if is_tag => entry.identity.commit(),
+            Some(_) | None => None,
+        };
         let tag = locked.and_then(|commit| self.release_at(commit, refs));
 
         if let Some(tag) = tag.or_else(|| self.release_at_head(refs)) {

@@ -18,14 +18,18 @@ use crate::candidates::EditedFile;
 /// A file that was written, and its earlier content; `None` if it did not exist.
 type Backup = (ConfinedPath, Option<Vec<u8>>);
 
-/// Returns `false`, with nothing changed, if one of `locks` has failed. Root modules may share an
-/// edited file, so only a new plan can tell what the others may keep.
-///
+pub(super) enum WriteOutcome {
+    Written,
+    /// The lock files of a root module could not be written, and all files are as before. Root modules
+    /// may share an edited file, so only a new plan can tell what the others may get.
+    RolledBack,
+}
+
 /// Fails, with nothing changed, if one of `files` cannot be written or was changed meanwhile.
 pub(super) async fn write_upgrade(
     files: &[EditedFile],
     locks: &[&LockPlan<'_>],
-) -> Result<bool, Diagnostic> {
+) -> Result<WriteOutcome, Diagnostic> {
     let _guard = defer_interruption().await;
 
     let mut written = Vec::new();
@@ -45,13 +49,13 @@ pub(super) async fn write_upgrade(
 
     apply_plans(locks, WriteMode::Write).await;
     if locks.iter().all(|lock| !lock.state.has_errors()) {
-        return Ok(true);
+        return Ok(WriteOutcome::Written);
     }
 
     backups.retain(|(lock, (path, _))| lock.state.has_written(path.unchecked()));
     written.extend(backups.into_iter().map(|(_, backup)| backup));
     restore(&written);
-    Ok(false)
+    Ok(WriteOutcome::RolledBack)
 }
 
 /// Goes backwards, so that a kill leaves what it could have left while writing.

@@ -1,0 +1,122 @@
+//! What a finished upgrade tells the user: the changed versions, the errors, and their hints.
+
+use std::collections::BTreeSet;
+
+use provender_foundation::diagnostic::{Diagnostic, Hint, Suggestion, hint};
+use provender_packages::provider::ProviderDownloader;
+use provender_packages::report::{Reporter, WriteMode};
+use provender_project::{
+    LockPlan, ResolvedCall, ResolvedRoot, RunSummary, VersionChanges, report_moves,
+    report_written_locks,
+};
+
+use crate::apply::locks::NewLocks;
+use crate::candidates::{DeniedRun, UpgradePlan, UpgradePlanner, UpgradeRequest, release_changes};
+
+/// Prints what has happened to the lock files, or in a dry run which of them would move.
+pub(super) fn report_locks(locks: &NewLocks<'_>, write_mode: WriteMode, reporter: &dyn Reporter) {
+    let states = locks.values().map(|lock| &lock.state);
+    if write_mode == WriteMode::DryRun {
+        report_moves(states);
+        return;
+    }
+
+    report_written_locks(&states.collect::<Vec<_>>());
+    if locks.values().any(|lock| keeps_installed_module(&lock.state.resolved)) {
+        reporter.note(
+            "note: without a module lock, nothing records the new version of a module whose constraint allows the installed one; run `provender lock`, then this command again",
+        );
+    }
+}
+
+/// Whether a module has got a new version that neither a lock entry nor its constraint demands.
+fn keeps_installed_module(resolved: &ResolvedRoot) -> bool {
+    let is_kept = |called: &ResolvedCall| {
+        let Some(installed) = &called.installed else { return false };
+        let constraints = called.call.constraints.as_ref();
+        called.version != called.installed
+            && constraints.is_none_or(|allowed| allowed.allows(installed))
+    };
+    resolved.locks().modules.is_none() && resolved.calls().values().any(is_kept)
+}
+
+/// The versions that `locks` change. Warns if a new module needs a newer Terraform or OpenTofu.
+pub(super) fn version_changes(plans: &[UpgradePlan<'_>], locks: &NewLocks<'_>) -> VersionChanges {
+    let mut changes = VersionChanges::default();
+    for (&index, lock) in locks {
+        let plan = &plans[index];
+        let after = plan.releases_in(&lock.state.resolved);
+        let changed = release_changes(plan.current_releases(&after), after);
+        changes.extend(index, plan.root.name.as_deref(), changed);
+
+        if let Some(minimum) = plan.raised_tool_minimum() {
+            tracing::warn!("a new module raises `required_version` to at least {minimum}");
+        }
+    }
+    changes
+}
+
+/// The result of each root module. The errors of its plan start with its hint from `denied`, or else
+/// with `downgrade`.
+pub(super) fn summarize_roots(
+    request: &UpgradeRequest<'_>,
+    plans: &[UpgradePlan<'_>],
+    mut locks: NewLocks<'_>,
+    denied: &DeniedRun,
+    downgrade: Option<&Hint>,
+) -> RunSummary {
+    let mut results = Vec::new();
+    for (index, plan) in plans.iter().enumerate() {
+        let mut summary = locks.remove(&index).map(LockPlan::into_summary).unwrap_or_default();
+
+        let hint = denied.hints.get(&plan.root.module.dir).or(downgrade);
+        for mut error in plan.errors() {
+            // The usual hint of a denial is this very command.
+            if request.targets.mode.replaces_denied {
+                error = error.with_denied_package(None);
+            }
+            summary.failures.push(hint.into_iter().cloned().fold(error, Diagnostic::hint_first));
+        }
+
+        summary.failures.extend(plan.downgrade_errors());
+        results.push(Ok(summary));
+    }
+    RunSummary::new("upgrade", request.roots, results)
+}
+
+/// The root modules that change because of a file that they share. Those after the first `selected`
+/// have joined the run for that reason.
+pub(super) fn sharing_roots(plans: &[UpgradePlan<'_>], selected: usize) -> BTreeSet<String> {
+    let plans = plans.iter().enumerate().filter(|(_, plan)| plan.is_active());
+    let sharing = plans.filter(|(index, plan)| *index >= selected || plan.follows_shared_edit());
+    sharing.filter_map(|(_, plan)| plan.root.name.clone()).collect()
+}
+
+/// The hint that names all that `--allow-downgrade` would lower, if a named version is blocked and
+/// the command succeeds with that option.
+pub(super) async fn downgrade_hint(
+    planner: &UpgradePlanner<'_>,
+    downloader: &ProviderDownloader<'_>,
+    request: &UpgradeRequest<'_>,
+) -> Option<Hint> {
+    let is_blocked = planner.roots.iter().any(UpgradePlan::misses_explicit_target);
+    if !is_blocked || request.targets.mode.may_backtrack() || request.source.is_some() {
+        return None;
+    }
+
+    let mut request = request.clone();
+    request.targets.mode.allows_downgrade = true;
+    let trial = UpgradePlanner::try_out(downloader, &request).await.ok()?;
+    if trial.roots.iter().any(UpgradePlan::has_errors) {
+        return None;
+    }
+
+    let lowered: BTreeSet<_> =
+        trial.roots.iter().flat_map(UpgradePlan::describe_backtracked).collect();
+    let lowered = if lowered.is_empty() {
+        "the minimums in your files".to_owned()
+    } else {
+        Vec::from_iter(lowered).join(", ")
+    };
+    Some(hint!("run ", Suggestion::AllowDowngrade, " to also lower {lowered}"))
+}
