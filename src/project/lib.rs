@@ -25,8 +25,8 @@ mod verify;
 mod versions;
 
 pub use changes::{
-    ChangeDetails, ChangeKind, ContentChange, DependencyAddr, Release, ReleaseKind, VersionChange,
-    VersionChanges,
+    ChangeDetails, ChangeKind, ContentChange, DependencyAddr, DependencyRelease,
+    DependencyReleaseKind, VersionChange, VersionChanges,
 };
 pub use check::{CheckReport, check};
 pub use diff::{DiffReport, diff};

@@ -19,7 +19,9 @@ use provender_foundation::fs::{ConfinedPath, DiskError, TempDir};
 use provender_foundation::task::run_blocking;
 use provender_mirror::Catalog;
 use provender_mirror::publish::wire::{UploadError, UploadHeader, UploadLimits, UploadResult};
-use provender_mirror::publish::{CheckedRelease, PublishAction, Release, ReleaseId, StoreError};
+use provender_mirror::publish::{
+    CheckedRelease, PublishAction, ReleaseId, StoreError, UncheckedRelease,
+};
 use provender_packages::report::format_bytes;
 use provender_protocols::http::is_loopback;
 
@@ -213,7 +215,7 @@ async fn receive(
     token: &str,
     body: Body,
     options: &PublishingOptions,
-) -> Result<Release, RequestError> {
+) -> Result<UncheckedRelease, RequestError> {
     let mut body = BodyReader { chunks: body.into_data_stream(), unread: Bytes::new() };
     let line = body.read_line().await?;
     let UploadHeader { manifest, source, sizes } = serde_json::from_slice(&line)
@@ -242,7 +244,7 @@ async fn receive(
     }
 
     let token = Some(token.to_owned());
-    Ok(Release { id: id.clone(), manifest, archives, source, token, scratch })
+    Ok(UncheckedRelease { id: id.clone(), manifest, archives, source, token, scratch })
 }
 
 impl BodyReader {

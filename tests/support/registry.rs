@@ -16,7 +16,7 @@ use serde_json::{Map, Value, json};
 
 use super::archive;
 use super::provider::{ProviderSpec, VersionSpec};
-use super::release::{Release, split_platform};
+use super::release::{VersionFiles, split_platform};
 use super::reply::Reply;
 use super::server::{TestServer, Transport};
 
@@ -236,7 +236,7 @@ impl TestRegistry {
     fn publish_version(&self, provider: &ProviderSpec, spec: &VersionSpec) {
         let address = provider.address();
         let version = &spec.version;
-        let release = Release::new(provider, spec);
+        let release = VersionFiles::new(provider, spec);
         let files = self.downloads();
 
         for (platform, archive) in &release.archives {

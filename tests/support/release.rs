@@ -12,14 +12,14 @@ use super::registry::{Dialect, paths};
 use super::signing::Signer;
 
 /// The files of one version.
-pub(super) struct Release<'a> {
+pub(super) struct VersionFiles<'a> {
     provider: &'a ProviderSpec,
     spec: &'a VersionSpec,
     /// By platform, as summed and signed.
     pub(super) archives: BTreeMap<String, Bytes>,
 }
 
-impl<'a> Release<'a> {
+impl<'a> VersionFiles<'a> {
     /// Builds the archives.
     pub(super) fn new(provider: &'a ProviderSpec, spec: &'a VersionSpec) -> Self {
         let published =

@@ -12,7 +12,7 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::secret::redact;
 use provender_packages::report::pluralize;
 use provender_project::{
-    ChangeDetails, ChangeKind, ContentChange, DependencyAddr, Release, VersionChange,
+    ChangeDetails, ChangeKind, ContentChange, DependencyAddr, DependencyRelease, VersionChange,
     VersionChanges,
 };
 use provender_upgrade::{UpgradeCandidates, UpgradeTarget};
@@ -269,7 +269,7 @@ fn roots_cell(roots: &BTreeSet<String>) -> String {
     if roots.is_empty() { code(".") } else { shorten_list(cell) }
 }
 
-fn release_code(release: &Release) -> String {
+fn release_code(release: &DependencyRelease) -> String {
     code(&release.to_string())
 }
 
@@ -290,7 +290,7 @@ fn repository_url(package: &DependencyAddr) -> Option<String> {
 }
 
 /// The page of a release in a public registry or repository.
-fn release_url(package: &DependencyAddr, release: &Release) -> Option<String> {
+fn release_url(package: &DependencyAddr, release: &DependencyRelease) -> Option<String> {
     let version = Some(release.name.as_str()).filter(|name| is_plain_path(name))?;
     let (host, kind): (&Hostname, _) = match package {
         DependencyAddr::Provider(addr) => (addr.hostname(), "provider"),
@@ -373,7 +373,7 @@ mod tests {
             (module("app.terraform.io/a/b/c"), ""),
             (module("git::https://git.example.test/a/b.git"), ""),
         ] {
-            let url = release_url(&package, &Release::from_reference("1.2.0"));
+            let url = release_url(&package, &DependencyRelease::from_reference("1.2.0"));
             assert_eq!(url, (!expected.is_empty()).then(|| format!("https://{expected}")));
         }
     }

@@ -4,7 +4,9 @@ use std::collections::BTreeSet;
 
 use provender_foundation::address::{GitRef, RefKind};
 use provender_foundation::hash::CommitId;
-use provender_project::{ChangeKind, ContentChange, Release, VersionChange, VersionChanges};
+use provender_project::{
+    ChangeKind, ContentChange, DependencyRelease, VersionChange, VersionChanges,
+};
 
 use crate::output::abbreviation::format_list;
 
@@ -53,7 +55,10 @@ pub(super) fn move_mark(old: &str, new: &str) -> Option<&'static str> {
     if [old, new].iter().any(|name| GitRef::parse(name).kind() == RefKind::Commit) {
         return None;
     }
-    change_mark(ChangeKind::of_move(&Release::from_reference(old), &Release::from_reference(new)))
+    change_mark(ChangeKind::of_move(
+        &DependencyRelease::from_reference(old),
+        &DependencyRelease::from_reference(new),
+    ))
 }
 
 /// What has changed under the same version, e.g. `commit changed from 1a2b3c4 to 5d6e7f8`.

@@ -23,7 +23,7 @@ use crate::catalog::{Checksums, ProviderRelease};
 /// A mirror keeps a stored package, so later runs fail even after its source has recovered.
 const REPLACE_HINT: &str = "after finding the cause, run `provender mirror --replace` with the same arguments to download the package again";
 
-type Release = (ProviderAddr, Version);
+type ProviderVersion = (ProviderAddr, Version);
 
 /// The hashes of each lock entry, by its version.
 type LockedHashes<'a> = BTreeMap<(&'a ProviderAddr, Version), Vec<&'a [PackageHash]>>;
@@ -36,7 +36,7 @@ pub(super) struct HashesByVersion<'a> {
     /// The entries of all targets of the command, also those with other platforms or rules.
     locked_in_run: LockedHashes<'a>,
     /// What is known about the hashes of each release, so that no package is hashed twice.
-    owners: Mutex<BTreeMap<Release, Arc<tokio::sync::Mutex<HashOwners>>>>,
+    owners: Mutex<BTreeMap<ProviderVersion, Arc<tokio::sync::Mutex<HashOwners>>>>,
     /// The mirrored packages of these versions.
     mirrored: Mutex<BTreeMap<PackageId, MirroredPackage>>,
     /// The new packages that match no lock file, and wait for [`Self::decide_additions`].

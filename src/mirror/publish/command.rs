@@ -19,7 +19,7 @@ use crate::publish::id::ADDRESS_HINT;
 use crate::publish::module_files::ModuleSelection;
 use crate::publish::release::ReleaseFiles;
 use crate::publish::target::PublishTarget;
-use crate::publish::{ExclusionReason, PublishAction, Release, ReleaseId};
+use crate::publish::{ExclusionReason, PublishAction, ReleaseId, UncheckedRelease};
 use crate::trust::NewKeyPolicy;
 
 /// Which files `publish` releases, under which address, and where to.
@@ -78,7 +78,8 @@ async fn publish_release(
     let scratch = TempDir::create_scratch_in(&context.temp_dir())?;
     let collected = collect(context, request, id, location.as_ref(), scratch.path().clone());
     let ReleaseFiles { manifest, archives, names, left_out, source } = collected.await?;
-    let release = Release { id: id.clone(), manifest, archives, source, token: None, scratch };
+    let release =
+        UncheckedRelease { id: id.clone(), manifest, archives, source, token: None, scratch };
     let release = release.check().await?;
 
     let target = PublishTarget::open(context, location.as_ref(), request.mode).await?;

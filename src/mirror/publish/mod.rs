@@ -1,6 +1,6 @@
 //! `publish` and `mirror delete`: releases that have no other origin than this mirror.
 //!
-//! **files → [`Release`] → [`CheckedRelease`] → mirror**
+//! **files → [`UncheckedRelease`] → [`CheckedRelease`] → mirror**
 //!
 //! - `module_files` packs a module, whose files `checkout` and `ignore_file` select.
 //! - `dist` finds the files of a provider, and `migrate` downloads those of another registry.
@@ -31,5 +31,5 @@ pub use migrate::{
     KeyConfirmation, MigratedMatches, MigratedPackage, MigratedVersion, MigrationReport,
     MigrationRequest, SourceRegistryKey, migrate,
 };
-pub use release::{CheckedRelease, ExclusionReason, Release};
+pub use release::{CheckedRelease, ExclusionReason, UncheckedRelease};
 pub use store::{PublishAction, StoreError};

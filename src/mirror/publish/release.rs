@@ -80,7 +80,7 @@ impl ReleaseFiles {
 }
 
 /// A release that has not been checked yet: untrusted files on this machine's disk.
-pub struct Release {
+pub struct UncheckedRelease {
     pub id: ReleaseId,
     pub manifest: ReleaseManifest,
     /// A module has one archive. A provider's archives are sorted by platform.
@@ -92,16 +92,16 @@ pub struct Release {
     pub scratch: TempDir,
 }
 
-/// A release that the tools can install. Only [`Release::check`] creates one.
+/// A release that the tools can install. Only [`UncheckedRelease::check`] creates one.
 pub struct CheckedRelease {
-    pub(super) files: Release,
+    pub(super) files: UncheckedRelease,
     /// The catalog entry for the release. Its packages are in the order of the archives.
     pub(super) entry: Entry,
     /// The key that has signed a provider; `None` for a module.
     pub(super) key: Option<VerifiedKey>,
 }
 
-impl Release {
+impl UncheckedRelease {
     /// Makes all checks that need no mirror.
     ///
     /// Fails with kind `Verification` if the release is invalid, and with another kind if the local

@@ -10,7 +10,7 @@ use provender_foundation::address::{
 use provender_foundation::hash::{HashScheme, PackageHash, PackageIdentity};
 
 use crate::changes::versions::{ContentChange, VersionChange};
-use crate::changes::{DependencyAddr, Release};
+use crate::changes::{DependencyAddr, DependencyRelease};
 
 /// The query parameters that select a release of a source outside a registry.
 const SELECTORS: [&str; 5] = ["ref", "rev", "tag", "digest", "version"];
@@ -37,7 +37,7 @@ pub(crate) fn compare_providers(old: &ProviderLocks, new: &ProviderLocks) -> Vec
         let moved = moved.filter(|old| locks[1].is_some_and(|new| new.version != old.version));
 
         let [old, new] = [locks[0].or(moved), locks[1]]
-            .map(|lock| lock.map(|lock| Release::from_provider(&lock.version)));
+            .map(|lock| lock.map(|lock| DependencyRelease::from_provider(&lock.version)));
         let package = DependencyAddr::Provider(addr.clone());
         changes.push(VersionChange { package, old, new, content });
     }
@@ -144,7 +144,7 @@ impl DeletedLocks {
             let twins = self.providers.get(addr)?.iter().filter(|old| old.version == lock.version);
             let content = Some(common_change(twins.map(|old| compare_hashes(old, lock)))?);
 
-            let release = Some(Release::from_provider(&lock.version));
+            let release = Some(DependencyRelease::from_provider(&lock.version));
             let package = DependencyAddr::Provider(addr.clone());
             Some(VersionChange { package, old: release.clone(), new: release, content })
         });
@@ -181,7 +181,7 @@ fn common_change(changes: impl Iterator<Item = Option<ContentChange>>) -> Option
 struct ReleaseId {
     package: PackageKey,
     /// The version, or the `ref` of the source. `None` if the source takes whatever is current.
-    version: Option<Release>,
+    version: Option<DependencyRelease>,
 }
 
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
@@ -210,11 +210,11 @@ impl<'l> Entry<'l> {
             Ok(_) | Err(_) => DependencyAddr::Remote(address.to_owned()),
         };
 
-        let version = locked.version.as_ref().map(Release::from_module).or_else(|| {
+        let version = locked.version.as_ref().map(DependencyRelease::from_module).or_else(|| {
             let mut pairs = query_pairs(query)?.into_iter();
             let (_, name) =
                 pairs.find(|(key, name)| SELECTORS.contains(&key.as_str()) && !name.is_empty())?;
-            Some(Release::from_reference(&name))
+            Some(DependencyRelease::from_reference(&name))
         });
 
         let key = if address.starts_with("git::") {
@@ -226,11 +226,11 @@ impl<'l> Entry<'l> {
     }
 
     /// The version, or else what stands in for it: the commit, or a fixed word for an archive.
-    fn release(&self) -> Release {
+    fn release(&self) -> DependencyRelease {
         match (&self.id.version, self.locked.identity.commit()) {
             (Some(version), _) => version.clone(),
-            (None, Some(commit)) => Release::from_commit(commit),
-            (None, None) => Release::from_reference("unversioned"),
+            (None, Some(commit)) => DependencyRelease::from_commit(commit),
+            (None, None) => DependencyRelease::from_reference("unversioned"),
         }
     }
 

@@ -9,5 +9,5 @@ mod release;
 mod versions;
 
 pub(crate) use locks::{DeletedLocks, compare_modules, compare_providers};
-pub use release::{DependencyAddr, Release, ReleaseKind};
+pub use release::{DependencyAddr, DependencyRelease, DependencyReleaseKind};
 pub use versions::{ChangeDetails, ChangeKind, ContentChange, VersionChange, VersionChanges};

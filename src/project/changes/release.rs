@@ -66,7 +66,7 @@ impl fmt::Display for DependencyAddr {
 /// A version, a tag or a commit. Releases are ordered by version, and then by name. `Display`
 /// shortens a commit id, and adds its tag if that is known.
 #[derive(Debug, Clone)]
-pub struct Release {
+pub struct DependencyRelease {
     /// The normal form of a version, a whole tag, or a full commit id.
     pub name: String,
     /// Used for comparisons. Every provider version is also a valid module version. 0.0.0 if the
@@ -78,11 +78,11 @@ pub struct Release {
     pub deprecation: Option<String>,
     /// The git tags by which rules judge it. They differ from the name of a tag that moves.
     pub judged_as: Vec<String>,
-    pub kind: ReleaseKind,
+    pub kind: DependencyReleaseKind,
 }
 
 #[derive(Debug, Clone)]
-pub enum ReleaseKind {
+pub enum DependencyReleaseKind {
     /// `platforms` is empty if the source does not list them.
     Provider {
         version: Version,
@@ -101,8 +101,8 @@ pub enum ReleaseKind {
     Reference,
 }
 
-impl Release {
-    fn new(name: String, version: Option<ModuleVersion>, kind: ReleaseKind) -> Self {
+impl DependencyRelease {
+    fn new(name: String, version: Option<ModuleVersion>, kind: DependencyReleaseKind) -> Self {
         let version = version.unwrap_or_else(|| ModuleVersion::from_numbers([0; 3]));
         Self { name, version, is_denied: false, deprecation: None, judged_as: Vec::new(), kind }
     }
@@ -111,11 +111,13 @@ impl Release {
     /// head of a branch is its newest one.
     pub fn is_newer_than(&self, current: Option<&Self>) -> bool {
         match self.kind {
-            ReleaseKind::Commit | ReleaseKind::Reference => Some(self) != current,
-            ReleaseKind::Provider { .. }
-            | ReleaseKind::Module
-            | ReleaseKind::Tag { .. }
-            | ReleaseKind::LostTag => Some(self) > current,
+            DependencyReleaseKind::Commit | DependencyReleaseKind::Reference => {
+                Some(self) != current
+            }
+            DependencyReleaseKind::Provider { .. }
+            | DependencyReleaseKind::Module
+            | DependencyReleaseKind::Tag { .. }
+            | DependencyReleaseKind::LostTag => Some(self) > current,
         }
     }
 
@@ -126,29 +128,38 @@ impl Release {
     pub fn with_platforms(version: &Version, platforms: Vec<Platform>) -> Self {
         let name = version.to_string();
         let comparable = name.parse().ok();
-        Self::new(name, comparable, ReleaseKind::Provider { version: version.clone(), platforms })
+        Self::new(
+            name,
+            comparable,
+            DependencyReleaseKind::Provider { version: version.clone(), platforms },
+        )
     }
 
     pub fn from_module(version: &ModuleVersion) -> Self {
-        Self::new(version.to_string(), Some(version.clone()), ReleaseKind::Module)
+        Self::new(version.to_string(), Some(version.clone()), DependencyReleaseKind::Module)
     }
 
     pub fn from_tag(tag: VersionTag, commit: CommitId) -> Self {
-        Self::new(tag.to_string(), Some(tag.version().clone()), ReleaseKind::Tag { tag, commit })
+        Self::new(
+            tag.to_string(),
+            Some(tag.version().clone()),
+            DependencyReleaseKind::Tag { tag, commit },
+        )
     }
 
     pub fn from_lost_tag(tag: &VersionTag) -> Self {
-        let release = Self::new(tag.to_string(), Some(tag.version().clone()), ReleaseKind::LostTag);
+        let release =
+            Self::new(tag.to_string(), Some(tag.version().clone()), DependencyReleaseKind::LostTag);
         Self { judged_as: vec![tag.name().to_owned()], ..release }
     }
 
     pub fn from_commit(commit: &CommitId) -> Self {
-        Self::new(commit.to_string(), None, ReleaseKind::Commit)
+        Self::new(commit.to_string(), None, DependencyReleaseKind::Commit)
     }
 
     pub fn from_reference(name: &str) -> Self {
         let version = VersionTag::parse(name).map(|tag| tag.version().clone());
-        Self::new(name.to_owned(), version, ReleaseKind::Reference)
+        Self::new(name.to_owned(), version, DependencyReleaseKind::Reference)
     }
 
     /// This release of `package` as the rules and the gate know it. `None` for a branch or another
@@ -174,61 +185,61 @@ impl Release {
     /// Whether [`Self::version`] comes from the name, which a branch or a commit does not have.
     pub fn has_version(&self) -> bool {
         match self.kind {
-            ReleaseKind::Commit => false,
-            ReleaseKind::Reference => VersionTag::parse(&self.name).is_some(),
-            ReleaseKind::Provider { .. }
-            | ReleaseKind::Module
-            | ReleaseKind::Tag { .. }
-            | ReleaseKind::LostTag => true,
+            DependencyReleaseKind::Commit => false,
+            DependencyReleaseKind::Reference => VersionTag::parse(&self.name).is_some(),
+            DependencyReleaseKind::Provider { .. }
+            | DependencyReleaseKind::Module
+            | DependencyReleaseKind::Tag { .. }
+            | DependencyReleaseKind::LostTag => true,
         }
     }
 
     /// The version of a provider release; `None` for a module.
     pub fn provider_version(&self) -> Option<&Version> {
-        let ReleaseKind::Provider { version, .. } = &self.kind else { return None };
+        let DependencyReleaseKind::Provider { version, .. } = &self.kind else { return None };
         Some(version)
     }
 
     /// The listed platforms of a provider.
     pub fn platforms(&self) -> &[Platform] {
-        let ReleaseKind::Provider { platforms, .. } = &self.kind else { return &[] };
+        let DependencyReleaseKind::Provider { platforms, .. } = &self.kind else { return &[] };
         platforms
     }
 
     /// The tag of a release from git.
     pub fn tag(&self) -> Option<&VersionTag> {
-        let ReleaseKind::Tag { tag, .. } = &self.kind else { return None };
+        let DependencyReleaseKind::Tag { tag, .. } = &self.kind else { return None };
         Some(tag)
     }
 
     /// Whether this release is a git tag whose name or commit id is `reference`.
     pub fn is_tag_at(&self, reference: &str) -> bool {
-        let ReleaseKind::Tag { commit, .. } = &self.kind else { return false };
+        let DependencyReleaseKind::Tag { commit, .. } = &self.kind else { return false };
         self.name == reference || commit.to_string() == reference
     }
 }
 
-impl PartialEq for Release {
+impl PartialEq for DependencyRelease {
     fn eq(&self, other: &Self) -> bool {
         self.name == other.name
     }
 }
 
-impl Eq for Release {}
+impl Eq for DependencyRelease {}
 
-impl PartialOrd for Release {
+impl PartialOrd for DependencyRelease {
     fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
         Some(self.cmp(other))
     }
 }
 
-impl Ord for Release {
+impl Ord for DependencyRelease {
     fn cmp(&self, other: &Self) -> Ordering {
         self.version.total_cmp(&other.version).then_with(|| self.name.cmp(&other.name))
     }
 }
 
-impl fmt::Display for Release {
+impl fmt::Display for DependencyRelease {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let tag = self.tag().map(ToString::to_string).or_else(|| self.judged_as.first().cloned());
         match (self.name.parse::<CommitId>(), tag) {
@@ -239,13 +250,13 @@ impl fmt::Display for Release {
     }
 }
 
-impl From<&Release> for MajorMinor {
-    fn from(release: &Release) -> Self {
+impl From<&DependencyRelease> for MajorMinor {
+    fn from(release: &DependencyRelease) -> Self {
         Self::from(&release.version)
     }
 }
 
-impl Serialize for Release {
+impl Serialize for DependencyRelease {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.serialize_str(&self.name)
     }

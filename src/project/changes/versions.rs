@@ -13,7 +13,7 @@ use provender_foundation::version::Version;
 use provender_packages::provider::PackageSource;
 use provender_protocols::signature::Verdict;
 
-use crate::changes::{DependencyAddr, Release};
+use crate::changes::{DependencyAddr, DependencyRelease};
 use crate::roots::ConfiguredRoot;
 
 /// A package that is added, dropped or moved to another release, or whose release has changed.
@@ -21,9 +21,9 @@ use crate::roots::ConfiguredRoot;
 pub struct VersionChange {
     pub package: DependencyAddr,
     /// `None` if the package is added.
-    pub old: Option<Release>,
+    pub old: Option<DependencyRelease>,
     /// `None` if it is dropped.
-    pub new: Option<Release>,
+    pub new: Option<DependencyRelease>,
     /// Set if the version stays, but its lock entry accepts other files.
     pub content: Option<ContentChange>,
 }
@@ -70,7 +70,7 @@ impl VersionChange {
 }
 
 impl ChangeKind {
-    pub fn of_move(old: &Release, new: &Release) -> Self {
+    pub fn of_move(old: &DependencyRelease, new: &DependencyRelease) -> Self {
         if !old.has_version() || !new.has_version() {
             Self::Version
         } else if new.version.total_cmp(&old.version).is_lt() {
@@ -173,7 +173,7 @@ impl ChangeDetails {
         {
             self.released = root.source.release_date(addr, new).await?;
 
-            if let Some(old) = change.old.as_ref().and_then(Release::provider_version) {
+            if let Some(old) = change.old.as_ref().and_then(DependencyRelease::provider_version) {
                 let signers =
                     [Self::signer(root, addr, old).await?, Self::signer(root, addr, new).await?];
                 self.signers = (signers[0] != signers[1]).then_some(signers);

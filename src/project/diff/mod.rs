@@ -29,7 +29,7 @@ use provender_protocols::git::History;
 use provender_settings::find_repository_root;
 
 use crate::changes::{
-    ChangeKind, ContentChange, DeletedLocks, Release, VersionChange, VersionChanges,
+    ChangeKind, ContentChange, DeletedLocks, DependencyRelease, VersionChange, VersionChanges,
     compare_modules, compare_providers,
 };
 use crate::diff::pins::add_pinned_versions;
@@ -63,9 +63,9 @@ struct ChangeRow<'r> {
     address: String,
     change: ChangeKind,
     #[schemars(with = "Option<String>")]
-    old: Option<&'r Release>,
+    old: Option<&'r DependencyRelease>,
     #[schemars(with = "Option<String>")]
-    new: Option<&'r Release>,
+    new: Option<&'r DependencyRelease>,
     /// The numbers of hashes that a provider has lost and gained, or the field of a module with
     /// both values.
     content: Option<&'r ContentChange>,

@@ -6,7 +6,7 @@ use provender_foundation::hash::CommitId;
 use provender_foundation::hcl::MAX_HCL_BYTES;
 use provender_packages::module::tags_after_ref;
 
-use crate::changes::{Release, VersionChange, VersionChanges};
+use crate::changes::{DependencyRelease, VersionChange, VersionChanges};
 use crate::diff::snapshot::{Repository, Snapshot};
 
 /// Gives each pinned commit in `changes` the tag that its revision names in a comment.
@@ -51,13 +51,15 @@ async fn changed_texts(
     Ok(read.map(|bytes| String::from_utf8_lossy(&bytes).into_owned()).collect())
 }
 
-fn with_tag(release: Release, texts: &[String]) -> Release {
+fn with_tag(release: DependencyRelease, texts: &[String]) -> DependencyRelease {
     let Ok(commit) = release.name.parse() else { return release };
 
     let tag =
         texts.iter().find_map(|text| tags_after_ref(text, 1, &release.name).into_iter().next());
     match tag {
-        Some(tag) => Release { name: release.name, ..Release::from_tag(tag, commit) },
+        Some(tag) => {
+            DependencyRelease { name: release.name, ..DependencyRelease::from_tag(tag, commit) }
+        }
         None => release,
     }
 }

@@ -8,7 +8,7 @@ use serde::{Serialize, Serializer};
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
 use provender_packages::report::{WriteMode, pluralize};
-use provender_project::{Release, RunSummary, VersionChanges};
+use provender_project::{DependencyRelease, RunSummary, VersionChanges};
 
 use crate::candidates::{
     ConstraintChange, EditedFile, HeldBackRelease, KeptVersions, UpgradeCandidates,
@@ -88,10 +88,10 @@ struct UpgradeRow<'r> {
     address: String,
     /// Null for a dependency that a new module version adds.
     #[schemars(with = "Option<String>")]
-    old: Option<&'r Release>,
+    old: Option<&'r DependencyRelease>,
     /// Null for a dependency that a new module version drops.
     #[schemars(with = "Option<String>")]
-    new: Option<&'r Release>,
+    new: Option<&'r DependencyRelease>,
     /// Empty for a single root module.
     roots: &'r BTreeSet<String>,
     /// What the new version of a module breaks in your own calls.

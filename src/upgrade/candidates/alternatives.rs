@@ -6,7 +6,7 @@
 
 use std::cmp::Reverse;
 
-use provender_project::Release;
+use provender_project::DependencyRelease;
 
 use crate::candidates::dependency::Dependency;
 
@@ -33,7 +33,7 @@ impl Dependency {
         &self,
         cause: Option<MoveCause>,
         majors: MajorVersions,
-    ) -> Vec<Release> {
+    ) -> Vec<DependencyRelease> {
         let denied = self.denied_release();
         let Some(start) = denied.or(self.current.as_ref()) else { return Vec::new() };
 
@@ -63,7 +63,10 @@ impl Dependency {
 
     /// The usable releases that `matches`, the nearest first: within the same major version if
     /// possible, newer rather than older, and within the constraints rather than outside.
-    pub(super) fn nearest_releases(&self, matches: impl Fn(&Release) -> bool) -> Vec<Release> {
+    pub(super) fn nearest_releases(
+        &self,
+        matches: impl Fn(&DependencyRelease) -> bool,
+    ) -> Vec<DependencyRelease> {
         let Some(start) = self.denied_release().or(self.current.as_ref()) else {
             return Vec::new();
         };

@@ -10,7 +10,7 @@
 use std::collections::BTreeSet;
 
 use provender_foundation::address::CallKey;
-use provender_project::Release;
+use provender_project::DependencyRelease;
 
 use crate::candidates::choice::{Choices, UpgradeChoice};
 use crate::candidates::conflicts::with_callers;
@@ -61,7 +61,7 @@ impl BacktrackSearch<'_> {
     fn conflicting_calls(
         &self,
         choice: &UpgradeChoice,
-        release: &Release,
+        release: &DependencyRelease,
     ) -> Option<BTreeSet<DependencyId>> {
         let mut calls = BTreeSet::new();
         for constraint in excluding_constraints(choice, release) {
@@ -118,14 +118,14 @@ fn is_excluded_by_module(choice: &UpgradeChoice) -> bool {
 /// The constraints of `choice` that exclude `release` even after an edit.
 fn excluding_constraints<'c>(
     choice: &'c UpgradeChoice,
-    release: &'c Release,
+    release: &'c DependencyRelease,
 ) -> impl Iterator<Item = &'c Constraint> {
     let constraints = choice.unshared.iter();
     constraints.filter(move |constraint| !choice.dependency.can_allow(constraint, release))
 }
 
 /// Whether `constraint`, which excludes `release`, asks for a newer one.
-fn requires_newer(constraint: &Constraint, release: &Release) -> bool {
+fn requires_newer(constraint: &Constraint, release: &DependencyRelease) -> bool {
     lower_bound(&constraint.text).is_some_and(|bound| bound.total_cmp(&release.version).is_ge())
 }
 
@@ -212,8 +212,9 @@ mod tests {
     fn release_with_the_fewest_conflicts_decides() {
         for (versions, expected) in [(&["1.2.0"][..], "a b"), (&["1.2.0", "1.9.0"], "a")] {
             let mut net = required_by(&[("a", ">= 2.0"), ("b", ">= 1.9")]);
-            let releases =
-                versions.iter().map(|text| Release::from_provider(&text.parse().unwrap()));
+            let releases = versions
+                .iter()
+                .map(|text| DependencyRelease::from_provider(&text.parse().unwrap()));
             net.target = UpgradeTarget::FirstOf(releases.collect());
 
             let all = [net, unselected("a"), unselected("b")];

@@ -6,7 +6,7 @@ use serde::{Serialize, Serializer};
 
 use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::Location;
-use provender_project::Release;
+use provender_project::DependencyRelease;
 
 /// Why a release cannot be taken.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -74,7 +74,7 @@ impl UpgradeBlocker {
 #[schemars(with = "HeldBackFields<'static>")]
 pub struct HeldBackRelease {
     /// `None` if the releases are unknown.
-    pub release: Option<Release>,
+    pub release: Option<DependencyRelease>,
     pub blocker: UpgradeBlocker,
 }
 
@@ -82,7 +82,7 @@ pub struct HeldBackRelease {
 struct HeldBackFields<'h> {
     /// Null if the source is unreachable.
     #[schemars(with = "Option<String>")]
-    version: Option<&'h Release>,
+    version: Option<&'h DependencyRelease>,
     reason: String,
     /// When it has the minimum age.
     #[schemars(with = "Option<String>")]

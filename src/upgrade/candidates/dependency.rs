@@ -8,7 +8,7 @@ use provender_foundation::version::{
     ModuleConstraints, ModuleVersion, PrereleaseSyntax, Prereleases, VersionConstraints, VersionTag,
 };
 use provender_packages::module::{GitModule, prerelease_syntax};
-use provender_project::{DependencyAddr, Release, ReleaseKind};
+use provender_project::{DependencyAddr, DependencyRelease, DependencyReleaseKind};
 use provender_settings::BlockedRelease;
 
 use crate::candidates::blocker::UpgradeBlocker;
@@ -112,15 +112,15 @@ pub(crate) struct Dependency {
     pub(super) mode: UpgradeMode,
     pub(super) constraints: Vec<Constraint>,
     /// The version in a lock file, even if the constraints no longer allow it.
-    pub(super) locked: Option<Release>,
+    pub(super) locked: Option<DependencyRelease>,
     /// Whether `locked` is from the other tool's registry, so that this one may lack it.
     pub(super) is_from_other_tool: bool,
     /// The locked version, or else the installed one, or else the one that `lock` would select.
-    pub(super) current: Option<Release>,
+    pub(super) current: Option<DependencyRelease>,
     /// The version that an upgrade starts from; see [`Self::find_base`].
     pub(super) base: Option<ModuleVersion>,
     /// The available releases, newest first. Empty if they were not needed or cannot be listed.
-    pub(super) releases: Rc<[Release]>,
+    pub(super) releases: Rc<[DependencyRelease]>,
     pub(super) newest: NewestReleases,
     /// Where the dates of `releases` come from, if they are git tags.
     pub(super) tag_source: Option<GitModule>,
@@ -143,10 +143,10 @@ pub(crate) struct Dependency {
 #[derive(Debug, Clone, Default)]
 pub(super) struct NewestReleases {
     /// The newest release that the unedited constraints allow.
-    pub(super) allowed: Option<Release>,
-    pub(super) stable: Option<Release>,
+    pub(super) allowed: Option<DependencyRelease>,
+    pub(super) stable: Option<DependencyRelease>,
     /// The newest prerelease, if it is newer than `stable` and than the current version.
-    pub(super) prerelease: Option<Release>,
+    pub(super) prerelease: Option<DependencyRelease>,
 }
 
 /// Parsed constraints that all have to hold.
@@ -159,7 +159,7 @@ pub(super) enum Requirement {
 }
 
 impl Requirement {
-    pub(super) fn allows(&self, release: &Release) -> bool {
+    pub(super) fn allows(&self, release: &DependencyRelease) -> bool {
         match self {
             Self::Provider(constraints) => release
                 .provider_version()
@@ -168,7 +168,7 @@ impl Requirement {
                 constraints.select([&release.version], *syntax).is_some()
             }
             Self::Tag(written) => {
-                let ReleaseKind::Tag { tag, .. } = &release.kind else { return true };
+                let DependencyReleaseKind::Tag { tag, .. } = &release.kind else { return true };
                 written.as_deref() == Some(tag.version_text())
             }
             Self::Invalid => false,
@@ -259,7 +259,7 @@ impl Dependency {
     }
 
     /// The current release, if it can stay under `constraints` without an edit.
-    pub(super) fn keepable(&self, constraints: &[Constraint]) -> Option<&Release> {
+    pub(super) fn keepable(&self, constraints: &[Constraint]) -> Option<&DependencyRelease> {
         if self.is_missing_after_move() {
             return None;
         }
@@ -275,7 +275,7 @@ impl Dependency {
 
     /// The denied release that the dependency has, or else the newest of those that its
     /// constraints allow, if all of them are denied.
-    pub(super) fn denied_release(&self) -> Option<&Release> {
+    pub(super) fn denied_release(&self) -> Option<&DependencyRelease> {
         let requirement = self.requirement();
         let allowed = || self.releases.iter().filter(|release| requirement.allows(release));
 
@@ -293,16 +293,17 @@ impl Dependency {
     }
 
     /// The text of `constraint` after a move to `release`.
-    pub(super) fn rewrite(&self, constraint: &Constraint, release: &Release) -> String {
+    pub(super) fn rewrite(&self, constraint: &Constraint, release: &DependencyRelease) -> String {
         if !self.is_selected() || constraint.spans().is_none() {
             return constraint.text.clone();
         }
-        if let ReleaseKind::Tag { tag, .. } = &release.kind {
+        if let DependencyReleaseKind::Tag { tag, .. } = &release.kind {
             return tag.version_text().to_owned();
         }
 
         let mut text = constraint.text.as_str();
-        if matches!(release.kind, ReleaseKind::Module) && self.upper_bounds() == UpperBounds::Raise
+        if matches!(release.kind, DependencyReleaseKind::Module)
+            && self.upper_bounds() == UpperBounds::Raise
         {
             text = without_passed_bound(text, &release.version);
         }
@@ -325,7 +326,7 @@ impl Dependency {
     }
 
     /// Whether `constraint` allows `release` once it is edited.
-    pub(super) fn can_allow(&self, constraint: &Constraint, release: &Release) -> bool {
+    pub(super) fn can_allow(&self, constraint: &Constraint, release: &DependencyRelease) -> bool {
         let text = self.rewrite(constraint, release);
         text.is_empty() || self.parse([text]).allows(release)
     }

@@ -18,7 +18,7 @@ use provender_foundation::hcl::{ArgumentSpans, MAX_CONFIG_BYTES};
 use provender_foundation::text;
 use provender_foundation::version::VersionTag;
 use provender_project::{
-    ConfiguredRoot, Release, ReleaseKind, ResolvedRoot, find_all_ignored_files,
+    ConfiguredRoot, DependencyRelease, DependencyReleaseKind, ResolvedRoot, find_all_ignored_files,
 };
 
 use crate::candidates::generated::has_generated_marker;
@@ -69,10 +69,10 @@ impl VersionSpans {
     }
 
     /// The edits that write `text`, which is the constraint for `release`.
-    pub(super) fn edits(&self, text: &str, release: &Release) -> Edits {
+    pub(super) fn edits(&self, text: &str, release: &DependencyRelease) -> Edits {
         let text = text.strip_prefix(&self.outside).unwrap_or(text);
         let mut edits = Edits::from([(self.version.clone(), text.to_owned())]);
-        if let ReleaseKind::Tag { tag, commit } = &release.kind {
+        if let DependencyReleaseKind::Tag { tag, commit } = &release.kind {
             edits.extend(self.commit.clone().map(|span| (span, commit.to_string())));
             edits.extend(self.tag.clone().map(|span| (span, tag.to_string())));
             edits.extend(self.letter.clone().map(|span| (span, tag.letter().to_owned())));

@@ -11,8 +11,8 @@ use provender_foundation::version::ModuleVersion;
 use provender_packages::module::GitModule;
 use provender_packages::report::format_names;
 use provender_project::{
-    CallPackage, DependencyAddr, Release, ReleaseKind, ResolvedCall, ResolvedRoot, VersionChange,
-    unknown_constraints_hint, warn_about_unchecked_upgrade,
+    CallPackage, DependencyAddr, DependencyRelease, DependencyReleaseKind, ResolvedCall,
+    ResolvedRoot, VersionChange, unknown_constraints_hint, warn_about_unchecked_upgrade,
 };
 
 use crate::candidates::blocker::{HeldBackRelease, UpgradeBlocker};
@@ -44,29 +44,29 @@ pub struct UpgradeCandidates {
     /// The locked version, or else the installed one, or else what `lock` would select. The
     /// versions of a git source are its tags, or the commits of its branch.
     #[schemars(with = "Option<String>")]
-    pub current: Option<Release>,
+    pub current: Option<DependencyRelease>,
     /// Why the current version is deprecated.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub deprecation: Option<String>,
     #[schemars(with = "Option<String>")]
-    locked: Option<Release>,
+    locked: Option<DependencyRelease>,
     // If some constraints are unknown, the version that stays.
     /// The newest version that the constraints allow.
     #[schemars(with = "Option<String>")]
-    pub allowed: Option<Release>,
+    pub allowed: Option<DependencyRelease>,
     // `None` if no release fits, or if the upgrade removes the dependency.
     /// What `upgrade` selects, which is `current` if nothing can move.
     #[schemars(with = "Option<String>")]
-    pub compatible: Option<Release>,
+    pub compatible: Option<DependencyRelease>,
     // The newest version that is not a prerelease.
     #[schemars(with = "Option<String>")]
-    pub newest: Option<Release>,
+    pub newest: Option<DependencyRelease>,
     // The newest prerelease, if it is newer than `newest` and `current`.
     #[schemars(with = "Option<String>")]
-    pub newer_prerelease: Option<Release>,
+    pub newer_prerelease: Option<DependencyRelease>,
     /// The release of a newer major version that `--major` selects.
     #[serde(skip)]
-    pub major: Option<Release>,
+    pub major: Option<DependencyRelease>,
     /// A newer compatible version that `upgrade` cannot take.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub held_back: Option<HeldBackRelease>,
@@ -110,7 +110,7 @@ impl UpgradeCandidates {
         self.newest.as_ref().is_some_and(|newest| self.is_new_major(newest))
     }
 
-    fn is_new_major(&self, release: &Release) -> bool {
+    fn is_new_major(&self, release: &DependencyRelease) -> bool {
         let reached = self.compatible.as_ref().or(self.current.as_ref());
         reached.is_some_and(|reached| {
             release > reached && !release.version.is_compatible_with(&reached.version)
@@ -300,7 +300,8 @@ impl UpgradePlan<'_> {
         for addr in resolved.required().requirements.keys() {
             let key =
                 (DependencyId::Provider(addr.clone()), DependencyAddr::Provider(addr.clone()));
-            releases.insert(key, resolved.provider_version(addr).map(Release::from_provider));
+            releases
+                .insert(key, resolved.provider_version(addr).map(DependencyRelease::from_provider));
         }
 
         for (key, called) in resolved.calls() {
@@ -334,18 +335,22 @@ impl UpgradePlan<'_> {
 
 /// The release that a call has resolved to. For a git source, `chosen` decides whether the release
 /// is shown as a tag or as a commit.
-fn resolved_release(called: &ResolvedCall, chosen: Option<&Release>) -> Option<Release> {
+fn resolved_release(
+    called: &ResolvedCall,
+    chosen: Option<&DependencyRelease>,
+) -> Option<DependencyRelease> {
     let CallPackage::Hashed(entry) = &called.package else { return None };
     if let Some(version) = &entry.version {
-        return Some(Release::from_module(version));
+        return Some(DependencyRelease::from_module(version));
     }
 
     let module = GitModule::from_call(&called.call)?;
     Some(match (chosen, &entry.identity) {
-        (Some(Release { kind: ReleaseKind::Commit, .. }), PackageIdentity::Commit(commit)) => {
-            Release::from_commit(commit)
-        }
+        (
+            Some(DependencyRelease { kind: DependencyReleaseKind::Commit, .. }),
+            PackageIdentity::Commit(commit),
+        ) => DependencyRelease::from_commit(commit),
         (Some(tag), _) if tag.is_tag_at(module.reference()) => tag.clone(),
-        _ => Release::from_reference(module.reference()),
+        _ => DependencyRelease::from_reference(module.reference()),
     })
 }

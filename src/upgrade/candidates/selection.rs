@@ -8,7 +8,7 @@ use provender_foundation::address::{
     split_subdir,
 };
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
-use provender_project::{DependencyAddr, ModuleSelector, Release};
+use provender_project::{DependencyAddr, DependencyRelease, ModuleSelector};
 
 use crate::candidates::alternatives::{MajorVersions, MoveCause};
 use crate::candidates::dependency::{Dependency, DependencyId, Selection};
@@ -131,7 +131,7 @@ impl UpgradeTargets {
     }
 
     /// The releases to choose from, if the user has named an address with several versions.
-    fn named_releases(&self, dependency: &Dependency) -> Option<Vec<Release>> {
+    fn named_releases(&self, dependency: &Dependency) -> Option<Vec<DependencyRelease>> {
         let (address, _) = self.find_named(dependency)?;
         let same_address = self.named.iter().filter(|(other, _)| other == address);
         let targets: Vec<_> = same_address.map(|(_, target)| target).collect();

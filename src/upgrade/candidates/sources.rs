@@ -19,13 +19,13 @@ use provender_packages::provider::{
     PackageSource, VersionSelection, report_registry_warnings, select_latest, versions_error,
 };
 use provender_packages::report::{WarningMode, labelled_span};
-use provender_project::{ConfiguredRoot, DependencyAddr, Release, SourceId};
+use provender_project::{ConfiguredRoot, DependencyAddr, DependencyRelease, SourceId};
 use provender_settings::BlockedRelease;
 
 use crate::candidates::dependency::{Dependency, NewestReleases};
 
 /// Releases, newest first.
-type ReleaseList = Result<Rc<[Release]>, Diagnostic>;
+type ReleaseList = Result<Rc<[DependencyRelease]>, Diagnostic>;
 
 type ListKey = (DependencyAddr, SourceId);
 
@@ -38,7 +38,7 @@ pub(crate) struct ReleaseLists {
 }
 
 /// The judged tags of git sources, which all calls of a module share.
-pub(super) type TagSeries = RefCell<BTreeMap<(ListKey, SeriesKey), Rc<[Release]>>>;
+pub(super) type TagSeries = RefCell<BTreeMap<(ListKey, SeriesKey), Rc<[DependencyRelease]>>>;
 
 /// The [`VersionTag::matching_key`](provender_foundation::version::VersionTag::matching_key) of a
 /// series, and the tags that are left out of it.
@@ -63,8 +63,8 @@ impl ReleaseLists {
         &self,
         root: &ConfiguredRoot<'_>,
         package: &DependencyAddr,
-        current: Option<&Release>,
-    ) -> Result<Option<Release>, Diagnostic> {
+        current: Option<&DependencyRelease>,
+    ) -> Result<Option<DependencyRelease>, Diagnostic> {
         let releases = self.get(root, package).await?;
 
         let filter = ReleaseFilter { root, package, git: None, current, dependency: None };
@@ -82,8 +82,10 @@ async fn list_releases(root: &ConfiguredRoot<'_>, package: &DependencyAddr) -> R
             report_registry_warnings(addr, &listed);
 
             for entry in listed.versions.iter().rev() {
-                let release = Release::with_platforms(&entry.version, entry.platforms.clone());
-                releases.push(Release { deprecation: entry.deprecation.clone(), ..release });
+                let release =
+                    DependencyRelease::with_platforms(&entry.version, entry.platforms.clone());
+                releases
+                    .push(DependencyRelease { deprecation: entry.deprecation.clone(), ..release });
             }
         }
         DependencyAddr::Module(addr) => {
@@ -98,7 +100,10 @@ async fn list_releases(root: &ConfiguredRoot<'_>, package: &DependencyAddr) -> R
 
             for version in listed.iter() {
                 let deprecation = deprecations.get(&version.normalized()).cloned();
-                releases.push(Release { deprecation, ..Release::from_module(version) });
+                releases.push(DependencyRelease {
+                    deprecation,
+                    ..DependencyRelease::from_module(version)
+                });
             }
         }
         DependencyAddr::Remote(_) => {}
@@ -111,8 +116,8 @@ async fn list_releases(root: &ConfiguredRoot<'_>, package: &DependencyAddr) -> R
 pub(super) fn apply_rules(
     root: &ConfiguredRoot<'_>,
     package: &DependencyAddr,
-    mut release: Release,
-) -> Release {
+    mut release: DependencyRelease,
+) -> DependencyRelease {
     let rules = &root.module_resolver.policy.rules;
     if let Some(identity) = release.identity(package) {
         release.is_denied |= rules.check(&identity).is_err();
@@ -127,7 +132,7 @@ pub(super) async fn denial(
     root: &ConfiguredRoot<'_>,
     package: &DependencyAddr,
     git: Option<&GitModule>,
-    release: &Release,
+    release: &DependencyRelease,
 ) -> Result<Option<Box<BlockedRelease>>, Diagnostic> {
     if release.identity(package).is_none() {
         return Ok(None);
@@ -144,7 +149,7 @@ pub(super) struct ReleaseFilter<'p> {
     /// The source of the releases, if they are tags or commits.
     git: Option<&'p GitModule>,
     /// The current release, which is exempt from the minimum age.
-    current: Option<&'p Release>,
+    current: Option<&'p DependencyRelease>,
     /// `None` for `tree`, which has no git tags.
     dependency: Option<&'p Dependency>,
 }
@@ -157,7 +162,7 @@ impl<'p> ReleaseFilter<'p> {
     }
 
     /// Asks the gate about `release`. May request its date.
-    pub(super) async fn admit(&self, release: &Release) -> Result<Admission, Diagnostic> {
+    pub(super) async fn admit(&self, release: &DependencyRelease) -> Result<Admission, Diagnostic> {
         let purpose = Purpose::for_listed(self.current == Some(release));
         let resolver = self.root.module_resolver;
 
@@ -182,7 +187,7 @@ impl<'p> ReleaseFilter<'p> {
     }
 
     /// The date of a tag. The tag that the configuration names may have any age.
-    async fn tag_date(&self, release: &Release) -> Result<ReleaseDate, Diagnostic> {
+    async fn tag_date(&self, release: &DependencyRelease) -> Result<ReleaseDate, Diagnostic> {
         let (Some(dependency), Some(tag)) = (self.dependency, release.judged_as.first()) else {
             return Ok(ReleaseDate::Undated);
         };
@@ -206,11 +211,12 @@ impl<'p> ReleaseFilter<'p> {
     /// if it is the current release, or if no other release matches.
     async fn newest(
         &self,
-        releases: &[Release],
-        matches: &dyn Fn(&Release) -> bool,
-    ) -> Result<VersionSelection<Release>, Diagnostic> {
-        let is_advised =
-            |release: &Release| release.deprecation.is_none() || self.current == Some(release);
+        releases: &[DependencyRelease],
+        matches: &dyn Fn(&DependencyRelease) -> bool,
+    ) -> Result<VersionSelection<DependencyRelease>, Diagnostic> {
+        let is_advised = |release: &DependencyRelease| {
+            release.deprecation.is_none() || self.current == Some(release)
+        };
 
         let mut matching: Vec<_> = releases.iter().filter(|release| matches(release)).collect();
         if matching.iter().any(|release| is_advised(release) && !release.is_denied) {
@@ -222,8 +228,8 @@ impl<'p> ReleaseFilter<'p> {
 
     async fn newest_stable(
         &self,
-        releases: &[Release],
-    ) -> Result<VersionSelection<Release>, Diagnostic> {
+        releases: &[DependencyRelease],
+    ) -> Result<VersionSelection<DependencyRelease>, Diagnostic> {
         self.newest(releases, &|release| !release.version.is_prerelease()).await
     }
 }
@@ -248,7 +254,9 @@ pub(super) async fn newest_releases(
     })
 }
 
-fn selected_release(selection: VersionSelection<Release>) -> Result<Option<Release>, Diagnostic> {
+fn selected_release(
+    selection: VersionSelection<DependencyRelease>,
+) -> Result<Option<DependencyRelease>, Diagnostic> {
     match selection.into_versions(WarningMode::Show) {
         Ok(mut releases) => Ok(releases.pop()),
         Err(blocked) if blocked.is_ambiguous() => Err(blocked.into()),

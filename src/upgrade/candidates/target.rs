@@ -4,7 +4,7 @@
 //! release of the target that the edited constraints allow.
 
 use provender_foundation::version::ModuleVersion;
-use provender_project::Release;
+use provender_project::DependencyRelease;
 
 use crate::candidates::dependency::{Dependency, Selection};
 use crate::candidates::rewrite::lower_bound;
@@ -21,7 +21,7 @@ pub enum UpgradeTarget {
     /// The version that the user names, or that the partner of `--from` has locked.
     Exactly(ModuleVersion),
     /// The first of these releases that is possible.
-    FirstOf(Vec<Release>),
+    FirstOf(Vec<DependencyRelease>),
 }
 
 impl UpgradeTarget {
@@ -51,7 +51,7 @@ impl UpgradeMode {
 
 impl Dependency {
     /// The releases in its target, the best first, whatever the constraints say.
-    pub(super) fn releases_in_target(&self) -> impl Iterator<Item = &Release> {
+    pub(super) fn releases_in_target(&self) -> impl Iterator<Item = &DependencyRelease> {
         let releases = if let UpgradeTarget::FirstOf(releases) = &self.target {
             &releases[..]
         } else {
@@ -60,7 +60,7 @@ impl Dependency {
         releases.iter().filter(|release| !release.is_denied && self.is_in_target(release))
     }
 
-    fn is_in_target(&self, release: &Release) -> bool {
+    fn is_in_target(&self, release: &DependencyRelease) -> bool {
         let version = &release.version;
 
         match (&self.target, &self.base) {
@@ -94,12 +94,13 @@ impl Dependency {
         };
 
         let requirement = self.parse(&texts);
-        let is_usable = |release: &&Release| !release.is_denied && requirement.allows(release);
+        let is_usable =
+            |release: &&DependencyRelease| !release.is_denied && requirement.allows(release);
         if is_usable(&current) {
             return Some(current.version.clone());
         }
 
-        let (newer, older): (Vec<&Release>, Vec<&Release>) =
+        let (newer, older): (Vec<&DependencyRelease>, Vec<&DependencyRelease>) =
             self.releases.iter().filter(is_usable).partition(|release| *release > current);
         let nearest = [newer.last(), older.first()].into_iter().flatten();
         match nearest.min_by_key(|release| !release.version.is_compatible_with(&current.version)) {

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::rc::Rc;
 
 use provender_foundation::address::{ModuleSource, ProviderAddr, Tool};
-use provender_project::{DependencyAddr, Release};
+use provender_project::{DependencyAddr, DependencyRelease};
 
 use crate::candidates::choice::{RejectedReleases, UpgradeChoice, choose_all};
 use crate::candidates::dependency::{Constraint, Dependency, DependencyId, Editability};
@@ -40,7 +40,7 @@ pub(super) fn provider(current: &str, constraints: Vec<Constraint>) -> Dependenc
     let id = DependencyId::Provider(addr.clone());
 
     let dependency = Dependency::new(id, DependencyAddr::Provider(addr), Tool::Terraform);
-    let release = |text: &str| Release::from_provider(&text.parse().unwrap());
+    let release = |text: &str| DependencyRelease::from_provider(&text.parse().unwrap());
     with_releases(Dependency { constraints, ..dependency }, current, release)
 }
 
@@ -48,7 +48,9 @@ pub(super) fn provider(current: &str, constraints: Vec<Constraint>) -> Dependenc
 pub(super) fn module(key: &str, current: &str, constraint: Constraint) -> Dependency {
     let is_own = constraint.owner().is_none();
     let dependency = Dependency { is_own, constraints: vec![constraint], ..call(key, MODULE) };
-    with_releases(dependency, current, |text| Release::from_module(&text.parse().unwrap()))
+    with_releases(dependency, current, |text| {
+        DependencyRelease::from_module(&text.parse().unwrap())
+    })
 }
 
 /// A call in the user's files, without any releases.
@@ -63,7 +65,7 @@ pub(super) fn call(key: &str, source: &str) -> Dependency {
 fn with_releases(
     mut dependency: Dependency,
     current: &str,
-    release: fn(&str) -> Release,
+    release: fn(&str) -> DependencyRelease,
 ) -> Dependency {
     dependency.locked = Some(release(current));
     dependency.current = Some(release(current));
@@ -73,7 +75,7 @@ fn with_releases(
 }
 
 /// Applies `change` to the release `version`, both in the list and as the current release.
-pub(super) fn mark(dependency: &mut Dependency, version: &str, change: fn(&mut Release)) {
+pub(super) fn mark(dependency: &mut Dependency, version: &str, change: fn(&mut DependencyRelease)) {
     let mut releases = dependency.releases.to_vec();
     let all = releases.iter_mut().chain(&mut dependency.current);
     all.filter(|release| release.name == version).for_each(change);

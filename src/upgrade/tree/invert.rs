@@ -9,7 +9,7 @@ use provender_foundation::diagnostic::with_causes;
 use provender_foundation::fs::real_path;
 use provender_foundation::version::Prereleases;
 use provender_packages::context::RunContext;
-use provender_project::{ConfiguredRoot, DependencyAddr, Release};
+use provender_project::{ConfiguredRoot, DependencyAddr, DependencyRelease};
 
 use crate::candidates::{ReleaseLists, names_package};
 use crate::tree::report::{DependencyEdge, NewerVersion, ProviderVersions};
@@ -78,13 +78,15 @@ pub(super) async fn dependencies_on(
     let mut found = Vec::from_iter(target.unit_source_edge(&root.module));
     if let Ok(addr) = ProviderAddr::parse(target.address, root.module.tool) {
         for (key, provider) in graph.dependents(&addr) {
-            let selected = versions.get(&addr).map(Release::from_provider);
+            let selected = versions.get(&addr).map(DependencyRelease::from_provider);
             let newer =
                 newer_release(lists, root, DependencyAddr::Provider(addr.clone()), selected).await;
             let newer =
-                newer.as_ref().and_then(Release::provider_version).map(|version| NewerVersion {
-                    is_excluded: !provider.constraints.allows(version, Prereleases::ExactOnly),
-                    version: version.to_string(),
+                newer.as_ref().and_then(DependencyRelease::provider_version).map(|version| {
+                    NewerVersion {
+                        is_excluded: !provider.constraints.allows(version, Prereleases::ExactOnly),
+                        version: version.to_string(),
+                    }
                 });
 
             let dependency = DependencyEdge::from_provider(key, provider, versions);
@@ -94,10 +96,10 @@ pub(super) async fn dependencies_on(
 
     let targets = graph.calls().filter(|(.., call)| target.is_called_by(call, root.module.tool));
     for (key, module, call) in targets {
-        let selected = module.version.as_ref().map(Release::from_module);
+        let selected = module.version.as_ref().map(DependencyRelease::from_module);
         let newer =
             newer_release(lists, root, DependencyAddr::from_source(&call.source), selected).await;
-        let newer = newer.map(|Release { name, version, .. }| NewerVersion {
+        let newer = newer.map(|DependencyRelease { name, version, .. }| NewerVersion {
             is_excluded: call.constraints.as_ref().is_some_and(|allowed| !allowed.allows(&version)),
             version: name,
         });
@@ -143,8 +145,8 @@ async fn newer_release(
     lists: &ReleaseLists,
     root: &ConfiguredRoot<'_>,
     package: DependencyAddr,
-    selected: Option<Release>,
-) -> Option<Release> {
+    selected: Option<DependencyRelease>,
+) -> Option<DependencyRelease> {
     lists.newer_release(root, &package, selected.as_ref()).await.unwrap_or_else(|error| {
         tracing::warn!("{}", with_causes(&error));
         None

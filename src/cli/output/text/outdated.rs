@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::report::pluralize;
-use provender_project::Release;
+use provender_project::DependencyRelease;
 use provender_upgrade::{HeldBackRelease, OutdatedReport, UpgradeBlocker, UpgradeCandidates};
 
 use crate::output::abbreviation::{format_long_list, is_verbose};
@@ -77,7 +77,9 @@ fn build_table(rows: &[&UpgradeCandidates], is_recursive: bool, detail: Detail) 
     for ((address, versions, newest), group) in group_rows(rows, detail) {
         let mut cells = vec![address];
         for version in versions {
-            cells.push(version.as_ref().map_or_else(|| "-".to_owned(), Release::to_string));
+            cells.push(
+                version.as_ref().map_or_else(|| "-".to_owned(), DependencyRelease::to_string),
+            );
         }
         cells.push(newest);
 
@@ -90,7 +92,7 @@ fn build_table(rows: &[&UpgradeCandidates], is_recursive: bool, detail: Detail) 
 }
 
 /// The address, the current, allowed and compatible version, and the cell of the newest one.
-type RowKey<'r> = (String, [&'r Option<Release>; 3], String);
+type RowKey<'r> = (String, [&'r Option<DependencyRelease>; 3], String);
 
 /// Joins the root modules and calls that have the same versions of a package.
 fn group_rows<'r>(

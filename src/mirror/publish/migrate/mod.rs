@@ -33,7 +33,7 @@ use crate::catalog::ReleaseSource;
 use crate::publish::id::{ReleaseAddress, invalid};
 use crate::publish::release::ReleaseFiles;
 use crate::publish::target::PublishTarget;
-use crate::publish::{CheckedRelease, PublishAction, Release, ReleaseId};
+use crate::publish::{CheckedRelease, PublishAction, ReleaseId, UncheckedRelease};
 use crate::{OmissionReason, OmittedPackages, PackageName};
 
 /// The most versions that are downloaded at once. Each takes disk space.
@@ -412,7 +412,7 @@ impl<'a> Migration<'a> {
     ) -> Result<PreparedVersion, Diagnostic> {
         let ReleaseFiles { manifest, archives, source, .. } = files;
         let source = ReleaseSource { moved_from: Some(self.from.to_string()), ..source };
-        let release = Release { id, manifest, archives, source, token: None, scratch };
+        let release = UncheckedRelease { id, manifest, archives, source, token: None, scratch };
 
         // Replace the hints of the checks, which assume that the user can still edit the release's
         // files.

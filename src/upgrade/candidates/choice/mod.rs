@@ -15,7 +15,8 @@ use provender_foundation::diagnostic::{
 };
 use provender_foundation::version::Prereleases;
 use provender_project::{
-    Release, ReleaseKind, conflict_reason, constraint_lines, downgrade_error, lock_again,
+    DependencyRelease, DependencyReleaseKind, conflict_reason, constraint_lines, downgrade_error,
+    lock_again,
 };
 
 use crate::candidates::blocker::{HeldBackRelease, UpgradeBlocker};
@@ -29,7 +30,7 @@ use crate::candidates::target::UpgradeTarget;
 /// The releases of a dependency that have turned out not to work. The current one is exempt.
 #[derive(Debug, Clone, Default)]
 pub(super) struct RejectedReleases {
-    pub(super) releases: BTreeMap<Release, UpgradeBlocker>,
+    pub(super) releases: BTreeMap<DependencyRelease, UpgradeBlocker>,
     /// If set, this blocker also rejects every release that is not in `releases`.
     pub(super) rest: Option<UpgradeBlocker>,
 }
@@ -47,7 +48,7 @@ pub(crate) struct UpgradeChoice {
     /// The dependency's constraints after the shared constraints were moved to a common version.
     pub(super) constraints: Vec<Constraint>,
     /// `None` if no release is possible, or if the source has no versions.
-    pub(super) release: Option<Release>,
+    pub(super) release: Option<DependencyRelease>,
     pub(super) edits: Edits,
 }
 
@@ -100,7 +101,7 @@ impl UpgradeChoice {
     }
 
     /// The chosen release, unless it is the current one.
-    pub(super) fn new_release(&self) -> Option<&Release> {
+    pub(super) fn new_release(&self) -> Option<&DependencyRelease> {
         self.release.as_ref().filter(|release| !self.is_current(release))
     }
 
@@ -151,13 +152,16 @@ impl UpgradeChoice {
     }
 
     /// Whether all constraints would allow `release` after the edits that `--major` makes.
-    pub(super) fn allows_with_major(&self, release: &Release) -> bool {
+    pub(super) fn allows_with_major(&self, release: &DependencyRelease) -> bool {
         let dependency = self.dependency.with_major();
         self.unshared.iter().all(|constraint| dependency.can_allow(constraint, release))
     }
 
     /// The release that the dependency would get under `constraints`.
-    pub(super) fn select<'c>(&'c self, constraints: &'c [Constraint]) -> Option<&'c Release> {
+    pub(super) fn select<'c>(
+        &'c self,
+        constraints: &'c [Constraint],
+    ) -> Option<&'c DependencyRelease> {
         // The current release may stay even if its source no longer lists it.
         let kept = || self.dependency.keepable(constraints);
         let newest = || self.acceptable(constraints).next();
@@ -173,17 +177,17 @@ impl UpgradeChoice {
     pub(super) fn acceptable<'c>(
         &'c self,
         constraints: &'c [Constraint],
-    ) -> impl Iterator<Item = &'c Release> {
+    ) -> impl Iterator<Item = &'c DependencyRelease> {
         self.dependency.releases_in_target().filter(|release| self.accepts(release, constraints))
     }
 
-    fn accepts(&self, release: &Release, constraints: &[Constraint]) -> bool {
+    fn accepts(&self, release: &DependencyRelease, constraints: &[Constraint]) -> bool {
         let dependency = &self.dependency;
         let texts = constraints.iter().map(|constraint| dependency.rewrite(constraint, release));
         self.rejection(release).is_none() && dependency.parse(texts).allows(release)
     }
 
-    pub(super) fn rejection(&self, release: &Release) -> Option<&UpgradeBlocker> {
+    pub(super) fn rejection(&self, release: &DependencyRelease) -> Option<&UpgradeBlocker> {
         if self.is_current(release) {
             return None;
         }
@@ -191,18 +195,18 @@ impl UpgradeChoice {
         self.rejections.releases.get(release).or(self.rejections.rest.as_ref())
     }
 
-    pub(super) fn is_current(&self, release: &Release) -> bool {
+    pub(super) fn is_current(&self, release: &DependencyRelease) -> bool {
         self.dependency.current.as_ref() == Some(release)
     }
 
     /// Whether the dependency is already at `release`, so that no constraint needs an edit.
-    fn stays_at(&self, release: &Release) -> bool {
+    fn stays_at(&self, release: &DependencyRelease) -> bool {
         self.dependency.keepable(&self.constraints) == Some(release)
     }
 
     /// The oldest release after `release` that is held back for a conflict. Prereleases do not
     /// count, since no range allows them.
-    fn next_conflict(&self, release: &Release) -> Option<&Release> {
+    fn next_conflict(&self, release: &DependencyRelease) -> Option<&DependencyRelease> {
         self.rejections.releases.iter().find_map(|(other, blocker)| {
             let is_conflict = matches!(blocker, UpgradeBlocker::Conflict(_));
             (is_conflict && other > release && !other.version.is_prerelease()).then_some(other)
@@ -213,12 +217,17 @@ impl UpgradeChoice {
     ///
     /// The edit does not open the constraint to the release `conflict`, because a plain `init`
     /// ignores the module lock, and takes the newest release that the text allows.
-    fn edit(&mut self, index: usize, release: &Release, conflict: Option<&Release>) -> String {
+    fn edit(
+        &mut self,
+        index: usize,
+        release: &DependencyRelease,
+        conflict: Option<&DependencyRelease>,
+    ) -> String {
         let constraint = &self.constraints[index];
         let mut text = self.dependency.rewrite(constraint, release);
 
         if let Some(conflict) = conflict
-            && matches!(release.kind, ReleaseKind::Module)
+            && matches!(release.kind, DependencyReleaseKind::Module)
             && !self.dependency.parse([&constraint.text]).allows(conflict)
             && self.dependency.parse([&text]).allows(conflict)
         {
@@ -227,7 +236,8 @@ impl UpgradeChoice {
 
         // A lost tag may have come back with another `v`.
         let current = self.dependency.current.as_ref();
-        let is_lost = current.is_some_and(|current| matches!(current.kind, ReleaseKind::LostTag));
+        let is_lost =
+            current.is_some_and(|current| matches!(current.kind, DependencyReleaseKind::LostTag));
         if (is_lost || text != constraint.text)
             && let Some(spans) = constraint.spans()
         {
@@ -266,7 +276,7 @@ impl UpgradeChoice {
     }
 
     /// The constraints that exclude `release`. Shared ones only count if no other does.
-    fn exclusions(&self, release: &Release) -> Vec<UpgradeBlocker> {
+    fn exclusions(&self, release: &DependencyRelease) -> Vec<UpgradeBlocker> {
         let explain = |constraint: &Constraint| match &constraint.access {
             Editability::ReadOnly(blocker) => blocker.clone(),
             Editability::Editable(_) | Editability::EditableIfNeeded(_) => UpgradeBlocker::InFile {
@@ -332,7 +342,7 @@ impl UpgradeChoice {
     }
 
     /// The error for a named `release` that cannot be taken.
-    fn obstacles_error(&self, release: &Release) -> Diagnostic {
+    fn obstacles_error(&self, release: &DependencyRelease) -> Diagnostic {
         let obstacles = Vec::from_iter(self.obstacles());
         let remedies: BTreeSet<_> = obstacles.iter().filter_map(UpgradeBlocker::remedy).collect();
 

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use provender_foundation::diagnostic::UserDisplay;
-use provender_project::Release;
+use provender_project::DependencyRelease;
 
 use crate::candidates::blocker::UpgradeBlocker;
 use crate::candidates::choice::UpgradeChoice;
@@ -73,7 +73,7 @@ fn connected_groups(
 }
 
 /// Each member's release of the newest version that all accept. `None` if nothing can move.
-fn common_releases(members: &[&UpgradeChoice]) -> Option<Vec<Release>> {
+fn common_releases(members: &[&UpgradeChoice]) -> Option<Vec<DependencyRelease>> {
     if !members.iter().all(|member| member.dependency.is_selected()) {
         return None;
     }
@@ -86,7 +86,7 @@ fn common_releases(members: &[&UpgradeChoice]) -> Option<Vec<Release>> {
             let own = releases.find(|own| own.version.total_cmp(&candidate.version).is_eq())?;
             member.accepts(own, &member.constraints).then(|| own.clone())
         });
-        own.collect::<Option<Vec<Release>>>()
+        own.collect::<Option<Vec<DependencyRelease>>>()
     })?;
 
     let is_new = members.iter().zip(&releases).any(|(member, own)| !member.stays_at(own));
@@ -96,8 +96,8 @@ fn common_releases(members: &[&UpgradeChoice]) -> Option<Vec<Release>> {
 fn move_constraints(
     choice: &mut UpgradeChoice,
     shared: &BTreeSet<TextSpan>,
-    release: Option<&Release>,
-    conflict: Option<&Release>,
+    release: Option<&DependencyRelease>,
+    conflict: Option<&DependencyRelease>,
 ) {
     for index in 0..choice.constraints.len() {
         let spans = choice.constraints[index].spans();

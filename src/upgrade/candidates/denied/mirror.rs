@@ -10,7 +10,7 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
 use provender_foundation::version::VersionTag;
 use provender_packages::context::{FetchRules, RunContext, SourceChoice};
 use provender_packages::provider::{MirrorUse, PackageSource};
-use provender_project::{ConfiguredRoot, DependencyAddr, Release, SourceId};
+use provender_project::{ConfiguredRoot, DependencyAddr, DependencyRelease, SourceId};
 
 use crate::candidates::dependency::Dependency;
 use crate::candidates::planner::{UpgradePlan, UpgradePlanner};
@@ -22,7 +22,10 @@ const ORIGIN_TIMEOUT: Duration = Duration::from_secs(5);
 /// The nearest newer release that only the origin has, for each denied release that was looked up.
 #[derive(Default)]
 pub(crate) struct OriginReleases(
-    BTreeMap<(SourceId, DependencyAddr, Release), Result<Option<Release>, Diagnostic>>,
+    BTreeMap<
+        (SourceId, DependencyAddr, DependencyRelease),
+        Result<Option<DependencyRelease>, Diagnostic>,
+    >,
 );
 
 impl OriginReleases {
@@ -63,8 +66,8 @@ impl OriginReleases {
         context: &RunContext<'_>,
         plan: &UpgradePlan<'_>,
         dependency: &Dependency,
-        denied: &Release,
-    ) -> Result<Option<Release>, Diagnostic> {
+        denied: &DependencyRelease,
+    ) -> Result<Option<DependencyRelease>, Diagnostic> {
         let key = (plan.root.source_id, dependency.package.clone(), denied.clone());
         if let Some(known) = self.0.get(&key) {
             return known.clone();
@@ -104,8 +107,8 @@ async fn list_at_origin(
     context: &RunContext<'_>,
     plan: &UpgradePlan<'_>,
     dependency: &Dependency,
-    denied: &Release,
-) -> Result<Vec<Release>, Diagnostic> {
+    denied: &DependencyRelease,
+) -> Result<Vec<DependencyRelease>, Diagnostic> {
     let module = &plan.root.module;
     let rules = FetchRules { sources: SourceChoice::Registries, ..FetchRules::RESOLVE };
     let clients = context.for_root(&module.dir, module.tool_choice())?.clients(rules)?;
@@ -122,16 +125,16 @@ async fn list_at_origin(
 
     let refs = resolver.refs.get(resolver, git).await?;
     let names = refs.tag_names();
-    Ok(series.matching(&names).iter().map(Release::from_lost_tag).collect())
+    Ok(series.matching(&names).iter().map(DependencyRelease::from_lost_tag).collect())
 }
 
 /// The oldest of `releases` that could replace `denied`, and that the mirror of `root` lacks.
 async fn nearest_missing(
     root: &ConfiguredRoot<'_>,
     dependency: &Dependency,
-    denied: &Release,
-    releases: Vec<Release>,
-) -> Result<Option<Release>, Diagnostic> {
+    denied: &DependencyRelease,
+    releases: Vec<DependencyRelease>,
+) -> Result<Option<DependencyRelease>, Diagnostic> {
     for release in releases.into_iter().rev() {
         let version = &release.version;
         let is_fix = release > *denied
@@ -150,8 +153,8 @@ async fn nearest_missing(
 /// Why `dependency` must not go back to `older`, given what its origin has as a `fix`.
 fn downgrade_error(
     dependency: &Dependency,
-    older: &Release,
-    fix: Result<Option<Release>, Diagnostic>,
+    older: &DependencyRelease,
+    fix: Result<Option<DependencyRelease>, Diagnostic>,
 ) -> Option<Diagnostic> {
     let package = &dependency.package;
     let error = match fix {

@@ -3,7 +3,7 @@
 use provender_foundation::address::{PackageId, Platform};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_packages::provider::PackageSource;
-use provender_project::{DependencyAddr, PlatformDetector, Release};
+use provender_project::{DependencyAddr, DependencyRelease, PlatformDetector};
 
 use crate::candidates::blocker::UpgradeBlocker;
 use crate::candidates::choice::{RejectedReleases, UpgradeChoice};
@@ -17,7 +17,7 @@ const MAX_REJECTED: usize = 100;
 /// The newest release that has passed the checks, and the newer releases that have failed them.
 #[derive(Default)]
 pub(super) struct CheckedReleases {
-    pub(super) passed: Option<Release>,
+    pub(super) passed: Option<DependencyRelease>,
     pub(super) rejections: RejectedReleases,
 }
 
@@ -63,13 +63,13 @@ impl UpgradePlan<'_> {
     async fn missing_platform(
         &self,
         dependency: &Dependency,
-        release: &Release,
+        release: &DependencyRelease,
         detector: &PlatformDetector<'_>,
     ) -> Result<Option<Platform>, Diagnostic> {
         let DependencyAddr::Provider(addr) = &dependency.package else { return Ok(None) };
         let root = self.root;
         let is_unlisted = |platform: &&Platform| !release.platforms().contains(platform);
-        let request = async |release: &Release, platform: &Platform| {
+        let request = async |release: &DependencyRelease, platform: &Platform| {
             let version = release.provider_version()?.clone();
             let id = PackageId { addr: addr.clone(), version, platform: platform.clone() };
             root.source.package_meta(&id).await.err()
@@ -90,7 +90,7 @@ impl UpgradePlan<'_> {
 
         // Finding the locked platforms may take downloads, so only do it if one may be gone.
         let old = dependency.releases.iter().find(|old| Some(*old) == dependency.locked.as_ref());
-        let old = old.map_or(&[][..], Release::platforms);
+        let old = old.map_or(&[][..], DependencyRelease::platforms);
         let may_lack = old.is_empty() || old.iter().any(|platform| is_unlisted(&platform));
         if may_lack && let Some(lock) = self.initial.provider_locks.get(addr) {
             let mut kept = Box::pin(detector.for_new_version(root, addr, Some(lock))).await;

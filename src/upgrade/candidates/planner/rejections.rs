@@ -8,7 +8,7 @@ use std::rc::Rc;
 
 use provender_foundation::address::{PackageId, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
-use provender_project::Release;
+use provender_project::DependencyRelease;
 
 use crate::candidates::blocker::UpgradeBlocker;
 use crate::candidates::choice::{RejectedReleases, UpgradeChoice};
@@ -22,7 +22,7 @@ use crate::candidates::planner::checks::CheckedReleases;
 pub(super) struct CheckResults {
     pub(super) rejections: BTreeMap<DependencyId, RejectedReleases>,
     /// The releases that have the minimum age and all platforms.
-    passed: BTreeSet<(DependencyId, Release)>,
+    passed: BTreeSet<(DependencyId, DependencyRelease)>,
     /// The providers whose current version cannot be hashed.
     pub(super) unhashable: BTreeSet<ProviderAddr>,
 }
@@ -177,8 +177,8 @@ impl UpgradePlan<'_> {
 }
 
 /// The new git tags that `choice` could take in place of the `rejected` one.
-fn tags_to_try_after(choice: &UpgradeChoice, rejected: &Release) -> Vec<String> {
+fn tags_to_try_after(choice: &UpgradeChoice, rejected: &DependencyRelease) -> Vec<String> {
     let releases = choice.acceptable(&choice.constraints).filter(|release| *release != rejected);
     let new = releases.take_while(|release| !choice.is_current(release));
-    new.filter_map(Release::tag).map(|tag| tag.name().to_owned()).collect()
+    new.filter_map(DependencyRelease::tag).map(|tag| tag.name().to_owned()).collect()
 }

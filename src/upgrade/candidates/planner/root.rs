@@ -8,7 +8,7 @@ use provender_configuration::lockfile::ProviderLock;
 use provender_foundation::address::{Hostname, ProviderAddr};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::version::{Version, VersionConstraints};
-use provender_project::{ConfiguredRoot, Release, ResolvedRoot, ToleratedFailures};
+use provender_project::{ConfiguredRoot, DependencyRelease, ResolvedRoot, ToleratedFailures};
 
 use crate::candidates::choice::{Choices, UpgradeChoice};
 use crate::candidates::dependency::{Constraint, Dependency, DependencyId, Editability};
@@ -227,7 +227,8 @@ impl<'r> UpgradePlan<'r> {
         let mut versions = BTreeMap::new();
         for (id, choice) in &self.choices {
             if let DependencyId::Provider(addr) = id
-                && let Some(version) = choice.release.as_ref().and_then(Release::provider_version)
+                && let Some(version) =
+                    choice.release.as_ref().and_then(DependencyRelease::provider_version)
                 && !self.checks.unhashable.contains(addr)
                 && choice.dependency.error.is_none()
                 && choice.downgrade_error().is_none()

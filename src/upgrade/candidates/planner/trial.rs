@@ -8,7 +8,9 @@ use futures_util::future::LocalBoxFuture;
 
 use provender_foundation::address::CallKey;
 use provender_foundation::diagnostic::Diagnostic;
-use provender_project::{ConfiguredRoot, Release, ReleaseKind, ResolvedRoot, VersionOverrides};
+use provender_project::{
+    ConfiguredRoot, DependencyRelease, DependencyReleaseKind, ResolvedRoot, VersionOverrides,
+};
 
 use crate::candidates::dependency::DependencyId;
 use crate::candidates::files::Edits;
@@ -16,7 +18,7 @@ use crate::candidates::planner::UpgradePlanner;
 use crate::candidates::promotion::Partner;
 
 /// The calls that are pinned to a chosen release in a resolution, with the edits that this needs.
-pub(super) type ModuleUpgrades = BTreeMap<CallKey, (Release, Edits)>;
+pub(super) type ModuleUpgrades = BTreeMap<CallKey, (DependencyRelease, Edits)>;
 
 /// What the latest trial resolution of a root module was made with. It tells when another is needed.
 #[derive(Default)]
@@ -124,9 +126,9 @@ impl<'r> UpgradePlanner<'r> {
         for (key, (release, own_edits)) in moves {
             edits.extend(own_edits.clone());
 
-            if matches!(release.kind, ReleaseKind::Module) {
+            if matches!(release.kind, DependencyReleaseKind::Module) {
                 overrides.modules.insert(key.clone(), release.version.clone());
-            } else if matches!(release.kind, ReleaseKind::Commit) {
+            } else if matches!(release.kind, DependencyReleaseKind::Commit) {
                 overrides.followed_branches.insert(key.clone());
             }
         }

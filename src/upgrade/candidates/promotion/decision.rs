@@ -6,7 +6,7 @@ use provender_foundation::address::{CallKey, GitRef};
 use provender_foundation::hash::CommitId;
 use provender_foundation::version::{ModuleVersion, VersionTag};
 use provender_packages::report::format_names;
-use provender_project::Release;
+use provender_project::DependencyRelease;
 
 use crate::candidates::dependency::{Dependency, DependencyId, Selection};
 use crate::candidates::promotion::partner::{LockedCall, Partner, moving_ref};
@@ -140,11 +140,14 @@ impl Partner {
     }
 
     /// The release that the partner has locked for `dependency`; `None` if it has nothing to offer.
-    fn find_release(&self, dependency: &Dependency) -> Result<Option<Release>, KeepReason> {
+    fn find_release(
+        &self,
+        dependency: &Dependency,
+    ) -> Result<Option<DependencyRelease>, KeepReason> {
         match &dependency.id {
             DependencyId::Provider(addr) => {
                 let lock = self.providers.providers.get(addr);
-                Ok(lock.map(|lock| Release::from_provider(&lock.version)))
+                Ok(lock.map(|lock| DependencyRelease::from_provider(&lock.version)))
             }
             DependencyId::Call(key) => self.find_module_release(key, dependency),
         }
@@ -154,11 +157,11 @@ impl Partner {
         &self,
         key: &CallKey,
         dependency: &Dependency,
-    ) -> Result<Option<Release>, KeepReason> {
+    ) -> Result<Option<DependencyRelease>, KeepReason> {
         let calls = self.closest_calls(key, dependency);
         let releases: BTreeSet<_> = calls.iter().filter_map(|call| call.release.as_ref()).collect();
         if releases.len() > 1 {
-            let releases = releases.into_iter().map(Release::to_string).collect();
+            let releases = releases.into_iter().map(DependencyRelease::to_string).collect();
             return Err(KeepReason::SeveralVersions(releases));
         }
 
@@ -200,7 +203,7 @@ impl Partner {
 }
 
 /// Whether `release` is older than what `dependency` has, or than its constraints need.
-fn is_downgrade(dependency: &Dependency, release: &Release) -> bool {
+fn is_downgrade(dependency: &Dependency, release: &DependencyRelease) -> bool {
     // Without a lock entry that can stay, the current version is merely what `lock` would select, so
     // any release that the constraints allow is as good.
     let is_unlocked =
@@ -219,10 +222,10 @@ fn is_downgrade(dependency: &Dependency, release: &Release) -> bool {
 fn find_git_release(
     dependency: &Dependency,
     call: &LockedCall,
-    reference: &Release,
+    reference: &DependencyRelease,
     commit: &CommitId,
-) -> Result<Option<Release>, KeepReason> {
-    let tested = Release::from_commit(commit);
+) -> Result<Option<DependencyRelease>, KeepReason> {
+    let tested = DependencyRelease::from_commit(commit);
     if dependency.current.as_ref() == Some(&tested) {
         return Ok(None);
     }

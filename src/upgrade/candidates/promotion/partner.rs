@@ -9,7 +9,7 @@ use provender_foundation::address::{
 };
 use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::module::read_module_lock;
-use provender_project::{DependencyAddr, Release, read_locks_leniently};
+use provender_project::{DependencyAddr, DependencyRelease, read_locks_leniently};
 
 use crate::candidates::dependency::{Dependency, DependencyId};
 use crate::candidates::selection::is_same_package;
@@ -32,7 +32,7 @@ pub(super) struct LockedCall {
     pub(super) source: ModuleSource,
     pub(super) entry: LockedModule,
     /// The version, or the `ref` of a git source. Other sources have neither.
-    pub(super) release: Option<Release>,
+    pub(super) release: Option<DependencyRelease>,
     /// Whether a downloaded module has the call.
     is_nested: bool,
 }
@@ -124,9 +124,10 @@ impl LockedCall {
         let entry = lock.calls.get(key)?.clone();
         let source = ModuleSource::parse(entry.source.as_str(), tool).ok()?;
         let release = match &entry.version {
-            Some(version) => Some(Release::from_module(version)),
-            None => git_release(&source)
-                .map(|git| Release::from_reference(git.reference.as_deref().unwrap_or("HEAD"))),
+            Some(version) => Some(DependencyRelease::from_module(version)),
+            None => git_release(&source).map(|git| {
+                DependencyRelease::from_reference(git.reference.as_deref().unwrap_or("HEAD"))
+            }),
         };
 
         let mut callers = key.match_indices('.').map(|(end, _)| &key[..end]);

@@ -4,7 +4,7 @@ use provender_configuration::lockfile::{LockedModule, ModuleLock, ProviderLock, 
 use provender_foundation::address::{ModuleSource, PackageSubdir, Tool};
 use provender_foundation::hash::{CommitId, ModuleHash, PackageHash, PackageIdentity};
 use provender_foundation::version::{VersionConstraints, VersionTag};
-use provender_project::Release;
+use provender_project::DependencyRelease;
 
 use super::verify::has_same_files;
 use super::{Partner, Promotion, select_for_promotion};
@@ -172,9 +172,9 @@ fn git_outcome(dependency: &Dependency, reference: &str, locked: char) -> String
 #[test]
 fn branch_is_promoted_only_to_its_newest_commit() {
     let mut branch = call("net", &git_source("main"));
-    branch.locked = Some(Release::from_commit(&commit('a')));
-    branch.current = Some(Release::from_commit(&commit('a')));
-    branch.releases = [Release::from_commit(&commit('c'))].into();
+    branch.locked = Some(DependencyRelease::from_commit(&commit('a')));
+    branch.current = Some(DependencyRelease::from_commit(&commit('a')));
+    branch.releases = [DependencyRelease::from_commit(&commit('c'))].into();
 
     for (reference, locked, start, end) in [
         ("main", 'a', "skipped", ""),
@@ -189,7 +189,8 @@ fn branch_is_promoted_only_to_its_newest_commit() {
 
 #[test]
 fn tag_is_promoted_by_its_name_or_else_by_its_commit() {
-    let tag = |name, digit| Release::from_tag(VersionTag::parse(name).unwrap(), commit(digit));
+    let tag =
+        |name, digit| DependencyRelease::from_tag(VersionTag::parse(name).unwrap(), commit(digit));
     let mut tagged = call("net", &git_source("v1.1.0"));
     tagged.locked = Some(tag("v1.1.0", 'b'));
     tagged.current = Some(tag("v1.1.0", 'b'));

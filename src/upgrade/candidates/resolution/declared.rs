@@ -17,7 +17,7 @@ use provender_foundation::version::{ModuleVersion, VersionConstraints, VersionTa
 use provender_packages::module::{GitModule, find_counterpart_entry, find_lock_entry};
 use provender_packages::report::git_ref;
 use provender_project::{
-    CallPackage, DependencyAddr, LockedVersion, Release, ResolvedCall, ResolvedRoot,
+    CallPackage, DependencyAddr, DependencyRelease, LockedVersion, ResolvedCall, ResolvedRoot,
     constraint_place,
 };
 
@@ -152,10 +152,11 @@ impl DependencyReader<'_> {
             Dependency::new(id, DependencyAddr::Provider(addr.clone()), self.root.tool);
 
         let locked = self.resolved.locks().locked_version(addr);
-        dependency.locked = locked.map(|locked| Release::from_provider(locked.version()));
+        dependency.locked = locked.map(|locked| DependencyRelease::from_provider(locked.version()));
         dependency.is_from_other_tool = matches!(locked, Some(LockedVersion::OtherTool(_)));
-        let inherited =
-            required.inherited_lock(addr).map(|lock| Release::from_provider(&lock.version));
+        let inherited = required
+            .inherited_lock(addr)
+            .map(|lock| DependencyRelease::from_provider(&lock.version));
         dependency.current = dependency.locked.clone().or(inherited);
         if let Some(key) = required.unresolved.calls.first()
             && (dependency.locked.is_none() || !lacks_only_locked_packages(self.resolved))
@@ -230,14 +231,14 @@ impl DependencyReader<'_> {
         if let ModuleSource::Registry(_) = &call.source {
             let locked = locked.and_then(|entry| entry.version.as_ref());
             let current = locked.or(called.installed.as_ref()).or(called.version.as_ref());
-            dependency.locked = locked.map(Release::from_module);
-            dependency.current = current.map(Release::from_module);
+            dependency.locked = locked.map(DependencyRelease::from_module);
+            dependency.current = current.map(DependencyRelease::from_module);
 
             let text = call.constraints.as_ref().map(ToString::to_string).unwrap_or_default();
             dependency.constraints.push(self.call_constraint(written, &text, ""));
         } else if let Some(module) = GitModule::from_call(call) {
             let tags = self.possible_tags(&module, written);
-            dependency.current = Some(Release::from_reference(module.reference()));
+            dependency.current = Some(DependencyRelease::from_reference(module.reference()));
             dependency.constraints.extend(tags.first().map(|(_, constraint)| constraint.clone()));
 
             let location =
@@ -444,14 +445,15 @@ pub(crate) fn unresolved_constraints(resolved: &ResolvedRoot, addr: &ProviderAdd
 }
 
 /// The release of each dependency in one resolution of a root module; `None` if it has none.
-pub(crate) type ResolvedReleases = BTreeMap<(DependencyId, DependencyAddr), Option<Release>>;
+pub(crate) type ResolvedReleases =
+    BTreeMap<(DependencyId, DependencyAddr), Option<DependencyRelease>>;
 
 /// The releases in the lock files of `resolved`.
 pub(crate) fn locked_releases(resolved: &ResolvedRoot) -> ResolvedReleases {
     let mut releases = ResolvedReleases::new();
     for (addr, lock) in &resolved.locks().usable.providers {
         let key = (DependencyId::Provider(addr.clone()), DependencyAddr::Provider(addr.clone()));
-        releases.insert(key, Some(Release::from_provider(&lock.version)));
+        releases.insert(key, Some(DependencyRelease::from_provider(&lock.version)));
     }
 
     for (key, entry) in resolved.locks().modules.iter().flat_map(|lock| &lock.calls) {
@@ -459,8 +461,10 @@ pub(crate) fn locked_releases(resolved: &ResolvedRoot) -> ResolvedReleases {
             continue;
         };
         let release = match &entry.version {
-            Some(version) => Some(Release::from_module(version)),
-            None => git_ref(entry.source.as_str()).map(|name| Release::from_reference(&name)),
+            Some(version) => Some(DependencyRelease::from_module(version)),
+            None => {
+                git_ref(entry.source.as_str()).map(|name| DependencyRelease::from_reference(&name))
+            }
         };
         let package = DependencyAddr::from_source(&source);
         releases.insert((DependencyId::Call(key.clone()), package), release);

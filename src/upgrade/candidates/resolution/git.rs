@@ -12,7 +12,7 @@ use provender_foundation::version::VersionTag;
 use provender_packages::gate::Gate;
 use provender_packages::module::TagStatuses;
 use provender_packages::report::git_ref;
-use provender_project::{ConfiguredRoot, DependencyAddr, Release, ReleaseKind};
+use provender_project::{ConfiguredRoot, DependencyAddr, DependencyRelease, DependencyReleaseKind};
 use provender_protocols::git::Refs;
 
 use crate::candidates::dependency::Dependency;
@@ -83,7 +83,7 @@ impl<'g> GitReleases<'g> {
             dependency.current = dependency.locked.clone().or(Some(written.clone()));
             dependency.constraints.push(constraint.clone());
             dependency.releases = releases;
-            if matches!(written.kind, ReleaseKind::LostTag) && !written.is_denied {
+            if matches!(written.kind, DependencyReleaseKind::LostTag) && !written.is_denied {
                 dependency.base = dependency.find_base();
                 let warning = warning!("the tag `{tag}` of `{}` cannot be found", self.package);
                 warning.with_hints(self.lost_tag_hint(dependency)).warn();
@@ -94,7 +94,12 @@ impl<'g> GitReleases<'g> {
     }
 
     /// The releases whose tags are like `tag`. They are judged once for all calls of the module.
-    fn series(&self, tag: &VersionTag, tested: &[VersionTag], known: &TagSeries) -> Rc<[Release]> {
+    fn series(
+        &self,
+        tag: &VersionTag,
+        tested: &[VersionTag],
+        known: &TagSeries,
+    ) -> Rc<[DependencyRelease]> {
         // Of two spellings of a version, a promotion needs the one that was tested.
         let existing = tested.iter().filter(|tested| self.refs.tag_commit(tested.name()).is_some());
         let tested: Vec<_> = existing.collect();
@@ -116,7 +121,7 @@ impl<'g> GitReleases<'g> {
             let series = tag.matching(&names).into_iter().filter_map(|tag| {
                 let name = tag.to_string();
                 let commit = self.refs.tag_commit(&name)?;
-                Some(self.judge(Release::from_tag(tag, commit.clone()), &name, &commit))
+                Some(self.judge(DependencyRelease::from_tag(tag, commit.clone()), &name, &commit))
             });
             series.collect()
         };
@@ -125,7 +130,11 @@ impl<'g> GitReleases<'g> {
     }
 
     /// The release of `tag`, which the `ref` names or stands for.
-    fn written_tag(&self, tag: &VersionTag, releases: &[Release]) -> Option<Release> {
+    fn written_tag(
+        &self,
+        tag: &VersionTag,
+        releases: &[DependencyRelease],
+    ) -> Option<DependencyRelease> {
         let reference = self.git.module.reference();
         let listed = releases.iter().find(|release| release.version == *tag.version());
         let pinned = self.git.module.pinned_commit();
@@ -136,7 +145,7 @@ impl<'g> GitReleases<'g> {
 
         // The publisher often deletes a bad release, and a server hides it. That must not keep the
         // upgrade from leaving it. In a comment, a bare number may be the version of anything.
-        let lost = self.apply_rules(Release::from_lost_tag(tag));
+        let lost = self.apply_rules(DependencyRelease::from_lost_tag(tag));
         let is_lost = match pinned {
             None => self.refs.branch_head(reference).is_none(),
             Some(commit) => {
@@ -177,17 +186,20 @@ impl<'g> GitReleases<'g> {
         let moved =
             self.refs.tag_commit(reference).filter(|new| locked.is_some_and(|old| old != new));
         let Some(head) = moved.clone().or_else(|| self.refs.branch_head(reference)) else {
-            dependency.locked = dependency.locked.take().or(locked.map(Release::from_commit));
+            dependency.locked =
+                dependency.locked.take().or(locked.map(DependencyRelease::from_commit));
             return false;
         };
 
         // The commits of a tag take its place in the series. A branch is no release.
-        let version = Release::from_reference(reference).version;
-        let release = |commit| match Release::from_commit(commit) {
+        let version = DependencyRelease::from_reference(reference).version;
+        let release = |commit| match DependencyRelease::from_commit(commit) {
             release if moved.is_none() => release,
-            release => {
-                self.judge(Release { version: version.clone(), ..release }, reference, commit)
-            }
+            release => self.judge(
+                DependencyRelease { version: version.clone(), ..release },
+                reference,
+                commit,
+            ),
         };
         let current = release(locked.unwrap_or(&head));
         let head = release(&head);
@@ -213,7 +225,12 @@ impl<'g> GitReleases<'g> {
 
     /// Applies the rules to the `release` of the tag `name`. One that moves is judged as the release
     /// at `commit`.
-    fn judge(&self, mut release: Release, name: &str, commit: &CommitId) -> Release {
+    fn judge(
+        &self,
+        mut release: DependencyRelease,
+        name: &str,
+        commit: &CommitId,
+    ) -> DependencyRelease {
         let tags_by_commit = self.tags_by_commit.get_or_init(|| self.refs.tags_by_commit());
         let at_commit = tags_by_commit.get(commit).map_or(&[][..], Vec::as_slice);
         release.judged_as = release_tags(name, at_commit, &[]);
@@ -225,7 +242,7 @@ impl<'g> GitReleases<'g> {
     }
 
     /// Marks `release` if the project or the mirror denies it, or the project deprecates it.
-    fn apply_rules(&self, mut release: Release) -> Release {
+    fn apply_rules(&self, mut release: DependencyRelease) -> DependencyRelease {
         let identity = release.identity(&self.package);
         release.is_denied = identity.is_some_and(|identity| self.gate.check(&identity).is_err());
         apply_rules(self.root, &self.package, release)

@@ -11,7 +11,7 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::hash::CommitId;
 use provender_foundation::version::VersionTag;
 use provender_packages::gate::Purpose;
-use provender_project::{ConfiguredRoot, DependencyAddr, Release, installed_versions};
+use provender_project::{ConfiguredRoot, DependencyAddr, DependencyRelease, installed_versions};
 use provender_protocols::git::Refs;
 
 use crate::candidates::dependency::{Constraint, Dependency};
@@ -75,7 +75,7 @@ impl ReleaseLists {
         {
             // A denied tag that has moved on to an allowed release can stay in the source.
             let refs = root.module_resolver.refs.get(root.module_resolver, &git.module).await?;
-            let head = git.release_at_head(&refs).map(|tag| Release::from_lost_tag(&tag));
+            let head = git.release_at_head(&refs).map(|tag| DependencyRelease::from_lost_tag(&tag));
             let is_denied = match head {
                 Some(head) => {
                     denial(root, &dependency.package, Some(&git.module), &head).await?.is_some()
@@ -158,9 +158,12 @@ fn installed_provider(
     root: &RootModule,
     addr: &ProviderAddr,
     dependency: &Dependency,
-) -> Option<Release> {
+) -> Option<DependencyRelease> {
     let versions = installed_versions(&root.working_copy()?, addr);
 
     let requirement = dependency.requirement();
-    versions.iter().map(Release::from_provider).max_by_key(|release| requirement.allows(release))
+    versions
+        .iter()
+        .map(DependencyRelease::from_provider)
+        .max_by_key(|release| requirement.allows(release))
 }
