@@ -2,7 +2,8 @@
 //!
 //! `candidates` plans an upgrade. `outdated` prints that plan, and `apply` writes it for the command
 //! `upgrade`. `impact` finds what an upgrade breaks, and `tree` shows which constraint excludes a
-//! newer version. Start reading at `outdated.rs`.
+//! newer version. Start reading at `outdated.rs`, and then `apply/mod.rs`. For `upgrade --from`, start at
+//! `candidates/promotion/mod.rs`.
 
 mod apply;
 mod candidates;

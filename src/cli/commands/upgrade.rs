@@ -33,8 +33,9 @@ pub(crate) struct UpgradeArgs {
     /// Take what the root module in DIR has locked, or those below DIR; a newer version stays
     ///
     /// With `--from qa --root prod`, `prod/db` gets the versions of `qa/db`. With
-    /// `--from */dev --root */prod`, `db/prod` gets those of `db/dev`. A package that is not the one
-    /// locked there stays, and fails the command. Addresses and `--except` narrow the upgrade.
+    /// `--from */dev --root */prod`, `db/prod` gets those of `db/dev`. If a release's files differ from
+    /// those locked there, the old version stays and the command fails. Addresses and `--except` narrow
+    /// the upgrade.
     #[arg(long, value_name = "DIR", num_args = 1.., conflicts_with = "major")]
     pub(crate) from: Vec<String>,
 

@@ -78,7 +78,7 @@ impl UpgradeChoice {
         constraints: Vec<Constraint>,
         mut rejections: RejectedReleases,
     ) -> Self {
-        // A user who names the version takes the risk of unknown constraints, and gets a warning.
+        // A named or promoted version is taken despite unknown constraints, with a warning.
         let is_explicit = dependency.target.is_explicit();
         if let Some(blocker) = &dependency.blocked
             && !(is_explicit && dependency.has_unknown_constraints())
@@ -86,7 +86,7 @@ impl UpgradeChoice {
             rejections.rest = Some(blocker.clone());
         }
 
-        // Reject deprecated releases, unless the user has asked for an exact version.
+        // Reject deprecated releases, unless the version is named or promoted.
         if !is_explicit {
             for release in dependency.releases.iter() {
                 if let Some(reason) = &release.deprecation {
@@ -307,8 +307,8 @@ impl UpgradeChoice {
         self.rejection(best).cloned().into_iter().chain(self.exclusions(best)).collect()
     }
 
-    /// Returns an error if the versions cannot be listed, if none can be chosen, or if the version
-    /// that the user named cannot be chosen.
+    /// Returns an error if the versions cannot be listed, if none can be chosen, or if a named or
+    /// promoted version cannot be chosen.
     pub(super) fn error(&self) -> Option<Diagnostic> {
         let dependency = &self.dependency;
 
@@ -341,7 +341,7 @@ impl UpgradeChoice {
         )
     }
 
-    /// The error for a named `release` that cannot be taken.
+    /// The error for a named or promoted `release` that cannot be taken.
     fn obstacles_error(&self, release: &DependencyRelease) -> Diagnostic {
         let obstacles = Vec::from_iter(self.obstacles());
         let remedies: BTreeSet<_> = obstacles.iter().filter_map(UpgradeBlocker::remedy).collect();

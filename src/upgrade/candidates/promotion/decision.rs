@@ -42,7 +42,7 @@ pub(crate) enum KeepReason {
 }
 
 impl KeepReason {
-    /// The text that follows "stays, because". `partner` is the name of the partner.
+    /// The text that follows "because" in the warning. `partner` is the name of the partner.
     pub(super) fn describe(&self, partner: &str) -> String {
         match self {
             Self::Older(release) => format!("`{partner}` has the older version {release}"),
@@ -185,7 +185,14 @@ impl Partner {
             let reason = reason.describe(name);
             let version = dependency.current.as_ref().map(|current| format!(" at {current}"));
             let version = version.unwrap_or_default();
-            texts.push(format!("`{}` stays{version}, because {reason}", dependency.package));
+
+            // An entry that its constraints or a rule no longer allow moves as it does in `lock`.
+            let outcome = if dependency.locked.is_none() || dependency.can_stay() {
+                format!("stays{version}")
+            } else {
+                format!("cannot stay{version}, and gets no tested version")
+            };
+            texts.push(format!("`{}` {outcome}, because {reason}", dependency.package));
         }
 
         let has_modules = dependencies.values().any(|dependency| dependency.source.is_some());

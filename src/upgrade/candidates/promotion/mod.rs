@@ -10,11 +10,13 @@
 //!    has that package.
 //! 3. Once the releases of `vpc` are listed, [`Partner::set_target`] decides its [`Promotion`]: it
 //!    takes 1.9.0, which becomes its target. If it had 2.0.0, it would keep that, with a warning.
+//!    Providers get their targets in the same way.
 //! 4. The planner chooses 1.9.0, edits the constraint in memory, and resolves `prod/db` again. Steps
-//!    2 and 3 repeat for the providers, and for the modules that `vpc` 1.9.0 calls.
-//! 5. Before anything is written, `verify` compares each new lock entry with the partner's. If the
-//!    files of 1.9.0 have changed since `qa/db` locked them, `vpc` is given up: the next plan leaves
-//!    it at 1.2.0, and the command fails.
+//!    2 and 3 then repeat, because `vpc` 1.9.0 may add dependencies.
+//! 5. Before anything is written, `find_untested_module` compares each module with the partner's
+//!    entry. If the files of 1.9.0 have changed since `qa/db` locked them, `vpc` is given up: the next
+//!    plan leaves it at 1.2.0, and the command fails. Providers are verified against the hashes of
+//!    `promoted_providers` when they are downloaded, which a dry run leaves out.
 
 mod decision;
 mod partner;

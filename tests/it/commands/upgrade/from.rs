@@ -45,6 +45,18 @@ fn shared_packages_are_raised_and_a_newer_one_stays() {
     promote(&fixture, &["--check"]).expect_code(0);
 }
 
+#[test]
+fn entry_that_an_edited_constraint_excludes_is_not_said_to_stay() {
+    let fixture = with_two_environments();
+    fixture.root_in("prod", [("acme/net", "1.0.0"), ("acme/dns", ">= 2.1"), ("acme/own", "2.0.0")]);
+
+    let outcome = promote(&fixture, &[]).expect_code(0);
+
+    assert!(locks_version(&fixture, "prod", "2.1.0"));
+    let warning = format!("`{DNS}` cannot stay at 2.0.0, and gets no tested version");
+    assert!(outcome.stderr.contains(&warning), "{outcome}");
+}
+
 #[cfg(target_os = "linux")]
 #[test]
 fn screen_at_80_columns() {
