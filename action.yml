@@ -39,7 +39,7 @@ runs:
         echo "$RUNNER_TEMP/$name" >>"$GITHUB_PATH"
         echo "PROVENDER_CACHE_DIR=$RUNNER_TEMP/provender-cache" >>"$GITHUB_ENV"
     - if: inputs.cache == 'true'
-      uses: actions/cache@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
+      uses: actions/cache@55cc8345863c7cc4c66a329aec7e433d2d1c52a9 # v6.1.0
       with:
         path: ${{ runner.temp }}/provender-cache
         key: provender-${{ runner.os }}-${{ runner.arch }}-${{ hashFiles('**/.terraform.lock.hcl', '**/.provender.lock.hcl') }}

@@ -16,7 +16,7 @@ jobs:
       PROVENDER_TOOL: terraform
     steps:
       - uses: actions/checkout@v7
-      - uses: actions/cache@v5
+      - uses: actions/cache@v6
         id: binary
         with:
           path: ~/.cargo/bin/provender
