@@ -6,6 +6,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
+use provender_foundation::task::boxed;
 use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::report::format_names;
 use provender_project::{
@@ -47,6 +48,7 @@ pub struct OutdatedReport {
 ///
 /// Fails if the search for root modules fails, an address or the settings are invalid, or no root
 /// module has a dependency that the user names.
+#[boxed(?Send)]
 pub async fn outdated(
     context: &RunContext<'_>,
     options: &OutdatedOptions<'_>,

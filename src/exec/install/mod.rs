@@ -22,6 +22,7 @@ use provender_configuration::{
 use provender_foundation::address::{ModuleSource, PackageId, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint, ResultExt as _};
 use provender_foundation::fs::{self, ConfinedPath};
+use provender_foundation::task::boxed;
 use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::module::{ModulesDir, copy_module, read_module_lock};
 use provender_packages::report::WarningMode;
@@ -125,6 +126,7 @@ struct CallInstaller<'a> {
 ///
 /// Fails if the settings or the module lock are invalid, a Terragrunt unit cannot be prepared, or
 /// the source of `-from-module` cannot be copied. The tool must then not start.
+#[boxed(?Send)]
 pub async fn install_for_call(
     context: &RunContext<'_>,
     program: &RealTool,

@@ -60,7 +60,8 @@ pub(super) struct GitDownload<'a> {
 }
 
 impl<'a> GitDownload<'a> {
-    /// `None` for any other command.
+    /// `None` for any other command. A `run_cmd` of `git ls-remote URL REF`, or of a clone into an
+    /// absolute path, has the same form, and so counts as a download.
     pub(super) fn parse(mut args: &[&'a str], dir: GitDir) -> Option<Self> {
         while let ["-c", _, rest @ ..] = args {
             args = rest;

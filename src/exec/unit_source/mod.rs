@@ -26,6 +26,7 @@ use provender_foundation::diagnostic::{
 };
 use provender_foundation::fs;
 use provender_foundation::hcl::MAX_HCL_BYTES;
+use provender_foundation::task::boxed;
 use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::module::{
     CachedModuleFetcher, ChangeFinder, ModulesDir, ScratchDir, find_binding_entry, read_module_lock,
@@ -153,6 +154,7 @@ pub(super) async fn admit_submodules(
 /// root module, or without a working copy or a lock entry, which `verify` reports by itself.
 ///
 /// Fails if the source differs from the locked package, or cannot be compared.
+#[boxed(?Send)]
 pub async fn verify_unit_source(
     context: &RunContext<'_>,
     unit: &RootModule,

@@ -3,6 +3,7 @@
 //! - `blocking` keeps file I/O and hashing off the async threads, and uses all cores for synchronous
 //!   work.
 //! - `single_flight_cache` computes a value once for all tasks that request it.
+//! - [`boxed`] keeps an `async fn` from being compiled in several crates.
 //! - [`contain_panic`] turns a panic in one future into its error.
 //! - `waiting` records what the process waits for, for the progress display.
 
@@ -17,6 +18,11 @@ use futures_util::{FutureExt, TryFutureExt};
 
 use crate::diagnostic::{Diagnostic, ErrorKind};
 
+/// Makes an `async fn` return a boxed future: `#[boxed]`, or `#[boxed(?Send)]` if it stays on one thread.
+///
+/// The body of an `async fn` is compiled again in each crate that awaits it, with all that it awaits.
+/// A boxed one is compiled once, in its own crate. Use it for a large function that other crates reach.
+pub use async_recursion::async_recursion as boxed;
 pub(crate) use blocking::{CpuPermit, POLL_INTERVAL, POLLS_BEFORE_NOTICE};
 pub use blocking::{
     parallel_map, poll_until_ready, read_ahead, run_blocking, run_cpu_bound, share_large_stack,

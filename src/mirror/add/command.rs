@@ -14,6 +14,7 @@ use std::slice;
 use provender_configuration::has_configuration;
 use provender_foundation::address::Release;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
+use provender_foundation::task::boxed;
 use provender_foundation::version::Prereleases;
 use provender_packages::context::{Clients, MirrorLocation, RunContext};
 use provender_packages::provider::{
@@ -63,6 +64,7 @@ struct GroupNeeds<'g> {
 ///
 /// Fails if there is nothing to add, a target or the settings are invalid, or the mirror cannot be
 /// opened or read.
+#[boxed(?Send)]
 pub async fn add(
     context: &RunContext<'_>,
     request: &AddRequest<'_>,

@@ -5,6 +5,7 @@ use std::path::Path;
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::hash::CommitId;
+use provender_foundation::task::boxed;
 use provender_protocols::git::{GitClient, GitError, GitSource};
 use provender_protocols::http::SpecifiedBy;
 
@@ -37,6 +38,7 @@ pub(crate) async fn repair_repository(
     rewrite_bundles(git, mirror, snapshot, &source).await
 }
 
+#[boxed]
 pub(super) async fn rewrite_bundles(
     git: &GitClient,
     mirror: &Mirror,

@@ -9,6 +9,7 @@ use std::collections::BTreeSet;
 use provender_foundation::address::{GitRef, Release};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, warning, with_causes};
 use provender_foundation::hash::CommitId;
+use provender_foundation::task::boxed;
 use provender_packages::module::tags_of_commit;
 use provender_packages::report::{Action, WriteMode};
 use provender_protocols::git::{
@@ -137,6 +138,7 @@ impl RepositoryWriter<'_> {
     }
 
     /// Stores the tags that a stored commit or moving tag has gained, if a rule depends on them.
+    #[boxed]
     pub(crate) async fn add_later_tags(
         &self,
         source: &GitSource,

@@ -14,7 +14,7 @@ use provender_foundation::archive::SkippedEntries;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
 use provender_foundation::fs::{self, ConfinedPath, DiskError};
 use provender_foundation::hash::{CommitId, PackageIdentity};
-use provender_foundation::task::SingleFlightCache;
+use provender_foundation::task::{SingleFlightCache, boxed};
 use provender_foundation::version::ModuleVersion;
 use provender_packages::module::{
     ModuleDownload, ModuleDownloadError, ModuleInstallError, ModuleMismatch, ModulePackage,
@@ -92,6 +92,7 @@ impl<'w> MirrorModuleWriter<'w> {
 
     /// Stores a package if the mirror lacks it, unless it differs from the `expected` one. `None`
     /// if a dry run would have to fetch it.
+    #[boxed]
     pub(crate) async fn store(
         &self,
         package: &ModulePackage,
@@ -499,6 +500,7 @@ impl ExpectedModule {
 /// for it.
 ///
 /// Fails if the version cannot be downloaded, contradicts its catalog, or cannot be stored.
+#[boxed]
 pub async fn mirror_release(
     origins: &ModuleResolver,
     mirror: &Mirror,

@@ -122,6 +122,7 @@ impl<'a> HashesByVersion<'a> {
     pub(super) async fn check_addition(&self, id: &PackageId) -> Result<(), Diagnostic> {
         let Some(package) = self.mirrored.lock().get(id).cloned() else { return Ok(()) };
 
+        // One lock file that accepts the package is enough to store it. The run fails for the others.
         let locks = entries(&self.locked_in_run, id);
         if locks.iter().any(|locked| package.matches(locked)) {
             return Ok(());

@@ -14,7 +14,7 @@ use tracing::Instrument;
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr, parse_packed_name};
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::task::{contain_panic, run_blocking};
+use provender_foundation::task::{boxed, contain_panic, run_blocking};
 use provender_foundation::version::Prereleases;
 use provender_packages::provider::{
     CachedProviderFetcher, PackageSource, PlatformChoice, PreparedWork, ProviderRequirement,
@@ -247,6 +247,7 @@ impl<'a> ProviderMirrorRun<'a> {
     }
 
     /// Stores the packages of `resolution` that the mirror lacks, and lists them in their catalogs.
+    #[boxed]
     async fn store_resolved(&self, mut resolution: Resolution) -> Summary {
         let ProviderOptions { mode, jobs: limit, .. } = self.writer.options;
         self.refused.lock().append(&mut resolution.refused);

@@ -17,6 +17,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
+use provender_foundation::task::boxed;
 use provender_packages::context::{MirrorAccess, RunContext};
 use provender_packages::report::{Action, WriteMode, pluralize};
 use provender_settings::{PROJECT_FILE_NAME, Requester};
@@ -118,6 +119,7 @@ struct PrunePlan {
 /// Fails if the mirror cannot be opened, read or updated. Also fails, and changes nothing, if
 /// nothing says what to keep, a requirement is unknown, the user does not confirm, or the mirror
 /// would become empty without `allow_empty`.
+#[boxed(?Send)]
 pub async fn prune(
     context: &RunContext<'_>,
     request: &PruneRequest<'_>,

@@ -9,7 +9,7 @@ use serde::Serialize;
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ResultExt as _};
 use provender_foundation::fs::{ConfinedPath, TempDir, canonicalize};
-use provender_foundation::task::run_blocking;
+use provender_foundation::task::{boxed, run_blocking};
 use provender_packages::context::{MirrorLocation, RunContext};
 use provender_packages::report::WriteMode;
 
@@ -59,6 +59,7 @@ pub struct PublishReport {
 /// Fails with kind `Verification` if the release is invalid or its version has other content, and
 /// with `Authentication` if the server refuses the token. Also fails if the address is invalid, or
 /// the files or the destination cannot be accessed.
+#[boxed(?Send)]
 pub async fn publish(
     context: &RunContext<'_>,
     request: &PublishRequest<'_>,

@@ -10,6 +10,7 @@ use provender_foundation::address::{
     ModuleAddr, ModuleRequest, PackagePattern, ProviderAddr, Tool,
 };
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
+use provender_foundation::task::boxed;
 use provender_foundation::version::ModuleVersion;
 use provender_packages::context::{MirrorAccess, MirrorLocation, RunContext};
 use provender_packages::report::WriteMode;
@@ -50,6 +51,7 @@ pub struct DeleteReport {
 ///
 /// Fails if the address is invalid, the package is neither published nor denied, the user does not
 /// confirm, or the mirror is a web server or cannot be updated.
+#[boxed(?Send)]
 pub async fn delete(
     context: &RunContext<'_>,
     request: &DeleteRequest<'_>,

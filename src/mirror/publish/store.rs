@@ -7,6 +7,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
+use provender_foundation::task::boxed;
 use provender_settings::BlockReason;
 
 use crate::policy::Subject;
@@ -57,6 +58,7 @@ type Batch<'r> = Vec<Result<StagedRelease<'r>, Diagnostic>>;
 /// catalog. Returns the action or the conflict of each release.
 ///
 /// Fails if the mirror cannot be read or written.
+#[boxed]
 pub(super) async fn store_all(
     releases: &[CheckedRelease],
     mirror: &Mirror,

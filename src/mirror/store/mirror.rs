@@ -16,6 +16,7 @@ use parking_lot::Mutex;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::{DiskError, FileLock, TempFile, copy_hashed_to};
 use provender_foundation::hash::Sha256Digest;
+use provender_foundation::task::boxed;
 
 use crate::backend::{DirectoryStore, MAX_CONCURRENT_REQUESTS, MirrorWrite};
 use crate::catalog::Removal;
@@ -53,6 +54,9 @@ pub struct Mirror {
     /// `None` unless this writer dates new versions; see [`Self::dating_new_versions`].
     pub(super) earlier_versions: Option<Arc<EarlierVersions>>,
 }
+
+/// Changes a copy of a catalog. It also gets the stored one.
+type CatalogChange<'a> = dyn FnMut(&mut Catalog, &Catalog) -> Result<(), Diagnostic> + Send + 'a;
 
 /// A catalog that was stored, but whose index files are not written yet.
 pub(crate) struct UnindexedCatalog<T> {
@@ -152,10 +156,10 @@ impl Mirror {
     /// Fails if `change` or the storage fails, a changed entry is invalid, the stored catalog is damaged or needs a newer
     /// version of this program, a listed archive cannot be adopted, or other writers come first in
     /// every attempt.
-    pub async fn update<T>(
+    pub async fn update<T: Send>(
         &self,
         snapshot: &mut CatalogSnapshot,
-        mut change: impl FnMut(&mut Catalog) -> Result<T, Diagnostic>,
+        mut change: impl FnMut(&mut Catalog) -> Result<T, Diagnostic> + Send,
     ) -> Result<T, Diagnostic> {
         self.adopt(snapshot).await?;
 
@@ -182,11 +186,30 @@ impl Mirror {
 
     /// The compare-and-swap of [`Self::update`]. `change` also gets the stored catalog. The
     /// recorded rules apply to its result, so no writer lists a version that they deny.
-    pub(crate) async fn swap<T>(
+    pub(crate) async fn swap<T: Send>(
         &self,
         snapshot: &mut CatalogSnapshot,
-        change: &mut impl FnMut(&mut Catalog, &Catalog) -> Result<T, Diagnostic>,
+        change: &mut (impl FnMut(&mut Catalog, &Catalog) -> Result<T, Diagnostic> + Send),
     ) -> Result<UnindexedCatalog<T>, Diagnostic> {
+        let mut result = None;
+        let mut apply = |catalog: &mut Catalog, stored: &Catalog| {
+            result = Some(change(catalog, stored)?);
+            Ok(())
+        };
+
+        let UnindexedCatalog { changed, replaced, _lock: lock, result: () } =
+            self.swap_with(snapshot, &mut apply).await?;
+        let result = result.expect("a swap succeeds only after its change");
+        Ok(UnindexedCatalog { result, changed, replaced, _lock: lock })
+    }
+
+    /// [`Self::swap`] without type parameters, so that it is compiled once for all its callers.
+    #[boxed]
+    async fn swap_with(
+        &self,
+        snapshot: &mut CatalogSnapshot,
+        change: &mut CatalogChange<'_>,
+    ) -> Result<UnindexedCatalog<()>, Diagnostic> {
         // Rules that were read long ago may deny what their operator has allowed since.
         let mut rules = Box::pin(self.known_rules()).await?;
         if !rules.is_empty() {
@@ -208,17 +231,17 @@ impl Mirror {
         Ok(swapped)
     }
 
-    async fn swap_under<T>(
+    async fn swap_under(
         &self,
         rules: &RecordedRules,
         snapshot: &mut CatalogSnapshot,
-        change: &mut impl FnMut(&mut Catalog, &Catalog) -> Result<T, Diagnostic>,
-    ) -> Result<UnindexedCatalog<T>, Diagnostic> {
+        change: &mut CatalogChange<'_>,
+    ) -> Result<UnindexedCatalog<()>, Diagnostic> {
         for attempt in 0..MAX_ATTEMPTS {
             self.refresh(snapshot).await?;
 
             let mut catalog = Catalog::clone(&snapshot.catalog);
-            let result = change(&mut catalog, &snapshot.catalog)?;
+            change(&mut catalog, &snapshot.catalog)?;
             if snapshot.catalog.check_understood().is_ok() {
                 MirrorRules::new(rules).apply(&mut catalog);
             }
@@ -247,7 +270,7 @@ impl Mirror {
                 *snapshot = CatalogSnapshot { catalog, revision: Some(revision) };
             }
 
-            return Ok(UnindexedCatalog { result, changed, replaced, _lock: lock });
+            return Ok(UnindexedCatalog { result: (), changed, replaced, _lock: lock });
         }
 
         Err(self.contention_error(&snapshot.catalog))
@@ -385,6 +408,7 @@ impl Mirror {
     ///
     /// Fails with kind `Verification` if the package exists with other bytes, under any status, and
     /// `overwrite` refuses that. Also fails if the quota is exceeded, or the storage fails.
+    #[boxed]
     pub(crate) async fn put(
         &self,
         file: &PackageFile,

@@ -13,6 +13,7 @@ use provender_foundation::diagnostic::{
     Diagnostic, ErrorKind, Suggestion, UserDisplay, hint, shell,
 };
 use provender_foundation::fs::{self, WalkLimits};
+use provender_foundation::task::boxed;
 use provender_packages::context::{
     MirrorAccess, MirrorLocation, RemoteAccess, RunContext, missing_mirror,
 };
@@ -29,6 +30,7 @@ use crate::{Mirror, ReadOnlyMirror};
 ///
 /// Fails if `location` is a web server, the network settings are invalid, or the storage cannot be
 /// accessed.
+#[boxed(?Send)]
 pub async fn open_mirror(
     context: &RunContext<'_>,
     location: &MirrorLocation,

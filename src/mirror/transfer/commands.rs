@@ -13,7 +13,7 @@ use serde::Serialize;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay, shell};
 use provender_foundation::fs::{ConfinedPath, Durability, TempDir, read_capped, write_atomically};
 use provender_foundation::hash::Sha256Digest;
-use provender_foundation::task::run_blocking;
+use provender_foundation::task::{boxed, run_blocking};
 use provender_foundation::text;
 use provender_packages::context::{MirrorAccess, MirrorLocation, RunContext};
 use provender_packages::provider::SignaturePolicy;
@@ -99,6 +99,7 @@ pub struct ExportReport {
 ///
 /// Fails if the receipt or the mirror cannot be read or the file cannot be written, and with kind
 /// `Verification` if a package to export is missing or damaged.
+#[boxed(?Send)]
 pub async fn export(
     context: &RunContext<'_>,
     request: &ExportRequest<'_>,
@@ -154,6 +155,7 @@ pub enum DigestCheck<'a> {
 ///
 /// Fails if the file, the mirror or the known signing keys cannot be read, or the file's digest is
 /// wrong or not confirmed. Failures of packages are in the report.
+#[boxed(?Send)]
 pub async fn import(
     context: &RunContext<'_>,
     request: &ImportRequest<'_>,
@@ -279,6 +281,7 @@ pub struct CopyRequest<'a> {
 ///
 /// Fails if the source is not a directory, a bucket or an OCI registry, or if either mirror cannot
 /// be opened or listed. Failures of packages are in the report.
+#[boxed(?Send)]
 pub async fn copy(
     context: &RunContext<'_>,
     request: &CopyRequest<'_>,

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use provender_foundation::address::{PackageId, Platform};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, hint, shell, with_causes};
 use provender_foundation::secret::RedactedUrl;
+use provender_foundation::task::boxed;
 use provender_foundation::version::Prereleases;
 use provender_packages::context::{FetchRules, MirrorAccess, MirrorLocation, RunContext};
 use provender_packages::provider::{SignaturePolicy, VersionLimit};
@@ -55,6 +56,7 @@ pub enum VerifyScope<'a> {
 ///
 /// Fails if the settings are invalid or the mirror cannot be opened or listed. Also fails if a
 /// mirror on a web server is to be repaired, or verified as a whole.
+#[boxed(?Send)]
 pub async fn verify(
     context: &RunContext<'_>,
     request: &VerifyRequest<'_>,

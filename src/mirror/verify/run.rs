@@ -10,6 +10,7 @@ use tokio::sync::Semaphore;
 
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::to_slash_string;
+use provender_foundation::task::boxed;
 use provender_packages::provider::SignaturePolicy;
 use provender_packages::report::{Finding, FindingKind, Reporter, VerifiedAgainst, VerifyReport};
 use provender_project::VerifyResults;
@@ -26,6 +27,7 @@ use crate::{CatalogId, Mirror, MirrorPath};
 ///
 /// Fails if the catalogs cannot be listed, or the location is not a mirror. Damaged packages are
 /// findings in the report.
+#[boxed(?Send)]
 pub async fn verify_mirror(
     request: &VerifyMirrorRequest,
     reporter: &dyn Reporter,

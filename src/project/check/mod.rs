@@ -9,6 +9,7 @@ mod report;
 use std::collections::BTreeSet;
 
 use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::task::boxed;
 use provender_packages::context::{FetchRules, RunContext, SourceKind};
 use provender_packages::report::VerifyReport;
 
@@ -30,6 +31,7 @@ pub use report::CheckReport;
 ///
 /// Fails if the search for root modules fails, the settings are invalid, or two root modules share
 /// a data directory. Other failures are in the report.
+#[boxed(?Send)]
 pub async fn check(context: &RunContext<'_>) -> Result<CheckReport, Diagnostic> {
     let trusted = context.with_trusted_mirror()?;
     let configured = &context.without_network_mirror_option();

@@ -22,7 +22,7 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind, hint, shell};
 use provender_foundation::fs::{self, ReadRoot};
 use provender_foundation::hash::CommitId;
 use provender_foundation::hcl::HclFileError;
-use provender_foundation::task::{parallel_map, share_large_stack};
+use provender_foundation::task::{boxed, parallel_map, share_large_stack};
 use provender_foundation::text;
 use provender_packages::context::RunContext;
 use provender_protocols::git::History;
@@ -91,6 +91,7 @@ fn serialize_changes<S: Serializer>(
 ///
 /// Fails if there is no repository, a revision is unknown, or git fails. A lock file that cannot be
 /// read is a failure in the report.
+#[boxed(?Send)]
 pub async fn diff(
     context: &RunContext<'_>,
     old: Option<&str>,

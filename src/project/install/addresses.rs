@@ -7,7 +7,7 @@ use provender_foundation::address::{
 };
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, hint};
 use provender_foundation::fs::ConfinedPath;
-use provender_foundation::task::run_blocking;
+use provender_foundation::task::{boxed, run_blocking};
 use provender_foundation::version::Prereleases;
 use provender_packages::cache::NeededContent;
 use provender_packages::context::{FetchRules, RunContext, SourceChoice, parse_platforms};
@@ -28,6 +28,7 @@ use crate::install::installer::ProviderInstaller;
 ///
 /// Fails if an address, a platform or the settings are invalid, a module comes with other addresses
 /// or with platforms, or the module cannot be installed. Failures of providers are in the summary.
+#[boxed(?Send)]
 pub async fn install_addresses(
     context: &RunContext<'_>,
     addresses: &[String],

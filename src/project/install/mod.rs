@@ -31,6 +31,7 @@ use provender_foundation::diagnostic::{
     Diagnostic, ErrorKind, Hint, ReasonKind, Suggestion, UserDisplay, hint, with_causes,
 };
 use provender_foundation::fs::{self, ResolvedPath};
+use provender_foundation::task::boxed;
 use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::provider::LockMode;
 use provender_packages::report::{Action, Summary, WriteMode};
@@ -66,6 +67,7 @@ pub struct InstallReport {
 ///
 /// Fails if the search for root modules fails, the settings are invalid, two root modules share a
 /// data directory, or the only one cannot be read. Other failures are in the report.
+#[boxed(?Send)]
 pub async fn install(
     context: &RunContext<'_>,
     options: &InstallOptions,

@@ -11,7 +11,7 @@ use provender_configuration::RootModule;
 use provender_foundation::address::{PackageId, Platform};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs;
-use provender_foundation::task::run_blocking;
+use provender_foundation::task::{boxed, run_blocking};
 use provender_packages::cache::PackageCache;
 use provender_packages::provider::{HardlinkPool, LockMode, ProviderDownloader, ProvidersDir};
 use provender_packages::report::{Destination, Reporter, Summary, WriteMode};
@@ -34,6 +34,7 @@ use crate::roots::{ConfiguredRoot, HashCommand, read_locks, report_written_locks
 /// There is one result for each root module. Failures of single packages are in its summary.
 ///
 /// Fails if a root module cannot be read or resolved as a whole, but only in its own result.
+#[boxed(?Send)]
 pub async fn install_roots(
     roots: &[ConfiguredRoot<'_>],
     options: &InstallOptions,

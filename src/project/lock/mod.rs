@@ -26,6 +26,7 @@ use serde::Serialize;
 
 use provender_foundation::address::{ModuleRequest, ProviderAddr, RepositoryTemplate};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint, Suggestion, hint};
+use provender_foundation::task::boxed;
 use provender_foundation::version::ModuleVersion;
 use provender_packages::context::{FetchRules, RunContext, SourceChoice};
 use provender_packages::report::WriteMode;
@@ -128,6 +129,7 @@ impl LockReport {
 ///
 /// Fails if the search for root modules fails, or an address or the settings are invalid. Other
 /// failures are in the report.
+#[boxed(?Send)]
 pub async fn lock(
     context: &RunContext<'_>,
     selection: &LockSelection<'_>,

@@ -10,6 +10,7 @@ use provender_foundation::address::{CallKey, Platform, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, ReasonDetail, Suggestion, hint};
 use provender_foundation::fs;
 use provender_foundation::hash::HashScheme;
+use provender_foundation::task::boxed;
 use provender_packages::report::{Action, ModuleOutcome, Summary, WriteMode, outdated_lock_error};
 
 use crate::changes::{VersionChange, compare_modules, compare_providers};
@@ -100,6 +101,7 @@ impl<'r> LockPlan<'r> {
 
     /// Writes the lock files, or in a dry run records each that would change. If the providers
     /// cannot be locked, neither file is written, because new modules may reject the old providers.
+    #[boxed(?Send)]
     async fn apply(&self, write_mode: WriteMode) {
         if let Some(error) = self.state.lost_entry_error() {
             self.state.fail(error);

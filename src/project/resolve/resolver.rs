@@ -5,6 +5,7 @@ use std::path::Path;
 
 use provender_configuration::{ParsedPackages, RootModule};
 use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::task::boxed;
 use provender_packages::cache::PackageCache;
 use provender_packages::context::RunContext;
 use provender_packages::module::CachedModuleFetcher;
@@ -79,6 +80,7 @@ impl<'r> Resolver<'r> {
     /// A result is an error if the configuration or a lock file is invalid, if nothing could be
     /// read and no lock file exists, or if a detected tool would move the lock files. Failures of
     /// single dependencies are in the [`ResolvedRoot`].
+    #[boxed(?Send)]
     pub async fn resolve_modules(
         &self,
         roots: &[(&ConfiguredRoot<'_>, &VersionOverrides)],

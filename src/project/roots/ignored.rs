@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use provender_configuration::{RootModule, stack_lock_dir};
 use provender_foundation::diagnostic::{Diagnostic, Hint, hint, shell, warning};
 use provender_foundation::fs::{self, ConfinedPath};
+use provender_foundation::task::boxed;
 use provender_packages::report::format_names;
 use provender_protocols::git::{GitClient, IgnoredFile};
 use provender_settings::find_repository_root;
@@ -24,6 +25,7 @@ pub(crate) async fn find_ignored_files(
 
 /// The `files` that `git add` would skip. Each comes with its root module, and need not exist. Runs
 /// git once for each repository, and finds nothing if that fails.
+#[boxed(?Send)]
 pub async fn find_all_ignored_files(
     git: &GitClient,
     files: &[(&RootModule, ConfinedPath)],

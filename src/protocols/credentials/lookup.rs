@@ -9,7 +9,7 @@ use std::sync::Arc;
 use provender_foundation::address::Hostname;
 use provender_foundation::diagnostic::{Diagnostic, Hint, Suggestion, UserDisplay, hint, warning};
 use provender_foundation::secret::Secret;
-use provender_foundation::task::SingleFlightCache;
+use provender_foundation::task::{SingleFlightCache, boxed};
 use provender_settings::{CliConfig, Environment, SettingLocation, TF_TOKEN_PREFIX};
 
 use crate::credentials::helper::{CredentialsHelper, HELPER_NAME};
@@ -117,6 +117,7 @@ impl Credentials {
     /// looked up once per run, and again when its login has to be renewed.
     ///
     /// If the helper fails, logs a warning and returns no token.
+    #[boxed]
     pub async fn for_host(&self, host: &Hostname) -> Option<HostCredentials> {
         let cached = self.cache.get_or_init(host.clone(), || self.look_up(host)).await;
 

@@ -15,7 +15,7 @@ use url::Url;
 use provender_foundation::diagnostic::{ErrorKind, shell};
 use provender_foundation::process::is_terminal_shared;
 use provender_foundation::secret::{RedactedUrl, Secret};
-use provender_foundation::task::WaitGuard;
+use provender_foundation::task::{WaitGuard, boxed};
 
 use crate::git::client::{GitClient, UrlRewrites};
 use crate::git::command::{CommandKind, GitInput};
@@ -58,6 +58,7 @@ impl FetchAttempts<'_> {
     }
 
     /// Prepares the next attempt after `error`, or returns the error if none would help.
+    #[boxed]
     pub(crate) async fn retry(&mut self, mut error: GitError) -> Result<(), GitError> {
         if error.is_redirect() {
             match self.follow_redirect(error).await {
@@ -161,6 +162,7 @@ impl GitClient {
     }
 
     /// Decides which settings and credentials git gets for `source`.
+    #[boxed]
     pub(crate) async fn prepare_remote(&self, source: &GitSource) -> Result<GitRemote, GitError> {
         // Without an HTTP client, the run is offline.
         if self.http.is_none() && !source.is_local() {

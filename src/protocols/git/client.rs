@@ -10,7 +10,7 @@ use tokio::sync::OnceCell;
 
 use provender_foundation::fs::{ConfinedPath, DiskError, TempDir};
 use provender_foundation::secret::Secret;
-use provender_foundation::task::run_blocking;
+use provender_foundation::task::{boxed, run_blocking};
 
 use crate::git::error::GitError;
 use crate::git::expected_tags::ExpectedTags;
@@ -107,6 +107,7 @@ impl Default for GitClient {
 
 impl GitClient {
     /// Creates a workspace, prepared to fetch from `remote` if there is one.
+    #[boxed]
     pub(crate) async fn create_workspace(
         &self,
         remote: Option<&GitRemote>,

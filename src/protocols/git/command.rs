@@ -24,7 +24,7 @@ use provender_foundation::process::{
     ProcessTree, acquire_terminal, is_terminal_shared, without_terminal,
 };
 use provender_foundation::secret::redact_url;
-use provender_foundation::task::{WaitGuard, run_blocking};
+use provender_foundation::task::{WaitGuard, boxed, run_blocking};
 use provender_settings::environment::PROVENDER_EXEC_MIRROR;
 
 use crate::git::error::GitError;
@@ -163,6 +163,7 @@ impl GitWorkspace {
         Ok(parse_config_list(&output.await?))
     }
 
+    #[boxed]
     pub(super) async fn capture_output(
         &self,
         command: &mut Command,

@@ -10,7 +10,7 @@ use reqwest::header::{
 use url::Url;
 
 use provender_foundation::secret::{RedactedUrl, Secret};
-use provender_foundation::task::WaitGuard;
+use provender_foundation::task::{WaitGuard, boxed};
 
 use crate::http::access::{SpecifiedBy, host_and_port};
 use crate::http::basic_auth::{url_secrets, without_userinfo};
@@ -141,6 +141,7 @@ impl ResponseStream {
 }
 
 /// Sends `request` and follows redirects by the rules in the documentation of `http`.
+#[boxed]
 pub(crate) async fn send_following_redirects(
     client: &Client,
     pool: Pool,

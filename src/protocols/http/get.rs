@@ -8,6 +8,7 @@ use reqwest::header::{ACCEPT, ACCEPT_ENCODING, HeaderMap, HeaderName, HeaderValu
 use url::Url;
 
 use provender_foundation::secret::{RedactedUrl, Secret};
+use provender_foundation::task::boxed;
 
 use crate::http::attempt::{
     OutgoingRequest, ResponseStream, send_following_redirects, waiting_for,
@@ -115,6 +116,7 @@ impl Client {
     /// Like [`Self::get`], with another method and a body. The request must be idempotent.
     ///
     /// Fails like [`Self::get`], and if a file of the body cannot be read.
+    #[boxed]
     pub async fn send(
         &self,
         method: Method,

@@ -6,6 +6,7 @@ use reqwest::header::{ACCEPT, ACCEPT_ENCODING, CONTENT_TYPE};
 use url::{Url, form_urlencoded};
 
 use provender_foundation::secret::{RedactedUrl, Secret};
+use provender_foundation::task::boxed;
 
 use crate::http::attempt::{ResponseStream, name_proxy, receive_with_timeout};
 use crate::http::client::{Client, Pool};
@@ -38,6 +39,7 @@ impl Client {
     /// Sends a form and returns the response with any status. The client's login is masked in it.
     ///
     /// Fails if the URL is not allowed, no complete response arrives, or the body is too large.
+    #[boxed]
     pub async fn post_form(&self, request: &PostRequest<'_>) -> Result<Response, HttpError> {
         origin::check_scheme(&request.url)?;
 

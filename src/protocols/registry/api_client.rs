@@ -4,8 +4,6 @@
 use std::fmt::Display;
 use std::sync::Arc;
 
-use futures_util::FutureExt;
-use futures_util::future::BoxFuture;
 use url::Url;
 
 use provender_foundation::address::Hostname;
@@ -14,6 +12,7 @@ use provender_foundation::diagnostic::{
 };
 use provender_foundation::json::JsonError;
 use provender_foundation::secret::{RedactedUrl, sanitize_server_text};
+use provender_foundation::task::boxed;
 
 use crate::credentials::Credentials;
 use crate::http::{
@@ -78,30 +77,8 @@ impl ApiClient {
     ///
     /// `path` is relative to the URL of the service, and may have an encoded query. `description` names
     /// the document in messages.
-    pub(super) fn send<'a>(
-        &'a self,
-        host: &'a Hostname,
-        path: String,
-        description: String,
-        max_size: u64,
-    ) -> BoxFuture<'a, Result<ApiResponse, Diagnostic>> {
-        // Boxed, because the nested futures would otherwise exceed the compiler's limit for type
-        // depth.
-        self.send_unboxed(host, path, description, max_size).boxed()
-    }
-
-    /// Advises the other source first if the registry is unreachable, or if a `host` block leaves
-    /// out its service.
-    fn suggest_alternative(&self, error: Diagnostic) -> Diagnostic {
-        match &self.alternative {
-            Some(hint) if matches!(error.kind(), ErrorKind::Remote | ErrorKind::NotFound) => {
-                error.hint_first(hint.clone())
-            }
-            Some(_) | None => error,
-        }
-    }
-
-    async fn send_unboxed(
+    #[boxed]
+    pub(super) async fn send(
         &self,
         host: &Hostname,
         path: String,
@@ -144,6 +121,17 @@ impl ApiClient {
             credentials: Arc::clone(&self.discovery.credentials),
             allows_token: self.http.access_rules().allows_token(&host.url("/")),
         })
+    }
+
+    /// Advises the other source first if the registry is unreachable, or if a `host` block leaves
+    /// out its service.
+    fn suggest_alternative(&self, error: Diagnostic) -> Diagnostic {
+        match &self.alternative {
+            Some(hint) if matches!(error.kind(), ErrorKind::Remote | ErrorKind::NotFound) => {
+                error.hint_first(hint.clone())
+            }
+            Some(_) | None => error,
+        }
     }
 
     /// Fetches a document outside the registry's API, such as SHA256SUMS. No token is sent.

@@ -153,7 +153,7 @@ impl UpstreamMonitor {
     }
 
     /// Marks the entries that the origin lacks as withdrawn, and clears the mark on the others.
-    pub(super) async fn record_withdrawn(&self, is_offered: impl Fn(&EntryId) -> bool) {
+    pub(super) async fn record_withdrawn(&self, is_offered: impl Fn(&EntryId) -> bool + Sync) {
         let now = Timestamp::now();
 
         self.record_changes(|entry, changes| {
@@ -187,7 +187,10 @@ impl UpstreamMonitor {
 
     /// Applies `update` to the entries, and stores the changes. Only entries that had packages
     /// before the request are updated, since an entry added later may be newer than the response.
-    pub(super) async fn record_changes(&self, update: impl Fn(&EntryId, &mut UpstreamChanges)) {
+    pub(super) async fn record_changes(
+        &self,
+        update: impl Fn(&EntryId, &mut UpstreamChanges) + Sync,
+    ) {
         let mut changed = Vec::new();
         for entry in self.catalog.entries() {
             let mut changes = entry.upstream().clone();

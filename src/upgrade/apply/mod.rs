@@ -13,6 +13,7 @@ use std::path::PathBuf;
 use futures_util::FutureExt;
 
 use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::task::boxed;
 use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::provider::ProviderDownloader;
 use provender_packages::report::WriteMode;
@@ -47,6 +48,7 @@ pub struct UpgradeOptions {
 /// Fails if the search for root modules fails, the settings are invalid, no root module has a
 /// dependency that the user names, or a configuration file cannot be written. Nothing has then
 /// changed. Other failures are in the report.
+#[boxed(?Send)]
 pub async fn upgrade(
     context: &RunContext<'_>,
     options: UpgradeOptions,

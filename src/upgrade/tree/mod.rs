@@ -11,6 +11,7 @@ use std::collections::BTreeMap;
 use provender_foundation::address::CallKey;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::hash::CommitId;
+use provender_foundation::task::boxed;
 use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::module::ModulesDir;
 use provender_project::{
@@ -39,6 +40,7 @@ pub struct TreeRequest<'s> {
 ///
 /// Fails if the search for root modules fails or the settings are invalid. Other failures are in
 /// the report.
+#[boxed(?Send)]
 pub async fn tree(
     context: &RunContext<'_>,
     request: &TreeRequest<'_>,

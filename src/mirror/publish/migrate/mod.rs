@@ -24,6 +24,7 @@ use provender_foundation::address::{Hostname, PackagePattern};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
 use provender_foundation::fs::TempDir;
 use provender_foundation::secret::sanitize_server_text;
+use provender_foundation::task::boxed;
 use provender_packages::context::{
     Clients, FetchRules, IgnoredSettings, MirrorLocation, RunContext,
 };
@@ -183,6 +184,7 @@ struct Migration<'a> {
 ///
 /// Fails if an address is invalid, the destination cannot be opened, the versions of a named
 /// package cannot be listed, or a key is not accepted.
+#[boxed(?Send)]
 pub async fn migrate(
     context: &RunContext<'_>,
     request: &MigrationRequest<'_>,

@@ -9,6 +9,7 @@ use futures_util::{StreamExt, TryStreamExt, stream};
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
 use provender_foundation::hash::PackageHash;
+use provender_foundation::task::boxed;
 use provender_foundation::version::Version;
 use provender_packages::report::{FindingSubject, pluralize};
 use provender_protocols::registry::{ArchiveEntry, MirrorIndex, VersionDocument};
@@ -121,6 +122,7 @@ impl Mirror {
         Ok(Some(scan))
     }
 
+    #[boxed]
     async fn scan_index(
         &self,
         snapshot: CatalogSnapshot,

@@ -253,7 +253,7 @@ fn deletion_warning(catalog: &Catalog, id: &EntryId, destination: &str) -> Diagn
 
 /// Removes from `incoming` the packages that were made from unpacked directories, if `stored` has a
 /// real archive or the publisher's checksums for them. Returns an error for each package whose
-/// files differ from the stored release.
+/// files differ from the stored release. Not even `--replace` puts such a package in an archive's place.
 pub(super) fn keep_archives(incoming: &mut Catalog, stored: &Catalog) -> Vec<Diagnostic> {
     let has_unpacked = |entry: &&Entry| {
         let mut packages =

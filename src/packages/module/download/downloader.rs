@@ -15,7 +15,7 @@ use provender_foundation::archive::{ModuleFormat, ModuleLimits, SkippedEntries, 
 use provender_foundation::diagnostic::ErrorKind;
 use provender_foundation::fs::{ConfinedPath, TempDir, TempFile, move_entries};
 use provender_foundation::hash::{PackageIdentity, Sha256Digest};
-use provender_foundation::task::run_blocking;
+use provender_foundation::task::{boxed, run_blocking};
 use provender_protocols::git::{
     FinishedCheckout, GitClient, GitSource, LockedCommit, source_errors,
 };
@@ -92,6 +92,7 @@ impl ModuleDownloader {
     ///
     /// Fails if the source is invalid or not allowed, it redirects too often, the download fails or
     /// is forbidden by `--offline`, or the package cannot be unpacked within the limits.
+    #[boxed]
     pub async fn fetch(
         &self,
         module: &SpecifiedModule,

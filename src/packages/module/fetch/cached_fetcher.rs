@@ -16,7 +16,7 @@ use provender_foundation::fs::{
     self, ConfinedPath, CopyOptions, Durability, FileModes, RepeatedCopy, TempDir,
 };
 use provender_foundation::hash::PackageIdentity;
-use provender_foundation::task::run_blocking;
+use provender_foundation::task::{boxed, run_blocking};
 use provender_foundation::version::ModuleVersion;
 use provender_protocols::git::{GitSource, LockedCommit};
 
@@ -249,6 +249,7 @@ impl<'g> CachedModuleFetcher<'g> {
     /// in `scratch`. It may differ from the locked package; the caller has to compare them.
     ///
     /// Fails if the package cannot be located, downloaded or written to `scratch`.
+    #[boxed]
     pub async fn fetch(
         &self,
         resolved: &ResolvedModuleJob,
@@ -324,6 +325,7 @@ impl<'g> CachedModuleFetcher<'g> {
 
     /// Returns a copy of the package that this run has already written, or fetches a new copy into
     /// `target`. A new copy must match the lock entry of `checked_job`.
+    #[boxed]
     async fn find_or_fetch(
         &self,
         resolved: &ResolvedModuleJob,

@@ -8,6 +8,7 @@ use provender_foundation::address::{
 };
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::hash::CommitId;
+use provender_foundation::task::boxed;
 use provender_foundation::version::ModuleVersion;
 use provender_protocols::git::GitSource;
 use provender_protocols::registry::SpecifiedModule;
@@ -96,6 +97,7 @@ impl ModuleResolver {
     }
 
     /// Like [`Self::admit_call`], for a repository or an archive.
+    #[boxed]
     pub(super) async fn admit_remote(
         &self,
         call: &UnresolvedCall,

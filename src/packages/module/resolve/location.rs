@@ -3,6 +3,7 @@
 use provender_foundation::address::{Getter, ModuleAddr, PackageSubdir};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::ConfinedPath;
+use provender_foundation::task::boxed;
 use provender_foundation::version::ModuleVersion;
 use provender_protocols::git::{GitSource, LockedCommit};
 use provender_protocols::registry::{ModuleLocation, SpecifiedModule};
@@ -89,6 +90,7 @@ impl ModuleResolver {
     }
 
     /// Fetches from exactly `origin`. If a registry bypasses the mirror, so do its downloads.
+    #[boxed]
     async fn fetch_located(
         &self,
         origin: &ModulePackageSource,

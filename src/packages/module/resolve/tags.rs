@@ -14,6 +14,7 @@ use provender_foundation::address::{
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::hash::CommitId;
 use provender_foundation::secret::redact_url;
+use provender_foundation::task::boxed;
 use provender_protocols::git::{GitSource, Refs, TagDates};
 
 use crate::gate::with_min_age_hint;
@@ -119,6 +120,7 @@ impl RefsCache {
     ///
     /// Fails if a rule denies the source, or git or the mirror cannot list the refs. Later calls
     /// return the same error.
+    #[boxed]
     pub async fn get(
         &self,
         resolver: &ModuleResolver,

@@ -11,7 +11,7 @@ use provender_foundation::address::{PackageId, ProviderAddr};
 use provender_foundation::diagnostic::{ErrorKind, with_causes};
 use provender_foundation::fs::{ConfinedPath, DiskError, TempFile, copy_hashed_to};
 use provender_foundation::hash::Sha256Digest;
-use provender_foundation::task::{poll_until_ready, run_blocking};
+use provender_foundation::task::{boxed, poll_until_ready, run_blocking};
 use provender_protocols::http::{
     Client, DownloadProgress, DownloadPurpose, DownloadRequest, RangeSource, RetryPolicy,
     SpecifiedBy,
@@ -127,6 +127,7 @@ impl ProviderDownloader<'_> {
 
     /// Downloads the package of `meta` into `file` and verifies it. After a temporary failure, the
     /// partial file stays if this call has added to it, so that a later run can resume the download.
+    #[boxed]
     pub(crate) async fn fetch_into(
         &self,
         meta: &PackageMeta,

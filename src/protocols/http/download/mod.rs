@@ -20,6 +20,7 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::TempFile;
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::secret::{RedactedUrl, Secret};
+use provender_foundation::task::boxed;
 
 use crate::http::client::Client;
 use crate::http::download::ranges::RangeSource;
@@ -136,6 +137,7 @@ impl Client {
     /// Fails if the URL or a redirect is not allowed, a network error or an unexpected status
     /// outlasts the retries, the size is wrong, or `target` cannot be written. A wrong digest is
     /// not an error: the caller verifies it.
+    #[boxed]
     pub async fn download(
         &self,
         request: &DownloadRequest,

@@ -147,6 +147,8 @@ async fn read_pages(
     {
         return Ok(Some(BTreeSet::new()));
     }
+
+    // Another registry may have no listing by namespace. The caller filters that of the whole host.
     whole.read_from(first).await.map(Some)
 }
 

@@ -22,7 +22,7 @@ use provender_foundation::archive::ModuleChecksum;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
 use provender_foundation::json::JsonError;
 use provender_foundation::secret::{RedactedUrl, Secret, excerpt, redact_url};
-use provender_foundation::task::SingleFlightCache;
+use provender_foundation::task::{SingleFlightCache, boxed};
 use provender_foundation::version::ModuleVersion;
 
 use crate::http::{
@@ -119,6 +119,7 @@ impl ModuleRegistryClient {
     ///
     /// Fails if discovery or the request fails, the module does not exist or has no versions, or
     /// the response is malformed.
+    #[boxed]
     pub async fn available_versions(
         &self,
         addr: &ModuleAddr,
