@@ -282,7 +282,8 @@ impl Objects {
             return s3_error(404, "NoSuchUpload");
         };
 
-        let body: Bytes = parts.into_values().flatten().collect();
+        let parts: Vec<Bytes> = parts.into_values().collect();
+        let body = Bytes::from(parts.concat());
         let etag = format!("\"{upload}\"");
         self.by_key.insert(key, Object { body, etag: etag.clone(), ..object });
 

@@ -125,8 +125,7 @@ impl Repository {
     /// Pushes to the web server's copy, and updates the index files of git's dumb HTTP protocol.
     pub fn publish(&self) {
         let bare = path_text(&self.bare);
-        git(&self.work, &["push", "--quiet", "--force", "--all", bare]);
-        git(&self.work, &["push", "--quiet", "--force", "--tags", bare]);
+        git(&self.work, &["push", "--quiet", "--force", "--tags", bare, "refs/heads/*"]);
         git(&self.bare, &["update-server-info"]);
     }
 

@@ -12,7 +12,7 @@ use rcgen::{
 };
 use rustls_pki_types::{PrivateKeyDer, PrivatePkcs8KeyDer};
 use tempfile::NamedTempFile;
-use tokio_rustls::rustls::ServerConfig;
+use tokio_rustls::rustls::{NamedGroup, ServerConfig};
 
 /// The names in every server certificate.
 const NAMES: [&str; 7] = [
@@ -65,7 +65,11 @@ impl Authority {
         let (certificate, key) = self.issue(extra_names);
         let key = PrivateKeyDer::Pkcs8(PrivatePkcs8KeyDer::from(key.serialize_der()));
 
-        let config = ServerConfig::builder_with_provider(Arc::new(crypto_provider()))
+        // `rustls` would ask each client for a second hello with P-384, which takes ten times as long.
+        let mut provider = crypto_provider();
+        provider.kx_groups.retain(|group| group.name() != NamedGroup::secp384r1);
+
+        let config = ServerConfig::builder_with_provider(Arc::new(provider))
             .with_safe_default_protocol_versions()
             .expect("ring offers the default versions")
             .with_no_client_auth()
