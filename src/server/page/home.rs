@@ -1,11 +1,13 @@
 //! The home page: the first step for a new client, and the searchable list of catalogs.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use axum::http::request::Parts;
 use axum::response::Response;
 use futures_util::{StreamExt as _, stream};
 use maud::{Markup, html};
+use tokio::time::{Instant, timeout_at};
 
 use provender_mirror::catalog::Repository;
 use provender_mirror::{Catalog, CatalogId, Entry, Status};
@@ -14,6 +16,8 @@ use provender_packages::report::pluralize;
 use crate::catalogs::CachedCatalog;
 use crate::error::RequestError;
 use crate::page::directory::{CatalogKind, MAX_CONCURRENT_READS, NamedCatalog};
+use crate::page::module::submodules_of;
+use crate::page::search::existing_submodules;
 use crate::page::widgets::{Pagination, Title, parameter, query_link};
 use crate::page::{layout, setup, status, widgets};
 use crate::settings::{BaseUrl, ClientSetup};
@@ -21,6 +25,9 @@ use crate::state::ServerState;
 
 /// How many of the submodules that a search has found are named in a row.
 const MAX_SUBMODULES: usize = 5;
+
+/// How long a search waits for the packages of the version that it names.
+const MAX_SUBMODULES_WAIT: Duration = Duration::from_secs(10);
 
 /// Renders the home page for the query parameters `q`, `kind` and `page`.
 pub(super) async fn render(
@@ -49,12 +56,13 @@ pub(super) async fn render(
         html! {}
     };
 
-    let rows: Vec<_> = page
-        .rows
-        .iter()
-        .zip(&catalogs)
-        .map(|(named, cached)| row(state, named, cached.as_deref().ok()))
-        .collect();
+    let deadline = Instant::now() + MAX_SUBMODULES_WAIT;
+    let mut rows = Vec::new();
+    for (named, cached) in page.rows.iter().zip(&catalogs) {
+        let cached = cached.as_deref().ok();
+        let checked = submodules_in_version(state, named, cached, deadline).await;
+        rows.push(row(state, named, cached, checked.as_ref().unwrap_or(&named.hit.submodules)));
+    }
 
     let content = html! {
         @if query.is_empty() { (introduction(state, url)) }
@@ -135,8 +143,31 @@ fn nothing_found(state: &ServerState, query: &str) -> Markup {
     }
 }
 
+/// Of the submodules that a search has found, those in the version that it names. `None` if it names
+/// none, or if that package cannot be read by the `deadline`.
+async fn submodules_in_version(
+    state: &Arc<ServerState>,
+    named: &NamedCatalog,
+    cached: Option<&CachedCatalog>,
+    deadline: Instant,
+) -> Option<Vec<String>> {
+    if named.hit.submodules.is_empty() || Instant::now() >= deadline {
+        return None;
+    }
+
+    let catalog = &cached?.catalog;
+    let (_, entry) = find_version(catalog, named.hit.version.as_deref()?)?;
+    let existing = timeout_at(deadline, submodules_of(state, catalog, entry)).await.ok()??;
+    Some(existing_submodules(&named.hit.submodules, &existing))
+}
+
 /// One result. If the search names a version, the row shows that instead of the latest.
-fn row(state: &ServerState, named: &NamedCatalog, cached: Option<&CachedCatalog>) -> Markup {
+fn row(
+    state: &ServerState,
+    named: &NamedCatalog,
+    cached: Option<&CachedCatalog>,
+    submodules: &[String],
+) -> Markup {
     let NamedCatalog { id, name, hit } = named;
     let title = Title::new(id, name);
     let version = hit.version.as_deref();
@@ -151,8 +182,8 @@ fn row(state: &ServerState, named: &NamedCatalog, cached: Option<&CachedCatalog>
                 a href={ "-/" (id) (query.unwrap_or_default()) } { (title.text()) }
                 p { (CatalogKind::new(id).name()) " · " bdi { (title.host) } }
                 @match (&found, version) {
-                    (Some((version, _)), _) => (submodule_links(id, version, &hit.submodules)),
-                    (None, None) => (submodule_links(id, "", &hit.submodules)),
+                    (Some((version, _)), _) => (submodule_links(id, version, submodules)),
+                    (None, None) => (submodule_links(id, "", submodules)),
                     // The links would lead to another version than the one in the query.
                     (None, Some(_)) => {},
                 }

@@ -115,6 +115,7 @@ impl SearchQuery {
             }
 
             // Only the submodules of the latest version are known, so take another's as written.
+            // `existing_submodules` checks it for the results that are shown.
             let is_module_version = version.is_some() && matches!(id, CatalogId::Module(_));
             if is_module_version && term.subdir.starts_with("modules/") {
                 found.insert(&term.subdir);
@@ -198,6 +199,21 @@ impl Term {
         let word = self.text.strip_prefix("modules/").unwrap_or(&self.text);
         normalize(path.strip_prefix("modules/").unwrap_or(path)).contains(word)
     }
+}
+
+/// Those of the submodules that were `found` which a version has, in that version's spelling.
+pub(super) fn existing_submodules(found: &[String], existing: &BTreeSet<String>) -> Vec<String> {
+    let mut paths = Vec::new();
+    for path in found {
+        let respelled = || existing.iter().find(|other| normalize(other) == normalize(path));
+        if let Some(path) = existing.get(path).or_else(respelled)
+            && !paths.contains(path)
+        {
+            paths.push(path.clone());
+        }
+    }
+
+    paths
 }
 
 /// Requires a dot, since a number alone is more likely part of a name, as in `route 53`.

@@ -15,6 +15,7 @@ mod submodules;
 
 pub(crate) use submodules::SubmoduleIndex;
 
+use std::collections::BTreeSet;
 use std::num::NonZeroUsize;
 use std::path::Path;
 use std::sync::Arc;
@@ -73,6 +74,22 @@ pub(super) async fn render(
         Ok(documentation) => documentation.render(&version),
         Err(reason) => notice(reason),
     })
+}
+
+/// The submodules of the registry module `entry`; `None` if its package is not offered or cannot be read.
+pub(super) async fn submodules_of(
+    state: &Arc<ServerState>,
+    catalog: &Catalog,
+    entry: &Entry,
+) -> Option<BTreeSet<String>> {
+    if !entry.status().is_listed() {
+        return None;
+    }
+
+    let (package, file) = catalog.module_package(&entry.id())?;
+    let subdir = package.subdir.as_deref().unwrap_or_default();
+    let root = documentation(state, &file, subdir, "").await.ok()?;
+    Some(root.submodules.clone())
 }
 
 fn notice(reason: &str) -> Markup {

@@ -506,6 +506,8 @@ fn search_leads_to_the_submodule_and_the_version_that_it_names() {
     for (query, submodule, version) in [
         ("acme/vpc/aws//modules/net-vpc@1.0.0", "net-vpc", "1.0.0"),
         ("acme/vpc/aws//modules/only_in_1@v1.0.0", "only_in_1", "1.0.0"),
+        ("acme/vpc/aws//modules/Only-In-1@1.0.0", "only_in_1", "1.0.0"),
+        ("acme/vpc/aws//modules/NET_VPC@2.0.0", "net-vpc", "2.0.0"),
         ("acme/vpc/aws//modules/net-vpc", "net-vpc", "2.0.0"),
         ("net vpc", "net-vpc", "2.0.0"),
         ("vpc net 1.0.0", "net-vpc", "1.0.0"),
@@ -525,9 +527,16 @@ fn search_leads_to_the_submodule_and_the_version_that_it_names() {
     search(&mut browser, &server, "acme/vpc/aws//modules/net-vpc 9.0.0");
     assert_eq!(browser.text(".results :is(.submodules, .latest)"), "no version 9.0.0");
 
-    search(&mut browser, &server, "acme/vpc/aws//modules/<b>&version=2.0.0@1.0.0");
-    browser.follow(".submodules a");
-    assert_has(&browser.text("main"), &["1.0.0 has no submodule modules/<b>&version=2.0.0"], &[]);
+    // No link leads to a submodule that the version lacks.
+    for query in [
+        "acme/vpc/aws//modules/net-vp@1.0.0",
+        "acme/vpc/aws//modules/only_in_2@1.0.0",
+        "acme/vpc/aws//modules/<b>&version=2.0.0@1.0.0",
+        "only_in_2 1.0.0",
+    ] {
+        search(&mut browser, &server, query);
+        assert_eq!(browser.text(".results :is(.submodules, .latest)"), "1.0.0", "{query}");
+    }
 }
 
 #[test]
