@@ -27,6 +27,15 @@ pub(crate) struct PackedModule {
 }
 
 impl PackedModule {
+    /// The modes that a new archive of `files` states.
+    pub(crate) fn modes(files: &UnverifiedModule) -> PackedModes {
+        if matches!(files.identity, PackageIdentity::Archive(_)) {
+            PackedModes::Original
+        } else {
+            PackedModes::Normalized
+        }
+    }
+
     /// Packs `files` beside the path `beside`, if possible with one of the `known` digests. Blocks the
     /// thread.
     pub(super) fn new(
@@ -36,7 +45,7 @@ impl PackedModule {
         limits: ModuleLimits,
     ) -> Result<Self, Diagnostic> {
         let pack = |modes| Self::from_dir(&files.root_dir, modes, beside, limits);
-        if !matches!(files.identity, PackageIdentity::Archive(_)) {
+        if Self::modes(files) == PackedModes::Normalized {
             return pack(PackedModes::Normalized);
         }
 

@@ -20,8 +20,7 @@ use provender_packages::module::{
 };
 use provender_packages::provider::{add_to_mirror_hint, restore_hint};
 use provender_protocols::git::{
-    CommitLookup, GitCheckout, GitSource, LockedCommit, Refs, TagDates, no_such_ref_error,
-    source_errors,
+    CommitLookup, GitSource, LockedCommit, Refs, TagDates, no_such_ref_error, source_errors,
 };
 use provender_protocols::registry::SpecifiedModule;
 use provender_settings::ReleaseRules;
@@ -140,8 +139,8 @@ impl MirrorModuleReader {
         source: GitSource,
         dest: &ConfinedPath,
     ) -> Result<ModuleDownload, Diagnostic> {
-        let mut checkout = GitCheckout::new(source, dest, self.downloader.limits)
-            .with_lfs_pointers(self.downloader.git.mirrored_lfs_pointers);
+        let mut checkout =
+            self.downloader.git.mirror_checkout(source, dest, self.downloader.limits);
 
         while let Some(job) = checkout.next_job() {
             let (id, name) = source_id(&job.source)?;

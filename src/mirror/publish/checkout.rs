@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use provender_foundation::diagnostic::{
-    Diagnostic, ErrorKind, ResultExt as _, UserDisplay as _, with_causes,
+    Diagnostic, ErrorKind, ResultExt as _, UserDisplay as _, shell, with_causes,
 };
 use provender_foundation::fs::{DiskError, canonicalize};
 use provender_packages::context::RunContext;
@@ -25,7 +25,7 @@ pub(super) struct GitIndexFiles {
     pub(super) files: Vec<PathBuf>,
     /// The tracked files that `.terraformignore` leaves out.
     pub(super) ignored: Vec<PathBuf>,
-    /// The tracked files that were changed or deleted since the commit.
+    /// The tracked files that were changed, or removed from git, since the commit.
     pub(super) changed: Vec<PathBuf>,
     /// The files that git neither tracks nor ignores.
     pub(super) untracked: Vec<PathBuf>,
@@ -136,13 +136,20 @@ fn require_submodule(path: &Path) -> Result<(), Diagnostic> {
         .hint("run `git submodule update --init`, or name it at the end of `.terraformignore`"))
 }
 
-/// Fails if the way in which git has checked out a file would change the package.
+/// Fails if a file is missing, or the way in which git has checked it out would change the package.
 fn require_content(file: &TrackedFile, path: &Path) -> Result<(), Diagnostic> {
     let name = path.user_display();
 
-    if file.is_skipped && !path.exists() && !path.is_symlink() {
+    let is_missing = path.symlink_metadata().is_err();
+    if is_missing && file.is_skipped {
         return Err(invalid(format!("a sparse checkout has left out `{name}`"))
             .hint("run `git sparse-checkout disable`, or add the file to `.terraformignore`"));
+    }
+    if is_missing {
+        let restore = shell::literal("git restore --").value(&name);
+        return Err(invalid(format!("git tracks `{name}`, but it is missing"))
+            .hint(format!("to publish it, run {restore}"))
+            .hint("to leave it out, remove it with `git rm`, or name it in `.terraformignore`"));
     }
     if file.is_symlink && path.is_file() && !path.is_symlink() {
         return Err(invalid(format!("git has written the symlink `{name}` as a text file"))

@@ -8,8 +8,8 @@ use unicode_normalization::UnicodeNormalization as _;
 
 use provender_configuration::is_configuration_file;
 use provender_foundation::address::{PackageSubdir, normalize_file_name};
-use provender_foundation::archive::{ModuleLimits, PackedFiles};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay as _, shell, warning};
+use provender_foundation::archive::{ModuleLimits, PackedFiles, PackedModes};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay as _, warning};
 use provender_foundation::fs::{
     ConfinedPath, DiskError, canonicalize, is_temp_name, to_slash_string,
 };
@@ -157,7 +157,9 @@ impl ModuleSelection {
         report_left_out(context, &left_out);
         selection.check_files(&files)?;
 
-        let packed = move || ReleaseFiles::from_module(&files, &selection.subdir, &scratch);
+        // The modes in a checkout depend on a umask, and a repeated release must have the same bytes.
+        let modes = PackedModes::Normalized;
+        let packed = move || ReleaseFiles::from_module(&files, &selection.subdir, modes, &scratch);
         Ok(ReleaseFiles { left_out, source, ..run_cpu_bound(packed).await? })
     }
 
@@ -166,8 +168,7 @@ impl ModuleSelection {
         checkout: &PublishedRepository,
     ) -> Result<ReleaseSource, Diagnostic> {
         let is_ignored = |path: &Path, is_dir| {
-            let name = to_name(path);
-            self.is_ignored(&name, is_dir) || name.split('/').any(is_never_published)
+            self.is_always_skipped(path) || self.is_ignored(&to_name(path), is_dir)
         };
         let tracked = checkout.tracked_files(&self.root, &is_ignored).await?;
 
@@ -203,16 +204,13 @@ impl ModuleSelection {
             return Ok(());
         }
 
-        // Never suggest publishing a secret.
-        let example = names.iter().find(|name| !name.split('/').any(may_have_secrets));
-        let include = shell::option("--include", example.map_or("PATH", String::as_str));
-
+        // No hint names a file, since any of them may be a key that a CI step has left (promise 5).
         Err(invalid(format!(
             "the package would lack what git does not track: {}",
             name_list(&names)
         ))
-        .hint(format!("to publish a file, add it to git, or pass {include}"))
-        .hint("to leave it out, name it in `.gitignore` or `.terraformignore`"))
+        .hint("to leave a file out, name it in `.gitignore` or `.terraformignore`")
+        .hint("to publish it, add it to git, or pass `--include PATH`"))
     }
 
     /// Fails if a package from outside a repository has a file that a `.gitignore` names. That may be a
@@ -316,10 +314,9 @@ impl ModuleSelection {
 
     fn decide(&self, path: &Path, is_dir: bool) -> FileDecision {
         let name = to_name(path);
-        let is_mirror = self.mirror.as_ref().is_some_and(|dir| path.starts_with(dir));
 
         // This check comes first, so that state is not published even if git tracks it.
-        if is_mirror || name.split('/').any(|part| is_never_published(part) || is_temp_name(part)) {
+        if self.is_always_skipped(path) {
             return FileDecision::Skip;
         }
         if self.is_ignored(&name, is_dir) {
@@ -345,6 +342,13 @@ impl ModuleSelection {
         } else {
             FileDecision::SkipAndReport(ExclusionReason::Untracked)
         }
+    }
+
+    /// Whether `path` is state, the data of a tool, a temporary file, or in the mirror.
+    fn is_always_skipped(&self, path: &Path) -> bool {
+        let is_mirror = self.mirror.as_ref().is_some_and(|dir| path.starts_with(dir));
+        is_mirror
+            || to_name(path).split('/').any(|part| is_never_published(part) || is_temp_name(part))
     }
 
     /// Whether `--include` names this file, or one of its directories.

@@ -67,10 +67,11 @@ impl ReleaseFiles {
     pub(super) fn from_module(
         files: &PackedFiles,
         subdir: &PackageSubdir,
+        modes: PackedModes,
         scratch: &ConfinedPath,
     ) -> Result<Self, Diagnostic> {
         let archive = scratch.join("module.zip");
-        files.write(archive.create_new()?, PackedModes::Normalized)?;
+        files.write(archive.create_new()?, modes)?;
 
         let archive = archive.unchecked().to_owned();
         let manifest =

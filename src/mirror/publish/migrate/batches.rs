@@ -10,7 +10,7 @@ use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 
 use crate::publish::migrate::{Migration, PreparedVersion};
 use crate::publish::target::is_target_failure;
-use crate::publish::{PublishAction, ReleaseId};
+use crate::publish::{CheckedRelease, PublishAction, ReleaseId};
 use crate::trust::NewKeyPolicy;
 
 /// A batch takes no further version once it has this many archives. Each keeps files open.
@@ -99,9 +99,23 @@ impl Migration<'_> {
         }
 
         let pending = results.iter_mut().filter(|result| result.is_none());
-        for (result, published) in iter::zip(pending, published) {
-            *result = Some(published);
+        for ((result, published), release) in iter::zip(pending, published).zip(&releases) {
+            *result = Some(match published {
+                Err(error) if error.kind() == ErrorKind::Verification => {
+                    self.publish_normalized(release).await.ok_or(error)
+                }
+                published => published,
+            });
         }
         results
+    }
+
+    /// Offers a refused module again with normalized modes. A published version never changes
+    /// (promise 9), so that form is the only one that completes or restores it.
+    async fn publish_normalized(&self, release: &CheckedRelease) -> Option<PublishAction> {
+        let normalized = [self.with_normalized_modes(release).await.ok()??];
+        let published =
+            self.run.target.publish(self.run.context, &normalized, NewKeyPolicy::Accept);
+        published.await.pop()?.ok()
     }
 }

@@ -5,16 +5,17 @@ use std::collections::BTreeSet;
 use provender_foundation::address::ModuleAddr;
 use provender_foundation::archive::PackedFiles;
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::fs::{self, TempDir};
+use provender_foundation::fs::{self, Durability, TempDir};
 use provender_foundation::task::run_cpu_bound;
 use provender_foundation::version::ModuleVersion;
 use provender_packages::module::{ModuleDownloadError, module_versions_error};
 
 use crate::OmissionReason;
-use crate::modules::fetch_release;
-use crate::publish::ReleaseId;
+use crate::modules::{PackedModule, fetch_release};
 use crate::publish::migrate::{MigratedPackage, Migration, PreparedVersion, unfit};
-use crate::publish::release::ReleaseFiles;
+use crate::publish::module_check::ModuleManifest;
+use crate::publish::release::{ReleaseFiles, ReleaseManifest};
+use crate::publish::{CheckedRelease, ReleaseId, UncheckedRelease};
 
 impl Migration<'_> {
     pub(super) async fn move_module(
@@ -68,6 +69,7 @@ impl Migration<'_> {
         let (downloaded, subdir) =
             Box::pin(fetch_release(origins, (addr, version), None, &dir)).await?;
         let commit = downloaded.identity.commit().cloned();
+        let modes = PackedModule::modes(&downloaded);
 
         let limits = origins.downloader.limits;
         let archive_dir = scratch.path().clone();
@@ -78,7 +80,7 @@ impl Migration<'_> {
                     "the symlink `{link}` leads to no file of the package"
                 )));
             }
-            let packed = ReleaseFiles::from_module(&files, &subdir, &archive_dir)?;
+            let packed = ReleaseFiles::from_module(&files, &subdir, modes, &archive_dir)?;
 
             // Only the archive has to wait for its batch.
             fs::remove_dir_all(&dir)?;
@@ -88,5 +90,40 @@ impl Migration<'_> {
 
         files.source.commit = commit;
         self.check(id, files, scratch).await
+    }
+
+    /// The module `release` with normalized modes, which is how the destination may have it from an
+    /// earlier move. `None` for a provider, or if that makes no difference.
+    pub(super) async fn with_normalized_modes(
+        &self,
+        release: &CheckedRelease,
+    ) -> Result<Option<CheckedRelease>, Diagnostic> {
+        let UncheckedRelease { id, manifest, archives, source, .. } = &release.files;
+        let (ReleaseManifest::Module(manifest), [original]) = (manifest, &archives[..]) else {
+            return Ok(None);
+        };
+
+        let temp_dir = self.run.context.temp_dir();
+        let scratch = TempDir::create_scratch_in(&temp_dir)?;
+        let archive = scratch.path().join("module.zip");
+
+        let original = original.clone();
+        let beside = archive.clone();
+        let packed = run_cpu_bound(move || PackedModule::normalize(&original, &temp_dir, &beside));
+        let PackedModule { file, sha256, .. } = packed.await?;
+        if sha256 == manifest.sha256 {
+            return Ok(None);
+        }
+        file.persist(&archive, Durability::Unsynced)?;
+
+        let normalized = UncheckedRelease {
+            id: id.clone(),
+            manifest: ReleaseManifest::Module(ModuleManifest { sha256, ..manifest.clone() }),
+            archives: vec![archive.unchecked().to_owned()],
+            source: source.clone(),
+            token: None,
+            scratch,
+        };
+        normalized.check().await.map(Some)
     }
 }

@@ -8,6 +8,7 @@ use provender_test_support::fixtures::basic::{Fixture, run_line};
 use provender_test_support::fixtures::module_mirror::{
     app_address, publish_module_files, registry_with_app_module,
 };
+use provender_test_support::fixtures::names::HOST;
 use provender_test_support::fixtures::publish::run_words;
 use provender_test_support::module::call;
 use provender_test_support::{Outcome, exit_code, tree};
@@ -118,4 +119,30 @@ fn transfer_refuses_any_other_difference() {
                 .expect_failure(exit_code::VERIFICATION, "differs from what the mirror has");
         }
     }
+}
+
+fn move_in(fixture: &Fixture, mirror: &str) -> Outcome {
+    let line = format!("publish {} --from {HOST} --mirror {mirror} --json", app_address());
+    run_words(&fixture.cx, &format!("{line} --allow-host localhost"))
+}
+
+#[test]
+fn move_from_a_registry_keeps_the_modes_that_a_version_was_first_published_with() {
+    let fixture = registry_with_app_module();
+    fixture.cx.write("root/main.tf", call("app", &app_address()));
+    for (mirror, mode) in [("old", NORMALIZED), ("new", ORIGINAL)] {
+        publish(&fixture, "1.0.0", mode, "# app");
+        move_in(&fixture, mirror).expect_code(0);
+    }
+
+    for (mirror, mode) in [("old", NORMALIZED), ("new", ORIGINAL)] {
+        assert_eq!(
+            move_in(&fixture, mirror).expect_code(0).result()["versions"][0]["action"],
+            "kept"
+        );
+        assert_eq!(installed_mode(&fixture, mirror), mode);
+    }
+
+    publish(&fixture, "1.0.0", ORIGINAL, "# other");
+    move_in(&fixture, "old").expect_code(exit_code::VERIFICATION);
 }

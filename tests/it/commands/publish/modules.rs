@@ -331,10 +331,33 @@ fn untracked_file_is_refused_unless_something_decides_about_it() {
 
         let publish = || run_words(&cx, &format!("publish {VPC}@1.0.0 vpc --mirror m {option}"));
         if is_refused {
-            publish().expect_failure(exit_code::VERIFICATION, &format!("`--include {untracked}`"));
+            let outcome = publish().expect_failure(exit_code::VERIFICATION, untracked);
+            let mut hints = outcome.stderr.lines().filter(|line| line.starts_with("hint"));
+            assert!(hints.all(|hint| !hint.contains(untracked)), "{outcome}");
             git(&cx.work_dir(), &["add", "vpc"]);
         }
         publish().expect_code(0);
+    }
+}
+
+#[test]
+fn missing_tracked_file_stops_the_release_unless_it_is_meant_to_go() {
+    for (git_arguments, ignored, code) in [
+        (&["status"][..], "", exit_code::VERIFICATION),
+        (&["update-index", "--assume-unchanged", "vpc/a/b.tf"], "", exit_code::VERIFICATION),
+        (&["rm", "--cached", "vpc/a/b.tf"], "", 0),
+        (&["status"], "a/", 0),
+    ] {
+        let cx = publisher_context();
+        write_files(&cx, "a/b.tf");
+        cx.write("vpc/.terraformignore", ignored);
+        init_and_commit(&cx);
+        git(&cx.work_dir(), git_arguments);
+        std::fs::remove_dir_all(cx.work_dir().join("vpc/a")).unwrap();
+
+        let outcome =
+            run_words(&cx, &format!("publish {VPC}@1.0.0 vpc --mirror m")).expect_code(code);
+        assert_eq!(outcome.stderr.contains("but it is missing"), code != 0, "{outcome}");
     }
 }
 
