@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use clap::Args;
 
+use provender_configuration::ToolChoiceOrigin;
 use provender_foundation::address::{Hostname, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_protocols::login::{
@@ -91,7 +92,11 @@ impl LoginArgs {
                 timeout: self.timeout,
             }
         };
-        let request = LoginRequest { host, token_source };
+        let is_tool_named = matches!(
+            session.tool_choice().chosen_by,
+            ToolChoiceOrigin::User | ToolChoiceOrigin::ProjectFile
+        );
+        let request = LoginRequest { host, token_source, is_tool_named };
 
         let dialog = Arc::new(TerminalDialog::new(session.printer.clone()));
         log_in(&auth, &request, dialog).await

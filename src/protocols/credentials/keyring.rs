@@ -85,7 +85,8 @@ pub(super) use system::{delete_record, delete_token, read_record, write_record};
 mod system {
     use keyring::Entry;
 
-    use super::{ErrorKind, Hostname, KeyringError};
+    use super::{CredentialsResponse, ErrorKind, Hostname, KeyringError, Secret};
+    use crate::credentials::token_variable_name;
 
     const TOKEN_SERVICE: &str = "terraform";
     const RECORD_SERVICE: &str = "provender";
@@ -95,7 +96,21 @@ mod system {
     }
 
     pub(super) fn write(host: &Hostname, secret: &str) -> Result<(), KeyringError> {
-        entry(TOKEN_SERVICE, host)?.set_password(secret).map_err(|error| refusal(&error))
+        let written = entry(TOKEN_SERVICE, host)?.set_password(secret);
+        written.map_err(|error| token_refusal(host, &error))
+    }
+
+    /// Only Windows has a limit that real tokens reach. It counts the bytes of UTF-16.
+    pub(super) fn token_refusal(host: &Hostname, error: &keyring::Error) -> KeyringError {
+        let keyring::Error::TooLong(_, max_bytes) = error else { return refusal(error) };
+
+        let wrapper = CredentialsResponse::new(Some(&Secret::new(""))).render();
+        let max_len = (*max_bytes as usize / 2).saturating_sub(wrapper.len());
+        ErrorKind::Local
+            .error(format!("the token is too long for the keyring, which takes {max_len} characters"))
+            .hint("remove the `credentials_helper` block and log in again, to store tokens in `credentials.tfrc.json`")
+            .with_hints(token_variable_name(host).map(|name| format!("or set `{name}` to the token")))
+            .into()
     }
 
     pub(crate) fn delete_token(host: &Hostname) -> Result<(), KeyringError> {
@@ -231,6 +246,17 @@ impl KeyringHosts {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[cfg(feature = "keyring")]
+    #[test]
+    fn token_that_is_too_long_gets_the_limit_and_a_remedy() {
+        let refusal = keyring::Error::TooLong("password encoded as UTF-16".to_owned(), 2560);
+        let error = system::token_refusal(&"tf.example.com".parse().unwrap(), &refusal);
+
+        let error = Diagnostic::from(error);
+        assert!(error.to_string().ends_with("takes 1268 characters"), "{error}");
+        assert!(format!("{:?}", error.hints()).contains("TF_TOKEN_tf_example_com"));
+    }
 
     #[test]
     fn concurrent_additions_are_all_kept() {

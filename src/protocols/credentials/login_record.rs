@@ -6,9 +6,9 @@ use serde::{Deserialize, Serialize};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::secret::Secret;
 
-/// A token is renewed at most this many seconds before its end. The tools ask for it once in a run, so
-/// it has to last for a while.
-const MAX_RENEWAL_MARGIN: u64 = 5 * 60;
+/// A token is renewed at most this many seconds before its end. The tools ask for it once in a run, and
+/// a remote backend keeps it for a whole apply.
+const MAX_RENEWAL_MARGIN: u64 = 60 * 60;
 
 /// The result of a login or of its renewal.
 pub(crate) struct NewLogin {
@@ -145,8 +145,8 @@ mod tests {
     }
 
     #[test]
-    fn token_is_due_five_minutes_before_its_end_or_after_half_of_its_life() {
-        for (lifetime, margin) in [(86_400, 300), (600, 300), (60, 30), (1, 1)] {
+    fn token_is_due_an_hour_before_its_end_or_after_half_of_its_life() {
+        for (lifetime, margin) in [(86_400, 3600), (7200, 3600), (3600, 1800), (60, 30), (1, 1)] {
             let record = record(lifetime);
             assert_eq!(record.expires_at - record.due_at(), margin, "{lifetime}");
         }

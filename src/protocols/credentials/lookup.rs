@@ -3,14 +3,14 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use provender_foundation::address::Hostname;
+use provender_foundation::address::{Hostname, Tool};
 use provender_foundation::diagnostic::{Diagnostic, Hint, Suggestion, UserDisplay, hint, warning};
 use provender_foundation::secret::Secret;
 use provender_foundation::task::{SingleFlightCache, boxed};
-use provender_settings::{CliConfig, Environment, SettingLocation, TF_TOKEN_PREFIX};
+use provender_settings::{CliConfig, Environment, SettingLocation, TF_TOKEN_PREFIX, home_dir};
 
 use crate::credentials::helper::{CredentialsHelper, HELPER_NAME};
 use crate::credentials::keyring_logins::KeyringLogins;
@@ -19,6 +19,10 @@ use crate::http::Client;
 
 /// How many seconds a run waits after a failed renewal before it tries again.
 const RENEWAL_RETRY_DELAY: i64 = 60;
+
+/// After how many seconds a run looks again for a token that is missing, or whose login has ended.
+/// Each look may start the credentials helper.
+const NEW_LOGIN_DELAY: i64 = 10;
 
 /// Where a token comes from. Displays as a phrase for messages.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -47,8 +51,24 @@ pub struct HostCredentials {
     /// The token without surrounding white space. It is not empty and is valid in a header.
     pub token: Secret,
     pub source: CredentialsSource,
-    /// When to look the token up again, in seconds since 1970. A server outlasts many tokens.
-    renew_at: Option<i64>,
+}
+
+/// The result of looking for a host's token.
+#[derive(Debug, Clone)]
+struct Lookup {
+    credentials: Option<HostCredentials>,
+    /// When to look again, in seconds since 1970. A server outlasts many tokens and logins.
+    expires_at: Option<i64>,
+}
+
+impl Lookup {
+    fn missing() -> Self {
+        Self { credentials: None, expires_at: Some(now() + NEW_LOGIN_DELAY) }
+    }
+
+    fn lasting(credentials: Option<HostCredentials>) -> Self {
+        Self { credentials, expires_at: None }
+    }
 }
 
 /// Finds the token for a host as Terraform does: in `TF_TOKEN_*` variables, then in `credentials`
@@ -67,10 +87,12 @@ pub struct Credentials {
     ignored_token_files: BTreeMap<Hostname, PathBuf>,
     /// The credentials file, which is the only file that `login` edits.
     pub(super) login_file: Option<PathBuf>,
+    /// What it takes to read that file again.
+    pub(super) settings: Option<Arc<(Tool, Environment)>>,
     helper: Option<CredentialsHelper>,
     /// If the helper is this program: its logins, and the client that renews them.
     pub(super) keyring: Option<(KeyringLogins, Client)>,
-    cache: Arc<SingleFlightCache<Hostname, Option<HostCredentials>>>,
+    cache: Arc<SingleFlightCache<Hostname, Lookup>>,
 }
 
 /// A host's token from the variable or `credentials` block that takes precedence. The token is not
@@ -114,39 +136,58 @@ impl Credentials {
     }
 
     /// The token for exactly this host, including the port and without parent domains. Each host is
-    /// looked up once per run, and again when its login has to be renewed.
+    /// looked up once per run, and again when its login has to be renewed, has ended, or is missing.
     ///
     /// If the helper fails, logs a warning and returns no token.
     #[boxed]
     pub async fn for_host(&self, host: &Hostname) -> Option<HostCredentials> {
         let cached = self.cache.get_or_init(host.clone(), || self.look_up(host)).await;
-
-        let renew_at = cached.as_ref().as_ref().and_then(|credentials| credentials.renew_at);
-        if renew_at.is_some_and(|time| time <= now()) {
-            return self.cache.replace(host.clone(), self.look_up(host).await).as_ref().clone();
+        if cached.expires_at.is_none_or(|time| time > now()) {
+            return cached.credentials.clone();
         }
-        cached.as_ref().clone()
+
+        if cached.credentials.is_none() {
+            // The requests that arrive meanwhile must not each start the helper.
+            self.cache.replace(host.clone(), Lookup::missing());
+        }
+
+        let lookup = match self.new_file_token(host) {
+            Some(credentials) => Lookup::lasting(Some(credentials)),
+            None => self.look_up(host).await,
+        };
+        self.cache.replace(host.clone(), lookup).credentials.clone()
     }
 
-    async fn look_up(&self, host: &Hostname) -> Option<HostCredentials> {
+    async fn look_up(&self, host: &Hostname) -> Lookup {
         if let Some(HostToken { token, source }) = self.entries.get(host) {
             if token.as_ref().is_some_and(|token| token.expose().trim().contains(char::is_control))
             {
                 tracing::warn!("not using the token in {source}: it contains a control character");
             }
-            return self.configured_token(host);
+            return Lookup::lasting(self.configured_token(host));
         }
 
-        let result = self.query_helper(host).await;
-        let credentials = result.unwrap_or_else(|error| {
+        let lookup = self.look_up_in_helper(host).await.unwrap_or_else(|error| {
             warning!("not using a token for `{host}`: {error}").with_hints(error.hints()).warn();
-            None
+            Lookup::missing()
         });
-        if credentials.is_none() {
+        if lookup.credentials.is_none() {
             self.warn_if_token_ignored(host);
         }
 
-        credentials
+        lookup
+    }
+
+    /// The token that a login has written to the credentials file since this run has read it.
+    fn new_file_token(&self, host: &Hostname) -> Option<HostCredentials> {
+        let (tool, environment) = self.settings.as_deref()?;
+        let home = home_dir(environment);
+
+        let mut config = CliConfig::load(*tool, environment, home.as_deref(), Path::new(""));
+        config
+            .credentials
+            .retain(|_, entry| self.login_file.as_ref() == Some(&entry.location.file));
+        Self::new(environment, &config).configured_token(host)
     }
 
     /// Warns if a stored token for this host is not used.
@@ -180,8 +221,12 @@ impl Credentials {
         &self,
         host: &Hostname,
     ) -> Result<Option<HostCredentials>, Diagnostic> {
+        Ok(self.look_up_in_helper(host).await?.credentials)
+    }
+
+    async fn look_up_in_helper(&self, host: &Hostname) -> Result<Lookup, Diagnostic> {
         let Some(helper) = &self.helper else {
-            return Ok(None);
+            return Ok(Lookup::missing());
         };
 
         let (token, record) = match &self.keyring {
@@ -192,14 +237,16 @@ impl Credentials {
             None => (helper.get(host).await?, None),
         };
 
-        let due_at =
-            record.filter(|record| record.expiry().renews).as_ref().map(LoginRecord::due_at);
-        let renew_at =
-            due_at.map(|time| if time > now() { time } else { now() + RENEWAL_RETRY_DELAY });
+        let Some(token) = token.as_ref().and_then(usable_token) else {
+            return Ok(Lookup::missing());
+        };
 
+        let expires_at = record.map(|record| {
+            let delay = if record.expiry().renews { RENEWAL_RETRY_DELAY } else { NEW_LOGIN_DELAY };
+            if record.due_at() > now() { record.due_at() } else { now() + delay }
+        });
         let source = CredentialsSource::Helper(helper.name().to_owned());
-        let token = token.as_ref().and_then(usable_token);
-        Ok(token.map(|token| HostCredentials { token, source, renew_at }))
+        Ok(Lookup { credentials: Some(HostCredentials { token, source }), expires_at })
     }
 
     /// Like [`Self::query_helper`], but renews nothing. Returns the source of the token, and its expiry
@@ -224,7 +271,7 @@ impl Credentials {
     pub fn configured_token(&self, host: &Hostname) -> Option<HostCredentials> {
         let entry = self.entries.get(host)?;
         let token = usable_token(entry.token.as_ref()?)?;
-        Some(HostCredentials { token, source: entry.source.clone(), renew_at: None })
+        Some(HostCredentials { token, source: entry.source.clone() })
     }
 
     /// Where the usable token for `host` comes from. A helper counts only after it was asked.
@@ -233,8 +280,7 @@ impl Credentials {
             return Some(configured.source);
         }
 
-        let helper = CredentialsSource::Helper(self.helper.as_ref()?.name().to_owned());
-        self.cache.keys_where(Option::is_some).contains(host).then_some(helper)
+        Some(self.cache.get(host)?.credentials.as_ref()?.source.clone())
     }
 
     /// The hint for a request that `host` has refused. The advice depends on the source of the

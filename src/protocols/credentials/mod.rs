@@ -24,6 +24,7 @@ mod lookup;
 mod token_storage;
 
 use std::path::PathBuf;
+use std::sync::Arc;
 
 use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::Diagnostic;
@@ -48,6 +49,7 @@ pub use token_storage::TokenStorage;
 
 /// Where the credentials file and the credentials helpers of a tool are.
 pub struct CredentialsPaths {
+    tool: Tool,
     pub(crate) file: Option<PathBuf>,
     helper_dirs: Vec<PathBuf>,
     /// `None` if this build has no keyring. The helper may be another build.
@@ -60,6 +62,7 @@ impl CredentialsPaths {
         let home = home_dir(environment);
 
         Self {
+            tool,
             file: credentials_file(tool, environment, home.as_deref()),
             // A helper is a program, so it must not come from the repository.
             helper_dirs: helper_dirs(tool, environment, home.as_deref())
@@ -80,6 +83,7 @@ impl CredentialsPaths {
     ) -> Credentials {
         let mut credentials = Credentials::new(environment, config);
         credentials.login_file.clone_from(&self.file);
+        credentials.settings = Some(Arc::new((self.tool, environment.clone())));
 
         match self.helper(config) {
             Some(Ok(helper)) => {

@@ -1,13 +1,12 @@
 //! `login`: gets a token for a host and stores it where the tools find it (facts/login 2, 4.7).
 
-use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
 use provender_foundation::address::Hostname;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay, warning};
 use provender_settings::{
-    CliConfig, Environment, environment, home_dir, tofu_xdg_config_dir, user_data_dir,
+    CliConfig, Environment, environment, home_dir, tofu_xdg_settings_dir, user_data_dir,
 };
 
 use crate::credentials::{NewLogin, TokenStorage, token_variable_name};
@@ -23,6 +22,8 @@ use crate::login::token::warn_about_unchecked_token;
 pub struct LoginRequest {
     pub host: Hostname,
     pub token_source: TokenSource,
+    /// Whether the user or the project file has named the tool, which is otherwise a guess.
+    pub is_tool_named: bool,
 }
 
 /// Where a login gets its token.
@@ -52,10 +53,23 @@ pub async fn log_in(
 
     let storage =
         TokenStorage::for_host(host, &auth.config, auth.paths.file.as_deref(), auth.helper())?;
-    let shadowed = shadowed_tofu_dir(&storage, &auth.environment);
+    let shadowing = tofu_shadowing(&storage, &auth.environment);
+    if let Some(problem) = &shadowing
+        && !request.is_tool_named
+    {
+        return Err(ErrorKind::Usage
+            .error(problem.clone())
+            .hint("to log in for OpenTofu, add `--tool tofu`")
+            .hint("for Terraform, add `--tool terraform`, and then move those files to the new directory, which both tools read"));
+    }
     storage.check_writable(host).await?;
     dialog.note(&format!("the token for `{host}` will be stored in {storage}"));
-    warn_about_shadowing(host, &storage, shadowed.as_deref(), auth);
+    warn_about_shadowing(host, &storage, auth);
+    if let Some(problem) = shadowing {
+        warning!("{problem}")
+            .hint("move those files to the new directory, which both tools read")
+            .warn();
+    }
 
     let login = Login { host, auth, storage, dialog };
     match request.token_source {
@@ -122,25 +136,25 @@ impl Login<'_> {
     }
 }
 
-/// The directory with tokens that `tofu` will no longer read, because the login creates another
-/// directory.
-fn shadowed_tofu_dir(storage: &TokenStorage, environment: &Environment) -> Option<PathBuf> {
+/// Says which settings `tofu` will no longer read, if the login creates another directory.
+fn tofu_shadowing(storage: &TokenStorage, environment: &Environment) -> Option<String> {
     let TokenStorage::File(path) = storage else {
         return None;
     };
 
-    let dir = tofu_xdg_config_dir(environment, home_dir(environment).as_deref())?;
-    let has_tokens = dir.join(path.file_name()?).exists();
-    (has_tokens && path.parent() != Some(&dir)).then_some(dir)
+    let new_dir = path.parent()?;
+    let dir = tofu_xdg_settings_dir(environment, home_dir(environment).as_deref())?;
+    (new_dir != dir).then(|| {
+        format!(
+            "once the login has created `{}`, `tofu` no longer reads the `*.tfrc` and `*.tfrc.json` files in `{}`",
+            new_dir.user_display(),
+            dir.user_display()
+        )
+    })
 }
 
-/// Warns about everything that will hide the new token, or other tokens, from the tools.
-fn warn_about_shadowing(
-    host: &Hostname,
-    storage: &TokenStorage,
-    shadowed: Option<&Path>,
-    auth: &AuthSession,
-) {
+/// Warns about everything that will hide the new token from the tools.
+fn warn_about_shadowing(host: &Hostname, storage: &TokenStorage, auth: &AuthSession) {
     let credentials =
         crate::credentials::Credentials::new(&auth.environment, &CliConfig::default());
     if let Some(source) = credentials.configured_source(host) {
@@ -168,13 +182,5 @@ fn warn_about_shadowing(
         && entry.location.file != *path
     {
         tracing::warn!("`{}` hides the new token", entry.location);
-    }
-
-    if let Some(shadowed) = shadowed {
-        tracing::warn!(
-            "the login creates `{}`, so `tofu` will no longer read `{}`",
-            path.parent().unwrap_or(path).user_display(),
-            shadowed.user_display()
-        );
     }
 }

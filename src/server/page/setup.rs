@@ -42,6 +42,7 @@ pub(super) async fn get(
                 @if let Some(login) = setup.login_step() { li { (step(&login)) } }
                 li {
                     (step(&setup.tools_step()))
+                    p { (prose(ClientSetup::TOOLS_CAVEAT)) }
                     @if setup.has_sign_in {
                         p {
                             "Or " a href={ "../" (CLI_CONFIG_PATH) } download { "download the file" }

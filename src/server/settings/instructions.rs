@@ -38,6 +38,10 @@ pub(crate) struct SetupStep {
 }
 
 impl<'u> ClientSetup<'u> {
+    /// The text that follows [`Self::tools_step`].
+    pub(crate) const TOOLS_CAVEAT: &'static str = "Once `~/.terraform.d` exists, `tofu` ignores the `*.tfrc` and `*.tfrc.json` files \
+         in `$XDG_CONFIG_HOME/opentofu`. If you have any, move them to that directory.";
+
     pub(crate) fn new(url: &'u BaseUrl, access: &AccessControl) -> Self {
         Self { url, requires_token: access.requires_token, has_sign_in: access.sign_in.is_some() }
     }
@@ -129,7 +133,8 @@ impl<'u> ClientSetup<'u> {
         };
 
         let mut paragraphs: Vec<_> = self.login_step().iter().map(SetupStep::paragraph).collect();
-        paragraphs.extend([self.tools_step().paragraph(), git, self.provender_step().paragraph()]);
+        paragraphs.extend([self.tools_step().paragraph(), format!("{}\n", Self::TOOLS_CAVEAT)]);
+        paragraphs.extend([git, self.provender_step().paragraph()]);
         paragraphs.join("\n")
     }
 

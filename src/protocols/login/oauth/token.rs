@@ -28,8 +28,7 @@ pub(crate) async fn request_token(
     parse_response(&response).map_err(|cause| no_token(endpoint, &cause))
 }
 
-/// Exchanges a refresh token (RFC 6749, 6). Returns `None` if the endpoint says that the grant is
-/// invalid, which is the only response that ends a login.
+/// Exchanges a refresh token (RFC 6749, 6). Returns `None` if the endpoint has ended the login.
 ///
 /// An error quotes nothing of the response, which may repeat the refresh token (promise 5).
 pub(crate) async fn renew_login(
@@ -52,13 +51,20 @@ pub(crate) async fn renew_login(
         Err(
             TokenResponseError::Rejected(refusal)
             | TokenResponseError::Redirected { oauth_error: Some(refusal) },
-        ) if refusal.error() == "invalid_grant" => Ok(None),
+        ) if ends_login(response.status, refusal.error()) => Ok(None),
         Err(_) => Err(ErrorKind::Remote.error(format!(
             "`{}` responded with status {}, and no usable token",
             RedactedUrl::new(&endpoint),
             response.status
         ))),
     }
+}
+
+/// Whether an OAuth `error` refuses a refresh token for good. RFC 6749 has `invalid_grant` for that,
+/// but Dex says `invalid_request`. It also sends that code with status 500, which is transient.
+fn ends_login(status: u16, error: &str) -> bool {
+    let is_transient = matches!(error, "temporarily_unavailable" | "server_error" | "slow_down");
+    error == "invalid_grant" || (matches!(status, 400 | 401) && !is_transient)
 }
 
 async fn post(
@@ -395,5 +401,22 @@ mod tests {
 
         let error = TokenResponse::parse(307, None, Some("https://evil.example/"), b"");
         assert!(matches!(error, Err(TokenResponseError::Redirected { oauth_error: None })));
+    }
+
+    #[test]
+    fn only_a_lasting_refusal_ends_a_login() {
+        for (status, error, ends) in [
+            (400, "invalid_grant", true),
+            (200, "invalid_grant", true),
+            (400, "invalid_request", true),
+            (401, "invalid_client", true),
+            (500, "invalid_request", false),
+            (403, "access_denied", false),
+            (400, "temporarily_unavailable", false),
+            (400, "server_error", false),
+            (401, "slow_down", false),
+        ] {
+            assert_eq!(ends_login(status, error), ends, "{status} {error}");
+        }
     }
 }

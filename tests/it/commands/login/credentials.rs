@@ -129,7 +129,29 @@ fn tofu_keeps_its_tokens_in_its_own_directory() {
     // A login for terraform creates `~/.terraform.d`, which hides that file from tofu.
     fixture.cx.env("PROVENDER_TOOL", "terraform");
     let outcome = store_token(&fixture).expect_code(0);
-    assert!(outcome.stderr.contains("`tofu` will no longer read"), "{outcome}");
+    assert!(outcome.stderr.contains("`tofu` no longer reads"), "{outcome}");
+}
+
+#[cfg(unix)]
+#[test]
+fn login_for_a_guessed_tool_hides_no_file_of_tofu() {
+    for (file, code) in [
+        ("credentials.tfrc.json", exit_code::USAGE),
+        ("team.tfrc", exit_code::USAGE),
+        ("tofurc", 0),
+    ] {
+        let mut fixture = LoginFixture::new();
+        let dir = fixture.cx.home().join("config/opentofu");
+        fs::create_dir_all(&dir).unwrap();
+        fs::write(dir.join(file), "{}").unwrap();
+        fixture.cx.env("XDG_CONFIG_HOME", dir.parent().unwrap());
+        fixture.cx.write(".terraform-version", "1.16.0\n");
+
+        let outcome = store_token(&fixture).expect_code(code);
+
+        assert_eq!(outcome.stderr.contains("`--tool tofu`"), code != 0, "{outcome}");
+        assert_eq!(fixture.cx.terraform_dir().exists(), code == 0);
+    }
 }
 
 #[cfg(unix)]

@@ -7,6 +7,7 @@ use provender_test_support::fixtures::login::{LoginFixture, REGISTRY_TOKEN};
 use provender_test_support::keyring_session::KeyringSession;
 use provender_test_support::oauth::{CLIENT_ID, TOKEN_PATH, parse_form};
 use provender_test_support::process::{pause_polling, with_timeout};
+use provender_test_support::serve::MirrorServer;
 use provender_test_support::{Outcome, Reply, TestServer, exit_code};
 use serde_json::{Value, json};
 
@@ -119,6 +120,8 @@ fn failed_renewal_keeps_the_login_and_reaches_no_other_endpoint() {
     let echo = json!({ "error": "server_error", "error_description": REFRESH_TOKEN });
     for reply in [
         Reply::status(503),
+        Reply::status(400),
+        Reply::json(&json!({ "error": "invalid_request" })).with_status(500),
         Reply::json(&echo).with_status(400),
         Reply::redirect(&other.url("/token")).with_status(307),
     ] {
@@ -135,8 +138,17 @@ fn failed_renewal_keeps_the_login_and_reaches_no_other_endpoint() {
 
 #[test]
 fn refused_renewal_names_login_and_is_not_repeated() {
+    assert_refusal_ends_the_login("invalid_grant");
+}
+
+#[test]
+fn refusal_of_dex_ends_the_login() {
+    assert_refusal_ends_the_login("invalid_request");
+}
+
+fn assert_refusal_ends_the_login(error: &str) {
     let Some((_session, fixture)) = logged_in(1) else { return };
-    respond(&fixture, Reply::json(&json!({ "error": "invalid_grant" })).with_status(400));
+    respond(&fixture, Reply::json(&json!({ "error": error })).with_status(400));
 
     // The token is used until it has expired.
     let fixture = with_timeout(move || {
@@ -180,4 +192,43 @@ fn token_that_the_tools_store_ends_the_renewal() {
     assert_eq!(token(&fixture).stdout, "first\n");
     assert_eq!(status(&fixture)["expires_at"], Value::Null);
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
+}
+
+/// Starts a server that pulls from the registry, and asserts that it gets the token of `log_in`
+/// without a restart.
+fn assert_server_finds_a_later_login(fixture: &LoginFixture, log_in: impl FnOnce()) {
+    let host = fixture.host();
+    fs::create_dir(fixture.cx.work_dir().join("mirror")).unwrap();
+    let arguments = ["serve", "mirror", "--upstream", &host, "--allow-host", &host];
+    let server = MirrorServer::from_command(fixture.cx.command(arguments));
+
+    let path = format!("{host}/acme/net/index.json");
+    assert_ne!(server.get(&path).status(), 200);
+    log_in();
+
+    with_timeout(move || {
+        while server.get(&path).status() != 200 {
+            pause_polling();
+        }
+    });
+}
+
+#[test]
+fn server_finds_the_login_that_follows_an_ended_one() {
+    let Some((_session, fixture)) = logged_in(1) else { return };
+    respond(&fixture, Reply::json(&json!({ "error": "invalid_grant" })).with_status(400));
+
+    assert_server_finds_a_later_login(&fixture, || {
+        let stored = json!({ "token": REGISTRY_TOKEN }).to_string();
+        call_helper(&fixture, &["store", &fixture.host()], &stored).expect_code(0);
+    });
+}
+
+#[test]
+fn server_finds_a_first_login_in_the_credentials_file() {
+    let fixture = LoginFixture::new();
+
+    assert_server_finds_a_later_login(&fixture, || {
+        fixture.log_in();
+    });
 }

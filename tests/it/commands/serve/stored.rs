@@ -233,6 +233,8 @@ fn sigterm_lets_a_running_download_finish() {
       mkdir -p ~/.terraform.d
       curl -fsS [URL]/settings/provender.tfrc -o ~/.terraform.d/provender.tfrc
 
+    Once ~/.terraform.d exists, tofu ignores the *.tfrc and *.tfrc.json files in $XDG_CONFIG_HOME/opentofu. If you have any, move them to that directory.
+
     Only if a client cannot reach the git hosts of its modules, also run these commands. The last one turns off Terragrunt's store, which would still contact those hosts. Add it to your shell's profile, too:
 
       curl -fsS [URL]/settings/gitconfig -o ~/.terraform.d/provender.gitconfig
