@@ -117,6 +117,11 @@ pub fn test_dir_arg(environment: &Environment) -> Option<String> {
     flags.iter().rfind(|(flag, _)| flag == "test-directory").map(|(_, dir)| clean_test_dir(dir))
 }
 
+/// Whether the arguments that the environment adds to `init` forbid it to change the lock file.
+pub fn has_read_only_lock_file(environment: &Environment) -> bool {
+    init_words(environment).is_ok_and(|words| parse_flags(&words).has_read_only_lock_file())
+}
+
 /// The directory in which the tools' `init` looks for tests.
 pub(super) fn test_dir(environment: &Environment) -> String {
     test_dir_arg(environment).unwrap_or_else(|| DEFAULT_TEST_DIR.to_owned())
@@ -134,14 +139,18 @@ pub(super) fn backend_args(environment: &Environment) -> Vec<String> {
     flags.filter(|(flag, _)| flag == "backend-config").map(|(_, value)| value).collect()
 }
 
-/// The flags with values in [`CLI_ARGS_VARIABLES`].
-fn parse_init_flags(environment: &Environment) -> Result<Vec<(String, String)>, &'static str> {
+/// The words in [`CLI_ARGS_VARIABLES`], or the name of the variable that cannot be split.
+fn init_words(environment: &Environment) -> Result<Vec<String>, &'static str> {
     let mut words = Vec::new();
     for name in CLI_ARGS_VARIABLES {
         words.extend(split_words(environment.get(name).unwrap_or_default()).ok_or(name)?);
     }
+    Ok(words)
+}
 
-    let flags = parse_flags(&words).flags;
+/// The flags with values in [`CLI_ARGS_VARIABLES`].
+fn parse_init_flags(environment: &Environment) -> Result<Vec<(String, String)>, &'static str> {
+    let flags = parse_flags(&init_words(environment)?).flags;
     Ok(flags.into_iter().filter_map(|flag| Some((flag.name, flag.value?))).collect())
 }
 
@@ -177,6 +186,11 @@ impl ParsedFlags {
         let lacks_value =
             |flag: &ToolFlag| flag.value.is_none() && FLAGS_WITH_VALUES.contains(&&*flag.name);
         !self.operands.is_empty() || self.flags.iter().any(lacks_value)
+    }
+
+    /// Whether `-lockfile=readonly` applies.
+    pub fn has_read_only_lock_file(&self) -> bool {
+        self.last("lockfile").is_some_and(|flag| flag.value.as_deref() == Some("readonly"))
     }
 
     /// The last flag with this name, which overrides the others.

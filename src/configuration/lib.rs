@@ -42,7 +42,8 @@ pub use discovery::{
 };
 pub use eval::{EvalError, ModuleInputs, ValueRestriction};
 pub use init_args::{
-    ParsedFlags, ToolFlag, VariableArg, parse_flags, plugin_dirs, split_words, test_dir_arg,
+    ParsedFlags, ToolFlag, VariableArg, has_read_only_lock_file, parse_flags, plugin_dirs,
+    split_words, test_dir_arg,
 };
 pub use module_call_error::{ModuleCallError, ModuleCallErrorKind};
 pub use module_walk::{

@@ -113,6 +113,10 @@ fn load_generated_tfvars(path: &str, contents: &GeneratedText, inputs: &mut Modu
 /// Adds the values of a file that the user specified. It may be anywhere, but if its path passes
 /// through a symlink in the repository, it is treated like a file of the repository.
 pub(crate) fn load_var_file(file: &Path, repository: &ReadRoot, inputs: &mut ModuleInputs) {
+    if fs::is_stream(file) {
+        return inputs.mark_all_unknown(ValueRestriction::Pipe { file: file.to_owned() });
+    }
+
     let is_linked = |resolved: ResolvedPath| {
         resolved.links.iter().any(|link| link.starts_with(repository.dir()))
     };

@@ -210,7 +210,7 @@ impl ToolCall {
     }
 
     pub(super) fn is_read_only(&self) -> bool {
-        self.value("lockfile") == Some("readonly")
+        self.parsed.has_read_only_lock_file()
     }
 
     /// Whether the call is an `init` that reads the state, and installs the providers in it.

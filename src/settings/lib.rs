@@ -34,7 +34,7 @@ pub use cli_config::{
     HelperSetting, HostServices, InstallationMethod, InstallationMethodKind, InstallationProblem,
     OciAuthMethod, OciSettings, ProviderInstallation, ServiceValue, SettingLocation, TofuSetting,
     credentials_file, helper_dirs, helper_install_dir, is_safe_helper_name, tofu_only_config_file,
-    tofu_xdg_config_dir,
+    tofu_xdg_settings_dir,
 };
 pub use duration::parse_duration;
 pub use environment::{Environment, TF_TOKEN_PREFIX};

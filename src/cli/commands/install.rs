@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 
+use provender_configuration::has_read_only_lock_file;
 use provender_foundation::address::Platform;
 use provender_foundation::diagnostic::{
     Diagnostic, ErrorKind, LockSuggestion, Suggestion, hint, shell,
@@ -59,6 +60,8 @@ pub(crate) struct InstallArgs {
     ///
     /// A locked checksum is enough. So this passes if the `h1:` hash of this platform is missing,
     /// which a plain `install` would add. `check` and `lock --check` report missing hashes.
+    ///
+    /// `-lockfile=readonly` in `TF_CLI_ARGS_init` or `TF_CLI_ARGS` means the same for providers.
     #[arg(long)]
     pub(crate) locked: bool,
 
@@ -119,7 +122,7 @@ impl InstallArgs {
 
         let options = InstallOptions {
             platform: self.single_platform()?,
-            lock_mode: self.lock_mode(),
+            lock_mode: self.lock_mode(session)?,
             scope: DependencyScope::from_flags(self.providers_only, self.modules_only),
             ..InstallOptions::new(session)
         };
@@ -149,11 +152,18 @@ impl InstallArgs {
         }
     }
 
-    fn lock_mode(&self) -> LockMode {
-        match (self.upgrade, self.locked) {
-            (true, _) => LockMode::Upgrade,
-            (false, true) => LockMode::Locked,
-            (false, false) => LockMode::Keep,
+    fn lock_mode(&self, session: &Session<'_>) -> Result<LockMode, Diagnostic> {
+        let is_read_only = !self.modules_only && has_read_only_lock_file(session.environment);
+
+        match (self.upgrade, self.locked, is_read_only) {
+            // The tools' `init` refuses this pair, too.
+            (true, _, true) => Err(ErrorKind::Usage
+                .error("`--upgrade` conflicts with `-lockfile=readonly` in `TF_CLI_ARGS_init` or `TF_CLI_ARGS`")
+                .hint(hint!("run `provender lock --upgrade`, then ", Suggestion::Install))),
+            (true, _, false) => Ok(LockMode::Upgrade),
+            (false, true, _) => Ok(LockMode::Locked),
+            (false, false, true) => Ok(LockMode::ReadOnly),
+            (false, false, false) => Ok(LockMode::Keep),
         }
     }
 

@@ -138,6 +138,12 @@ pub enum ValueRestriction {
         /// Why the file is not read, as text for the user.
         reason: String,
     },
+    /// The value may come from a pipe, which only the tool may read.
+    #[error("values in `{}`, which is a pipe", file.user_display())]
+    Pipe {
+        /// The path to show in the message.
+        file: PathBuf,
+    },
     /// The value may come from an environment variable with arguments, which cannot be split into
     /// words.
     #[error("values in `{variable}`, which has an open quote or a shell operator")]
@@ -315,6 +321,9 @@ impl EvalError {
                 "use a literal source, set a variable with `--var`, or copy the file into the repository; in a copy without `.git`, run `git init` in its top directory".to_owned()
             }
             Self::Restricted(ValueRestriction::UnreadableFile { .. }) => "correct the file".to_owned(),
+            Self::Restricted(ValueRestriction::Pipe { .. }) => {
+                "pass these values in a file, or leave the pipe out of `init` if no module source needs them".to_owned()
+            }
             Self::Restricted(ValueRestriction::UnparsableArguments { .. }) => {
                 "put arguments with characters such as `;` and `(` in single quotes".to_owned()
             }

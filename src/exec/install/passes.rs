@@ -87,22 +87,18 @@ impl<'a> CallInstaller<'a> {
     fn passes(&self) -> Vec<InstallPass<'a>> {
         let call = self.call;
         let lock_mode = if call.upgrades() { LockMode::Upgrade } else { LockMode::Keep };
-        let modules = InstallPass {
-            scope: DependencyScope::Modules,
-            lock_mode,
-            fetch_rules: FetchRules::INSTALL,
-        };
+        let fetch_rules = FetchRules::INSTALL_DESPITE_OUTAGE;
+        let modules = InstallPass { scope: DependencyScope::Modules, lock_mode, fetch_rules };
         let skips_mirror =
             call.value("plugin-dir").is_some() && self.context.installs_from_mirror();
 
-        // Unlike `--locked`, `-lockfile=readonly` requires no module lock.
         let providers = InstallPass {
             scope: DependencyScope::Providers,
-            lock_mode: if call.is_read_only() { LockMode::Locked } else { lock_mode },
+            lock_mode: if call.is_read_only() { LockMode::ReadOnly } else { lock_mode },
             fetch_rules: if skips_mirror {
-                FetchRules { sources: SourceChoice::Methods, ..FetchRules::INSTALL }
+                FetchRules { sources: SourceChoice::Methods, ..fetch_rules }
             } else {
-                FetchRules::INSTALL
+                fetch_rules
             },
         };
 

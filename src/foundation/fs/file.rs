@@ -39,6 +39,13 @@ fn checked_metadata(path: &Path) -> io::Result<Metadata> {
     Err(io::Error::new(io::ErrorKind::InvalidInput, "it is a pipe or device, not a file"))
 }
 
+/// Whether `path` is a pipe or a device, such as `<(COMMAND)`, whose content only one reader gets.
+/// `/dev/null` has none to lose.
+pub fn is_stream(path: &Path) -> bool {
+    let is_special = path.metadata().is_ok_and(|found| !found.is_file() && !found.is_dir());
+    is_special && !system::canonicalize(path).is_ok_and(|real| real == Path::new("/dev/null"))
+}
+
 fn is_system_path(path: &Path) -> bool {
     SYSTEM_DIRS.iter().any(|dir| path.starts_with(dir)) && !path.starts_with(SHARED_MEMORY_DIR)
 }

@@ -48,8 +48,8 @@ pub(crate) use error::io_error_hint;
 pub use error::{DiskError, RemoteIoError};
 pub(crate) use file::AlignedReader;
 pub use file::{
-    ReadBuffer, copy_hashed_to, copy_into, modified_time, open_file, read_capped, sha256_file,
-    sha256_path_text,
+    ReadBuffer, copy_hashed_to, copy_into, is_stream, modified_time, open_file, read_capped,
+    sha256_file, sha256_path_text,
 };
 pub use lock::{FcntlLock, FileLock, cancel_lock_waits};
 pub use path::confined::ConfinedPath;

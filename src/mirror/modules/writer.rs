@@ -21,7 +21,7 @@ use provender_packages::module::{
     ModuleResolver, PackageRoute, ScratchDir, UnverifiedModule, check_directory, check_downloaded,
 };
 use provender_packages::report::{Action, WriteMode};
-use provender_protocols::git::{GitCheckout, GitSource, LockedCommit, source_errors};
+use provender_protocols::git::{GitSource, LockedCommit, source_errors};
 use provender_protocols::http::SpecifiedBy;
 use provender_protocols::registry::SpecifiedModule;
 
@@ -308,7 +308,7 @@ impl<'w> MirrorModuleWriter<'w> {
 
         let dir = self.create_temp_dir().await?;
         let source = GitSource::from_module(module)?.with_locked(expected.commit().as_ref());
-        let mut checkout = GitCheckout::new(source, &dir, downloader.limits);
+        let mut checkout = downloader.git.mirror_checkout(source, &dir, downloader.limits);
 
         let mut action = Action::Kept;
         let mut entries = Vec::new();

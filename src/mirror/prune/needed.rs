@@ -13,6 +13,7 @@ use provender_packages::gate::ReleasePolicy;
 use provender_packages::module::ModuleResolver;
 use provender_packages::provider::ProviderRequirement;
 use provender_packages::report::{SilentReporter, WriteMode};
+use provender_protocols::git::LfsPointers;
 use provender_settings::{
     Requester, display_path_in_repository, find_repository_root, may_be_sparse,
 };
@@ -209,6 +210,9 @@ fn offline_resolver(context: &RunContext<'_>) -> ModuleResolver {
     let policy = ReleasePolicy::new(context.policy().rules.without_age_limits());
     let mut origins = ModuleResolver::offline(context.tool, Arc::new(policy));
     origins.downloader.git.temp_dir = context.temp_dir();
+
+    // A client that does without a module's git-lfs files still needs that module.
+    origins.downloader.git.mirrored_lfs_pointers = LfsPointers::Warn;
 
     // Clients can select any version that the mirror lists, whatever its age.
     origins.policy.hide_warnings();

@@ -322,6 +322,7 @@ impl RunContext<'_> {
             expired_keys: self.expired_keys(tool),
             is_offline: !self.is_online(),
             cache_limitation,
+            outage_cache: if rules.outlasts_outage { self.existing_cache() } else { None },
             dir: self.dir.clone(),
             backend_host: self.backend_host.clone(),
             remote: self.shared.remote.for_tool(tool),

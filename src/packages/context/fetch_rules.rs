@@ -36,6 +36,9 @@ pub struct FetchRules<'a> {
     pub follows_network_mirror: bool,
     /// Whether a trusted package cache can replace the sources in an offline run.
     pub works_from_cache: bool,
+    /// Whether the cache's signed checksums stand in for a host that is down. A check must see the
+    /// publisher's own (promise 3).
+    pub outlasts_outage: bool,
     /// Whether the command may start although the directory of its mirror does not exist.
     pub allows_missing_mirror: bool,
 }
@@ -117,8 +120,12 @@ impl<'a> FetchRules<'a> {
         obeys_direct: true,
         follows_network_mirror: false,
         works_from_cache: true,
+        outlasts_outage: false,
         allows_missing_mirror: false,
     };
+
+    /// Like [`Self::INSTALL`], for the commands that install providers, and check nothing else.
+    pub const INSTALL_DESPITE_OUTAGE: Self = Self { outlasts_outage: true, ..Self::INSTALL };
 
     /// Selects among the versions that a later installation will find.
     pub const RESOLVE: Self = Self {
@@ -137,6 +144,7 @@ impl<'a> FetchRules<'a> {
         obeys_direct: false,
         follows_network_mirror: false,
         works_from_cache: false,
+        outlasts_outage: false,
         allows_missing_mirror: false,
     };
 

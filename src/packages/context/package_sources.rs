@@ -23,15 +23,15 @@ use provender_settings::{
     UntrustedDirs,
 };
 
-use crate::cache::CacheLimitation;
+use crate::cache::{CacheLimitation, PackageCache};
 use crate::context::fetch_rules::SourceKind;
 use crate::context::mirror_location::MirrorLocation;
 use crate::context::remote_access::RemoteAccess;
 use crate::module::ModuleMirror;
 use crate::provider::{
-    AcceptedLayouts, AliasSource, ChainedSource, HashTrust, NetworkMirrorMethods,
-    NetworkMirrorSource, OciMirrorSource, OfflineSource, OriginPolicy, OriginSource, PackageSource,
-    RoutingSource, SourceChain, SourceFilter, SourceTrust,
+    AcceptedLayouts, AliasSource, ChainedSource, ChecksumsFallback, HashTrust,
+    NetworkMirrorMethods, NetworkMirrorSource, OciMirrorSource, OfflineSource, OriginPolicy,
+    OriginSource, PackageSource, RoutingSource, SourceChain, SourceFilter, SourceTrust,
 };
 
 /// Where providers and modules come from.
@@ -81,6 +81,8 @@ pub struct PackageSources {
     pub is_offline: bool,
     /// Why the cache cannot replace the network. Only set for `--offline`.
     pub cache_limitation: Option<CacheLimitation>,
+    /// The cache whose checksums may stand in for a host that is down.
+    pub(super) outage_cache: Option<PackageCache>,
     /// Base of the relative paths in installation methods: the directory of the root module.
     pub(crate) dir: PathBuf,
     /// The host that `localterraform.com` stands for. Installation methods see the alias, as in the
@@ -316,7 +318,8 @@ impl PackageSources {
             revoked_keys: self.revocations.clone(),
         };
 
-        self.resolving_alias(Box::new(OriginSource::new(registry, rules)))
+        let fallback = self.outage_cache.clone().map(ChecksumsFallback::new);
+        self.resolving_alias(Box::new(OriginSource::new(registry, rules).with_fallback(fallback)))
     }
 
     fn mirror(&self, location: &MirrorLocation, layouts: AcceptedLayouts) -> Sources {

@@ -18,6 +18,16 @@ pub enum LockMode {
     Upgrade,
     /// `--locked`: selects nothing and writes nothing.
     Locked,
+    /// `-lockfile=readonly`: like `Locked` for providers, and like `Keep` for modules, since the tools
+    /// have no module lock.
+    ReadOnly,
+}
+
+impl LockMode {
+    /// Whether only locked providers are installed, and their lock file stays as it is.
+    pub fn freezes_providers(self) -> bool {
+        matches!(self, Self::Locked | Self::ReadOnly)
+    }
 }
 
 /// The hashes that the lock file requires of a package.

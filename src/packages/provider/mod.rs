@@ -46,4 +46,6 @@ pub use source::{
     SourceError, SourceFilter, SourceTrust, StoredArchive, Supplier, add_to_mirror_hint,
     attribute_to_mirror, restore_hint,
 };
-pub(crate) use source::{AliasSource, NetworkMirrorMethods, OciMirrorSource, RoutingSource};
+pub(crate) use source::{
+    AliasSource, ChecksumsFallback, NetworkMirrorMethods, OciMirrorSource, RoutingSource,
+};

@@ -110,7 +110,7 @@ async fn install_providers(
     let platforms = PlatformChoice::Listed(parse_platforms(platforms)?);
 
     let sources = SourceChoice::MirrorOrMethodsExcept(dir);
-    let clients = context.clients(FetchRules { sources, ..FetchRules::INSTALL })?;
+    let clients = context.clients(FetchRules { sources, ..FetchRules::INSTALL_DESPITE_OUTAGE })?;
     let reporter = context.reporter();
     let cache = context.writable_cache();
     let downloader = &clients.downloader(&*reporter, cache.as_ref());

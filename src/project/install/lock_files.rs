@@ -10,7 +10,6 @@ use provender_foundation::diagnostic::UserDisplay;
 use provender_foundation::hash::HashScheme;
 use provender_foundation::task::run_blocking;
 use provender_foundation::version::Prereleases;
-use provender_packages::provider::LockMode;
 use provender_packages::report::{Destination, Summary, WriteMode};
 
 use crate::install::options::LockUpdate;
@@ -27,7 +26,7 @@ pub(super) async fn write_locks_if_finished(install: &PendingInstall<'_>) {
         return state.mark_needs_lock();
     }
 
-    let is_read_only = install.options.lock_mode == LockMode::Locked
+    let is_read_only = install.options.lock_mode.freezes_providers()
         || state.resolved.scope() == DependencyScope::Modules
         || install.destination == Destination::Cache;
 

@@ -89,7 +89,7 @@ async fn find_and_install_roots(
         context.note_configured_mirror();
     }
 
-    let found = SelectedRoots::find(context, mode, FetchRules::INSTALL).await?;
+    let found = SelectedRoots::find(context, mode, FetchRules::INSTALL_DESPITE_OUTAGE).await?;
     let reporter = context.reporter();
     let cache = context.writable_cache();
     let downloader = found.downloader(&*reporter, cache.as_ref());
@@ -100,7 +100,8 @@ async fn find_and_install_roots(
 
     // Mark before the first lock file is written, so that the run after a killed one finds the same
     // root modules.
-    let markers = (writes && !is_locked).then(|| found.mark_assumed_roots(context));
+    let markers = (writes && !options.lock_mode.freezes_providers())
+        .then(|| found.mark_assumed_roots(context));
     let mut results = Box::pin(install_roots(&roots, options, &downloader)).await;
 
     // The lock files are final now, so write their copies in the directories of Terragrunt units.

@@ -65,7 +65,7 @@ impl RootWithModules<'_> {
         if let Some((_, error)) = resolved.failed_calls().next() {
             // Offline, a module that the tool has installed is still usable without a lock entry.
             let may_stay_unlocked =
-                self.root.module_resolver.is_offline() && lock_mode == LockMode::Keep;
+                self.root.module_resolver.is_offline() && lock_mode != LockMode::Upgrade;
             return if may_stay_unlocked { Ok(()) } else { Err(error.clone()) };
         }
 

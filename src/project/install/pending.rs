@@ -84,13 +84,14 @@ impl<'a> PendingInstall<'a> {
             outcome.is_unlocked &= !resolved.private_overrides.sets_call(&outcome.key);
         }
 
-        if options.lock_mode == LockMode::Locked {
-            ensure_locks_current(root, &resolved, &results, options.unused_entries, reporter)?;
+        let is_frozen = options.lock_mode.freezes_providers();
+        if is_frozen {
+            ensure_locks_current(root, &resolved, &results, options, reporter)?;
         }
 
         let locks = resolved.locks().on_disk.providers.values();
         let hashes = locks.flat_map(|lock| lock.hashes.iter().cloned());
-        let only_for = (options.lock_mode == LockMode::Locked).then(|| Arc::new(hashes.collect()));
+        let only_for = is_frozen.then(|| Arc::new(hashes.collect()));
         let hard_links = HardLinks { mode: options.link_mode, pool: hardlink_pool, only_for };
         let providers_dir =
             ProvidersDir::new(module.data_dir.join("providers")).with_hard_links(hard_links);
@@ -106,7 +107,7 @@ impl<'a> PendingInstall<'a> {
 
         exclude_dev_overrides(&mut constraints, &resolved, root);
         let mut dropped = dropped_entries(&resolved, lock_update, options.unused_entries);
-        if options.lock_mode == LockMode::Locked {
+        if is_frozen {
             // The lock file stays as it is, so the tool still finds these entries.
             dropped.retain(|addr| !optional.contains(addr));
         }
@@ -115,6 +116,8 @@ impl<'a> PendingInstall<'a> {
         results.failures.extend(resolved.required().failures.iter().cloned());
         if options.lock_mode == LockMode::Locked {
             results.failures.extend(resolved.unlocked_downloads());
+        }
+        if is_frozen {
             results.failures.extend(resolved.unlocked_providers());
         } else if destination != Destination::Cache
             && !postpones_move(&resolved)
@@ -150,7 +153,7 @@ impl<'a> PendingInstall<'a> {
     pub(super) fn with_selection(self, selection: SelectedProviders) -> Result<Self, Diagnostic> {
         let mut state = self.state.with_selection(selection);
         if self.options.lock_update == LockUpdate::LikeLock
-            && self.options.lock_mode != LockMode::Locked
+            && !self.options.lock_mode.freezes_providers()
             && self.destination != Destination::Cache
             && let Some(error) = state.resolved.private_provider_error(|_| false)
         {
@@ -404,16 +407,19 @@ fn read_installed_requirements(
     Ok(required)
 }
 
-/// `--locked`: fails if `lock` would change the lock files. Makes no request. `modules` are the
+/// Fails if `lock` would change a lock file that must stay as it is. Makes no request. `modules` are the
 /// results for the modules, in which the calls that are not locked have failed already.
 fn ensure_locks_current(
     root: &ConfiguredRoot<'_>,
     resolved: &ResolvedRoot,
     modules: &Summary,
-    unused: UnusedEntries,
+    options: &InstallOptions,
     reporter: &dyn Reporter,
 ) -> Result<(), Diagnostic> {
-    let mut diff = LockDiff::new(resolved, unused);
+    let mut diff = LockDiff::new(resolved, options.unused_entries);
+    if options.lock_mode == LockMode::ReadOnly {
+        diff.modules.clear();
+    }
     diff.keep_and_note_overridden_calls(resolved, root.name.as_deref(), reporter);
     diff.providers.retain(|(addr, _)| !root.dev_overrides.contains_key(addr));
 

@@ -266,7 +266,7 @@ impl<'p> ProviderInRoot<'p> {
         let is_locked = state.existing_lock(self.id).is_some() || !hashes.is_empty();
 
         match self.install.options.lock_mode {
-            LockMode::Locked => LockedHashes::Required(hashes),
+            LockMode::Locked | LockMode::ReadOnly => LockedHashes::Required(hashes),
             LockMode::Keep | LockMode::Upgrade if is_locked => LockedHashes::Locked(hashes),
             LockMode::Keep | LockMode::Upgrade => LockedHashes::Unlocked,
         }
@@ -297,7 +297,7 @@ impl<'p> ProviderInRoot<'p> {
 
     fn hash_rules(&self) -> HashRules<'_> {
         let command = match self.install.options.lock_mode {
-            LockMode::Locked => HashCommand::InstallLocked,
+            LockMode::Locked | LockMode::ReadOnly => HashCommand::InstallLocked,
             LockMode::Keep | LockMode::Upgrade => HashCommand::Install,
         };
         self.install.state.hash_rules(command, self.id)

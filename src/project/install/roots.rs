@@ -13,7 +13,7 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs;
 use provender_foundation::task::{boxed, run_blocking};
 use provender_packages::cache::PackageCache;
-use provender_packages::provider::{HardlinkPool, LockMode, ProviderDownloader, ProvidersDir};
+use provender_packages::provider::{HardlinkPool, ProviderDownloader, ProvidersDir};
 use provender_packages::report::{Destination, Reporter, Summary, WriteMode};
 
 use crate::install::lock_files::write_locks_if_finished;
@@ -49,7 +49,7 @@ pub async fn install_roots(
 
     // Modules come first, because they require providers, too.
     let results = install_modules_and_read_requirements(roots, options, cache, reporter).await;
-    if options.lock_mode == LockMode::Locked {
+    if options.lock_mode.freezes_providers() {
         let diffs: Vec<_> =
             results.iter().flatten().map(|install| (install.root(), install.lock_diff())).collect();
         note_kept_providers(diffs.iter().map(|(root, diff)| (*root, diff)), reporter);

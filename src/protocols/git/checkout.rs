@@ -87,9 +87,12 @@ impl GitClient {
         limits: ModuleLimits,
     ) -> Result<FinishedCheckout, GitError> {
         let is_for_mirror = self.mirroring_client().is_some() && !source.is_local();
-        let pointers = if is_for_mirror { self.mirrored_lfs_pointers } else { LfsPointers::Warn };
+        let mut checkout = if is_for_mirror {
+            self.mirror_checkout(source, dest, limits)
+        } else {
+            GitCheckout::new(source, dest, limits)
+        };
 
-        let mut checkout = GitCheckout::new(source, dest, limits).with_lfs_pointers(pointers);
         while let Some(job) = checkout.next_job() {
             let (repository, commit) = match self.clone_for_job(&job).await {
                 Err(error) if job.is_submodule() => return Err(job.name_submodule(error).into()),
@@ -100,6 +103,18 @@ impl GitClient {
         }
 
         checkout.finish()
+    }
+
+    /// Starts a checkout for a mirror or from one. A mirror cannot have the files behind git-lfs
+    /// pointers, so its writers and its readers refuse the same modules.
+    pub fn mirror_checkout(
+        &self,
+        source: GitSource,
+        dest: &ConfinedPath,
+        limits: ModuleLimits,
+    ) -> GitCheckout {
+        let lfs_pointers = self.mirrored_lfs_pointers;
+        GitCheckout { lfs_pointers, ..GitCheckout::new(source, dest, limits) }
     }
 }
 
@@ -116,12 +131,6 @@ impl GitCheckout {
             is_branch_like_release: false,
             has_lfs_pointers: false,
         }
-    }
-
-    /// Sets what happens if a repository has git-lfs pointers in place of its large files.
-    #[must_use]
-    pub fn with_lfs_pointers(self, lfs_pointers: LfsPointers) -> Self {
-        Self { lfs_pointers, ..self }
     }
 
     /// The next repository to check out. The caller clones it and passes it to `check_out`.

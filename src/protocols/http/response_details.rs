@@ -139,6 +139,9 @@ impl ResponseDetails {
                 ),
             },
             (451 | 511, _) => self.web_page_hint(),
+            (429 | 503, _) if let Some(wait) = self.retry_after.filter(|wait| !wait.is_zero()) => {
+                hint!("`{host}` asks to wait {wait:.0?}; try again then, or use fewer `--jobs`")
+            }
             (429, _) => hint!("`{host}` limits requests; try again later, or use fewer `--jobs`"),
             (408 | 500.., _) => match &self.proxy {
                 Some(proxy) => {

@@ -142,8 +142,7 @@ impl Reader<'_> {
             );
         };
 
-        self.settings.plugin_cache_dir =
-            (!path.is_empty()).then(|| (path.to_owned(), item.position()));
+        self.settings.plugin_cache_dir = Some((path.to_owned(), item.position()));
         Ok(())
     }
 

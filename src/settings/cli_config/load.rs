@@ -98,15 +98,17 @@ impl CliConfig {
     /// Fails if the tool may use a file that could not be read, since its mirrors and tokens would
     /// be off only here. `edited` is exempt: the caller reads that file by itself, to change it.
     pub fn report_problems(&self, edited: Option<&Path>) -> Result<(), Diagnostic> {
-        let is_fatal = |warning: &&CliConfigWarning| {
-            matches!(warning.problem, CliConfigProblem::NotUnderstood { .. })
-                && Some(&*warning.file) != edited
-        };
-        if let Some(problem) = self.warnings.iter().find(is_fatal) {
-            return Err(ErrorKind::Local
-                .error(problem.to_string())
-                .context("cannot read the CLI configuration")
-                .hint("correct the file; `terraform` and `tofu` may use its settings as it is"));
+        for warning in self.warnings.iter().filter(|warning| Some(&*warning.file) != edited) {
+            let hint = if warning.problem == CliConfigProblem::Stream {
+                "write the settings to a file; a token can also go into a `TF_TOKEN_*` variable"
+            } else if matches!(warning.problem, CliConfigProblem::NotUnderstood { .. }) {
+                "correct the file; `terraform` and `tofu` may use its settings as it is"
+            } else {
+                continue;
+            };
+
+            let error = ErrorKind::Local.error(warning.to_string());
+            return Err(error.context("cannot read the CLI configuration").hint(hint));
         }
 
         for warning in &self.warnings {
@@ -161,6 +163,10 @@ impl<'e> ConfigLoader<'e> {
     }
 
     fn load_file(&mut self, path: &Path, is_explicit: bool) {
+        if fs::is_stream(path) {
+            return self.warn(path, None, CliConfigProblem::Stream);
+        }
+
         let bytes = match fs::read_capped(path, hcl1::MAX_BYTES).map_err(|error| error.source) {
             Ok(bytes) => bytes,
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
@@ -171,7 +177,7 @@ impl<'e> ConfigLoader<'e> {
             }
             Err(error) => {
                 let problem = match (error.kind(), error.to_string()) {
-                    // The tools have no size limit, and also read from a named pipe.
+                    // The tools have no size limit.
                     (io::ErrorKind::FileTooLarge | io::ErrorKind::InvalidInput, message) => {
                         CliConfigProblem::NotUnderstood { message }
                     }
@@ -244,6 +250,9 @@ impl<'e> ConfigLoader<'e> {
             return;
         };
         let path = expand(&raw_path, self.environment);
+        if path.is_empty() {
+            return;
+        }
         if self.plugin_cache_dir_from_env().is_none() {
             self.warn_if_cache_dir_missing(file, Some(position), &path);
         }

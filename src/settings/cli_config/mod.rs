@@ -31,6 +31,6 @@ pub use setting::{
 };
 pub use tool_dirs::{
     HelperInstallDir, credentials_file, helper_dirs, helper_install_dir, tofu_only_config_file,
-    tofu_xdg_config_dir,
+    tofu_xdg_settings_dir,
 };
 pub use warning::{CliConfigProblem, CliConfigWarning, InstallationProblem};

@@ -39,11 +39,18 @@ pub fn credentials_file(
 
 /// The configuration directory of `tofu` below `XDG_CONFIG_HOME`, if `tofu` reads it. If
 /// `~/.terraform.d` exists, it reads that one instead.
-pub fn tofu_xdg_config_dir(environment: &Environment, home: Option<&Path>) -> Option<PathBuf> {
+fn tofu_xdg_config_dir(environment: &Environment, home: Option<&Path>) -> Option<PathBuf> {
     let tofu_dir = config_dir(Tool::Tofu, environment, home);
     tofu_dir.filter(|tofu_dir| {
         config_dir(Tool::Terraform, environment, home).as_ref() != Some(tofu_dir)
     })
+}
+
+/// That directory, if it has tokens or settings, which a new `~/.terraform.d` would hide. Many people
+/// set `XDG_CONFIG_HOME` and never run `tofu`.
+pub fn tofu_xdg_settings_dir(environment: &Environment, home: Option<&Path>) -> Option<PathBuf> {
+    let dir = tofu_xdg_config_dir(environment, home)?;
+    list_tfrc_files(&dir).is_ok_and(|files| !files.is_empty()).then_some(dir)
 }
 
 /// The directory for a new credentials helper.
@@ -63,10 +70,10 @@ pub fn helper_install_dir(
     home: Option<&Path>,
 ) -> Option<HelperInstallDir> {
     let dirs = helper_dirs(tool, environment, home);
-    let has_settings = |dir: &PathBuf| list_tfrc_files(dir).is_ok_and(|files| !files.is_empty());
-    let shadowed_dir = tofu_xdg_config_dir(environment, home)
-        // Many people set `XDG_CONFIG_HOME` and never run `tofu`.
-        .filter(|dir| tool == Tool::Tofu || has_settings(dir));
+    let shadowed_dir = match tool {
+        Tool::Tofu => tofu_xdg_config_dir(environment, home),
+        Tool::Terraform => tofu_xdg_settings_dir(environment, home),
+    };
 
     let terraform_dir = config_dir(Tool::Terraform, environment, home)?;
     let non_shadowing = dirs.iter().find(|dir| !dir.starts_with(&terraform_dir));

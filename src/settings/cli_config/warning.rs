@@ -42,6 +42,9 @@ pub enum CliConfigProblem {
     /// The tools may use the settings of a file that cannot be read here.
     #[error("{message}")]
     NotUnderstood { message: String },
+    /// The tools read a pipe, but only its first reader would get the settings.
+    #[error("it is a pipe or device, not a file")]
+    Stream,
     #[error("`{label}` is not a valid host name ({reason}); this `{block}` block is ignored")]
     InvalidHostname {
         /// The name of the block.

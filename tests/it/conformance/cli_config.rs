@@ -82,7 +82,7 @@ const IGNORED: &str = "ignored";
 fn error_kind(warning: &CliConfigWarning) -> &'static str {
     match &warning.problem {
         CliConfigProblem::Missing => "file_missing_warning",
-        CliConfigProblem::Unreadable { .. } => "unreadable",
+        CliConfigProblem::Unreadable { .. } | CliConfigProblem::Stream => "unreadable",
         CliConfigProblem::Syntax { .. } => "syntax",
         CliConfigProblem::Type { .. } => "type",
         CliConfigProblem::NotUnderstood { .. } => "not_understood",

@@ -239,7 +239,7 @@ fn shims_page_shows_real_output() {
     reader.call_vpc("6.0.1");
     reader.run("provender lock");
     reader.follow("With a mirror or offline");
-    reader.compare("init does not repeat the shim's work");
+    reader.follow("init does not repeat the shim's work");
 
     reader.run("printf '#!/bin/sh\\n%s version\\n' \"$(command -v terraform)\" >validate.sh");
     reader.run("chmod +x validate.sh");

@@ -4,7 +4,7 @@
 //! `network_mirror`, `oci_mirror` and `filesystem_mirror` implement it. `chain` combines sources as
 //! `provider_installation` does, `policy_source` adds the release policy, and `offline` replaces a
 //! remote source under `--offline`. `routing_source` applies the `direct` setting, and resolves
-//! `localterraform.com`.
+//! `localterraform.com`. `outage` gives `origin` the cached checksums while their host is down.
 //! Mirrors with catalogs are read by `mirror::source`.
 
 mod chain;
@@ -14,6 +14,7 @@ mod network_mirror;
 mod oci_mirror;
 mod offline;
 mod origin;
+mod outage;
 mod package_meta;
 mod package_source;
 mod policy_source;
@@ -26,6 +27,7 @@ pub use network_mirror::NetworkMirrorSource;
 pub(crate) use oci_mirror::OciMirrorSource;
 pub use offline::OfflineSource;
 pub use origin::{OriginPolicy, OriginSource};
+pub(crate) use outage::ChecksumsFallback;
 pub use package_meta::{
     DownloadUrl, ExpectedChecksums, HashTrust, PackageLocation, PackageMeta, ReleaseChecksums,
     SourceTrust, StoredArchive, Supplier,

@@ -11,7 +11,7 @@ use jiff::Timestamp;
 use url::Url;
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr, Tool};
-use provender_foundation::diagnostic::{Diagnostic, ResultExt};
+use provender_foundation::diagnostic::{Diagnostic, ResultExt, with_causes};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::task::SingleFlightCache;
 use provender_foundation::version::Version;
@@ -25,6 +25,9 @@ use provender_protocols::signature::{
 };
 
 use crate::provider::source::error::SourceError;
+use crate::provider::source::outage::{
+    ChecksumsFailure, ChecksumsFallback, ReceivedFiles, is_outage,
+};
 use crate::provider::source::package_meta::{
     DownloadUrl, ExpectedChecksums, PackageLocation, PackageMeta, ReleaseChecksums, SourceTrust,
 };
@@ -57,6 +60,7 @@ pub struct OriginPolicy {
 pub struct OriginSource {
     registry: Arc<ProviderRegistryClient>,
     policy: OriginPolicy,
+    fallback: Option<ChecksumsFallback>,
     metas: SingleFlightCache<PackageId, PackageMeta>,
     checksums: SingleFlightCache<ChecksumsKey, ReleaseChecksums>,
     dates: SingleFlightCache<(ProviderAddr, Version), Option<Timestamp>>,
@@ -68,10 +72,16 @@ impl OriginSource {
         Self {
             registry: Arc::new(registry),
             policy,
+            fallback: None,
             metas: SingleFlightCache::default(),
             checksums: SingleFlightCache::with_max_entries(MAX_CACHED_CHECKSUMS),
             dates: SingleFlightCache::default(),
         }
+    }
+
+    /// Lets cached checksums stand in while their host is down.
+    pub(crate) fn with_fallback(self, fallback: Option<ChecksumsFallback>) -> Self {
+        Self { fallback, ..self }
     }
 
     /// The latest of the known dates of a version, since a publisher can back-date a signature. Its
@@ -156,32 +166,98 @@ impl OriginSource {
         })
     }
 
+    /// Asks the host first, because a publisher can add platforms to a release later.
     async fn release_checksums(
         &self,
         package: &RegistryPackageMeta,
     ) -> Result<Arc<ReleaseChecksums>, SourceError> {
+        // Each provider would otherwise spend all its retries on a host that is down.
+        if self.fallback.as_ref().is_some_and(|fallback| fallback.has_failed(package))
+            && let Some(cached) = self.cached_checksums(package, ReceivedFiles::default()).await
+        {
+            return Ok(cached);
+        }
+
         let key = (
             package.shasums_url.to_string(),
             package.signature_url.to_string(),
             package.signing_keys.clone(),
         );
-        self.checksums.get_or_try_init(key, || self.fetch_checksums(package)).await
+        let fetched = self.checksums.get_or_try_init(key, || self.fetch_checksums(package)).await;
+        let ChecksumsFailure { error, received } = match fetched {
+            Ok(checksums) => return Ok(checksums),
+            Err(failure) => failure,
+        };
+
+        if let Some(fallback) = &self.fallback
+            && is_outage(&error)
+            && let Some(cached) = self.cached_checksums(package, received).await
+        {
+            fallback.record_failure(package, &error);
+            return Ok(cached);
+        }
+        Err(error)
+    }
+
+    /// Completes the `received` files from the cache. `None` unless a key that the registry lists has
+    /// signed the result.
+    async fn cached_checksums(
+        &self,
+        package: &RegistryPackageMeta,
+        received: ReceivedFiles,
+    ) -> Option<Arc<ReleaseChecksums>> {
+        let (document, signature) = self.fallback.as_ref()?.find(package).await?;
+        let document = received.document.unwrap_or(document);
+        let signature = received.signature.unwrap_or(signature);
+
+        match self.verify_checksums(package, document, signature) {
+            Ok(checksums) => checksums.verified.signer().is_some().then(|| Arc::new(checksums)),
+            Err(error) => {
+                tracing::info!("cannot use the cached checksums: {}", with_causes(&error));
+                None
+            }
+        }
     }
 
     async fn fetch_checksums(
         &self,
         package: &RegistryPackageMeta,
+    ) -> Result<ReleaseChecksums, ChecksumsFailure> {
+        let document_name = document_name(&package.id);
+        let signature_name = format!("the signature of {document_name}");
+
+        let (document, signature) = tokio::join!(
+            self.registry.fetch_document(&package.shasums_url, &document_name).err_into(),
+            self.registry.fetch_document(&package.signature_url, &signature_name).err_into(),
+        );
+
+        match (document, signature) {
+            (Ok(document), Ok(signature)) => {
+                self.verify_checksums(package, document, signature).map_err(ChecksumsFailure::new)
+            }
+            (Ok(document), Err(error)) => {
+                let received = ReceivedFiles { document: Some(document), signature: None };
+                Err(ChecksumsFailure { error, received })
+            }
+            (Err(error), Ok(signature)) => {
+                let received = ReceivedFiles { document: None, signature: Some(signature) };
+                Err(ChecksumsFailure { error, received })
+            }
+            // A file that is missing or refused must not pass for an outage.
+            (Err(first), Err(second)) => {
+                let is_second_worse = is_outage(&first) && !is_outage(&second);
+                Err(ChecksumsFailure::new(if is_second_worse { second } else { first }))
+            }
+        }
+    }
+
+    fn verify_checksums(
+        &self,
+        package: &RegistryPackageMeta,
+        document: Vec<u8>,
+        signature: Vec<u8>,
     ) -> Result<ReleaseChecksums, SourceError> {
         let id = &package.id;
-        let describe = |what: &str| format!("{what} of `{}` {}", id.addr, id.version);
-        let document_name = describe("the SHA256SUMS document");
-        let signature_name = describe("the signature of the SHA256SUMS document");
-
-        let (document, signature) = tokio::try_join!(
-            self.registry.fetch_document(&package.shasums_url, &document_name),
-            self.registry.fetch_document(&package.signature_url, &signature_name),
-        )?;
-
         let signing_policy =
             SigningPolicy::for_host(self.policy.tool, id.addr.hostname(), self.policy.enforcement);
         let keys = &package.signing_keys;
@@ -197,7 +273,7 @@ impl OriginSource {
         );
         let verified = verified.and_then(|verified| self.policy.revoked_keys.check(verified));
         let verified = verified
-            .with_context(|| format!("{document_name} is not authentic"))
+            .with_context(|| format!("{} is not authentic", document_name(id)))
             .map_err(SourceError::Signature)?;
 
         Ok(ReleaseChecksums {
@@ -209,6 +285,10 @@ impl OriginSource {
             separate_platforms: BTreeSet::new(),
         })
     }
+}
+
+fn document_name(id: &PackageId) -> String {
+    format!("the SHA256SUMS document of `{}` {}", id.addr, id.version)
 }
 
 /// Asks a registry again for the archive that it has announced.

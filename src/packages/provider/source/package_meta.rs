@@ -19,8 +19,8 @@ use provender_protocols::registry::ReportedPackage;
 use provender_protocols::signature::{Shasums, ShasumsError, SigningKey, VerifiedChecksums};
 
 use crate::provider::verify::{
-    PackageExpectation, PublishedHashes, RegistryExpectation, ReportedEntry, SignerIdentity,
-    TrustSource, unix_seconds,
+    ChecksumFiles, PackageExpectation, PublishedHashes, RegistryExpectation, ReportedEntry,
+    SignerIdentity, TrustSource, unix_seconds,
 };
 
 /// Where the bytes of a package are.
@@ -272,6 +272,7 @@ impl PackageMeta {
                 signed: Vec::new(),
                 listed: vec![zh],
                 trusted,
+                files: None,
             };
         };
 
@@ -279,6 +280,9 @@ impl PackageMeta {
             fingerprint: key.fingerprint.clone(),
             expires: key.expires_at.map(unix_seconds),
         };
+        let files = self
+            .is_from_registry()
+            .then(|| Box::new(ChecksumFiles::new(shasums.verified.document(), &shasums.signature)));
         PublishedHashes {
             trust_source: if self.is_from_registry() {
                 TrustSource::Key(signer)
@@ -288,6 +292,7 @@ impl PackageMeta {
             signed: document.unwrap_or_else(|| vec![zh.clone()]),
             listed: vec![zh],
             trusted,
+            files,
         }
     }
 

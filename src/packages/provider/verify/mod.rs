@@ -20,6 +20,7 @@ pub use authenticate::{
 pub(crate) use cached_archive::{
     CachedArchive, CachedVerification, CheckLevel, IntactArchive, unix_seconds,
 };
+pub(crate) use published_hashes::ChecksumFiles;
 pub use published_hashes::{PublishedHashes, SignerIdentity, TrustSource};
 pub use unpacked::UnpackedPackage;
 pub(crate) use unpacked::find_plugin;

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use base64::Engine as _;
+use base64::prelude::BASE64_STANDARD;
 use serde::{Deserialize, Serialize};
 
 use provender_foundation::hash::{HashScheme, PackageHash};
@@ -19,6 +21,33 @@ pub struct PublishedHashes {
     /// Hashes that OpenTofu locks without comparing them: those that its own registry reports for
     /// all platforms, and those of a mirror with `trust_all_hashes`.
     pub trusted: Vec<PackageHash>,
+    /// The files behind `signed`, if a registry has named them. The cache keeps them for an outage of
+    /// their host.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) files: Option<Box<ChecksumFiles>>,
+}
+
+/// A SHA256SUMS document and its signature as they were received, in Base64.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct ChecksumFiles {
+    document: String,
+    signature: String,
+}
+
+impl ChecksumFiles {
+    pub(crate) fn new(document: &[u8], signature: &[u8]) -> Self {
+        Self {
+            document: BASE64_STANDARD.encode(document),
+            signature: BASE64_STANDARD.encode(signature),
+        }
+    }
+
+    /// The document and the signature; `None` if one of them is damaged.
+    pub(crate) fn decode(&self) -> Option<(Vec<u8>, Vec<u8>)> {
+        let document = BASE64_STANDARD.decode(&self.document).ok()?;
+        let signature = BASE64_STANDARD.decode(&self.signature).ok()?;
+        Some((document, signature))
+    }
 }
 
 /// What authenticates a package, from weakest to strongest.

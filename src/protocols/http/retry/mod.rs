@@ -68,7 +68,7 @@ impl RetryPolicy {
     fn exceeds_max_retry_after(&self, url: &Url, retry_after: Option<Duration>) -> bool {
         let too_long = retry_after.filter(|&retry_after| retry_after > self.max_retry_after);
         if let Some(retry_after) = too_long {
-            tracing::warn!(
+            tracing::info!(
                 "`{}` asks to wait {retry_after:.0?}, which is longer than {:.0?}: not retrying",
                 RedactedUrl::new(url),
                 self.max_retry_after

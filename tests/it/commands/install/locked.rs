@@ -3,8 +3,11 @@
 use insta::assert_snapshot;
 use provender_test_support::ProviderSpec;
 use provender_test_support::exit_code;
-use provender_test_support::fixtures::basic::{Fixture, without_digests};
+use provender_test_support::fixtures::basic::{Fixture, run_lock, uninstall, without_digests};
 use provender_test_support::fixtures::names::HOST;
+use provender_test_support::fixtures::remote_module::{
+    registry_with_remote_module, remote_module_call,
+};
 
 /// An `h1:` that no package has.
 const WRONG: &str = "h1:AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=";
@@ -223,4 +226,53 @@ fn upgrade_and_locked_exclude_each_other() {
     fixture
         .install(["--upgrade", "--locked"])
         .expect_failure(exit_code::USAGE, "cannot be used with '--locked'");
+}
+
+#[test]
+fn read_only_lock_file_of_init_admits_no_new_provider() {
+    for (variable, arguments) in [
+        ("TF_CLI_ARGS_init", "-lockfile=readonly"),
+        ("TF_CLI_ARGS", "-no-color --lockfile 'readonly'"),
+    ] {
+        let mut fixture = installed("1.0.0");
+        let reviewed = fixture.lock_file();
+        fixture.cx.env(variable, arguments);
+        fixture.install([]).expect_code(0);
+
+        fixture.root([("acme/net", "1.1.0")]);
+        fixture.install([]).expect_failure(exit_code::DIFFERENCE, "provender lock");
+        fixture.install(["--upgrade"]).expect_failure(exit_code::USAGE, "-lockfile=readonly");
+        assert_eq!(fixture.lock_file(), reviewed);
+
+        run_lock(&fixture, &[]).expect_code(0);
+        fixture.install([]).expect_code(0);
+    }
+}
+
+#[test]
+fn read_only_lock_file_needs_no_module_lock() {
+    let mut fixture = registry_with_remote_module();
+    fixture.cx.write("main.tf", remote_module_call());
+    fixture.install([]).expect_code(0);
+    uninstall(&fixture);
+
+    fixture.cx.env("TF_CLI_ARGS_init", "-lockfile=readonly");
+    fixture.install([]).expect_code(0);
+    fixture.install(["--locked"]).expect_code(exit_code::DIFFERENCE);
+}
+
+#[test]
+fn read_only_lock_file_of_another_command_or_as_a_value_changes_nothing() {
+    for (variable, arguments) in [
+        ("TF_CLI_ARGS_plan", "-lockfile=readonly"),
+        ("TF_CLI_ARGS_init", "-backend-config -lockfile=readonly"),
+        ("TF_CLI_ARGS_init", "-lockfile=readonly -lockfile="),
+    ] {
+        let mut fixture = Fixture::standard();
+        fixture.root([("acme/net", "1.0.0")]);
+        fixture.cx.env(variable, arguments);
+
+        fixture.install([]).expect_code(0);
+        assert!(fixture.lock_file().is_some(), "{arguments}");
+    }
 }

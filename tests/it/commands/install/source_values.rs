@@ -255,3 +255,14 @@ fn version_that_is_a_typed_null_is_no_constraint() {
     }
     fixture.install(["--var", "v=9.0.0"]).expect_code(exit_code::NOT_FOUND);
 }
+
+#[test]
+fn piped_variables_are_left_to_the_tool_and_not_blamed() {
+    let mut fixture = write_variable_source("  default = \"a\"", "./${var.v}");
+    fixture.cx.env("TF_CLI_ARGS_init", "-var-file=/dev/stdin");
+
+    let outcome = fixture.cx.spawn_interactive(["install", "--tool", "terraform"]).wait();
+
+    assert_ne!(outcome.code, 0);
+    assert!(outcome.stderr.contains("hint: pass these values in a file"), "{outcome}");
+}

@@ -317,7 +317,7 @@ fn submodules_reach_neither_the_local_disk_nor_another_host() {
 
 #[test]
 fn mirror_does_not_run_git_lfs() {
-    let fixture = ModuleFixture::new();
+    let mut fixture = ModuleFixture::new();
     let filter = format!(
         "[filter \"lfs\"]\n\tsmudge = \"touch {}; cat\"\n",
         marker_file(&fixture).display()
@@ -329,7 +329,15 @@ fn mirror_does_not_run_git_lfs() {
     repository.commit([("main.tf", ""), ("big.bin", LFS_POINTER), attributes], "v1");
     fixture.root("a", [("x", &repository.source("?ref=v1"))]);
 
+    // The second run finds the repository in the mirror.
+    for _ in 0..2 {
+        mirror_root_a(&fixture, &[]).expect_failure(exit_code::VERIFICATION, "uses git-lfs");
+    }
+    fixture.base.run(["mirror", "prune", "mirror", "--root", "a", "--dry-run"]).expect_code(0);
+
+    fixture.base.cx.env("GIT_LFS_SKIP_SMUDGE", "1");
     assert!(mirror_root_a(&fixture, &[]).expect_code(0).stderr.contains("uses git-lfs"));
+    fixture.base.cx.env_remove("GIT_LFS_SKIP_SMUDGE");
     assert!(!marker_file(&fixture).exists());
 
     fixture.install("a", []).expect_code(0);

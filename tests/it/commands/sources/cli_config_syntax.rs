@@ -51,3 +51,30 @@ fn file_that_the_tools_ignore_stays_a_warning() {
     let outcome = fixture.install([]).expect_code(0);
     assert!(outcome.stderr.contains("all settings in this file are ignored"), "{outcome}");
 }
+
+#[test]
+fn plugin_cache_that_expands_to_nothing_is_not_set() {
+    let mut fixture = Fixture::standard();
+    fixture.root([("acme/net", "")]);
+    let host = fixture.registry.host_block(HOST);
+    fixture.cx.config(&format!("{host}\nplugin_cache_dir = \"$NOT_SET${{NEITHER}}\"\n"));
+
+    let outcome = fixture.install([]).expect_code(0);
+
+    assert!(!outcome.stderr.contains("warning"), "{outcome}");
+    assert!(!fixture.cx.work_dir().join(HOST).exists());
+}
+
+#[cfg(unix)]
+#[test]
+fn pipe_is_refused_but_the_null_device_is_empty() {
+    let mut fixture = Fixture::standard();
+    fixture.cx.write("main.tf", "");
+
+    fixture.cx.env("TF_CLI_CONFIG_FILE", "/dev/stdin");
+    let outcome = fixture.cx.spawn_interactive(["install"]).wait();
+    outcome.expect_failure(exit_code::LOCAL, "write the settings to a file");
+
+    fixture.cx.env("TF_CLI_CONFIG_FILE", "/dev/null");
+    fixture.install([]).expect_code(0);
+}
