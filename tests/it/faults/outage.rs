@@ -226,7 +226,10 @@ fn platform_that_the_cache_lacks_fails() {
     let fixture = warm(net_for_two_platforms());
     fixture.registry.fault(&Route::Sums.path(), Fault::status(503));
 
-    install_later(&fixture, ["--platform", MACOS]).expect_failure(exit_code::REMOTE, "503");
+    fixture.root_in("later", [(NET_ADDRESS, "")]);
+
+    let line = format!("install -C later --platform {MACOS}");
+    run_line(&fixture, &line).expect_failure(exit_code::REMOTE, "503");
 
     let archive = paths::archive(NET_ADDRESS, "1.0.0", MACOS);
     assert_eq!(fixture.registry.requests_for(&archive).len(), 0);
