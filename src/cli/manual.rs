@@ -250,7 +250,7 @@ const ENVIRONMENT: &[(&str, &str)] = &[
     ),
     (
         "TG_CTX_AUTH_PROVIDER_CACHE_KEY",
-        "Set by Terragrunt for a command for credentials. Only then may it keep the answer.",
+        "Set by Terragrunt when it calls a command for credentials a second time. The unit is judged in the first call.",
     ),
     (
         "TG_CTX_HOOK_NAME",

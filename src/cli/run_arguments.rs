@@ -72,9 +72,13 @@ pub(crate) fn run_arguments(
         // directory.
         let invocation = Invocation::from_environment(context.environment);
         let start = invocation.as_ref().ok().and_then(|own| own.user_dir.as_deref());
-        common.extend(chdir_option(options, start.unwrap_or(options.working_dir)));
+        let real = options.chdir.and_then(|dir| context.settings.project_files.original_of(dir));
+        common.extend(chdir_option(
+            real.as_deref().or(options.chdir),
+            start.unwrap_or(options.working_dir),
+        ));
     } else {
-        common.extend(chdir_option(options, options.working_dir));
+        common.extend(chdir_option(options.chdir, options.working_dir));
     }
     common.extend(tool_option(context));
     common.extend(config_option(options, context));
@@ -111,6 +115,7 @@ pub(crate) fn run_arguments(
         common,
         dir_before_chdir: (options.dir() != options.working_dir)
             .then(|| options.working_dir.to_owned()),
+        project_files: context.settings.project_files.clone(),
         source,
         secret_options,
         platforms: own.platforms.clone(),
@@ -122,8 +127,8 @@ pub(crate) fn run_arguments(
     }
 }
 
-fn chdir_option(options: &RunOptions<'_>, start: &Path) -> Option<ShellWords> {
-    options.chdir.filter(|dir| *dir != start).map(|dir| path_option("--chdir", dir, start))
+fn chdir_option(dir: Option<&Path>, start: &Path) -> Option<ShellWords> {
+    dir.filter(|dir| *dir != start).map(|dir| path_option("--chdir", dir, start))
 }
 
 /// `--tool`, if the user has named one that the project file does not.

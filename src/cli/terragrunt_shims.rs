@@ -22,13 +22,10 @@ pub(super) fn run_terragrunt_shim(
 ) -> process::ExitCode {
     finish_shim(catch_panics(|| {
         let command = prepare_terragrunt(args, environment)?;
-
-        // The shims for the tools report invalid settings, if the command needs them.
-        let session = command.downloading_run().map(|_| terragrunt_session(environment));
-        Err(match &session {
-            Some(Ok(session)) => run_user_command(session, command),
-            Some(Err(_)) | None => command.run(),
-        })
+        if command.downloading_run().is_none() {
+            return Err(command.run());
+        }
+        Err(run_user_command(&terragrunt_session(environment)?, command))
     }))
 }
 
@@ -41,10 +38,10 @@ pub(super) fn run_git_shim(args: &[OsString], environment: &Environment) -> proc
 pub(super) fn run_unit_gate(environment: &Environment) -> process::ExitCode {
     let answer = catch_panics(|| {
         let call = GateCall::new(environment)?;
-        if !call.is_discovery() {
+        if !call.is_repeated(environment) {
             match judge(&call, environment) {
                 Ok(verdict) => verdict?,
-                Err(error) if call.evaluates() => return Err(error),
+                Err(error) if call.needs_verdict(environment) => return Err(error),
                 // Invalid settings must not keep anyone from the state.
                 Err(_) => {}
             }

@@ -260,6 +260,11 @@ pub fn split_words(text: &str) -> Option<Vec<String>> {
     quote.is_none().then_some(words)
 }
 
+/// Whether Go reads `value` as the boolean `false`.
+pub fn is_false(value: &str) -> bool {
+    matches!(value, "0" | "f" | "F" | "false" | "False" | "FALSE")
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -42,15 +42,15 @@ pub use discovery::{
 };
 pub use eval::{EvalError, ModuleInputs, ValueRestriction};
 pub use init_args::{
-    ParsedFlags, ToolFlag, VariableArg, has_read_only_lock_file, parse_flags, plugin_dirs,
-    split_words, test_dir_arg,
+    ParsedFlags, ToolFlag, VariableArg, has_read_only_lock_file, is_false, parse_flags,
+    plugin_dirs, split_words, test_dir_arg,
 };
 pub use module_call_error::{ModuleCallError, ModuleCallErrorKind};
 pub use module_walk::{
     DependencyGraph, GraphCall, GraphModule, ModuleWalk, PACKAGE_PLACEHOLDER, ParsedPackages,
     TreeModule, UnresolvedCall,
 };
-pub use root_kind::{has_module_files, has_unit_file};
+pub use root_kind::{has_module_files, has_unit_file, units_below};
 pub use root_module::{RootModule, RootModuleKind, data_dir};
 pub use scan::{
     CallSource, CallUsage, Declarations, DeclaredProvider, DeclaredValue, ModuleCall, ModuleFiles,
@@ -58,15 +58,16 @@ pub use scan::{
     StateLocation, clear_parse_cache, find_unpaired_tofu_file, has_unread_tests,
     is_configuration_file, is_override_file, literal_call_sources, scan_module,
 };
-pub use stack_catalogs::{CatalogCalls, StackCatalogs, catalogs_of_stack};
+pub use stack_catalogs::{CatalogCalls, StackCatalogs, StoredSource, catalogs_of_stack};
 pub use state::{
     STATE_FILE, read_state_providers, read_workspace_providers, saved_backend_type, state_files,
 };
+pub use terragrunt::arguments as terragrunt_arguments;
 pub use terragrunt::{
     GENERATED_UNITS_DIR, GenerateEffect, GenerationStatus, HookScope, STACK_LOCKS_DIR,
     STACK_MANIFEST_FILE, StoredReleases, TemplateOriginals, Unit, UnitDownload, UnitEnvironment,
     UnitSource, UnresolvedUnitPart, generating_stacks, has_configuration, has_stack_file,
-    stack_generation, stack_lock_dir,
+    public_bucket_address, stack_generation, stack_lock_dir,
 };
 pub use tool_choice::{ToolChoice, ToolChoiceOrigin};
 pub use unresolved_part::{UnresolvedPart, UnresolvedPartKind, UnsupportedSyntax};

@@ -6,16 +6,19 @@ use std::path::{Path, PathBuf};
 
 use provender_foundation::address::{CallKey, ModuleAddr, ModuleSource, split_subdir};
 use provender_foundation::fs;
-use provender_foundation::fs::{ConfinedPath, Durability, ReadRoot};
+use provender_foundation::fs::{ConfinedPath, Durability, ReadRoot, WalkLimits};
+use provender_settings::Environment;
 
 use crate::eval::{EvalError, ModuleInputs};
 use crate::lockfile::{LOCK_FILE_NAME, LockFileText, LockFiles, ModuleLock};
 use crate::root_module::{RootModule, RootModuleKind};
 use crate::scan::{CallUsage, ModuleFiles, ScanError, is_configuration_file, is_stack};
 use crate::terragrunt::{
-    Unit, UnitDownload, UnitEnvironment, UnitSource, UnresolvedUnitPart, unit_file,
+    GENERATED_UNITS_DIR, Unit, UnitDownload, UnitEnvironment, UnitSource, UnresolvedUnitPart,
+    has_stack_file, unit_file,
 };
 use crate::tfvars::load_working_copy_tfvars;
+use crate::tool_choice::ToolChoice;
 use crate::working_copy::{DOWNLOAD_DIR, DownloadedSource, is_working_copy, path_hash};
 
 /// The directory in the user's data directory that has the path of each unit's last working copy.
@@ -24,6 +27,12 @@ const COPY_RECORDS_DIR: &str = "working-copies";
 const MAX_PATH_BYTES: u64 = 32 * 1024;
 
 impl RootModule {
+    /// The unit in `dir` as Terragrunt sees it, whatever the project files say. Blocks the thread.
+    pub fn unit_in(dir: &Path, environment: &Environment) -> Self {
+        let unit = Self::new(dir, environment, ToolChoice::default());
+        unit.with_detected_kind(&UnitEnvironment::unrestricted(environment))
+    }
+
     /// Detects the kind of the root module. A directory with a `terragrunt.hcl` is a unit, unless
     /// it is a working copy. A directory with component files is a stack.
     #[must_use]
@@ -315,6 +324,27 @@ pub fn has_module_files(dir: &Path) -> bool {
 /// Whether `dir` has the file of a Terragrunt unit, as a unit and its working copies do.
 pub fn has_unit_file(dir: &Path) -> bool {
     unit_file(dir).is_some()
+}
+
+/// `top`, and the units and stacks below it. Like Terragrunt, skips hidden directories, except those of stacks.
+pub fn units_below(top: PathBuf) -> Vec<PathBuf> {
+    let mut entries = fs::walk(&top, WalkLimits::default());
+    let mut units = vec![top];
+
+    while let Some(entry) = entries.next() {
+        // Terragrunt cannot read such a directory either.
+        let Ok(entry) = entry else { continue };
+
+        let name = entry.file_name();
+        if name.as_encoded_bytes().starts_with(b".") && name != GENERATED_UNITS_DIR {
+            entries.exclude(&entry);
+        } else if !entry.file_type().is_file()
+            && (has_unit_file(entry.path()) || has_stack_file(entry.path()))
+        {
+            units.push(entry.path().to_owned());
+        }
+    }
+    units
 }
 
 /// The entries of `dir`; none if it cannot be listed.

@@ -3,14 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use provender_foundation::address::{CallKey, ModuleSource, SourceAuthor};
+use provender_foundation::address::{CallKey, ModuleSource, SourceAuthor, Tool};
 use provender_foundation::diagnostic::{Location, UserDisplay as _};
 use provender_foundation::fs::{self, ReadRoot};
 
 use crate::module_walk::UnresolvedCall;
 use crate::root_module::{RootModule, RootModuleKind};
 use crate::terragrunt::{
-    STACK_FILE, Stack, UnitEnvironment, UnitSource, UnresolvedUnitPart, has_stack_file,
+    STACK_FILE, Stack, Unit, UnitDownload, UnitEnvironment, UnitSource, UnresolvedUnitPart,
+    has_stack_file,
 };
 
 /// Finds the catalogs of the stacks that have generated a run's units, and reads each stack once.
@@ -51,6 +52,62 @@ impl StackCatalogs {
     }
 }
 
+/// A unit's `cas::` source, which Terragrunt has made of a directory of a remote catalog.
+pub struct StoredSource {
+    /// The call for the outermost template.
+    pub catalog: UnresolvedCall,
+    /// The blocks that lead from there through nested stacks to the unit's template.
+    blocks: Vec<String>,
+    environment: UnitEnvironment,
+}
+
+impl StoredSource {
+    /// `None` for any other source, or without a remote catalog. Blocks the thread.
+    pub fn find(unit: &RootModule, download: &UnitDownload) -> Option<Self> {
+        let RootModuleKind::Unit(environment) = &unit.kind else { return None };
+        download.source.as_deref()?.strip_prefix("cas::")?;
+
+        let unit_dir = fs::canonicalize(&unit.dir).ok()?;
+        let mut generated = &*unit_dir;
+        let mut blocks = Vec::new();
+        for dir in unit_dir.ancestors().skip(1).filter(|dir| has_stack_file(dir)) {
+            let stack = Stack::read_for(unit.tool, dir, dir, read_root(dir, unit), environment);
+            let Some((name, source)) = stack.member_at(generated) else { continue };
+
+            match source {
+                None => blocks.insert(0, name.to_owned()),
+                Some(UnitSource::Package { source, .. }) => {
+                    let catalog = catalog_call(source, &dir.join(STACK_FILE), unit);
+                    return Some(Self { catalog, blocks, environment: environment.clone() });
+                }
+                Some(_) => return None,
+            }
+            generated = dir;
+        }
+        None
+    }
+
+    /// The call for the source that the unit's template names in `package`, the catalog's files. Blocks
+    /// the thread.
+    pub fn locate(&self, package: &Path) -> Option<UnresolvedCall> {
+        let ModuleSource::Remote(module) = &self.catalog.source else { return None };
+        let package = fs::canonicalize(package).ok()?;
+        let files = ReadRoot::for_checkout(&package);
+
+        let mut dir = package.join(module.subdir());
+        for block in &self.blocks {
+            let stack = Stack::read(&dir, &dir, files.clone(), &self.environment);
+            let (_, source) = stack.sources().find(|(name, _)| *name == Some(block))?;
+            dir = source.as_ref().ok()?.local_dir()?;
+        }
+
+        let source = Unit::read(&dir, &files, Tool::Tofu, &self.environment).ok()?.source;
+        let subdir = fs::to_slash_string(source.local_dir()?.strip_prefix(&package).ok()?);
+        let source = ModuleSource::Remote(module.with_subdir(subdir));
+        Some(UnresolvedCall { source, ..self.catalog.clone() })
+    }
+}
+
 /// The catalogs of the stack in the directory of `root`. Blocks the thread.
 pub fn catalogs_of_stack(root: &RootModule, environment: &UnitEnvironment) -> CatalogCalls {
     let mut found = CatalogCalls::default();
@@ -71,10 +128,6 @@ fn read_root(dir: &Path, unit: &RootModule) -> ReadRoot {
 
 /// Adds one call for each package that the stack in `file` names. `root` is one of its units.
 fn add_calls(found: &mut CatalogCalls, stack: &Stack, file: &Path, root: &RootModule) {
-    // A stack in a downloaded package must not direct the user's logins (promise 6).
-    let origin =
-        if root.is_first_party { SourceAuthor::FirstParty } else { SourceAuthor::ThirdParty };
-
     let mut packages = BTreeSet::new();
     for (name, source) in stack.sources() {
         let (source, version) = match source {
@@ -101,13 +154,18 @@ fn add_calls(found: &mut CatalogCalls, stack: &Stack, file: &Path, root: &RootMo
             let key = name.and_then(|name| name.parse().ok());
             found.calls.push(UnresolvedCall {
                 key: key.unwrap_or_else(|| CallKey::numbered(found.calls.len())),
-                source: source.clone(),
-                alias: None,
                 constraints: version.as_ref().and_then(|version| version.parse().ok()),
-                location: Location::new(file, 1),
-                origin,
-                is_checkout_relative: false,
+                ..catalog_call(source, file, root)
             });
         }
     }
+}
+
+fn catalog_call(source: &ModuleSource, file: &Path, root: &RootModule) -> UnresolvedCall {
+    // A stack in a downloaded package must not direct the user's logins (promise 6).
+    let origin =
+        if root.is_first_party { SourceAuthor::FirstParty } else { SourceAuthor::ThirdParty };
+
+    let call = UnresolvedCall::from_command_line(0, source.clone(), None);
+    UnresolvedCall { location: Location::new(file, 1), origin, ..call }
 }

@@ -13,8 +13,8 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::process::ExitStatus;
 
+use provender_configuration::RootModule;
 use provender_configuration::lockfile::{LOCK_FILE_NAME, LockedModule, ModuleLock, ProviderLock};
-use provender_configuration::{RootModule, find_backend_host};
 use provender_foundation::address::{CallKey, ProviderAddr};
 use provender_foundation::archive::hash_module;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint, with_causes};
@@ -28,8 +28,8 @@ use provender_packages::provider::ProvidersDir;
 use provender_packages::report::WarningMode;
 use provender_project::{read_locks, root_requirements};
 
-use crate::denied::{DependencySnapshot, InstalledPackage, RecordedModule, Violation, find_denied};
-use crate::install::check_modules;
+use crate::denied::{InstalledPackage, RecordedModule, Violation, find_denied};
+use crate::installed::{DependencySnapshot, check_modules};
 use crate::real_tool::RealTool;
 use crate::tool_call::ShimCheck;
 use crate::wrapper::{DATA_DIR_HINT, UsedDataDir, WrapperRecord, WrapperWatch, not_found_error};
@@ -226,8 +226,7 @@ impl PostRunAudit<'_> {
         context: &RunContext<'_>,
     ) -> Result<Vec<Violation>, Diagnostic> {
         let InstallCheckpoint { root, module_lock, .. } = self.checkpoint;
-        let backend_host = find_backend_host(&root.dir, root.tool, context.environment);
-        let context = context.with_dir(&root.dir).with_backend_host(backend_host);
+        let context = context.for_tool_in(&root.dir, root.tool);
         let clients = context.clients(FetchRules::INSTALL)?;
 
         let rules = &clients.modules.policy.rules;
@@ -272,8 +271,7 @@ impl PostRunAudit<'_> {
             return Ok(Vec::new());
         }
 
-        let backend_host = find_backend_host(&root.dir, root.tool, context.environment);
-        let context = context.with_dir(&root.dir).with_backend_host(backend_host);
+        let context = context.for_tool_in(&root.dir, root.tool);
         let mut drift =
             check_modules(&context, root, module_lock.as_ref(), ShimCheck::Full).await?;
 
@@ -415,16 +413,12 @@ impl LockFileState {
                 fs::write_atomically(&ConfinedPath::from_file(path), bytes, Durability::Synced)?;
                 std::fs::set_permissions(path, permissions.clone())
             }
-            Self::Symlink(target) => remove_if_exists(path).and_then(|()| symlink(target, path)),
+            Self::Symlink(target) => {
+                let _is_missing = std::fs::remove_file(path);
+                symlink(target, path)
+            }
         };
 
         result.map_err(DiskError::wrap("restore", path))
-    }
-}
-
-fn remove_if_exists(path: &Path) -> io::Result<()> {
-    match std::fs::remove_file(path) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
-        result => result,
     }
 }

@@ -25,10 +25,8 @@ use crate::invocation::{ExecRequest, Invocation, as_text};
 use crate::program::{ToolProgram, file_name, is_terragrunt};
 use crate::redirect::ToolRedirector;
 use crate::served::ServedMirror;
-use crate::terragrunt::{
-    AUTH_OPTIONS, PROVIDER_CACHE_OPTIONS, TerragruntRun, find_exec_command, without_options,
-};
-use crate::unit_gate::{COMMAND_VARIABLES, UnitGate};
+use crate::terragrunt::{TerragruntRun, find_exec_command, without_option};
+use crate::unit_gate::add_gate;
 
 /// The result of `exec --shims`.
 #[derive(Debug, Serialize, JsonSchema)]
@@ -91,7 +89,7 @@ impl<'e> UserCommand<'e> {
             is_terragrunt(program).then(|| TerragruntRun::new(args, redirector.dir, environment));
         if let Some(run) = &terragrunt {
             run.refuse_unit_programs(environment)?;
-            redirected = without_options(&redirected, &PROVIDER_CACHE_OPTIONS, false);
+            redirected = without_option(&redirected, "provider-cache", false);
         }
 
         let args = redirected;
@@ -126,25 +124,11 @@ impl<'e> UserCommand<'e> {
 
     /// Makes Terragrunt call the gate for each unit, if one may be denied. Blocks the thread.
     pub fn use_unit_gate(&mut self, context: &RunContext<'_>) -> Result<(), Diagnostic> {
-        let Some(run) = self.downloading_run() else { return Ok(()) };
-        let Some(prepared) = UnitGate::prepare(context, run, &self.command)? else { return Ok(()) };
-
-        let mut variables =
-            COMMAND_VARIABLES.map(|name| (name, prepared.command.as_str())).to_vec();
-        let no_discovery = (environment::TG_NO_DISCOVERY_AUTH_PROVIDER_CMD, "true");
-        variables.extend(prepared.skips_discovery.then_some(no_discovery));
-        for (name, value) in variables {
-            self.invocation.replaced.set(
-                &mut self.command,
-                name,
-                value.to_owned(),
-                self.environment,
-            );
+        let Some(run) = self.downloading_run().cloned() else { return Ok(()) };
+        self.temp_dir = add_gate(context, &run, &mut self.command, &mut self.invocation)?;
+        if self.invocation.gate.is_some() {
+            self.args = without_option(&self.args, "auth-provider-cmd", true);
         }
-
-        self.args = without_options(&self.args, &AUTH_OPTIONS, true);
-        self.invocation.gate = Some(prepared.gate);
-        self.temp_dir = prepared.temp_dir;
         Ok(())
     }
 
@@ -153,7 +137,7 @@ impl<'e> UserCommand<'e> {
         served.configure(&mut self.command, &mut self.invocation.replaced, self.environment)?;
 
         // Unlike for a hook, no variable tells the shim for git that this command is the user's.
-        if let Some(index) = find_exec_command(&self.args).filter(|index| *index < self.args.len())
+        if let Some(index) = find_exec_command(&self.args)
             && self.environment.find_program("env").is_some()
         {
             let prefix = ["env", "-u", environment::PROVENDER_EXEC_MIRROR];

@@ -9,6 +9,28 @@ use provender_configuration::{ParsedFlags, ToolFlag, parse_flags, split_words};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_settings::{Environment, environment};
 
+/// The commands that are known not to evaluate the modules of a root module. Any other one may,
+/// also one that a later version of the tools adds.
+pub(super) const NON_EVALUATING_COMMANDS: &[&str] = &[
+    "env",
+    "fmt",
+    "force-unlock",
+    "login",
+    "logout",
+    "metadata",
+    "modules",
+    "output",
+    "providers",
+    "rpcapi",
+    "show",
+    "stacks",
+    "state",
+    "taint",
+    "untaint",
+    "version",
+    "workspace",
+];
+
 /// The commands for which a shim has to know the subcommand, too.
 const COMMAND_GROUPS: [&str; 2] = ["providers", "state"];
 

@@ -4,29 +4,24 @@
 //! what it denies.
 
 use std::cell::LazyCell;
-use std::collections::BTreeMap;
-use std::sync::Arc;
 
-use url::Url;
-
-use provender_configuration::lockfile::{LockedModule, ModuleLock, ProviderLock, ProviderLocks};
+use provender_configuration::lockfile::{LockedModule, ModuleLock};
 use provender_configuration::{
-    DependencyGraph, DownloadedSource, RootModule, UnitSource, UnresolvedCall,
+    DependencyGraph, DownloadedSource, RootModule, StoredSource, UnitSource, UnresolvedCall,
+    public_bucket_address,
 };
 use provender_foundation::address::{
-    CallKey, Getter, ModuleSource, ProviderAddr, Release, RemoteModule, SourceAuthor, Tool,
+    CallKey, Getter, ModuleSource, ProviderAddr, Release, RemoteModule, SourceAuthor,
 };
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
 use provender_foundation::hash::CommitId;
 use provender_foundation::task::run_blocking;
 use provender_foundation::version::{ModuleVersion, Version};
-use provender_packages::cache::PackageCache;
 use provender_packages::context::{Clients, FetchRules, RunContext};
 use provender_packages::gate::{Purpose, admit_provider};
 use provender_packages::module::{
-    ModuleRecord, ModuleResolver, ModulesDir, UncatalogedModules, find_binding_entry,
+    ModuleRecord, ModuleResolver, ModulesDir, UncatalogedModules, find_binding_entry, read_package,
 };
-use provender_packages::provider::ProvidersDir;
 use provender_packages::report::WarningMode;
 use provender_project::{
     ConfigRequirements, installed_requirements, installed_versions, read_locks_leniently,
@@ -35,97 +30,10 @@ use provender_project::{
 use provender_protocols::git::{GitSource, checked_out_commit};
 use provender_settings::{Environment, PartlyKnownSource, ReleaseRules};
 
+use crate::installed::{DependencySnapshot, recorded_source};
 use crate::served::{Question, Route, ServedMirror};
 use crate::tool_call::ShimCheck;
 use crate::working_dir::LoadedUnit;
-
-/// The variables that send the requests of Amazon's library to another server.
-const S3_ENDPOINT_VARIABLES: [&str; 2] = ["AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"];
-
-/// The locked providers and the downloaded modules of a root module at one moment.
-#[derive(Debug, Default)]
-pub(super) struct DependencySnapshot {
-    pub(super) providers: BTreeMap<ProviderAddr, Arc<ProviderLock>>,
-    /// The records of `modules.json` by call key, including records with unsupported syntax.
-    pub(super) modules: BTreeMap<String, ModuleRecord>,
-}
-
-impl DependencySnapshot {
-    /// Reads the lock file and `modules.json`. An unreadable file counts as empty, and its error is
-    /// returned, too. Blocks the thread.
-    pub(super) fn read(root: &RootModule) -> (Self, Option<Diagnostic>) {
-        let locks = read_locks_leniently(root);
-        let manifest = ModulesDir::for_root(root).read_manifest(root.tool);
-        let error = locks.as_ref().err().or(manifest.as_ref().err()).cloned();
-
-        let ProviderLocks { providers, .. } = locks.unwrap_or_default();
-        let mut modules = manifest.unwrap_or_default().all_records();
-        modules.retain(|_, record| {
-            !record.source.is_empty() && !ModuleSource::is_local(&record.source)
-        });
-
-        let context = format!("cannot check what `{}` has installed", root.tool);
-        (Self { providers, modules }, error.map(|error| error.context(context)))
-    }
-
-    /// Returns the versions and records that `before` does not have, and then the others.
-    pub(super) fn split_added(self, before: &Self) -> (Self, Self) {
-        let mut added = Self::default();
-        let mut kept = Self::default();
-
-        (added.providers, kept.providers) = self.providers.into_iter().partition(|(addr, lock)| {
-            before.providers.get(addr).is_none_or(|old| old.version != lock.version)
-        });
-        (added.modules, kept.modules) = self
-            .modules
-            .into_iter()
-            .partition(|(key, record)| before.modules.get(key) != Some(record));
-
-        (added, kept)
-    }
-
-    /// Marks the selected packages as used in `cache`. Blocks the thread.
-    pub(super) fn mark_used(
-        self,
-        cache: &PackageCache,
-        root: &RootModule,
-        module_lock: Option<&ModuleLock>,
-        rules: &ReleaseRules,
-    ) {
-        let cache = cache.with_backend_host(rules.backend_host());
-        let providers_dir = ProvidersDir::new(root.data_dir.join("providers"));
-        for (addr, lock) in &self.providers {
-            for id in providers_dir.packages(addr, &lock.version) {
-                cache.keep_provider(&id);
-            }
-        }
-
-        for (key, record) in self.modules {
-            let Some(source) = recorded_source(&record, root.tool, rules) else { continue };
-            let locked = module_lock.and_then(|lock| lock.calls.get(key.as_str()));
-            let identity = locked.map(|locked| &locked.identity);
-            cache.keep_module(root.tool, &source, record.version.as_ref(), identity);
-        }
-    }
-
-    pub(super) fn is_empty(&self) -> bool {
-        self.providers.is_empty() && self.modules.is_empty()
-    }
-}
-
-/// The source in `record`, with the real host in place of an alias; `None` if it is not understood.
-pub(super) fn recorded_source(
-    record: &ModuleRecord,
-    tool: Tool,
-    rules: &ReleaseRules,
-) -> Option<ModuleSource> {
-    let source = ModuleSource::parse(&record.source, tool).ok()?;
-
-    Some(match source.backend_alias() {
-        Some(_) => source.with_registry(rules.backend_host()),
-        None => source,
-    })
-}
 
 /// A package that the tool must not keep.
 pub struct Violation {
@@ -173,6 +81,10 @@ pub(super) async fn denial_errors(
         Some(clients) => &clients.modules,
         None => &resolver_for(context, sources.any(|source| needs_tags(rules, &source)))?,
     };
+    if mode == ShimCheck::SavedPlan {
+        // The plan was judged when it was made.
+        resolver.refs.tolerate_unknown_tags();
+    }
     let denied = find_denied(root, lock, resolver, mirror.as_ref(), &selections).await;
 
     let add_hint = |Violation { error, .. }| {
@@ -219,7 +131,10 @@ fn needs_tags(rules: &ReleaseRules, source: &ModuleSource) -> bool {
 }
 
 /// A job that only applies may lack the settings for the sources, so they are read only if needed.
-fn resolver_for(context: &RunContext<'_>, is_online: bool) -> Result<ModuleResolver, Diagnostic> {
+pub(super) fn resolver_for(
+    context: &RunContext<'_>,
+    is_online: bool,
+) -> Result<ModuleResolver, Diagnostic> {
     if !is_online {
         return Ok(context.offline_resolver(context.tool));
     }
@@ -353,14 +268,15 @@ fn is_left_over(key: &str, required: &ConfigRequirements) -> bool {
 }
 
 /// Fails if the gate refuses the source of `unit`, or may refuse it. `call` stands for that source,
-/// `locked` is its lock entry, and `downloaded` what Terragrunt has made of it. Blocks the thread.
+/// `locked` is its lock entry, and `downloaded` what Terragrunt has made of it. Without a `mode`, no
+/// tool is about to run, so the age does not count yet. Blocks the thread.
 pub(super) async fn admit_unit_source(
     context: &RunContext<'_>,
     unit: &LoadedUnit,
     call: Option<&UnresolvedCall>,
     locked: Option<&LockedModule>,
     downloaded: Option<&DownloadedSource>,
-    mode: ShimCheck,
+    mode: Option<ShimCheck>,
 ) -> Result<(), Diagnostic> {
     let rules = &context.policy().rules;
     let (source, version) = match unit.source() {
@@ -369,6 +285,9 @@ pub(super) async fn admit_unit_source(
             (source, version.as_deref().unwrap_or_default())
         }
         Some(UnitSource::Unknown) | None => {
+            if let Some(call) = Box::pin(stored_call(context, unit)).await {
+                return admit_source(context, &call).await;
+            }
             return rules.check_uncertain(PartlyKnownSource::Unknown).map_err(|error| {
                 let unknown = unit.config.as_ref().map_or(&[][..], |config| &config.unknown);
                 error
@@ -381,14 +300,24 @@ pub(super) async fn admit_unit_source(
     admit_package(context, (source, version), call, locked, downloaded, mode).await
 }
 
+/// The call for the directory of a remote catalog that a `cas::` source stands for; `None` if nothing
+/// can deny it, or the catalog cannot be read.
+async fn stored_call(context: &RunContext<'_>, unit: &LoadedUnit) -> Option<UnresolvedCall> {
+    let may_be_denied = context.policy().rules.can_deny() || context.installs_from_mirror();
+    let stored = may_be_denied.then(|| StoredSource::find(&unit.root, &unit.download))??;
+
+    let resolver = resolver_for(context, true).ok()?;
+    let locate = async |package: &_| stored.locate(package);
+    read_package(context, &resolver, &stored.catalog, None, locate).await.ok()?
+}
+
 /// Fails if the gate refuses what Terragrunt would download for `call`, whatever its age.
 pub(super) async fn admit_source(
     context: &RunContext<'_>,
     call: &UnresolvedCall,
 ) -> Result<(), Diagnostic> {
     let version = call.constraints.as_ref().map(ToString::to_string).unwrap_or_default();
-    admit_package(context, (&call.source, &version), Some(call), None, None, ShimCheck::SavedPlan)
-        .await
+    admit_package(context, (&call.source, &version), Some(call), None, None, None).await
 }
 
 async fn admit_package(
@@ -397,11 +326,11 @@ async fn admit_package(
     call: Option<&UnresolvedCall>,
     locked: Option<&LockedModule>,
     downloaded: Option<&DownloadedSource>,
-    mode: ShimCheck,
+    mode: Option<ShimCheck>,
 ) -> Result<(), Diagnostic> {
     let rules = &context.policy().rules;
     let mut asks_mirror = context.installs_from_mirror() && !rules.direct.has_call(source);
-    let checks_age = mode == ShimCheck::Full && locked.is_none() && rules.can_hold_back();
+    let checks_age = mode == Some(ShimCheck::Full) && locked.is_none() && rules.can_hold_back();
     if !rules.can_deny() && !asks_mirror && !checks_age {
         return Ok(());
     }
@@ -438,6 +367,9 @@ async fn admit_package(
         Some(clients) => (clients.modules, Purpose::Keep),
         None => (resolver_for(context, needs_tags(rules, &call.source))?, Purpose::Audit),
     };
+    if mode == Some(ShimCheck::SavedPlan) {
+        resolver.refs.tolerate_unknown_tags();
+    }
     admit_module(&resolver, &call, version.as_ref(), commit.as_ref(), purpose).await?;
 
     let ModuleSource::Remote(module) = &call.source else { return Ok(()) };
@@ -469,27 +401,6 @@ fn check_other_readings(
     rules.check_source(&address).map_err(|error| {
         error.context("Terragrunt ignores the host in the unit's source, and asks a public cloud")
     })
-}
-
-/// The address of a bucket at Amazon or Google, if Terragrunt downloads `module` from there although
-/// its URL has another host.
-fn public_bucket_address(module: &RemoteModule, environment: &Environment) -> Option<String> {
-    let url = Url::parse(module.url()).ok()?;
-    let (getter, domain, host) = if module.getter() == Getter::Gcs {
-        ("gcs", ".googleapis.com", "www.googleapis.com")
-    } else if module.getter() == Getter::S3 {
-        // Only a key in the URL makes Terragrunt take its host for the endpoint.
-        let has_key = url.query_pairs().any(|(name, _)| name == "aws_access_key_id");
-        if has_key || environment.first_non_empty(&S3_ENDPOINT_VARIABLES).is_some() {
-            return None;
-        }
-        ("s3", ".amazonaws.com", "s3.amazonaws.com")
-    } else {
-        return None;
-    };
-
-    let is_public = url.host_str()?.trim_end_matches(".cn").ends_with(domain);
-    (!is_public).then(|| format!("{getter}::https://{host}{}", url.path()))
 }
 
 /// Fails if the gate refuses the module of `call`. Without the `version` of a registry module, it

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::ffi::{OsStr, OsString};
 use std::io::Read as _;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
 use serde::{Deserialize, Serialize};
 
@@ -193,6 +194,21 @@ pub(super) fn join_dirs(
     })
 }
 
+pub(super) fn put_first_on_path(
+    command: &mut Command,
+    dir: PathBuf,
+    environment: &Environment,
+) -> Result<(), Diagnostic> {
+    let changed = command.get_envs().find(|(name, _)| *name == environment::PATH);
+    let path = changed.and_then(|(_, value)| value);
+    let path = path.or(environment.get(environment::PATH).map(AsRef::as_ref));
+
+    let others = path.into_iter().flat_map(std::env::split_paths);
+    let path = join_dirs(environment::PATH, [dir].into_iter().chain(others))?;
+    command.env(environment::PATH, path);
+    Ok(())
+}
+
 /// What a name or a path in place of the tool leads to.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum NamedProgram {
@@ -230,6 +246,11 @@ impl NamedProgram {
             None => Self::Covered,
         }
     }
+}
+
+/// Whether `file` is as large as each release of the tools. The proxies of version managers are not.
+pub(super) fn is_large_binary(file: &Path) -> bool {
+    file.metadata().is_ok_and(|file| file.len() >= 50_000_000) && !is_script(file)
 }
 
 pub(super) fn is_script(file: &Path) -> bool {

@@ -79,7 +79,7 @@ pub(super) fn refuse_guessed_tool(
     let named = invocation.tool.as_ref().and_then(|name| name.parse().ok());
     let named = named.or(context.project.tool().map(|(tool, _)| tool));
     let is_chosen = !dir.is_for_terragrunt()
-        || invocation.terragrunt.tool(context.environment).is_some()
+        || invocation.terragrunt.get("tf-path", context.environment).is_some()
         || named == Some(tool)
         || unit.download.program.is_some();
     if is_chosen || !has_unit_file(&dir.path) {

@@ -8,6 +8,7 @@ use std::process::Command;
 
 use serde::{Deserialize, Serialize};
 
+use provender_configuration::terragrunt_arguments::TerragruntOptions;
 use provender_configuration::{ToolChoiceOrigin, is_working_copy};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_packages::context::RunContext;
@@ -15,8 +16,7 @@ use provender_settings::{Environment, RunStart, environment};
 
 use crate::files::ShimLocation;
 use crate::program::{ToolProgram, is_terragrunt};
-use crate::terragrunt::TerragruntOptions;
-use crate::unit_gate::UnitGate;
+use crate::terragrunt::TerragruntRun;
 
 /// The program that calls the shims for the tools.
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq, Deserialize, Serialize)]
@@ -56,6 +56,17 @@ pub struct Invocation {
     pub(super) shims: Option<ShimLocation>,
     /// A file that the first call of a shim deletes. If it remains, no shim was used.
     pub(super) unused_marker: Option<PathBuf>,
+}
+
+/// What the gate knows about the call of Terragrunt. It has no `Debug`, because the user's command may
+/// have a secret.
+#[derive(Clone, Deserialize, Serialize)]
+pub(super) struct UnitGate {
+    pub(super) run: TerragruntRun,
+    pub(super) user_command: Option<String>,
+    /// Has a file for each unit that has called the gate, if Terragrunt also calls it while it looks for
+    /// units. A refusal would then fail the whole run.
+    pub(super) discovered_dir: Option<PathBuf>,
 }
 
 impl Invocation {

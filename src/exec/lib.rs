@@ -11,7 +11,7 @@
 //! - `install` installs packages in the `working_dir`, and decides whether the tool may run.
 //! - For a Terragrunt unit, `unit_gate` judges the source before its download, `unit_source` checks the
 //!   download, and `lock_sync` the lock file.
-//! - `denied` applies the `deny` rules to everything that would run.
+//! - `installed` reads what is there, and `denied` applies the `deny` rules to everything that would run.
 //! - `checkpoint` checks what the tool has added. It undoes that, or the shim's changes if the tool
 //!   fails. `damaged` then looks for providers that have changed.
 //! - `wrapper` finds the data directory in which a wrapper has let the tool install.
@@ -24,6 +24,7 @@ mod denied;
 mod files;
 mod guessed_tool;
 mod install;
+mod installed;
 mod invocation;
 mod lock_sync;
 mod program;

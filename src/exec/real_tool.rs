@@ -13,13 +13,10 @@ use provender_foundation::process::{replace_with, user_command};
 use provender_packages::context::{ReattachProviders, RunContext};
 use provender_settings::{Environment, environment};
 
-use crate::files::{ToolSearchPath, is_script, shim_target};
+use crate::files::{ToolSearchPath, is_large_binary, is_script, shim_target};
 use crate::invocation::{Invocation, as_text};
 use crate::program::{ToolProgram, ToolVersion, ask_for_version, file_name, version_output};
 use crate::served::ServedMirror;
-
-/// Each release of the tools is larger than this. The proxies of version managers are much smaller.
-const MIN_TOOL_BYTES: u64 = 50_000_000;
 
 /// The starts of the variables that may change what `init` installs, or where.
 const INIT_VARIABLES: [&str; 5] = ["TF_", "TOFU_", "TERRAFORM_", "XDG_", "HOME"];
@@ -134,8 +131,7 @@ impl RealTool {
                 file = self.behind_mise(&file)?;
             }
 
-            let is_large = file.metadata().ok()?.len() >= MIN_TOOL_BYTES;
-            (is_large && ToolProgram::parse(&file).is_some() && !is_script(&file)).then_some(file)
+            (is_large_binary(&file) && ToolProgram::parse(&file).is_some()).then_some(file)
         };
         self.real_file.get_or_init(find).as_deref()
     }

@@ -4,6 +4,7 @@
 use std::ffi::{OsStr, OsString};
 use std::path::Path;
 
+use provender_configuration::terragrunt_arguments::option_name;
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::process::user_command;
 use provender_settings::{Environment, environment};
@@ -11,7 +12,6 @@ use provender_settings::{Environment, environment};
 use crate::command_line::starts_with_command;
 use crate::files::{NamedProgram, ShimLocation, is_program};
 use crate::program::{ToolProgram, ToolVersion, file_name, version_output};
-use crate::terragrunt::{TOOL_OPTIONS, option_name};
 
 /// The variables that tell other programs where the tool is.
 const TOOL_VARIABLES: [&str; 3] = [
@@ -89,8 +89,7 @@ impl ToolRedirector<'_, '_> {
         arg: &str,
         following: &[String],
     ) -> Result<Option<OsString>, Diagnostic> {
-        let is_tool_option =
-            |word| option_name(word).is_some_and(|name| TOOL_OPTIONS.contains(&name));
+        let is_tool_option = |word| option_name(word) == Some("tf-path");
 
         if is_tool_option(previous) && !previous.contains('=') {
             return self.shim_for_setting(arg);

@@ -5,36 +5,14 @@ use std::path::{Path, PathBuf};
 
 use provender_configuration::lockfile::MODULE_LOCK_NAME;
 use provender_configuration::{
-    ParsedFlags, data_dir, has_unit_file, parse_flags, saved_backend_type,
+    ParsedFlags, data_dir, has_unit_file, is_false, parse_flags, saved_backend_type,
 };
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::ConfinedPath;
 use provender_settings::{Environment, environment};
 
-use crate::command_line::{CommandLine, unreadable_error};
+use crate::command_line::{CommandLine, NON_EVALUATING_COMMANDS, unreadable_error};
 use crate::invocation::Invocation;
-
-/// The commands that are known not to evaluate the modules of a root module. Any other one may,
-/// also one that a later version of the tools adds.
-pub(super) const NON_EVALUATING_COMMANDS: &[&str] = &[
-    "env",
-    "fmt",
-    "force-unlock",
-    "login",
-    "logout",
-    "metadata",
-    "modules",
-    "output",
-    "providers",
-    "rpcapi",
-    "show",
-    "stacks",
-    "state",
-    "taint",
-    "untaint",
-    "version",
-    "workspace",
-];
 
 /// The commands of the tools that download or run packages.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -166,7 +144,7 @@ impl ToolCall {
     /// The last value of a boolean flag, as Go parses it.
     pub fn switch(&self, name: &str) -> Option<bool> {
         let value = self.parsed.last(name)?.value.as_deref();
-        Some(!matches!(value, Some("0" | "f" | "F" | "false" | "False" | "FALSE")))
+        Some(!value.is_some_and(is_false))
     }
 
     /// Whether the tool prints its errors as JSON. With `-json`, commands such as `show` print

@@ -48,6 +48,7 @@ pub use add::command::{AddRequest, add};
 pub use add::destination::Destination;
 pub use add::unserved::warn_about_unserved_sources;
 pub use add::update::{UpdateMode, UpdateReport};
+pub use backend::LocalCopy;
 pub use catalog::{
     Catalog, CatalogId, Entry, EntryContents, EntryId, EntryOrigin, Overwrite, Status,
 };

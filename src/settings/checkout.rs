@@ -126,6 +126,15 @@ pub fn is_linked_worktree(dir: &Path) -> bool {
     git_dir.join("commondir").exists() || (is_in_worktrees && !git_dir.exists())
 }
 
+/// Whether `dir` is a linked worktree of the repository that has another work tree at `top`.
+pub(crate) fn is_worktree_of(dir: &Path, top: &Path) -> bool {
+    let common_dir = |root: &Path| {
+        let own = linked_git_dir(root).unwrap_or_else(|| root.join(".git"));
+        fs::canonicalize(if is_linked_worktree(root) { own.join("../..") } else { own }).ok()
+    };
+    dir != top && is_linked_worktree(dir) && common_dir(dir) == common_dir(top)
+}
+
 /// Whether git may have left files out of the work tree at `root` (git-sparse-checkout(1)).
 pub fn may_be_sparse(root: &Path) -> bool {
     let git_dir = linked_git_dir(root).unwrap_or_else(|| root.join(".git"));

@@ -124,12 +124,6 @@ pub const TG_DOWNLOAD_DIR: &str = "TG_DOWNLOAD_DIR";
 /// The former name of [`TG_DOWNLOAD_DIR`]. Ignored if empty.
 pub const TERRAGRUNT_DOWNLOAD: &str = "TERRAGRUNT_DOWNLOAD";
 
-/// The directory that Terragrunt starts in. Ignored if empty.
-pub const TG_WORKING_DIR: &str = "TG_WORKING_DIR";
-
-/// The former name of [`TG_WORKING_DIR`]. Ignored if empty.
-pub const TERRAGRUNT_WORKING_DIR: &str = "TERRAGRUNT_WORKING_DIR";
-
 /// Turns on Terragrunt's provider cache. `exec` removes it.
 pub const TG_PROVIDER_CACHE: &str = "TG_PROVIDER_CACHE";
 

@@ -13,6 +13,7 @@ use provender_foundation::diagnostic::{
     UpgradeTarget, shell,
 };
 use provender_packages::context::resolve_mirror;
+use provender_settings::ProjectFiles;
 
 use crate::output::hint_source::{HintSource, RunSource};
 
@@ -30,6 +31,8 @@ pub(crate) struct RunArguments {
     pub(crate) common: Vec<ShellWords>,
     /// The base of the relative paths in messages, if the run has changed to another directory.
     pub(crate) dir_before_chdir: Option<PathBuf>,
+    /// These know the real place of a root module in a temporary worktree.
+    pub(crate) project_files: ProjectFiles,
     pub(crate) source: RunSource,
     /// The names of the options whose values may be secrets. The user has to add them.
     pub(crate) secret_options: Vec<&'static str>,
@@ -255,7 +258,10 @@ impl RunArguments {
         let changes_others = changes_valid_locks(suggestion) && roots.len() != self.root_count;
 
         if !roots.is_empty() && (changes_others || self.root_count == 0) {
-            roots.iter().map(|root| shell::option("--root", root)).collect()
+            let real = |root: &String| {
+                self.project_files.original_of(root.as_ref()).unwrap_or_else(|| root.into())
+            };
+            roots.iter().map(|root| shell::option("--root", real(root).display())).collect()
         } else {
             self.selection.clone()
         }

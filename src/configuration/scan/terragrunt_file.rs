@@ -178,7 +178,8 @@ fn declared_value(block: &Block) -> (String, Variable) {
     (block.labels.concat(), variable)
 }
 
-/// The type of the first unknown block. In the JSON syntax, any other object may be one.
+/// The type of the first unknown block, which is `variables` only if there is no other. In the JSON
+/// syntax, any other object may be one.
 fn unknown_block(content: &Content) -> Option<String> {
     let nested = ["terraform", "values"].into_iter().flat_map(|kind| content.blocks(kind));
     let bodies = [content].into_iter().chain(nested.map(|block| &block.content));
@@ -190,7 +191,10 @@ fn unknown_block(content: &Content) -> Option<String> {
             && name != "inputs"
             && !schema::UNUSED_TERRAGRUNT_BLOCKS.contains(&&**name)
     });
-    blocks.chain(objects.map(|attribute| &attribute.name)).next().cloned()
+    blocks
+        .chain(objects.map(|attribute| &attribute.name))
+        .min_by_key(|kind| *kind == "variables")
+        .cloned()
 }
 
 fn named_blocks(content: &Content, kinds: &[&'static str]) -> Vec<(String, Expressions)> {

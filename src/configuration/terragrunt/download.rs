@@ -11,6 +11,11 @@ use crate::terragrunt::generate::decode_blocks;
 use crate::terragrunt::hooks::{DOWNLOAD_COMMAND, Hook, HookScope, merged_hooks};
 use crate::terragrunt::scope::{ARGUMENTS, Scope, member};
 
+/// Terragrunt passes the inputs that are `null` in this file.
+const NULL_INPUTS_FILE: &str = ".terragrunt-null-vars.auto.tfvars.json";
+/// The files in which it passes those of a `variables` block.
+const VARIABLES_FILES: [&str; 2] = ["terragrunt.auto.tfvars", "terragrunt.auto.tfvars.json"];
+
 /// Where Terragrunt downloads a unit's source, and which of the downloaded files it then changes.
 #[derive(Debug, Default)]
 pub struct UnitDownload {
@@ -20,6 +25,8 @@ pub struct UnitDownload {
     pub(crate) dir: Option<PathBuf>,
     /// The generated files of any kind, by clean path below the module's directory.
     pub generated: BTreeMap<String, GenerateEffect>,
+    /// Whether a block of a newer Terragrunt may generate others.
+    pub has_unknown_block: bool,
     pub hooks: HookScope,
     /// The commands around which a hook may run a file of the download; `None` if they are unknown.
     hook_commands: Option<Vec<String>>,
@@ -53,6 +60,11 @@ impl UnitDownload {
         self.source.as_deref().is_some_and(|source| source.starts_with("tfr:///"))
     }
 
+    /// Whether Terragrunt asks a registry for its versions in each run.
+    pub fn selects_version(&self) -> bool {
+        self.source.as_deref().is_some_and(|text| text.starts_with("tfr:") && !text.contains('?'))
+    }
+
     /// Whether a hook may run around one of `commands`, or around the download and `init`, unless `is_ready`.
     pub fn may_run_hook(&self, commands: &[String], is_ready: bool) -> bool {
         let is_run = |name: &String| {
@@ -75,10 +87,15 @@ impl UnitDownload {
         let unread = files.iter().filter(|file| file.is_none()).map(|_file| None);
         let commands: Option<Vec<_>> = hooks.iter().map(Hook::commands).chain(unread).collect();
 
+        let unknown_blocks =
+            || files.iter().flatten().filter_map(|scope| scope.file.unknown_block.as_ref());
+        let inputs = unknown_blocks().flat_map(|_kind| VARIABLES_FILES).chain([NULL_INPUTS_FILE]);
+
         let mut download = Self {
             source,
             dir: argument("download_dir").map(|dir| PathBuf::from(&*dir)),
-            generated: BTreeMap::new(),
+            generated: inputs.map(|name| (name.to_owned(), GenerateEffect::Unknown)).collect(),
+            has_unknown_block: unknown_blocks().any(|kind| kind != "variables"),
             hooks: hooks.iter().map(Hook::write_scope).max().unwrap_or_default(),
             hook_commands: commands.map(|commands| commands.concat()),
             has_copying_hook: hooks.iter().any(Hook::changes_configuration),

@@ -6,7 +6,7 @@
 //! functions. `download` finds the files that Terragrunt changes in a downloaded source, and `hooks`
 //! those that its hooks may change. `store` reads the releases that Terragrunt has
 //! stored. `stack` reads stack files, `member` their blocks, and `template`
-//! compares their units with the originals. The rules are those of Terragrunt 1.2.
+//! compares their units with the originals. `arguments` reads its command line. The rules are those of Terragrunt 1.2.
 //!
 //! Only the expressions that these parts need are evaluated. A value that cannot be computed fails a
 //! part only if a source, a version or a requirement depends on it, so a file can use `run_cmd` or
@@ -16,6 +16,7 @@
 //! - *An included or read file outside the repository*: not read (promise 5).
 //! - *Files that read each other*: all files of a unit share one limit on cost and depth.
 
+pub mod arguments;
 mod download;
 mod environment;
 mod file_names;
@@ -40,7 +41,7 @@ pub use file_names::{GENERATED_UNITS_DIR, STACK_MANIFEST_FILE, has_configuration
 pub(crate) use file_names::{STACK_FILE, unit_file};
 pub(crate) use generate::IfExists;
 pub use hooks::HookScope;
-pub use source::UnitSource;
+pub use source::{UnitSource, public_bucket_address};
 pub use stack::{
     STACK_LOCKS_DIR, TemplateOriginals, generating_stacks, has_stack_file, stack_generation,
     stack_lock_dir,

@@ -4,6 +4,7 @@
 use std::fmt;
 use std::path::{Path, PathBuf};
 
+use provender_settings::Environment;
 use provender_settings::environment::TG_TF_DEFAULT_REGISTRY_HOST;
 use url::Url;
 
@@ -18,6 +19,9 @@ use crate::eval::EvalError;
 use crate::terragrunt::environment::UnitEnvironment;
 use crate::terragrunt::scope::UnitContext;
 use crate::unresolved_part::UnsupportedSyntax;
+
+/// The variables that send the requests of Amazon's library to another server.
+const S3_ENDPOINT_VARIABLES: [&str; 2] = ["AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"];
 
 /// The module that Terragrunt copies a unit's files into. `Display` prints it without secrets.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -174,6 +178,27 @@ impl UnitSource {
         };
         Some(normalize_path(&package.join(subdir)))
     }
+}
+
+/// The address of a bucket at Amazon or Google, if Terragrunt downloads `module` from there although
+/// its URL has another host.
+pub fn public_bucket_address(module: &RemoteModule, environment: &Environment) -> Option<String> {
+    let url = Url::parse(module.url()).ok()?;
+    let (getter, domain, host) = if module.getter() == Getter::Gcs {
+        ("gcs", ".googleapis.com", "www.googleapis.com")
+    } else if module.getter() == Getter::S3 {
+        // Only a key in the URL makes Terragrunt take its host for the endpoint.
+        let has_key = url.query_pairs().any(|(name, _)| name == "aws_access_key_id");
+        if has_key || environment.first_non_empty(&S3_ENDPOINT_VARIABLES).is_some() {
+            return None;
+        }
+        ("s3", ".amazonaws.com", "s3.amazonaws.com")
+    } else {
+        return None;
+    };
+
+    let is_public = url.host_str()?.trim_end_matches(".cn").ends_with(domain);
+    (!is_public).then(|| format!("{getter}::https://{host}{}", url.path()))
 }
 
 /// Adds the default host to the `address` of a `tfr:///` source.

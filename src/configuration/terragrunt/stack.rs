@@ -167,6 +167,14 @@ impl Stack {
         enabled.map(|member| (member.name.as_deref(), &member.source))
     }
 
+    /// The name and the source of the block that generates the real path `dir`.
+    pub(crate) fn member_at(&self, dir: &Path) -> Option<(&str, Option<&UnitSource>)> {
+        let member = self.members.iter().find(|member| {
+            matches!(&member.dir, Ok(Some(path)) if fs::normalize_path(&self.dir.join(path)) == dir)
+        })?;
+        Some((member.name.as_deref()?, member.source.as_ref().ok()))
+    }
+
     /// Whether the real path `dir` is among what this stack generates.
     pub(crate) fn generates(&self, dir: &Path) -> bool {
         let paths = self.members.iter().filter_map(|member| member.dir.as_ref().ok()?.as_deref());

@@ -42,7 +42,7 @@ pub struct Unit {
     /// The files that the unit's source and `generate` blocks read, as canonical paths.
     pub(crate) snippets: BTreeSet<PathBuf>,
     /// Whether Terragrunt generates the backend.
-    pub(crate) has_remote_state: bool,
+    pub has_remote_state: bool,
     /// Whether the lock file of a working copy may stay there, and not be copied into the unit.
     pub(crate) keeps_lock_file: bool,
     /// The parts that cannot be computed. If there are any, the unit may require more than the

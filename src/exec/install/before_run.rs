@@ -1,24 +1,20 @@
 //! The checks before `plan` and the other commands that evaluate the configuration. The tool ignores
 //! the module lock, and would evaluate stale or changed modules (promise 4).
 
-use provender_configuration::lockfile::ModuleLock;
-use provender_configuration::{RootModule, find_backend_host};
+use provender_configuration::RootModule;
 use provender_foundation::diagnostic::{
     Diagnostic, ErrorKind, Hint, Suggestion, UserDisplay as _, hint, shell, warning,
 };
-use provender_packages::cache::PackageCache;
 use provender_packages::context::{FetchRules, RunContext};
-use provender_packages::module::{ChangedFiles, ModuleDrift, ModuleInstaller, ModuleResolver};
+use provender_packages::module::ModuleDrift;
 use provender_packages::provider::LockMode;
-use provender_packages::report::SilentReporter;
 use provender_project::{DependencyScope, installed_versions, read_locks};
 use provender_settings::environment;
 
-use crate::denied::{
-    DependencySnapshot, LockedProviders, denial_errors, mirror_clients, provider_denials,
-};
+use crate::denied::{LockedProviders, denial_errors, mirror_clients, provider_denials};
 use crate::install::passes::InstallPass;
 use crate::install::{CallInstaller, NextStep};
+use crate::installed::{DependencySnapshot, check_modules};
 use crate::lock_sync::LockFileSync;
 use crate::tool_call::ShimCheck;
 use crate::unit_source::download_hint;
@@ -31,63 +27,12 @@ pub(super) async fn check_providers(
     dir: &WorkingDir,
     selection: LockedProviders,
 ) -> NextStep {
-    let backend_host = find_backend_host(&dir.path, context.tool, context.environment);
-    let context = context.with_dir(&dir.path).with_backend_host(backend_host);
+    let context = context.for_tool_in(&dir.path, context.tool);
     let mirror = mirror_clients(&context);
     let root = plain_root(&context, &dir.path, context.tool_choice());
 
     let errors = provider_denials(&root, &context.policy().rules, mirror.as_ref(), selection).await;
     if errors.is_empty() { NextStep::run_tool(Vec::new()) } else { NextStep::Stop(errors) }
-}
-
-/// Compares the installed modules with the module lock. Changes nothing in the root module.
-///
-/// Fails if there is a lock and the module manifest cannot be read, or if a package is needed and the
-/// settings are invalid.
-pub(crate) async fn check_modules(
-    context: &RunContext<'_>,
-    root: &RootModule,
-    lock: Option<&ModuleLock>,
-    mode: ShimCheck,
-) -> Result<ModuleDrift, Diagnostic> {
-    let no_lock = ModuleLock::default();
-    let check = async |resolver: &ModuleResolver, cache: Option<PackageCache>| {
-        let installer = ModuleInstaller::new(
-            resolver,
-            context.settings.jobs,
-            cache.as_ref(),
-            &SilentReporter,
-            &context.temp_dir(),
-            ChangedFiles::Keep,
-        );
-        Box::pin(installer.check(root, lock.unwrap_or(&no_lock))).await
-    };
-
-    // A job that only applies may have no access to the sources, and rarely needs them.
-    let offline = context.offline_resolver(root.tool);
-    let mut result = match check(&offline, context.existing_cache()).await {
-        // The tool may accept a data directory that we do not read, such as a symlink.
-        Err(_) if lock.is_none() => ModuleDrift::default(),
-        result => result?,
-    };
-
-    // Only the repository can tell a denied tag from a branch of that name.
-    let asks_sources =
-        !result.denied.is_empty() || (mode == ShimCheck::Full && !result.uncompared.is_empty());
-    if asks_sources {
-        let clients = context.clients(FetchRules::INSTALL)?;
-        result = check(&clients.modules, context.writable_cache()).await?;
-    }
-
-    if mode == ShimCheck::SavedPlan {
-        result.missing.clear();
-        for (key, _) in result.uncompared.drain(..) {
-            context.note(&format!(
-                "note: the files of module `{key}` are not compared, because its package is not in the cache"
-            ));
-        }
-    }
-    Ok(result)
 }
 
 impl CallInstaller<'_> {

@@ -16,9 +16,7 @@ use std::process::Command;
 use std::sync::OnceLock;
 
 use provender_configuration::lockfile::{LOCK_FILE_NAME, LockOwner, ModuleLock, ProviderLocks};
-use provender_configuration::{
-    RootModule, ToolChoice, UnresolvedPartKind, find_backend_host, has_unit_file,
-};
+use provender_configuration::{RootModule, ToolChoice, UnresolvedPartKind, has_unit_file};
 use provender_foundation::address::{ModuleSource, PackageId, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint, ResultExt as _};
 use provender_foundation::fs::{self, ConfinedPath};
@@ -33,8 +31,9 @@ use provender_project::{
 use provender_settings::environment;
 
 use crate::checkpoint::{InstallCheckpoint, LockFileState};
-use crate::denied::{DependencySnapshot, LockedProviders};
+use crate::denied::LockedProviders;
 use crate::guessed_tool::refuse_guessed_tool;
+use crate::installed::DependencySnapshot;
 use crate::lock_sync::{WorkingCopyLockFile, apply_release_policy, sync_lock_file};
 use crate::program::ToolVersion;
 use crate::real_tool::RealTool;
@@ -46,7 +45,6 @@ use crate::wrapper::WrapperWatch;
 use before_run::check_providers;
 use next_step::{DownloadRestriction, ModuleFallback};
 
-pub(crate) use before_run::check_modules;
 pub use shortcuts::ImpliedMirror;
 
 /// What a shim does after the installation.
@@ -266,8 +264,7 @@ impl<'a> CallInstaller<'a> {
         unit: Option<&'a LoadedUnit>,
         progress: ShimProgress,
     ) -> Result<Self, Diagnostic> {
-        let backend_host = find_backend_host(&dir.path, context.tool, context.environment);
-        let context = context.with_dir(&dir.path).with_backend_host(backend_host);
+        let context = context.for_tool_in(&dir.path, context.tool);
 
         let tool = ToolChoice::from_user(context.tool, "the program under `exec`");
         let mut root = plain_root(&context, &dir.path, tool);

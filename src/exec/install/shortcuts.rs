@@ -158,10 +158,8 @@ impl CallInstaller<'_> {
 
     /// Whether the call has none of the options that choose other versions, sources or files.
     fn is_plain_init(&self) -> bool {
-        let call = self.call;
-        !call.upgrades()
-            && call.value("plugin-dir").is_none()
-            && call.value("from-module").is_none()
+        let lacks = |name| self.call.value(name).is_none();
+        !self.call.upgrades() && lacks("plugin-dir") && lacks("from-module")
     }
 
     fn is_tested_tool(&self) -> bool {

@@ -9,9 +9,7 @@ mod git_call;
 mod git_shim;
 mod log;
 
-use std::ffi::OsString;
 use std::io::{self, Write as _};
-use std::iter;
 use std::net::{Shutdown, SocketAddr, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -26,7 +24,7 @@ use provender_packages::gate::ReleasePolicy;
 use provender_protocols::http::TrustStore;
 use provender_settings::{Environment, environment};
 
-use crate::files::{join_dirs, write_shims};
+use crate::files::{join_dirs, put_first_on_path, write_shims};
 use crate::invocation::ReplacedVariables;
 use crate::program::file_name;
 
@@ -57,6 +55,8 @@ pub struct ServedMirror {
 pub enum Question {
     /// Where does git get `refs` for `dir`? `url` is as Terragrunt has given it to git.
     Download { url: String, refs: WantedRefs, dir: PathBuf },
+    /// Where does Terragrunt get this version of a `tfr:///` source?
+    Module { name: String, version: String },
     /// Does the mirror deny this source, which a unit has downloaded?
     Keep { source: String, version: Option<String>, commit: Option<String> },
 }
@@ -147,39 +147,26 @@ impl ServedMirror {
             ErrorKind::Local.error("cannot describe the server to the shims").caused_by(&error)
         })?;
 
-        let mut variables = vec![(environment::PROVENDER_EXEC_MIRROR.to_owned(), text.into())];
+        let trust =
+            self.registry_host.as_ref().map(|_| self.trust_variable(environment)).transpose()?;
+
         if environment.find_program("git").is_some() {
-            variables
-                .push((environment::PATH.to_owned(), self.add_git_shim(command, environment)?));
+            let dir = self.dir.join("bin");
+            write_shims(&current_program()?, &dir, &[file_name("git")])?;
+            put_first_on_path(command, dir, environment)?;
         }
-        if let Some(host) = &self.registry_host {
-            let (name, certificates) = self.trust_variable(environment)?;
+        if let Some((host, (name, certificates))) = self.registry_host.as_ref().zip(trust) {
             replaced.set(command, name, certificates, environment);
             let name = environment::TG_TF_DEFAULT_REGISTRY_HOST;
             replaced.set(command, name, host.clone(), environment);
-            variables.push((token_variable(host), self.token.clone().into()));
+            command.env(token_variable(host), &self.token);
         }
 
         // A hook of another Terragrunt may have started this one.
-        command.envs(variables).env_remove(environment::TG_CTX_HOOK_NAME);
+        command
+            .env(environment::PROVENDER_EXEC_MIRROR, text)
+            .env_remove(environment::TG_CTX_HOOK_NAME);
         Ok(())
-    }
-
-    /// Writes the shim for git, and returns the `PATH` that has it first.
-    fn add_git_shim(
-        &self,
-        command: &Command,
-        environment: &Environment,
-    ) -> Result<OsString, Diagnostic> {
-        let dir = self.dir.join("bin");
-        write_shims(&current_program()?, &dir, &[file_name("git")])?;
-
-        let changed = command.get_envs().find(|(name, _)| *name == environment::PATH);
-        let path = changed.and_then(|(_, value)| value);
-        let path = path.or(environment.get(environment::PATH).map(AsRef::as_ref));
-
-        let others = path.into_iter().flat_map(std::env::split_paths);
-        join_dirs(environment::PATH, iter::once(dir).chain(others))
     }
 
     /// The variable that adds the registry's certificate to those that are trusted, and its value.

@@ -36,9 +36,7 @@ impl GateCall {
         command.args(args).stdin(Stdio::inherit()).stderr(Stdio::inherit());
 
         let mut output = command.output().map_err(|error| failure().caused_by(&error))?;
-        if environment.non_empty(environment::TG_CTX_AUTH_PROVIDER_CACHE_KEY).is_none()
-            && let Some(text) = without_cache(&output.stdout)
-        {
+        if let Some(text) = without_cache(&output.stdout) {
             output.stdout = text;
         }
         Ok(output)
@@ -46,9 +44,14 @@ impl GateCall {
 }
 
 /// `answer` without a request to reuse it for other units, which would then not reach the gate; `None`
-/// if it has none.
+/// if it has none. A negative `ttl` only asks for a second call, with a key.
 fn without_cache(answer: &[u8]) -> Option<Vec<u8>> {
     let mut members: Map<String, Value> = serde_json::from_slice(answer).ok()?;
-    let lifetime = members.remove("cache")?.get("ttl")?.as_f64()?;
-    (lifetime > 0.0).then(|| Value::Object(members).to_string().into_bytes())
+    let count = members.len();
+
+    // Go ignores the case of a member's name.
+    members.retain(|name, value| {
+        !name.eq_ignore_ascii_case("cache") || value["ttl"].as_f64().is_some_and(|ttl| ttl < 0.0)
+    });
+    (members.len() < count).then(|| Value::Object(members).to_string().into_bytes())
 }

@@ -1,6 +1,7 @@
 //! Gathers the facts about the download of a pinned source, and acts on the result.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
 
 use provender_configuration::{HookScope, StoredReleases};
 use provender_foundation::archive::{FileChanges, FileList};
@@ -102,7 +103,7 @@ impl<'c> UnitSourceVerifier<'c> {
         let is_served = checked.inspect_err(|_error| self.record_refusal(&comparison))?;
 
         // If only a hook's existence excuses a file, the next run has to ask the source again.
-        let leftovers = self.set_aside(&comparison)?;
+        let leftovers = Box::pin(self.set_aside(&comparison)).await?;
         if is_served || !comparison.differences.iter().any(FileDifference::is_package_file) {
             self.write_record(&comparison);
         }
@@ -169,7 +170,7 @@ impl<'c> UnitSourceVerifier<'c> {
             Err(error) => return self.without_files(error, has_commit).map(|()| None),
         };
 
-        let expected = self.files.downloaded_part(&package);
+        let expected = package.below(&self.files.downloaded_part());
         let fingerprint = self.files.fingerprint(&expected);
         let is_untouched = fingerprint.is_some()
             && self.current_record().is_some_and(|record| record.fingerprint == fingerprint);
@@ -240,9 +241,10 @@ impl<'c> UnitSourceVerifier<'c> {
         let recorded = self.current_record().and_then(VerificationRecord::files);
         let recorded = recorded.filter(|list| locked.is_none_or(|own| list.matches(&own.hash.all)));
 
+        let identity = self.expected.pin.identity();
         match recorded.or_else(|| self.files.read_package()) {
             Some(package) => Ok(package),
-            None => self.expected.fetch_files().await,
+            None => Ok(self.expected.read_package(|dir| FileList::read(dir, &identity)).await??),
         }
     }
 
@@ -311,25 +313,35 @@ impl<'c> UnitSourceVerifier<'c> {
             || (data_dir.starts_with(dir) && data_dir.exists())
     }
 
+    /// Otherwise a file may still be generated. Without its backend, a plan would have an empty state.
+    fn knows_all_blocks(&self) -> bool {
+        self.hooks != HookScope::Unknown && !self.expected.download.has_unknown_block
+    }
+
     /// Marks the files that are known from the last check.
     fn trace_to_record(&self, differences: &mut [FileDifference]) {
         let (Some(record), [_, ..]) = (&self.record, &*differences) else { return };
         let is_current = self.current_record().is_some();
 
         let earlier = (!is_current).then(|| record.files()).flatten();
-        let earlier = earlier.map(|package| self.files.downloaded_part(&package));
+        let earlier = earlier.map(|package| package.below(&self.files.downloaded_part()));
         let names: BTreeSet<_> = earlier.iter().flat_map(FileList::names).collect();
         let others = earlier.and_then(|package| self.files.compare(&package).ok());
         let others: BTreeSet<_> = others.into_iter().flatten().map(|file| file.name).collect();
+        let generated: BTreeSet<_> = self.files.generated().collect();
 
         for file in differences.iter_mut().filter(|file| file.kind != FileKind::Tool) {
             // A new download overwrites the edits of the package's files.
             let is_added = file.change == FileChange::Added;
             let recorded = (is_current || is_added).then(|| record.edits.get(&file.name)).flatten();
+            let is_unnamed = self.knows_all_blocks() && !generated.contains(&file.name);
+            let of_block = if is_unnamed { record.generated.get(&file.name) } else { None };
 
             if names.contains(&file.name) && !others.contains(&file.name) {
                 file.origin = FileOrigin::EarlierPackage;
-            } else if names.contains(&file.name) && is_added {
+            } else if of_block.is_some_and(|digest| *digest == self.files.digest(&file.name)) {
+                file.origin = FileOrigin::EarlierBlock;
+            } else if (names.contains(&file.name) || of_block.is_some()) && is_added {
                 file.origin = FileOrigin::EarlierName;
             } else if recorded.is_some_and(|digest| *digest == self.files.digest(&file.name)) {
                 file.origin = FileOrigin::Edit;
@@ -369,12 +381,22 @@ impl<'c> UnitSourceVerifier<'c> {
         Err(self.expected.mismatch(&refused.to_string()).hint(hint))
     }
 
-    /// Moves the files of an earlier release away, and says so.
-    fn set_aside(&self, comparison: &Comparison) -> Result<Option<String>, Diagnostic> {
+    /// Moves the files of an earlier release or block away, and says so.
+    async fn set_aside(&self, comparison: &Comparison) -> Result<Option<String>, Diagnostic> {
         let Some(leftovers) = comparison.describe(LEFT_OVER) else { return Ok(None) };
 
-        let names = comparison.select(LEFT_OVER).into_iter().map(|file| file.name.as_str());
-        let backup = set_aside(self.files.dir, &self.files.module_dir, names)?;
+        let files = comparison.select(LEFT_OVER);
+        let part = self.files.downloaded_part();
+        let repair = |package: &Path| {
+            set_aside(self.files.dir, &self.files.module_dir, &files, &package.join(&part))
+        };
+
+        let backup = if files.iter().any(|file| file.is_package_file()) {
+            let repaired = self.expected.read_package(repair).await;
+            repaired.map_err(|error| not_compared(error).hint(self.hint(&[])))??
+        } else {
+            repair(Path::new(""))?
+        };
         Ok(Some(format!(
             "the download had files that the unit's source lacks, which are now in `{}`: {leftovers}",
             backup.user_display()
@@ -421,6 +443,13 @@ impl<'c> UnitSourceVerifier<'c> {
             }
         }
 
+        let mut generated = BTreeMap::new();
+        if let (Some(record), false) = (&self.record, self.knows_all_blocks()) {
+            generated.clone_from(&record.generated);
+        }
+        generated
+            .extend(self.files.generated().map(|name| (name.clone(), self.files.digest(&name))));
+
         let is_intact = !comparison.differences.iter().any(FileDifference::is_package_file);
         let record = VerificationRecord {
             key: self.expected.pin.key(),
@@ -429,6 +458,7 @@ impl<'c> UnitSourceVerifier<'c> {
             refused_key: None,
             fingerprint: if is_intact { comparison.fingerprint.clone() } else { None },
             edits,
+            generated,
         };
         if !self.is_same_download || self.record.as_ref() != Some(&record) {
             record.write(self.expected.downloaded, &self.files.module_dir);

@@ -34,7 +34,9 @@ pub(super) enum FileKind {
 pub(super) enum FileOrigin {
     /// It is as in the package that was checked here before.
     EarlierPackage,
-    /// That package has a file of this name, but with other content.
+    /// It is as a `generate` block has left it, and the unit no longer has that block.
+    EarlierBlock,
+    /// That package or block had a file of this name, but with other content.
     EarlierName,
     /// It is as in another release in Terragrunt's store.
     Store,
@@ -83,7 +85,8 @@ pub(super) enum ChangedFileAction {
     NameEdit,
     /// Names it in a warning, because nothing shows who has written it.
     Warn,
-    /// Moves it to where the tool does not read it. Terragrunt keeps what a release has deleted.
+    /// Moves it to where the tool does not read it, and restores the package's file, if there is one.
+    /// Terragrunt keeps what a release or a unit has deleted.
     SetAside,
     /// Also stops this call. A hook or a block may write that file, and a plan without it could destroy
     /// resources.
@@ -95,6 +98,7 @@ impl FileDifference {
     pub(super) fn decide(&self, facts: DownloadFacts) -> ChangedFileAction {
         match (self.kind, self.change) {
             (FileKind::Tool | FileKind::OtherModule, _) => ChangedFileAction::Pass,
+            _ if self.origin == FileOrigin::EarlierBlock => ChangedFileAction::SetAside,
             (FileKind::Misspelled, _) => ChangedFileAction::Warn,
             (_, FileChange::Added) => self.decide_added(facts),
             (_, FileChange::Changed | FileChange::Removed) => self.decide_changed(facts),

@@ -1,29 +1,26 @@
 //! The package that the download of a unit has to be, and the errors if it is another one.
 
+use std::path::Path;
+
 use provender_configuration::lockfile::{LockedModule, ModuleLock};
 use provender_configuration::{
     DownloadedSource, RootModule, ToolChoice, UnitDownload, UnresolvedCall,
 };
 use provender_foundation::address::{CallKey, ModuleSource};
-use provender_foundation::archive::FileList;
 use provender_foundation::diagnostic::{
     Diagnostic, ErrorKind, Location, UserDisplay, hint, with_causes,
 };
 use provender_foundation::hash::{CommitId, PackageIdentity};
-use provender_packages::context::{FetchRules, RunContext, SourceChoice};
+use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::module::{
-    CachedModuleFetcher, ChangeFinder, GitModule, ModuleInstallError, ModulesDir, RefsCache,
-    ScratchDir, check_current_package, find_binding_entry, relock_command,
+    GitModule, ModuleInstallError, RefsCache, ScratchDir, check_current_package,
+    find_binding_entry, read_package, relock_command,
 };
 use provender_project::{ConfiguredRoot, UnpinnedSource};
 use provender_settings::environment;
 
 use crate::served::ServedMirror;
 use crate::tool_call::ShimCheck;
-
-/// Fetches from where Terragrunt does by itself. It knows no mirror, only the user's settings for git.
-const FROM_ORIGIN: FetchRules<'static> =
-    FetchRules { sources: SourceChoice::Registries, ..FetchRules::INSTALL };
 
 /// What fixes the files of a unit's source.
 pub(super) enum Pin<'l> {
@@ -83,50 +80,40 @@ impl ExpectedSource<'_> {
         self.pin.locked().filter(|locked| locked.source.is_counterpart_of(&self.call.source.id()))
     }
 
-    /// Lists the package, from the cache or else from the source.
-    pub(super) async fn fetch_files(&self) -> Result<FileList, ModuleInstallError> {
+    /// Gives `read` the directory of the package, from the cache or else from the source.
+    pub(super) async fn read_package<T>(
+        &self,
+        read: impl Fn(&Path) -> T,
+    ) -> Result<T, ModuleInstallError> {
         let Self { context, call, .. } = *self;
+        let fetch = async |context: &RunContext<'_>,
+                           call: &UnresolvedCall,
+                           rules: FetchRules<'_>| {
+            let resolver = match self.mode {
+                ShimCheck::Full => &context.clients(rules)?.modules,
+                ShimCheck::SavedPlan => &context.offline_resolver(context.tool),
+            };
+            read_package(context, resolver, call, self.pin.locked(), async |dir| read(dir)).await
+        };
+
         let Some(locked) = self.counterpart() else {
-            let files = self.fetch(context, call, FetchRules::INSTALL).await;
+            let result = fetch(context, call, FetchRules::INSTALL).await;
 
             // A mirror need not have a source that no lock file lists.
-            if files.is_err() && self.pin.locked().is_none() && context.installs_from_mirror() {
-                return self.fetch(context, call, FROM_ORIGIN).await;
+            if result.is_err() && self.pin.locked().is_none() && context.installs_from_mirror() {
+                return fetch(context, call, FetchRules::FROM_ORIGIN).await;
             }
-            return files;
+            return result;
         };
 
         // A mirror and the cache have the package under the entry's own address, and for the tool
         // that has locked it. During a move, they may have it only for the tool that runs.
         let other =
             context.with_tool(ToolChoice { tool: context.tool.other(), ..context.tool_choice() });
-        match self.fetch(&other, &locked_call(self.unit, locked)?, FetchRules::INSTALL).await {
-            Ok(package) => Ok(package),
-            Err(error) => self.fetch(context, call, FetchRules::INSTALL).await.or(Err(error)),
+        match fetch(&other, &locked_call(self.unit, locked)?, FetchRules::INSTALL).await {
+            Ok(result) => Ok(result),
+            Err(error) => fetch(context, call, FetchRules::INSTALL).await.or(Err(error)),
         }
-    }
-
-    /// Lists the package that the tool of `context` gets from the source of `call`.
-    async fn fetch(
-        &self,
-        context: &RunContext<'_>,
-        call: &UnresolvedCall,
-        rules: FetchRules<'_>,
-    ) -> Result<FileList, ModuleInstallError> {
-        let resolver = match self.mode {
-            ShimCheck::Full => &context.clients(rules)?.modules,
-            ShimCheck::SavedPlan => &context.offline_resolver(context.tool),
-        };
-        let cache = context.writable_cache();
-        let finder = ChangeFinder {
-            fetcher: &CachedModuleFetcher::for_install(resolver, cache.as_ref()),
-            scratch: &ScratchDir::new(&context.temp_dir()),
-            modules_dir: &ModulesDir::for_root(self.unit),
-            lock: &ModuleLock::default(),
-        };
-
-        let package = Box::pin(finder.fetch_package(call, self.pin.locked())).await?;
-        Ok(FileList::read(&package.downloaded.root_dir, &self.pin.identity())?)
     }
 
     /// Whether Terragrunt would get the locked package now; `false` if the source cannot be asked.
@@ -143,7 +130,8 @@ impl ExpectedSource<'_> {
 
         // Ask where Terragrunt downloads from. A mirror may still have the locked package after the
         // origin has moved.
-        let rules = if self.is_routed_to_mirror() { FetchRules::INSTALL } else { FROM_ORIGIN };
+        let rules =
+            if self.is_routed_to_mirror() { FetchRules::INSTALL } else { FetchRules::FROM_ORIGIN };
         let clients = self.context.clients(rules)?;
         let root = ConfiguredRoot::new(&clients, self.unit.clone());
         let Err(error) = self.check_source(&root, locked).await else { return Ok(true) };

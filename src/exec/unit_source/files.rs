@@ -26,8 +26,6 @@ const MARKER_FILES: [&str; 5] = [
     ".tgmanifest",
     ".provender-source.json",
 ];
-/// Terragrunt passes the inputs that are `null` in this file.
-const NULL_INPUTS_FILE: &str = ".terragrunt-null-vars.auto.tfvars.json";
 
 /// The ends of the names of variable files that the tool loads from the module's directory.
 const VARIABLE_SUFFIXES: [&str; 2] = [".auto.tfvars", "/terraform.tfvars"];
@@ -85,14 +83,12 @@ impl<'d> UnitDownloadDiffer<'d> {
         files.ok().filter(|files| files.matches(&locked.hash.all))
     }
 
-    /// The files of `package` that the download should have. If a registry names a subdirectory,
-    /// Terragrunt downloads only that.
-    pub(super) fn downloaded_part(&self, package: &FileList) -> FileList {
+    /// The directory of the package that Terragrunt downloads, which a registry may name.
+    pub(super) fn downloaded_part(&self) -> String {
         let directory = self.pin.locked().map_or(&self.subdir, |locked| &locked.directory);
         let parts: Vec<_> = directory.parts().collect();
         let depth = parts.len().saturating_sub(self.subdir.parts().count());
-
-        package.below(&parts[..depth].join("/"))
+        parts[..depth].join("/")
     }
 
     /// A fingerprint of the `expected` files, except those that Terragrunt or the tool writes. It
@@ -258,13 +254,17 @@ impl<'d> UnitDownloadDiffer<'d> {
     }
 
     fn effect(&self, path: &Path) -> Option<GenerateEffect> {
-        if path == self.module_dir.join(NULL_INPUTS_FILE) {
-            return Some(GenerateEffect::Unknown);
-        }
-
         let mut generated = self.download.generated.iter();
         let is_at_path = |name: &str| fs::normalize_path(&self.module_dir.join(name)) == path;
         generated.find(|(name, _)| is_at_path(name)).map(|(_, effect)| *effect)
+    }
+
+    /// The names in the download of the files that the unit generates.
+    pub(super) fn generated(&self) -> impl Iterator<Item = String> {
+        self.download.generated.keys().filter_map(|name| {
+            let path = fs::normalize_path(&self.module_dir.join(name));
+            Some(fs::to_slash_string(path.strip_prefix(self.dir).ok()?))
+        })
     }
 
     /// Whether the unit has a file of its own in the place of the download's file `name`.

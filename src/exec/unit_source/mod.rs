@@ -28,9 +28,7 @@ use provender_foundation::fs;
 use provender_foundation::hcl::MAX_HCL_BYTES;
 use provender_foundation::task::boxed;
 use provender_packages::context::{FetchRules, RunContext};
-use provender_packages::module::{
-    CachedModuleFetcher, ChangeFinder, ModulesDir, ScratchDir, find_binding_entry, read_module_lock,
-};
+use provender_packages::module::{find_binding_entry, read_module_lock, read_package};
 
 use crate::denied::{admit_source, admit_unit_source};
 use crate::tool_call::{ShimCheck, ToolCall, ToolCommand};
@@ -60,8 +58,15 @@ pub(super) async fn check_unit_source(
     // The rules come first, because they also apply to a source that is replaced or not pinned.
     let locked =
         lock.as_ref().zip(call.as_ref()).and_then(|(lock, call)| find_binding_entry(lock, call));
-    Box::pin(admit_unit_source(context, loaded, call.as_ref(), locked, Some(downloaded), mode))
-        .await?;
+    Box::pin(admit_unit_source(
+        context,
+        loaded,
+        call.as_ref(),
+        locked,
+        Some(downloaded),
+        Some(mode),
+    ))
+    .await?;
     admit_submodules(context, &downloaded.dir).await?;
 
     // Another address is fine if the user has asked for it. Otherwise we have misread the unit, and
@@ -94,7 +99,7 @@ pub(super) async fn check_unit_source(
     let files = UnitDownloadDiffer::new(&expected, Some(&dir.path));
 
     // Another file than the one that we have read may have any hook, and generate any file.
-    let is_unread = dir.invocation.terragrunt.names_config(context.environment);
+    let is_unread = dir.invocation.terragrunt.is_on("config", context.environment);
     let hooks = if is_unread { HookScope::Unknown } else { download.hooks };
     let is_init = tool_call.command == ToolCommand::Init;
     let occasion = if is_init { Occasion::Init } else { Occasion::OtherCommand };
@@ -107,21 +112,15 @@ pub(super) async fn check_unit_source(
 /// the tool's shim judges the download.
 pub(super) async fn admit_future_submodules(
     context: &RunContext<'_>,
-    unit: &RootModule,
     call: &UnresolvedCall,
     locked: Option<&LockedModule>,
 ) -> Result<(), Diagnostic> {
     let clients = context.clients(FetchRules::INSTALL)?;
-    let cache = context.writable_cache();
-    let finder = ChangeFinder {
-        fetcher: &CachedModuleFetcher::for_install(&clients.modules, cache.as_ref()),
-        scratch: &ScratchDir::new(&context.temp_dir()),
-        modules_dir: &ModulesDir::for_root(unit),
-        lock: &ModuleLock::default(),
-    };
+    let admit = async |package: &Path| admit_submodules(context, package).await;
 
-    match Box::pin(finder.fetch_package(call, locked)).await.map_err(Diagnostic::from) {
-        Ok(package) => admit_submodules(context, &package.downloaded.root_dir).await,
+    let read = read_package(context, &clients.modules, call, locked, admit).await;
+    match read.map_err(Diagnostic::from) {
+        Ok(admitted) => admitted,
         Err(error) if error.kind() == ErrorKind::Denied => Err(error),
         Err(error) => {
             tracing::info!("cannot look for submodules: {error}");

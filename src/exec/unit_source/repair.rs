@@ -5,6 +5,9 @@ use std::path::{Path, PathBuf};
 use provender_configuration::{DownloadedSource, SOURCE_VERSION_FILE, saved_backend_type};
 use provender_foundation::diagnostic::{Hint, shell};
 use provender_foundation::fs::{self, ConfinedPath, DiskError, Durability, WalkLimits};
+use provender_foundation::hcl::MAX_CONFIG_BYTES;
+
+use crate::unit_source::decision::{FileChange, FileDifference};
 
 /// The data directory in which files are set aside, whatever `TF_DATA_DIR` says.
 pub(super) const DEFAULT_DATA_DIR: &str = ".terraform";
@@ -54,12 +57,13 @@ fn has_local_state(download: &Path, data_dir: &ConfinedPath) -> bool {
     false
 }
 
-/// Moves the files with these `names` in `download` to a new directory below `module_dir`, where
-/// the tool does not read them. Returns that directory. Blocks the thread.
-pub(super) fn set_aside<'n>(
+/// Moves `files` from `download` to a new directory below `module_dir`, where the tool does not read
+/// them, and restores those that `package` has. Returns that directory. Blocks the thread.
+pub(super) fn set_aside(
     download: &Path,
     module_dir: &Path,
-    names: impl IntoIterator<Item = &'n str>,
+    files: &[&FileDifference],
+    package: &Path,
 ) -> Result<PathBuf, DiskError> {
     let download = ConfinedPath::new(download);
     let backups = download.join_descendant(module_dir).join(DEFAULT_DATA_DIR);
@@ -71,8 +75,15 @@ pub(super) fn set_aside<'n>(
     }
 
     let backup = backups.join(number.to_string());
-    for name in names {
-        fs::move_into_place(&download.join(name), &backup.join(name), Durability::Unsynced)?;
+    for FileDifference { name, change, .. } in files {
+        let path = download.join(name);
+        if *change != FileChange::Removed {
+            fs::move_into_place(&path, &backup.join(name), Durability::Unsynced)?;
+        }
+        if *change != FileChange::Added {
+            let original = fs::read_capped(&package.join(name), MAX_CONFIG_BYTES)?;
+            fs::write_atomically(&path, &original, Durability::Unsynced)?;
+        }
     }
     Ok(backup.unchecked().to_owned())
 }

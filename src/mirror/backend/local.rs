@@ -92,6 +92,12 @@ impl LocalCopy {
     pub fn from_copy(path: impl Into<PathBuf>, temp_dir: TempDir) -> Self {
         Self { path: path.into(), _temp_dir: Some(temp_dir) }
     }
+
+    /// Streams the whole file, which must outlive the stream.
+    pub fn stream(&self) -> Result<ByteStream, Diagnostic> {
+        let len = self.metadata().map_err(DiskError::wrap("read", self))?.len();
+        stream_opened(File::open(&self.path), Self::from_original(&self.path), 0..len)
+    }
 }
 
 impl Deref for LocalCopy {

@@ -127,6 +127,9 @@ impl<'a> FetchRules<'a> {
     /// Like [`Self::INSTALL`], for the commands that install providers, and check nothing else.
     pub const INSTALL_DESPITE_OUTAGE: Self = Self { outlasts_outage: true, ..Self::INSTALL };
 
+    /// Fetches from where Terragrunt does by itself. It knows no mirror, only the user's settings for git.
+    pub const FROM_ORIGIN: Self = Self { sources: SourceChoice::Registries, ..Self::INSTALL };
+
     /// Selects among the versions that a later installation will find.
     pub const RESOLVE: Self = Self {
         sources: SourceChoice::MirrorOrMethodsOrRegistries,

@@ -10,7 +10,7 @@ use url::Url;
 
 use provender_configuration::{
     ClassifiedDirectory, DiscoveredRootModule, RootModule, ToolChoice, UnitEnvironment,
-    has_configuration,
+    find_backend_host, has_configuration,
 };
 use provender_foundation::address::{
     DirPattern, Hostname, ModuleRequest, Platform, ProviderRequest, Tool,
@@ -224,6 +224,13 @@ impl<'e> RunContext<'e> {
     #[must_use]
     pub fn with_backend_host(&self, backend_host: Option<Hostname>) -> Self {
         Self { backend_host, ..self.clone() }
+    }
+
+    /// A copy of the context for a call of `tool` in `dir`, with the backend that it has there. Blocks the
+    /// thread.
+    #[must_use]
+    pub fn for_tool_in(&self, dir: &Path, tool: Tool) -> Self {
+        self.with_dir(dir).with_backend_host(find_backend_host(dir, tool, self.environment))
     }
 
     /// The context of a recursive run in `dir`. Fails if one of its project files is invalid.

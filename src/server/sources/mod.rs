@@ -35,8 +35,8 @@ use provender_foundation::fs::{ConfinedPath, TempDir};
 use provender_foundation::hash::CommitId;
 use provender_foundation::task::SingleFlightCache;
 use provender_mirror::git::RepositoryCopy;
-use provender_mirror::{Catalog, MirrorDownloads};
-use provender_packages::context::{FetchRules, MirrorLocation, RunContext, SourceKind};
+use provender_mirror::{Catalog, LocalCopy, MirrorDownloads};
+use provender_packages::context::{Clients, FetchRules, MirrorLocation, RunContext, SourceKind};
 use provender_packages::gate::ReleasePolicy;
 use provender_packages::module::UncatalogedModules;
 use provender_settings::{ReleaseRules, environment};
@@ -62,16 +62,15 @@ pub struct SourceServer<'s> {
 }
 
 impl<'s> SourceServer<'s> {
-    /// `None` if the run reads no mirror. The shims report invalid settings, so these give `None`, too.
+    /// `None` if the run reads no mirror. The gate and the shims report invalid settings.
     ///
     /// Fails if there is no temporary directory or no loopback address.
     pub fn bind(
         context: &RunContext<'s>,
         terragrunt: TerragruntRun,
     ) -> Result<Option<Self>, Diagnostic> {
-        let Ok(context) = context.for_root(&terragrunt.start_dir, context.tool_choice()) else {
-            return Ok(None);
-        };
+        let at_start = context.for_root(&terragrunt.start_dir, context.tool_choice());
+        let context = at_start.unwrap_or_else(|_| context.clone());
         let Ok(SourceKind::Mirror(location, _)) = context.source_kind(FetchRules::INSTALL) else {
             return Ok(None);
         };
@@ -111,9 +110,11 @@ impl<'s> SourceServer<'s> {
         let state = SourceState {
             server: &self,
             downloads: OnceCell::new(),
+            origins: OnceCell::new(),
             units: RefCell::default(),
             decisions: Decisions::default(),
             copies: RefCell::default(),
+            archives: RefCell::default(),
             verdicts: Mutex::default(),
             has_client_without_token: Cell::new(false),
             errors: RefCell::default(),
@@ -147,9 +148,12 @@ impl<'s> SourceServer<'s> {
 struct SourceState<'s> {
     server: &'s SourceServer<'s>,
     downloads: OnceCell<Result<MirrorDownloads, Diagnostic>>,
+    origins: OnceCell<Result<Clients, Diagnostic>>,
     units: RefCell<UnitSources>,
     decisions: Decisions,
     copies: RefCell<Copies>,
+    /// The packages whose location the registry has named, by their signature.
+    archives: RefCell<HashMap<String, LocalCopy>>,
     /// Locked while the mirror is asked, so that only one source waits for a mirror that is down.
     verdicts: Mutex<Verdicts>,
     /// Whether Terragrunt is too old for the registry.
@@ -193,6 +197,9 @@ impl SourceState<'_> {
         match question {
             Question::Download { url, refs, dir } => {
                 Some(Box::pin(repositories::route(self, &url, &refs, &dir)).await)
+            }
+            Question::Module { name, version } => {
+                Box::pin(registry::route(self, &name, &version)).await
             }
             Question::Keep { source, version, commit } => {
                 Box::pin(self.keep(&source, version.as_deref(), commit.as_deref())).await

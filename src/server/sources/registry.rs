@@ -1,26 +1,25 @@
 //! The module registry protocol, for Terragrunt's `tfr:///` sources.
 //!
-//! One variable routes all of these sources. So for a module that the mirror lacks, or that `direct`
-//! matches, this registry passes on the response of the public one.
+//! One variable routes all of these sources, and Terragrunt deletes a download whose source fails. So
+//! whatever keeps the mirror from supplying a package, this registry passes on the public one's response.
 
 use axum::body::Body;
 use axum::http::request::Parts;
 use axum::response::{IntoResponse as _, Response};
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use bytes::BytesMut;
-use futures_util::stream::try_unfold;
 use ring::hmac;
 use serde_json::json;
-use tokio::io::AsyncReadExt as _;
 
-use provender_exec::{DownloadOutcome, module_name};
-use provender_foundation::address::{ModuleAddr, ModuleSource, RegistryModule, Tool};
+use provender_exec::{DownloadOutcome, Route as SourceRoute, module_name};
+use provender_foundation::address::{
+    ModuleAddr, ModuleSource, PackageSubdir, RegistryModule, Tool,
+};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
-use provender_foundation::fs::DiskError;
 use provender_foundation::version::ModuleVersion;
 use provender_mirror::layout::module_archive;
 use provender_mirror::{CatalogId, MirrorDownloads};
+use provender_packages::context::FetchRules;
 use provender_packages::module::{CatalogSource, ModuleDownloadError};
 use provender_protocols::registry::{ModuleLocation, ModuleRegistryClient};
 
@@ -30,8 +29,6 @@ use crate::error::RequestError;
 use crate::protocol::reply::{Reply, Urls, to_json};
 use crate::routing::routes::{DEFAULT_HOST, ModuleRoute, Route, Service, UnqualifiedRoute};
 
-const CHUNK_LEN: usize = 64 << 10;
-
 pub(super) async fn respond(
     state: &SourceState<'_>,
     request: &Parts,
@@ -40,8 +37,13 @@ pub(super) async fn respond(
 
     // Terragrunt sends no token for a package, so its URL is signed.
     if let Route::Module(addr, ModuleRoute::Package(version)) = &route {
-        check_secret(request.uri.query().unwrap_or_default(), &signature(state, addr, version))?;
-        return send_archive(state, addr, version).await.map_err(|error| fail(state, error));
+        let signature = signature(state, addr, version);
+        check_secret(request.uri.query().unwrap_or_default(), &signature)?;
+
+        let archives = state.archives.borrow();
+        let copy = archives.get(&signature).ok_or_else(RequestError::not_found)?;
+        let chunks = copy.stream().map_err(|error| fail(state, error))?;
+        return Ok(Body::from_stream(chunks).into_response());
     }
 
     // Before 0.81.5, Terragrunt reads no `TF_TOKEN_*` for a source, and some builds do not tell
@@ -98,13 +100,7 @@ async fn get_module(
 
     let (addr, route) = on_registry(tool)?;
     let (counterpart, _) = on_registry(tool.other())?;
-    let module = RequestedModule {
-        downloads: state.downloads().map_err(|error| fail(state, error))?,
-        state,
-        addr,
-        counterpart,
-        tool,
-    };
+    let module = RequestedModule { state, addr, counterpart, tool };
 
     match route {
         ModuleRoute::Versions => module.versions().await,
@@ -117,10 +113,26 @@ async fn get_module(
     }
 }
 
+/// Answers the gate; `None` if the question is not understood.
+pub(super) async fn route(
+    state: &SourceState<'_>,
+    name: &str,
+    version: &str,
+) -> Option<SourceRoute> {
+    let tool = state.server.context.tool;
+    let addr = ModuleAddr::parse(name, tool).ok()?;
+    let counterpart = ModuleAddr::parse(name, tool.other()).ok()?;
+
+    let module = RequestedModule { state, addr, counterpart, tool };
+    Some(match module.fetch(&version.parse().ok()?).await {
+        Ok(_) => SourceRoute::Mirror,
+        Err(miss) => state.route_without_mirror(miss.map_or(Refusal::NotAsked, Refusal::Missing)),
+    })
+}
+
 /// A module that Terragrunt asks for.
 struct RequestedModule<'m, 's> {
     state: &'m SourceState<'s>,
-    downloads: &'m MirrorDownloads,
     /// Its address in the registry of `tool`.
     addr: ModuleAddr,
     /// Its address in the other tool's registry.
@@ -130,17 +142,35 @@ struct RequestedModule<'m, 's> {
 
 impl RequestedModule<'_, '_> {
     async fn versions(&self) -> Result<Reply, RequestError> {
-        let from_mirror = async |addr: &ModuleAddr| -> Result<_, Diagnostic> {
-            let versions = self.downloads.modules().versions(addr).await?.into_iter();
-            let listed = versions.filter(|(_, reason)| reason.is_none());
-            Ok(listed.map(|(version, _)| version).collect::<Vec<_>>())
+        let list = async |downloads: &MirrorDownloads, addr: &ModuleAddr| {
+            downloads.modules().versions(addr).await
         };
-        let from_origin = async |registry: &ModuleRegistryClient| -> Result<_, Diagnostic> {
-            Ok(registry.available_versions(&self.addr).await?.versions.clone())
-        };
-        let (versions, _) = self.find(None, from_mirror, from_origin).await?;
+        let listed = self.ask_mirror(None, list).await;
+        let miss = listed.as_ref().err().cloned().flatten();
+        let mut versions = listed.unwrap_or_default();
 
-        let versions = versions.iter().map(|version| json!({ "version": version.to_string() }));
+        // The origin is asked only if the mirror has no version for one of the units.
+        let wanted =
+            self.state.search_units(|units| units.constraints_of(&self.addr)).unwrap_or_default();
+        let has_all =
+            wanted.iter().all(|own| versions.iter().any(|(version, _)| own.allows(version)));
+        if versions.is_empty() || !has_all {
+            let of_origin = async { Ok(self.origin()?.available_versions(&self.addr).await?) };
+            match of_origin.await {
+                Ok(available) => {
+                    let mut added = available.versions.clone();
+                    added.retain(|version| versions.iter().all(|(listed, _)| listed != version));
+                    versions.extend(added.into_iter().map(|version| (version, None)));
+                }
+                Err(error) if versions.is_empty() => {
+                    return Err(fail(self.state, miss.unwrap_or(error)));
+                }
+                Err(_) => {}
+            }
+        }
+
+        let versions = versions.iter().filter(|(_, denial)| denial.is_none());
+        let versions = versions.map(|(version, _)| json!({ "version": version.to_string() }));
         let document = json!({ "modules": [{ "versions": versions.collect::<Vec<_>>() }] });
         Ok(Reply::List(to_json(&document)))
     }
@@ -150,48 +180,67 @@ impl RequestedModule<'_, '_> {
         version: &ModuleVersion,
         urls: &Urls<'_>,
     ) -> Result<Reply, RequestError> {
-        let from_mirror = async |addr: &ModuleAddr| -> Result<_, Diagnostic> {
-            let (_, subdir) = self.downloads.modules().locate(addr, version).await?;
-            let subdir = (!subdir.is_root()).then(|| subdir.as_str());
-
-            let version = version.normalized();
-            let archive = module_archive(&CatalogId::Module(addr.clone()), &version);
-            Ok(format!(
-                "{}?{}",
-                urls.module(&archive, subdir),
-                signature(self.state, addr, &version)
-            ))
-        };
-        let from_origin = async |registry: &ModuleRegistryClient| -> Result<_, Diagnostic> {
-            Ok(match &*registry.location(&self.addr, version, self.tool).await? {
+        let of_origin = async {
+            Ok(match &*self.origin()?.location(&self.addr, version, self.tool).await? {
                 ModuleLocation::Source(source) => source.module.to_string(),
                 ModuleLocation::Direct(archive) => archive.url.to_string(),
             })
         };
-        let (location, outcome) = self.find(Some(version), from_mirror, from_origin).await?;
+
+        let (location, outcome) = match self.fetch(version).await {
+            Ok((addr, subdir)) => {
+                let version = version.normalized();
+                let signature = signature(self.state, &addr, &version);
+                let archive = module_archive(&CatalogId::Module(addr), &version);
+                let url = urls.module(&archive, (!subdir.is_root()).then(|| subdir.as_str()));
+                (format!("{url}?{signature}"), DownloadOutcome::FromMirror)
+            }
+            // The mirror's error says how to add the module.
+            Err(miss) => {
+                let location =
+                    of_origin.await.map_err(|error| fail(self.state, miss.unwrap_or(error)))?;
+                (location, DownloadOutcome::FromOrigin)
+            }
+        };
 
         self.state.server.served.log().add(&module_name(&self.addr), outcome);
         Ok(Reply::ModuleLocation(location))
     }
 
-    /// Asks the mirror under both addresses, and then the registry. If all fail, the error is the
-    /// mirror's, which says how to add the module.
-    async fn find<T>(
+    /// Gets the package from the mirror, since a failure after its location would be too late. Returns its
+    /// address there, and the module's directory.
+    async fn fetch(
+        &self,
+        version: &ModuleVersion,
+    ) -> Result<(ModuleAddr, PackageSubdir), Option<Diagnostic>> {
+        let fetch = async |downloads: &MirrorDownloads, addr: &ModuleAddr| {
+            let (_, subdir) = downloads.modules().locate(addr, version).await?;
+            let key = signature(self.state, addr, &version.normalized());
+            if !self.state.archives.borrow().contains_key(&key) {
+                let copy = downloads.archive(addr, version).await?;
+                self.state.archives.borrow_mut().entry(key).or_insert(copy);
+            }
+            Ok((addr.clone(), subdir))
+        };
+        self.ask_mirror(Some(version), fetch).await
+    }
+
+    /// Asks under both addresses. Fails without a reason if the mirror is not asked.
+    async fn ask_mirror<T>(
         &self,
         version: Option<&ModuleVersion>,
-        from_mirror: impl AsyncFn(&ModuleAddr) -> Result<T, Diagnostic>,
-        from_origin: impl AsyncFn(&ModuleRegistryClient) -> Result<T, Diagnostic>,
-    ) -> Result<(T, DownloadOutcome), RequestError> {
+        read: impl AsyncFn(&MirrorDownloads, &ModuleAddr) -> Result<T, Diagnostic>,
+    ) -> Result<T, Option<Diagnostic>> {
         let mut miss = None;
         for addr in [&self.addr, &self.counterpart] {
             let source = ModuleSource::Registry(RegistryModule {
                 addr: addr.clone(),
                 subdir: String::new(),
             });
-            let read = async |_: &MirrorDownloads| from_mirror(addr).await;
+            let read = async |downloads: &MirrorDownloads| read(downloads, addr).await;
             match self.state.supply(&source, version, CatalogSource::Registry(addr), read).await {
-                Ok(found) => return Ok((found, DownloadOutcome::FromMirror)),
-                Err(denial @ Refusal::Denied(_)) => return Err(self.state.refuse(denial)),
+                Ok(found) => return Ok(found),
+                Err(Refusal::Denied(error)) => return Err(Some(error)),
                 Err(Refusal::NotAsked) => break,
                 Err(Refusal::Missing(error)) => {
                     if miss.get_or_insert(error).kind() != ErrorKind::NotFound {
@@ -200,14 +249,13 @@ impl RequestedModule<'_, '_> {
                 }
             }
         }
+        Err(miss)
+    }
 
-        let found = match &self.downloads.resolver.registry {
-            Some(registry) => from_origin(registry).await,
-            None => Err(ModuleDownloadError::Offline.into()),
-        };
-        found
-            .map(|found| (found, DownloadOutcome::FromOrigin))
-            .map_err(|error| fail(self.state, miss.unwrap_or(error)))
+    fn origin(&self) -> Result<&ModuleRegistryClient, Diagnostic> {
+        let connect = || self.state.server.context.clients(FetchRules::FROM_ORIGIN);
+        let clients = self.state.origins.get_or_init(connect).as_ref().map_err(Clone::clone)?;
+        Ok(clients.modules.registry.as_ref().ok_or(ModuleDownloadError::Offline)?)
     }
 }
 
@@ -216,21 +264,4 @@ fn signature(state: &SourceState<'_>, addr: &ModuleAddr, version: &ModuleVersion
     let key = hmac::Key::new(hmac::HMAC_SHA256, state.server.served.token.as_bytes());
     let tag = hmac::sign(&key, format!("{addr}@{version}").as_bytes());
     format!("signature={}", URL_SAFE_NO_PAD.encode(tag))
-}
-
-async fn send_archive(
-    state: &SourceState<'_>,
-    addr: &ModuleAddr,
-    version: &ModuleVersion,
-) -> Result<Response, Diagnostic> {
-    let copy = state.downloads()?.archive(addr, version).await?;
-    let file = tokio::fs::File::open(&*copy).await.map_err(DiskError::wrap("read", &copy))?;
-
-    // The stream keeps `copy`, whose file is deleted with it.
-    let chunks = try_unfold((file, copy), |(mut file, copy)| async move {
-        let mut chunk = BytesMut::with_capacity(CHUNK_LEN);
-        let len = file.read_buf(&mut chunk).await?;
-        Ok::<_, std::io::Error>((len > 0).then(|| (chunk.freeze(), (file, copy))))
-    });
-    Ok(Body::from_stream(chunks).into_response())
 }

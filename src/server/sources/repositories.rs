@@ -141,7 +141,8 @@ pub(super) async fn respond(
     let output = state.supply(&source, None, catalog, upload_pack).await.map_err(|refusal| {
         let call = header_text(&request.headers, GIT_CALL_HEADER).unwrap_or_default();
         state.server.served.log().add(call, DownloadOutcome::NotSupplied);
-        state.refuse(refusal)
+        state.route_without_mirror(refusal);
+        RequestError::not_found()
     })?;
     Ok(git::response(route, Body::from_stream(output)))
 }

@@ -1,7 +1,5 @@
 //! Decides whether the mirror supplies a source, for repositories and registry modules alike.
 
-use axum::http::StatusCode;
-
 use provender_configuration::UnresolvedCall;
 use provender_exec::Route;
 use provender_foundation::address::{CallKey, Getter, ModuleSource, Release, Tool};
@@ -13,7 +11,6 @@ use provender_packages::gate::{Purpose, ReleasePolicy};
 use provender_packages::module::CatalogSource;
 use provender_protocols::git::GitSource;
 
-use crate::error::RequestError;
 use crate::sources::{SourceState, Verdicts};
 
 /// Why a source does not come from the mirror.
@@ -161,14 +158,6 @@ impl SourceState<'_> {
             Refusal::NotAsked => {}
         }
         Route::Origin
-    }
-
-    /// Like [`Self::route_without_mirror`], for a request over HTTP.
-    pub(super) fn refuse(&self, refusal: Refusal) -> RequestError {
-        if let Route::Denied(reason) = self.route_without_mirror(refusal) {
-            return RequestError::new(StatusCode::GONE, reason);
-        }
-        RequestError::not_found()
     }
 }
 

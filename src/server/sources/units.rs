@@ -6,6 +6,7 @@ use provender_configuration::{RootModule, UnitSource, enclosing_unit};
 use provender_exec::{TerragruntRun, module_name, repository_name};
 use provender_foundation::address::{CallKey, GitRef, ModuleAddr, ModuleSource, Tool};
 use provender_foundation::hash::CommitId;
+use provender_foundation::version::ModuleConstraints;
 use provender_mirror::warn_about_unserved_sources;
 use provender_packages::context::RunContext;
 use provender_packages::module::read_module_lock;
@@ -24,11 +25,27 @@ impl UnitSources {
     /// The tool of a unit whose source is the module `addr` in any registry, or without `addr`, any
     /// module.
     pub(super) fn tool_of(&self, addr: Option<&ModuleAddr>) -> Option<Tool> {
-        self.0.iter().find_map(|(unit, source)| {
+        Some(self.with_module(addr).next()?.tool)
+    }
+
+    fn with_module(&self, addr: Option<&ModuleAddr>) -> impl Iterator<Item = &RootModule> {
+        self.0.iter().filter_map(move |(unit, source)| {
             let ModuleSource::Registry(module) = source else { return None };
             let is_match = addr.is_none_or(|addr| module_name(&module.addr) == module_name(addr));
-            is_match.then_some(unit.tool)
+            is_match.then_some(unit)
         })
+    }
+
+    /// The version constraints of the units whose source is `addr`; `None` if there is no such unit.
+    pub(super) fn constraints_of(&self, addr: &ModuleAddr) -> Option<Vec<ModuleConstraints>> {
+        self.tool_of(Some(addr))?;
+        let constraints = self.with_module(Some(addr)).filter_map(|unit| {
+            let UnitSource::Package { version, .. } = unit.read_unit().ok()??.source else {
+                return None;
+            };
+            version?.parse().ok()
+        });
+        Some(constraints.collect())
     }
 
     /// The commits that units have locked for the ref of `git`; `None` if no unit has that source.

@@ -22,7 +22,7 @@ use parking_lot::Mutex;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay, shell, warning};
 use provender_foundation::fs::to_slash_string;
 
-use crate::checkout::may_be_sparse;
+use crate::checkout::{find_repository_root, is_worktree_of, may_be_sparse};
 use crate::project_file::file::{LoadedProjectFile, PROJECT_FILE_NAME};
 use crate::project_file::nested::{ProjectSettings, canonical};
 use crate::project_file::scope::{SearchScope, is_downloaded, shared_dir};
@@ -57,6 +57,9 @@ pub struct ProjectFiles {
     run: ProjectSettings,
     /// The directories that are searched; `None` if no other file is read.
     scope: Option<SearchScope>,
+    /// For a shim in another worktree than its command, the top of the command's. Its files apply, too.
+    /// Terragrunt makes such worktrees for a git filter, and they lack what is not committed.
+    original: Option<PathBuf>,
     /// The project files that a sparse checkout has left out.
     left_out: Vec<PathBuf>,
     /// The settings read so far, by canonical directory.
@@ -90,7 +93,10 @@ impl ProjectFiles {
                 SearchScope::Repository { top } if may_be_sparse(top) => find_left_out(top),
                 SearchScope::Repository { .. } | SearchScope::Copy { .. } => Vec::new(),
             };
-            Self { scope: Some(scope), left_out, ..Self::default() }.with_run_in(dir)
+            let original =
+                start.command_dir.as_ref().and_then(|dir| find_repository_root(dir, home));
+            let original = original.filter(|top| is_worktree_of(scope.top(), top));
+            Self { scope: Some(scope), original, left_out, ..Self::default() }.with_run_in(dir)
         };
 
         let own = search(dir)?;
@@ -113,6 +119,12 @@ impl ProjectFiles {
     /// Whether the files came with the checkout, so that a pull request can change them.
     pub fn is_in_checkout(&self) -> bool {
         self.scope.is_some()
+    }
+
+    /// The place of `path` in the work tree of the command, if a shim runs in another one.
+    pub fn original_of(&self, path: &Path) -> Option<PathBuf> {
+        let below = path.strip_prefix(self.scope.as_ref()?.top()).ok()?;
+        Some(self.original.as_ref()?.join(below))
     }
 
     /// The settings of the directory in which the command runs.
@@ -140,8 +152,15 @@ impl ProjectFiles {
                 continue;
             }
 
-            if let Some(loaded) = self.read_file_in(dir, scope, &settings)? {
-                warn_about_ignored_settings(&settings, &loaded);
+            let outer = settings.clone();
+            if let Some((top, dir)) = self.original.clone().zip(self.original_of(dir))
+                && let Some(loaded) =
+                    self.read_file_in(&dir, &SearchScope::Repository { top }, &outer)?
+            {
+                settings.push(loaded);
+            }
+            if let Some(loaded) = self.read_file_in(dir, scope, &outer)? {
+                warn_about_ignored_settings(&outer, &loaded);
                 settings.push(loaded);
             }
             known.insert(dir.to_owned(), settings.clone());

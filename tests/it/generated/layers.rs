@@ -1,4 +1,4 @@
-//! The modules of the mirror crate keep the order that `architecture.md` gives them.
+//! The modules of the crates `mirror` and `exec` keep the order that `architecture.md` gives them.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -11,17 +11,27 @@ use super::command_lines::rust_files;
 
 #[test]
 fn module_of_the_mirror_uses_only_those_before_it() {
-    let read = |path| fs::read_to_string(repository_root().join(path)).unwrap();
+    assert_order("mirror");
+}
+
+#[test]
+fn module_of_exec_uses_only_those_before_it() {
+    assert_order("exec");
+}
+
+fn assert_order(name: &str) {
+    let dir = format!("src/{name}/");
+    let read = |path: &str| fs::read_to_string(repository_root().join(path)).unwrap();
     let word = Regex::new(r"\w+").unwrap();
 
     let page = read("docs/contributing/architecture.md");
-    let rows = page.lines().skip_while(|line| *line != "| layer | modules |");
+    let rows = page.lines().skip_while(|line| *line != format!("| layer | modules of {name} |"));
     let rows = rows.take_while(|line| !line.is_empty());
     let order: Vec<_> = rows.flat_map(|row| row.split('`').skip(1).step_by(2)).collect();
     let rank = |module: &str| order.iter().position(|name| *name == module);
 
     // A name that `lib.rs` exports stands for its module.
-    let root = read("src/mirror/lib.rs");
+    let root = read(&format!("{dir}lib.rs"));
     let mut ranks: BTreeMap<_, _> = order.iter().map(|name| (*name, rank(name))).collect();
     for export in Regex::new(r"use (\w+)::(?:\w+::)*([^;]+);").unwrap().captures_iter(&root) {
         for name in word.find_iter(export.get(2).unwrap().as_str()) {
@@ -30,9 +40,9 @@ fn module_of_the_mirror_uses_only_those_before_it() {
     }
 
     let import = Regex::new(r"(?m)^use crate::(\w+|\{[^}]+\})").unwrap();
-    for (path, text) in rust_files("src/mirror") {
+    for (path, text) in rust_files(&dir) {
         let path = path.replace('\\', "/");
-        let module = word.find(path.rsplit_once("src/mirror/").unwrap().1).unwrap().as_str();
+        let module = word.find(path.rsplit_once(&dir).unwrap().1).unwrap().as_str();
         if ["lib", "testing"].contains(&module) {
             continue;
         }

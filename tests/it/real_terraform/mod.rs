@@ -58,14 +58,20 @@ mod skipped_providers;
 mod ssh_sources;
 #[cfg(unix)]
 mod terragrunt;
+#[cfg(target_os = "linux")]
+mod terragrunt_command_lines;
 #[cfg(unix)]
 mod terragrunt_downloads;
 #[cfg(target_os = "linux")]
 mod terragrunt_gate;
 #[cfg(target_os = "linux")]
+mod terragrunt_generated;
+#[cfg(target_os = "linux")]
 mod terragrunt_mirror;
 #[cfg(unix)]
 mod terragrunt_stacks;
+#[cfg(target_os = "linux")]
+mod terragrunt_state;
 #[cfg(unix)]
 mod unusual_packages;
 mod unusual_releases;

@@ -1,18 +1,18 @@
-//! A unit is judged before Terragrunt touches it, and no route or refusal costs its local state.
+//! A unit is judged before Terragrunt touches it.
 
 use std::fs;
 
 use provender_test_support::archive::{archive_file, zip};
 use provender_test_support::fixtures::real_tool::publish_module_version;
-use provender_test_support::repository::git;
-use provender_test_support::{Outcome, Reply, programs, tree};
+use provender_test_support::repository::{git, smart_http_reply};
+use provender_test_support::{Outcome, Reply, programs};
 
 use super::terragrunt::unit;
 use super::terragrunt_mirror::{Origins, deny_in_mirror, module, repository};
 
 const HOOK: &str = "  before_hook \"h\" {\n    commands = [\"init\", \"plan\"]\n    execute = [\"sh\", \"run.sh\"]\n  }\n";
 
-fn exec(origins: &Origins, line: &str) -> Outcome {
+pub(super) fn exec(origins: &Origins, line: &str) -> Outcome {
     origins.context().run(["exec"].into_iter().chain(line.split(' ')))
 }
 
@@ -22,7 +22,7 @@ fn script(origins: &Origins, name: &str) -> String {
 }
 
 /// The distinct lines that scripts have logged since the last call.
-fn take_log(origins: &Origins) -> Vec<String> {
+pub(super) fn take_log(origins: &Origins) -> Vec<String> {
     let file = origins.context().path("ran");
     let text = fs::read_to_string(&file).unwrap_or_default();
     fs::write(file, "").unwrap();
@@ -33,14 +33,14 @@ fn take_log(origins: &Origins) -> Vec<String> {
     lines
 }
 
-fn deny(origins: &Origins, pattern: &str) {
+pub(super) fn deny(origins: &Origins, pattern: &str) {
     origins
         .context()
         .write("provender.hcl", format!("deny \"{pattern}\" {{ reason = \"bad\" }}\n"));
 }
 
 /// The units `good` and `bad`, whose hooks run a script of their sources. Returns the rule for `bad`.
-fn write_hooked_units(origins: &Origins) -> String {
+pub(super) fn write_hooked_units(origins: &Origins) -> String {
     for (name, tag) in [("good", "v1.0.0"), ("bad", "v2.0.0")] {
         origins.modules.commit([("app/run.sh", &script(origins, name))], tag);
         origins.write_unit(&format!("live/{name}"), &origins.git_source(tag), HOOK);
@@ -183,74 +183,183 @@ fn denied_catalog_is_not_generated_and_one_without_git_is_named() {
     exec(&origins, "-- terragrunt stack run plan").expect_failure(1, "is denied: bad");
 }
 
-/// Each unit is applied at `v1`, and then takes one route or meets one refusal.
-fn assert_state_survives(options: &str, has_store: bool) {
-    let Some(mut origins) = Origins::new() else { return };
-    if !has_store {
-        origins.live.base.context.env("TG_NO_CAS", "true");
-    }
-    let release = |tag: &str| origins.modules.commit([("app/main.tf", &module(tag))], tag);
-    let rule = |tag: &str| format!("{}/modules@{tag}", origins.git_host.host());
-    for tag in ["v2.0.0", "v3.0.0", "v4.0.0", "v5.0.0"] {
-        release(tag);
-        origins.write_unit(&format!("seed/{tag}"), &origins.git_source(tag), "");
-    }
-    origins.write_unit("seed/main", &origins.git_source("main"), "");
-    origins.write_unit("seed/v1", &origins.git_source("v1"), "");
-    origins.lock_and_mirror(&[]);
-    deny_in_mirror(&origins, &[&rule("v3.0.0")]);
-
-    let commit = release("v6.0.0");
-    let routes =
-        ["v2.0.0", "v3.0.0", "v4.0.0", "v5.0.0", "v6.0.0", &commit, "main", "refs/heads/main", ""];
-    let write_units = |group: &str, is_moved: bool| {
-        for (index, reference) in routes.iter().enumerate() {
-            let source = origins.git_source(if is_moved { reference } else { "v1" });
-            origins.write_unit(&format!("{group}/{index}"), source.trim_end_matches("?ref="), "");
-        }
+#[test]
+fn credentials_that_are_asked_for_in_two_steps_reach_each_gate() {
+    let Some(mut origins) = Origins::new().filter(|origins| origins.live.is_current()) else {
+        return;
     };
-    for group in ["alone", "shim"] {
-        write_units(group, false);
-        let line = ["run", "--all", "--working-dir", group, "--", "apply", "-auto-approve"];
-        origins.context().run_program(&origins.live.terragrunt, line).expect_code(0);
-        write_units(group, true);
-    }
-    origins.live.base.provender(&["lock", "-r", "-C", "shim"]);
-    deny(&origins, &rule("v4.0.0"));
-    git(&origins.modules.bare, &["tag", "--force", "v5.0.0", "v1"]);
+    deny(&origins, &write_hooked_units(&origins));
+    let script = r#"#!/bin/sh
+ttl=-1; [ -z "$TG_CTX_AUTH_PROVIDER_CACHE_KEY" ] || ttl=900
+echo '{"envs": {"ROLE": "-'$ttl'"}, "cache": {"root": "repo", "globs": ["**"], "ttl": '$ttl'}}'
+"#;
+    programs::write_executable(&origins.context().path("bin/auth"), script);
+    origins.live.base.context.env("TG_EXPERIMENT", "auth-provider-cache");
+    origins.live.base.context.env("TG_AUTH_PROVIDER_CMD", "auth");
 
-    let has_state = |dir: &str| {
-        tree::names(&origins.context().work_dir().join(dir))
-            .iter()
-            .any(|name| name.ends_with("app/terraform.tfstate"))
+    let outcome = exec(&origins, "-- terragrunt run --all -- plan").expect_code(1);
+
+    assert_eq!(take_log(&origins), ["good-900"], "{outcome}");
+}
+
+#[test]
+fn unit_without_a_hook_may_need_the_login_of_the_team() {
+    let Some(mut origins) = Origins::new().filter(|origins| origins.live.is_current()) else {
+        return;
     };
-    for (index, reference) in routes.iter().enumerate() {
-        let outcome =
-            exec(&origins, &format!("{options}-- terragrunt plan --working-dir shim/{index}"));
-        if !has_state(&format!("shim/{index}")) {
-            let alone = format!("alone/{index}");
-            origins
-                .context()
-                .run_program(&origins.live.terragrunt, ["plan", "--working-dir", &alone]);
-            assert!(!has_state(&alone), "{reference}: {outcome}");
+    let commit = origins.modules.commit([("app/main.tf", &module("pinned"))], "v1.1.0");
+    let rule = write_hooked_units(&origins);
+    origins.write_unit("plain", &origins.git_source(&commit), "");
+    origins.write_unit("hooked", &origins.git_source(&commit), HOOK);
+    deny(&origins, &rule);
+
+    let root = origins.context().path("web");
+    origins.git_host.intercept(move |request| {
+        Some(
+            request
+                .header("login")
+                .map_or(Reply::status(403), |_| smart_http_reply(&root, request)),
+        )
+    });
+    let answer = r#"{"envs": {"GIT_CONFIG_COUNT": "1", "GIT_CONFIG_KEY_0": "http.extraHeader", "GIT_CONFIG_VALUE_0": "login: yes"}}"#;
+    programs::write_executable(
+        &origins.context().path("bin/auth"),
+        &format!("#!/bin/sh\necho '{answer}'\n"),
+    );
+    origins.live.base.context.env("TG_AUTH_PROVIDER_CMD", "auth");
+
+    exec(&origins, "-- terragrunt plan --working-dir hooked")
+        .expect_failure(1, "cannot tell whether");
+    exec(&origins, "-- terragrunt plan --working-dir plain").expect_code(0);
+}
+
+#[test]
+fn invalid_project_file_stops_its_unit_before_the_hooks() {
+    let Some(origins) = Origins::new() else { return };
+    write_hooked_units(&origins);
+    exec(&origins, "-- terragrunt apply -auto-approve --working-dir live/bad").expect_code(0);
+    origins.context().write("live/bad/provender.hcl", "denny \"a/b\" {}\n");
+    take_log(&origins);
+
+    let outcome = exec(&origins, "-- terragrunt run --all -- plan").expect_failure(1, "denny");
+    assert_eq!(take_log(&origins), ["good"], "{outcome}");
+
+    let script = ["exec", "--", "sh", "-c", "cd live/bad && terragrunt plan"];
+    let outcome = origins.context().run(script);
+    assert!(outcome.stderr.contains("denny") && take_log(&origins).is_empty(), "{outcome}");
+
+    let output = "-- terragrunt run --working-dir live/bad --no-auto-init -- output";
+    assert!(exec(&origins, output).expect_code(0).stdout.contains("from-v1"));
+}
+
+#[test]
+fn uncommitted_rules_apply_in_the_worktree_of_a_git_filter() {
+    let Some(origins) = Origins::new() else { return };
+    let commit = |message| {
+        origins.live.git(&["add", "--all"]);
+        origins.live.git(&["commit", "--quiet", "-m", message]);
+    };
+    commit("base");
+    let rule = write_hooked_units(&origins);
+    origins.live.base.provender(&["lock", "-r"]);
+    commit("units");
+    origins
+        .context()
+        .write("live/provender.hcl", format!("deny \"{rule}\" {{ reason = \"bad\" }}\n"));
+
+    let outcome = exec(&origins, "-- terragrunt run --filter [HEAD~1...HEAD] -- plan")
+        .expect_failure(1, "is denied: bad");
+
+    assert_eq!(take_log(&origins), ["good"], "{outcome}");
+    let hints: Vec<_> = outcome.stderr.lines().filter(|line| line.contains("hint: ")).collect();
+    assert!(!hints.is_empty() && !hints.concat().contains("worktree"), "{outcome}");
+}
+
+#[test]
+fn source_in_the_store_is_judged_as_its_directory_of_the_catalog() {
+    let Some(origins) = Origins::new().filter(|origins| origins.live.is_current()) else { return };
+    let with_store = "  update_source_with_cas = true\n";
+    let block = |kind: &str, source: &str, rest: &str| {
+        format!("{kind} \"a\" {{\n  source = \"{source}\"\n  path = \"a\"\n{rest}}}\n")
+    };
+    let catalog = repository(origins.context(), &origins.git_host, "catalog");
+    catalog.commit(
+        [
+            ("modules/app/main.tf", &*module("planned")),
+            ("units/app/terragrunt.hcl", &unit("../..//modules/app", with_store)),
+            ("stacks/app/terragrunt.stack.hcl", &block("unit", "../..//units/app", with_store)),
+        ],
+        "v1.0.0",
+    );
+
+    for kind in ["unit", "stack"] {
+        let source = catalog.source(&format!("//{kind}s/app?ref=v1.0.0"));
+        origins.context().write(&format!("{kind}/terragrunt.stack.hcl"), block(kind, &source, ""));
+
+        for (rule, is_denied) in [
+            ("other@1.0.0", false),
+            ("catalog//modules/db@1.0.0", false),
+            ("catalog//modules/app@1.0.0", true),
+        ] {
+            deny(&origins, &format!("{}/{rule}", origins.git_host.host()));
+            let outcome =
+                exec(&origins, &format!("-- terragrunt stack run plan --working-dir {kind}"));
+
+            assert_eq!(outcome.stdout.contains("planned"), !is_denied, "{rule}: {outcome}");
+            assert_eq!(outcome.stderr.contains("is denied: bad"), is_denied, "{rule}: {outcome}");
         }
-        assert!(
-            outcome.code == 0 || !["v2.0.0", "v6.0.0", "main"].contains(reference),
-            "{outcome}"
+    }
+}
+
+#[test]
+fn constraint_that_the_mirror_cannot_meet_goes_to_the_origin_but_not_past_a_denial() {
+    let Some(origins) = Origins::new().filter(|origins| origins.live.is_current()) else { return };
+    let write_unit = |constraint: &str, hook: &str| {
+        origins.write_unit(
+            "tfr",
+            "tfr:///acme/app/any//app",
+            &format!("  version = \"{constraint}\"\n{hook}"),
         );
-    }
+    };
+    write_unit("~> 1.0", "");
+    origins.lock_and_mirror(&[]);
+
+    let files =
+        [archive_file("app/main.tf", ""), archive_file("app/run.sh", &script(&origins, "new"))];
+    publish_module_version(&origins.registry, "acme/app/any", "2.0.0", &files);
+    write_unit("~> 2.0", HOOK);
+    origins.live.base.provender(&["lock", "-r"]);
+
+    let plan = "--mirror ../mirror -- terragrunt plan --working-dir tfr";
+    exec(&origins, plan).expect_code(0);
+    assert_eq!(take_log(&origins), ["new"]);
+
+    deny_in_mirror(&origins, &["acme/app/any@2.0.0"]);
+    exec(&origins, plan).expect_failure(1, "is denied");
+    assert_eq!(take_log(&origins), [""; 0]);
 }
 
 #[test]
-fn state_survives_with_a_mirror() {
-    for has_store in [true, false] {
-        assert_state_survives("--mirror ../mirror ", has_store);
-    }
-}
+fn gate_works_with_a_release_that_reads_no_quotes() {
+    let Some(old) = programs::from_variable("PROVENDER_OLD_TERRAGRUNT") else { return };
+    let Some(mut origins) = Origins::new() else { return };
+    let rule = write_hooked_units(&origins);
+    origins.lock_and_mirror(&[]);
+    deny(&origins, &rule);
 
-#[test]
-fn state_survives_without_a_mirror() {
-    for has_store in [true, false] {
-        assert_state_survives("", has_store);
+    let context = &mut origins.live.base.context;
+    context.env("TERRAGRUNT_TFPATH", "terraform");
+    context.env("TERRAGRUNT_NON_INTERACTIVE", "true");
+    context.env("XDG_DATA_HOME", context.path("with space"));
+    origins.git_host.intercept(|_| Some(Reply::status(403)));
+
+    let start = format!("--mirror ../mirror -- {}", old.display());
+    for (arguments, code, ran) in [
+        ("plan --terragrunt-working-dir live/good", 0, &["good"][..]),
+        ("plan --terragrunt-working-dir live/bad", 1, &[]),
+        ("run-all plan", 1, &["good"]),
+    ] {
+        let outcome = exec(&origins, &format!("{start} {arguments}")).expect_code(code);
+        assert_eq!(take_log(&origins), ran, "{outcome}");
     }
 }

@@ -14,6 +14,7 @@ use provender_foundation::archive::{FileChanges, FileList, HiddenFiles};
 use provender_foundation::fs::{self, ResolvedPath};
 use provender_foundation::task::run_blocking;
 
+use crate::context::RunContext;
 use crate::module::error::ModuleInstallError;
 use crate::module::fetch::cached_fetcher::{CachedModuleFetcher, FetchedModulePackage};
 use crate::module::fetch::scratch_dir::ScratchDir;
@@ -21,6 +22,7 @@ use crate::module::install::decision::ModuleDifference;
 use crate::module::install::modules_dir::{ModulesDir, saved_file_list};
 use crate::module::job::ModuleJob;
 use crate::module::lock::verify::check_package;
+use crate::module::resolve::resolver::ModuleResolver;
 
 /// How many files of each kind a message names.
 const MAX_NAMES: usize = 10;
@@ -153,13 +155,13 @@ impl fmt::Display for ModuleChanges {
 
 /// Compares the installed modules of a root module with their locked packages.
 #[derive(Clone, Copy)]
-pub struct ChangeFinder<'c> {
-    pub fetcher: &'c CachedModuleFetcher<'c>,
+pub(super) struct ChangeFinder<'c> {
+    pub(super) fetcher: &'c CachedModuleFetcher<'c>,
     /// The directory for fetched packages. It must exist as long as `fetcher`, which reuses the
     /// packages in it.
-    pub scratch: &'c ScratchDir,
-    pub modules_dir: &'c ModulesDir,
-    pub lock: &'c ModuleLock,
+    pub(super) scratch: &'c ScratchDir,
+    pub(super) modules_dir: &'c ModulesDir,
+    pub(super) lock: &'c ModuleLock,
 }
 
 impl ChangeFinder<'_> {
@@ -209,26 +211,41 @@ impl ChangeFinder<'_> {
     ///
     /// Fails with [`ModuleInstallError::LockMismatch`] if the source now has another package. Also
     /// fails if the call cannot be resolved, or the package cannot be fetched or hashed.
-    pub async fn fetch(
+    pub(super) async fn fetch(
         &self,
         call: &UnresolvedCall,
         locked: &LockedModule,
     ) -> Result<PathBuf, ModuleInstallError> {
-        Ok(self.fetch_package(call, Some(locked)).await?.downloaded.root_dir)
+        Ok(fetch_package(self.fetcher, self.scratch, call, Some(locked)).await?.downloaded.root_dir)
     }
+}
 
-    /// Like [`Self::fetch`], but takes the source's current package if none is `locked`.
-    pub async fn fetch_package(
-        &self,
-        call: &UnresolvedCall,
-        locked: Option<&LockedModule>,
-    ) -> Result<FetchedModulePackage, ModuleInstallError> {
-        let job = ModuleJob::new(call.clone(), locked.cloned());
-        let resolved = self.fetcher.resolve(job).await?;
+/// Gives `read` the directory of the package of `call`, from the cache or else from `resolver`. Fails
+/// if it cannot be fetched, or is not the `locked` one.
+pub async fn read_package<T>(
+    context: &RunContext<'_>,
+    resolver: &ModuleResolver,
+    call: &UnresolvedCall,
+    locked: Option<&LockedModule>,
+    read: impl AsyncFnOnce(&Path) -> T,
+) -> Result<T, ModuleInstallError> {
+    let cache = context.writable_cache();
+    let fetcher = CachedModuleFetcher::for_install(resolver, cache.as_ref());
+    let scratch = ScratchDir::new(&context.temp_dir());
 
-        let package = Box::pin(self.fetcher.fetch(&resolved, self.scratch)).await?;
-        check_package(&package.downloaded, locked).await?;
+    let package = Box::pin(fetch_package(&fetcher, &scratch, call, locked)).await?;
+    Ok(read(&package.downloaded.root_dir).await)
+}
 
-        Ok(package)
-    }
+/// Takes the current package of the source if none is `locked`.
+pub(super) async fn fetch_package(
+    fetcher: &CachedModuleFetcher<'_>,
+    scratch: &ScratchDir,
+    call: &UnresolvedCall,
+    locked: Option<&LockedModule>,
+) -> Result<FetchedModulePackage, ModuleInstallError> {
+    let resolved = fetcher.resolve(ModuleJob::new(call.clone(), locked.cloned())).await?;
+    let package = Box::pin(fetcher.fetch(&resolved, scratch)).await?;
+    check_package(&package.downloaded, locked).await?;
+    Ok(package)
 }

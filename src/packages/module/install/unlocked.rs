@@ -13,6 +13,7 @@ use provender_protocols::git::checked_out_commit;
 
 use crate::module::error::ModuleInstallError;
 use crate::module::fetch::cached_fetcher::FetchedModulePackage;
+use crate::module::install::changes::fetch_package;
 use crate::module::install::installed::{InstallState, InstalledTree, KeptModule, restore_hint};
 use crate::module::install::manifest_format::{MODULES_MANIFEST_NAME, ModulesManifest};
 use crate::module::install::records::{InstallRecord, read_fingerprint};
@@ -107,7 +108,7 @@ impl InstalledTree<'_> {
         call: &UnresolvedCall,
     ) -> Result<InstallState, ModuleInstallError> {
         let FetchedModulePackage { downloaded, subdir } =
-            self.finder.fetch_package(call, None).await?;
+            fetch_package(self.finder.fetcher, self.finder.scratch, call, None).await?;
         let locked = LockedModule {
             source: call.source.id(),
             version: None,

@@ -170,6 +170,32 @@ fn pinned_commit_takes_no_request_without_a_rule_for_its_tags() {
 
 #[cfg(unix)]
 #[test]
+fn saved_plan_needs_no_tags_but_a_certain_denial_stops_it() {
+    use provender_test_support::fixtures::basic::{run_line, write_program};
+
+    let (mut modules, repository, [.., commit]) = vpc();
+    write_program(&modules.base, "bin/terraform", "true");
+    pin(&modules, &repository, &commit, "");
+    modules.base.run(["lock"]).expect_code(0);
+    modules.install(".", []).expect_code(0);
+    modules.base.cx.write("tfplan", "");
+
+    fs::remove_dir_all(&repository.bare).unwrap();
+    let cache = modules.base.cx.path("other-cache");
+    modules.base.cx.env("PROVENDER_CACHE_DIR", cache);
+    deny(&modules, "1.1.0");
+
+    let doubt = "cannot tell whether";
+    run_line(&modules.base, "exec -- terraform plan").expect_failure(1, doubt);
+    let applied = run_line(&modules.base, "exec -- terraform apply tfplan").expect_code(0);
+    assert!(applied.stderr.contains(doubt), "{applied}");
+
+    modules.base.cx.write("provender.hcl", "deny \"localhost/acme/vpc\" {}");
+    run_line(&modules.base, "exec -- terraform apply tfplan").expect_failure(1, "is denied");
+}
+
+#[cfg(unix)]
+#[test]
 fn terragrunt_stops_before_it_downloads_a_denied_unit() {
     use provender_test_support::fixtures::basic::{run_line, write_program};
     use provender_test_support::fixtures::terragrunt::unit_with_source;

@@ -1,0 +1,113 @@
+//! A download has no file that only another branch generates.
+
+use std::fs;
+
+use provender_test_support::Outcome;
+
+use super::terragrunt::unit;
+use super::terragrunt_gate::exec;
+use super::terragrunt_mirror::Origins;
+
+const HOOK: &str =
+    "  after_hook \"h\" {\n    commands = [\"apply\"]\n    execute = [\"date\"]\n  }\n";
+
+fn generate(path: &str, rest: &str) -> String {
+    let contents = "output \\\"more\\\" { value = \\\"of-branch\\\" }";
+    format!(
+        "generate \"g\" {{\n  path = \"{path}\"\n  if_exists = \"overwrite\"\n  contents = \"{contents}\"\n{rest}}}\n"
+    )
+}
+
+/// Plans the locked unit in `dir` with these `hooks` and further `blocks`.
+fn plan(origins: &Origins, dir: &str, hooks: &str, blocks: &str) -> Outcome {
+    let file = format!("{dir}/terragrunt.hcl");
+    if !origins.context().work_dir().join(&file).exists() {
+        origins.write_unit(dir, &origins.git_source("v1"), "");
+        origins.live.base.provender(&["lock", "--root", dir]);
+    }
+
+    origins.context().write(&file, unit(&origins.git_source("v1"), hooks) + blocks);
+    exec(origins, &format!("-- terragrunt plan --working-dir {dir}"))
+}
+
+#[test]
+fn file_of_a_removed_block_is_set_aside_and_that_of_the_source_comes_back() {
+    let Some(origins) = Origins::new() else { return };
+    let disabled = generate("more.tf", "  disable = true\n");
+
+    for (dir, path, hooks, later) in [
+        ("plain", "more.tf", "", ""),
+        ("hooked", "more.tf", HOOK, ""),
+        ("disabled", "more.tf", HOOK, &disabled),
+        ("replaced", "main.tf", "", ""),
+        ("replaced-hooked", "main.tf", HOOK, ""),
+    ] {
+        let branch = plan(&origins, dir, hooks, &generate(path, "")).expect_code(0);
+        assert!(branch.stdout.contains("of-branch"), "{branch}");
+
+        for is_first in [true, false] {
+            let outcome = plan(&origins, dir, hooks, later).expect_code(0);
+            assert!(
+                outcome.stdout.contains("from-v1") && !outcome.stdout.contains("of-branch"),
+                "{outcome}"
+            );
+            assert_eq!(outcome.stderr.contains("provender/changed"), is_first, "{outcome}");
+        }
+    }
+}
+
+#[test]
+fn nothing_is_set_aside_until_the_whole_unit_is_read() {
+    let Some(origins) = Origins::new() else { return };
+    let state = origins.context().path("state");
+    let backend = |path: &str| {
+        format!(
+            "remote_state {{\n  backend = \"local\"\n  config = {{ path = \"{}\" }}\n  generate = {{ path = {path}, if_exists = \"overwrite\" }}\n}}\n",
+            state.display()
+        )
+    };
+    plan(&origins, "app", "", &(backend("\"backend.tf\"") + &generate("more.tf", "")))
+        .expect_code(0);
+
+    let outcome =
+        plan(&origins, "app", "", &backend("run_cmd(\"echo\", \"backend.tf\")")).expect_code(0);
+    assert!(!outcome.stderr.contains("provender/changed"), "{outcome}");
+
+    let outcome = plan(&origins, "app", "", &backend("\"backend.tf\"")).expect_code(0);
+    assert!(
+        outcome.stderr.contains("added `app/more.tf`") && !outcome.stderr.contains("backend.tf"),
+        "{outcome}"
+    );
+}
+
+#[test]
+fn generated_state_stays() {
+    let Some(origins) = Origins::new() else { return };
+    let block = "generate \"g\" {\n  path = \"terraform.tfstate\"\n  if_exists = \"skip\"\n  disable_signature = true\n  contents = \"\"\n}\n";
+    plan(&origins, "app", "", block).expect_code(0);
+    let state =
+        origins.context().work_dir().join(origins.live.copied_file("app", "app/terraform.tfstate"));
+
+    plan(&origins, "app", "", "").expect_code(0);
+
+    assert!(fs::exists(state).unwrap());
+}
+
+#[test]
+fn files_of_a_variables_block_are_no_difference() {
+    let Some(mut origins) = Origins::new().filter(|origins| origins.live.is_current()) else {
+        return;
+    };
+    let text = "variable \"x\" {\n  default = \"unset\"\n}\noutput \"x\" {\n  value = var.x\n}\n";
+    origins.modules.commit([("app/main.tf", text)], "v1");
+
+    for kind in ["tfvar", "json"] {
+        origins.live.base.context.env("TG_EXPERIMENT", "variables-block");
+        let block =
+            format!("variables {{\n  kind = \"{kind}\"\n  inputs = {{ x = \"of-block\" }}\n}}\n");
+        assert!(plan(&origins, kind, "", &block).expect_code(0).stdout.contains("of-block"));
+
+        origins.live.base.context.env_remove("TG_EXPERIMENT");
+        assert!(plan(&origins, kind, "", "").expect_code(0).stdout.contains("unset"));
+    }
+}
