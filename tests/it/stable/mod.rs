@@ -68,6 +68,7 @@ fn released_samples_are_frozen() {
     for (release, digest) in [
         ("0.1.0", "e42228bedd16946c1c68f4a6a2259a50f9c1f4c851d9590d87a0139fd5cccbbd"),
         ("0.1.0-3eefefcd", "0e6b81d808c516e997fff29e1c84e40ba376ff118937b1b61d572695f0af24a2"),
+        ("0.1.0-e9ce27ce", "851ae205084dbc5fbf2be76267a596c5aa3f1e95af6a1301fb6b5ef934ee9396"),
     ] {
         let files = tree::tree_with_digests(&samples_dir().join(release)).join("\n");
 
