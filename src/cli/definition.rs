@@ -379,7 +379,7 @@ impl Command {
     /// options. `dir` is the directory of `--chdir`.
     pub(super) fn move_paths_to_roots(&mut self, dir: &Path) -> Result<(), Diagnostic> {
         if let Self::Upgrade(args) = self {
-            args.split_sources(dir);
+            args.split_sources(dir)?;
         }
         if let Self::Install(install::InstallArgs { addresses, dir: None, .. })
         | Self::Lock(lock::LockArgs { addresses, like_tool: false, .. })

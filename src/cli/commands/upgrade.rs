@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, shell};
 use provender_project::reject_directories;
 use provender_upgrade::{
     UpgradeMode, UpgradeOptions, UpgradeReport, UpgradeTarget, UpgradeTargets, upgrade,
@@ -33,9 +33,9 @@ pub(crate) struct UpgradeArgs {
     /// Take what the root module in DIR has locked, or those below DIR; a newer version stays
     ///
     /// With `--from qa --root prod`, `prod/db` gets the versions of `qa/db`. With
-    /// `--from */dev --root */prod`, `db/prod` gets those of `db/dev`. If a release's files differ from
-    /// those locked there, the old version stays and the command fails. Addresses and `--except` narrow
-    /// the upgrade.
+    /// `--from */dev --root */prod`, `db/prod` gets those of `db/dev`; several directories need
+    /// `--root` or `--recursive`. If a release's files differ from those locked there, the old version
+    /// stays and the command fails. Addresses and `--except` narrow the upgrade.
     #[arg(long, value_name = "DIR", num_args = 1.., conflicts_with = "major")]
     pub(crate) from: Vec<String>,
 
@@ -74,18 +74,20 @@ pub(crate) struct UpgradeArgs {
 }
 
 impl UpgradeArgs {
-    /// Moves the words after the first of `--from` to the addresses, unless they are further sources.
-    /// Without another selection, only a directory that is named like the first is one. `base` is the
-    /// directory of `--chdir`.
-    pub(crate) fn split_sources(&mut self, base: &Path) {
-        let Some(first) = self.from.first().map(PathBuf::from) else { return };
-        let has_selection = self.roots.recursive || !self.roots.root.is_empty();
+    /// Moves the words after the first of `--from` to the addresses, unless they are directories in
+    /// `base`, the directory of `--chdir`. Those are further sources.
+    ///
+    /// Fails for a further directory unless an option selects the targets, because it could be one.
+    pub(crate) fn split_sources(&mut self, base: &Path) -> Result<(), Diagnostic> {
+        let rest = self.from.len().min(1)..;
+        self.addresses.extend(self.from.extract_if(rest, |word| !base.join(word).is_dir()));
 
-        let is_source = |word: &String| {
-            base.join(word).is_dir()
-                && (has_selection || Path::new(word).file_name() == first.file_name())
-        };
-        self.addresses.extend(self.from.extract_if(1.., |word| !is_source(word)));
+        let has_selection = self.roots.recursive || !self.roots.root.is_empty();
+        let Some(dir) = self.from.get(1).filter(|_| !has_selection) else { return Ok(()) };
+        Err(ErrorKind::Usage
+            .error(format!("`{dir}` after `--from` could be a source or a target"))
+            .hint(format!("to upgrade it, pass it as {}", shell::option("--root", dir)))
+            .hint("to take its versions, select the targets with `--root DIR` or `--recursive`"))
     }
 
     pub(crate) fn options(&self) -> CommandOptions<'_> {

@@ -3,7 +3,7 @@
 //! A *receiver* is a root module of the run, which is to get the versions of its partner.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::{Path, PathBuf};
+use std::path::{Path, PathBuf, absolute};
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::fs::{normalize_path, real_path, to_slash_string};
@@ -119,8 +119,8 @@ async fn read_partners(
     Ok(partners)
 }
 
-/// Each of the directories `tops` offers at most one partner to a receiver. Of several, the receiver
-/// takes the one that shares the most parts of its path.
+/// Each of the directories `tops` offers at most one partner to a receiver. With several directories,
+/// the receiver takes the one in another stage.
 fn assign_roles(
     context: &RunContext<'_>,
     tops: &BTreeSet<PathBuf>,
@@ -149,22 +149,22 @@ fn assign_roles(
         }
 
         let offered = offers.iter().filter_map(|(top, known)| {
-            let (dir, partner) =
-                partners.get_key_value(&top.join(find_partner(dir, &stages, known)?))?;
-            Some((partner.name.as_str(), dir))
+            partners.get_key_value(&top.join(find_partner(dir, &stages, known)?))
         });
-        let offered: BTreeMap<_, _> = offered.collect();
+        let mut offered: BTreeMap<_, _> = offered.collect();
 
-        let names: Vec<_> = offered.keys().copied().collect();
         let receiver = context.name_of(dir);
-        let name = match names[..] {
-            [] => None,
-            [only] if tops.len() == 1 => {
-                (!is_other_component(&receiver, only, &receiver_names)).then_some(only)
-            }
-            _ => closest_partner(&receiver, &names, &receiver_names)?,
-        };
-        Ok(name.map_or(Role::Unpaired, |name| Role::Paired(offered[name].clone())))
+        offered.retain(|path, partner| match tops.len() {
+            1 => !is_other_component(&receiver, &partner.name, &receiver_names),
+            _ => differs_only_in_stage(dir, path),
+        });
+        if offered.len() > 1 {
+            let names = format_names(offered.values().map(|partner| &partner.name));
+            return Err(ErrorKind::Usage
+                .error(format!("`{receiver}` has no clear partner among {names}"))
+                .hint("promote it in a run of its own, with one directory after `--from`"));
+        }
+        Ok(offered.pop_first().map_or(Role::Unpaired, |(path, _)| Role::Paired(path.clone())))
     };
     dirs.map(role).collect()
 }
@@ -181,31 +181,12 @@ fn is_other_component(receiver: &str, partner: &str, receivers: &[String]) -> bo
     !component.as_os_str().is_empty() && receivers.iter().any(|other| Path::new(other) == stage)
 }
 
-/// The one of `partners` that shares the most parts of its path with `receiver`. `None` if each of
-/// those is closer to another of the `receivers`.
-///
-/// Fails if several share as many.
-fn closest_partner<'p>(
-    receiver: &str,
-    partners: &[&'p str],
-    receivers: &[String],
-) -> Result<Option<&'p str>, Diagnostic> {
-    let shared = |one: &str, other: &str| {
-        one.split('/').filter(|part| other.split('/').any(|own| own == *part)).count()
-    };
-
-    let most = partners.iter().map(|partner| shared(receiver, partner)).max().unwrap_or_default();
-    let mut closest = partners.to_vec();
-    closest.retain(|partner| shared(receiver, partner) == most);
-
-    let is_taken = |partner: &&str| receivers.iter().any(|other| shared(other, partner) > most);
-    match closest[..] {
-        _ if closest.iter().all(is_taken) => Ok(None),
-        [only] => Ok(Some(only)),
-        _ => Err(ErrorKind::Usage
-            .error(format!("`{receiver}` has no clear partner among {}", format_names(partners)))
-            .hint("promote it in a run of its own, with one directory after `--from`")),
-    }
+/// Whether two directories differ in exactly one part of their paths, as `db/dev` and `db/prod` do.
+fn differs_only_in_stage(one: &Path, other: &Path) -> bool {
+    let [one, other] =
+        [one, other].map(|dir| normalize_path(&absolute(dir).unwrap_or_else(|_| dir.to_owned())));
+    one.iter().count() == other.iter().count()
+        && one.iter().zip(&other).filter(|(one, other)| one != other).count() == 1
 }
 
 /// Which of the `known` paths belongs to the root module in `dir`. That is its path from one of the
@@ -225,21 +206,17 @@ mod tests {
     use super::*;
 
     #[test]
-    fn closest_partner_shares_the_most_parts_with_no_other_receiver() {
-        for (receiver, partners, expected) in [
-            ("db/prod", "db/dev web/dev", Some(Some("db/dev"))),
-            ("eu/db/prod", "eu/db/dev us/db/dev eu/web/dev", Some(Some("eu/db/dev"))),
-            ("eu/cache/prod", "eu/db/dev us/db/dev", Some(None)),
-            ("cache/prod", "db/dev web/dev", None),
-            ("db/prod", "db/dev db/qa", None),
+    fn partners_differ_in_exactly_one_part() {
+        for (receiver, partner, expected) in [
+            ("db/prod", "db/dev", true),
+            ("prod/eu/db", "prod/../qa/eu/db", true),
+            ("eu/web-prod", "eu/web-dev", true),
+            ("eu/cache/prod", "eu/db/dev", false),
+            ("eu/us/prod", "us/eu/prod", false),
+            ("db/prod/eu", "db/dev", false),
         ] {
-            let partners: Vec<_> = partners.split(' ').collect();
-            let receivers = [receiver, "eu/db/prod"].map(str::to_owned);
-            assert_eq!(
-                closest_partner(receiver, &partners, &receivers).ok(),
-                expected,
-                "{receiver}"
-            );
+            let is_partner = differs_only_in_stage(Path::new(receiver), Path::new(partner));
+            assert_eq!(is_partner, expected, "{receiver} and {partner}");
         }
     }
 

@@ -348,6 +348,7 @@ fn several_sources_pair_with_the_stages_of_their_components() {
         "--root db/prod web/prod --from db/dev web/dev net",
         "--from db/dev web/dev --root db web/prod web/dev cache/prod",
         "--from db/dev --root db/prod web/prod",
+        "-C db --from dev ../web/dev --root prod ../web/prod",
     ] {
         let fixture = with_components();
 
@@ -360,12 +361,44 @@ fn several_sources_pair_with_the_stages_of_their_components() {
 }
 
 #[test]
+fn root_module_without_a_stage_of_its_own_component_stays() {
+    let fixture = with_components();
+    for (root, version) in [("eu/db/dev", "1.1.0"), ("eu/cache/prod", "1.0.0")] {
+        fixture.root_in(root, [("acme/net", version)]);
+        fixture.run(["lock", "--root", root, "--platform", LINUX]).expect_code(0);
+    }
+    let line = "--from db/dev eu/db/dev --root db/prod cache/prod eu/cache/prod";
+
+    let outcome = run_upgrade(&fixture, &line.split(' ').collect::<Vec<_>>()).expect_code(0);
+
+    assert!(outcome.stderr.contains("nothing is promoted"), "{outcome}");
+    for (root, version) in
+        [("db/prod", "1.1.0"), ("cache/prod", "1.0.0"), ("eu/cache/prod", "1.0.0")]
+    {
+        assert!(locks_version(&fixture, root, version), "{root}");
+    }
+}
+
+#[test]
+fn second_directory_needs_an_option_that_selects_the_targets() {
+    let fixture = with_components();
+    fixture.cx.write("provender.hcl", "recursive = true\n");
+
+    for dir in ["web/dev", "db/prod"] {
+        run_upgrade(&fixture, &["--from", "db/dev", dir])
+            .expect_failure(exit_code::USAGE, &format!("`--root {dir}`"));
+    }
+
+    assert!(locks_version(&fixture, "db/prod", "1.0.0"));
+}
+
+#[test]
 fn unclear_pair_is_refused_before_anything_changes() {
     let fixture = with_components();
-    let line = "--from db/dev web/dev --root db/prod cache/prod";
+    let line = "--from db/dev web/dev web/prod --root db/prod";
 
     run_upgrade(&fixture, &line.split(' ').collect::<Vec<_>>())
-        .expect_failure(exit_code::USAGE, "`cache/prod` has no clear partner");
+        .expect_failure(exit_code::USAGE, "`db/prod` has no clear partner");
 
     assert!(locks_version(&fixture, "db/prod", "1.0.0"));
 }
