@@ -1,5 +1,6 @@
 //! Reads lock files from disk. In an untrusted repository, they may be symlinks to other files.
 
+use std::fmt::Arguments;
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -8,7 +9,7 @@ use provender_foundation::diagnostic::{
 };
 use provender_foundation::fs;
 use provender_foundation::fs::{DiskError, LinkedFile, ReadRoot, ReadRootError};
-use provender_foundation::hcl::{HclFileError, MAX_CONFIG_BYTES, MAX_HCL_BYTES};
+use provender_foundation::hcl::{HclFileError, HclMessage, MAX_CONFIG_BYTES, MAX_HCL_BYTES};
 use provender_foundation::text;
 
 use crate::lockfile::modules::MODULE_LOCK_NAME;
@@ -45,6 +46,27 @@ impl From<LockFileError> for Diagnostic {
 /// The hint for an unresolved merge conflict in a lock file.
 pub(super) fn conflict_hint() -> Hint {
     hint!("run ", Suggestion::lock(), " to resolve it")
+}
+
+/// How to read a provider or a call that has two entries, as git may leave it in a clean merge. A
+/// third entry is always refused.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum RepeatedEntries {
+    Refuse,
+    TakeFirst,
+    TakeSecond,
+}
+
+impl RepeatedEntries {
+    /// Whether to take the entry that is the `count`th of its `subject`.
+    pub(super) fn takes(self, count: usize, subject: Arguments<'_>) -> Result<bool, HclMessage> {
+        if count == 1 || (count == 2 && self != Self::Refuse) {
+            return Ok(count == 1 || self == Self::TakeSecond);
+        }
+
+        let message = HclMessage::from(format!("{subject} is locked twice"));
+        Err(message.with_hint(conflict_hint().or("remove all but one of its entries")))
+    }
 }
 
 /// The maximum size in bytes of the lock file at `path`. A module lock has a line for each call, so

@@ -10,11 +10,11 @@ mod modules;
 mod providers;
 mod update;
 
-pub use file::{LockFileError, LockFileText, max_lock_file_bytes, no_lock_file};
+pub use file::{LockFileError, LockFileText, RepeatedEntries, max_lock_file_bytes, no_lock_file};
 pub use location::{LockFilePath, LockFiles, LockOwner};
 pub use modules::{LockedModule, MODULE_LOCK_NAME, ModuleLock};
 pub use providers::{
     LOCK_FILE_NAME, NonCanonicalConstraints, ProviderLock, ProviderLocks, UnknownLockBlocks,
     parse_header_tool,
 };
-pub use update::updated_lock_text;
+pub use update::{commented_lock_text, updated_lock_text};

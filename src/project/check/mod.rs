@@ -15,7 +15,7 @@ use provender_packages::report::VerifyReport;
 
 use crate::check::installable::PendingPackages;
 use crate::install::ensure_separate_data_dirs;
-use crate::lock::{LockRequest, lock_resolved, resolve_for_lock};
+use crate::lock::{LockRequest, Merges, lock_resolved, resolve_for_lock};
 use crate::resolve::{ModuleReadMode, ResolvedRoot};
 use crate::roots::{
     ConfiguredRoot, NamedRoot, SearchMode, SelectedRoots, UnlockedUnits, explain_other_tool,
@@ -67,7 +67,8 @@ pub async fn check(context: &RunContext<'_>) -> Result<CheckReport, Diagnostic> 
     let cache = configured.writable_cache();
     let downloader = found.downloader(&*reporter, cache.as_ref());
     let request = LockRequest::for_check(configured, roots);
-    let resolved = Box::pin(resolve_for_lock(&downloader, &request, files)).await;
+    let merges = Merges::new();
+    let resolved = Box::pin(resolve_for_lock(&downloader, &request, &merges, files)).await;
 
     let mut modules = VerifiedModules::default();
     if shares_resolution {
@@ -76,7 +77,7 @@ pub async fn check(context: &RunContext<'_>) -> Result<CheckReport, Diagnostic> 
     }
     let pending = PendingPackages::new(&install_roots, &resolved);
 
-    let (mut summary, _) = Box::pin(lock_resolved(&downloader, &request, resolved)).await;
+    let (mut summary, _) = Box::pin(lock_resolved(&downloader, &request, &merges, resolved)).await;
     Box::pin(pending.fetch(&downloader, &request.options, &mut summary)).await;
     for (root, outcome) in request.roots.iter().zip(&mut summary.roots) {
         explain_other_tool(configured, root, Ok(&mut outcome.summary));

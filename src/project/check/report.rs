@@ -64,10 +64,13 @@ fn remove_repetitions(published: &mut VerifyReport, roots: &RunSummary) {
     let errors_of = |root: &str| summaries.get(root).copied().into_iter().flat_map(Summary::errors);
     let is_outdated = |root: &str| errors_of(root).any(Diagnostic::is_outdated_lock);
 
-    // `lock` reads an invalid file only if it can repair it.
+    // `lock` has refused an invalid file with an error of its own, unless it can repair it.
     published.findings.retain(|finding| {
-        let is_repaired = finding.needs_lock() || finding.kind == FindingKind::InvalidLockFile;
-        !(is_repaired && is_outdated(finding_root(finding)))
+        let root = finding_root(finding);
+        let is_invalid = finding.kind == FindingKind::InvalidLockFile;
+        let is_refused =
+            is_invalid && errors_of(root).any(|error| error.kind() == ErrorKind::Local);
+        !(is_refused || ((is_invalid || finding.needs_lock()) && is_outdated(root)))
     });
 
     let is_repeated = |error: &Diagnostic, root: Option<&str>| {

@@ -3,7 +3,7 @@
 //! This file finds the root modules and returns the report.
 //!
 //! - `run` has the steps.
-//! - `merge` resolves the merge conflicts in lock files first.
+//! - `merge` merges conflicted lock files in memory, which the steps then start from.
 //! - `plan` holds the new locks of a root module, and writes or compares them. `write` does that
 //!   for one file.
 //! - `providers` hashes all provider packages, and `hasher` hashes a single package.
@@ -19,7 +19,7 @@ mod run;
 mod warnings;
 mod write;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -37,11 +37,12 @@ use crate::resolve::{
 };
 use crate::roots::{
     DependencyScope, HashCommand, RunSummary, SearchMode, SelectedRoots, UnlockedUnits,
-    explain_other_tool, reject_directories,
+    explain_other_tool, locate_lock_files, reject_directories,
 };
 
 pub(crate) use hasher::attribute_cached_hashes;
 pub use hasher::{LockOptions, PackageHasher};
+pub(crate) use merge::Merges;
 pub use plan::{LockPlan, ToleratedFailures, apply_plans};
 pub use platforms::PlatformDetector;
 pub use providers::hash_providers;
@@ -175,7 +176,6 @@ pub async fn lock(
         roots: found.with_sources(context, unlocked).await,
         only_providers,
         only_modules,
-        merges: BTreeMap::new(),
         scope: selection.scope,
         is_upgrade: selection.is_upgrade,
         unused_entries,
@@ -207,11 +207,16 @@ pub async fn lock(
 
     let writes = request.options.write_mode == WriteMode::Write;
     let markers = writes.then(|| found.mark_assumed_roots(context));
-    Box::pin(merge::resolve_conflicts(context, &downloader, &mut request)).await;
+    let merges = Box::pin(merge::merge_conflicts(context, &downloader, &request)).await;
 
-    let resolved =
-        Box::pin(resolve_for_lock(&downloader, &request, ModuleReadMode::Packages)).await;
-    let (mut roots, mut changes) = Box::pin(lock_resolved(&downloader, &request, resolved)).await;
+    let files = ModuleReadMode::Packages;
+    let resolved = Box::pin(resolve_for_lock(&downloader, &request, &merges, files)).await;
+    let (mut roots, mut changes) =
+        Box::pin(lock_resolved(&downloader, &request, &merges, resolved)).await;
+    if writes && !merges.is_empty() {
+        // Whether a unit shares the files of its source depends on their entries.
+        locate_lock_files(context, request.roots.iter_mut().map(|root| &mut root.module)).await;
+    }
     if writes {
         roots.update_copies(context, &request.roots).await;
     }

@@ -4,8 +4,8 @@ use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use provender_configuration::UnresolvedCall;
 use provender_configuration::lockfile::{LOCK_FILE_NAME, LockFilePath, ProviderLocks};
+use provender_configuration::{RootModule, UnresolvedCall};
 use provender_foundation::address::{CallKey, Platform, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, ReasonDetail, Suggestion, hint};
 use provender_foundation::fs;
@@ -14,12 +14,13 @@ use provender_foundation::task::boxed;
 use provender_packages::report::{Action, ModuleOutcome, Summary, WriteMode, outdated_lock_error};
 
 use crate::changes::{VersionChange, compare_modules, compare_providers};
+use crate::lock::merge::Merge;
 use crate::lock::write::{apply_module_changes, write_lock_file};
 use crate::resolve::{
     LockDiff, ProviderConstraints, ResolvedRoot, UnusedEntries, note_kept_providers,
 };
 use crate::roots::{
-    ConfiguredRoot, DependencyScope, LockingSettings, LockingState, WriteOutcome,
+    ConfiguredRoot, DependencyScope, LockingSettings, LockingState, WriteOutcome, is_shared,
     read_locks_leniently,
 };
 
@@ -37,6 +38,8 @@ pub struct LockPlan<'r> {
     locks_modules: bool,
     /// Whether the dependency lock file is written or compared.
     locks_providers: bool,
+    /// The conflicts that the new locks resolve.
+    pub(super) merge: Option<&'r Merge<'r>>,
     /// What [`apply_plans`] has changed in the lock files, or would change.
     pub(super) changes: RefCell<Vec<VersionChange>>,
 }
@@ -82,6 +85,7 @@ impl<'r> LockPlan<'r> {
             failed_calls,
             locks_modules: scope != DependencyScope::Providers,
             locks_providers: scope != DependencyScope::Modules,
+            merge: None,
             changes: RefCell::default(),
         }
     }
@@ -113,6 +117,14 @@ impl<'r> LockPlan<'r> {
         };
         if write_mode == WriteMode::Write
             && let Err(error) = self.check_concurrent_changes()
+        {
+            self.state.fail(error);
+        }
+
+        if let Some(merge) = self.merge
+            && write_mode == WriteMode::Write
+            && !self.state.has_failed()
+            && let Err(error) = merge.begin_write(&self.state)
         {
             self.state.fail(error);
         }
@@ -187,9 +199,8 @@ impl<'r> LockPlan<'r> {
             }
         }
 
-        let is_covered = || self.is_covered_by_source(&new);
-        let reporter = state.options.reporter;
-        match write_lock_file(file, state.render(&new), is_covered, write_mode, reporter).await {
+        let is_covered = |root: &RootModule| self.is_covered_by_source(root, &new);
+        match write_lock_file(state, file, state.render(&new), is_covered, write_mode).await {
             Ok(WriteOutcome::Unchanged) => {}
             Ok(WriteOutcome::Written) => {
                 state.record_written_locks(&new);
@@ -208,8 +219,12 @@ impl<'r> LockPlan<'r> {
     }
 
     /// Whether the file of the unit's source has the selected versions, with all hashes in `new`.
-    fn is_covered_by_source(&self, new: &ProviderLocks) -> Result<bool, Diagnostic> {
-        let of_source = read_locks_leniently(&self.state.root.module)?.providers;
+    fn is_covered_by_source(
+        &self,
+        unit: &RootModule,
+        new: &ProviderLocks,
+    ) -> Result<bool, Diagnostic> {
+        let of_source = read_locks_leniently(unit)?.providers;
         let mut selected =
             self.state.providers().filter_map(|(addr, _)| new.providers.get_key_value(addr));
 
@@ -252,7 +267,9 @@ impl<'r> LockPlan<'r> {
             facts.extend((!file.own.unchecked().exists()).then(|| file_fact("does not exist")));
         }
         facts.extend(missing_hash_facts(&self.state, new));
-        if facts.is_empty() && resolved.tool_change().is_move {
+        if facts.is_empty() && self.state.is_merge {
+            facts.push(file_fact("has a merge conflict"));
+        } else if facts.is_empty() && resolved.tool_change().is_move {
             facts.push(file_fact("has the header of the other tool"));
         } else if facts.is_empty() {
             facts.push(file_fact(
@@ -275,7 +292,8 @@ impl<'r> LockPlan<'r> {
 }
 
 /// Writes or compares the lock files of all `plans`. A unit that shares the lock files of its local
-/// source is applied after that source, and stays unchanged if the source has failed.
+/// source is applied after that source, and stays unchanged if the source has failed. A root module
+/// with a symlink to a lock file comes late, too.
 pub async fn apply_plans(plans: &[&LockPlan<'_>], write_mode: WriteMode) {
     if let Some(first) = plans.first() {
         let locking = plans.iter().filter(|plan| plan.locks_providers);
@@ -283,8 +301,9 @@ pub async fn apply_plans(plans: &[&LockPlan<'_>], write_mode: WriteMode) {
         note_kept_providers(diffs, first.state.options.reporter);
     }
 
-    let (sharing, others): (Vec<&LockPlan<'_>>, Vec<_>) =
-        plans.iter().partition(|plan| plan.source_dir().is_some());
+    let (sharing, others): (Vec<&LockPlan<'_>>, Vec<_>) = plans
+        .iter()
+        .partition(|plan| plan.state.root.module.lock_files.both().into_iter().any(is_shared));
 
     let mut failed = BTreeSet::new();
     for plan in others {

@@ -1,14 +1,14 @@
-//! Finds the platforms that a new version of a provider is locked for.
+//! Finds the platforms that a new version of a provider is locked for, and those of the sides of a merge.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use tokio::sync::{Mutex, Semaphore};
+use tokio::sync::{Mutex, OwnedMutexGuard, Semaphore};
 use tracing::Instrument;
 
 use provender_configuration::lockfile::ProviderLock;
 use provender_foundation::address::{Platform, ProviderAddr};
-use provender_foundation::diagnostic::with_causes;
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::task::{SingleFlightCache, run_blocking};
 use provender_foundation::version::Version;
@@ -58,7 +58,54 @@ impl<'a> PlatformDetector<'a> {
         addr: &ProviderAddr,
         lock: &ProviderLock,
     ) -> BTreeSet<Platform> {
+        self.find_all(root, addr, lock).await.unwrap_or_else(|(known, failure)| {
+            if let Some(error) = failure {
+                tracing::warn!("cannot find all locked platforms: {}", with_causes(&error));
+            }
+            known
+        })
+    }
+
+    /// The platforms of all `h1:` hashes in `lock`. Fails with those that are known, and with the
+    /// error of the source, unless that merely lacks a package.
+    pub(super) async fn find_all(
+        &self,
+        root: &ConfiguredRoot<'_>,
+        addr: &ProviderAddr,
+        lock: &ProviderLock,
+    ) -> Result<BTreeSet<Platform>, (BTreeSet<Platform>, Option<Diagnostic>)> {
         let locked: Vec<_> = lock.hashes.iter().filter(|hash| is_h1(hash)).cloned().collect();
+        let is_done = |owners: &HashOwners| all_platforms(owners, &locked).is_some();
+        let owners = self.search(root, addr, lock, &locked, is_done).await;
+
+        all_platforms(&owners, &locked)
+            .ok_or_else(|| (owners.platforms(&locked), owners.source_failure().cloned()))
+    }
+
+    /// Fails unless each hash in `lock` belongs to a package that its source has published.
+    pub(super) async fn check_published(
+        &self,
+        root: &ConfiguredRoot<'_>,
+        addr: &ProviderAddr,
+        lock: &ProviderLock,
+    ) -> Result<(), Diagnostic> {
+        let is_done = |owners: &HashOwners| owners.unowned(&lock.hashes).is_empty();
+        let owners = self.search(root, addr, lock, &lock.hashes, is_done).await;
+
+        let Some(hash) = owners.unowned(&lock.hashes).pop() else { return Ok(()) };
+        let unknown = || ErrorKind::Verification.error(format!("found no package with `{hash}`"));
+        Err(owners.source_failure().cloned().unwrap_or_else(unknown))
+    }
+
+    /// Looks for the packages of the `locked` hashes of `lock`, until `is_done` or the source fails.
+    async fn search(
+        &self,
+        root: &ConfiguredRoot<'_>,
+        addr: &ProviderAddr,
+        lock: &ProviderLock,
+        locked: &[PackageHash],
+        is_done: impl Fn(&HashOwners) -> bool,
+    ) -> OwnedMutexGuard<HashOwners> {
         let real_addr = addr.resolve_alias(root.source.policy().rules.backend_host());
         let cached = self.find_in_cache(&real_addr, lock).await;
 
@@ -66,8 +113,7 @@ impl<'a> PlatformDetector<'a> {
         let new = async || {
             Mutex::new(HashOwners::new(addr, &lock.version, root.platforms.iter().cloned()))
         };
-        let release = self.releases.get_or_init(key, new).await;
-        let mut owners = release.lock().await;
+        let mut owners = self.releases.get_or_init(key, new).await.lock_owned().await;
         for (platform, hashes) in cached {
             owners.add_package(&platform, hashes);
         }
@@ -75,17 +121,10 @@ impl<'a> PlatformDetector<'a> {
         let downloader = root.downloader(self.downloader);
         let hasher = PackageHasher::new(root.source, &downloader, &self.options.temp_dir);
         let hash = async |meta: &PackageMeta| self.hash(hasher, meta).await;
-        let is_done = |owners: &HashOwners| {
-            all_platforms(owners, &locked).is_some() || owners.source_failure().is_some()
-        };
-        owners.search(hasher.cached_fetcher, &locked, hash, is_done).await;
-
-        all_platforms(&owners, &locked).unwrap_or_else(|| {
-            if let Some(error) = owners.source_failure() {
-                tracing::warn!("cannot find all locked platforms: {}", with_causes(error));
-            }
-            owners.platforms(&locked)
-        })
+        let is_done = |owners: &HashOwners| is_done(owners) || owners.source_failure().is_some();
+        owners.read_checksums(hasher.cached_fetcher, locked).await;
+        owners.search(hasher.cached_fetcher, locked, hash, is_done).await;
+        owners
     }
 
     async fn find_in_cache(

@@ -1,6 +1,6 @@
 //! `lock`: resolves all root modules, hashes their providers, and writes the lock files last.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use provender_foundation::address::{Platform, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, LockSuggestion, Suggestion, hint};
@@ -12,6 +12,7 @@ use provender_packages::report::{Reporter, WriteMode, update_locks_hint};
 
 use crate::changes::VersionChanges;
 use crate::lock::hasher::LockOptions;
+use crate::lock::merge::{Merge, Merges, report_merges};
 use crate::lock::plan::{LockPlan, ToleratedFailures, apply_plans};
 use crate::lock::platforms::PlatformDetector;
 use crate::lock::providers::hash_providers;
@@ -36,9 +37,6 @@ pub(crate) struct LockRequest<'s> {
     pub(crate) only_providers: BTreeSet<ProviderAddr>,
     /// The modules that the user names, which needs `--upgrade`.
     pub(crate) only_modules: Vec<ModuleSelector>,
-    /// The root modules whose lock files have had a merge conflict, by index, with the error if it
-    /// remains.
-    pub(crate) merges: BTreeMap<usize, Result<(), Diagnostic>>,
     pub(crate) scope: DependencyScope,
     /// `--upgrade`: selects the newest versions that the constraints allow.
     pub(crate) is_upgrade: bool,
@@ -55,7 +53,6 @@ impl<'s> LockRequest<'s> {
             roots,
             only_providers: BTreeSet::new(),
             only_modules: Vec::new(),
-            merges: BTreeMap::new(),
             scope: DependencyScope::All,
             is_upgrade: false,
             unused_entries: UnusedEntries::RemoveIfSafe,
@@ -108,24 +105,23 @@ impl<'s> LockRequest<'s> {
 pub(crate) async fn lock_resolved(
     downloader: &ProviderDownloader<'_>,
     request: &LockRequest<'_>,
+    merges: &Merges<'_>,
     resolved: Vec<Result<ResolvedRoot, Diagnostic>>,
 ) -> (RunSummary, VersionChanges) {
     let mut plans = Vec::new();
     let mut needed = Vec::new();
-    for (root, resolved) in request.roots.iter().zip(resolved) {
+    for (index, resolved) in resolved.into_iter().enumerate() {
+        let merge = merges.get(&index).and_then(|merge| merge.as_ref().ok());
+        let root = merge.map_or(&request.roots[index], |merge| &merge.root);
         let resolved = resolved.and_then(|resolved| {
             let is_named = |addr: &_| request.is_upgrade && request.only_providers.contains(addr);
             let error = resolved.private_change_error(is_named, &request.only_modules);
             error.map_or(Ok(resolved), Err)
         });
         needed.extend(resolved.iter().flat_map(|resolved| needed_lock_files(root, resolved)));
-        plans.push(resolved.map(|resolved| plan(root, resolved, request, downloader.reporter)));
-    }
-
-    for &index in request.merges.keys() {
-        if let Ok(plan) = &mut plans[index] {
-            plan.state.keep_complete_entries();
-        }
+        plans.push(
+            resolved.map(|resolved| plan(root, resolved, merge, request, downloader.reporter)),
+        );
     }
 
     let readable: Vec<_> = plans.iter().flatten().collect();
@@ -133,6 +129,7 @@ pub(crate) async fn lock_resolved(
     hash_providers(&readable, request.hash_command, &locked_platforms).await;
 
     apply_plans(&readable, request.options.write_mode).await;
+    report_merges(&readable, request.options.write_mode, downloader.reporter);
     if request.options.is_check {
         fail_on_differences(&readable);
     } else {
@@ -186,6 +183,7 @@ fn fail_on_differences(plans: &[&LockPlan<'_>]) {
 pub(crate) async fn resolve_for_lock(
     downloader: &ProviderDownloader<'_>,
     request: &LockRequest<'_>,
+    merges: &Merges<'_>,
     files: ModuleReadMode,
 ) -> Vec<Result<ResolvedRoot, Diagnostic>> {
     let temp_dir = ConfinedPath::new(&request.options.temp_dir);
@@ -193,34 +191,45 @@ pub(crate) async fn resolve_for_lock(
 
     let resolver = request.resolver(downloader, files);
     let overrides = request.overrides();
-    let after_merge = VersionOverrides { is_merge: true, ..overrides.clone() };
+    let merged = merges.values().flatten();
+    let merged: Vec<_> = merged.map(|merge| (merge, merge.overrides(overrides.clone()))).collect();
+
     let mut pinned: Vec<_> = request.roots.iter().map(|root| (root, &overrides)).collect();
-    for &index in request.merges.keys() {
-        pinned[index].1 = &after_merge;
+    for (merge, overrides) in &merged {
+        pinned[merge.index] = (&merge.root, overrides);
     }
 
     let mut results = resolver.resolve_modules(&pinned).await;
-    for (&index, merge) in &request.merges {
+    for (&index, merge) in merges {
         if let Err(error) = merge {
             results[index] = Err(error.clone());
         }
     }
     reject_unknown_names(&mut results, request);
 
-    let constraints = |_, resolved: &ResolvedRoot| providers_to_lock(resolved, request);
+    let constraints = |index, resolved: &ResolvedRoot| {
+        providers_to_lock(resolved, merges.contains_key(&index), request)
+    };
     resolver.resolve_providers(&pinned, results, &constraints).await
 }
 
 /// Whether `request` locks everything in a root module, and not only the providers that it names.
-fn locks_everything(resolved: &ResolvedRoot, request: &LockRequest<'_>) -> bool {
+/// A conflict is always resolved as a whole.
+fn locks_everything(resolved: &ResolvedRoot, is_merge: bool, request: &LockRequest<'_>) -> bool {
     // A new version of a module can change what its root module requires of any provider.
-    !request.has_names() || request.only_modules.iter().any(|name| calls(resolved, name))
+    is_merge
+        || !request.has_names()
+        || request.only_modules.iter().any(|name| calls(resolved, name))
 }
 
-fn providers_to_lock(resolved: &ResolvedRoot, request: &LockRequest<'_>) -> ProviderConstraints {
+fn providers_to_lock(
+    resolved: &ResolvedRoot,
+    is_merge: bool,
+    request: &LockRequest<'_>,
+) -> ProviderConstraints {
     let mut constraints = resolved.constraints().clone();
 
-    if !locks_everything(resolved, request) {
+    if !locks_everything(resolved, is_merge, request) {
         // The first lock file of a unit replaces that of its source, whose other entries must
         // stay.
         let locks_any = request.only_providers.iter().any(|addr| constraints.contains_key(addr));
@@ -247,6 +256,7 @@ fn providers_to_lock(resolved: &ResolvedRoot, request: &LockRequest<'_>) -> Prov
 fn plan<'r>(
     root: &'r ConfiguredRoot<'r>,
     resolved: ResolvedRoot,
+    merge: Option<&'r Merge<'r>>,
     request: &LockRequest<'_>,
     reporter: &'r dyn Reporter,
 ) -> LockPlan<'r> {
@@ -254,7 +264,7 @@ fn plan<'r>(
     let options = LockingSettings { command: LockingCommand::Lock, write_mode, reporter };
 
     let keep = ToleratedFailures::default();
-    if !locks_everything(&resolved, request) {
+    if !locks_everything(&resolved, merge.is_some(), request) {
         let has_named_provider = !resolved.constraints().is_empty();
         let unused = match request.unused_entries {
             UnusedEntries::RemoveIfSafe | UnusedEntries::Remove => UnusedEntries::Ignore,
@@ -272,7 +282,11 @@ fn plan<'r>(
         errors.extend(resolved.unlocked_downloads());
     }
 
-    let plan = LockPlan::new(root, resolved, request.unused_entries, &keep, options);
+    let mut plan = match merge {
+        Some(merge) => merge.plan(resolved, request.unused_entries, options),
+        None => LockPlan::new(root, resolved, request.unused_entries, &keep, options),
+    };
+    plan.state.adds_comments = !request.options.is_check;
     for error in errors {
         plan.state.fail(error);
     }

@@ -5,8 +5,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use provender_configuration::STACK_LOCKS_DIR;
-use provender_configuration::lockfile::{LockFilePath, LockOwner, MODULE_LOCK_NAME, ModuleLock};
+use provender_configuration::lockfile::{
+    LockFilePath, LockOwner, MODULE_LOCK_NAME, ModuleLock, commented_lock_text,
+};
+use provender_configuration::{RootModule, STACK_LOCKS_DIR};
 use provender_foundation::address::CallKey;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, ReasonDetail, UserDisplay};
 use provender_foundation::hcl::{MAX_CONFIG_BYTES, MAX_HCL_BYTES};
@@ -17,20 +19,26 @@ use provender_packages::report::{
 };
 
 use crate::resolve::{LockDiff, ModuleChange, ResolvedRoot};
-use crate::roots::{LockingState, WriteOutcome, update_lock_file};
+use crate::roots::{LockingState, WriteOutcome, update_lock_file, write_if_changed};
 
 /// Writes `text` to the root module's own file, or compares it. If the file that applies belongs to
 /// the source of a unit, and `is_covered` finds all of the new locks in it, nothing changes.
 pub(super) async fn write_lock_file(
+    state: &LockingState<'_>,
     file: &LockFilePath,
     text: String,
-    is_covered: impl FnOnce() -> Result<bool, Diagnostic>,
+    is_covered: impl FnOnce(&RootModule) -> Result<bool, Diagnostic>,
     write_mode: WriteMode,
-    reporter: &dyn Reporter,
 ) -> Result<WriteOutcome, Diagnostic> {
     if let Some(source) = file.source_dir() {
+        // The source has been written by now, and may differ from its merged text in memory.
+        let mut root = state.root.module.clone();
+        if state.is_merge && write_mode == WriteMode::Write {
+            root.repository = root.repository.with_overlay(BTreeMap::new());
+        }
+
         // A unit shares the file of its source for as long as that covers its requirements.
-        if is_covered()? {
+        if is_covered(&root)? {
             return Ok(WriteOutcome::Unchanged);
         }
         if write_mode == WriteMode::DryRun {
@@ -51,13 +59,19 @@ pub(super) async fn write_lock_file(
 
     let path = file.own.clone();
     let is_new = !path.unchecked().exists();
-    let outcome = run_blocking(move || update_lock_file(&path, &text, write_mode)).await?;
+    let adds_comments = state.adds_comments && path.unchecked().ends_with(MODULE_LOCK_NAME);
+    let write = move || match update_lock_file(&path, &text, write_mode)? {
+        WriteOutcome::Unchanged if adds_comments => commented_lock_text(path.unchecked(), &text)
+            .map_or(Ok(WriteOutcome::Unchanged), |text| write_if_changed(&path, &text, write_mode)),
+        outcome => Ok(outcome),
+    };
+    let outcome = run_blocking(write).await?;
 
     // Generated units keep their lock files in a directory that the user may not expect, so name it
     // when a file is created there.
     let is_in_stack = file.own.unchecked().starts_with(file.own.root().join(STACK_LOCKS_DIR));
     if is_new && is_in_stack && outcome == WriteOutcome::Written {
-        reporter.note(&format!(
+        state.options.reporter.note(&format!(
             "note: the lock files of generated units are in `{STACK_LOCKS_DIR}`, beside the stack file; commit that directory"
         ));
     }
@@ -133,16 +147,13 @@ async fn write_module_lock(
     new: &ModuleLock,
     write_mode: WriteMode,
 ) -> Result<WriteOutcome, Diagnostic> {
-    let root = &state.root.module;
-    let is_covered = || {
+    let is_covered = |root: &RootModule| {
         let of_source = read_module_lock(root)?.unwrap_or_default().calls;
         Ok(new.calls.iter().all(|(key, entry)| of_source.get(key) == Some(entry)))
     };
 
-    let file = &root.lock_files.modules;
-    let reporter = state.options.reporter;
-    let outcome =
-        write_lock_file(file, readable_text(new)?, is_covered, write_mode, reporter).await?;
+    let file = &state.root.module.lock_files.modules;
+    let outcome = write_lock_file(state, file, readable_text(new)?, is_covered, write_mode).await?;
     if outcome != WriteOutcome::WouldChange {
         return Ok(outcome);
     }
@@ -150,8 +161,12 @@ async fn write_module_lock(
     let mut changes = diff.describe_modules();
     let mut facts = diff.module_facts(&state.resolved);
     if changes.is_empty() {
-        let exists = file.own.unchecked().exists();
-        let problem = if exists { "has other entries" } else { "does not exist" };
+        let problem = match file.own.unchecked().exists() {
+            false => "does not exist",
+            true if state.is_merge => "has a merge conflict",
+            true if file.current == file.own.unchecked() => "lacks the version on a call's line",
+            true => "has other entries",
+        };
         changes.push(format!("it {problem}"));
         facts.push(ReasonDetail::new(format!("`{MODULE_LOCK_NAME}`"), problem));
     }

@@ -14,7 +14,7 @@ use provender_configuration::lockfile::LockedModule;
 use provender_configuration::{ModuleWalk, ParsedPackages, RootModule, UnresolvedCall};
 use provender_foundation::address::{CallKey, ModuleSource};
 use provender_foundation::archive::ModuleHashes;
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, LockSuggestion, hint};
+use provender_foundation::diagnostic::{Diagnostic, LockSuggestion, hint};
 use provender_foundation::fs;
 use provender_foundation::version::ModuleVersion;
 use provender_packages::gate::Purpose;
@@ -228,10 +228,11 @@ impl<'t> ModuleTree<'t> {
             rules,
         );
         let fallback = &self.overrides.fallback_entries;
-        if job.locked.is_none() && !fallback.calls.is_empty() {
+        if job.locked.is_none() && job.previous.is_none() && !fallback.calls.is_empty() {
             let call = job.call.clone();
             let fallback = (fallback, &self.fallback_pins);
             job.locked = ModuleJob::keeping(call, Some(fallback), None, &self.walk, rules).locked;
+            job.version = job.locked.as_ref().and_then(|locked| locked.version.clone());
         }
         if self.reading.files == ModuleReadMode::Published {
             job.commit_scope = CommitScope::Branch;
@@ -354,7 +355,7 @@ impl<'t> ModuleTree<'t> {
             ModuleReadMode::Packages | ModuleReadMode::PackagesOrInstalled
         );
         let resolver = self.reading.loader.resolver();
-        if error.is_offline() && job.locked.is_some() && uses_cache {
+        if error.is_offline() && job.locked.is_some() && uses_cache && !self.overrides.is_merge {
             warn_about_unread(call, resolver.offline_reason());
             return CallPackage::Unread;
         }
@@ -363,10 +364,10 @@ impl<'t> ModuleTree<'t> {
         let error =
             resolver.call_error(self.reading.verb, call, self.locks.modules.as_ref(), error);
 
-        let is_unavailable = mismatch.is_some() || error.kind() == ErrorKind::Remote;
-        if self.overrides.is_merge && job.locked.is_some() && is_unavailable {
+        // No other try would get the package of a moved tag, so a merge keeps what its side has locked.
+        if let (true, Some(locked), Some(_)) = (self.overrides.is_merge, &job.locked, &mismatch) {
             warn_about_unread(call, error.chain().nth(1).unwrap_or(&error));
-            return CallPackage::Unread;
+            return CallPackage::Hashed(locked.clone());
         }
         CallPackage::Failed { error, mismatch }
     }

@@ -18,7 +18,7 @@ pub struct VersionOverrides {
     /// The calls of branches and moving tags that take the newest commit. The calls below them
     /// stay locked.
     pub followed_branches: BTreeSet<CallKey>,
-    /// Entries for the calls whose source the module lock lacks.
+    /// Entries for the calls that no entry of the module lock fits.
     pub fallback_entries: ModuleLock,
     /// Whether every dependency gets its newest allowed version, as with `--upgrade`.
     pub unpins_all: bool,
@@ -29,7 +29,7 @@ pub struct VersionOverrides {
     /// Whether the modules in `direct` are left out, as for a mirror.
     pub skips_direct: bool,
     /// Whether the lock files come from a merge. Their entries then stay as the two sides have them,
-    /// even if a source no longer has the package.
+    /// even if a source now has other files. A package that is out of reach fails, also offline.
     pub is_merge: bool,
 }
 

@@ -82,7 +82,8 @@ pub struct ResolvedCall {
 /// The result of reading the package of a module call.
 #[derive(Debug)]
 pub enum CallPackage {
-    /// The package was read and hashed. Holds the entry for the module lock.
+    /// The package was read and hashed, or a merge keeps it as a side has hashed it. Holds the entry
+    /// for the module lock.
     Hashed(LockedModule),
     /// The installed files were read instead of the package, so its commit or archive is unknown.
     Installed,

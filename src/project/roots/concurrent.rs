@@ -4,6 +4,7 @@
 //! selected without that change.
 
 use std::collections::BTreeMap;
+use std::path::Path;
 use std::sync::Arc;
 
 use provender_configuration::lockfile::{LockFilePath, ProviderLock, ProviderLocks};
@@ -42,7 +43,7 @@ impl LockingState<'_> {
         };
 
         if old.providers.keys().chain(current.providers.keys()).any(is_undone) {
-            return Err(changed_error(file));
+            return Err(changed_error(&file.current));
         }
         Ok(())
     }
@@ -57,7 +58,7 @@ impl LockingState<'_> {
         let old = self.resolved.locks().modules.as_ref();
         let current = read_module_lock(&self.root.module)?;
         if current.as_ref() != old && current != Some(diff.apply_to_modules(old)) {
-            return Err(changed_error(file));
+            return Err(changed_error(&file.current));
         }
         Ok(())
     }
@@ -93,12 +94,12 @@ impl LockingState<'_> {
 
 /// Whether `file` has the text of another root module's file, which this very run may have written.
 /// A write does not change that file.
-fn is_shared(file: &LockFilePath) -> bool {
+pub(crate) fn is_shared(file: &LockFilePath) -> bool {
     file.source_dir().is_some() || file.own.unchecked().is_symlink()
 }
 
-fn changed_error(file: &LockFilePath) -> Diagnostic {
-    let path = file.current.user_display();
+pub(crate) fn changed_error(file: &Path) -> Diagnostic {
+    let path = file.user_display();
     let error =
         ErrorKind::Local.error(format!("another process has changed `{path}` during this run"));
     error.hint("that change is kept; run the command again")

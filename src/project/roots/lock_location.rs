@@ -33,7 +33,7 @@ pub async fn locate_lock_files<'r>(
     roots: impl IntoIterator<Item = &'r mut RootModule>,
 ) {
     let mut units: Vec<_> = roots.into_iter().filter(|root| root.is_unit()).collect();
-    locate(context, &mut units).await;
+    locate_units(context, &mut units, |source| source).await;
 
     for unit in units {
         let LockFilePath { current, own, owner, .. } = &unit.lock_files.providers;
@@ -45,14 +45,21 @@ pub async fn locate_lock_files<'r>(
     }
 }
 
-async fn locate(context: &RunContext<'_>, units: &mut [&mut RootModule]) {
+/// Like [`locate_lock_files`], without notes. `overlay` may give a source other lock files than those on
+/// disk.
+pub(crate) async fn locate_units(
+    context: &RunContext<'_>,
+    units: &mut [&mut RootModule],
+    overlay: impl Fn(RootModule) -> RootModule,
+) {
     let mut candidates = parallel_map(units, |unit| CandidateLockPaths::find(unit));
 
     let mut sources = BTreeMap::new();
     let mut own_files = Vec::new();
     for (unit, candidates) in units.iter().zip(&mut candidates) {
         let Some(dir) = &candidates.source_dir else { continue };
-        let source = sources.entry(dir.clone()).or_insert_with(|| locked_source(context, dir));
+        let source =
+            sources.entry(dir.clone()).or_insert_with(|| locked_source(context, dir).map(&overlay));
 
         candidates.source = source.clone().filter(|source| can_share(unit, source));
         if candidates.source.is_some() {
@@ -259,7 +266,7 @@ pub(crate) async fn update_copies<'r>(
     let mut units: Vec<_> = roots.into_iter().filter(may_have_copy).cloned().collect();
 
     // The run may have given a unit its own files.
-    locate(context, &mut Vec::from_iter(&mut units)).await;
+    locate_units(context, &mut Vec::from_iter(&mut units), |source| source).await;
 
     let mut outdated = Vec::new();
     let mut notes = Vec::new();

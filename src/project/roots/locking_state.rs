@@ -71,6 +71,10 @@ pub struct LockingState<'r> {
     pub(crate) constraints: ProviderConstraints,
     /// Entries of another root module. A new entry of the same version starts with their hashes.
     pub adopted: BTreeMap<ProviderAddr, Arc<ProviderLock>>,
+    /// Whether its locks come from a merge conflict, which stays on disk after any error.
+    pub(crate) is_merge: bool,
+    /// Whether the module lock changes if it only lacks the comments on its calls.
+    pub(crate) adds_comments: bool,
     results: RefCell<LockingResults>,
 }
 
@@ -112,6 +116,8 @@ impl<'r> LockingState<'r> {
             skipped: BTreeSet::new(),
             constraints: ProviderConstraints::new(),
             adopted: BTreeMap::new(),
+            is_merge: false,
+            adds_comments: false,
             results: RefCell::new(results),
         }
     }
@@ -268,11 +274,11 @@ impl<'r> LockingState<'r> {
 
     /// Whether a failure keeps the lock files from being written.
     ///
-    /// A failed module usually does not stop the providers. In a move to the other tool, every error
-    /// does.
+    /// A failed module usually does not stop the providers. In a move to the other tool and in a merge,
+    /// every error does.
     pub(crate) fn has_failed(&self) -> bool {
-        let is_move = self.resolved.tool_change().is_move;
-        self.results.borrow().has_failed || (is_move && self.has_errors())
+        let needs_both = self.resolved.tool_change().is_move || self.is_merge;
+        self.results.borrow().has_failed || (needs_both && self.has_errors())
     }
 
     /// Whether there are unfinished packages.

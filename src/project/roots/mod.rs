@@ -28,20 +28,21 @@ mod units;
 mod unpinned_source;
 mod unresolved;
 
+pub(crate) use concurrent::{changed_error, is_shared};
 pub(crate) use configured_root::SourcePool;
 pub use configured_root::{ConfiguredRoot, NamedRoot, SourceId};
 pub use ignored::{exclusion_hint, find_all_ignored_files};
 pub(crate) use ignored::{find_ignored_files, warn_about_ignored_roots};
-pub(crate) use lock_file::{WriteOutcome, read_locks_with};
+pub(crate) use lock_file::{WriteOutcome, read_locks_with, write_if_changed};
 pub use lock_file::{read_lock_file, read_locks, read_locks_leniently, update_lock_file};
 pub use lock_hashes::HashCommand;
 pub(crate) use lock_hashes::{
     EntryUpdate, HashRules, HashedPackage, PackageMatch, replaced_error, unattributed_hashes,
 };
-pub(crate) use lock_location::update_copies;
 pub use lock_location::{
     CopyRecord, copy_lock_file, has_entry, locate_lock_files, record_unit_copy,
 };
+pub(crate) use lock_location::{locate_units, update_copies};
 pub(crate) use locking_state::LockingState;
 pub use locking_state::{LockingCommand, LockingSettings, report_moves, report_written_locks};
 pub use outcome::RunSummary;

@@ -9,7 +9,8 @@ use provender_test_support::tree;
 use regex::Regex;
 use serde_json::Value;
 
-const VARYING: &str = "[0-9a-f]{40,}|[A-Za-z0-9+/]{43}=|[0-9-]{10}T[0-9:.]+Z|localhost:[0-9]+";
+const VARYING: &str =
+    "[0-9a-f]{40,}|# [0-9a-f]{7}|[A-Za-z0-9+/]{43}=|[0-9-]{10}T[0-9:.]+Z|localhost:[0-9]+";
 
 /// The names of the files below `dir` and in its exports, the lines of those in HCL, and the keys
 /// and types of those in JSON.

@@ -6,7 +6,8 @@
 //! - *A key that leads out of its directory*, because keys are directory names: only a [`CallKey`]
 //!   is accepted.
 //! - *A directory outside the package*, to use other files than those that were hashed: refused.
-//! - *Two blocks for one call*, of which different readers may use different ones: refused.
+//! - *Two blocks for one call*, of which different readers may use different ones: refused,
+//!   except for `lock`, which merges them.
 //! - *A hash that no package can have, or with another scheme*, so that nothing would be compared:
 //!   refused.
 //! - *An incomplete lock*, without hash or source: refused, like a lock with both commit and
@@ -14,7 +15,7 @@
 //! - *Control characters*, to forge lines of messages: refused, and escaped in messages.
 //! - *A long address with many calls*, each of which gets a copy of it in memory: refused.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
 use provender_foundation::address::{
     CallKey, ModuleSourceId, PackageSubdir, join_subdir, split_subdir,
@@ -25,7 +26,7 @@ use provender_foundation::hash::{
 use provender_foundation::hcl::{Block, Body, HclDecoder, HclFileError, HclMessage, read_hcl_file};
 use provender_foundation::version::{ModuleVersion, ModuleVersionError};
 
-use crate::lockfile::file::conflict_hint;
+use crate::lockfile::file::{RepeatedEntries, conflict_hint};
 use crate::lockfile::modules::locked::{LockedModule, ModuleLock, named_directory};
 use crate::lockfile::modules::{FORMAT, UNKNOWN_HASH};
 
@@ -42,13 +43,15 @@ impl ModuleLock {
     /// Fails if the text has invalid syntax or values, a merge conflict, a newer format, or an
     /// unknown block or argument.
     pub fn parse(text: &str) -> Result<Self, HclFileError> {
+        Self::parse_side(text, RepeatedEntries::Refuse)
+    }
+
+    /// Like [`Self::parse`], for one side of a merge.
+    pub fn parse_side(text: &str, repeated: RepeatedEntries) -> Result<Self, HclFileError> {
         read_hcl_file(text, conflict_hint(), |body, problems| {
-            let mut reader = LockReader {
-                lock: Self::default(),
-                seen_keys: BTreeSet::new(),
-                expanded_len: 0,
-                problems,
-            };
+            let counts = BTreeMap::new();
+            let mut reader =
+                LockReader { lock: Self::default(), repeated, counts, expanded_len: 0, problems };
             reader.read_file(body);
             reader.lock
         })
@@ -57,8 +60,9 @@ impl ModuleLock {
 
 struct LockReader<'r> {
     lock: ModuleLock,
-    /// The labels of all `module` blocks so far, including invalid blocks, to detect duplicates.
-    seen_keys: BTreeSet<CallKey>,
+    repeated: RepeatedEntries,
+    /// The number of `module` blocks so far with each label, including invalid blocks.
+    counts: BTreeMap<CallKey, usize>,
     /// See [`MAX_EXPANDED_LEN`].
     expanded_len: usize,
     problems: &'r mut HclDecoder,
@@ -199,6 +203,7 @@ impl LockReader<'_> {
         Some(())
     }
 
+    /// The key of a `module` block; `None` if the block is to be skipped.
     fn read_key(&mut self, block: &Block<'_>) -> Option<CallKey> {
         let meaning = "the names of the calls joined with `.`";
         let key = self.problems.decode_label(block, meaning, |label| {
@@ -206,10 +211,9 @@ impl LockReader<'_> {
             label.parse::<CallKey>().map_err(invalid)
         })?;
 
-        if !self.seen_keys.insert(key.clone()) {
-            self.problems.add(block.labels_offset, format!("module `{key}` is locked twice"));
-        }
-        Some(key)
+        let count = self.counts.entry(key.clone()).and_modify(|count| *count += 1).or_insert(1);
+        let is_taken = self.repeated.takes(*count, format_args!("module `{key}`"));
+        is_taken.map_err(|error| self.problems.add(block.labels_offset, error)).ok()?.then_some(key)
     }
 
     /// The value of the argument `name`; `None` if it is absent or invalid.

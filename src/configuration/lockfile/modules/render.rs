@@ -3,14 +3,15 @@
 //! Packages are sorted by address and version, and their calls by key. So a new call moves no other
 //! line, and git can merge two branches that add different calls.
 //!
-//! If an address has several blocks, a comment repeats the pin on the line of each call. A call that
-//! moves to another block then changes its line. Otherwise git would merge a call that another
-//! branch adds beside it into the wrong block.
+//! A comment repeats the version on the line of each call, so that the line changes with its package.
+//! Otherwise git would merge a call that another branch adds beside it into the wrong block.
 
 use std::collections::BTreeMap;
 use std::fmt::{self, Display, Formatter};
 
-use provender_foundation::address::{PackageSubdir, join_subdir, split_subdir};
+use provender_foundation::address::{
+    PackageSubdir, join_subdir, query_pairs, split_query, split_subdir,
+};
 use provender_foundation::hash::{ModuleHash, PackageIdentity};
 
 use crate::lockfile::modules::locked::{LockedModule, ModuleLock, named_directory};
@@ -35,14 +36,8 @@ impl ModuleLock {
             packages.entry(package).or_default().push(Call { key, subdir, module });
         }
 
-        let mut block_counts = BTreeMap::<_, usize>::new();
-        for (address, ..) in packages.keys() {
-            *block_counts.entry(address.clone()).or_default() += 1;
-        }
-
         let blocks = packages.into_iter().map(|((address, _, arguments), calls)| {
-            let has_siblings = block_counts[&address] > 1;
-            PackageBlock { address, arguments, calls, has_siblings }.to_string()
+            PackageBlock { address, arguments, calls }.to_string()
         });
         format!("{HEADER}\nformat = {FORMAT}\n{}", blocks.collect::<String>())
     }
@@ -53,8 +48,6 @@ struct PackageBlock<'l> {
     address: String,
     arguments: Arguments,
     calls: Vec<Call<'l>>,
-    /// Whether another block has the same address.
-    has_siblings: bool,
 }
 
 struct Call<'l> {
@@ -78,10 +71,15 @@ impl Display for PackageBlock<'_> {
 
         writeln!(f, "\npackage {} {{", HclString(&self.address))?;
         writeln!(f, "{}", aligned("  ", &arguments))?;
+
+        // Two refs may have one commit, as after a move from a branch to its newest tag.
+        let query = query_pairs(split_query(&self.address).1).unwrap_or_default();
+        let reference = query.iter().find(|(name, _)| name == "ref");
+        let reference = reference.map(|(_, name)| format!(" ({})", name.escape_debug()));
+
         for call in &self.calls {
             let key = HclString(call.key);
-            let comment =
-                if self.has_siblings { format!(" # {}", call.module.pin()) } else { String::new() };
+            let comment = format!(" # {}{}", call.module.pin(), reference.as_deref().unwrap_or(""));
 
             match &call.arguments(&base)[..] {
                 [] => writeln!(f, "  module {key} {{}}{comment}"),

@@ -5,9 +5,11 @@
 //!
 //! - *An address or version that leaves its directory*, because both become paths: they are parsed
 //!   into their own types, and only the canonical spelling is accepted.
-//! - *Two blocks for one provider*, of which different readers may use different ones: refused.
+//! - *Two blocks for one provider*, of which different readers may use different ones: refused,
+//!   except for `lock`, which merges them.
 //! - *A lock hidden in a block of another type*: such blocks are kept as text and lock nothing.
 
+use std::collections::BTreeMap;
 use std::str::FromStr;
 use std::sync::Arc;
 
@@ -19,7 +21,7 @@ use provender_foundation::hcl::{
 };
 use provender_foundation::version::{Version, VersionConstraints};
 
-use crate::lockfile::file::conflict_hint;
+use crate::lockfile::file::{RepeatedEntries, conflict_hint};
 use crate::lockfile::providers::locks::{ProviderLock, ProviderLocks};
 use crate::lockfile::providers::render::parse_header_tool;
 
@@ -53,9 +55,20 @@ impl ProviderLocks {
         tool: Tool,
         non_canonical: NonCanonicalConstraints,
     ) -> Result<Self, HclFileError> {
+        Self::parse_side(text, tool, non_canonical, RepeatedEntries::Refuse)
+    }
+
+    /// Like [`Self::parse_with`], for one side of a merge.
+    pub fn parse_side(
+        text: &str,
+        tool: Tool,
+        non_canonical: NonCanonicalConstraints,
+        repeated: RepeatedEntries,
+    ) -> Result<Self, HclFileError> {
         read_hcl_file(text, conflict_hint(), |body, problems| {
             let locks = Self { header: parse_header_tool(text), ..Self::default() };
-            let mut reader = LockReader { tool, non_canonical, locks, problems };
+            let counts = BTreeMap::new();
+            let mut reader = LockReader { tool, non_canonical, repeated, counts, locks, problems };
 
             for attribute in &body.attributes {
                 reader.reject_argument(attribute);
@@ -75,6 +88,9 @@ impl ProviderLocks {
 struct LockReader<'r> {
     tool: Tool,
     non_canonical: NonCanonicalConstraints,
+    repeated: RepeatedEntries,
+    /// The number of blocks so far for each provider, including invalid blocks.
+    counts: BTreeMap<ProviderAddr, usize>,
     locks: ProviderLocks,
     problems: &'r mut HclDecoder,
 }
@@ -113,9 +129,12 @@ impl LockReader<'_> {
                 .map_err(|error| HclMessage::from_error(&error))
         });
         let Some(addr) = addr else { return };
-        if self.locks.providers.contains_key(&addr) {
-            let message = format!("provider `{addr}` is locked twice");
-            return self.problems.add(block.labels_offset, message);
+
+        let count = self.counts.entry(addr.clone()).and_modify(|count| *count += 1).or_insert(1);
+        match self.repeated.takes(*count, format_args!("provider `{addr}`")) {
+            Ok(true) => {}
+            Ok(false) => return,
+            Err(error) => return self.problems.add(block.labels_offset, error),
         }
 
         let arguments = self.read_arguments(block);
@@ -123,8 +142,7 @@ impl LockReader<'_> {
             self.problems.add(block.offset, NO_VERSION);
         }
 
-        // A placeholder for a missing or invalid version, so that a second block is still detected.
-        // The file is refused anyway.
+        // A placeholder for a missing or invalid version. The file is refused anyway.
         let version = arguments.version.unwrap_or_else(|| Version::new(0, 0, 0));
         if !arguments.unknown.is_empty() {
             let nested = (version.clone(), arguments.unknown.clone());

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use provender_configuration::lockfile::{LockedModule, ProviderLock};
 use provender_foundation::address::{ProviderAddr, Tool};
 use provender_foundation::hash::{HashScheme, PackageHash};
+use provender_packages::report::compared_revisions;
 
 use crate::lock::merge::stages::Stages;
 
@@ -14,8 +15,8 @@ pub(super) trait Entry: Clone + PartialEq {
     /// Whether both select the same package. Any other difference is no change of version.
     fn has_same_pin(&self, other: &Self) -> bool;
     fn is_newer_than(&self, other: &Self) -> bool;
-    /// The version or the commit, for messages.
-    fn pin(&self) -> String;
+    /// What tells this entry and `other` apart, for messages.
+    fn pins(&self, other: &Self) -> [String; 2];
 }
 
 impl Entry for Arc<ProviderLock> {
@@ -27,8 +28,8 @@ impl Entry for Arc<ProviderLock> {
         self.version > other.version
     }
 
-    fn pin(&self) -> String {
-        self.version.to_string()
+    fn pins(&self, other: &Self) -> [String; 2] {
+        [self, other].map(|entry| entry.version.to_string())
     }
 }
 
@@ -45,8 +46,10 @@ impl Entry for LockedModule {
         versions.is_some_and(|(own, other)| own.total_cmp(other).is_gt())
     }
 
-    fn pin(&self) -> String {
-        Self::pin(self)
+    fn pins(&self, other: &Self) -> [String; 2] {
+        let sources = [self, other].map(|entry| (entry.source.as_str(), entry.identity.commit()));
+        let [own, others] = compared_revisions(sources);
+        [own.unwrap_or_else(|| self.pin()), others.unwrap_or_else(|| other.pin())]
     }
 }
 
@@ -118,7 +121,8 @@ impl<K: Ord + Clone, E: Entry> MergedEntries<K, E> {
                 continue;
             };
 
-            let [name, chosen, lost] = [name(key, chosen), chosen.pin(), lost.pin()];
+            let name = name(key, chosen);
+            let [chosen, lost] = chosen.pins(lost);
             if self.swapped.contains(key) && !self.contested.contains(key) {
                 sentences.push(format!("{name} stays at {chosen}: {lost} is ruled out"));
             } else if self.contested.contains(key) {
@@ -189,7 +193,15 @@ fn has_other_checksums(one: &ProviderLock, other: &ProviderLock) -> bool {
     one.len() > 1 && other.len() > 1 && !one.is_subset(&other) && !other.is_subset(&one)
 }
 
-impl<K: Ord, E> Stages<BTreeMap<K, E>> {
+impl<K: Ord + Clone, E: Entry> Stages<BTreeMap<K, E>> {
+    /// Adds to the base what both sides have alike. That is all the base that a file with repeated
+    /// entries has.
+    pub(super) fn with_common_entries(mut self) -> Self {
+        let common = self.ours.iter().filter(|(key, entry)| self.theirs.get(key) == Some(entry));
+        self.base.extend(common.map(|(key, entry)| (key.clone(), entry.clone())));
+        self
+    }
+
     /// The entry in the base, on our side and on theirs.
     pub(super) fn get(&self, key: &K) -> [Option<&E>; 3] {
         [&self.base, &self.ours, &self.theirs].map(|entries| entries.get(key))

@@ -5,30 +5,33 @@
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::rc::Rc;
 use std::sync::Arc;
 
 use tokio::sync::OnceCell;
 
-use provender_configuration::lockfile::{
-    LockedModule, ModuleLock, NonCanonicalConstraints, ProviderLock, ProviderLocks,
-};
+use provender_configuration::lockfile::{LockedModule, ModuleLock, ProviderLock, ProviderLocks};
 use provender_configuration::{RootModuleKind, UnresolvedCall};
-use provender_foundation::address::{CallKey, Platform, ProviderAddr, short_source, split_subdir};
+use provender_foundation::address::{CallKey, Platform, ProviderAddr, split_subdir};
 use provender_foundation::diagnostic::{
     Diagnostic, ErrorKind, Hint, LockSuggestion, UserDisplay, hint, shell,
 };
 use provender_foundation::hash::{CommitId, HashScheme};
-use provender_foundation::hcl::HclFileError;
-use provender_foundation::version::Prereleases;
+use provender_foundation::version::{Prereleases, Version, VersionConstraints};
+use provender_packages::gate::{Purpose, admit_provider};
 use provender_packages::module::{GitModule, describe_identity, find_binding_entry};
+use provender_packages::provider::{MirrorUse, PackageSource};
+use provender_packages::report::module_fact;
 
+use crate::hash_owners::COMMON_PLATFORMS;
+use crate::lock::merge::MergedFile;
+use crate::lock::merge::conflict::{Conflict, Conflicts, provider_parser};
 use crate::lock::merge::entries::{Entry, MergedEntries, ProviderEntries};
 use crate::lock::merge::stages::{Stages, StagesByPath};
-use crate::lock::merge::{ConflictedFiles, MergedTexts};
 use crate::lock::platforms::PlatformDetector;
-use crate::resolve::{ModuleSelector, ResolvedRoot, Resolver, VersionOverrides};
+use crate::lock::run::LockRequest;
+use crate::resolve::{RejectedVersions, ResolvedRoot, Resolver, VersionOverrides, downgrade_error};
 use crate::roots::ConfiguredRoot;
 
 /// Whether the second of two commits is the descendant; `None` if they are unrelated.
@@ -37,19 +40,20 @@ type CommitOrder = Result<Option<bool>, Diagnostic>;
 /// What the merges of all root modules share.
 pub(super) struct MergeRun<'r> {
     resolver: &'r Resolver<'r>,
-    /// The modules that the user upgrades, so that neither side's content matters.
-    named: &'r [ModuleSelector],
+    request: &'r LockRequest<'r>,
     /// Comparing two commits takes a clone, and many root modules have the same two.
     commit_orders: RefCell<BTreeMap<[CommitId; 2], Rc<OnceCell<CommitOrder>>>>,
 }
 
 impl<'r> MergeRun<'r> {
-    pub(super) fn new(resolver: &'r Resolver<'r>, named: &'r [ModuleSelector]) -> Self {
-        Self { resolver, named, commit_orders: RefCell::default() }
+    pub(super) fn new(resolver: &'r Resolver<'r>, request: &'r LockRequest<'r>) -> Self {
+        Self { resolver, request, commit_orders: RefCell::default() }
     }
 
+    /// Whether the user upgrades the module, so that neither side's content matters.
     fn is_named(&self, call: &UnresolvedCall) -> bool {
-        self.named.iter().any(|name| name.matches(&call.key, call.source.id().as_str()))
+        let mut named = self.request.only_modules.iter();
+        named.any(|name| name.matches(&call.key, call.source.id().as_str()))
     }
 }
 
@@ -57,28 +61,30 @@ impl<'r> MergeRun<'r> {
 /// here, and is read from disk.
 pub(super) struct RootMerge<'m> {
     root: &'m ConfiguredRoot<'m>,
-    files: &'m ConflictedFiles,
+    conflicts: &'m Conflicts,
     /// The merged dependency lock file, without its entries.
     frame: ProviderLocks,
     providers: MergedEntries<ProviderAddr, Arc<ProviderLock>>,
-    base_providers: ProviderEntries,
+    provider_stages: Stages<ProviderEntries>,
     modules: MergedEntries<CallKey, LockedModule>,
     module_stages: Stages<BTreeMap<CallKey, LockedModule>>,
+    /// The entries that may belong to a call with another name: those that have lost, and those that a
+    /// side has added.
+    fallback: ModuleLock,
 }
 
 impl<'m> RootMerge<'m> {
     /// Fails if a side is missing or invalid, or if the sides have different builds of a provider.
     pub(super) fn new(
         root: &'m ConfiguredRoot<'m>,
-        files: &'m ConflictedFiles,
+        conflicts: &'m Conflicts,
         stages: &StagesByPath,
     ) -> Result<Self, Diagnostic> {
-        let [provider_file, module_file] = files;
-        let tool = root.module.tool;
+        let [provider_file, module_file] = conflicts;
 
-        let Stages { base, ours, theirs } = parse(provider_file.as_ref(), stages, |text| {
-            ProviderLocks::parse_with(text, tool, NonCanonicalConstraints::Accept)
-        })?;
+        let sides =
+            provider_file.as_ref().map(|file| file.sides(stages, provider_parser(&root.module)));
+        let Stages { base, ours, theirs } = sides.transpose()?.unwrap_or_default();
         let frame = ProviderLocks {
             providers: ProviderEntries::new(),
             header: changed(&base.header, ours.header, theirs.header),
@@ -87,25 +93,32 @@ impl<'m> RootMerge<'m> {
 
         let entries =
             Stages { base: base.providers, ours: ours.providers, theirs: theirs.providers };
-        let mut providers = MergedEntries::new(&entries);
+        let provider_stages = entries.with_common_entries();
+        let mut providers = MergedEntries::new(&provider_stages);
         if let Some((addr, file)) =
-            providers.merge_hashes(&entries).first().zip(provider_file.as_ref())
+            providers.merge_hashes(&provider_stages).first().zip(provider_file.as_ref())
         {
-            return Err(builds_error(addr, &entries, file));
+            return Err(builds_error(addr, &provider_stages, file));
         }
-        providers.keep_changes_across_move(&entries.base, tool);
+        providers.keep_changes_across_move(&provider_stages.base, root.module.tool);
 
-        let module_stages =
-            parse(module_file.as_ref(), stages, |text| Ok(ModuleLock::parse(text)?.calls))?;
+        let parse = |text: &str, repeated| Ok(ModuleLock::parse_side(text, repeated)?.calls);
+        let sides = module_file.as_ref().map(|file| file.sides(stages, parse));
+        let module_stages = sides.transpose()?.unwrap_or_default().with_common_entries();
         let modules = MergedEntries::new(&module_stages);
+
+        let mut fallback = ModuleLock { calls: modules.chosen.clone() };
+        fallback.calls.retain(|key, _| !module_stages.base.contains_key(key));
+        fallback.calls.extend(modules.alternatives.clone());
         Ok(Self {
             root,
-            files,
+            conflicts,
             frame,
             providers,
-            base_providers: entries.base,
+            provider_stages,
             modules,
             module_stages,
+            fallback,
         })
     }
 
@@ -117,6 +130,10 @@ impl<'m> RootMerge<'m> {
         // The modules come first, since they have constraints on the providers.
         let resolved = loop {
             let resolved = self.resolve(run).await?;
+            if self.drop_unfit_fallbacks(&resolved) {
+                continue;
+            }
+
             let keys = self.modules_to_swap(&resolved, run).await?;
             if keys.is_empty() {
                 break resolved;
@@ -127,39 +144,125 @@ impl<'m> RootMerge<'m> {
         };
         self.check_contents(&resolved, run)?;
 
-        for addr in self.providers_to_swap(&resolved) {
+        for addr in self.providers_to_swap(&resolved, run).await? {
             self.providers.take_alternative(addr);
         }
         Ok(())
     }
 
-    /// The lines that tell the user which changes of a side are given up.
-    pub(super) fn describe_losses(&self) -> Vec<String> {
-        let mut sentences = self.providers.describe_losses(|addr, _| format!("`{addr}`"));
-        sentences.extend(self.modules.describe_losses(|_, entry| {
-            format!("module `{}`", short_source(&split_subdir(entry.source.as_str()).package))
-        }));
-        sentences
+    /// Fails if a provider is locked twice at one version, and only one entry has a hash that is not of
+    /// a published package. Together the entries could pass where that one alone would not (promise 3).
+    pub(super) async fn check_repeated_hashes(
+        &self,
+        detector: &PlatformDetector<'_>,
+    ) -> Result<(), Diagnostic> {
+        let [Some(file @ Conflict { has_markers: false, .. }), _] = self.conflicts else {
+            return Ok(());
+        };
+
+        for (addr, chosen) in &self.providers.chosen {
+            let [None, Some(ours), Some(theirs)] = self.provider_stages.get(addr) else { continue };
+            let mut differing = ProviderLock::clone(chosen);
+            differing
+                .hashes
+                .retain(|hash| ours.hashes.contains(hash) != theirs.hashes.contains(hash));
+
+            if ours.has_same_pin(theirs)
+                && let Err(error) = detector.check_published(self.root, addr, &differing).await
+            {
+                let message =
+                    format!("`{addr}` {} is locked twice, with different hashes", ours.version);
+                return Err(error.context(message).hint(one_side_hint(file)));
+            }
+        }
+        Ok(())
     }
 
-    /// The platforms that a side has added to a version that has lost. The other version needs them, too.
+    /// The platforms that a side has added, if the other side has a version that may lack them.
+    ///
+    /// Fails if they are unknown, and another try could find them.
     pub(super) async fn added_platforms(
         &self,
         detector: &PlatformDetector<'_>,
-    ) -> BTreeSet<Platform> {
-        let count = |lock: &Arc<ProviderLock>| lock.count_hashes(HashScheme::H1);
+    ) -> Result<BTreeSet<Platform>, Diagnostic> {
+        let Stages { base, ours, theirs } = &self.provider_stages;
+        let chosen = &self.providers.chosen;
 
         let mut platforms = BTreeSet::new();
-        for (addr, lost) in &self.providers.alternatives {
-            let Some(chosen) = self.providers.chosen.get(addr) else { continue };
-            if count(lost) > count(chosen).max(self.base_providers.get(addr).map_or(0, count)) {
-                platforms.extend(detector.for_new_version(self.root, addr, Some(lost)).await);
+        for side in [ours, theirs] {
+            if chosen
+                .iter()
+                .all(|(addr, won)| side.get(addr).is_some_and(|own| own.has_same_pin(won)))
+            {
+                continue;
+            }
+            for (addr, entry) in side {
+                if let Some(added) = added_hashes(base.get(addr), entry, chosen.get(addr)) {
+                    platforms.extend(self.find_platforms(addr, &added, detector).await?);
+                }
             }
         }
-        platforms
+        Ok(platforms)
     }
 
-    pub(super) fn texts(&self) -> MergedTexts {
+    /// The platforms of the hashes that a side has `added`. No try can get the packages of a denied
+    /// version, or those that its registry has withdrawn, so these are left out.
+    async fn find_platforms(
+        &self,
+        addr: &ProviderAddr,
+        added: &ProviderLock,
+        detector: &PlatformDetector<'_>,
+    ) -> Result<BTreeSet<Platform>, Diagnostic> {
+        let (known, failure) = match detector.find_all(self.root, addr, added).await {
+            Ok(platforms) => return Ok(platforms),
+            Err(partial) => partial,
+        };
+
+        let has_asked_registry = failure.is_none()
+            && !self.root.module_resolver.is_offline()
+            && self.root.source.mirror_use(addr).await == MirrorUse::Never;
+        if has_asked_registry || self.is_denied(addr, &added.version).await? {
+            return Ok(known);
+        }
+
+        let missing = || ErrorKind::NotFound.error("a package is not in the cache or the mirror");
+        let version = &added.version;
+        let message =
+            format!("cannot find the platforms that a side has added to `{addr}` {version}");
+        let error = failure.unwrap_or_else(missing).context(message);
+        let error = error.hint("try again with access to that version");
+        Err(error.with_hints(self.conflicts[0].as_ref().map(one_side_hint)))
+    }
+
+    /// The result for each conflicted file, by its real path. `owner` is the index of the root module.
+    pub(super) fn files(
+        &self,
+        owner: usize,
+        platforms: BTreeSet<Platform>,
+    ) -> BTreeMap<PathBuf, Rc<MergedFile>> {
+        let provider_losses = self.providers.describe_losses(|addr, _| format!("`{addr}`"));
+        let module_losses = self
+            .modules
+            .describe_losses(|_, entry| module_fact(entry.source.as_str(), None, "").subject);
+        let details = [
+            (provider_losses, platforms, ModuleLock::default()),
+            (module_losses, BTreeSet::new(), self.fallback.clone()),
+        ];
+
+        let mut texts = self.texts();
+        let mut files = BTreeMap::new();
+        for (conflict, (losses, platforms, fallback_entries)) in self.conflicts.iter().zip(details)
+        {
+            let Some(conflict) = conflict.clone() else { continue };
+            let (path, text) =
+                texts.remove_entry(&conflict.path).expect("each conflict has a text");
+            let file = MergedFile { conflict, owner, text, losses, platforms, fallback_entries };
+            files.insert(path, Rc::new(file));
+        }
+        files
+    }
+
+    fn texts(&self) -> BTreeMap<PathBuf, String> {
         let providers =
             ProviderLocks { providers: self.providers.chosen.clone(), ..self.frame.clone() };
         let providers = if self.root.module.kind == RootModuleKind::Stack {
@@ -169,34 +272,22 @@ impl<'m> RootMerge<'m> {
         };
         let modules = ModuleLock { calls: self.modules.chosen.clone() }.render();
 
-        let files = self.files.iter().zip([providers, modules]);
-        files.filter_map(|(path, text)| Some((path.clone()?, text))).collect()
+        let files = self.conflicts.iter().zip([providers, modules]);
+        files.filter_map(|(file, text)| Some((file.as_ref()?.path.clone(), text))).collect()
     }
 
-    /// Resolves the root module with the chosen entries. Of the providers, only those with an
-    /// alternative are judged, which takes no request to a registry.
+    /// Reads the modules of the root module, with the chosen entries.
     async fn resolve(&self, run: &MergeRun<'_>) -> Result<ResolvedRoot, Diagnostic> {
         let mut root = self.root.clone();
         root.module.repository = root.module.repository.with_overlay(self.texts());
         let overrides = VersionOverrides {
-            fallback_entries: ModuleLock { calls: self.modules.alternatives.clone() },
+            fallback_entries: self.fallback.clone(),
             is_merge: true,
             ..VersionOverrides::default()
         };
+        let resolved = run.resolver.resolve_modules(&[(&root, &overrides)]).await.remove(0)?;
 
-        let judged = |_, resolved: &ResolvedRoot| {
-            let MergedEntries { chosen, alternatives, .. } = &self.providers;
-            let mut constraints = resolved.constraints().clone();
-            constraints
-                .retain(|addr, _| chosen.contains_key(addr) && alternatives.contains_key(addr));
-            constraints
-        };
-        let pinned = [(&root, &overrides)];
-        let results = run.resolver.resolve_modules(&pinned).await;
-        let resolved = run.resolver.resolve_providers(&pinned, results, &judged).await.remove(0)?;
-
-        // The markers stay, so that another try still has both sides. Any other error may need a
-        // command that cannot read a file with markers.
+        // The run might get past such an error, with entries that were chosen without that module.
         let is_temporary = |error: &&Diagnostic| {
             matches!(error.kind(), ErrorKind::Remote | ErrorKind::Authentication)
         };
@@ -204,6 +295,22 @@ impl<'m> RootMerge<'m> {
             return Err(error.clone());
         }
         Ok(resolved)
+    }
+
+    /// Lets the calls that neither side's entry fits take that of another call, which they do only
+    /// without one of their own. Returns whether there are any.
+    fn drop_unfit_fallbacks(&mut self, resolved: &ResolvedRoot) -> bool {
+        let chosen = ModuleLock { calls: self.modules.chosen.clone() };
+        let count = self.fallback.calls.len();
+        for (key, called) in resolved.calls() {
+            if [&chosen, &self.fallback]
+                .iter()
+                .all(|lock| find_binding_entry(lock, &called.call).is_none())
+            {
+                self.fallback.calls.remove(key);
+            }
+        }
+        self.fallback.calls.len() < count
     }
 
     async fn modules_to_swap(
@@ -312,49 +419,91 @@ impl<'m> RootMerge<'m> {
         Ok(())
     }
 
-    fn providers_to_swap(&self, resolved: &ResolvedRoot) -> Vec<ProviderAddr> {
+    /// The providers that take the entry of the other side.
+    async fn providers_to_swap(
+        &self,
+        resolved: &ResolvedRoot,
+        run: &MergeRun<'_>,
+    ) -> Result<Vec<ProviderAddr>, Diagnostic> {
         let required = resolved.required();
-        let errors: BTreeMap<_, _> = resolved
-            .providers()
-            .filter_map(|(addr, version)| Some((addr, version.as_ref().err()?)))
-            .collect();
 
-        let open = self.providers.open_alternatives().filter(|(addr, alternative)| {
-            let is_removed = !self.providers.chosen.contains_key(addr);
-            let Some(constraints) = required.requirements.get(addr) else {
+        let mut addrs = Vec::new();
+        for (addr, other) in self.providers.open_alternatives() {
+            let swaps = match (self.providers.chosen.get(addr), required.requirements.get(addr)) {
+                (Some(chosen), Some(constraints)) => {
+                    let versions = [&chosen.version, &other.version];
+                    self.takes_other_version(addr, versions, constraints, run.request).await?
+                }
+                (Some(_), None) => false,
+                (None, Some(_)) => true,
                 // A module that was not read may require it.
-                return is_removed
-                    && required.lacks_constraints()
-                    && addr.with_default_registry(resolved.tool()).is_none();
+                (None, None) => {
+                    required.lacks_constraints()
+                        && addr.with_default_registry(resolved.tool()).is_none()
+                }
             };
+            addrs.extend(swaps.then(|| addr.clone()));
+        }
+        Ok(addrs)
+    }
 
-            let is_ruled_out = is_removed || errors.contains_key(addr);
-            is_ruled_out && constraints.allows(&alternative.version, Prereleases::ExactOnly)
-        });
-        open.map(|(addr, _)| addr.clone()).collect()
+    /// A newer version that does not fit stays, for the run to refuse the downgrade, unless a side has
+    /// gone back on purpose or the user allows it. Fails if the run would raise it instead.
+    async fn takes_other_version(
+        &self,
+        addr: &ProviderAddr,
+        [chosen, other]: [&Version; 2],
+        constraints: &VersionConstraints,
+        request: &LockRequest<'_>,
+    ) -> Result<bool, Diagnostic> {
+        let fits = |version| constraints.allows(version, Prereleases::ExactOnly);
+        if !fits(other) || self.is_denied(addr, other).await? {
+            return Ok(false);
+        }
+
+        let is_denied = self.is_denied(addr, chosen).await?;
+        if is_denied || fits(chosen) {
+            return Ok(is_denied);
+        }
+
+        let may_move = other > chosen
+            || self.provider_stages.base.get(addr).is_some_and(|base| base.version > *other)
+            || request.rejected_versions == RejectedVersions::RaiseOrLower;
+        if !may_move && !request.is_upgrade && constraints.allows_newer_than(chosen) {
+            return Err(downgrade_error(addr, constraints, chosen, other));
+        }
+        Ok(may_move)
+    }
+
+    async fn is_denied(&self, addr: &ProviderAddr, version: &Version) -> Result<bool, Diagnostic> {
+        // The run itself fails if a mirror has to respond, and does not.
+        Ok(admit_provider(self.root.source, addr, version, Purpose::Recheck).await?.is_err())
     }
 }
 
-/// Parses the stages of the file at `path`; they are empty without a file.
-fn parse<T: Default>(
-    path: Option<&PathBuf>,
-    stages: &StagesByPath,
-    parse: impl Fn(&str) -> Result<T, HclFileError>,
-) -> Result<Stages<T>, Diagnostic> {
-    let Some(path) = path else { return Ok(Stages::default()) };
-    let Stages { base, ours, theirs } = stages[path].as_ref().map_err(Clone::clone)?;
+/// The `entry` of a side with only the hashes that may be for platforms that it has added; `None` if it
+/// has added none. A lock file does not name platforms, so two versions are compared by their counts.
+fn added_hashes(
+    base: Option<&Arc<ProviderLock>>,
+    entry: &Arc<ProviderLock>,
+    chosen: Option<&Arc<ProviderLock>>,
+) -> Option<ProviderLock> {
+    let count = |lock: &ProviderLock| lock.count_hashes(HashScheme::H1);
+    let chosen = chosen?;
 
-    let parse_side = |text, side| {
-        let message = format!("cannot read {side} side of `{}`", path.user_display());
-        parse(text).map_err(|error| Diagnostic::from(error).context(message))
+    // So many are all that a registry publishes, and not the choice of a team.
+    if count(entry) > COMMON_PLATFORMS.len() && count(chosen) >= count(entry) {
+        return None;
+    }
+
+    let mut added = ProviderLock::clone(entry);
+    added.hashes.retain(|hash| base.is_none_or(|base| !base.hashes.contains(hash)));
+    let has_added = match base {
+        Some(base) if base.has_same_pin(entry) => count(&added) > 0,
+        Some(base) => count(entry) > count(base),
+        None => !chosen.has_same_pin(entry),
     };
-
-    // Git merges several ancestors into one, which may have markers of its own.
-    Ok(Stages {
-        base: parse(base).unwrap_or_default(),
-        ours: parse_side(ours, "our")?,
-        theirs: parse_side(theirs, "their")?,
-    })
+    has_added.then_some(added)
 }
 
 /// The side that differs from `base`, or ours if both do.
@@ -377,7 +526,11 @@ fn relock_hint<const N: usize>(keys: [&CallKey; N]) -> Hint {
     hint!("find out why").and(hint!("to lock what the source has now, run ", command))
 }
 
-fn builds_error(addr: &ProviderAddr, stages: &Stages<ProviderEntries>, file: &Path) -> Diagnostic {
+fn builds_error(
+    addr: &ProviderAddr,
+    stages: &Stages<ProviderEntries>,
+    file: &Conflict,
+) -> Diagnostic {
     let [ours, theirs] = [&stages.ours[addr], &stages.theirs[addr]];
     let own_hash = |lock: &ProviderLock, other: &ProviderLock| {
         let hash = lock.hashes.iter().rfind(|hash| !other.hashes.contains(hash));
@@ -390,9 +543,18 @@ fn builds_error(addr: &ProviderAddr, stages: &Stages<ProviderEntries>, file: &Pa
         own_hash(theirs, ours)
     );
 
-    let take = |side| shell::literal(side).value(file.user_display());
+    let hint = hint!("find out why the release has changed").and(one_side_hint(file));
+    ErrorKind::Verification.error(message).hint(hint)
+}
+
+/// How to resolve the conflict in `file` by hand.
+fn one_side_hint(file: &Conflict) -> Hint {
+    let path = file.path.user_display();
+    if !file.has_markers {
+        return hint!("to keep one side, remove the other entry from `{path}`");
+    }
+
+    let take = |side| shell::literal(side).value(&path);
     let [ours, theirs] = [take("git checkout --ours --"), take("git checkout --theirs --")];
-    ErrorKind::Verification.error(message).hint(format!(
-        "find out why the release has changed; then take one file, with {ours} or {theirs}"
-    ))
+    hint!("to keep one side, run {ours} or {theirs}")
 }

@@ -2,13 +2,14 @@
 //!
 //! The markers in the file would not do: they lack the common ancestor, and may cut through a block.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
+use provender_configuration::lockfile::max_lock_file_bytes;
 use provender_foundation::diagnostic::{
     Diagnostic, ErrorKind, Hint, Suggestion, UserDisplay, hint, shell,
 };
-use provender_foundation::hcl::{MAX_CONFIG_BYTES, find_conflict_marker};
+use provender_foundation::hcl::find_conflict_marker;
 use provender_foundation::{fs, text};
 use provender_protocols::git::{GitClient, History};
 use provender_settings::find_repository_root;
@@ -58,18 +59,30 @@ async fn read_in_repository(
     let mut unmerged = history.work_tree().tracked_files(top).await?;
     unmerged.retain(|entry| entry.stage > 0 && files.contains(&top.join(&entry.path)));
 
-    let ids = unmerged.iter().map(|entry| &entry.blob).collect();
-    let blobs = history.read_blobs(&ids, MAX_CONFIG_BYTES).await?;
+    let mut blobs = BTreeMap::new();
+    for limit in files.iter().map(|file| max_lock_file_bytes(file)).collect::<BTreeSet<_>>() {
+        let entries =
+            unmerged.iter().filter(|entry| max_lock_file_bytes(&top.join(&entry.path)) == limit);
+        blobs.extend(history.read_blobs(&entries.map(|entry| &entry.blob).collect(), limit).await?);
+    }
 
     let mut found = BTreeMap::<_, Stages<String>>::new();
+    let mut unreadable = StagesByPath::new();
     for entry in &unmerged {
-        let stages = found.entry(top.join(&entry.path)).or_default();
+        let file = top.join(&entry.path);
+        let stages = found.entry(file.clone()).or_default();
         let stage = match entry.stage {
             1 => &mut stages.base,
             2 => &mut stages.ours,
             _ => &mut stages.theirs,
         };
-        *stage = text::decode(&blobs[&entry.blob].clone()?).replace("\r\n", "\n");
+        match &blobs[&entry.blob] {
+            Ok(bytes) => *stage = text::decode(bytes).replace("\r\n", "\n"),
+            Err(error) => {
+                let message = format!("cannot read a side of `{}`", file.user_display());
+                unreadable.insert(file, Err(error.clone().context(message)));
+            }
+        }
     }
 
     let lacking: Vec<_> = files.iter().filter(|file| !found.contains_key(*file)).collect();
@@ -86,10 +99,11 @@ async fn read_in_repository(
         };
         all.insert(file.clone(), stages);
     }
+    all.extend(unreadable);
     Ok(all)
 }
 
-const RESTORE_HINT: &str = "restore a version of the file that has no conflict markers";
+pub(super) const RESTORE_HINT: &str = "restore a version of the file that has no conflict markers";
 
 fn no_stages_error(file: &Path, remedy: Hint) -> Diagnostic {
     let message =

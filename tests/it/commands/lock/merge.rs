@@ -1,5 +1,7 @@
 //! `lock` resolves the merge conflicts in lock files.
 
+use std::fs;
+
 use insta::assert_snapshot;
 
 use provender_test_support::fixtures::basic::{Fixture, net_with_versions, run_line};
@@ -8,8 +10,9 @@ use provender_test_support::fixtures::names::{HOST, LINUX, LOCK_FILE, MACOS, MOD
 use provender_test_support::fixtures::remote_module::registry_with_remote_module;
 use provender_test_support::fixtures::upgrade::{locks_version, publish_module_releases};
 use provender_test_support::module::{call, versioned_call};
+use provender_test_support::registry::paths;
 use provender_test_support::repository::{commit_all, git, git_init, try_git};
-use provender_test_support::{Outcome, ProviderSpec, exit_code};
+use provender_test_support::{Fault, Outcome, ProviderSpec, Reply, exit_code};
 
 fn checkout() -> Fixture {
     let fixture = registry_with_remote_module().locking_only_linux();
@@ -60,6 +63,10 @@ fn assert_locked(fixture: &Fixture, version: &str) {
     run_line(fixture, "check").expect_code(0);
 }
 
+fn texts(fixture: &Fixture) -> [String; 2] {
+    [LOCK_FILE, MODULE_LOCK].map(|name| fixture.cx.read(name))
+}
+
 /// The words of the first command of `program` in the hints of `outcome`.
 fn hinted<'o>(outcome: &'o Outcome, program: &str) -> Vec<&'o str> {
     let (_, rest) = outcome.stderr.split_once(&format!("`{program} ")).unwrap();
@@ -98,9 +105,13 @@ fn version_that_is_denied_or_does_not_fit_loses() {
             fixture.cx.write("provender.hcl", &rules);
         } else {
             constrain(&fixture, "!= 1.2.0");
+            let before = texts(&fixture);
+            run_line(&fixture, "lock").expect_failure(exit_code::DIFFERENCE, "--allow-downgrade");
+            assert_eq!(texts(&fixture), before);
         }
 
-        run_line(&fixture, "lock").expect_code(0);
+        run_line(&fixture, if is_denied { "lock" } else { "lock --allow-downgrade" })
+            .expect_code(0);
 
         assert_locked(&fixture, "1.1.0");
     }
@@ -120,6 +131,241 @@ fn downgrade_of_one_side_stays() {
     run_line(&fixture, "lock").expect_code(0);
 
     assert_locked(&fixture, "1.0.0");
+}
+
+#[test]
+fn version_that_a_side_has_lowered_needs_no_option() {
+    let fixture = checkout();
+    lock_at(&fixture, "1.1.0");
+    conflict(&fixture, "merge", || lock_at(&fixture, "1.2.0"), || lock_at(&fixture, "1.0.0"));
+    constrain(&fixture, "< 1.2");
+
+    let outcome = run_line(&fixture, "lock").expect_code(0);
+
+    assert!(!outcome.stderr.contains("warning"), "{outcome}");
+    assert_locked(&fixture, "1.0.0");
+}
+
+#[test]
+fn provider_that_a_side_has_removed_is_not_lowered_unasked() {
+    let fixture = checkout();
+    lock_at(&fixture, "1.1.0");
+    let remove = || {
+        fixture.cx.write("main.tf", "");
+        run_line(&fixture, "lock").expect_code(0);
+    };
+    conflict(&fixture, "merge", remove, || lock_at(&fixture, "1.2.0"));
+    constrain(&fixture, "< 1.2");
+
+    run_line(&fixture, "lock").expect_failure(exit_code::DIFFERENCE, "--allow-downgrade");
+}
+
+/// Our side has renamed the call to `near`, and theirs has moved it to 1.1.0, which it now needs.
+fn rename_and_upgrade() -> Fixture {
+    let fixture = checkout();
+    let rename = |constraint| {
+        let source = format!("{HOST}/acme/far/any");
+        fixture.cx.write("far.tf", versioned_call("near", &source, constraint));
+    };
+    let lock_renamed = || {
+        rename("~> 1.0");
+        run_line(&fixture, "lock").expect_code(0);
+    };
+
+    lock_at(&fixture, "1.0.0");
+    conflict(&fixture, "merge", lock_renamed, || lock_at(&fixture, "1.1.0"));
+    rename("~> 1.1");
+    fixture
+}
+
+#[test]
+fn renamed_call_gets_the_upgrade_of_the_other_side() {
+    for line in ["lock".to_owned(), format!("lock {HOST}/acme/net")] {
+        let fixture = rename_and_upgrade();
+
+        let outcome = run_line(&fixture, &line).expect_code(0);
+
+        assert!(!outcome.stderr.contains("warning"), "{outcome}");
+        assert_locked(&fixture, "1.1.0");
+    }
+}
+
+#[test]
+fn failed_run_leaves_both_sides_for_the_next() {
+    let fixture = rename_and_upgrade();
+    let before = texts(&fixture);
+
+    run_line(&fixture, "lock --offline --cache-dir ../empty").expect_code(exit_code::NOT_FOUND);
+    fixture.registry.intercept(|_| Some(Reply::status(403)));
+    assert_ne!(run_line(&fixture, "lock --no-cache").code, 0);
+    fixture.registry.intercept(|_| None);
+    let unknown =
+        fixture.cx.write("more.tf", "variable \"a\" {}\nmodule \"b\" { source = var.a }\n");
+    assert_ne!(run_line(&fixture, "lock").code, 0);
+    assert_eq!(texts(&fixture), before);
+
+    fs::remove_file(unknown).unwrap();
+    run_line(&fixture, "lock").expect_code(0);
+    assert_locked(&fixture, "1.1.0");
+}
+
+#[test]
+fn denial_and_contradiction_leave_files_that_upgrade_can_read() {
+    let denial = ("provender.hcl", format!("deny \"{HOST}/acme/net@< 1.3\" {{}}\n"));
+    let contradiction = ("more.tf", call("more", "./more"));
+
+    for (name, text) in [denial, contradiction] {
+        let fixture = rename_and_upgrade();
+        fixture.root_in("more", [("acme/net", "~> 2.0")]);
+        fixture.cx.write(name, text);
+
+        run_line(&fixture, "lock").expect_failure(exit_code::NOT_FOUND, "resolved the conflict");
+
+        assert!(fixture.cx.read(MODULE_LOCK).contains("module \"near\" {} # 1.1.0\n"), "{name}");
+        if name == "provender.hcl" {
+            run_line(&fixture, "upgrade --denied").expect_code(0);
+            assert!(locks_version(&fixture, ".", "1.3.0"));
+        }
+    }
+}
+
+#[test]
+fn denial_leaves_the_conflict_if_another_error_needs_both_sides() {
+    let fixture = rename_and_upgrade();
+    let before = texts(&fixture);
+    fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/net\" {{}}\n"));
+
+    run_line(&fixture, "lock --offline --cache-dir ../empty").expect_code(exit_code::NOT_FOUND);
+
+    assert_eq!(texts(&fixture), before);
+}
+
+#[test]
+fn merge_that_is_aborted_during_the_run_stays_aborted() {
+    let fixture = two_upgrades("merge");
+    let archive = paths::archive("acme/net", "1.2.0", MACOS);
+    fixture.registry.fault(&archive, Fault::StallBeforeHead);
+    let process = fixture.cx.spawn(["lock", "--no-cache", "--platform", MACOS]);
+    fixture.registry.wait_for(&archive, 1);
+
+    git(&fixture.cx.work_dir(), &["merge", "--abort"]);
+    let before = texts(&fixture);
+    fixture.registry.resume_stalled();
+
+    process.wait().expect_failure(exit_code::LOCAL, "another process has changed");
+    assert_eq!(texts(&fixture), before);
+}
+
+#[test]
+fn platforms_of_both_sides_are_kept_or_the_run_fails() {
+    let platforms = [LINUX, MACOS, "netbsd_arm"];
+    let net = ProviderSpec::new("acme/net").platforms(platforms);
+    let fixture = Fixture::with_providers([net.version("1.0.0").version("1.1.0")]);
+    git_init(&fixture.cx.work_dir());
+    let lock = |version: &str, platform: &str| {
+        fixture.root([("acme/net", version)]);
+        run_line(&fixture, &format!("lock --platform {platform}")).expect_code(0);
+    };
+    lock("1.0.0", LINUX);
+    conflict(&fixture, "merge", || lock("1.0.0", platforms[1]), || lock("1.1.0", platforms[2]));
+    let before = fixture.cx.read(LOCK_FILE);
+
+    run_line(&fixture, "lock --offline --cache-dir ../empty")
+        .expect_failure(exit_code::NOT_FOUND, "cannot find the platforms");
+    assert_eq!(fixture.cx.read(LOCK_FILE), before);
+
+    run_line(&fixture, &format!("lock --platform {LINUX}")).expect_code(0);
+    run_line(&fixture, &format!("lock --check --platform {}", platforms.join(","))).expect_code(0);
+}
+
+/// Appends the blocks of the `other` text to the lock file `name`.
+fn repeat_entries(fixture: &Fixture, name: &str, other: &str) {
+    let start = other.find("\np").unwrap();
+    fixture.cx.write(name, fixture.cx.read(name) + &other[start..]);
+}
+
+#[test]
+fn repeated_entry_is_a_conflict_that_only_lock_resolves() {
+    for (constraint, line, expected) in
+        [("~> 1.0", "lock", "1.2.0"), ("< 1.2", "lock --allow-downgrade", "1.0.0")]
+    {
+        let fixture = checkout();
+        lock_at(&fixture, "1.2.0");
+        let newer = texts(&fixture);
+        lock_at(&fixture, "1.0.0");
+        constrain(&fixture, constraint);
+
+        for (name, text) in [LOCK_FILE, MODULE_LOCK].into_iter().zip(&newer) {
+            repeat_entries(&fixture, name, text);
+            for line in ["install", "check", "upgrade", "lock --check"] {
+                run_line(&fixture, line).expect_failure(exit_code::LOCAL, "`provender lock");
+            }
+        }
+        run_line(&fixture, line).expect_code(0);
+
+        assert_locked(&fixture, expected);
+    }
+}
+
+#[test]
+fn repeated_provider_brings_in_only_published_hashes() {
+    let fixture = checkout();
+    lock_at(&fixture, "1.0.0");
+    let honest = fixture.cx.read(LOCK_FILE);
+    let h1 = |platform| fixture.registry.h1("acme/net", "1.0.0", platform);
+    let forged = format!("h1:{}A=", "a".repeat(42));
+
+    for (hash, code) in [(forged, exit_code::VERIFICATION), (h1(MACOS), 0)] {
+        fixture.cx.write(LOCK_FILE, &honest);
+        repeat_entries(&fixture, LOCK_FILE, &honest.replace(&h1(LINUX), &hash));
+
+        run_line(&fixture, "lock").expect_code(code);
+
+        let blocks = fixture.cx.read(LOCK_FILE).matches("provider \"").count();
+        assert_eq!(blocks, if code == 0 { 1 } else { 2 });
+    }
+    run_line(&fixture, &format!("lock --check --platform {LINUX},{MACOS}")).expect_code(0);
+}
+
+#[test]
+fn side_beyond_the_size_limit_is_refused_before_anything_is_written() {
+    let fixture = checkout();
+    lock_at(&fixture, "1.0.0");
+    let inflate = || {
+        lock_at(&fixture, "1.1.0");
+        fixture.cx.write(LOCK_FILE, fixture.cx.read(LOCK_FILE) + &"# padding\n".repeat(300_000));
+    };
+    conflict(&fixture, "merge", || lock_at(&fixture, "1.2.0"), inflate);
+    fixture.cx.write(LOCK_FILE, fixture.cx.read(LOCK_FILE).replace("# padding\n", ""));
+    let before = texts(&fixture);
+
+    run_line(&fixture, "lock").expect_failure(exit_code::LOCAL, "larger than 2 MiB");
+
+    assert_eq!(texts(&fixture), before);
+}
+
+#[test]
+fn units_and_symlinks_keep_sharing_a_resolved_file() {
+    for roots in ["--root unit --root .", "--root unit", "--root link --root ."] {
+        let fixture = two_upgrades("merge");
+        fixture.cx.write("unit/terragrunt.hcl", "terraform {\n  source = \"..\"\n}\n");
+        let mut expected = None;
+        if roots.contains("link") && cfg!(unix) {
+            let link = fixture.cx.work_dir().join("link").join(LOCK_FILE);
+            fixture.root_in("link", [("acme/net", "~> 1.0")]);
+            provender_test_support::symlink(format!("../{LOCK_FILE}"), &link).unwrap();
+            expected = Some(link);
+        } else if roots.contains("link") {
+            continue;
+        }
+
+        let outcome = run_line(&fixture, &format!("lock --tool terraform {roots}")).expect_code(0);
+
+        assert!(outcome.stdout.contains("wrote .terraform.lock.hcl"), "{outcome}");
+        assert!(expected.is_none_or(|link| link.is_symlink()));
+        assert_eq!(fixture.names("unit"), ["terragrunt.hcl"], "{roots}");
+        assert_locked(&fixture, "1.2.0");
+    }
 }
 
 #[test]
@@ -158,6 +404,8 @@ fn only_lock_changes_a_conflicted_file() {
         let outcome = run_line(&fixture, line).expect_code(exit_code::LOCAL);
         assert!(outcome.to_string().contains("`provender lock"), "{line}: {outcome}");
     }
+    let check = run_line(&fixture, "check");
+    assert_eq!(check.to_string().matches("unresolved merge conflict").count(), 1, "{check}");
     let preview = run_line(&fixture, "lock --dry-run").expect_code(0);
 
     assert!(preview.stderr.contains("would resolve"), "{preview}");
@@ -282,4 +530,43 @@ fn tag_that_has_moved_keeps_the_commit_of_its_side() {
     assert!(outcome.stderr.contains("warning: module `net`"), "{outcome}");
     assert!(modules.base.cx.read(MODULE_LOCK).contains(&reviewed));
     run_line(&modules.base, "check").expect_code(exit_code::VERIFICATION);
+}
+
+#[test]
+fn call_that_is_added_beside_an_upgrade_keeps_its_commit() {
+    // The second tag has the commit that the branch had when it was locked.
+    for (old, new) in [("v1.0.0", "v1.1.0"), ("main", "v1.1.0")] {
+        let modules = git_checkout();
+        let net = modules.repository("net");
+        let first = net.commit([("main.tf", "# first")], "v1.0.0");
+        let second = net.commit([("main.tf", "# second")], "v1.1.0");
+        let lock =
+            |name, reference| relock(&modules, name, &net.source(&format!("?ref={reference}")));
+        lock("east", old);
+        conflict(&modules.base, "merge", || lock("east", new), || lock("west", old));
+        net.commit([("main.tf", "# other code")], "v1.0.0");
+
+        run_line(&modules.base, "lock --no-cache").expect_code(0);
+
+        let commit = if old == "main" { &second[..7] } else { &first[..7] };
+        let line = format!("module \"west\" {{}} # {commit} ({old})\n");
+        assert!(modules.base.cx.read(MODULE_LOCK).contains(&line), "{old}");
+    }
+}
+
+#[test]
+fn note_names_both_tags() {
+    let modules = git_checkout();
+    let net = modules.repository("net");
+    for tag in ["v1.0.0", "v1.1.0", "v1.2.0"] {
+        net.commit([("main.tf", &format!("# {tag}"))], tag);
+    }
+    let lock = |tag| relock(&modules, "net", &net.source(&format!("?ref={tag}")));
+    lock("v1.0.0");
+    conflict(&modules.base, "merge", || lock("v1.1.0"), || lock("v1.2.0"));
+    git(&modules.base.cx.work_dir(), &["checkout", "--theirs", "net.tf"]);
+
+    let outcome = run_line(&modules.base, "lock").expect_code(0);
+
+    assert!(outcome.stderr.contains("/net`: v1.2.0 wins over v1.1.0"), "{outcome}");
 }

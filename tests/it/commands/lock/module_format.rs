@@ -142,15 +142,15 @@ fn each_package_is_listed_once() {
       commit = "1111111111111111111111111111111111111111"
       hash   = "h1:aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaA="
 
-      module "c" { subdirectory = "sub" } # 1111111
-      module "f" {} # 1111111
+      module "c" { subdirectory = "sub" } # 1111111 (main)
+      module "f" {} # 1111111 (main)
     }
 
     package "git::https://h.test/net.git?ref=main" {
       commit = "2222222222222222222222222222222222222222"
       hash   = "h1:aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaA="
 
-      module "b" {} # 2222222
+      module "b" {} # 2222222 (main)
     }
 
     package "h.test/acme/vpc/aws" {
@@ -160,12 +160,12 @@ fn each_package_is_listed_once() {
       exact_hash = "unknown"
       directory  = "top"
 
-      module "a" { subdirectory = "sub" }
-      module "d" {}
-      module "e" {
+      module "a" { subdirectory = "sub" } # 1.0.0
+      module "d" {} # 1.0.0
+      module "e" { # 1.0.0
         subdirectory = "s*"
         directory    = "top/sub"
-      }
+      } # 1.0.0
     }
     "#);
 }
@@ -211,7 +211,7 @@ fn release_archive(fixture: &Fixture, version: &str) {
 }
 
 #[test]
-fn upgrade_of_a_package_with_50_calls_changes_fewer_than_ten_lines() {
+fn upgrade_of_a_package_with_50_calls_changes_one_line_for_each() {
     for release in [release_repository, release_archive] {
         let fixture = checkout_with_many_calls();
         release(&fixture, "1.0.0");
@@ -223,7 +223,7 @@ fn upgrade_of_a_package_with_50_calls_changes_fewer_than_ten_lines() {
         run_line(&fixture, "lock --upgrade").expect_code(0);
 
         let counts = git(&fixture.cx.work_dir(), &["diff", "--numstat", MODULE_LOCK]);
-        assert_eq!(counts, format!("4\t4\t{MODULE_LOCK}"));
+        assert_eq!(counts, format!("54\t54\t{MODULE_LOCK}"));
     }
 }
 
@@ -275,10 +275,30 @@ fn format_1_passes_every_check_and_is_rewritten_only_with_an_entry() {
     fixture.cx.write("more.tf", remote_module_call());
     run_line(&fixture, "lock").expect_code(0);
     let rewritten = fixture.cx.read(MODULE_LOCK);
-    assert!(new.ends_with(&rewritten.replace("  module \"far\" {}\n", "")), "{rewritten}");
+    assert!(new.ends_with(&rewritten.replace("  module \"far\" {} # 1.0.0\n", "")), "{rewritten}");
 
     let diff = run_line(&fixture, "diff --json").expect_code(0);
     assert_eq!(diff.result()["changes"], serde_json::json!([]));
+}
+
+#[test]
+fn only_lock_adds_missing_versions_to_the_lines_of_calls() {
+    let fixture = checkout_with_many_calls();
+    release_archive(&fixture, "1.0.0");
+    run_line(&fixture, "lock").expect_code(0);
+    let new = format!("# Licence\n{}", fixture.cx.read(MODULE_LOCK));
+    let old = new.replace(" # 1.0.0", "");
+    fixture.cx.write(MODULE_LOCK, &old);
+
+    for line in ["lock --check", "install --locked", "check", "install", "upgrade"] {
+        run_line(&fixture, line).expect_code(0);
+    }
+    let preview = run_line(&fixture, "lock --dry-run").expect_code(0);
+    assert!(preview.stdout.contains("lacks the version"), "{preview}");
+    assert_eq!(fixture.cx.read(MODULE_LOCK), old);
+
+    run_line(&fixture, "lock").expect_code(0);
+    assert_eq!(fixture.cx.read(MODULE_LOCK), new);
 }
 
 #[test]

@@ -161,7 +161,8 @@ fn lock_without_nested_calls_is_completed() {
     let fixture = nested();
     let path = format!("a/{MODULE_LOCK}");
     let whole = fixture.base.cx.read(&path);
-    let half = whole.replace("  module \"x.leaf\" {}\n", "");
+    let half: String =
+        whole.split_inclusive('\n').filter(|line| !line.contains("\"x.leaf\"")).collect();
     assert_ne!(half, whole);
 
     for is_installed in [false, true] {

@@ -286,7 +286,7 @@ fn lock_records_all_calls_and_the_providers_of_all_modules() {
     let archive = locked_value(&fixture, "archive");
     let hash = locked_value(&fixture, "hash");
     let block = format!(
-        "\npackage \"{HOST}/acme/far/any\" {{\n  version = \"1.0.0\"\n  archive = \"{archive}\"\n  hash    = \"{hash}\"\n\n  module \"far\" {{}}\n  module \"near.far\" {{}}\n}}\n"
+        "\npackage \"{HOST}/acme/far/any\" {{\n  version = \"1.0.0\"\n  archive = \"{archive}\"\n  hash    = \"{hash}\"\n\n  module \"far\" {{}} # 1.0.0\n  module \"near.far\" {{}} # 1.0.0\n}}\n"
     );
     let text = module_lock(&fixture).unwrap();
     assert!(text.ends_with(&block), "{text}");

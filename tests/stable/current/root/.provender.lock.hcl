@@ -7,14 +7,14 @@ package "git::https://git.example.test/vpc?ref=v1" {
   commit = "e67c577477b5b31a1f80ded635b6e7fea5aadb4a"
   hash   = "h1:PA9HBWeXEK6xjBzUxYB5rKJUhksSzQnGAd0baB3fc2c="
 
-  module "vpc" {}
+  module "vpc" {} # e67c577 (v1)
 }
 
 package "https://localhost:38589/downloads/network.zip" {
   archive = "sha256:6496df6e73bbf9ec054aff1185c54d4a746461c1f92f7d3d0c4e0d1fd17bb98a"
   hash    = "h1:xgs/21ailyMVxpopVa+jSnmLcw9O+lHfHkjU6yyANU0="
 
-  module "network" {}
+  module "network" {} # h1:xgs/21ailyMVxpopVa+jSnmLcw9O+lHfHkjU6yyANU0=
 }
 
 package "registry.terraform.io/acme/app/any" {
@@ -22,7 +22,7 @@ package "registry.terraform.io/acme/app/any" {
   archive = "sha256:459b2cadd9824eb16f73ba8c06e310d4bf78a666ede5953c706931e049a12df0"
   hash    = "h1:jL1S2E7DcVd/fT3X+FftHhshEseiS7XkMLxSC0WPX4M="
 
-  module "app" {}
+  module "app" {} # 1.0.0
 }
 
 package "registry.terraform.io/acme/nested/any" {
@@ -31,5 +31,5 @@ package "registry.terraform.io/acme/nested/any" {
   hash      = "h1:TZlmziyUtxrVFNQ8AaNK0bFmxflwccWaUq9RHVkhTN4="
   directory = "sub"
 
-  module "nested" {}
+  module "nested" {} # 1.0.0
 }
