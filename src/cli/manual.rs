@@ -197,8 +197,8 @@ const ENVIRONMENT: &[(&str, &str)] = &[
     (
         "TF_CLI_ARGS, TF_CLI_ARGS_init",
         "Arguments for the tools. `-var` and `-var-file` work like `TF_VAR_*`. With `-plugin-dir`, `install` \
-         takes providers only from these directories. `-test-directory` says where the tests are. Other \
-         arguments are ignored.",
+         takes providers only from these directories. `-test-directory` says where the tests are. `install` \
+         obeys `-lockfile=readonly`. Other arguments are ignored.",
     ),
     (
         "GIT_ASKPASS, SSH_ASKPASS",

@@ -159,7 +159,7 @@ impl InstallArgs {
             // The tools' `init` refuses this pair, too.
             (true, _, true) => Err(ErrorKind::Usage
                 .error("`--upgrade` conflicts with `-lockfile=readonly` in `TF_CLI_ARGS_init` or `TF_CLI_ARGS`")
-                .hint(hint!("run `provender lock --upgrade`, then ", Suggestion::Install))),
+                .hint(hint!("run ", Suggestion::lock_newest(), ", then ", Suggestion::Install))),
             (true, _, false) => Ok(LockMode::Upgrade),
             (false, true, _) => Ok(LockMode::Locked),
             (false, false, true) => Ok(LockMode::ReadOnly),

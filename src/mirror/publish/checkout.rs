@@ -146,7 +146,12 @@ fn require_content(file: &TrackedFile, path: &Path) -> Result<(), Diagnostic> {
             .hint("run `git sparse-checkout disable`, or add the file to `.terraformignore`"));
     }
     if is_missing {
-        let restore = shell::literal("git restore --").value(&name);
+        // The file's own directory may be missing, too.
+        let dir = path.ancestors().find(|dir| dir.is_dir()).unwrap_or(path);
+        let restore = shell::literal("git -C")
+            .value(dir.display())
+            .literal("restore --")
+            .value(path.display());
         return Err(invalid(format!("git tracks `{name}`, but it is missing"))
             .hint(format!("to publish it, run {restore}"))
             .hint("to leave it out, remove it with `git rm`, or name it in `.terraformignore`"));

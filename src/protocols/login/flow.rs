@@ -60,14 +60,16 @@ pub async fn log_in(
         return Err(ErrorKind::Usage
             .error(problem.clone())
             .hint("to log in for OpenTofu, add `--tool tofu`")
-            .hint("for Terraform, add `--tool terraform`, and then move those files to the new directory, which both tools read"));
+            .hint(
+                "for Terraform, first move those files to the new directory, which both tools read",
+            ));
     }
     storage.check_writable(host).await?;
     dialog.note(&format!("the token for `{host}` will be stored in {storage}"));
     warn_about_shadowing(host, &storage, auth);
     if let Some(problem) = shadowing {
         warning!("{problem}")
-            .hint("move those files to the new directory, which both tools read")
+            .hint("move those files to the new directory, which both tools read, and then log in again")
             .warn();
     }
 

@@ -68,9 +68,15 @@ impl PromotionSource {
                 .hint("name the root modules to upgrade with `--root DIR`"));
         }
         if !roles.iter().any(|role| matches!(role, Role::Paired(_))) {
+            let hint = match tops.len() {
+                1 => "name two directories of one level, such as `--from qa/eu --root prod/eu`",
+                _ => {
+                    "with several sources, a partner's path differs in one part; otherwise promote each in a run of its own"
+                }
+            };
             return Err(ErrorKind::NotFound
                 .error(format!("no root module has a partner below {names}"))
-                .hint("name two directories of one level, such as `--from qa/eu --root prod/eu`"));
+                .hint(hint));
         }
         Ok(Self { names, partners, roles })
     }
