@@ -504,6 +504,7 @@ const MIRROR_FILES: &[(&str, &str)] = &[
     (".../catalog.json", "The catalog without its requests, for `--mirror https://...`."),
     (".../unlisted/", "The packages of denied and pruned versions. Do not serve them."),
     ("catalogs/archives/000...0.json", "The rules that the mirror has recorded or received."),
+    ("archives/000...0/catalog.json", "A copy of the rules, for `--mirror https://...`."),
     ("catalogs/quarantine/", "Doubtful packages that were moved aside. Nothing reads them."),
     ("catalogs/.upload-*", "Marks a package that a writer has stored, until a catalog lists it."),
     ("catalogs/.lock", "Locked while `provender` changes a catalog."),

@@ -83,9 +83,14 @@ impl PathPattern {
             return self.matches(package);
         }
 
-        let Ok(hosts) = compile_glob(first_part(&self.glob)) else { return true };
         let servers = server_names(package);
-        servers.is_empty() || servers.iter().any(|name| hosts.is_match(first_part(name).as_bytes()))
+        servers.is_empty() || servers.iter().any(|name| self.may_be_on(first_part(name)))
+    }
+
+    /// Whether the pattern may match anything on `host`.
+    pub fn may_be_on(&self, host: &str) -> bool {
+        let hosts = compile_glob(first_part(&self.glob)).ok();
+        hosts.is_none_or(|hosts| hosts.is_match(host.as_bytes()))
     }
 
     /// Whether the pattern is `**`.

@@ -190,7 +190,7 @@ impl PolicyApplier {
     }
 
     /// Creates a catalog entry for each version that a block denies by its exact name, and that the
-    /// mirror lacks. Clients read only catalogs, and one of them may have that version installed.
+    /// mirror lacks. A client may have that version installed, and get only the catalogs.
     async fn write_exact_denials(&mut self) -> Result<(), Diagnostic> {
         let policy = Arc::clone(&self.policy);
 

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
+use std::slice;
 use std::sync::Arc;
 
 use async_trait::async_trait;
@@ -13,6 +14,7 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::{ConfinedPath, TempFile};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::task::run_blocking;
+use provender_packages::report::WriteMode;
 
 use crate::backend::{
     LocalCopy, MAX_CONCURRENT_REQUESTS, MirrorRead, MirrorWrite, Revision, Storage, StoredFile,
@@ -27,6 +29,9 @@ use crate::{
 
 /// How many index files are in memory, and open, at once.
 const WRITE_BATCH_LEN: usize = 64;
+
+/// How often the public copy of the rules is written while other writers keep changing them.
+const MAX_RULES_WRITES: usize = 20;
 
 /// The metadata of one file in a directory or bucket listing.
 #[derive(Debug, Clone, Copy)]
@@ -225,6 +230,22 @@ impl<S: FileStore> MirrorWrite for S {
         self.remove_leftovers(id).await;
 
         self.compare_and_swap(&id.path(), bytes, expected).await
+    }
+
+    async fn update_public_rules(&self, mode: WriteMode) -> Result<bool, Diagnostic> {
+        let path = CatalogId::RULES.public_path();
+
+        // Compare again after each write, so that the last writer leaves the latest rules.
+        for attempt in 0..MAX_RULES_WRITES {
+            let public = self.read_file(&path).await?;
+            match self.read_file(&CatalogId::RULES.path()).await? {
+                recorded if recorded == public => return Ok(attempt > 0),
+                _ if mode == WriteMode::DryRun => break,
+                Some(bytes) => self.write(vec![IndexFile { path: path.clone(), bytes }]).await?,
+                None => self.delete_files(slice::from_ref(&path)).await?,
+            }
+        }
+        Ok(true)
     }
 
     async fn plan(

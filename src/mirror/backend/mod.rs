@@ -37,6 +37,7 @@ use futures_util::stream::BoxStream;
 
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::{ConfinedPath, FileLock, TempFile};
+use provender_packages::report::WriteMode;
 
 use crate::{Catalog, CatalogId, IndexScope, MirrorPath, MirrorPlan, PackageFile};
 
@@ -266,6 +267,14 @@ pub trait MirrorWrite: MirrorRead + Storage {
         expected: Option<&Revision>,
     ) -> Result<Option<Revision>, Diagnostic> {
         self.write_document(&catalog.id, catalog.render_checked()?, expected).await
+    }
+
+    /// Makes the index file with the rules a copy of the recorded ones, if the storage has files.
+    /// Returns whether it has differed.
+    ///
+    /// Fails if the storage cannot be read or written.
+    async fn update_public_rules(&self, _mode: WriteMode) -> Result<bool, Diagnostic> {
+        Ok(false)
     }
 
     /// Whether only this program stores the files that a plan calls strays, and no client finds them.

@@ -94,6 +94,20 @@ impl RecordedRules {
         serde_json::to_vec(&document).expect("texts and numbers make JSON")
     }
 
+    /// Like [`Self::render_with`], for a client that may read only the packages of the public
+    /// registries. Any other block may name a private package.
+    pub fn render_public_with(&self, rules: &ReleaseRules) -> Vec<u8> {
+        let blocks = |file: &[Rule]| {
+            let public = file.iter().filter(|rule| rule.may_name_public_package());
+            public.flat_map(Block::from_rule).collect()
+        };
+        let files = self.all().flat_map(|list| list.blocks_by_file()).chain(rules.blocks_by_file());
+
+        let server = files.map(blocks).collect();
+        let document = RulesDocument { format: FORMAT, own: None, received: Vec::new(), server };
+        serde_json::to_vec(&document).expect("texts and numbers make JSON")
+    }
+
     fn stored_lists(&self) -> (Option<RuleList>, Vec<RuleList>) {
         let stored = |list: &ParsedList| list.stored.clone();
         (self.own.as_ref().map(stored), self.received.iter().map(stored).collect())

@@ -80,6 +80,10 @@ impl MirrorReader {
                 ReleasePolicy::warn_about_outage(error);
                 Vec::new()
             }
+            // Some web servers refuse a missing file, to a login that gets the others.
+            Err(error) if error.kind() == ErrorKind::Authentication && !catalog.is_empty() => {
+                Vec::new()
+            }
             Err(error) => return Err(error.clone()),
         };
 

@@ -228,6 +228,9 @@ impl Mirror {
             let again = Box::pin(self.swap_under(&current, snapshot, &mut keep)).await?;
             swapped.changed.extend(again.changed);
         }
+
+        // An earlier release has recorded rules without their public copy.
+        Box::pin(self.write_public_rules()).await?;
         Ok(swapped)
     }
 

@@ -1,6 +1,7 @@
 //! The file with a mirror's recorded rules.
 //!
-//! It has the name of a catalog, which gives it the compare-and-swap of every kind of storage.
+//! It has the name of a catalog, which gives it the compare-and-swap of every kind of storage. Like
+//! a catalog, it has a public copy among the index files, for the clients of a static web server.
 
 use std::sync::Arc;
 
@@ -8,6 +9,7 @@ use parking_lot::Mutex;
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::json::JsonError;
+use provender_packages::report::WriteMode;
 use provender_settings::ReleaseRules;
 
 use crate::backend::Revision;
@@ -23,6 +25,8 @@ pub(crate) type RulesCache = Mutex<Option<RulesSnapshot>>;
 pub(crate) struct RulesSnapshot {
     rules: Arc<RecordedRules>,
     revision: Option<Revision>,
+    /// Whether this handle has compared the public copy with these rules.
+    is_public: bool,
 }
 
 impl ReadOnlyMirror {
@@ -43,8 +47,7 @@ impl ReadOnlyMirror {
         }
     }
 
-    /// The recorded rules, and those that a server applies without recording them. A static web server
-    /// has none, because it does not serve their file. A run asks only once.
+    /// The recorded rules, and those that a server applies without recording them. A run asks only once.
     ///
     /// Fails like [`Self::recorded_rules`].
     pub(crate) async fn rules_for_clients(&self) -> Result<Arc<RecordedRules>, Diagnostic> {
@@ -72,7 +75,11 @@ impl ReadOnlyMirror {
         let mut snapshot = RulesSnapshot::default();
         if let Some((bytes, revision)) = self.backend().read_catalog(&CatalogId::RULES).await? {
             let rules = RecordedRules::parse(&bytes).map_err(|error| self.unreadable(&error))?;
-            snapshot = RulesSnapshot { rules: Arc::new(rules), revision: Some(revision) };
+            snapshot = RulesSnapshot {
+                rules: Arc::new(rules),
+                revision: Some(revision),
+                is_public: false,
+            };
         }
 
         *self.rules.lock() = Some(snapshot.clone());
@@ -121,15 +128,16 @@ impl Mirror {
             let stored = self.read_rules().await?;
             let rules = self.updated(&stored.rules, source, named)?;
             if rules == *stored.rules {
-                return Ok(());
+                return self.write_public_rules().await;
             }
 
             let expected = stored.revision.as_ref();
             let revision =
                 self.backend().write_document(&CatalogId::RULES, rules.render(), expected).await?;
             if revision.is_some() {
-                *self.rules.lock() = Some(RulesSnapshot { rules: Arc::new(rules), revision });
-                return Ok(());
+                let rules = Arc::new(rules);
+                *self.rules.lock() = Some(RulesSnapshot { rules, revision, is_public: false });
+                return self.write_public_rules().await;
             }
 
             tokio::time::sleep(backoff(attempt)).await;
@@ -137,6 +145,16 @@ impl Mirror {
 
         let error = format!("other processes keep changing `{}`", self.rules_path());
         Err(ErrorKind::Local.error(error).hint("run the command again"))
+    }
+
+    /// Writes the public copy of the rules that this handle has read, unless it has done so.
+    pub(crate) async fn write_public_rules(&self) -> Result<(), Diagnostic> {
+        let is_due = |known: &RulesSnapshot| known.revision.is_some() && !known.is_public;
+        if self.rules.lock().as_ref().is_some_and(is_due) {
+            self.backend().update_public_rules(WriteMode::Write).await?;
+            self.rules.lock().iter_mut().for_each(|known| known.is_public = true);
+        }
+        Ok(())
     }
 
     fn updated(

@@ -11,6 +11,7 @@ use std::path::Path;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::task::run_blocking;
 use provender_packages::module::ModuleResolver;
+use provender_packages::report::WriteMode;
 
 use crate::modules::repair_module;
 use crate::providers::MirrorProviderWriter;
@@ -35,12 +36,17 @@ impl MirrorRepairer<'_> {
     pub(crate) async fn apply(&self, repairs: Repairs) -> Vec<Diagnostic> {
         let mut failures = Vec::new();
         failures.extend(self.clear_leftovers(&repairs).await.err());
+        // Damaged rules have their own error, and must not replace a copy that may be intact.
+        let mirror = self.providers.mirror;
+        if mirror.recorded_rules().await.is_ok() {
+            failures.extend(mirror.backend().update_public_rules(WriteMode::Write).await.err());
+        }
         for (id, repair) in &repairs.catalogs {
             let result = self.repair(id, repair, &mut failures).await;
             failures.extend(result.err());
         }
 
-        failures.extend(Box::pin(self.providers.mirror.finish_writing()).await.err());
+        failures.extend(Box::pin(mirror.finish_writing()).await.err());
         failures
     }
 

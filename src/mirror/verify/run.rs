@@ -12,7 +12,9 @@ use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::fs::to_slash_string;
 use provender_foundation::task::boxed;
 use provender_packages::provider::SignaturePolicy;
-use provender_packages::report::{Finding, FindingKind, Reporter, VerifiedAgainst, VerifyReport};
+use provender_packages::report::{
+    Finding, FindingKind, FindingSubject, Reporter, VerifiedAgainst, VerifyReport, WriteMode,
+};
 use provender_project::VerifyResults;
 use provender_protocols::signature::Verdict;
 
@@ -36,7 +38,10 @@ pub async fn verify_mirror(
 
     let mut results = VerifyResults::default();
     let mut repairs = Repairs::default();
-    results.failures.extend(request.mirror.recorded_rules().await.err());
+    match verify_rules(&request.mirror).await {
+        Ok(finding) => results.findings.extend(finding),
+        Err(error) => results.failures.push(error),
+    }
 
     let permits = Semaphore::new(request.jobs);
     let mut modules = Vec::new();
@@ -68,6 +73,17 @@ pub async fn verify_mirror(
     report.verified_against = VerifiedAgainst::Signatures;
     report.summary.modules = modules;
     Ok((report, repairs))
+}
+
+/// Fails if the recorded rules cannot be read. Returns the finding for a public copy that differs.
+async fn verify_rules(mirror: &Mirror) -> Result<Option<Finding>, Diagnostic> {
+    mirror.recorded_rules().await?;
+    let is_outdated = mirror.backend().update_public_rules(WriteMode::DryRun).await?;
+
+    let path = mirror.backend().display_path(&CatalogId::RULES.public_path());
+    let finding = Finding::new(FindingKind::WrongIndex, FindingSubject::default());
+    Ok(is_outdated
+        .then(|| finding.at(Path::new(&path)).because("it differs from the recorded rules")))
 }
 
 fn report_unsigned(results: &mut VerifyResults) {

@@ -36,14 +36,14 @@ struct UncatalogedVerifier<'a> {
     unexpected: Vec<Finding>,
 }
 
-/// The directories below `root` that belong to the catalogs `ids`, and the directory of the
-/// catalogs themselves.
+/// The directories below `root` that belong to the catalogs `ids`, the directory of the
+/// catalogs themselves, and the public copy of the rules.
 fn cataloged_dirs<'i>(
     root: &Path,
     ids: impl IntoIterator<Item = &'i CatalogId>,
 ) -> BTreeSet<PathBuf> {
     let dirs = ids.into_iter().flat_map(CatalogId::dirs).map(|dir| root.join(dir));
-    dirs.chain([root.join(CATALOGS_DIR)]).collect()
+    dirs.chain([root.join(CATALOGS_DIR), root.join(CatalogId::RULES.public_path())]).collect()
 }
 
 /// Verifies the files that no catalog records, and adds the findings to `results`.

@@ -20,6 +20,8 @@ use tokio::task::JoinSet;
 
 use provender_foundation::address::Hostname;
 use provender_foundation::secret::Secret;
+use provender_mirror::CatalogId;
+use provender_mirror::backend::{PullTarget, SERVER_RULES_QUERY};
 
 use crate::access::signed_url::Signature;
 use crate::error::RequestError;
@@ -55,6 +57,22 @@ impl AccessControl {
         self.opens_public_packages && registry.is_public_registry()
     }
 
+    /// Whether a client needs `route` for an open package. A token for one registry does not get the
+    /// files of `provender` clients, so [`Route::registry_host`] leaves them out.
+    fn is_open_route(&self, route: &Route, request: &Parts) -> bool {
+        let registry = match route {
+            Route::Catalog(id) if *id == CatalogId::RULES => {
+                let is_client = request.uri.query() == Some(SERVER_RULES_QUERY);
+                return self.opens_public_packages && is_client;
+            }
+            Route::Catalog(id) => id.registry(),
+            Route::Pull(PullTarget::Provider(id)) => Some(id.addr.hostname()),
+            Route::Pull(PullTarget::Module(addr, _)) => Some(addr.hostname()),
+            route => route.registry_host(),
+        };
+        registry.is_some_and(|host| self.is_open(host))
+    }
+
     /// Fails with 401 unless a request has a token or a signed URL, or needs neither. Returns the
     /// client for whom the URLs in the response are signed. `route` is `None` for an unknown path.
     pub(super) fn admit(
@@ -83,7 +101,7 @@ impl AccessControl {
             _ => Err(reason),
         };
 
-        let is_open = route.and_then(Route::registry_host).is_some_and(|host| self.is_open(host));
+        let is_open = route.is_some_and(|route| self.is_open_route(route, request));
         match verified {
             Err(reason) if !is_open => Err(RequestError::new(StatusCode::UNAUTHORIZED, reason)),
             _ => Ok(None),

@@ -9,6 +9,7 @@ use provender_mirror::backend::{PULL_THROUGH_HEADER, SERVER_RULES_QUERY};
 use provender_mirror::layout::provider_archive;
 use provender_mirror::{Catalog, CatalogId, Entry, EntryId, MirrorPath, PackageFile};
 
+use crate::access::Identity;
 use crate::catalogs::DocumentKey;
 use crate::error::RequestError;
 use crate::protocol::discovery::find_catalog;
@@ -20,13 +21,17 @@ use crate::state::ServerState;
 pub(crate) async fn get_catalog(
     state: &ServerState,
     id: &CatalogId,
+    identity: Option<&Identity<'_>>,
     request: &Parts,
 ) -> Result<Response, RequestError> {
     // Clients need the rules for the releases that no catalog has.
     if *id == CatalogId::RULES {
         let rules = state.mirror.recorded_rules().await?;
+        let own = &state.policy.current().releases;
+        let lacks_token = identity.is_none() && state.access.current().requires_token;
         let body = match request.uri.query() {
-            Some(SERVER_RULES_QUERY) => rules.render_with(&state.policy.current().releases),
+            _ if lacks_token => rules.render_public_with(own),
+            Some(SERVER_RULES_QUERY) => rules.render_with(own),
             Some(_) | None => rules.render(),
         };
         return Ok(Reply::List(body.into()).into_response());

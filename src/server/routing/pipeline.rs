@@ -137,7 +137,7 @@ async fn dispatch(
             Box::pin(git::respond(state, address, *route, request, body)).await?
         }
 
-        Route::Catalog(id) => files::get_catalog(state, id, request).await?,
+        Route::Catalog(id) => files::get_catalog(state, id, identity, request).await?,
         Route::SourceFile(id, path) => files::get_source_file(state, id, path, request).await?,
         Route::Upload(id) => {
             let token = identity.and_then(Identity::file_token);

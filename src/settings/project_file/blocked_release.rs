@@ -39,7 +39,8 @@ pub(super) enum Remedy {
     UnambiguousUrl(String),
 }
 
-/// A `deny` block without a host, whose address is also that of a package on a private host.
+/// A `deny` block without a host, whose address is also that of a package on a private host, or that
+/// of a module without its target system.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, thiserror::Error)]
 #[error(
     "`deny \"{label}\"` is ambiguous, because it has no host and `{address}` is in use ({location})"
@@ -136,6 +137,11 @@ impl BlockedRelease {
     /// Whether the release is denied or deleted, as opposed to held back by an age rule.
     pub fn is_denied(&self) -> bool {
         matches!(self.reason, BlockReason::Denied { .. } | BlockReason::Deleted)
+    }
+
+    /// Whether a mirror denies the release, and no project file.
+    pub fn is_denied_by_mirror(&self) -> bool {
+        matches!(&self.reason, BlockReason::Denied { file, .. } if file == IN_THIS_MIRROR)
     }
 
     /// Whether it has taken a request of its own to hold the release back. The dates of tags come
@@ -254,7 +260,7 @@ impl BlockedRelease {
 
     /// Where an `allow` block lifts the denial, as the end of a hint.
     fn place_of_exception(&self) -> &'static str {
-        if matches!(&self.reason, BlockReason::Denied { file, .. } if file == IN_THIS_MIRROR) {
+        if self.is_denied_by_mirror() {
             " to the operator's file of rules, and record that in the mirror with `--config`"
         } else if self.name.version().is_none() {
             " to the end of that file"

@@ -140,9 +140,12 @@ impl ReleaseRules {
         let Some((file, rule)) = self.first_denial(|rule| rule.decides_on_any_host(real)) else {
             return Ok(());
         };
-        let address = match real.hostname() {
-            Some(host) => format!("{host}/{}", rule.address().escape_debug()),
-            None => real.address(),
+        let address = match (real, real.hostname()) {
+            (Release::Module(addr, _), Some(host)) => {
+                format!("{host}/{}/{}/{}", addr.namespace(), addr.name(), addr.target_system())
+            }
+            (_, Some(host)) => format!("{host}/{}", rule.address().escape_debug()),
+            (_, None) => real.address(),
         };
         let remedy = Remedy::AddHost(MissingHost::new(&file.file, rule, address));
         Err(BlockedRelease::new(release.clone(), file.denied_by(rule)).with_remedy(remedy))

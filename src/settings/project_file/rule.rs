@@ -107,10 +107,17 @@ impl Rule {
         self.releases.matches(release) || self.sources.as_ref().is_some_and(has_source)
     }
 
-    /// Like [`Self::decides`], but as if a label without a host had the host of `release`.
+    /// Like [`Self::decides`], but as if a label without a host had the host of `release`, and for a
+    /// module also its target system.
     pub(super) fn decides_on_any_host(&self, release: &Release) -> bool {
         if !self.names_public_package() {
             return self.decides(release);
+        }
+
+        if let Release::Module(addr, _) = release
+            && let Some(completed) = self.with_target_system(addr)
+        {
+            return completed.decides_on_any_host(release);
         }
 
         let public: Hostname =
@@ -129,6 +136,31 @@ impl Rule {
             }
             Release::Git(_) | Release::Archive(_) => self.decides(release),
         }
+    }
+
+    /// This block for the module `addr`, if the label has only its namespace and its name.
+    fn with_target_system(&self, addr: &ModuleAddr) -> Option<Self> {
+        let name = format!("{}/{}", addr.namespace(), addr.name());
+        if !self.address().eq_ignore_ascii_case(&name) {
+            return None;
+        }
+
+        let versions = &self.label[self.address().len()..];
+        Self::parse(self.action, &format!("{name}/{}{versions}", addr.target_system()), None)
+    }
+
+    /// Whether the label may match a provider or a module of the two public registries.
+    pub fn may_name_public_package(&self) -> bool {
+        Tool::ALL.into_iter().any(|tool| {
+            let address = match &self.releases {
+                ReleasePattern::Provider(pattern, _) => pattern.get(tool).map(ToString::to_string),
+                ReleasePattern::Module(pattern, _) => pattern.get(tool).map(ToString::to_string),
+                ReleasePattern::Path(pattern) => return pattern.may_be_on(tool.default_host()),
+                ReleasePattern::Nothing => None,
+            };
+            let host = address.as_deref().and_then(|address| address.split('/').next());
+            host.is_some_and(|host| ["*", tool.default_host()].contains(&host))
+        })
     }
 
     fn has_tag_of(&self, git: &GitRelease) -> bool {

@@ -182,6 +182,16 @@ fn run_for_private_host(command: &str, rules: &str) -> Outcome {
 }
 
 #[test]
+fn deny_block_that_lacks_the_target_system_of_a_module_is_an_error() {
+    let outcome = run_for_private_host("lock", "deny \"acme/app@1.0.0\" {}\n");
+    outcome.expect_failure(exit_code::USAGE, &format!("deny \"{HOST}/acme/app/any@1.0.0\""));
+
+    for label in ["acme/app@9.0.0", "acme/other", "registry.terraform.io/acme/app"] {
+        run_for_private_host("lock", &format!("deny \"{label}\" {{}}\n")).expect_code(0);
+    }
+}
+
+#[test]
 fn deny_block_that_only_lacks_the_host_is_an_error() {
     let rules = allow("registry.example.test/**") + "deny \"acme/net@1.0.0\" {}\n";
     assert_snapshot!(run_for_private_host("lock", &rules).stderr, @r#"

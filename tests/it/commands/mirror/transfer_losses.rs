@@ -129,7 +129,7 @@ fn repository_waits_for_the_bundle_of_a_lost_delta() {
 /// The files of a mirror, except for its rules, which tell its own from those that it has received.
 fn without_rules(fixture: &Fixture, mirror: &str) -> Vec<String> {
     let mut files = mirror_files(fixture, mirror);
-    files.retain(|line| !line.starts_with("catalogs/archives/00000000"));
+    files.retain(|line| !line.contains("archives/00000000"));
     files
 }
 
