@@ -54,7 +54,9 @@ pub use keys::{PinnedKey, PinnedKeys, VerifiedKey};
 pub use layout::{MirrorPath, PackageFile};
 pub use merge::{REPLACE_HINT, replaced_error};
 pub use merge_release::Overwrite;
-pub use module::{Archive, Bundle, KEPT_TAG_PREFIX, ModulePackage, ModuleRelease, Repository};
+pub use module::{
+    Archive, Bundle, KEPT_TAG_PREFIX, ModulePackage, ModuleRelease, MovingTags, Repository,
+};
 pub use origin::{EntryOrigin, Provenance, ReleaseSource, UpstreamChanges};
 pub use provider::{ProviderPackage, ProviderRelease};
 pub use removal::Removal;

@@ -5,7 +5,7 @@ use std::mem;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 
 use crate::merge_release::{Overwrite, add_release};
-use crate::{Catalog, Entry, EntryContents, ModulePackage, Status, UpstreamChanges};
+use crate::{Catalog, Entry, EntryContents, ModulePackage, MovingTags, Status, UpstreamChanges};
 
 /// What to do about a release that differs from the mirror's. `mirror verify --fix` and `serve` report
 /// that, too, and have no `--replace`.
@@ -70,6 +70,7 @@ impl Catalog {
             self.records.remove(&entry.id());
         }
 
+        let moving = entry.contents.repository().map(|new| new.moving_tags.clone());
         if let Some(stored) = self.get(&entry.id()) {
             let added = mem::replace(&mut entry, stored.clone()).contents;
             if let Some(conflict) = entry.contents.add(added, overwrite) {
@@ -94,11 +95,12 @@ impl Catalog {
             }
         }
 
+        self.forget_moving_tags(&moving.unwrap_or_default());
         if self.removed(&entry.id()) == Some(&entry.contents) {
             self.records.remove(&entry.id());
         }
 
-        self.insert(entry);
+        self.insert(entry.with_moving_tags(MovingTags::new()));
         Ok(true)
     }
 

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
 
+use provender_foundation::address::GitRef;
 use provender_foundation::hash::{CommitId, PackageIdentity, Sha256Digest};
 use provender_foundation::version::ModuleVersion;
 use provender_protocols::git::TAG_PREFIX;
@@ -82,12 +83,19 @@ pub struct Repository {
     /// Object ids by full ref name.
     pub refs: BTreeMap<String, CommitId>,
     /// When a mirror first found the current value of a ref at the origin: for `HEAD`, the
-    /// branches, and the tags that have moved.
+    /// branches, the tags that may be moving tags, and those that have moved.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub updated: BTreeMap<String, Timestamp>,
     /// The git bundles, in the order of creation. A bundle depends only on earlier bundles.
     pub bundles: Vec<Bundle>,
+    /// For a state that is to be merged: the stored tags that it may move. Only a writer can tell
+    /// them, so no document has them.
+    #[serde(skip)]
+    pub moving_tags: MovingTags,
 }
+
+/// Tags that were found to be moving tags: their old objects, by their full names.
+pub type MovingTags = BTreeMap<String, CommitId>;
 
 /// A file made by `git bundle`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -148,11 +156,20 @@ impl Repository {
         self.refs.get(name).is_some_and(|old| old != object) || !self.conflicts(name).is_empty()
     }
 
-    /// The rule that a tag does not move: the name of the tag that setting the ref `name` to `object`
-    /// would move or remove, if there is one.
-    pub fn moved_tag<'n>(&self, name: &'n str, object: &CommitId) -> Option<&'n str> {
+    /// The rule that only the `moving` tags move: the name of any other tag that setting the ref `name`
+    /// to `object` would move or remove.
+    pub fn moved_tag<'n>(
+        &self,
+        name: &'n str,
+        object: &CommitId,
+        moving: &MovingTags,
+    ) -> Option<&'n str> {
         let tag = name.strip_prefix(TAG_PREFIX)?;
-        self.displaces(name, object).then_some(tag)
+        (self.displaces(name, object) && !self.has_moving_tag(name, moving)).then_some(tag)
+    }
+
+    fn has_moving_tag(&self, name: &str, moving: &MovingTags) -> bool {
+        self.refs.get(name).is_some_and(|object| moving.get(name) == Some(object))
     }
 
     fn conflicts(&self, name: &str) -> Vec<String> {
@@ -173,8 +190,10 @@ impl Repository {
         let now = time_after(old.updated.values().max().copied());
 
         for (name, object) in &self.refs {
-            let is_new_branch = name.starts_with("refs/heads/") && !old.refs.contains_key(name);
-            if is_new_branch || old.displaces(name, object) {
+            let may_move = name.starts_with("refs/heads/")
+                || !(name.starts_with(KEPT_TAG_PREFIX)
+                    || GitRef::parse(name).is_named_like_release());
+            if (may_move && !old.refs.contains_key(name)) || old.displaces(name, object) {
                 self.updated.insert(name.clone(), now);
             }
         }
@@ -190,12 +209,13 @@ impl Repository {
     }
 
     /// Merges another state of the repository, and returns the name of a tag that has moved or is
-    /// gone, if any. A branch gets the later of its two values. Unless one state was derived from
+    /// gone, if any. A branch or a moving tag gets the later of its two values. Unless one state was derived from
     /// the other, the objects that lose their refs are tagged.
     pub(crate) fn add(&mut self, new: Self) -> Option<String> {
         let is_successor = self.bundles.iter().all(|bundle| new.bundles.contains(bundle));
         let is_predecessor = new.bundles.iter().all(|bundle| self.bundles.contains(bundle));
         let earlier = self.clone();
+        let moving = &new.moving_tags;
         let mut moved = None;
 
         for (name, object) in new.refs {
@@ -205,13 +225,13 @@ impl Repository {
                     continue;
                 }
 
-                if is_outdated && !name.starts_with(TAG_PREFIX) {
+                if is_outdated && self.moved_tag(&name, &object, moving).is_none() {
                     self.keep(object);
                     continue;
                 }
             }
 
-            moved = moved.or(earlier.moved_tag(&name, &object).map(str::to_owned));
+            moved = moved.or(earlier.moved_tag(&name, &object, moving).map(str::to_owned));
             for lost in self.set_ref(&name, &object) {
                 if !is_successor {
                     self.keep(lost);
@@ -237,7 +257,8 @@ impl Repository {
 
         // Keeping an object can move a tag, too, if the origin has used the name of that tag.
         let mut refs = self.refs.iter();
-        moved.or(refs.find_map(|(name, object)| earlier.moved_tag(name, object)).map(str::to_owned))
+        let displaced = refs.find_map(|(name, object)| earlier.moved_tag(name, object, moving));
+        moved.or(displaced.map(str::to_owned))
     }
 }
 

@@ -13,8 +13,8 @@ use jiff::Timestamp;
 use provender_foundation::address::Platform;
 
 use crate::{
-    Catalog, ChecksumsLayout, Entry, EntryContents, EntryId, EntryOrigin, Overwrite, PackageFile,
-    ProviderRelease, Status,
+    Catalog, ChecksumsLayout, Entry, EntryContents, EntryId, EntryOrigin, MovingTags, Overwrite,
+    PackageFile, ProviderRelease, Status,
 };
 
 /// Whether the files of removed packages still exist.
@@ -110,7 +110,9 @@ impl Catalog {
         if let EntryContents::Repository(old) = removed
             && let EntryContents::Repository(new) = &new.contents
         {
-            let tag = new.refs.iter().find_map(|(name, object)| old.moved_tag(name, object))?;
+            let mut refs = new.refs.iter();
+            let tag =
+                refs.find_map(|(name, object)| old.moved_tag(name, object, &new.moving_tags))?;
             return Some(format!("its tag `{tag}` has moved"));
         }
 
@@ -118,6 +120,15 @@ impl Catalog {
         let mut merged = removed.clone();
         let conflict = merged.add(new.contents.clone(), Overwrite::Refuse);
         conflict.or_else(|| merged.check_readable(&self.id).err().map(str::to_owned))
+    }
+
+    /// Takes the tags that have `moved` out of the record, which would otherwise hold them back.
+    pub(crate) fn forget_moving_tags(&mut self, moved: &MovingTags) {
+        if let Some(record) = self.records.get_mut(&EntryId::Source)
+            && let EntryContents::Repository(old) = &mut Arc::make_mut(record).contents
+        {
+            old.refs.retain(|name, object| moved.get(name) != Some(object));
+        }
     }
 
     fn record_digests(&mut self, id: &EntryId, removal: Removal) {

@@ -10,8 +10,8 @@ use provender_foundation::diagnostic::Diagnostic;
 
 use crate::unverified::keep_stored_fields;
 use crate::{
-    Catalog, CatalogId, ChecksumsLayout, Entry, EntryContents, EntryId, EntryOrigin, Overwrite,
-    PackageFile, ProviderRelease, Status, VerifiedKey,
+    Catalog, CatalogId, ChecksumsLayout, Entry, EntryContents, EntryId, EntryOrigin, MovingTags,
+    Overwrite, PackageFile, ProviderRelease, Status, VerifiedKey,
 };
 
 /// The part of a catalog that is transferred, with the keys that it needs. `select` may change an
@@ -89,6 +89,15 @@ fn without_packages(entry: &Entry) -> Entry {
 }
 
 impl Entry {
+    /// This entry, as one that may move the `moving` tags of a stored repository.
+    #[must_use]
+    pub fn with_moving_tags(mut self, moving: MovingTags) -> Self {
+        if let EntryContents::Repository(repository) = &mut self.contents {
+            repository.moving_tags = moving;
+        }
+        self
+    }
+
     /// Leaves out the packages that a transfer does not take. Returns whether anything is left to
     /// transfer. A repository needs all its bundles, and a denial needs no package.
     pub fn retain_packages(

@@ -37,6 +37,17 @@ pub enum RefKind {
     Commit,
 }
 
+/// What a tag is, and so what it means that it has moved.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum TagKind {
+    /// The name of one release. Nobody accepts its move without being told to.
+    Release,
+    /// A shorter name for a release that has a tag of its own. It moves like a branch.
+    Moving,
+    /// A lock treats it like a branch, and a mirror like a release.
+    Unknown,
+}
+
 /// A parsed `ref`, or the full name of a branch or a tag.
 #[derive(Debug, Clone, Copy)]
 pub struct GitRef<'r> {
@@ -125,6 +136,34 @@ impl<'r> GitRef<'r> {
         })
     }
 
+    /// What the tag of this name is, if the commit that it had before a move has the tags `at_commit`.
+    pub fn tag_kind(self, at_commit: &[String]) -> TagKind {
+        if self.is_named_like_release() {
+            return TagKind::Release;
+        }
+
+        let own = VersionTag::parse(self.name);
+        let numbers = self.name.split(|c: char| !c.is_ascii_digit()).filter(|run| !run.is_empty());
+        let is_short = numbers.count() < 3 && self.kind() != RefKind::Commit;
+
+        // One commit may be a release of several modules, each with its own prefix.
+        let is_of_same_module = |tag: VersionTag| match &own {
+            Some(own) => (own.series(), own.suffix()) == (tag.series(), tag.suffix()),
+            None => {
+                is_short && self.name.strip_prefix(tag.series()).is_some_and(|n| !n.contains('/'))
+            }
+        };
+        let tags = at_commit.iter().filter_map(|tag| VersionTag::parse(tag));
+
+        if tags.filter(|tag| tag.precision() == 3).any(is_of_same_module) {
+            TagKind::Moving
+        } else if own.is_some_and(|own| own.precision() == 2) {
+            TagKind::Release
+        } else {
+            TagKind::Unknown
+        }
+    }
+
     /// Whether both may be spellings of one ref. A bare name stands for the tag as well as for the
     /// branch.
     pub(crate) fn is_same(self, other: Self) -> bool {
@@ -176,6 +215,34 @@ mod tests {
             ("heads/v1", "tags/v1", false),
         ] {
             assert_eq!(GitRef::parse(one).is_same(GitRef::parse(other)), expected, "{one} {other}");
+        }
+    }
+
+    #[test]
+    fn tag_moves_only_if_its_release_has_a_longer_name() {
+        use TagKind::{Moving, Release, Unknown};
+
+        for (name, at_commit, expected) in [
+            ("v1.4.0", "v1.4.0-rc1 v1.4.1", Release),
+            ("v1.2", "v1 v1.2", Release),
+            ("subnets/v1.2", "v1.2.0", Release),
+            ("v1.2", "v1.2.0", Moving),
+            ("refs/tags/v1", "1.4.0", Moving),
+            ("subnets/v1", "subnets/v1.4.0", Moving),
+            ("s3-ec2/v1", "s3-ec2/v1.4.0", Moving),
+            ("stable", "v1.4.0", Moving),
+            ("subnets/stable", "subnets/v1.4.0", Moving),
+            ("v1", "", Unknown),
+            ("v1", "v1.4", Unknown),
+            ("v1", "subnets/v1.4.0", Unknown),
+            ("v1-aws", "v1.4.0-gcp", Unknown),
+            ("subnets/v1", "v1.4.0", Unknown),
+            ("subnets/stable", "v1.4.0", Unknown),
+            ("2026-01-02", "v1.4.0", Unknown),
+            ("20260102", "v1.4.0", Unknown),
+        ] {
+            let at_commit: Vec<_> = at_commit.split_whitespace().map(str::to_owned).collect();
+            assert_eq!(GitRef::parse(name).tag_kind(&at_commit), expected, "{name} {at_commit:?}");
         }
     }
 

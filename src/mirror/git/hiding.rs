@@ -100,7 +100,8 @@ pub(crate) fn suspect_refs(catalog: &Catalog, new: &Repository) -> Vec<(String, 
     suspects.map(|(name, object)| (name.clone(), object.clone())).collect()
 }
 
-fn earlier_states(catalog: &Catalog) -> Vec<&Repository> {
+/// The repository that `catalog` has, and the record of one that it has had.
+pub(super) fn earlier_states(catalog: &Catalog) -> Vec<&Repository> {
     [catalog.repository(), catalog.removed(&EntryId::Source).and_then(EntryContents::repository)]
         .into_iter()
         .flatten()

@@ -1,12 +1,12 @@
 //! Adds all branches and tags of an origin to a mirror.
 //!
 //! Clients may have pinned any commit. So a mirror never drops one: refs that the origin has
-//! deleted stay, a tag that has moved keeps its old commit, and a commit that no branch leads to
+//! deleted stay, only a moving tag follows its origin, and a commit that no branch leads to
 //! gets a tag.
 
 use std::collections::BTreeSet;
 
-use provender_foundation::address::{GitRef, Release};
+use provender_foundation::address::{GitRef, RefKind, Release, TagKind};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, warning, with_causes};
 use provender_foundation::hash::CommitId;
 use provender_foundation::task::boxed;
@@ -14,13 +14,14 @@ use provender_packages::module::tags_of_commit;
 use provender_packages::report::{Action, WriteMode};
 use provender_protocols::git::{
     BRANCH_PREFIX, CheckoutJob, CommitLookup, GitClient, GitError, GitSource, Head, Refs,
-    no_such_ref_error,
+    TAG_PREFIX, no_such_ref_error,
 };
 use provender_settings::ReleaseRules;
 
-use crate::catalog::{Bundle, KEPT_TAG_PREFIX, Repository, replaced_error, source_id};
+use crate::catalog::{Bundle, KEPT_TAG_PREFIX, MovingTags, Repository, replaced_error, source_id};
 use crate::git::copy::{RepositoryCopy, shallow_branch};
-use crate::git::hiding::HidingRef;
+use crate::git::hiding::{HidingRef, earlier_states};
+use crate::git::moving::{find_moving_tags, possible_moves};
 use crate::git::repair::{put_bundle, rewrite_bundles};
 use crate::policy::{HEAD, check_denied};
 use crate::{
@@ -72,7 +73,9 @@ impl RepositoryWriter<'_> {
         let stored = snapshot.catalog.repository().cloned();
         let mut found = None;
         let mut is_checked = false;
-        if let Some(stored) = &stored {
+        if let Some(stored) = &stored
+            && !self.has_moved_on(source, &snapshot.catalog, slot).await?
+        {
             let copy = RepositoryCopy::open_in(slot, self.git, self.mirror, &snapshot.catalog);
             let copy = copy.await?;
             found = find_stored_commit(copy, source, stored).await?;
@@ -92,12 +95,14 @@ impl RepositoryWriter<'_> {
                 action = Action::WouldFetch;
             }
 
-            let (Some(commit), Some(stored), Some(copy)) = (found, stored, slot) else {
-                return Ok(None);
-            };
+            let (Some(commit), Some(stored)) = (found, stored) else { return Ok(None) };
             let is_current = self.is_final(source, &stored, &commit, locked)
-                || !self.has_changes(source, &snapshot.catalog, &stored, copy).await?;
-            if is_current && !is_checked && !job.is_submodule() {
+                || !self.has_changes(source, &snapshot.catalog, &stored, slot).await?;
+            if let Some(copy) = slot
+                && is_current
+                && !is_checked
+                && !job.is_submodule()
+            {
                 copy.check_tag(&snapshot.catalog, source, self.rules).await?;
             }
             return Ok(is_current.then_some((commit, action)));
@@ -109,7 +114,7 @@ impl RepositoryWriter<'_> {
         {
             (commit, old.clone())
         } else {
-            let update = self.list_origin(source, &snapshot.catalog, &old).await?;
+            let update = self.list_origin(source, &snapshot.catalog, &old, slot).await?;
             // As in git, a submodule may have a commit that no branch or tag leads to.
             let unlisted = if job.is_submodule() { source.commit() } else { None };
             let (commit, new) =
@@ -137,9 +142,43 @@ impl RepositoryWriter<'_> {
         Ok(Some((commit, action)))
     }
 
+    /// Whether `source` names a moving tag that its origin has moved. Even if the mirror has no release
+    /// at the tag's commit, the origin may. A tag that is locked where the mirror has it needs no request.
+    ///
+    /// Fails if the origin cannot be asked about a moving tag without a lock, as for a branch.
+    #[boxed]
+    async fn has_moved_on(
+        &self,
+        source: &GitSource,
+        catalog: &Catalog,
+        slot: &mut Option<RepositoryCopy>,
+    ) -> Result<bool, Diagnostic> {
+        let tag = source.git_ref();
+        if tag.kind() != RefKind::MovingTag || !self.can_ask(source) {
+            return Ok(false);
+        }
+
+        let copy = RepositoryCopy::open_in(slot, self.git, self.mirror, catalog).await?;
+        let stored = copy.repository.peeled_tags().await?;
+        let locked = source.locked.as_ref().map(|locked| &locked.id);
+        let commit = stored.tag_commit(tag.name()).filter(|commit| Some(commit) != locked);
+        let Some(commit) = commit else { return Ok(false) };
+
+        let is_moving = tag.tag_kind(&stored.tags_at(&commit.to_string())) == TagKind::Moving;
+        let origin = match self.git.list_refs(source).await {
+            Err(error) if !is_moving || locked.is_some() => {
+                tracing::info!("cannot ask whether `{}` has moved: {error}", tag.name());
+                return Ok(false);
+            }
+            origin => origin?,
+        };
+        let moving = find_moving_tags(self.git, self.mirror, catalog, &origin, slot).await?;
+        Ok(moving.contains_key(&format!("{TAG_PREFIX}{}", tag.name())))
+    }
+
     /// Stores the tags that a stored commit or moving tag has gained, if a rule depends on them.
     #[boxed]
-    pub(crate) async fn add_later_tags(
+    async fn add_later_tags(
         &self,
         source: &GitSource,
         snapshot: &mut CatalogSnapshot,
@@ -154,6 +193,28 @@ impl RepositoryWriter<'_> {
         Ok(())
     }
 
+    /// Stores the refs that the origin of a denied release has gained. One of them may replace it, or
+    /// show the clients that a stored commit is that release.
+    #[boxed]
+    pub(crate) async fn add_replacements(
+        &self,
+        source: &GitSource,
+        snapshot: &mut CatalogSnapshot,
+        slot: &mut Option<RepositoryCopy>,
+    ) -> Result<(), Diagnostic> {
+        let is_stored = snapshot.catalog.is_listed(&EntryId::Source);
+        if self.mode == WriteMode::DryRun || !self.can_ask(source) || !is_stored {
+            return Ok(());
+        }
+
+        RepositoryCopy::open_in(slot, self.git, self.mirror, &snapshot.catalog).await?;
+        self.add_new_refs(source, snapshot, slot).await
+    }
+
+    fn can_ask(&self, source: &GitSource) -> bool {
+        self.git.http.is_some() || source.is_local()
+    }
+
     /// Whether to ask the origin about a stored commit or moving tag: a rule depends on its release, and
     /// the publisher may have pushed the full tag only after it was mirrored.
     async fn may_lack_denied_tag(
@@ -163,8 +224,7 @@ impl RepositoryWriter<'_> {
         slot: &mut Option<RepositoryCopy>,
     ) -> Result<bool, Diagnostic> {
         let reference = source.reference.as_deref().unwrap_or(HEAD);
-        let can_ask =
-            self.mode == WriteMode::Write && (self.git.http.is_some() || source.is_local());
+        let can_ask = self.mode == WriteMode::Write && self.can_ask(source);
         if !can_ask || !source.git_ref().is_alias() || catalog.repository().is_none() {
             return Ok(false);
         }
@@ -194,7 +254,7 @@ impl RepositoryWriter<'_> {
         let all = GitSource { reference: None, locked: None, ..source.clone() };
         let old = snapshot.catalog.repository().cloned().unwrap_or_default();
 
-        let update = self.list_origin(&all, &snapshot.catalog, &old).await?;
+        let update = self.list_origin(&all, &snapshot.catalog, &old, slot).await?;
         if update.new == old {
             return Ok(());
         }
@@ -259,19 +319,19 @@ impl RepositoryWriter<'_> {
         let is_confirmed =
             !is_encrypted(&source.url) || stored.urls.iter().any(|url| is_encrypted(url));
 
-        self.git.http.is_none() && !source.is_local() || is_fixed && is_confirmed && !is_checked
+        !self.can_ask(source) || is_fixed && is_confirmed && !is_checked
     }
 
-    /// Whether the origin has refs that an update would store. `copy` has the `stored` ones.
+    /// Whether the origin has refs that an update would store. `slot` has the `stored` ones.
     async fn has_changes(
         &self,
         source: &GitSource,
         catalog: &Catalog,
         stored: &Repository,
-        copy: &RepositoryCopy,
+        slot: &mut Option<RepositoryCopy>,
     ) -> Result<bool, GitError> {
-        let mut new = self.list_origin(source, catalog, stored).await?.new;
-        if self.overwrite == Overwrite::Refuse {
+        let mut new = self.list_origin(source, catalog, stored, slot).await?.new;
+        if let (Some(copy), Overwrite::Refuse) = (slot, self.overwrite) {
             copy.leave_out_hiding_refs(catalog, &mut new).await?;
         }
 
@@ -284,6 +344,7 @@ impl RepositoryWriter<'_> {
         source: &GitSource,
         catalog: &Catalog,
         old: &Repository,
+        slot: &mut Option<RepositoryCopy>,
     ) -> Result<RefUpdate, GitError> {
         if !is_encrypted(&source.url) && old.urls.iter().any(|url| is_encrypted(url)) {
             let error = format!(
@@ -298,12 +359,14 @@ impl RepositoryWriter<'_> {
 
         // Reuse a cached list of the origin's refs only if it changes nothing. It may be older than
         // the refs that another writer has stored since.
-        let removed = catalog.removed(&EntryId::Source).and_then(EntryContents::repository);
-        let plan = |refs: &Refs| RefUpdate::new(old, removed, refs, self.overwrite);
-        let origin =
-            self.git.list_refs_unless(source, |refs: &Refs| plan(refs).new == *old).await?;
+        let earlier = earlier_states(catalog);
+        let plan =
+            |refs: &Refs, moving| RefUpdate::new(old, &earlier, refs, moving, self.overwrite);
+        let is_known = |refs: &Refs| plan(refs, possible_moves(catalog, refs)).new == *old;
+        let origin = self.git.list_refs_unless(source, is_known).await?;
 
-        let update = plan(&origin);
+        let moving = find_moving_tags(self.git, self.mirror, catalog, &origin, slot).await?;
+        let update = plan(&origin, moving);
         let requested = update.moved_tags.iter().find(|tag| source.may_refer_to_tag(tag));
         if let (Some(tag), Overwrite::Refuse) = (requested, self.overwrite) {
             return Err(GitError::moved_tag(tag));
@@ -470,12 +533,10 @@ pub async fn refresh_repository(
     // of other refs.
     let all =
         GitSource { reference: source.commit().map(|commit| commit.to_string()), ..source.clone() };
-    let update = RefUpdate::new(
-        &old,
-        snapshot.catalog.removed(&EntryId::Source).and_then(EntryContents::repository),
-        origin,
-        writer.overwrite,
-    );
+    let mut slot = None;
+    let moving = find_moving_tags(git, mirror, &snapshot.catalog, origin, &mut slot).await?;
+    let earlier = earlier_states(&snapshot.catalog);
+    let update = RefUpdate::new(&old, &earlier, origin, moving, writer.overwrite);
 
     // The server reports the moved tags that the mirror still has.
     for tag in &update.moved_tags {
@@ -488,9 +549,8 @@ pub async fn refresh_repository(
     }
 
     if update.new != old || all.reference.is_some() {
-        let mut slot = None;
         if !old.refs.is_empty() {
-            slot = Some(RepositoryCopy::open(git, mirror, &snapshot.catalog).await?);
+            RepositoryCopy::open_in(&mut slot, git, mirror, &snapshot.catalog).await?;
         }
 
         let (_, new) =
@@ -523,14 +583,15 @@ struct RefUpdate {
 }
 
 impl RefUpdate {
-    /// `removed` is the record of the repository, if it has left the mirror before.
+    /// `earlier` has `old`, and the record of the repository if it has left the mirror before.
     fn new(
         old: &Repository,
-        removed: Option<&Repository>,
+        earlier: &[&Repository],
         origin: &Refs,
+        moving_tags: MovingTags,
         overwrite: Overwrite,
     ) -> Self {
-        let mut new = old.clone();
+        let mut new = Repository { moving_tags, ..old.clone() };
         let mut unnamed = BTreeSet::new();
         let mut moved_tags = Vec::new();
 
@@ -539,7 +600,7 @@ impl RefUpdate {
                 name.strip_prefix(KEPT_TAG_PREFIX).is_some_and(|id| id != object.to_string());
 
             let moved =
-                [old].into_iter().chain(removed).find_map(|old| old.moved_tag(name, object));
+                earlier.iter().find_map(|old| old.moved_tag(name, object, &new.moving_tags));
             moved_tags.extend(moved.map(str::to_owned));
 
             if !is_reserved && (moved.is_none() || overwrite == Overwrite::Replace) {
@@ -609,7 +670,9 @@ mod tests {
             ("tags/v=1", "tags/v=2", Replace, "tags/v=2", "1", "v"),
             ("", "tags/provender-kept-x=2", Refuse, "", "", ""),
         ] {
-            let update = RefUpdate::new(&repository(old), None, &refs(origin), overwrite);
+            let stored = repository(old);
+            let update =
+                RefUpdate::new(&stored, &[&stored], &refs(origin), MovingTags::new(), overwrite);
 
             assert_eq!(update.new, repository(new), "{old} + {origin}");
             let digits: String =

@@ -288,13 +288,13 @@ impl<'w> MirrorModuleWriter<'w> {
         }
     }
 
-    /// Stores the tag for which the origin's commit of `source` is denied, if the mirror has got that
-    /// commit earlier. Its clients could otherwise go on using it.
+    /// Stores the tags that the origin of a denied `source` has gained, if the mirror has that
+    /// repository. Its clients could otherwise go on using the commit, or lack a replacement.
     pub(crate) async fn add_denied_tag(&self, source: &GitSource) -> Result<(), Diagnostic> {
         let (id, _) = source_id(source)?;
         let mut slot = self.copies.lock(&id).await;
         let mut snapshot = self.mirror.read_for_update(&id).await?;
-        self.repository_writer().add_later_tags(source, &mut snapshot, &mut slot).await
+        self.repository_writer().add_replacements(source, &mut snapshot, &mut slot).await
     }
 
     /// Stores a repository and its submodules, which the tools fetch with every clone.

@@ -2,9 +2,10 @@
 //!
 //! Branches and tags such as `v1` are expected to move. For the tag of a release or a commit id, the
 //! ref decides, so that a moved release fails the comparison with the module lock instead of going
-//! unnoticed (promise 4).
+//! unnoticed (promise 4). Only its old commit shows whether `v1.2` is a release, so a trusted lock
+//! still gets that commit.
 
-use provender_foundation::address::{GitRef, RefKind};
+use provender_foundation::address::{GitRef, RefKind, TagKind};
 use provender_foundation::hash::CommitId;
 
 use crate::git::client::GitClient;
@@ -58,6 +59,13 @@ impl GitRepository {
             Ok(CommitLookup::Found(tip))
         } else if self.has_locked(source, &locked, &tip).await? {
             Ok(CommitLookup::Found(locked.id))
+        } else if source.depth.is_none()
+            && source.git_ref().tag_kind(&[]) == TagKind::Release
+            && !self.is_branch(source).await?
+            && self.has_commit(&locked.id).await?
+        {
+            // This clone has all tags, so it has shown that a release has moved.
+            Ok(CommitLookup::Found(tip))
         } else {
             Ok(CommitLookup::MissingLocked { tip, locked })
         }
@@ -141,18 +149,28 @@ impl GitRepository {
         locked: &LockedCommit,
         tip: &CommitId,
     ) -> Result<bool, GitError> {
-        let found = self.first_commit(&[locked.id.to_string()], Some(&locked.id)).await?;
-        if found.as_ref() != Some(&locked.id) {
+        if !self.has_commit(&locked.id).await? {
             return Ok(false);
         }
-        if locked.scope == CommitScope::Repository || self.is_ancestor(&locked.id, tip).await? {
+        if locked.scope == CommitScope::Repository {
             return Ok(true);
         }
 
-        // A moving tag may go from one release branch to the next.
-        let tags = self.peeled_tags().await?.tags_at(&locked.id.to_string());
-        Ok(tags.iter().any(|tag| GitRef::parse(tag).is_named_like_release())
-            && !self.is_branch(source).await?)
+        if !self.is_branch(source).await? {
+            let tags = self.peeled_tags().await?.tags_at(&locked.id.to_string());
+            if source.git_ref().tag_kind(&tags) == TagKind::Release {
+                return Ok(false);
+            }
+            // A moving tag may go from one release branch to the next.
+            if tags.iter().any(|tag| GitRef::parse(tag).is_named_like_release()) {
+                return Ok(true);
+            }
+        }
+        self.is_ancestor(&locked.id, tip).await
+    }
+
+    async fn has_commit(&self, id: &CommitId) -> Result<bool, GitError> {
+        Ok(self.peel(id).await?.as_ref() == Some(id))
     }
 
     async fn is_ancestor(&self, commit: &CommitId, tip: &CommitId) -> Result<bool, GitError> {

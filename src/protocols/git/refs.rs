@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use provender_foundation::address::{GitRef, RefKind};
+use provender_foundation::address::{GitRef, RefKind, TagKind};
 use provender_foundation::hash::CommitId;
 
 use crate::git::source::GitSource;
@@ -90,6 +90,11 @@ impl Refs {
         self.by_name.extend(other.by_name);
     }
 
+    /// Keeps only the refs whose full name and object `is_kept` accepts.
+    pub fn retain(&mut self, is_kept: impl Fn(&str, &CommitId) -> bool) {
+        self.by_name.retain(|name, target| is_kept(name, &target.object));
+    }
+
     /// The names of the tags of each commit.
     pub fn tags_by_commit(&self) -> BTreeMap<&CommitId, Vec<String>> {
         let mut tags: BTreeMap<_, Vec<_>> = BTreeMap::new();
@@ -165,6 +170,16 @@ impl Refs {
 
         has(BRANCH_PREFIX, parsed.branch_name()).is_some()
             && (source.depth.is_some() || has(TAG_PREFIX, parsed.tag_name()).is_none())
+    }
+
+    /// Whether the ref of `source` names one release, if it was locked at the commit `old`. A name
+    /// with three numbers always does, since a publisher can replace a tag with a branch.
+    pub fn is_release(&self, source: &GitSource, old: &CommitId) -> bool {
+        let parsed = source.git_ref();
+        let may_be_tag = parsed.tag_name().is_some() && !self.is_branch(source);
+
+        parsed.is_named_like_release()
+            || (may_be_tag && parsed.tag_kind(&self.tags_at(&old.to_string())) == TagKind::Release)
     }
 
     /// Adds the releases of an `earlier` listing whose tags have been deleted since.

@@ -75,7 +75,7 @@ pub enum CommitScope {
     Repository,
     /// The commit must be in the history of the ref, or for a moving tag, be a release. Hosts also
     /// serve the commits of forks and pull requests, so an untrusted module lock could otherwise
-    /// select an attacker's code (promise 3).
+    /// select an attacker's code (promise 3). A release such as `v1.2` must not have moved at all.
     Branch,
 }
 

@@ -10,8 +10,8 @@ use tokio::sync::watch;
 use provender_foundation::address::{Hostname, encode_pairs};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
 use provender_foundation::hash::CommitId;
-use provender_mirror::catalog::Repository;
-use provender_mirror::git::{RepositoryCopy, refresh_repository};
+use provender_mirror::catalog::{MovingTags, Repository};
+use provender_mirror::git::{RepositoryCopy, find_moving_tags, refresh_repository};
 use provender_mirror::{Catalog, Entry, EntryId, Status};
 use provender_protocols::git::{GitSource, Refs};
 use provender_protocols::http::SpecifiedBy;
@@ -257,7 +257,11 @@ async fn list_refs(
     let Some(stored) = monitor.catalog.repository() else { return result };
     match &result {
         Ok(Some(origin)) => {
-            let moved_tags = moved_tags(stored, origin);
+            // The fetch follows a moving tag, and reports a repository that cannot be opened.
+            let mirror = &monitor.state.mirror;
+            let moving =
+                Box::pin(find_moving_tags(&git, mirror, &monitor.catalog, origin, &mut None)).await;
+            let moved_tags = moved_tags(stored, origin, &moving.unwrap_or_default());
             let record = monitor.record_changes(|_, changes| {
                 changes.withdrawn = None;
                 changes.moved_tags.clone_from(&moved_tags);
@@ -271,9 +275,10 @@ async fn list_refs(
     result
 }
 
-/// The stored tags that the origin has moved or deleted.
-fn moved_tags(stored: &Repository, origin: &Refs) -> BTreeSet<String> {
-    let moved = origin.objects().filter_map(|(name, object)| stored.moved_tag(name, object));
+/// The stored tags that the origin has deleted, or moved although they are no `moving` tags.
+fn moved_tags(stored: &Repository, origin: &Refs, moving: &MovingTags) -> BTreeSet<String> {
+    let moved =
+        origin.objects().filter_map(|(name, object)| stored.moved_tag(name, object, moving));
 
     let offered: BTreeSet<String> = origin.tag_names().into_iter().collect();
     let deleted =

@@ -10,10 +10,10 @@ use provender_foundation::archive::hash_zip;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint};
 use provender_foundation::fs::{ConfinedPath, TempFile, copy_hashed_to};
 use provender_foundation::task::{run_blocking, run_cpu_bound};
-use provender_protocols::git::GitClient;
+use provender_protocols::git::{GitClient, Refs};
 
 use crate::catalog::{ProviderPackage, Repository, replaced_error};
-use crate::git::{RepositoryCopy, suspect_refs};
+use crate::git::{RepositoryCopy, suspect_refs, verified_moves};
 use crate::transfer::export_file::ExportFile;
 use crate::transfer::import::{CatalogImport, ImportPass, Importer};
 use crate::transfer::source::SourceMirror;
@@ -141,7 +141,8 @@ impl Importer<'_> {
         }
     }
 
-    /// The incoming repository, without the new refs that merely repeat a stored name.
+    /// The incoming repository, without the new refs that merely repeat a stored name, and with the
+    /// tags that it may move. The merge refuses it if it moves any other.
     async fn checked_refs(
         &self,
         git: &GitClient,
@@ -165,6 +166,8 @@ impl Importer<'_> {
             }
         }
 
+        let refs = Refs::new(&new.refs, None);
+        new.moving_tags = verified_moves(&addition.snapshot.catalog, &refs, Some(&copy)).await?;
         Ok(new)
     }
 }

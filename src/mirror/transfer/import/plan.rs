@@ -10,9 +10,11 @@ use jiff::Timestamp;
 use provender_foundation::address::PackageId;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, shell, warning};
 use provender_packages::report::{PolicyDecision, PolicyOutcome, Summary, WriteMode};
+use provender_protocols::git::Refs;
 
 use crate::catalog::transfer::{add_entry, outgoing, transferred_files};
 use crate::catalog::{ReservationState, VersionReservation};
+use crate::git::possible_moves;
 use crate::policy::Subject;
 use crate::transfer::import::{CatalogImport, ImportPass, Importer};
 use crate::transfer::receipt::StoredPackages;
@@ -69,7 +71,13 @@ impl Importer<'_> {
                 return false;
             }
 
+            // To tell whether these are moving tags takes git, and the bundles that arrive later.
+            let new = entry.contents().repository().filter(|_| self.git.is_some());
+            let moves =
+                new.map(|new| possible_moves(&snapshot.catalog, &Refs::new(&new.refs, None)));
+            let planned = moves.map(|moves| entry.clone().with_moving_tags(moves));
             let add = |catalog: &mut Catalog| {
+                let entry = planned.as_ref().unwrap_or(entry);
                 add_entry(catalog, incoming, entry, &[], self.overwrite, now)
             };
             let added = match self.check_later_name(&earlier, &merged, entry) {

@@ -57,7 +57,7 @@ fn denial_reaches_every_name_of_a_release_also_when_it_is_installed() {
 }
 
 #[test]
-fn moving_tag_leaves_a_denied_release_with_replace() {
+fn moving_tag_leaves_a_denied_release() {
     let (modules, repository, _) = mirrored();
     record(&modules, "v1.2.0");
 
@@ -66,8 +66,7 @@ fn moving_tag_leaves_a_denied_release_with_replace() {
     repository.publish();
     modules.root("v1", [("vpc", &repository.source("?ref=v1"))]);
 
-    modules.base.mirror(["--root", "v1"]).expect_failure(exit_code::NOT_FOUND, "backdoor");
-    modules.base.mirror(["--root", "v1", "--replace"]).expect_code(0);
+    modules.base.mirror(["--root", "v1"]).expect_code(0);
     install(&modules, &repository, "v1").expect_code(0);
     install(&modules, &repository, "v1.2.0").expect_failure(exit_code::NOT_FOUND, "backdoor");
 }
@@ -85,6 +84,8 @@ fn denial_reaches_a_pin_whose_full_tag_was_pushed_after_it_was_mirrored() {
         repository.publish();
         modules.requests();
         modules.base.mirror(["--root", "pin"]).expect_code(0);
+        // Only the origin can tell whether a short tag has moved.
+        assert_eq!(modules.requests().is_empty(), !is_moving);
         record(&modules, "v2.1.0");
         modules.base.mirror(["--root", "pin", "--offline"]).expect_code(0);
         assert_eq!(modules.requests(), [""; 0]);
