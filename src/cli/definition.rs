@@ -156,7 +156,8 @@ pub(crate) enum Command {
     /// Fails wherever `lock --check`, `verify --registry` or `install --locked` would, in all root
     /// modules in `--chdir` and below. So the lock files must match the configuration, every locked
     /// hash must belong to a published package, and this machine must be able to get the packages.
-    /// Changes nothing in the checkout.
+    /// Also fails for a locked version that `min_age` or `not_after` holds back. Changes nothing in
+    /// the checkout.
     ///
     /// Reports all problems, and the command that updates the lock files. The exit code is 10 if a
     /// hash is wrong, and else 11 if a lock file is out of date.

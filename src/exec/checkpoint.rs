@@ -62,6 +62,9 @@ pub struct InstallCheckpoint {
     /// Whether packages that the tool has not added are checked, too. True for `init` under `deny`
     /// rules.
     pub(super) checks_kept_packages: bool,
+    /// Whether that check asks the mirror, too. It is needed only for a denied provider that the shim
+    /// has left to the tool.
+    pub(super) asks_mirror: bool,
     /// The module manifest before the tool runs.
     pub(super) manifest: Option<ModulesManifest>,
     /// Whether the program is a wrapper that installs modules.
@@ -236,8 +239,9 @@ impl PostRunAudit<'_> {
             None => {}
         }
 
+        let mirror = self.checkpoint.asks_mirror.then_some(&clients);
         let mut violations =
-            find_denied(root, module_lock.as_ref(), &clients.modules, None, &self.kept).await;
+            find_denied(root, module_lock.as_ref(), &clients.modules, mirror, &self.kept).await;
         for (addr, lock) in &self.added.providers {
             if let Err(cause) = self.check_provider(addr, lock, &clients).await {
                 let error = cause

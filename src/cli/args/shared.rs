@@ -23,7 +23,8 @@ pub(crate) struct SharedArgs {
     /// Only choose releases at least this old, e.g. `7d` or `12h`
     ///
     /// Replaces `min_age` of the project file, but not that of its `provider` and `module` blocks.
-    /// Versions in lock files may have any age. You can also set `PROVENDER_MIN_AGE`.
+    /// Versions in lock files may have any age, except for `check`. You can also set
+    /// `PROVENDER_MIN_AGE`.
     #[arg(long, value_name = "DURATION", value_parser = parse_duration, hide_short_help = true)]
     pub(crate) min_age: Option<Duration>,
 

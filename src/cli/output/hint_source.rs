@@ -85,7 +85,6 @@ fn chooses_source(suggestion: &Suggestion) -> bool {
         suggestion,
         Suggestion::LockFromMirror { .. }
             | Suggestion::VerifyWithoutMirror
-            | Suggestion::UpgradeWithoutMirror(_)
             | Suggestion::MirrorAllPlatforms
     )
 }

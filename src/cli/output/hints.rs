@@ -317,7 +317,6 @@ fn changes_valid_locks(suggestion: &Suggestion) -> bool {
         return matches!(
             suggestion,
             Suggestion::Upgrade(_)
-                | Suggestion::UpgradeWithoutMirror(_)
                 | Suggestion::ReinstallModules
                 | Suggestion::LockFromMirror { .. }
         );
@@ -342,9 +341,6 @@ fn spell(suggestion: &Suggestion) -> (&'static str, Vec<ShellWords>) {
         }
         Suggestion::Upgrade(None) | Suggestion::ApplyUpgrades => ("upgrade", vec![]),
         Suggestion::Upgrade(Some(package)) => ("upgrade", vec![shell::value(package)]),
-        Suggestion::UpgradeWithoutMirror(release) => {
-            ("upgrade", vec![shell::value(release), shell::literal("--no-mirror")])
-        }
         Suggestion::UpgradeDenied { crosses_major, allows_downgrade } => {
             let mut words = vec![shell::literal("--denied")];
             words.extend(crosses_major.then(|| shell::literal("--major")));

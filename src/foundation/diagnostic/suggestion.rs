@@ -26,8 +26,6 @@ pub enum Suggestion {
     InstallMissing,
     /// Upgrade one package, or all packages.
     Upgrade(Option<String>),
-    /// Take `ADDRESS@VERSION` from its origin, even if the run has a mirror.
-    UpgradeWithoutMirror(String),
     /// Leave the denied releases.
     UpgradeDenied {
         crosses_major: bool,

@@ -11,8 +11,8 @@ use crate::module::TagStatuses;
 /// A mirror's rules, and the statuses in one catalog. A release has to pass all of them, so an `allow`
 /// block lifts only the denials of its own list. The default denies nothing.
 ///
-/// The statuses count because a static web server has no rules, and because a transfer or
-/// `mirror delete` can leave a denial without a block.
+/// The statuses count because a static web server may lack the rules of an older mirror, and because a
+/// transfer or `mirror delete` can leave a denial without a block.
 #[derive(Debug, Clone, Default)]
 pub struct MirrorDenials {
     /// The recorded lists of blocks, and those of a server's own files.

@@ -3,7 +3,8 @@
 //! `ReleasePolicy::gate` joins the project's rules with the [`MirrorDenials`] for one package, and
 //! [`Gate::admit`] applies them and the minimum age. Only that creates an [`Admitted`], which the
 //! installers take. Each kind of package only tells the gate how to find the facts:
-//! [`admit_provider`] for providers, and `ModuleResolver::admit_call` for modules.
+//! [`admit_provider`] for providers, and `ModuleResolver::admit_call` for modules. Code that only
+//! has to skip denied versions asks [`provider_denial`] or `ModuleResolver::version_denial`.
 
 mod mirror_denials;
 mod policy;
@@ -114,6 +115,16 @@ impl ReleasePolicy {
         };
         Ok(Gate { policy: self, mirror: mirror.unwrap_or_default() })
     }
+
+    /// Why the project or the mirror denies `release`. As for a listed version, a mirror that fails to
+    /// tell is left to the admission that precedes any use.
+    pub(crate) async fn denial(
+        &self,
+        release: &Release,
+        denials: impl Future<Output = Result<MirrorDenials, Diagnostic>>,
+    ) -> Option<Box<BlockedRelease>> {
+        self.gate(release, Purpose::Recheck, denials).await.ok()?.check(release).err()
+    }
 }
 
 impl Gate<'_> {
@@ -164,6 +175,16 @@ impl Gate<'_> {
     pub(crate) fn lists(&self) -> impl Iterator<Item = &ReleaseRules> {
         [&self.policy.rules].into_iter().chain(self.mirror.lists.iter().map(AsRef::as_ref))
     }
+}
+
+/// Why the project or the mirror denies a version of a provider from `source`.
+pub async fn provider_denial(
+    source: &PolicySource,
+    addr: &ProviderAddr,
+    version: &Version,
+) -> Option<Box<BlockedRelease>> {
+    let denials = async { Ok(source.denials(addr, version).await?) };
+    source.policy().denial(&Release::provider(addr, version), denials).await
 }
 
 /// Asks the gate about a version of a provider from `source`.

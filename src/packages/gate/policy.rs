@@ -12,6 +12,7 @@ use provender_foundation::address::{Hostname, ProviderAddr, Release};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, warning, with_causes};
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::version::Version;
+use provender_protocols::registry::is_stated_date;
 use provender_settings::{AgeLimit, BlockReason, BlockedRelease, ReleaseRules};
 
 use crate::provider::{PackageMeta, SourceError};
@@ -51,8 +52,8 @@ struct DecisionLog {
     hides_warnings: AtomicBool,
     /// Whether a mirror has failed to say what it denies, so that no other package waits for it.
     is_mirror_unreachable: AtomicBool,
-    /// Like `is_mirror_unreachable`, for the requests whose failure causes no warning.
-    has_mirror_failed: AtomicBool,
+    /// The first failure among the requests for denials whose failure causes no warning.
+    mirror_failure: Mutex<Option<Diagnostic>>,
 }
 
 impl ReleasePolicy {
@@ -85,6 +86,19 @@ impl ReleasePolicy {
         let rejected = BlockedRelease::new(release.clone(), reason);
         self.log.rejected.lock().insert(BlockedRelease::clone(&rejected));
         Some(rejected)
+    }
+
+    /// Why a locked `release` is held back. A date that is unknown, or that a mirror has only assumed,
+    /// passes, since such a release may be of any age. The request for the `dates` starts only if an age
+    /// rule applies.
+    pub(crate) async fn check_locked_age<const N: usize>(
+        &self,
+        release: &Release,
+        dates: impl Future<Output = [Option<Timestamp>; N]>,
+    ) -> Option<Box<BlockedRelease>> {
+        let limit = self.rules.age_limit(release)?;
+        let date = dates.await.into_iter().flatten().filter(|date| is_stated_date(*date)).max();
+        self.check_age(release, limit, date.map_or(ReleaseDate::Undated, ReleaseDate::Known))
     }
 
     /// Records the hashes that a lock file has for a version.
@@ -145,14 +159,19 @@ impl ReleasePolicy {
             return Ok(None);
         }
 
-        let error = match tokio::time::timeout(DENIAL_TIMEOUT, request).await {
-            Ok(Ok(denials)) => return Ok(Some(denials)),
-            Ok(Err(error)) if Self::is_outage(&error) || self.tolerates(&error) => error,
-            Ok(Err(error)) => return Err(error),
-            Err(_) => ErrorKind::Remote.error("the mirror does not respond"),
+        // Do not wait a second time for a mirror that is down.
+        let known = self.log.mirror_failure.lock().clone().filter(is_down);
+        let response = match known {
+            Some(error) => Err(error),
+            None => within_timeout(request).await,
+        };
+        let error = match response {
+            Ok(denials) => return Ok(Some(denials)),
+            Err(error) if Self::is_outage(&error) || self.tolerates(&error) => error,
+            Err(error) => return Err(error),
         };
 
-        if error.kind() == ErrorKind::Remote && !error.is_permanent() {
+        if is_down(&error) {
             self.set_mirror_unreachable();
         }
         Self::warn_about_outage(&error);
@@ -165,14 +184,12 @@ impl ReleasePolicy {
         &self,
         request: impl Future<Output = Result<T, Diagnostic>>,
     ) -> Option<T> {
-        if self.is_mirror_unreachable() || self.log.has_mirror_failed.load(Ordering::Relaxed) {
+        if self.is_mirror_unreachable() || self.log.mirror_failure.lock().is_some() {
             return None;
         }
 
-        let response = tokio::time::timeout(DENIAL_TIMEOUT, request).await;
-        let denials = response.ok().and_then(Result::ok);
-        self.log.has_mirror_failed.fetch_or(denials.is_none(), Ordering::Relaxed);
-        denials
+        let response = within_timeout(request).await;
+        response.map_err(|error| *self.log.mirror_failure.lock() = Some(error)).ok()
     }
 
     fn tolerates(&self, error: &Diagnostic) -> bool {
@@ -201,7 +218,8 @@ impl ReleasePolicy {
         self.log.is_mirror_unreachable.store(true, Ordering::Relaxed);
     }
 
-    /// Records denied versions that a registry offers, so that a mirror can store their status.
+    /// Records denied versions that a command has left out. A mirror stores their status, and `exec`
+    /// checks that the tool has dropped them.
     pub fn record_denied(&self, denied: impl Iterator<Item = Box<BlockedRelease>>) {
         let certain: Vec<_> = denied.filter(|denied| !denied.is_ambiguous()).collect();
         self.log.rejected.lock().extend(certain.into_iter().map(|denied| *denied));
@@ -275,6 +293,17 @@ impl ReleasePolicy {
             hosts.join(", ")
         ))
     }
+}
+
+async fn within_timeout<T>(
+    request: impl Future<Output = Result<T, Diagnostic>>,
+) -> Result<T, Diagnostic> {
+    let response = tokio::time::timeout(DENIAL_TIMEOUT, request).await;
+    response.unwrap_or_else(|_| Err(ErrorKind::Remote.error("the mirror does not respond")))
+}
+
+fn is_down(error: &Diagnostic) -> bool {
+    error.kind() == ErrorKind::Remote && !error.is_permanent()
 }
 
 /// Adds the hint for a release whose date is needed for the minimum age, but cannot be found.

@@ -7,7 +7,6 @@ use provender_foundation::hash::PackageIdentity;
 use provender_foundation::version::ModuleVersion;
 use provender_protocols::git::{CommitScope, LockedCommit};
 use provender_protocols::registry::SpecifiedModule;
-use provender_settings::ReleaseRules;
 
 use crate::gate::Admitted;
 use crate::module::download::Subdir;
@@ -65,11 +64,10 @@ impl ModuleJob {
         lock: Option<(&ModuleLock, &PinIndex)>,
         installed: Option<&ModulesManifest>,
         walk: &ModuleWalk,
-        rules: &ReleaseRules,
     ) -> Self {
         let locked = lock.and_then(|(lock, pins)| {
             let own = find_lock_entry(lock, &call).cloned();
-            own.or_else(|| find_entry_of_source(lock, pins, &call, walk, rules))
+            own.or_else(|| find_entry_of_source(lock, pins, &call, walk))
         });
         if locked.is_some() {
             return Self::new(call, locked);
@@ -206,13 +204,11 @@ mod tests {
             (&[("vpc", OWN, "1.0.0"), ("old", OWN, "1.2.0")], None, "- - -"),
         ] {
             let walk = ModuleWalk::without_root(tool);
-            let rules = ReleaseRules::default();
             let job = ModuleJob::keeping(
                 call.clone(),
                 Some((&lock(entries), &PinIndex::default())),
                 installed,
                 &walk,
-                &rules,
             );
 
             let versions = [job.version, job.preferred, job.preferred_major];

@@ -1,8 +1,10 @@
 //! `check`: fails wherever `lock --check`, `verify --registry` or `install --locked` would.
 //!
 //! It resolves the root modules, and passes the result to the code of `lock` and `verify`.
-//! `installable` has the part of `install`. `report` keeps one of several reports of a problem.
+//! `installable` has the part of `install`, and `age` what only `check` does. `report` keeps one of
+//! several reports of a problem.
 
+mod age;
 mod installable;
 mod report;
 
@@ -13,6 +15,7 @@ use provender_foundation::task::boxed;
 use provender_packages::context::{FetchRules, RunContext, SourceKind};
 use provender_packages::report::VerifyReport;
 
+use crate::check::age::held_back_errors;
 use crate::check::installable::PendingPackages;
 use crate::install::ensure_separate_data_dirs;
 use crate::lock::{LockRequest, Merges, lock_resolved, resolve_for_lock};
@@ -53,6 +56,9 @@ pub async fn check(context: &RunContext<'_>) -> Result<CheckReport, Diagnostic> 
         .collect();
     let install_sources = source_pool(configured, &named, FetchRules::INSTALL)?;
     let install_roots = install_sources.attach(named.iter().cloned());
+    let has_age_rules = roots.iter().any(|root| root.source.policy().rules.can_hold_back());
+    let dated = if has_age_rules { named.clone() } else { Vec::new() };
+    let date_sources = source_pool(&trusted, &dated, UNTRUSTED_CHECKOUT)?;
 
     // A selected root module that lacks its module lock gets an error, and needs no note.
     let mut targets = Box::pin(PublishedTargets::new(&trusted, named, search, &[])).await?;
@@ -76,9 +82,14 @@ pub async fn check(context: &RunContext<'_>) -> Result<CheckReport, Diagnostic> 
         modules.add(locked, request.options.jobs).await;
     }
     let pending = PendingPackages::new(&install_roots, &resolved);
+    let dated = date_sources.attach(dated);
+    let held_back = Box::pin(held_back_errors(&dated, &resolved, request.options.jobs)).await;
 
     let (mut summary, _) = Box::pin(lock_resolved(&downloader, &request, &merges, resolved)).await;
     Box::pin(pending.fetch(&downloader, &request.options, &mut summary)).await;
+    for (errors, outcome) in held_back.into_iter().zip(&mut summary.roots) {
+        outcome.summary.failures.extend(errors);
+    }
     for (root, outcome) in request.roots.iter().zip(&mut summary.roots) {
         explain_other_tool(configured, root, Ok(&mut outcome.summary));
     }

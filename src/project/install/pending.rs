@@ -1,11 +1,13 @@
 //! The state of one root module during `install`, and which providers it gets.
 
 use std::cell::Cell;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
+use std::iter;
 use std::sync::Arc;
 
-use provender_configuration::lockfile::ProviderLock;
+use futures_util::future::join_all;
+
 use provender_configuration::{RootModule, UnresolvedCall};
 use provender_foundation::address::{PackageId, ProviderAddr};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint, ReasonDetail, ReasonKind};
@@ -13,12 +15,14 @@ use provender_foundation::fs::break_hard_links;
 use provender_foundation::task::run_blocking;
 use provender_foundation::version::Prereleases;
 use provender_packages::cache::{CacheError, LinkMode, PackageCache};
+use provender_packages::gate::provider_denial;
 use provender_packages::module::InstalledModules;
 use provender_packages::provider::{HardLinks, HardlinkPool, LockMode, ProvidersDir};
 use provender_packages::report::{
     Destination, Reporter, Summary, WarningMode, format_names, outdated_lock_error,
     update_locks_hint,
 };
+use provender_settings::BlockedRelease;
 
 use crate::install::modules::RootWithModules;
 use crate::install::options::{InstallOptions, LockUpdate, StateProviders};
@@ -97,13 +101,14 @@ impl<'a> PendingInstall<'a> {
             ProvidersDir::new(module.data_dir.join("providers")).with_hard_links(hard_links);
 
         let mut constraints = providers_to_install(&resolved, &results, &providers_dir);
+        let denied = denied_entries(&resolved, root).await;
         if options.unused_entries == UnusedEntries::Ignore {
-            exclude_unused_denied(&mut constraints, &resolved, root);
+            exclude_unused_denied(&mut constraints, &resolved, root, &denied);
         }
 
         let mut overrides = lock_update.overrides(options.lock_mode);
         let optional =
-            add_state_providers(&mut constraints, &mut overrides, &resolved, root, options);
+            add_state_providers(&mut constraints, &mut overrides, &resolved, &denied, options);
 
         exclude_dev_overrides(&mut constraints, &resolved, root);
         let mut dropped = dropped_entries(&resolved, lock_update, options.unused_entries);
@@ -308,7 +313,7 @@ fn add_state_providers(
     constraints: &mut ProviderConstraints,
     overrides: &mut VersionOverrides,
     resolved: &ResolvedRoot,
-    root: &ConfiguredRoot<'_>,
+    denied: &DeniedEntries,
     options: &InstallOptions,
 ) -> BTreeSet<ProviderAddr> {
     // A local backend counts, too, because `-backend-config` may give it another path.
@@ -329,7 +334,9 @@ fn add_state_providers(
 
         // Unlike `init`, `lock` changes no entry that the configuration does not require.
         if options.lock_update == LockUpdate::LikeLock {
-            if !is_usable(addr, lock, root) {
+            if denied.contains_key(addr)
+                || !lock.constraints.allows(&lock.version, Prereleases::ExactOnly)
+            {
                 continue;
             }
             overrides.providers.insert(addr.clone(), lock.version.clone());
@@ -342,10 +349,22 @@ fn add_state_providers(
     added
 }
 
-/// Whether the version of `lock` can be selected again, so that no other one would replace it.
-fn is_usable(addr: &ProviderAddr, lock: &ProviderLock, root: &ConfiguredRoot<'_>) -> bool {
-    root.source.policy().rules.check_provider(addr, &lock.version).is_ok()
-        && lock.constraints.allows(&lock.version, Prereleases::ExactOnly)
+/// Why the gate denies the locked versions of providers.
+type DeniedEntries = BTreeMap<ProviderAddr, Box<BlockedRelease>>;
+
+/// The denied entries of the lock file, if it has any that the configuration does not require. The
+/// mirror is asked about all at once, so that the others take no further round trip.
+async fn denied_entries(resolved: &ResolvedRoot, root: &ConfiguredRoot<'_>) -> DeniedEntries {
+    let locks = &resolved.locks().on_disk.providers;
+    let is_required = |addr| resolved.required().requirements.contains_key(addr);
+    if resolved.scope() == DependencyScope::Modules || locks.keys().all(is_required) {
+        return DeniedEntries::new();
+    }
+
+    let denials = locks.iter().map(async |(addr, lock)| {
+        Some((addr.clone(), provider_denial(root.source, addr, &lock.version).await?))
+    });
+    join_all(denials).await.into_iter().flatten().collect()
 }
 
 /// Leaves the denied providers that only the lock file names to the tool, which runs next. It
@@ -354,14 +373,12 @@ fn exclude_unused_denied(
     constraints: &mut ProviderConstraints,
     resolved: &ResolvedRoot,
     root: &ConfiguredRoot<'_>,
+    denied: &DeniedEntries,
 ) {
-    let rules = &root.source.policy().rules;
-
-    for (addr, lock) in &resolved.locks().on_disk.providers {
-        if !resolved.constraints().contains_key(addr)
-            && rules.check_provider(addr, &lock.version).is_err()
-        {
+    for (addr, denial) in denied {
+        if !resolved.constraints().contains_key(addr) {
             constraints.remove(addr);
+            root.source.policy().record_denied(iter::once(denial.clone()));
         }
     }
 }

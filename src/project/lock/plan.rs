@@ -11,6 +11,7 @@ use provender_foundation::diagnostic::{Diagnostic, ReasonDetail, Suggestion, hin
 use provender_foundation::fs;
 use provender_foundation::hash::HashScheme;
 use provender_foundation::task::boxed;
+use provender_packages::gate::provider_denial;
 use provender_packages::report::{Action, ModuleOutcome, Summary, WriteMode, outdated_lock_error};
 
 use crate::changes::{VersionChange, compare_modules, compare_providers};
@@ -192,9 +193,8 @@ impl<'r> LockPlan<'r> {
             return;
         }
 
-        let rules = &state.root.source.policy().rules;
         for (addr, lock) in required.carried_over_locks(state.tool()) {
-            if rules.check_provider(addr, &lock.version).is_ok() {
+            if provider_denial(state.root.source, addr, &lock.version).await.is_none() {
                 new.providers.entry(addr.clone()).or_insert_with(|| lock.clone());
             }
         }

@@ -20,9 +20,9 @@ use provender_foundation::version::ModuleVersion;
 use provender_packages::gate::Purpose;
 use provender_packages::module::{
     CachedModuleFetcher, FetchedModulePackage, ModuleInstallError, ModuleJob, ModuleRecord,
-    ModuleVisitor, ModulesDir, ModulesManifest, PinIndex, ResolvedModuleJob, UnverifiedModule,
-    VisitDriver, check_directory, check_downloaded, check_files, find_counterpart_entry,
-    find_lock_entry, pins_package, prerelease_syntax, visit_modules,
+    ModuleResolver, ModuleVisitor, ModulesDir, ModulesManifest, PinIndex, ResolvedModuleJob,
+    UnverifiedModule, VisitDriver, check_directory, check_downloaded, check_files,
+    find_counterpart_entry, find_lock_entry, pins_package, prerelease_syntax, visit_modules,
 };
 use provender_packages::report::WarningMode;
 use provender_protocols::git::CommitScope;
@@ -126,7 +126,10 @@ impl<'r> ModuleReadOptions<'r> {
         let mut results = Vec::new();
         for (job, loaded) in self.loader.load(calls).await {
             let result = match loaded {
-                Ok(Some(package)) => hash_module(&job, package, old_entry(&job)).await.map(Some),
+                Ok(Some(package)) => {
+                    let resolver = self.loader.resolver();
+                    Box::pin(hash_module(&job, package, old_entry(&job), resolver)).await.map(Some)
+                }
                 Ok(None) => Ok(None),
                 Err(error) => Err(error),
             };
@@ -187,7 +190,7 @@ impl<'t> ModuleTree<'t> {
     }
 
     /// The job that fetches the package of a call; `None` if the package is not needed.
-    fn plan_call(&mut self, call: UnresolvedCall) -> Option<ModuleJob> {
+    async fn plan_call(&mut self, call: UnresolvedCall) -> Option<ModuleJob> {
         let lock = self.locks.modules.as_ref();
         let locked = lock.and_then(|lock| find_lock_entry(lock, &call));
         let previous = locked.and_then(|locked| locked.version.clone());
@@ -219,19 +222,13 @@ impl<'t> ModuleTree<'t> {
             return None;
         }
 
-        let rules = &self.reading.loader.resolver().policy.rules;
-        let mut job = ModuleJob::keeping(
-            call,
-            lock.zip(Some(&self.pins)),
-            Some(&self.manifest),
-            &self.walk,
-            rules,
-        );
+        let mut job =
+            ModuleJob::keeping(call, lock.zip(Some(&self.pins)), Some(&self.manifest), &self.walk);
         let fallback = &self.overrides.fallback_entries;
         if job.locked.is_none() && job.previous.is_none() && !fallback.calls.is_empty() {
             let call = job.call.clone();
             let fallback = (fallback, &self.fallback_pins);
-            job.locked = ModuleJob::keeping(call, Some(fallback), None, &self.walk, rules).locked;
+            job.locked = ModuleJob::keeping(call, Some(fallback), None, &self.walk).locked;
             job.version = job.locked.as_ref().and_then(|locked| locked.version.clone());
         }
         if self.reading.files == ModuleReadMode::Published {
@@ -242,31 +239,38 @@ impl<'t> ModuleTree<'t> {
         }
 
         let call = &job.call;
+        let old = self.locks.module(&call.key).filter(|old| old.source == call.source.id());
+        let preferred_major = old.and_then(|old| old.version.clone());
         let Some(record) = self.usable_record(call).cloned() else {
-            let old = self.locks.module(&call.key).filter(|old| old.source == call.source.id());
-            let preferred_major = old.and_then(|old| old.version.clone());
             return Some(ModuleJob { preferred_major, ..job });
         };
-        if self.reading.files != ModuleReadMode::PackagesOrInstalled {
-            return Some(ModuleJob { preferred: record.version, ..job });
+        if self.reading.files != ModuleReadMode::PackagesOrInstalled
+            || self.is_denied(call, &record).await
+        {
+            return Some(ModuleJob { preferred: record.version, preferred_major, ..job });
         }
 
-        self.reading.loader.resolver().register_call_host(call);
         let package = self.modules_dir.own_package(&call.key, &record.dir);
         self.walk.resolve_call(&call.key, package, record.dir, record.version.clone());
         self.add_call(ModuleJob { version: record.version, ..job }, CallPackage::Installed);
         None
     }
 
-    /// The record of the installed module, if `install` would keep it for a call that is not
-    /// locked.
+    /// The record of the installed module, if it fits a call that is not locked.
     fn usable_record(&self, call: &UnresolvedCall) -> Option<&ModuleRecord> {
         let record = self.modules_dir.installed_record(&self.manifest, call)?;
-
-        let rules = &self.reading.loader.resolver().policy.rules;
-        rules.check_call(&call.source, record.version.as_ref()).ok()?;
-
         self.modules_dir.is_plausible_dir(&call.key, &record.dir, &call.source).then_some(record)
+    }
+
+    /// Whether the gate denies the installed module of `call`, so that `install` would replace it.
+    async fn is_denied(&self, call: &UnresolvedCall, record: &ModuleRecord) -> bool {
+        let resolver = self.reading.loader.resolver();
+        resolver.register_call_host(call);
+
+        let commit = self.modules_dir.installed_commit(&call.key, record);
+        let version = record.version.as_ref();
+        let admission = resolver.admit_call(call, version, commit.as_ref(), Purpose::Recheck);
+        matches!(Box::pin(admission).await, Ok(Some(Err(_))))
     }
 
     /// The version that a fresh `init` selects, if `job` has kept an older one because that is
@@ -279,11 +283,9 @@ impl<'t> ModuleTree<'t> {
         }
 
         let loader = self.reading.loader;
-        let resolver = loader.resolver();
-        let available = resolver.available_versions(&module.addr, loader.offline_versions()).await;
-        let mut available = Vec::clone(&*available.ok()?);
-        available
-            .retain(|version| resolver.policy.rules.check_module(&module.addr, version).is_ok());
+        let available =
+            loader.resolver().undenied_versions(&module.addr, loader.offline_versions());
+        let available = available.await.ok()?;
 
         let constraints = job.call.constraints.clone().unwrap_or_default();
         let newest = constraints.select(&available, prerelease_syntax(self.root.tool))?;
@@ -430,7 +432,8 @@ impl ModuleVisitor for ModuleTrees<'_, '_> {
 
             for call in tree.walk.advance() {
                 has_calls = true;
-                jobs.extend(tree.plan_call(call).map(|job| ModuleJob { tree_index, ..job }));
+                let job = tree.plan_call(call).await;
+                jobs.extend(job.map(|job| ModuleJob { tree_index, ..job }));
             }
         }
 
@@ -472,6 +475,7 @@ async fn hash_module(
     job: &ModuleJob,
     FetchedModulePackage { downloaded, subdir }: FetchedModulePackage,
     old: Option<OldEntry>,
+    resolver: &ModuleResolver,
 ) -> Result<HashedModule, ModuleInstallError> {
     let hashes = downloaded.hash().await?;
 
@@ -479,7 +483,9 @@ async fn hash_module(
     let old = old.as_ref().filter(|old| !old.is_counterpart);
 
     let mut locked = job.locked.clone();
-    if let Some(old) = old.filter(|old| old.is_binding(job)) {
+    if let Some(old) = old
+        && old.is_binding(job, &downloaded.identity, resolver).await?
+    {
         locked = Some(old.entry_for(job));
     }
 

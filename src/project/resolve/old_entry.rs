@@ -1,13 +1,15 @@
 //! Decides whether a module that is selected again may get other content than the module lock has.
 //!
 //! A release may only if the user names the module (promise 4). A release is a registry version, or
-//! a git `ref` that contains three numbers joined by dots. The name alone decides, since a publisher
-//! can replace a tag with a branch. All other sources are expected to move.
+//! a git `ref` for which `Refs::is_release` holds. All other sources are expected to move.
 
 use provender_configuration::lockfile::{LockedModule, ModuleLock};
+use provender_foundation::address::TagKind;
+use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::hash::PackageIdentity;
 use provender_foundation::version::ModuleVersion;
 use provender_packages::module::{
-    GitModule, ModuleJob, PinIndex, entry_for_source, find_counterpart_entry,
+    GitModule, ModuleJob, ModuleResolver, PinIndex, entry_for_source, find_counterpart_entry,
 };
 
 use crate::resolve::loader::ModuleReadMode;
@@ -68,13 +70,31 @@ impl OldEntry {
         LockedModule { version, ..self.entry.clone() }
     }
 
-    /// Whether the package of `job` has to match this entry.
-    pub(super) fn is_binding(&self, job: &ModuleJob) -> bool {
-        let is_release = match GitModule::from_call(&job.call) {
-            Some(module) => module.git_ref().is_named_like_release(),
-            None => self.entry.version.is_some(),
+    /// Whether the package of `job`, which has the identity `new`, has to match this entry.
+    ///
+    /// Fails if that depends on the tags of its repository, and they cannot be listed.
+    pub(super) async fn is_binding(
+        &self,
+        job: &ModuleJob,
+        new: &PackageIdentity,
+        resolver: &ModuleResolver,
+    ) -> Result<bool, Diagnostic> {
+        if self.is_named {
+            return Ok(false);
+        }
+        let Some(git) = GitModule::from_call(&job.call) else {
+            return Ok(self.entry.version.is_some());
         };
-        is_release && !self.is_named
+
+        // Only a tag such as `v1.2` that has moved takes a request.
+        let name = git.git_ref();
+        let needs_tags = !name.is_named_like_release() && name.tag_kind(&[]) == TagKind::Release;
+        Ok(match self.entry.identity.commit() {
+            Some(old) if needs_tags && new.commit() != Some(old) => {
+                resolver.refs.get(resolver, &git).await?.is_release(git.source(), old)
+            }
+            Some(_) | None => name.is_named_like_release(),
+        })
     }
 }
 

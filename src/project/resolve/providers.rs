@@ -11,14 +11,13 @@ use provender_foundation::diagnostic::{
     Diagnostic, ErrorKind, Hint, LocationStyle, Suggestion, hint, warning,
 };
 use provender_foundation::version::{Prereleases, Version, VersionConstraints};
-use provender_packages::gate::{Purpose, admit_provider};
+use provender_packages::gate::{Purpose, admit_provider, provider_denial};
 use provender_packages::provider::{
     MirrorUse, PackageSource, SourceError, VersionCandidates, VersionChoice,
     report_registry_warnings, versions_error,
 };
 use provender_packages::report::{outdated_lock_error, provider_span, update_locks_hint};
 use provender_protocols::registry::AvailableVersions;
-use provender_settings::ReleaseRules;
 
 use crate::resolve::conflict::{
     LackingSource, as_downgrade, contradiction_error, downgrade_error, explain_conflict,
@@ -41,7 +40,7 @@ pub(crate) struct ProviderSelection<'r> {
 
 /// Returns the selection of each root module, with up to `jobs` requests at once.
 ///
-/// A provider gets its pinned version, or else its locked one, which needs no request, or else the
+/// A provider gets its pinned version, or else its locked one, which needs no list, or else the
 /// one that a unit's source locks, or else the newest that the constraints and the release policy
 /// allow. For a locked version that no longer fits, see [`RejectedVersions`]. For one that is locked
 /// for the other tool, see [`VersionChoice::Nearest`].
@@ -60,7 +59,9 @@ pub(crate) async fn select_providers(
     }
 
     let queries = roots.iter().enumerate().flat_map(|(index, root)| root.queries(index));
-    let queries: Vec<_> = queries.collect();
+    let mut queries: Vec<_> = queries.collect();
+    stream::iter(&mut queries).for_each_concurrent(jobs, refuse_denied).await;
+
     let held = queries.iter().filter(|query| query.is_held);
     stream::iter(held).for_each_concurrent(jobs, warn_about_held_version).await;
 
@@ -72,9 +73,9 @@ pub(crate) async fn select_providers(
     roots.into_iter().zip(versions).map(select).collect()
 }
 
-/// Replaces each version that the mirror of its root module denies with that error. A locked version is
-/// selected without the mirror, and `install` asks the gate for each package later.
-pub(crate) async fn refuse_denied(
+/// Replaces each version with an error if its mirror refuses to tell whether it is denied. `install`
+/// does without this, since it asks the gate for each package.
+pub(crate) async fn confirm_with_mirror(
     roots: &[&ConfiguredRoot<'_>],
     selections: &mut [SelectedProviders],
     jobs: usize,
@@ -87,12 +88,10 @@ pub(crate) async fn refuse_denied(
             let Ok(version) = selected else { return };
 
             // A mirror among the installation methods works without its catalogs.
-            let purpose = match source.mirror_use(addr).await {
-                MirrorUse::Always => Purpose::Keep,
-                MirrorUse::InsteadOfRegistry => Purpose::Recheck,
-                MirrorUse::Never | MirrorUse::BesideRegistry => return,
-            };
-            let admission = admit_provider(source, addr, version, purpose).await;
+            if source.mirror_use(addr).await != MirrorUse::Always {
+                return;
+            }
+            let admission = admit_provider(source, addr, version, Purpose::Keep).await;
             if let Err(error) = admission.and_then(|admission| Ok(admission?)) {
                 *selected = Err(error);
             }
@@ -100,10 +99,18 @@ pub(crate) async fn refuse_denied(
         .await;
 }
 
+/// Only an upgrade, or a constraint that excludes it, replaces a locked version that is denied.
+async fn refuse_denied(query: &mut VersionQuery<'_>) {
+    if let Ok(Some(locked)) = &query.locked
+        && let Some(denied) = provider_denial(query.root.source, query.addr, locked).await
+    {
+        query.locked = Err(denied.into());
+    }
+}
+
 impl ProviderSelection<'_> {
     fn queries(&self, root_index: usize) -> Vec<VersionQuery<'_>> {
         let required = &self.resolved.required;
-        let rules = &self.root.source.policy().rules;
 
         let mut queries = Vec::new();
         for (addr, constraints) in &self.constraints {
@@ -130,9 +137,7 @@ impl ProviderSelection<'_> {
 
             let policy = self.overrides.rejected_versions;
             let (locked, rejected) = match pinned {
-                Some(pinned) if can_replace(addr, constraints, pinned, rules, policy) => {
-                    (None, Some(pinned))
-                }
+                Some(pinned) if can_replace(constraints, pinned, policy) => (None, Some(pinned)),
                 pinned => (pinned, None),
             };
 
@@ -143,7 +148,7 @@ impl ProviderSelection<'_> {
                 addr,
                 constraints,
                 required,
-                locked: locked_version(addr, constraints, locked, rules),
+                locked: locked_version(addr, constraints, locked),
                 previous,
                 is_from_other_tool: matches!(locked_by_tool, Some(LockedVersion::OtherTool(_))),
                 rejected,
@@ -206,11 +211,9 @@ fn locked_version(
     addr: &ProviderAddr,
     constraints: &VersionConstraints,
     locked: Option<&Version>,
-    rules: &ReleaseRules,
 ) -> Result<Option<Version>, Diagnostic> {
     let Some(locked) = locked else { return Ok(None) };
 
-    rules.check_provider(addr, locked)?;
     if constraints.allows(locked, Prereleases::ExactOnly) {
         return Ok(Some(locked.clone()));
     }
@@ -242,13 +245,10 @@ pub fn unknown_constraints_hint(name: String) -> Hint {
     hint!("upgrade it there with `init -upgrade`, or anyway with ", Suggestion::relock(name))
 }
 
-/// Whether the constraints reject `locked`, and `policy` lets another version replace it. A denied
-/// version is never replaced automatically.
+/// Whether the constraints reject `locked`, and `policy` lets another version replace it.
 fn can_replace(
-    addr: &ProviderAddr,
     constraints: &VersionConstraints,
     locked: &Version,
-    rules: &ReleaseRules,
     policy: RejectedVersions,
 ) -> bool {
     let is_admitted = match policy {
@@ -257,9 +257,7 @@ fn can_replace(
         RejectedVersions::RaiseOrLower => true,
     };
 
-    is_admitted
-        && !constraints.allows(locked, Prereleases::ExactOnly)
-        && rules.check_provider(addr, locked).is_ok()
+    is_admitted && !constraints.allows(locked, Prereleases::ExactOnly)
 }
 
 /// Selects a version for each query of `root_count` root modules, with up to `jobs` requests at once.
@@ -387,7 +385,7 @@ impl VersionQuery<'_> {
 
     async fn select(&self, available: &AvailableVersions) -> Result<Version, Diagnostic> {
         let Self { root, addr, constraints, previous, .. } = *self;
-        let successors = self.rejected.and_then(|rejected| self.successors(rejected, available));
+        let successors = self.successors(available).await;
 
         let available = successors.as_ref().unwrap_or(available);
         let candidates = VersionCandidates::new(root.source, addr, available, previous);
@@ -420,20 +418,19 @@ impl VersionQuery<'_> {
 
     /// The newer versions with the major version of `rejected`; `None` unless one of them fits. The
     /// minimum age is not considered, since waiting is better than a new major version.
-    fn successors(
-        &self,
-        rejected: &Version,
-        available: &AvailableVersions,
-    ) -> Option<AvailableVersions> {
+    async fn successors(&self, available: &AvailableVersions) -> Option<AvailableVersions> {
+        let rejected = self.rejected?;
         let mut successors = available.clone();
         successors
             .versions
             .retain(|entry| entry.version > *rejected && entry.version.major() == rejected.major());
 
-        let rules = &self.root.source.policy().rules;
         let versions = successors.versions.iter().map(|entry| &entry.version);
-        let has_match = (self.constraints.matching(versions, Prereleases::ExactOnly))
-            .any(|version| rules.check_provider(self.addr, version).is_ok());
+        let has_match = stream::iter(self.constraints.matching(versions, Prereleases::ExactOnly))
+            .any(async |version| {
+                provider_denial(self.root.source, self.addr, version).await.is_none()
+            })
+            .await;
         has_match.then_some(successors)
     }
 

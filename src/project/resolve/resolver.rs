@@ -15,7 +15,7 @@ use crate::resolve::driver::{Batch, ParsePurpose, run_in_batches};
 use crate::resolve::loader::{CachedPackageLoader, ModuleReadMode};
 use crate::resolve::modules::{ModuleReadOptions, ModuleTree, resolve_trees};
 use crate::resolve::overrides::VersionOverrides;
-use crate::resolve::providers::{ProviderSelection, refuse_denied, select_providers};
+use crate::resolve::providers::{ProviderSelection, confirm_with_mirror, select_providers};
 use crate::resolve::resolved::{LoadedLocks, ProviderConstraints, ResolvedRoot};
 use crate::roots::{ConfiguredRoot, DependencyScope, SourceId, installed_requirements};
 
@@ -120,7 +120,7 @@ impl<'r> Resolver<'r> {
 
         let sources: Vec<_> = readable.iter().map(|selection| selection.root).collect();
         let mut selections = select_providers(readable, self.options.jobs).await;
-        refuse_denied(&sources, &mut selections, self.options.jobs).await;
+        confirm_with_mirror(&sources, &mut selections, self.options.jobs).await;
 
         let mut selections = selections.into_iter();
         let mut next = || selections.next().expect("each readable root module has one");

@@ -13,7 +13,7 @@ use tracing::Instrument;
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
 use provender_foundation::diagnostic::{Classify, Diagnostic, ErrorKind, ReasonKind, with_causes};
 use provender_foundation::version::Version;
-use provender_packages::gate::{Purpose, admit_provider};
+use provender_packages::gate::provider_denial;
 use provender_packages::provider::{
     PackageError, PackageMeta, PackageSource, PolicySource, ProviderDownloader, SourceError,
     run_unsized,
@@ -83,7 +83,7 @@ async fn verify_providers(
     results.findings.append(&mut lock_files.findings);
     results.failures.append(&mut lock_files.failures);
 
-    let releases = fetch_locked_releases(verifier, &lock_files, results).await;
+    let releases = fetch_locked_releases(verifier, &lock_files, required, results).await;
     let hasher = PackageHasher::new(verifier.source, &verifier.downloader, temp_dir);
     let verify = async |(_, release): (_, LockedRelease<'_>), slot| {
         release.verify(hasher, required, &slot).await
@@ -111,6 +111,7 @@ async fn verify_providers(
 async fn fetch_locked_releases<'l>(
     verifier: &RegistryVerifier<'_>,
     lock_files: &'l LockFileSet,
+    required: &RequiredProviders,
     results: &mut VerifyResults,
 ) -> BTreeMap<(ProviderAddr, Version), LockedRelease<'l>> {
     let RegistryVerifier { source, discovery, ref downloader, jobs, .. } = *verifier;
@@ -123,7 +124,9 @@ async fn fetch_locked_releases<'l>(
 
     let responses = stream::iter(packages)
         .map(|(id, locks)| async move {
-            (fetch_metadata(source, discovery, &id).instrument(package_span(&id)).await, id, locks)
+            let response =
+                fetch_metadata(source, discovery, &id).instrument(package_span(&id)).await;
+            (response, provider_denial(source, &id.addr, &id.version).await, id, locks)
         })
         .buffered(jobs)
         .collect::<Vec<_>>()
@@ -131,7 +134,20 @@ async fn fetch_locked_releases<'l>(
 
     let mut releases = BTreeMap::<_, LockedRelease<'l>>::new();
     let mut unpublished = Vec::new();
-    for (response, id, locks) in responses {
+    for (response, denial, id, locks) in responses {
+        if let Some(denied) = denial {
+            // An entry that stays only for a state is left to `init`, which alone can read that.
+            for (lock, _) in locks.iter().filter(|(lock, _)| !required.is_unused(lock, &id.addr)) {
+                let error = Diagnostic::from(denied.clone());
+                results.failures.push(error.in_root("check", lock.location.name.as_deref()));
+                results.checked.entry(id.clone()).or_default();
+            }
+            // A mirror hands out no denied package, so there may be nothing to compare.
+            if !matches!(response, Ok(Some(_))) {
+                continue;
+            }
+        }
+
         match response {
             Ok(Some(meta)) => {
                 let details = CheckedDetails { size: meta.size, ..CheckedDetails::default() };
@@ -217,9 +233,7 @@ async fn fetch_metadata(
         return source.package_meta(id).await.map(Some);
     }
 
-    // A mirror does not list what it denies, and need not have all that is published.
-    let admission = admit_provider(source, &id.addr, &id.version, Purpose::Recheck).await?;
-    admission.map_err(Diagnostic::from)?;
+    // A mirror need not have all that is published.
     match available?.mirror_location.as_ref() {
         Some(mirror) => Err(match source.package_meta(id).await {
             Err(error) if !error.is_not_found() || error.to_diagnostic().reason().is_some() => {

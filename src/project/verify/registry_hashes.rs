@@ -73,8 +73,7 @@ impl<'l> LockedRelease<'l> {
         }
 
         let findings = self.locks.iter().flat_map(|(file, lock)| {
-            let root = file.location.root.as_ref();
-            let is_unused = || root.is_some_and(|root| required.is_unused(root, &first.id.addr));
+            let is_unused = || required.is_unused(file, &first.id.addr);
 
             let mut findings = self.findings(&owners, &first.id, lock);
             findings.retain(|finding| finding.kind != FindingKind::Unlocked || !is_unused());
@@ -204,9 +203,10 @@ impl RequiredProviders {
         self.0.extend(known_providers(required).map(|providers| (root.dir.clone(), providers)));
     }
 
-    /// Whether `root` is known not to require `addr`. Reads a root module that was not recorded, and
-    /// so may block the thread.
-    pub(super) fn is_unused(&self, root: &RootModule, addr: &ProviderAddr) -> bool {
+    /// Whether the root module of `file` is known not to require `addr`. Reads one that was not
+    /// recorded, and so may block the thread.
+    pub(super) fn is_unused(&self, file: &ParsedLockFile, addr: &ProviderAddr) -> bool {
+        let Some(root) = &file.location.root else { return false };
         if let Some(providers) = self.0.get(&root.dir) {
             return !providers.contains(addr);
         }

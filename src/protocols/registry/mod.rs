@@ -36,4 +36,4 @@ pub use providers::{
     PackageResponse, ProviderRegistryClient, ProviderRegistryError, RegistryPackageMeta,
     ReportedPackage, SigningKeys, VersionsResponse, is_supported_protocol,
 };
-pub use release::{Deprecation, ReleaseResponse};
+pub use release::{Deprecation, ReleaseResponse, is_stated_date};

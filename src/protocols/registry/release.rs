@@ -40,6 +40,18 @@ pub struct ReleaseResponse {
     pub published_at: Option<Timestamp>,
 }
 
+/// The later of two dates that a registry states, in whole seconds. A mirror stores it like that, and
+/// [`is_stated_date`] then tells it from a time that the mirror has only assumed.
+pub(super) fn stated_date(dates: [Option<Timestamp>; 2]) -> Option<Timestamp> {
+    Timestamp::from_second(dates.into_iter().flatten().max()?.as_second()).ok()
+}
+
+/// Whether a release date is from a registry or a signature. A mirror that gets none stores the time
+/// of its clock, which has a fraction of a second.
+pub fn is_stated_date(date: Timestamp) -> bool {
+    date.subsec_nanosecond() == 0
+}
+
 impl ApiClient {
     /// When the release at `path` was published; `None` if the registry of `host` does not report
     /// it.

@@ -75,6 +75,7 @@ impl ReleaseLists {
 
 async fn list_releases(root: &ConfiguredRoot<'_>, package: &DependencyAddr) -> ReleaseList {
     let mut releases = Vec::new();
+    let mut unlisted = Vec::new();
     match package {
         DependencyAddr::Provider(addr) => {
             let listed = root.source.available_versions(addr).await;
@@ -87,6 +88,7 @@ async fn list_releases(root: &ConfiguredRoot<'_>, package: &DependencyAddr) -> R
                 releases
                     .push(DependencyRelease { deprecation: entry.deprecation.clone(), ..release });
             }
+            unlisted.extend(listed.unlisted.keys().map(DependencyRelease::from_provider));
         }
         DependencyAddr::Module(addr) => {
             let resolver = root.module_resolver;
@@ -105,22 +107,30 @@ async fn list_releases(root: &ConfiguredRoot<'_>, package: &DependencyAddr) -> R
                     ..DependencyRelease::from_module(version)
                 });
             }
+            let hidden = resolver.unlisted_versions(addr).await?;
+            unlisted.extend(hidden.keys().map(DependencyRelease::from_module));
         }
         DependencyAddr::Remote(_) => {}
     }
 
-    Ok(releases.into_iter().map(|release| apply_rules(root, package, release)).collect())
+    for release in releases.iter_mut().chain(&mut unlisted) {
+        release.is_denied = denial(root, package, None, release).await?.is_some();
+    }
+    // A mirror does not list what it denies, but a constraint may name only that.
+    for denied in unlisted.into_iter().filter(|release| release.is_denied) {
+        releases.insert(releases.partition_point(|release| *release > denied), denied);
+    }
+    Ok(releases.into_iter().map(|release| apply_deprecation(root, package, release)).collect())
 }
 
-/// Marks `release` if the project file denies or deprecates it.
-pub(super) fn apply_rules(
+/// Marks `release` if the project file deprecates it.
+pub(super) fn apply_deprecation(
     root: &ConfiguredRoot<'_>,
     package: &DependencyAddr,
     mut release: DependencyRelease,
 ) -> DependencyRelease {
     let rules = &root.module_resolver.policy.rules;
     if let Some(identity) = release.identity(package) {
-        release.is_denied |= rules.check(&identity).is_err();
         release.deprecation =
             rules.deprecation(&identity).map(sanitize_server_text).or(release.deprecation);
     }

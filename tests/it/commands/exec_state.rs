@@ -140,6 +140,27 @@ fn denied_provider_gets_a_note_and_is_not_installed() {
 }
 
 #[test]
+fn init_refuses_an_installed_provider_that_is_denied_unless_it_drops_the_entry() {
+    for (rules, drops_entry) in
+        [("provender.hcl", false), ("rules.hcl", false), ("rules.hcl", true)]
+    {
+        let fixture = fixture(&["dns@1.0.0", "net@1.0.0"]);
+        init(&fixture, "--mirror=mirror", "").expect_code(0);
+        fixture.cx.write(rules, format!("deny \"{HOST}/acme/dns@1.0.0\" {{}}\n"));
+        if rules == "rules.hcl" {
+            fixture.run(["mirror", "verify", "mirror", "--fix", "--config", rules]).expect_code(0);
+        }
+        if drops_entry {
+            write_program(&fixture, "bin/terraform", ": >.terraform.lock.hcl");
+        }
+
+        let outcome = init(&fixture, "--mirror=mirror", "");
+        assert_eq!(outcome.code == 0, drops_entry, "{rules}: {outcome}");
+        assert!(drops_entry || installed(&fixture) == ["net/1.0.0"], "{rules}: {outcome}");
+    }
+}
+
+#[test]
 fn wrong_hash_stops_the_tool() {
     let fixture = fixture(&["dns@1.0.0", "net@1.0.0"]);
     let lock = fixture.lock_file().unwrap();

@@ -335,7 +335,6 @@ impl ModuleVisitor for TreeInstaller<'_, '_> {
             .map(async |call| (self.prepare(&call).instrument(module_span(&call)).await, call));
         let checked: Vec<_> = stream::iter(checks).buffered(self.installer.jobs).collect().await;
 
-        let rules = &self.installer.resolver().policy.rules;
         let mut level = Vec::new();
         for (installed, call) in checked {
             match installed {
@@ -355,7 +354,6 @@ impl ModuleVisitor for TreeInstaller<'_, '_> {
                         Some((self.lock, &self.pins)),
                         manifest,
                         &self.walk,
-                        rules,
                     ));
                 }
             }

@@ -19,7 +19,6 @@ use provender_foundation::diagnostic::{
     Diagnostic, Hint, LockSuggestion, ReasonDetail, Suggestion, hint,
 };
 use provender_foundation::hash::PackageIdentity;
-use provender_settings::ReleaseRules;
 
 use crate::report::{
     call_fact, module_fact, outdated_lock_error, replacement_fact, update_locks_hint,
@@ -154,13 +153,13 @@ pub fn find_binding_entry<'l>(
 }
 
 /// The entry for a `call` that was renamed, added or spelled differently: that of a call with the
-/// same pin, if it matches and is not denied. `call` must be unresolved in `walk`.
+/// same pin, if it matches. It may be denied, since a new name must not replace a denied version.
+/// `call` must be unresolved in `walk`.
 pub(crate) fn find_entry_of_source(
     lock: &ModuleLock,
     pins: &PinIndex,
     call: &UnresolvedCall,
     walk: &ModuleWalk,
-    rules: &ReleaseRules,
 ) -> Option<LockedModule> {
     let source = call.source.id();
     let own = lock.calls.get(&call.key);
@@ -173,14 +172,8 @@ pub(crate) fn find_entry_of_source(
         if locked.version.is_some() && locked.source != source {
             return None;
         }
-        entry_for_source(locked, &source).filter(|entry| {
-            fits_version_and_dir(entry, call)
-                && pins_package(entry, &call.source)
-                && entry
-                    .version
-                    .as_ref()
-                    .is_none_or(|version| rules.check_call(&call.source, Some(version)).is_ok())
-        })
+        entry_for_source(locked, &source)
+            .filter(|entry| fits_version_and_dir(entry, call) && pins_package(entry, &call.source))
     };
     if let Some(entry) = own.and_then(reuse) {
         return Some(entry);

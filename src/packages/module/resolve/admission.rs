@@ -12,6 +12,7 @@ use provender_foundation::task::boxed;
 use provender_foundation::version::ModuleVersion;
 use provender_protocols::git::GitSource;
 use provender_protocols::registry::SpecifiedModule;
+use provender_settings::BlockedRelease;
 
 use crate::gate::{Admission, Gate, MirrorDenials, Purpose, ReleaseDate, with_min_age_hint};
 use crate::module::mirror::{CatalogSource, ModuleMirror};
@@ -70,6 +71,27 @@ impl ModuleResolver {
         };
 
         Box::pin(gate.admit(release, purpose, date)).await
+    }
+
+    /// Why the project or the mirror denies a version of a registry module.
+    pub async fn version_denial(
+        &self,
+        addr: &ModuleAddr,
+        version: &ModuleVersion,
+    ) -> Option<Box<BlockedRelease>> {
+        let denials =
+            denials(self.registry_mirror(addr), CatalogSource::Registry(addr), Some(version));
+        Box::pin(self.policy.denial(&Release::module(addr, version), denials)).await
+    }
+
+    /// Why the age rules hold back a locked version, as far as its source states a date.
+    pub async fn check_locked_age(
+        &self,
+        addr: &ModuleAddr,
+        version: &ModuleVersion,
+    ) -> Option<Box<BlockedRelease>> {
+        let dates = async { [self.release_date(addr, version).await.unwrap_or_default()] };
+        self.policy.check_locked_age(&Release::module(addr, version), dates).await
     }
 
     /// The gate for all refs of the repository `source`. Fails like [`Self::admit_call`].

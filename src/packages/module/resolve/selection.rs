@@ -37,14 +37,17 @@ impl ModuleResolver {
         }
 
         let previous = job.previous_version();
-        if let Some(version) = &job.preferred
-            && self.available_versions(addr, offline).await?.contains(version)
-        {
-            match self.admit_listed(addr, version, previous).await? {
-                Ok(_) => return Ok(version.clone()),
-                // Only an upgrade replaces a locked version that is denied.
-                Err(denied) if previous == Some(version) => return Err(denied.into()),
-                Err(_) => {}
+        if let Some(version) = &job.preferred {
+            // Only an upgrade or a constraint replaces a locked version that is denied.
+            if previous == Some(version)
+                && let Some(denied) = self.version_denial(addr, version).await
+            {
+                return Err(denied.into());
+            }
+            if self.available_versions(addr, offline).await?.contains(version)
+                && self.admit_listed(addr, version, previous).await?.is_ok()
+            {
+                return Ok(version.clone());
             }
         }
 
@@ -67,11 +70,8 @@ impl ModuleResolver {
         offline: OfflineVersions<'_>,
         old: &ModuleVersion,
     ) -> Result<Option<ModuleVersion>, ModuleInstallError> {
-        let mut available = Vec::clone(&*self.available_versions(addr, offline).await?);
-        available.retain(|version| {
-            version.numbers().first() == old.numbers().first()
-                && self.policy.rules.check_module(addr, version).is_ok()
-        });
+        let mut available = self.undenied_versions(addr, offline).await?;
+        available.retain(|version| version.numbers().first() == old.numbers().first());
 
         let constraints = constraints.cloned().unwrap_or_default();
         let rules = (LatestVersions::ONE, Prereleases::ExactOnly);
@@ -105,16 +105,16 @@ impl ModuleResolver {
         }
 
         if let Some(mirror) = self.supplying_mirror(addr).await? {
-            let versions = mirror.versions(addr).await?.into_iter();
-            let unlisted: BTreeMap<_, _> =
-                versions.filter_map(|(version, reason)| Some((version, reason?))).collect();
+            let unlisted = self.unlisted_versions(addr).await?;
             let syntax = prerelease_syntax(self.tool());
             let newest =
                 constraints.matching(unlisted.keys().rev(), Prereleases::ExactOnly, syntax).next();
             if let Some(version) = newest {
                 let add =
                     (!constraints.is_exact()).then(|| add_match_hint(mirror, addr, &constraints));
-                return Err(ModuleInstallError::Call(unlisted[version].clone().with_hints(add)));
+                let denied = self.version_denial(addr, version).await;
+                let error = denied.map_or_else(|| unlisted[version].clone(), Diagnostic::from);
+                return Err(ModuleInstallError::Call(error.with_hints(add)));
             }
         }
 
@@ -160,6 +160,33 @@ impl ModuleResolver {
         };
 
         self.version_cache.get_or_try_init(addr.clone(), load).await
+    }
+
+    /// The [`Self::available_versions`] that neither the project nor the mirror denies.
+    pub async fn undenied_versions(
+        &self,
+        addr: &ModuleAddr,
+        offline: OfflineVersions<'_>,
+    ) -> Result<Vec<ModuleVersion>, ModuleInstallError> {
+        let mut versions = Vec::new();
+        for version in self.available_versions(addr, offline).await?.iter() {
+            if self.version_denial(addr, version).await.is_none() {
+                versions.push(version.clone());
+            }
+        }
+        Ok(versions)
+    }
+
+    /// The versions that the mirror knows but does not offer, each with the reason.
+    ///
+    /// Fails if the mirror cannot be read or does not have the module.
+    pub async fn unlisted_versions(
+        &self,
+        addr: &ModuleAddr,
+    ) -> Result<BTreeMap<ModuleVersion, Diagnostic>, Diagnostic> {
+        let Some(mirror) = self.supplying_mirror(addr).await? else { return Ok(BTreeMap::new()) };
+        let versions = mirror.versions(addr).await?.into_iter();
+        Ok(versions.filter_map(|(version, reason)| Some((version, reason?))).collect())
     }
 
     /// The reason for each version that the mirror or the registry deprecates, by normalized

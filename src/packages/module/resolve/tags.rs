@@ -9,7 +9,7 @@ use tokio::sync::Mutex;
 
 use provender_configuration::UnresolvedCall;
 use provender_foundation::address::{
-    Getter, GitRef, ModuleSource, RefKind, RemoteModule, SourceAuthor, short_repository,
+    Getter, GitRef, ModuleSource, RefKind, Release, RemoteModule, SourceAuthor, short_repository,
 };
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_foundation::hash::CommitId;
@@ -17,7 +17,7 @@ use provender_foundation::secret::redact_url;
 use provender_foundation::task::boxed;
 use provender_protocols::git::{GitSource, Refs, TagDates};
 
-use crate::gate::with_min_age_hint;
+use crate::gate::{Purpose, with_min_age_hint};
 use crate::module::mirror::{CatalogSource, ModuleMirror, TagStatuses};
 use crate::module::resolve::resolver::{KnownDates, ModuleResolver, RefsCache, RefsKey};
 
@@ -209,7 +209,8 @@ async fn locate<'r>(
     resolver: &'r ModuleResolver,
     source: &GitSource,
 ) -> Result<(RefsKey, Option<&'r Arc<dyn ModuleMirror>>), Diagnostic> {
-    resolver.policy.rules.check_source(&source.url)?;
+    let gate = resolver.repository_gate(source, Purpose::Recheck).await?;
+    gate.check(&Release::repository(&source.url))?;
 
     let bypasses_mirror = resolver.repository_mirror(source).is_none()
         || resolver.falls_back(CatalogSource::Repository(source)).await?;

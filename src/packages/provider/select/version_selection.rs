@@ -8,7 +8,7 @@ use provender_foundation::version::{
 use provender_protocols::registry::AvailableVersions;
 use provender_settings::{BlockReason, BlockedRelease};
 
-use crate::gate::{Admission, Admitted, Purpose, admit_provider};
+use crate::gate::{Admission, Admitted, Purpose, admit_provider, provider_denial};
 use crate::provider::select::requirement::{RequirementKind, VersionChoice};
 use crate::provider::source::{PackageSource, SourceError};
 use crate::provider::{PolicySource, add_to_mirror_hint, attribute_to_mirror};
@@ -215,8 +215,10 @@ impl<'a> VersionCandidates<'a> {
             VersionChoice::Newest => *kind == RequirementKind::Matched,
             VersionChoice::Latest(_) => true,
             VersionChoice::Nearest(previous) => {
-                // Only an upgrade replaces a locked version that is denied.
-                self.source.policy().rules.check_provider(self.addr, previous)?;
+                // Only an upgrade or a constraint replaces a locked version that is denied.
+                if constraints.allows(previous, prereleases) {
+                    self.check_denial(previous).await?;
+                }
                 false
             }
         };
@@ -239,12 +241,23 @@ impl<'a> VersionCandidates<'a> {
             return Ok(ChosenVersions { versions, unsupported });
         }
 
+        // A mirror does not list what it denies.
+        let unlisted = self.available.unlisted.keys().rev();
+        let newest = constraints.matching(unlisted, prereleases).next();
+        if let Some(version) = newest.filter(|_| *kind == RequirementKind::Required) {
+            self.check_denial(version).await?;
+        }
+
         Err(match unsupported.first() {
             Some(newest) => ChoiceError::Other(only_unsupported_versions(self.addr, newest)),
             None => {
                 ChoiceError::NoMatch(no_matching_version(self.addr, constraints, self.available))
             }
         })
+    }
+
+    async fn check_denial(&self, version: &Version) -> Result<(), Box<BlockedRelease>> {
+        provider_denial(self.source, self.addr, version).await.map_or(Ok(()), Err)
     }
 
     async fn select_exactly(&self, version: &Version) -> Result<ChosenVersions, ChoiceError> {
@@ -278,7 +291,7 @@ impl<'a> VersionCandidates<'a> {
     /// Whether `version` is eligible in a selection that skips releases which the tools cannot run.
     /// The plugin protocol is checked before the age, because an unsupported release has no date.
     async fn check_one_of_many(&self, version: &Version) -> Result<Eligibility, Diagnostic> {
-        if let Err(denied) = self.source.policy().rules.check_provider(self.addr, version) {
+        if let Err(denied) = self.check_denial(version).await {
             return Ok(Eligibility::Blocked(denied));
         }
         if self.is_unsupported(version).await {

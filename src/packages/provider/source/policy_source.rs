@@ -9,12 +9,12 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 
-use provender_foundation::address::{Hostname, PackageId, ProviderAddr, Tool};
+use provender_foundation::address::{Hostname, PackageId, ProviderAddr, Release, Tool};
 use provender_foundation::diagnostic::with_causes;
 use provender_foundation::task::SingleFlightCache;
 use provender_foundation::version::Version;
 use provender_protocols::registry::AvailableVersions;
-use provender_settings::ReleaseRules;
+use provender_settings::{BlockedRelease, ReleaseRules};
 
 use crate::gate::{ReleaseDate, ReleasePolicy};
 use crate::provider::source::error::SourceError;
@@ -91,6 +91,16 @@ impl PolicySource {
                 ReleaseDate::Unavailable
             }
         }
+    }
+
+    /// Why the age rules hold back the locked package `id`, as far as its source states a date.
+    pub async fn check_locked_age(&self, id: &PackageId) -> Option<Box<BlockedRelease>> {
+        // The comparison of hashes reports a source that fails.
+        let dates = async {
+            let signed = self.source.package_meta(id).await.ok().and_then(|meta| meta.signed_at());
+            [signed, self.source.release_date(&id.addr, &id.version).await.unwrap_or_default()]
+        };
+        self.policy.check_locked_age(&Release::provider(&id.addr, &id.version), dates).await
     }
 
     /// The registries behind a mirror, if that of `addr` can be asked and lists `version`.

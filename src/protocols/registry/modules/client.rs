@@ -33,6 +33,7 @@ use crate::registry::api_client::ApiClient;
 use crate::registry::discovery::{DiscoveryClient, RegistryKind};
 use crate::registry::modules::{AvailableModuleVersions, ModuleDownloadResponse, SpecifiedModule};
 use crate::registry::providers::protocol_violation;
+use crate::registry::release::stated_date;
 
 /// The size limit for a `versions` response. Real ones have a few hundred kilobytes, including the
 /// readme texts.
@@ -231,7 +232,7 @@ impl ModuleRegistryClient {
         let published = self.api.published_at(addr.hostname(), path, &release).await?;
 
         let versions = self.available_versions(addr).await?;
-        Ok(published.max(versions.discovered.get(&version.normalized()).copied()))
+        Ok(stated_date([published, versions.discovered.get(&version.normalized()).copied()]))
     }
 
     async fn fetch_location(

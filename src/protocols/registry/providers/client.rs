@@ -27,6 +27,7 @@ use crate::registry::providers::response::{
     is_supported, newest_supported,
 };
 use crate::registry::providers::{ProviderRegistryError, protocol_violation};
+use crate::registry::release::stated_date;
 use crate::signature::{Shasums, SigningKey};
 
 /// The size limit for a `versions` response. Real ones stay below 1 MiB; 10,000 releases for ten
@@ -180,7 +181,7 @@ impl ProviderRegistryClient {
 
         let versions = self.available_versions(addr).await?;
         let discovered = versions.get(version).and_then(|entry| entry.discovered);
-        Ok(published.max(discovered))
+        Ok(stated_date([published, discovered]))
     }
 
     /// Fetches a SHA256SUMS document or its signature; `description` describes it in errors.

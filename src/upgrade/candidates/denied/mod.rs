@@ -1,7 +1,7 @@
 //! What `upgrade --denied` needs besides a plan: the root modules that share its files, the steps to
 //! other major versions, and the hint for a denied release that it cannot leave.
 //!
-//! `mirror` keeps it from going back because a mirror is behind.
+//! `mirror` finds the replacement that a mirror lacks.
 
 mod mirror;
 
@@ -24,6 +24,7 @@ use crate::candidates::selection::UpgradeTargets;
 use crate::candidates::target::UpgradeTarget;
 
 pub(crate) use mirror::OriginReleases;
+use mirror::{OUTSIDE_HINT, add_hint};
 
 /// The result of a plan that is not written.
 struct Trial {
@@ -33,6 +34,8 @@ struct Trial {
     sharing: Vec<DiscoveredRootModule>,
     /// What keeps the `stuck` dependencies at their releases.
     obstacles: DenialHints,
+    /// The root modules that only need their mirror to have a compatible release.
+    behind: BTreeSet<PathBuf>,
 }
 
 /// The first hint for each root module that keeps a denied release, by its directory.
@@ -55,16 +58,17 @@ pub(crate) async fn widen_run(
 ) -> Result<DeniedRun, Diagnostic> {
     let cache = context.writable_cache();
     let mut added_roots = 0;
+    let mut origins = OriginReleases::default();
 
     loop {
         let roots = found.with_sources(context, UnlockedUnits::Skipped).await;
         let downloader = found.downloader(&SilentReporter, cache.as_ref());
         let mut request = UpgradeRequest::preview(context, &roots, targets.clone());
 
-        let Trial { sharing, obstacles, .. } =
-            plan_with_fewest_majors(&downloader, &mut request).await?;
+        let Trial { sharing, obstacles, behind, .. } =
+            plan_with_fewest_majors(&downloader, &mut request, Some(&mut origins)).await?;
         if sharing.is_empty() {
-            let hints = suggest_options(&downloader, &request, obstacles).await;
+            let hints = suggest_options(&downloader, &request, obstacles, &behind).await;
             *targets = request.targets;
             return Ok(DeniedRun { added_roots, hints });
         }
@@ -75,21 +79,27 @@ pub(crate) async fn widen_run(
 }
 
 /// Plans `request`. With `--major`, lets only those dependencies leave their major version that a
-/// plan without it has left stuck.
+/// plan without it has left stuck. With `origins`, the obstacles include what a mirror lacks.
 async fn plan_with_fewest_majors(
     downloader: &ProviderDownloader<'_>,
     request: &mut UpgradeRequest<'_>,
+    origins: Option<&mut OriginReleases>,
 ) -> Result<Trial, Diagnostic> {
     loop {
-        let trial =
-            Trial::new(&UpgradePlanner::try_out(downloader, request).await?, request.context);
+        let planner = UpgradePlanner::try_out(downloader, request).await?;
+        let mut trial = Trial::new(&planner, request.context);
 
-        let targets = &mut request.targets;
+        let targets = &request.targets;
         let takes_majors = targets.default == UpgradeTarget::Newest && trial.sharing.is_empty();
         if !takes_majors || trial.stuck.is_subset(&targets.major_steps) {
+            if let Some(origins) = origins.filter(|_| trial.sharing.is_empty()) {
+                Box::pin(trial.ask_origins(origins, &planner, request.context)).await;
+            }
             return Ok(trial);
         }
-        targets.major_steps.extend(trial.stuck);
+
+        drop(planner);
+        request.targets.major_steps.extend(trial.stuck);
     }
 }
 
@@ -110,12 +120,41 @@ impl Trial {
                 is_assumed: false,
             });
 
-        // A choice that is given up has an error of its own.
         let obstacles = planner.roots.iter().filter_map(|plan| {
-            let choice = stuck_choices(plan).find(|choice| !choice.is_given_up())?;
-            Some((plan.root.module.dir.clone(), obstacles_hint(choice)))
+            Some((plan.root.module.dir.clone(), obstacles_hint(first_stuck_choice(plan)?)))
         });
-        Self { stuck: stuck.collect(), sharing: sharing.collect(), obstacles: obstacles.collect() }
+        Self {
+            stuck: stuck.collect(),
+            sharing: sharing.collect(),
+            obstacles: obstacles.collect(),
+            behind: BTreeSet::new(),
+        }
+    }
+
+    /// Replaces the obstacles of the root modules whose mirror lacks a replacement, or may lack one.
+    async fn ask_origins(
+        &mut self,
+        origins: &mut OriginReleases,
+        planner: &UpgradePlanner<'_>,
+        context: &RunContext<'_>,
+    ) {
+        for plan in &planner.roots {
+            let Some(choice) = first_stuck_choice(plan) else { continue };
+            let dir = &plan.root.module.dir;
+
+            let hint = match origins.find_missing(context, plan, choice).await {
+                Ok(None) => continue,
+                Ok(Some(fix)) => {
+                    let denied = choice.dependency.denied_release();
+                    if denied.is_some_and(|own| fix.version.is_compatible_with(&own.version)) {
+                        self.behind.insert(dir.clone());
+                    }
+                    add_hint(plan.root, &choice.dependency.package, &fix).await
+                }
+                Err(_) => obstacles_hint(choice).and(OUTSIDE_HINT),
+            };
+            self.obstacles.insert(dir.clone(), hint);
+        }
     }
 }
 
@@ -128,13 +167,20 @@ fn stuck_choices<'p>(plan: &'p UpgradePlan<'_>) -> impl Iterator<Item = &'p Upgr
     })
 }
 
-/// Replaces each of the `hints` by the options that would help in its root module, if any.
+/// The choice that the hint of `plan` is about. One that is given up has an error of its own.
+fn first_stuck_choice<'p>(plan: &'p UpgradePlan<'_>) -> Option<&'p UpgradeChoice> {
+    stuck_choices(plan).find(|choice| !choice.is_given_up())
+}
+
+/// Replaces each of the `hints` by the options that would help in its root module, unless that is only
+/// `behind` its origin.
 async fn suggest_options(
     downloader: &ProviderDownloader<'_>,
     request: &UpgradeRequest<'_>,
     mut hints: DenialHints,
+    behind: &BTreeSet<PathBuf>,
 ) -> DenialHints {
-    let mut open: Vec<_> = hints.keys().cloned().collect();
+    let mut open: Vec<_> = hints.keys().filter(|dir| !behind.contains(*dir)).cloned().collect();
 
     let has_major = request.targets.default == UpgradeTarget::Newest;
     let has_downgrade = request.targets.mode.allows_downgrade;
@@ -152,7 +198,9 @@ async fn suggest_options(
         if crosses_major {
             request.targets.default = UpgradeTarget::Newest;
         }
-        let Ok(trial) = plan_with_fewest_majors(downloader, &mut request).await else { continue };
+        let Ok(trial) = plan_with_fewest_majors(downloader, &mut request, None).await else {
+            continue;
+        };
 
         // A root module that shares a file joins only the real run, so it is no obstacle.
         let is_solved = |dir: &mut PathBuf| {

@@ -17,7 +17,7 @@ use provender_protocols::git::Refs;
 
 use crate::candidates::dependency::Dependency;
 use crate::candidates::resolution::declared::DeclaredGitSource;
-use crate::candidates::sources::{TagSeries, apply_rules};
+use crate::candidates::sources::{TagSeries, apply_deprecation};
 use crate::candidates::target::{UpgradeTarget, is_patch_of};
 
 /// What the repository of a call, its mirror and the rules say about its refs.
@@ -177,7 +177,8 @@ impl<'g> GitReleases<'g> {
     /// locked. Returns `false` for any other ref.
     fn add_moving_ref(&self, dependency: &mut Dependency) -> bool {
         let reference = self.git.module.reference();
-        if self.git.locked.is_some() && self.git.module.git_ref().is_named_like_release() {
+        let commit = self.git.locked.as_ref().and_then(|entry| entry.identity.commit());
+        if commit.is_some_and(|old| self.refs.is_release(self.git.module.source(), old)) {
             return false;
         }
 
@@ -245,6 +246,6 @@ impl<'g> GitReleases<'g> {
     fn apply_rules(&self, mut release: DependencyRelease) -> DependencyRelease {
         let identity = release.identity(&self.package);
         release.is_denied = identity.is_some_and(|identity| self.gate.check(&identity).is_err());
-        apply_rules(self.root, &self.package, release)
+        apply_deprecation(self.root, &self.package, release)
     }
 }

@@ -146,6 +146,7 @@ fn upgrade_follows_a_short_tag_and_a_branch() {
     let net = fixture.repository("net");
     git(&net.work, &["checkout", "--quiet", "-b", "release/1.2"]);
     net.commit([("main.tf", "# one")], "v1.2");
+    git(&net.work, &["tag", "v1.2.0"]);
     git(&net.work, &["branch", "main"]);
     net.publish();
     lock(&fixture, "tag", &net.source("?ref=v1.2"));

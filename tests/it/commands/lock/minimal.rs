@@ -53,7 +53,7 @@ fn locked_install_and_providers_lock_refuse() {
 
 #[test]
 fn lower_version_and_replacement_of_a_denied_one_need_an_option() {
-    let denied = edited("1.0.0", "> 1.0.0");
+    let denied = edited("1.0.0", ">= 1.0.0");
     denied.cx.write("provender.hcl", format!("deny \"{HOST}/acme/net@1.0.0\" {{}}\n"));
 
     for (fixture, option, hinted) in [

@@ -257,7 +257,13 @@ fn hint_without_a_replacement_names_the_obstacle_and_no_command() {
 fn step_back_needs_an_origin_without_a_newer_release() {
     for (denied, more, problem) in [
         ("1.1.0", "--no-progress", Some("lacks `registry.example.test/acme/net` 1.2.0")),
-        ("1.1.0", "--allow-downgrade", Some("--no-mirror")),
+        (
+            "1.1.0",
+            "--no-progress",
+            Some("`provender mirror registry.example.test/acme/net@1.2.0 --to"),
+        ),
+        ("1.1.0", "--allow-downgrade", None),
+        ("1.2.0", "--offline", Some("upgrade outside")),
         ("1.2.0", "--offline", Some("--denied --allow-downgrade")),
         ("1.2.0", "--offline --allow-downgrade", None),
         ("1.2.0", "--no-progress", None),
@@ -277,6 +283,26 @@ fn step_back_needs_an_origin_without_a_newer_release() {
             None => outcome.expect_code(0),
         };
     }
+}
+
+#[test]
+fn mirror_need_not_have_a_release_that_a_module_excludes() {
+    let fixture = fixture();
+    let bound = required_providers([("acme/net", "< 1.2")]);
+    publish_module_releases(&fixture, "far", &[("1.0.0", &bound)]);
+    fixture.cx.write("main.tf", constrained_module_call("\"1.0.0\""));
+    fixture.run(["lock"]).expect_code(0);
+    fixture.run(["mirror", "--root", ".", "--to", "mirror"]).expect_code(0);
+    deny_labels(&fixture, &["net@1.1.0"]);
+
+    let upgrade = || fixture.run(["upgrade", "--denied", "--mirror", "mirror"]);
+    upgrade().expect_failure(exit_code::NOT_FOUND, "hint: add 1.0.0 to the mirror");
+    let offline = fixture.run(["upgrade", "--denied", "--mirror", "mirror", "--offline"]);
+    offline.expect_failure(exit_code::NOT_FOUND, "upgrade outside");
+
+    fixture.run(["mirror", &format!("{NET}@1.0.0"), "--to", "mirror"]).expect_code(0);
+    upgrade().expect_code(0);
+    assert!(locks_version(&fixture, ".", "1.0.0"));
 }
 
 #[test]

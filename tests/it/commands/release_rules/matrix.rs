@@ -4,6 +4,8 @@
 //! Every source has the old release 1.0.0 and the new release 1.1.0. The root module `old` is locked
 //! to the first. `new` is locked to the second, and has it installed. The mirror `filled` has both, and
 //! `partial` only the first.
+//!
+//! A second part denies the release of `old` in each place, edits that root module, and follows the hints.
 
 use std::cell::Cell;
 use std::path::Path;
@@ -21,9 +23,9 @@ use provender_test_support::fixtures::upgrade::publish_module_releases;
 use provender_test_support::module::{call, versioned_call};
 use provender_test_support::repository::{git, git_with_input};
 use provender_test_support::serve::MirrorServer;
-use provender_test_support::server::Transport;
+use provender_test_support::server::{TestServer, Transport};
 use provender_test_support::terraform::find_terragrunt;
-use provender_test_support::{Outcome, ProviderSpec, Reply};
+use provender_test_support::{Outcome, ProviderSpec, Reply, exit_code};
 
 use super::tags::{LONG_AGO, release};
 
@@ -51,6 +53,8 @@ enum Effect {
     None,
     /// No command selects it, but it works where the configuration names it.
     Skipped,
+    /// Like `Skipped`, but `check` fails for a provider or a registry module.
+    HeldBack,
     Denied,
 }
 
@@ -62,8 +66,8 @@ const RULES: [(&str, Effect); 10] = [
     ("deny \"ADDRESS\" {}\nallow \"ADDRESS@1.0.0\" {}", Effect::Denied),
     ("deny \"ADDRESS@>= 1.1\" {}\nallow \"ADDRESS@1.1.0\" {}", Effect::None),
     ("deprecate \"ADDRESS@1.1.0\" { reason = \"slow\" }", Effect::Skipped),
-    ("min_age = \"7d\"", Effect::Skipped),
-    ("not_after = \"YESTERDAY\"", Effect::Skipped),
+    ("min_age = \"7d\"", Effect::HeldBack),
+    ("not_after = \"YESTERDAY\"", Effect::HeldBack),
     ("min_age = \"7d\"\nallow \"ADDRESS@1.1.0\" {}", Effect::None),
     ("min_age = \"7d\"\nKIND \"ADDRESS\" { min_age = \"0d\" }", Effect::None),
 ];
@@ -74,6 +78,31 @@ const MISSING: [&[&str]; 3] = [
     &["new/.terraform", "new/.terragrunt-cache"],
     &["new/.terraform", "new/.terragrunt-cache", "cache"],
 ];
+
+/// Where a rule is kept.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Place {
+    Project,
+    Directory,
+    Server,
+    StaticServer,
+}
+
+/// What the user does to a root module whose locked release is denied.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Edit {
+    Nothing,
+    /// Gives the call another name, and a constraint that also allows the fix.
+    Rename,
+    /// Changes the constraint to the fix.
+    Pin,
+    /// Removes the provider, which stays locked for a remote state.
+    Remove,
+    /// Deletes the lock files.
+    Unlock,
+}
+
+const LOCK_FILES: [&str; 2] = [".terraform.lock.hcl", ".provender.lock.hcl"];
 
 struct Matrix {
     source: Source,
@@ -188,6 +217,11 @@ impl Matrix {
         }
         for line in lines {
             let outcome = self.run(&line);
+            let has_version = matches!(self.source, Source::Provider | Source::RegistryModule);
+            if effect == Effect::HeldBack && has_version && line.starts_with("check") {
+                outcome.expect_failure(exit_code::NOT_FOUND, "is held back");
+                continue;
+            }
             assert_effect(&outcome, effect, &format!("{rule}\n{line}"));
             assert!(!outcome.to_string().contains("not-published"), "{rule}\n{line}: {outcome}");
         }
@@ -257,6 +291,10 @@ impl Matrix {
             self.check_runs(rule, effect, &format!(" --mirror {mirror}"));
             self.run(&format!("install -C old --locked --mirror {mirror}")).expect_code(0);
         }
+
+        let site = self.static_server(dir);
+        let line = format!("install -C new --locked --mirror {}/", site.base_url());
+        assert_effect(&self.run(&line), effect, &format!("{rule}\n{line}"));
     }
 
     /// Checks that the installed release is denied by a mirror that does not have it.
@@ -274,6 +312,131 @@ impl Matrix {
             let options = format!(" --mirror {mirror}");
             self.check_verdicts(&rule, Effect::Denied, &options);
             self.check_runs(&rule, Effect::Denied, &options);
+        }
+
+        let site = self.static_server("lacking");
+        self.check_verdicts(&rule, Effect::Denied, &format!(" --mirror {}/", site.base_url()));
+    }
+
+    /// Serves the mirror in `dir` as the guide advises.
+    fn static_server(&self, dir: &str) -> TestServer {
+        let dir = self.modules.base.cx.work_dir().join(dir);
+        let site = TestServer::builder().transport(Transport::Plain).directory(&dir).start();
+        site.intercept(|request| {
+            let is_hidden = ["/catalogs/", "/unlisted/"].map(|dir| request.path().contains(dir));
+            is_hidden.contains(&true).then(|| Reply::status(404))
+        });
+        site
+    }
+
+    /// Denies 1.0.0 in each place, with a copy of the mirror `base`. All places have to agree, and
+    /// `lock` has to exit with the code that each of the `edits` has.
+    fn check_edits(&self, base: &str, edits: &[(Edit, i32)]) {
+        let cx = &self.modules.base.cx;
+        let rule = format!("deny \"{}@1.0.0\" {{}}", self.address);
+        cx.write("rules.hcl", &rule);
+
+        // A mirror records no rule that would leave nothing of it.
+        self.modules.base.registry.publish(&ProviderSpec::new("acme/other").version("1.0.0"));
+        self.run(&format!("mirror {HOST}/acme/other --to {base}")).expect_code(0);
+
+        let mut results = Vec::new();
+        for place in [Place::Project, Place::Directory, Place::Server, Place::StaticServer] {
+            let dir = format!("{base}-{place:?}");
+            self.run(&format!("mirror copy --from {base} --to {dir}")).expect_code(0);
+            if matches!(place, Place::Directory | Place::StaticServer) {
+                self.run(&format!("mirror verify {dir} --fix --config rules.hcl")).expect_code(0);
+            }
+
+            let serve = || cx.command(["serve", &dir, "--config", "rules.hcl"]);
+            let server = (place == Place::Server).then(|| MirrorServer::from_command(serve()));
+            let site = (place == Place::StaticServer).then(|| self.static_server(&dir));
+            let storage = cx.work_dir().join(&dir).display().to_string();
+            let mirror = (server.as_ref().map(|server| format!("http://{}/", server.address())))
+                .or(site.as_ref().map(|site| format!("{}/", site.base_url())))
+                .unwrap_or(storage.clone());
+
+            let mut cells = Vec::new();
+            for &(edit, expected) in edits {
+                let root = format!("{dir}-{edit:?}");
+                self.write_edited(&root, edit);
+                cx.write(
+                    &format!("{root}/provender.hcl"),
+                    if place == Place::Project { &rule } else { "" },
+                );
+
+                let options = format!("-C {root} --mirror {mirror}");
+                let lock = self.run(&format!("lock {options}"));
+                assert_eq!(lock.code, expected, "{root}: {lock}");
+
+                let after_lock = self.locked_versions(&root);
+                let hints = self.follow_hints(&format!("check {options}"), &storage);
+                cells.push((edit, after_lock, hints, self.locked_versions(&root)));
+            }
+            results.push((place, cells));
+        }
+
+        for (place, cells) in &results {
+            assert_eq!(*cells, results[0].1, "{place:?}");
+        }
+    }
+
+    /// Writes an edited copy of `old` to `root`.
+    fn write_edited(&self, root: &str, edit: Edit) {
+        let cx = &self.modules.base.cx;
+        let old = cx.read("old/main.tf");
+        let text = match edit {
+            Edit::Nothing | Edit::Unlock => old,
+            Edit::Rename => {
+                old.replace("module \"", "module \"new_").replace("\"1.0.0", "\">= 1.0.0")
+            }
+            Edit::Pin => cx.read("new/main.tf"),
+            Edit::Remove => "terraform {\n  backend \"http\" {}\n}\n".to_owned(),
+        };
+        cx.write(&format!("{root}/main.tf"), text);
+
+        for name in LOCK_FILES.into_iter().filter(|_| edit != Edit::Unlock) {
+            if let Ok(bytes) = std::fs::read(cx.work_dir().join("old").join(name)) {
+                cx.write(&format!("{root}/{name}"), bytes);
+            }
+        }
+    }
+
+    /// The lines of the lock files in `root` that say what is locked.
+    fn locked_versions(&self, root: &str) -> Vec<String> {
+        let dir = self.modules.base.cx.work_dir().join(root);
+        let texts =
+            LOCK_FILES.map(|name| std::fs::read_to_string(dir.join(name)).unwrap_or_default());
+
+        let is_pin = |line: &&str| line.contains("version ") || line.contains("commit ");
+        texts.concat().lines().filter(is_pin).map(str::to_owned).collect()
+    }
+
+    /// Follows the first hint of `check`, and of each command that fails, until `check` passes. Returns
+    /// how many hints that has taken. `storage` is the directory of the mirror.
+    fn follow_hints(&self, check: &str, storage: &str) -> usize {
+        let mut line = check.to_owned();
+        let mut log = Vec::new();
+        loop {
+            // An `Outcome` has placeholders for ports and paths.
+            let words = line.split(' ').map(|word| word.trim_matches('\''));
+            let output = self.modules.base.cx.command(words).output().unwrap();
+            if output.status.success() && line == check {
+                return log.len();
+            }
+            if output.status.success() {
+                check.clone_into(&mut line);
+                continue;
+            }
+
+            let stderr = String::from_utf8_lossy(&output.stderr).into_owned();
+            log.push(format!("$ {line}\n{stderr}"));
+            let hint = stderr.lines().find(|line| line.starts_with("hint:"));
+            let command = hint.and_then(|hint| hint.split("`provender ").nth(1)?.split('`').next());
+            match command {
+                Some(command) if log.len() <= 3 => line = command.replace("MIRROR", storage),
+                Some(_) | None => panic!("{}", log.concat()),
+            }
         }
     }
 }
@@ -400,6 +563,27 @@ fn rules_of_a_mirror_hold_for_a_version_that_it_lacks() {
     for source in [Source::Provider, Source::RegistryModule] {
         Matrix::new(source).check_mirrors_without_the_release();
     }
+}
+
+const DENIED: i32 = exit_code::NOT_FOUND;
+
+#[test]
+fn all_places_agree_after_an_edit_of_a_provider() {
+    let matrix = Matrix::new(Source::Provider);
+    matrix.check_edits("filled", &[(Edit::Pin, 0), (Edit::Remove, 0), (Edit::Unlock, DENIED)]);
+    matrix.check_edits("partial", &[(Edit::Nothing, DENIED)]);
+}
+
+#[test]
+fn all_places_agree_after_an_edit_of_a_registry_module() {
+    let matrix = Matrix::new(Source::RegistryModule);
+    matrix.check_edits("filled", &[(Edit::Rename, DENIED), (Edit::Pin, 0), (Edit::Unlock, DENIED)]);
+    matrix.check_edits("partial", &[(Edit::Nothing, DENIED)]);
+}
+
+#[test]
+fn all_places_agree_after_an_edit_of_a_tag() {
+    Matrix::new(Source::Call(TAG)).check_edits("filled", &[(Edit::Rename, DENIED), (Edit::Pin, 0)]);
 }
 
 #[test]
