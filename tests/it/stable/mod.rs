@@ -109,7 +109,11 @@ fn released_modules_give_the_same_entries() {
 #[test]
 fn released_mirrors_are_verified_and_updated() {
     for cx in releases() {
-        run_offline(&cx, "mirror verify --require-signature");
+        // Earlier releases have written no public copy of the rules. The next writer adds it.
+        let outcome = cx.run(["mirror", "verify", "--require-signature", "--offline"]);
+        let lacks_only_rules = outcome.stdout.contains("it differs from the recorded rules")
+            && outcome.stdout.contains(", 1 problem");
+        assert!(outcome.code == 0 || lacks_only_rules, "{outcome}");
 
         cx.write("own/main.tf", "# new\n");
         run_offline(&cx, "publish tf.example.test/acme/own/any@2.0.0 own --mirror mirror");

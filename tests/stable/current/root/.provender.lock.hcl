@@ -4,13 +4,13 @@
 format = 2
 
 package "git::https://git.example.test/vpc?ref=v1" {
-  commit = "e67c577477b5b31a1f80ded635b6e7fea5aadb4a"
+  commit = "ea6b16e7b477d82e8276f789de3ca183331acd20"
   hash   = "h1:PA9HBWeXEK6xjBzUxYB5rKJUhksSzQnGAd0baB3fc2c="
 
-  module "vpc" {} # e67c577 (v1)
+  module "vpc" {} # ea6b16e (v1)
 }
 
-package "https://localhost:38589/downloads/network.zip" {
+package "https://localhost:43759/downloads/network.zip" {
   archive = "sha256:6496df6e73bbf9ec054aff1185c54d4a746461c1f92f7d3d0c4e0d1fd17bb98a"
   hash    = "h1:xgs/21ailyMVxpopVa+jSnmLcw9O+lHfHkjU6yyANU0="
 

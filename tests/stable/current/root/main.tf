@@ -10,7 +10,7 @@ module "app" {
   source = "registry.terraform.io/acme/app/any"
 }
 module "network" {
-  source = "https://localhost:38589/downloads/network.zip"
+  source = "https://localhost:43759/downloads/network.zip"
 }
 module "vpc" {
   source = "git::https://git.example.test/vpc?ref=v1"
