@@ -115,8 +115,10 @@ impl GateCall {
         let is_new = overwrites || run.options.is_on("source-update", environment);
         let kept = if is_new { None } else { last };
 
-        // Terragrunt reads the outputs of a dependency with `remote_state` without its source.
-        let downloads = is_covered || unit.config.as_ref().is_some_and(|own| !own.has_remote_state);
+        // Terragrunt needs no source for `render`, or for the outputs of a dependency with `remote_state`.
+        let is_read = self.dir != run.start_dir || run.commands.iter().any(|word| word == "print");
+        let has_remote_state = unit.config.as_ref().is_none_or(|own| own.has_remote_state);
+        let downloads = is_covered || (is_read && !has_remote_state);
         let commands = if is_covered { &run.commands[..] } else { &["output".to_owned()] };
         Outlook {
             may_replace: has_own_download

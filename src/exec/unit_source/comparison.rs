@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use provender_configuration::{HookScope, StoredReleases};
+use provender_configuration::{HookScope, StoredReleases, has_signature};
 use provender_foundation::archive::{FileChanges, FileList};
 use provender_foundation::diagnostic::{
     Diagnostic, ErrorKind, Hint, Suggestion, UserDisplay, hint, warning, with_causes,
@@ -340,7 +340,9 @@ impl<'c> UnitSourceVerifier<'c> {
             if names.contains(&file.name) && !others.contains(&file.name) {
                 file.origin = FileOrigin::EarlierPackage;
             } else if of_block.is_some_and(|digest| *digest == self.files.digest(&file.name)) {
-                file.origin = FileOrigin::EarlierBlock;
+                let is_signed = has_signature(&self.files.dir.join(&file.name));
+                file.origin =
+                    if is_signed { FileOrigin::SignedBlock } else { FileOrigin::UnsignedBlock };
             } else if (names.contains(&file.name) || of_block.is_some()) && is_added {
                 file.origin = FileOrigin::EarlierName;
             } else if recorded.is_some_and(|digest| *digest == self.files.digest(&file.name)) {

@@ -3,6 +3,8 @@
 
 use provender_configuration::HookScope;
 
+use ChangedFileAction::{NameEdit, Pass, SetAside, SetAsideAndStop, Stop, Warn};
+
 /// How a file differs from the package.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum FileChange {
@@ -35,7 +37,9 @@ pub(super) enum FileOrigin {
     /// It is as in the package that was checked here before.
     EarlierPackage,
     /// It is as a `generate` block has left it, and the unit no longer has that block.
-    EarlierBlock,
+    SignedBlock,
+    /// The same without Terragrunt's signature, so a hook may write that file, too.
+    UnsignedBlock,
     /// That package or block had a file of this name, but with other content.
     EarlierName,
     /// It is as in another release in Terragrunt's store.
@@ -97,9 +101,14 @@ pub(super) enum ChangedFileAction {
 impl FileDifference {
     pub(super) fn decide(&self, facts: DownloadFacts) -> ChangedFileAction {
         match (self.kind, self.change) {
-            (FileKind::Tool | FileKind::OtherModule, _) => ChangedFileAction::Pass,
-            _ if self.origin == FileOrigin::EarlierBlock => ChangedFileAction::SetAside,
-            (FileKind::Misspelled, _) => ChangedFileAction::Warn,
+            (FileKind::Tool | FileKind::OtherModule, _) => Pass,
+            _ if self.origin == FileOrigin::UnsignedBlock && facts.is_after_hooks => {
+                SetAsideAndStop
+            }
+            _ if matches!(self.origin, FileOrigin::SignedBlock | FileOrigin::UnsignedBlock) => {
+                SetAside
+            }
+            (FileKind::Misspelled, _) => Warn,
             (_, FileChange::Added) => self.decide_added(facts),
             (_, FileChange::Changed | FileChange::Removed) => self.decide_changed(facts),
         }
@@ -113,18 +122,15 @@ impl FileDifference {
         };
 
         match (self.kind, self.origin) {
-            (_, FileOrigin::EarlierPackage | FileOrigin::Store) => ChangedFileAction::Stop,
-            (FileKind::Generated, _) => ChangedFileAction::Pass,
-            (FileKind::Configuration, _) if facts.hooks == HookScope::None => {
-                ChangedFileAction::Stop
-            }
-            (_, origin) if is_edit || origin == FileOrigin::Edit => ChangedFileAction::NameEdit,
-            (_, _) => ChangedFileAction::Stop,
+            (_, FileOrigin::EarlierPackage | FileOrigin::Store) => Stop,
+            (FileKind::Generated, _) => Pass,
+            (FileKind::Configuration, _) if facts.hooks == HookScope::None => Stop,
+            (_, origin) if is_edit || origin == FileOrigin::Edit => NameEdit,
+            (_, _) => Stop,
         }
     }
 
     fn decide_added(&self, facts: DownloadFacts) -> ChangedFileAction {
-        use ChangedFileAction::{NameEdit, Pass, SetAside, SetAsideAndStop, Stop, Warn};
         use FileKind::{Configuration, Data, Generated};
         use FileOrigin::{EarlierName, EarlierPackage, Store, Unknown};
 
@@ -159,7 +165,6 @@ impl FileDifference {
 
 #[cfg(test)]
 mod tests {
-    use super::ChangedFileAction::{NameEdit, Pass, SetAside, SetAsideAndStop, Stop, Warn};
     use super::DownloadState::{Accepted, Traceable, Untraceable};
     use super::FileChange::{Added, Changed, Removed};
     use super::FileKind::{Configuration, Data, Generated, Input};

@@ -2,14 +2,13 @@
 
 use provender_configuration::UnresolvedCall;
 use provender_exec::Route;
-use provender_foundation::address::{CallKey, Getter, ModuleSource, Release, Tool};
+use provender_foundation::address::{CallKey, ModuleSource, Release, Tool};
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
 use provender_foundation::hash::CommitId;
 use provender_foundation::version::ModuleVersion;
 use provender_mirror::MirrorDownloads;
 use provender_packages::gate::{Purpose, ReleasePolicy};
-use provender_packages::module::CatalogSource;
-use provender_protocols::git::GitSource;
+use provender_packages::module::{CatalogSource, GitModule};
 
 use crate::sources::{SourceState, Verdicts};
 
@@ -112,16 +111,11 @@ impl SourceState<'_> {
         let mut verdicts = self.verdicts.lock().await;
         self.server.served.share_outage(policy);
 
-        let git = match &source {
-            ModuleSource::Remote(module) if module.getter() == Getter::Git => {
-                GitSource::parse(module.url()).ok()
-            }
-            ModuleSource::Remote(_) | ModuleSource::Registry(_) | ModuleSource::Local(_) => None,
-        };
+        let git = GitModule::from_call(&UnresolvedCall::from_command_line(0, source.clone(), None));
         let catalog = match &source {
             ModuleSource::Registry(module) => Some(CatalogSource::Registry(&module.addr)),
             ModuleSource::Remote(_) | ModuleSource::Local(_) => {
-                git.as_ref().map(CatalogSource::Repository)
+                git.as_ref().map(|git| CatalogSource::Repository(git.source()))
             }
         };
 

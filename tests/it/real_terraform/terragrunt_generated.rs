@@ -6,7 +6,7 @@ use provender_test_support::Outcome;
 
 use super::terragrunt::unit;
 use super::terragrunt_gate::exec;
-use super::terragrunt_mirror::Origins;
+use super::terragrunt_mirror::{Origins, module};
 
 const HOOK: &str =
     "  after_hook \"h\" {\n    commands = [\"apply\"]\n    execute = [\"date\"]\n  }\n";
@@ -78,6 +78,18 @@ fn nothing_is_set_aside_until_the_whole_unit_is_read() {
         outcome.stderr.contains("added `app/more.tf`") && !outcome.stderr.contains("backend.tf"),
         "{outcome}"
     );
+}
+
+#[test]
+fn no_plan_lacks_a_file_that_a_hook_writes_in_place_of_a_block() {
+    let Some(origins) = Origins::new() else { return };
+    let hook = "  before_hook \"h\" {\n    commands = [\"plan\"]\n    execute = [\"sh\", \"-c\", \"cat more.tpl >more.tf\"]\n  }\n";
+    origins.context().write("app/more.tpl", module("of-hook").replace("origin", "more"));
+    plan(&origins, "app", hook, &generate("more.tf", "")).expect_code(0);
+
+    plan(&origins, "app", hook, "").expect_failure(1, "provender/changed");
+
+    assert!(plan(&origins, "app", hook, "").expect_code(0).stdout.contains("of-hook"));
 }
 
 #[test]

@@ -167,6 +167,7 @@ fn assert_state_survives_the_mirror(options: &str, is_dependency: bool) {
         let passes = action == "has" || (action != "denies" && options.is_empty());
         assert_eq!(outcome.code == 0, passes, "{kind} {action}: {outcome}");
     }
+    run(&format!("{options}-- terragrunt render --working-dir units/3")).expect_code(0);
 }
 
 #[test]
