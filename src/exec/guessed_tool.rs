@@ -29,7 +29,8 @@ pub(super) fn needs_tool_variable(context: &RunContext<'_>, run: &TerragruntRun)
     let environment = context.environment;
     let search_path = ToolSearchPath::new(environment);
     let is_installed = |tool: Tool| search_path.find(file_name(tool)).is_some();
-    if run.names_tool || !Tool::ALL.into_iter().all(is_installed) {
+    let names_tool = run.options.get("tf-path", environment).is_some();
+    if names_tool || !Tool::ALL.into_iter().all(is_installed) {
         return false;
     }
 

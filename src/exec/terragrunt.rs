@@ -53,8 +53,6 @@ pub struct TerragruntRun {
     /// Whether a shim refuses that command in a unit whose source is denied.
     pub(super) evaluates: bool,
     pub(super) options: TerragruntOptions,
-    /// Whether an option or a variable names the tool.
-    pub(super) names_tool: bool,
     /// Whether the user has asked for other sources than those of the units.
     pub replaces_source: bool,
 }
@@ -90,7 +88,6 @@ impl TerragruntRun {
             may_download: units != UnitSelection::None || downloads,
             commands,
             evaluates: evaluates.unwrap_or(false),
-            names_tool: options.get("tf-path", environment).is_some(),
             replaces_source: options.replaces_source(environment),
             options,
         }
@@ -124,7 +121,7 @@ impl TerragruntRun {
     /// Fails if Terragrunt would run a real tool that the `terraform_binary` of a unit names. No shim
     /// would see that unit. Blocks the thread.
     pub(super) fn refuse_unit_programs(&self, environment: &Environment) -> Result<(), Diagnostic> {
-        if self.names_tool || !self.runs_units() {
+        if self.options.get("tf-path", environment).is_some() || !self.runs_units() {
             return Ok(());
         }
 

@@ -18,6 +18,7 @@ const VARIABLES_FILES: [&str; 2] = ["terragrunt.auto.tfvars", "terragrunt.auto.t
 
 /// Where Terragrunt downloads a unit's source, and which of the downloaded files it then changes.
 #[derive(Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent facts about a unit")]
 pub struct UnitDownload {
     /// The `source` argument as it is evaluated, if it is known. It may contain secrets.
     pub(crate) source: Option<Arc<str>>,

@@ -5,10 +5,14 @@
 
 use std::collections::BTreeSet;
 
-use provender_foundation::address::{GitRef, TagKind};
+use jiff::Timestamp;
+
+use provender_foundation::address::{GitRef, GitRelease, Release, TagKind};
 use provender_foundation::diagnostic::Diagnostic;
 use provender_foundation::version::VersionTag;
-use provender_protocols::git::{GitClient, GitError, Refs, TAG_PREFIX};
+use provender_packages::module::tags_of_commit;
+use provender_protocols::git::{GitClient, GitError, GitSource, Refs, TAG_PREFIX};
+use provender_settings::ReleaseRules;
 
 use crate::catalog::MovingTags;
 use crate::git::copy::RepositoryCopy;
@@ -32,6 +36,35 @@ pub async fn find_moving_tags(
         copy = Some(&*RepositoryCopy::open_in(slot, git, mirror, catalog).await?);
     }
     Ok(verified_moves(catalog, origin, copy).await?)
+}
+
+/// `moving` without the tags whose new release the age rules hold back, unless `source` has locked it.
+/// Otherwise any update of the repository would take the clients without a lock there.
+///
+/// Fails if the date of such a release cannot be fetched.
+pub(crate) async fn without_held_back(
+    mut moving: MovingTags,
+    git: &GitClient,
+    rules: &ReleaseRules,
+    source: &GitSource,
+    origin: &Refs,
+) -> Result<MovingTags, GitError> {
+    let locked = source.locked.as_ref().map(|locked| &locked.id);
+
+    for name in moving.clone().into_keys() {
+        let tag = GitRef::parse(&name).name();
+        let tags = tags_of_commit(origin, tag, None, &[]);
+        let release = Release::Git(GitRelease::at(&source.url, tag, tags.clone()));
+        let Some(limit) = rules.age_limit(&release) else { continue };
+
+        let dates = Box::pin(git.tag_dates(source, origin, &tags)).await?;
+        let date = tags.first().and_then(|tag| dates.get(tag));
+        let reason = date.and_then(|date| limit.block_reason(*date, Timestamp::now()));
+        if reason.is_some() && origin.tag_commit(tag).as_ref() != locked {
+            moving.remove(&name);
+        }
+    }
+    Ok(moving)
 }
 
 /// The tags that `new` moves, and that are moving tags if any release is at their old commit.

@@ -21,7 +21,7 @@ use provender_settings::ReleaseRules;
 use crate::catalog::{Bundle, KEPT_TAG_PREFIX, MovingTags, Repository, replaced_error, source_id};
 use crate::git::copy::{RepositoryCopy, shallow_branch};
 use crate::git::hiding::{HidingRef, earlier_states};
-use crate::git::moving::{find_moving_tags, possible_moves};
+use crate::git::moving::{find_moving_tags, possible_moves, without_held_back};
 use crate::git::repair::{put_bundle, rewrite_bundles};
 use crate::policy::{HEAD, check_denied};
 use crate::{
@@ -173,6 +173,7 @@ impl RepositoryWriter<'_> {
             origin => origin?,
         };
         let moving = find_moving_tags(self.git, self.mirror, catalog, &origin, slot).await?;
+        let moving = without_held_back(moving, self.git, self.rules, source, &origin).await?;
         Ok(moving.contains_key(&format!("{TAG_PREFIX}{}", tag.name())))
     }
 
@@ -366,6 +367,7 @@ impl RepositoryWriter<'_> {
         let origin = self.git.list_refs_unless(source, is_known).await?;
 
         let moving = find_moving_tags(self.git, self.mirror, catalog, &origin, slot).await?;
+        let moving = without_held_back(moving, self.git, self.rules, source, &origin).await?;
         let update = plan(&origin, moving);
         let requested = update.moved_tags.iter().find(|tag| source.may_refer_to_tag(tag));
         if let (Some(tag), Overwrite::Refuse) = (requested, self.overwrite) {
@@ -504,13 +506,14 @@ async fn find_stored_commit(
 }
 
 /// Adds the branches and tags that `origin` lists, and the commit that `source` may name, and
-/// records a request. Reads no bundle if nothing is new.
+/// records a request. Reads no bundle if nothing is new. `rules` decide how long a moving tag waits.
 ///
 /// Fails if `source` is not a valid repository URL, the origin has no refs or cannot be fetched
 /// from, or the mirror cannot be read or updated.
 pub async fn refresh_repository(
     git: &GitClient,
     mirror: &Mirror,
+    rules: &ReleaseRules,
     source: &GitSource,
     origin: &Refs,
 ) -> Result<(), Diagnostic> {
@@ -535,6 +538,7 @@ pub async fn refresh_repository(
         GitSource { reference: source.commit().map(|commit| commit.to_string()), ..source.clone() };
     let mut slot = None;
     let moving = find_moving_tags(git, mirror, &snapshot.catalog, origin, &mut slot).await?;
+    let moving = without_held_back(moving, git, rules, source, origin).await?;
     let earlier = earlier_states(&snapshot.catalog);
     let update = RefUpdate::new(&old, &earlier, origin, moving, writer.overwrite);
 

@@ -60,10 +60,11 @@ pub(super) async fn write_lock_file(
     let path = file.own.clone();
     let is_new = !path.unchecked().exists();
     let adds_comments = state.adds_comments && path.unchecked().ends_with(MODULE_LOCK_NAME);
-    let write = move || match update_lock_file(&path, &text, write_mode)? {
-        WriteOutcome::Unchanged if adds_comments => commented_lock_text(path.unchecked(), &text)
-            .map_or(Ok(WriteOutcome::Unchanged), |text| write_if_changed(&path, &text, write_mode)),
-        outcome => Ok(outcome),
+    let write = move || {
+        let outcome = update_lock_file(&path, &text, write_mode)?;
+        let lacks_comments = adds_comments && matches!(outcome, WriteOutcome::Unchanged);
+        let commented = lacks_comments.then(|| commented_lock_text(path.unchecked(), &text));
+        commented.flatten().map_or(Ok(outcome), |text| write_if_changed(&path, &text, write_mode))
     };
     let outcome = run_blocking(write).await?;
 

@@ -60,15 +60,18 @@ impl AccessControl {
     /// Whether a client needs `route` for an open package. A token for one registry does not get the
     /// files of `provender` clients, so [`Route::registry_host`] leaves them out.
     fn is_open_route(&self, route: &Route, request: &Parts) -> bool {
-        let registry = match route {
-            Route::Catalog(id) if *id == CatalogId::RULES => {
+        let registry = if let Route::Catalog(id) = route {
+            if *id == CatalogId::RULES {
                 let is_client = request.uri.query() == Some(SERVER_RULES_QUERY);
                 return self.opens_public_packages && is_client;
             }
-            Route::Catalog(id) => id.registry(),
-            Route::Pull(PullTarget::Provider(id)) => Some(id.addr.hostname()),
-            Route::Pull(PullTarget::Module(addr, _)) => Some(addr.hostname()),
-            route => route.registry_host(),
+            id.registry()
+        } else if let Route::Pull(PullTarget::Provider(id)) = route {
+            Some(id.addr.hostname())
+        } else if let Route::Pull(PullTarget::Module(addr, _)) = route {
+            Some(addr.hostname())
+        } else {
+            route.registry_host()
         };
         registry.is_some_and(|host| self.is_open(host))
     }

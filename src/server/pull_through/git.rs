@@ -233,7 +233,9 @@ async fn fetch(
     progress.send_replace(Some(FetchState::Responding));
 
     let git = monitor.pull().origins(&monitor.host).modules.downloader.git;
-    let result = Box::pin(refresh_repository(&git, &pull.mirror(), source, &origin)).await;
+    let rules = state.policy.current();
+    let result =
+        Box::pin(refresh_repository(&git, &pull.mirror(), &rules.releases, source, &origin)).await;
     pull.finish(result.as_ref().err()).await?;
 
     none_if_missing_or_private(result).map_err(report)?.ok_or_else(upstream_not_found)

@@ -155,7 +155,7 @@ impl RequestedModule<'_, '_> {
         let has_all =
             wanted.iter().all(|own| versions.iter().any(|(version, _)| own.allows(version)));
         if versions.is_empty() || !has_all {
-            let of_origin = async { Ok(self.origin()?.available_versions(&self.addr).await?) };
+            let of_origin = async { self.origin()?.available_versions(&self.addr).await };
             match of_origin.await {
                 Ok(available) => {
                     let mut added = available.versions.clone();

@@ -142,11 +142,11 @@ fn assert_state_survives_the_mirror(options: &str, is_dependency: bool) {
         match (kind, action) {
             ("tfr", "denies") => rules.push(format!("acme/app/any@1.{minor}.0")),
             (_, "denies") => {
-                rules.push(format!("{}/modules@v1.{minor}.0", origins.git_host.host()))
+                rules.push(format!("{}/modules@v1.{minor}.0", origins.git_host.host()));
             }
             (_, "loses") => fs::remove_file(archive).unwrap(),
             (_, "damages") => {
-                fs::remove_file(&archive).and_then(|()| fs::write(archive, "x")).unwrap()
+                fs::remove_file(&archive).and_then(|()| fs::write(archive, "x")).unwrap();
             }
             _ => {}
         }

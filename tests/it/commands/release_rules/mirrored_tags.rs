@@ -72,6 +72,23 @@ fn moving_tag_leaves_a_denied_release() {
 }
 
 #[test]
+fn moving_tag_waits_for_the_minimum_age_when_another_ref_is_mirrored() {
+    let (modules, repository, old) = mirrored();
+    let new = release(&repository, "v1.2.1", None);
+    git(&repository.work, &["tag", "--force", "v1", "v1.2.1"]);
+    repository.publish();
+    modules.root("main", [("vpc", &repository.source("?ref=main"))]);
+
+    for (age, commit) in [("7d", old), ("0d", new)] {
+        modules.base.mirror(["--root", "main", "--min-age", age]).expect_code(0);
+
+        modules.root(age, [("vpc", &repository.source("?ref=v1"))]);
+        modules.base.run(["lock", "-C", age, "--mirror", "../mirror"]).expect_code(0);
+        assert!(modules.base.cx.read(&format!("{age}/.provender.lock.hcl")).contains(&commit));
+    }
+}
+
+#[test]
 fn denial_reaches_a_pin_whose_full_tag_was_pushed_after_it_was_mirrored() {
     for is_moving in [false, true] {
         let (modules, repository, _) = vpc();
