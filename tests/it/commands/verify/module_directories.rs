@@ -61,7 +61,7 @@ fn another_directory_is_found_and_repaired() {
     let own = ".terraform/modules";
     let fixture = installed();
     let text = fixture.cx.read(MODULE_LOCK);
-    for line in ["  directory = \"pkg\"\n", "{ subdirectory = \"modules/ep\" }\n"] {
+    for line in ["  directory = \"pkg\"\n", "{ subdirectory = \"modules/ep\" }"] {
         assert!(text.contains(line), "{text}");
     }
 
