@@ -83,7 +83,7 @@ fn nothing_is_set_aside_until_the_whole_unit_is_read() {
 #[test]
 fn no_plan_lacks_a_file_that_a_hook_writes_in_place_of_a_block() {
     let Some(origins) = Origins::new() else { return };
-    let hook = "  before_hook \"h\" {\n    commands = [\"plan\"]\n    execute = [\"sh\", \"-c\", \"cat more.tpl >more.tf\"]\n  }\n";
+    let hook = "  before_hook \"h\" {\n    commands = [\"plan\"]\n    execute = [\"sh\", \"-c\", \"cp -f more.tpl more.tf\"]\n  }\n";
     origins.context().write("app/more.tpl", module("of-hook").replace("origin", "more"));
     plan(&origins, "app", hook, &generate("more.tf", "")).expect_code(0);
 
@@ -94,7 +94,9 @@ fn no_plan_lacks_a_file_that_a_hook_writes_in_place_of_a_block() {
 
 #[test]
 fn generated_state_stays() {
-    let Some(origins) = Origins::new() else { return };
+    let Some(mut origins) = Origins::new() else { return };
+    // Terragrunt 1.2 makes a generated file read-only.
+    origins.live.base.context.env("TF_CLI_ARGS_plan", "-lock=false");
     let block = "generate \"g\" {\n  path = \"terraform.tfstate\"\n  if_exists = \"skip\"\n  disable_signature = true\n  contents = \"\"\n}\n";
     plan(&origins, "app", "", block).expect_code(0);
     let state =

@@ -107,7 +107,12 @@ impl<'s> Scenario<'s> {
         // Only a provider can write during a plan, so the test writes in its place.
         let outcome = require_success(apply_once(&mut self.checkout, "")?)?;
         for module in self.applied(&outcome)? {
-            fs::write(self.checkout.real_path(module.dir).join(DATA_FILE), REBUILT).unwrap();
+            // The files from Terragrunt's store are read-only.
+            let file = self.checkout.real_path(module.dir).join(DATA_FILE);
+            if file.metadata().is_ok_and(|file| file.permissions().readonly()) {
+                fs::remove_file(&file).unwrap();
+            }
+            fs::write(file, REBUILT).unwrap();
         }
 
         for run in ["first", "second"] {
