@@ -49,7 +49,7 @@ impl CatalogDirectory {
         let query = SearchQuery::parse(query);
         let mut found = Vec::new();
         for (name, id) in all {
-            if let Some(hit) = query.find(&id, &name, &state.submodules.get(&id)) {
+            if let Some(hit) = query.find(&id, &name, &state.submodules.get(&id).submodules) {
                 found.push(NamedCatalog { id, name, hit });
             }
         }

@@ -173,23 +173,33 @@ fn row(
     let version = hit.version.as_deref();
     let found =
         cached.zip(version).and_then(|(cached, version)| find_version(&cached.catalog, version));
-    let query = found.as_ref().map(|(version, _)| query_link(&[("version", version)]));
+
+    // The page of that version would offer the whole module instead of the submodule.
+    let lacks_submodule = submodules.is_empty() && !hit.submodules.is_empty();
+    let query = match &found {
+        Some((version, _)) if !lacks_submodule => query_link(&[("version", version)]),
+        Some(_) | None => String::new(),
+    };
+    let indexed = state.submodules.get(id);
 
     html! {
         li {
             (title.icon())
             div.name {
-                a href={ "-/" (id) (query.unwrap_or_default()) } { (title.text()) }
+                a href={ "-/" (id) (query) } { (title.text()) }
                 p { (CatalogKind::new(id).name()) " · " bdi { (title.host) } }
                 @match (&found, version) {
                     (Some((version, _)), _) => (submodule_links(id, version, submodules)),
-                    (None, None) => (submodule_links(id, "", submodules)),
+                    (None, None) => (submodule_links(id, &indexed.earlier_version, submodules)),
                     // The links would lead to another version than the one in the query.
                     (None, Some(_)) => {},
                 }
             }
             @match (cached, &found, version) {
                 (None, _, _) => div.badges { span.badge.bad { "unreadable" } },
+                (Some(_), Some((version, _)), _) if lacks_submodule => div.latest {
+                    p { bdi { (version) } " has no submodule " bdi { (hit.submodules[0]) } }
+                },
                 (Some(_), Some((version, entry)), _) => {
                     @if entry.id().version().is_some() {
                         div.badges { (widgets::status_badge(entry, &state.damaged_entries(id))) }
@@ -205,7 +215,8 @@ fn row(
 
 /// The version or tag that equals `text` but for a leading `v`, with its entry.
 fn find_version<'c>(catalog: &'c Catalog, text: &str) -> Option<(String, &'c Entry)> {
-    let is_match = |name: &String| name.trim_start_matches('v') == text.trim_start_matches('v');
+    let is_match =
+        |name: &String| name.trim_start_matches('v') == text.trim_start_matches(['v', 'V']);
     let tags = catalog.repository().map(Repository::tags).unwrap_or_default();
 
     catalog.entries().find_map(|entry| {

@@ -38,6 +38,8 @@ struct PackagePage<'a> {
     tags: Vec<(&'a str, String)>,
     /// The entries whose packages are known to be missing or damaged.
     damaged: BTreeSet<EntryId>,
+    /// The entries that are known to lack `submodule`.
+    without_submodule: BTreeSet<EntryId>,
 }
 
 /// Renders a package's page for the query parameters `version`, `submodule` and `page`.
@@ -64,6 +66,9 @@ pub(super) async fn get(
     }
     state.check_suspects(Some(&catalog.id)).await;
     page.damaged = state.damaged_entries(&catalog.id);
+    if !page.submodule.is_empty() {
+        page.without_submodule = module::entries_without(state, &catalog, &page.submodule);
+    }
 
     let usage = page.usage(&Box::pin(usage::address(state, &catalog, page.entry)).await);
     let notices = status::for_package(state, &catalog);
@@ -121,9 +126,18 @@ impl<'a> PackagePage<'a> {
             return None;
         }
 
-        let submodule = parameter(request, "submodule");
-        let damaged = BTreeSet::new();
-        Some(Self { request, policy, catalog, entries, entry, version, submodule, tags, damaged })
+        Some(Self {
+            request,
+            policy,
+            catalog,
+            entries,
+            entry,
+            version,
+            tags,
+            submodule: parameter(request, "submodule"),
+            damaged: BTreeSet::new(),
+            without_submodule: BTreeSet::new(),
+        })
     }
 
     /// The 404 for a submodule that the selected version lacks, with a link to that version.
@@ -192,7 +206,12 @@ impl<'a> PackagePage<'a> {
         let version = self.version.as_deref();
 
         html! {
-            @if status.is_listed() {
+            @if status.is_listed() && self.damaged.contains(&self.entry.id()) {
+                section.notice.bad {
+                    h2 { "Clients cannot install this" }
+                    p { (version.unwrap_or("It")) " is damaged. " (self.healthy_link()) }
+                }
+            } @else if status.is_listed() {
                 @if let Some(reason) = self.entry.deprecation() {
                     section.notice.warn { h2 { "This version is deprecated" } p { (reason) } }
                 }
@@ -205,6 +224,19 @@ impl<'a> PackagePage<'a> {
                     h2 { "Clients cannot install this" }
                     p { (version.unwrap_or("It")) " is " (status) }
                 }
+            }
+        }
+    }
+
+    /// A link to the latest version that works in place of this one, if there is any.
+    fn healthy_link(&self) -> Markup {
+        let unusable = &self.damaged | &self.without_submodule;
+        let healthy = widgets::latest_healthy(self.entries, &unusable);
+
+        html! {
+            @if let Some(version) = healthy.and_then(|entry| entry.id().version()) {
+                @let link = query_link(&[("version", &version), ("submodule", &self.submodule)]);
+                "Use " a href=(link) { (version) } " instead."
             }
         }
     }
@@ -269,10 +301,11 @@ impl<'a> PackagePage<'a> {
             Status::Pruned { .. } => None,
         };
 
+        let lacks_submodule = self.without_submodule.contains(&id);
         let cells = html! {
             td {
-                (widgets::status_badge(entry, &self.damaged))
-                @if entry.deprecation().is_some() { " " span.badge.warn { "deprecated" } }
+                @if lacks_submodule { span.badge.plain { "no such submodule" } }
+                @else { (widgets::status_badge(entry, &self.damaged)) }
                 @if entry.upstream().withdrawn.is_some() { " " span.badge.warn { "withdrawn" } }
                 @if entry.upstream().replaced { " " span.badge.warn { "changed upstream" } }
                 @if let Some(reason) = reason { p.reason { (reason) } }
@@ -289,7 +322,11 @@ impl<'a> PackagePage<'a> {
 
         // A version that clients cannot install shows no documentation, and so no submodule.
         let submodule = if entry.status().is_listed() { self.submodule.as_str() } else { "" };
-        self.row(&id.version().unwrap_or_default(), submodule, page, &cells)
+        let version = id.version().unwrap_or_default();
+        if lacks_submodule {
+            return html! { tr { th scope="row" { (version) } (cells) } };
+        }
+        self.row(&version, submodule, page, &cells)
     }
 
     /// The release date of `entry`. For a release that `publish --from` copied from another

@@ -66,7 +66,7 @@ impl SearchQuery {
 
         let mut terms = Vec::new();
         let mut version = None;
-        for word in words.into_iter().map(|word| word.trim_matches(QUOTES)) {
+        for word in words.into_iter().map(|word| word.trim_matches(QUOTES).trim_end_matches('/')) {
             // A version follows a name. The first word may be an IP address.
             if !terms.is_empty() && is_version(word) {
                 version = Some(word.to_owned());
@@ -110,7 +110,7 @@ impl SearchQuery {
 
             let best = place.into_iter().chain(in_submodule).min()?;
             rank += best as usize;
-            if best == Place::Submodule {
+            if best >= Place::PartOfPath {
                 found.extend(matching);
             }
 
@@ -218,7 +218,7 @@ pub(super) fn existing_submodules(found: &[String], existing: &BTreeSet<String>)
 
 /// Requires a dot, since a number alone is more likely part of a name, as in `route 53`.
 fn is_version(word: &str) -> bool {
-    word.contains('.') && word.parse::<ModuleVersion>().is_ok()
+    word.contains('.') && word.to_lowercase().parse::<ModuleVersion>().is_ok()
 }
 
 /// A module source as `HOST/PATH`, without its protocol, subdirectory and query.
@@ -258,6 +258,7 @@ mod tests {
             ("tfr:///acme/fabric/gcp//modules/route53?version=1.2.0", Some("1.2.0")),
             (r#"source = "acme/fabric/gcp" version = "1.2.0""#, Some("1.2.0")),
             (r#"source = "acme/fabric/gcp" version = ">= 1.2.0""#, None),
+            ("acme/fabric/gcp/ V1.2.0", Some("V1.2.0")),
             ("route 53", None),
         ] {
             let found = find(query, &["route53"]).expect(query);
@@ -267,6 +268,11 @@ mod tests {
         for query in ["1.2.0", "other 1.2.0", "fabric 54"] {
             assert_eq!(find(query, &["route53"]), None, "{query}");
         }
+    }
+
+    #[test]
+    fn word_that_is_part_of_the_address_still_finds_a_submodule() {
+        assert_eq!(find("fabric fab", &["fab", "dns"]).unwrap().submodules, ["modules/fab"]);
     }
 
     #[test]
@@ -288,6 +294,7 @@ mod tests {
             ("net_vpc", "net-vpc x-net-vpc net-vpc-peering"),
             ("gcp lb", "gcp-net-lb net-lb"),
             ("gcp", ""),
+            ("acme/fabric/gcp//modules/dns/", "dns"),
             ("acme/fabric/gcp//modules/net_vpc", "net-vpc"),
             ("acme/fabric/gcp//modules/Old_One@1.0.0", "Old_One"),
             ("acme/fabric/gcp//modules/Old_One", ""),

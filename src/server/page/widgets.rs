@@ -74,6 +74,16 @@ pub(super) fn latest<'e>(entries: &[&'e Entry]) -> Option<&'e Entry> {
     entries.iter().copied().min_by_key(|entry| (!entry.status().is_listed(), is_prerelease(entry)))
 }
 
+/// Like [`latest`], among the entries that are listed and not `damaged`.
+pub(super) fn latest_healthy<'e>(
+    entries: &[&'e Entry],
+    damaged: &BTreeSet<EntryId>,
+) -> Option<&'e Entry> {
+    let mut healthy = entries.to_vec();
+    healthy.retain(|entry| entry.status().is_listed() && !damaged.contains(&entry.id()));
+    latest(&healthy)
+}
+
 /// The size of all packages of an entry; `None` if it has none.
 pub(super) fn total_size(catalog: &Catalog, entry: &Entry) -> Option<String> {
     let sizes = entry.files(&catalog.id).into_iter().map(|file| file.size);
@@ -90,10 +100,16 @@ pub(super) fn status_label(status: &Status) -> (&'static str, &'static str) {
     }
 }
 
-/// The status of `entry`. One of the `damaged` entries is not called available.
+/// The status of `entry`. One that is deprecated or among the `damaged` is not called available.
 pub(super) fn status_badge(entry: &Entry, damaged: &BTreeSet<EntryId>) -> Markup {
-    let is_damaged = entry.status().is_listed() && damaged.contains(&entry.id());
-    let (label, class) = if is_damaged { ("damaged", "bad") } else { status_label(entry.status()) };
+    let is_listed = entry.status().is_listed();
+    let (label, class) = if is_listed && damaged.contains(&entry.id()) {
+        ("damaged", "bad")
+    } else if is_listed && entry.deprecation().is_some() {
+        ("deprecated", "warn")
+    } else {
+        status_label(entry.status())
+    };
     html! { span.badge.(class) { (label) } }
 }
 

@@ -27,7 +27,7 @@ use parking_lot::Mutex;
 use provender_foundation::diagnostic::{Diagnostic, with_causes};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::task::run_blocking;
-use provender_mirror::{Catalog, CatalogId, Entry, PackageFile};
+use provender_mirror::{Catalog, CatalogId, Entry, EntryId, PackageFile};
 
 use crate::page::module::contents::ModuleContents;
 use crate::page::module::sections::Documentation;
@@ -92,6 +92,25 @@ pub(super) async fn submodules_of(
     Some(root.submodules.clone())
 }
 
+/// The versions in `catalog` that lack `submodule`, as far as their packages were read before.
+pub(super) fn entries_without(
+    state: &ServerState,
+    catalog: &Catalog,
+    submodule: &str,
+) -> BTreeSet<EntryId> {
+    let indexed = state.submodules.get(&catalog.id);
+    let lacks_it = |id: &EntryId| {
+        let (package, file) = catalog.module_package(id)?;
+        if indexed.package == Some(file.sha256) {
+            return Some(!indexed.submodules.contains(submodule));
+        }
+
+        let key = DocsKey::new(&file, package.subdir.as_deref().unwrap_or_default(), "");
+        Some(!state.documentation.get(&key)?.submodules.contains(submodule))
+    };
+    catalog.entries().map(Entry::id).filter(|id| lacks_it(id) == Some(true)).collect()
+}
+
 fn notice(reason: &str) -> Markup {
     html! { section.notice.warn { h2 { "No documentation" } p { (reason) } } }
 }
@@ -120,6 +139,17 @@ struct DocsKey {
     version: String,
     subdir: String,
     submodule: String,
+}
+
+impl DocsKey {
+    fn new(file: &PackageFile, subdir: &str, submodule: &str) -> Self {
+        Self {
+            package: file.sha256,
+            version: file.entry.version().unwrap_or_default(),
+            subdir: subdir.to_owned(),
+            submodule: submodule.to_owned(),
+        }
+    }
 }
 
 /// The rendered documentation of recently viewed modules. Failures are not cached, so a repaired
@@ -165,12 +195,7 @@ async fn documentation(
         return Err(TOO_LARGE);
     }
 
-    let key = DocsKey {
-        package: file.sha256,
-        version: file.entry.version().unwrap_or_default(),
-        subdir: subdir.to_owned(),
-        submodule: submodule.to_owned(),
-    };
+    let key = DocsKey::new(file, subdir, submodule);
     if let Some(documentation) = state.documentation.get(&key) {
         return Ok(documentation);
     }

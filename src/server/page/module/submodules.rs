@@ -1,7 +1,6 @@
-//! [`SubmoduleIndex`]: the submodules of each module's latest version, for the search.
+//! [`SubmoduleIndex`]: the submodules of each module's latest healthy version, for the search.
 
 use std::collections::{BTreeSet, HashMap};
-use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -10,11 +9,11 @@ use parking_lot::Mutex;
 
 use provender_foundation::diagnostic::with_causes;
 use provender_foundation::hash::Sha256Digest;
-use provender_mirror::{CatalogId, PackageFile};
+use provender_mirror::CatalogId;
 
 use crate::page::module::contents::read_submodules;
 use crate::page::module::{MAX_PACKAGE_BYTES, read_package};
-use crate::page::widgets::{latest, newest_first};
+use crate::page::widgets::{latest, latest_healthy, newest_first};
 use crate::state::ServerState;
 
 /// How long a search waits for the index. After a start, a large mirror needs longer.
@@ -26,27 +25,33 @@ const MAX_AGE: Duration = Duration::from_mins(1);
 
 const MAX_CONCURRENT_READS: usize = 4;
 
+/// If more packages of a module cannot be read, the storage is probably down.
+const MAX_TRIED_VERSIONS: usize = 4;
+
 /// Only a package lists its submodules. So the first search reads the packages, and later ones read
 /// those that have changed.
 #[derive(Debug, Default)]
 pub(crate) struct SubmoduleIndex {
-    modules: Mutex<HashMap<CatalogId, IndexedModule>>,
+    /// Each module with the time of its last check.
+    modules: Mutex<HashMap<CatalogId, (Arc<IndexedModule>, Instant)>>,
     /// Held during an update, so that any number of searches cause one.
     updating: Arc<tokio::sync::Mutex<()>>,
 }
 
-#[derive(Debug, Clone)]
-struct IndexedModule {
+#[derive(Debug, Default)]
+pub(crate) struct IndexedModule {
     /// The package that was read; `None` if there is none, or it was unreadable.
-    package: Option<Sha256Digest>,
-    submodules: Arc<BTreeSet<String>>,
-    checked: Instant,
+    pub(super) package: Option<Sha256Digest>,
+    /// Its version if a later one is damaged, and otherwise empty.
+    pub(crate) earlier_version: String,
+    /// As paths such as `modules/endpoints`.
+    pub(crate) submodules: BTreeSet<String>,
 }
 
 impl SubmoduleIndex {
-    /// The known submodules of a module, as paths such as `modules/endpoints`.
-    pub(crate) fn get(&self, id: &CatalogId) -> Arc<BTreeSet<String>> {
-        self.modules.lock().get(id).map(|module| Arc::clone(&module.submodules)).unwrap_or_default()
+    /// What is known about the submodules of a module.
+    pub(crate) fn get(&self, id: &CatalogId) -> Arc<IndexedModule> {
+        self.modules.lock().get(id).map(|(module, _)| Arc::clone(module)).unwrap_or_default()
     }
 
     /// Updates the index for the `stored` catalogs. Returns `false` if the update takes too long; it
@@ -70,37 +75,47 @@ impl SubmoduleIndex {
 }
 
 async fn update_module(state: &ServerState, id: CatalogId) {
-    let known = state.submodules.modules.lock().get(&id).cloned();
-    if known.as_ref().is_some_and(|module| module.checked.elapsed() < MAX_AGE) {
-        return;
+    let checked = state.submodules.modules.lock().get(&id).map(|(_, checked)| *checked);
+    if checked.is_none_or(|checked| checked.elapsed() >= MAX_AGE) {
+        let module = Arc::new(read_module(state, &id).await.unwrap_or_default());
+        state.submodules.modules.lock().insert(id, (module, Instant::now()));
     }
+}
 
-    let mut module =
-        IndexedModule { package: None, submodules: Arc::default(), checked: Instant::now() };
-    if let Some((file, subdir)) = latest_package(state, &id).await {
-        let read = move |archive: &Path| read_submodules(archive, &subdir).map(Arc::new);
-        let submodules = match known.filter(|known| known.package == Some(file.sha256)) {
-            Some(known) => Ok(known.submodules),
-            None => read_package(state, &file, read).await,
+/// The submodules of the latest version whose package can be read.
+async fn read_module(state: &ServerState, id: &CatalogId) -> Option<IndexedModule> {
+    let catalog = &state.catalogs.get(id).await.ok()?.catalog;
+    let entries = newest_first(catalog);
+    let known = state.submodules.get(id);
+
+    let mut damaged = state.damaged_entries(id);
+    for _ in 0..MAX_TRIED_VERSIONS {
+        let entry = latest_healthy(&entries, &damaged)?.id();
+        let (package, file) = catalog.module_package(&entry)?;
+        if file.size > MAX_PACKAGE_BYTES {
+            return None;
+        }
+
+        let subdir = package.subdir.clone().unwrap_or_default();
+        let submodules = if known.package == Some(file.sha256) {
+            Ok(known.submodules.clone())
+        } else {
+            read_package(state, &file, move |archive| read_submodules(archive, &subdir)).await
         };
 
         match submodules {
             Ok(submodules) => {
-                module = IndexedModule { package: Some(file.sha256), submodules, ..module }
+                let is_latest = latest(&entries)?.id() == entry;
+                let earlier_version = if is_latest { String::new() } else { entry.version()? };
+                return Some(IndexedModule {
+                    package: Some(file.sha256),
+                    earlier_version,
+                    submodules,
+                });
             }
             Err(error) => tracing::debug!("cannot list the submodules: {}", with_causes(&error)),
         }
+        damaged.insert(entry);
     }
-
-    state.submodules.modules.lock().insert(id, module);
-}
-
-/// The package that the module's page shows by default, and the module's directory in it.
-async fn latest_package(state: &ServerState, id: &CatalogId) -> Option<(PackageFile, String)> {
-    let cached = state.catalogs.get(id).await.ok()?;
-    let entry =
-        latest(&newest_first(&cached.catalog)).filter(|entry| entry.status().is_listed())?;
-    let (package, file) = cached.catalog.module_package(&entry.id())?;
-
-    (file.size <= MAX_PACKAGE_BYTES).then(|| (file, package.subdir.clone().unwrap_or_default()))
+    None
 }
