@@ -15,10 +15,10 @@ use crate::manual::ADDRESS_HELP;
 
 /// The headings in the program's own help, with their commands.
 const GROUPS: [(&str, &[&str]); 4] = [
-    ("Main commands", &["install", "lock", "check", "upgrade", "exec", "mirror"]),
-    ("Root modules", &["outdated", "diff", "tree", "list", "verify"]),
+    ("Main commands", &["install", "lock", "verify", "mirror", "login"]),
+    ("Root modules", &["check", "upgrade", "exec", "outdated", "diff", "tree", "list"]),
     ("Mirrors", &["mirror ...", "serve", "publish"]),
-    ("Registries and cache", &["login", "logout", "auth", "versions", "explain", "cache"]),
+    ("Registries and cache", &["logout", "auth", "versions", "explain", "cache"]),
 ];
 
 /// The options that mean the same in every command that has them.

@@ -54,7 +54,10 @@ fn command_hint(name: &str, args: &[OsString]) -> Option<Hint> {
     let exec = shell::literal("provender exec -- terraform").value(name);
 
     let text = match name {
-        "providers" => "only `providers lock` and `providers mirror` are supported",
+        "providers" => {
+            "to see the providers, run `provender tree`; `providers lock` and `providers mirror` work, too"
+        }
+        "ci" => "to install exactly what is locked, run `provender install --locked`",
         "init" => {
             let install = install("provender install");
             return Some(hint!("run {install}, or {exec} to set up the backend, too"));

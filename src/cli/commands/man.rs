@@ -97,12 +97,12 @@ fn render_page(command: &Command) -> io::Result<ManPage> {
 
     // Use clap's usage line as the synopsis, because `clap_mangen` would reorder the options.
     let usage = command.clone().render_usage().to_string();
-    let synopsis = section("SYNOPSIS", usage.trim_start_matches("Usage: "), &[]);
+    let synopsis = section("SYNOPSIS", usage.trim_start_matches("Usage: "));
 
     let entries: Vec<_> = visible_subcommands(command).map(command_entry).collect();
     let pages: Vec<_> = entries.iter().map(|(page, _)| page.as_str()).collect();
     let see_also = if name.is_some() { MAIN_PAGE_REFERENCE } else { &pages.join(", ") };
-    let see_also = section("SEE ALSO", see_also, &[]);
+    let see_also = section("SEE ALSO", see_also);
 
     let mut page = Vec::new();
     man.render_title(&mut page)?;
@@ -111,7 +111,7 @@ fn render_page(command: &Command) -> io::Result<ManPage> {
     man.render_description_section(&mut page)?;
 
     if command.has_subcommands() {
-        write_section(&mut page, &Section { entries, ..section("COMMANDS", "", &[]) })?;
+        write_section(&mut page, &Section { entries, ..section("COMMANDS", "") })?;
     }
     man.render_options_section(&mut page)?;
 
