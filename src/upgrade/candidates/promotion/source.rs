@@ -3,6 +3,7 @@
 //! A *receiver* is a root module of the run, which is to get the versions of its partner.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::OsString;
 use std::path::{Path, PathBuf, absolute};
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
@@ -149,6 +150,9 @@ fn assign_roles(
         .map(|top| (top, partners.keys().filter_map(|dir| dir.strip_prefix(top).ok()).collect()))
         .collect();
 
+    let stage_indexes =
+        find_stage_indexes(partners.keys(), dirs.clone().filter(|dir| !is_source(dir)));
+
     let role = |dir: &Path| {
         if is_source(dir) {
             return Ok(Role::Source);
@@ -162,7 +166,8 @@ fn assign_roles(
         let receiver = context.name_of(dir);
         offered.retain(|path, partner| match tops.len() {
             1 => !is_other_component(&receiver, &partner.name, &receiver_names),
-            _ => differs_only_in_stage(dir, path),
+            _ => only_difference(&path_parts(dir), &path_parts(path))
+                .is_some_and(|index| stage_indexes.is_empty() || stage_indexes.contains(&index)),
         });
         if offered.len() > 1 {
             let names = format_names(offered.values().map(|partner| &partner.name));
@@ -187,12 +192,33 @@ fn is_other_component(receiver: &str, partner: &str, receivers: &[String]) -> bo
     !component.as_os_str().is_empty() && receivers.iter().any(|other| Path::new(other) == stage)
 }
 
-/// Whether two directories differ in exactly one part of their paths, as `db/dev` and `db/prod` do.
-fn differs_only_in_stage(one: &Path, other: &Path) -> bool {
-    let [one, other] =
-        [one, other].map(|dir| normalize_path(&absolute(dir).unwrap_or_else(|_| dir.to_owned())));
-    one.iter().count() == other.iter().count()
-        && one.iter().zip(&other).filter(|(one, other)| one != other).count() == 1
+/// Where in their paths `partners` and `receivers` name their stages: all partners have the same part
+/// there, and a receiver differs from one in nothing else. Empty if the partners are in several stages.
+fn find_stage_indexes<'p>(
+    partners: impl Iterator<Item = &'p PathBuf>,
+    receivers: impl Iterator<Item = &'p Path>,
+) -> BTreeSet<usize> {
+    let partners: Vec<_> = partners.map(|dir| path_parts(dir)).collect();
+
+    let mut indexes = BTreeSet::new();
+    for receiver in receivers.map(path_parts) {
+        indexes.extend(partners.iter().filter_map(|partner| only_difference(&receiver, partner)));
+    }
+    indexes
+        .retain(|&index| partners.iter().all(|parts| parts.get(index) == partners[0].get(index)));
+    indexes
+}
+
+fn path_parts(dir: &Path) -> Vec<OsString> {
+    let dir = normalize_path(&absolute(dir).unwrap_or_else(|_| dir.to_owned()));
+    dir.iter().map(OsString::from).collect()
+}
+
+/// The index of the one part in which two paths differ, as `db/dev` and `db/prod` do.
+fn only_difference(one: &[OsString], other: &[OsString]) -> Option<usize> {
+    let mut differing = (0..one.len()).filter(|&index| one.get(index) != other.get(index));
+    let first = differing.next()?;
+    (one.len() == other.len() && differing.next().is_none()).then_some(first)
 }
 
 /// Which of the `known` paths belongs to the root module in `dir`. That is its path from one of the
@@ -221,8 +247,27 @@ mod tests {
             ("eu/us/prod", "us/eu/prod", false),
             ("db/prod/eu", "db/dev", false),
         ] {
-            let is_partner = differs_only_in_stage(Path::new(receiver), Path::new(partner));
-            assert_eq!(is_partner, expected, "{receiver} and {partner}");
+            let [one, other] = [receiver, partner].map(|dir| path_parts(Path::new(dir)));
+            assert_eq!(
+                only_difference(&one, &other).is_some(),
+                expected,
+                "{receiver} and {partner}"
+            );
+        }
+    }
+
+    #[test]
+    fn stage_is_the_part_that_all_partners_share() {
+        let depth = path_parts(Path::new("a")).len() - 1;
+
+        for (partners, receivers, expected) in [
+            ("eu/db/dev us/web/dev", "eu/db/prod eu/cache/dev", vec![2]),
+            ("dev/db dev/web", "prod/db dev/cache", vec![0]),
+            ("live/db/dev live/web/qa", "live/db/prod", vec![]),
+        ] {
+            let partners: Vec<_> = partners.split(' ').map(PathBuf::from).collect();
+            let found = find_stage_indexes(partners.iter(), receivers.split(' ').map(Path::new));
+            assert_eq!(found.iter().map(|index| index - depth).collect::<Vec<_>>(), expected);
         }
     }
 
