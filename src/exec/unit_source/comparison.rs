@@ -1,13 +1,11 @@
 //! Gathers the facts about the download of a pinned source, and acts on the result.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use provender_configuration::{HookScope, StoredReleases, has_signature};
 use provender_foundation::archive::{FileChanges, FileList};
-use provender_foundation::diagnostic::{
-    Diagnostic, ErrorKind, Hint, Suggestion, UserDisplay, hint, warning, with_causes,
-};
+use provender_foundation::diagnostic::{Diagnostic, Hint, Suggestion, hint, warning, with_causes};
 use provender_foundation::fs::ConfinedPath;
 use provender_packages::module::{GitModule, ModuleChanges, ModuleInstallError};
 use provender_protocols::git::checked_out_commit;
@@ -20,7 +18,7 @@ use crate::unit_source::decision::{
 use crate::unit_source::expected::ExpectedSource;
 use crate::unit_source::files::UnitDownloadDiffer;
 use crate::unit_source::record::{TOKEN_FILE, VerificationRecord, download_id};
-use crate::unit_source::repair::{DEFAULT_DATA_DIR, download_hint, set_aside};
+use crate::unit_source::repair::{DEFAULT_DATA_DIR, download_hint, report_leftovers, set_aside};
 
 /// The download of a unit, and the package that it has to be.
 pub(super) struct UnitSourceVerifier<'c> {
@@ -108,12 +106,9 @@ impl<'c> UnitSourceVerifier<'c> {
             self.write_record(&comparison);
         }
 
-        if let Some(text) = leftovers {
-            if !comparison.select(&[ChangedFileAction::SetAsideAndStop]).is_empty() {
-                let hint = "run Terragrunt's `init` again, so that hooks and `generate` blocks write their own";
-                return Err(ErrorKind::Verification.error(text).hint(hint));
-            }
-            context.note(&format!("note: {text}"));
+        if let Some((backup, files)) = leftovers {
+            let may_need = !comparison.select(&[ChangedFileAction::SetAsideAndStop]).is_empty();
+            report_leftovers(context, &backup, &files.to_string(), may_need)?;
         }
 
         // A hook edits in every run, and its owner knows that.
@@ -383,14 +378,21 @@ impl<'c> UnitSourceVerifier<'c> {
         Err(self.expected.mismatch(&refused.to_string()).hint(hint))
     }
 
-    /// Moves the files of an earlier release or block away, and says so.
-    async fn set_aside(&self, comparison: &Comparison) -> Result<Option<String>, Diagnostic> {
+    /// Moves the files of an earlier release or block away. Returns their new directory, and them.
+    async fn set_aside(
+        &self,
+        comparison: &Comparison,
+    ) -> Result<Option<(PathBuf, ModuleChanges)>, Diagnostic> {
         let Some(leftovers) = comparison.describe(LEFT_OVER) else { return Ok(None) };
 
         let files = comparison.select(LEFT_OVER);
         let part = self.files.downloaded_part();
         let repair = |package: &Path| {
-            set_aside(self.files.dir, &self.files.module_dir, &files, &package.join(&part))
+            let files = files.iter().map(|FileDifference { name, change, .. }| {
+                let original = package.join(&part).join(name);
+                (name.as_str(), (*change != FileChange::Added).then_some(original))
+            });
+            set_aside(self.files.dir, &self.files.module_dir, files.collect())
         };
 
         let backup = if files.iter().any(|file| file.is_package_file()) {
@@ -399,10 +401,7 @@ impl<'c> UnitSourceVerifier<'c> {
         } else {
             repair(Path::new(""))?
         };
-        Ok(Some(format!(
-            "the download had files that the unit's source lacks, which are now in `{}`: {leftovers}",
-            backup.user_display()
-        )))
+        Ok(Some((backup, leftovers)))
     }
 
     fn describe_edits(&self, comparison: &Comparison) -> Option<String> {

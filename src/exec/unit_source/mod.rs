@@ -6,6 +6,7 @@
 //! - `files` finds the files that differ, and that Terragrunt has not copied or generated.
 //! - `record` keeps what the last check has found.
 //! - `decision` has the rules, `comparison` applies them, and `repair` has the remedies.
+//! - `unpinned` has what applies to other sources, too.
 
 mod comparison;
 mod decision;
@@ -13,12 +14,13 @@ mod expected;
 mod files;
 mod record;
 mod repair;
+mod unpinned;
 
 use std::path::Path;
 
 use provender_configuration::lockfile::{LockedModule, MODULE_LOCK_NAME, ModuleLock};
 use provender_configuration::{
-    DownloadedSource, HookScope, ModuleWalk, RootModule, UnitSource, UnresolvedCall,
+    DownloadedSource, HookScope, ModuleWalk, RootModule, UnitSource, UnresolvedCall, has_unit_file,
 };
 use provender_foundation::address::{CallKey, ModuleSource};
 use provender_foundation::diagnostic::{
@@ -36,6 +38,7 @@ use crate::working_dir::{LoadedUnit, WorkingDir};
 use comparison::{Occasion, UnitSourceVerifier};
 use expected::{ExpectedSource, Pin, locked_call};
 use files::UnitDownloadDiffer;
+use unpinned::set_aside_generated;
 
 pub(super) use repair::download_hint;
 
@@ -91,15 +94,26 @@ pub(super) async fn check_unit_source(
     // mean that we lack an environment variable, so each error gets that hint.
     let hint = call.is_none().then_some(UNKNOWN_SOURCE_HINT);
     let add_hint = |error: Diagnostic| error.with_hints(hint);
-    let Some((call, pin)) = find_pin(loaded, call, lock.as_ref()).map_err(add_hint)? else {
-        return Ok(());
+    // Another file than the one that we have read may have any hook, and generate any file.
+    let is_unread = dir.invocation.terragrunt.is_on("config", context.environment);
+    let Some((call, pin)) = find_pin(loaded, call.clone(), lock.as_ref()).map_err(add_hint)? else {
+        // A hook may run the tool in another directory than that of the generated files.
+        if is_unread || !has_unit_file(&dir.path) {
+            return Ok(());
+        }
+        return Box::pin(set_aside_generated(
+            context,
+            loaded,
+            call.as_ref(),
+            downloaded,
+            &dir.path,
+        ))
+        .await;
     };
 
     let expected = ExpectedSource { context, unit, downloaded, download, call: &call, pin, mode };
     let files = UnitDownloadDiffer::new(&expected, Some(&dir.path));
 
-    // Another file than the one that we have read may have any hook, and generate any file.
-    let is_unread = dir.invocation.terragrunt.is_on("config", context.environment);
     let hooks = if is_unread { HookScope::Unknown } else { download.hooks };
     let is_init = tool_call.command == ToolCommand::Init;
     let occasion = if is_init { Occasion::Init } else { Occasion::OtherCommand };

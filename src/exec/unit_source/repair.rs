@@ -3,11 +3,10 @@
 use std::path::{Path, PathBuf};
 
 use provender_configuration::{DownloadedSource, SOURCE_VERSION_FILE, saved_backend_type};
-use provender_foundation::diagnostic::{Hint, shell};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Hint, UserDisplay, shell};
 use provender_foundation::fs::{self, ConfinedPath, DiskError, Durability, WalkLimits};
 use provender_foundation::hcl::MAX_CONFIG_BYTES;
-
-use crate::unit_source::decision::{FileChange, FileDifference};
+use provender_packages::context::RunContext;
 
 /// The data directory in which files are set aside, whatever `TF_DATA_DIR` says.
 pub(super) const DEFAULT_DATA_DIR: &str = ".terraform";
@@ -58,12 +57,11 @@ fn has_local_state(download: &Path, data_dir: &ConfinedPath) -> bool {
 }
 
 /// Moves `files` from `download` to a new directory below `module_dir`, where the tool does not read
-/// them, and restores those that `package` has. Returns that directory. Blocks the thread.
+/// them, and returns that. Each name comes with the file to put in its place, if any. Blocks the thread.
 pub(super) fn set_aside(
     download: &Path,
     module_dir: &Path,
-    files: &[&FileDifference],
-    package: &Path,
+    files: Vec<(&str, Option<PathBuf>)>,
 ) -> Result<PathBuf, DiskError> {
     let download = ConfinedPath::new(download);
     let backups = download.join_descendant(module_dir).join(DEFAULT_DATA_DIR);
@@ -75,15 +73,36 @@ pub(super) fn set_aside(
     }
 
     let backup = backups.join(number.to_string());
-    for FileDifference { name, change, .. } in files {
+    for (name, original) in files {
         let path = download.join(name);
-        if *change != FileChange::Removed {
+        if path.unchecked().symlink_metadata().is_ok() {
             fs::move_into_place(&path, &backup.join(name), Durability::Unsynced)?;
         }
-        if *change != FileChange::Added {
-            let original = fs::read_capped(&package.join(name), MAX_CONFIG_BYTES)?;
+        if let Some(original) = original {
+            let original = fs::read_capped(&original, MAX_CONFIG_BYTES)?;
             fs::write_atomically(&path, &original, Durability::Unsynced)?;
         }
     }
     Ok(backup.unchecked().to_owned())
+}
+
+/// Says that `files` were set aside in `backup`. Fails if the call `may_need` them.
+pub(super) fn report_leftovers(
+    context: &RunContext<'_>,
+    backup: &Path,
+    files: &str,
+    may_need: bool,
+) -> Result<(), Diagnostic> {
+    let backup = backup.user_display();
+    let text = format!(
+        "the download had files that the unit's source lacks, which are now in `{backup}`: {files}"
+    );
+
+    if may_need {
+        let hint =
+            "run Terragrunt's `init` again, so that hooks and `generate` blocks write their own";
+        return Err(ErrorKind::Verification.error(text).hint(hint));
+    }
+    context.note(&format!("note: {text}"));
+    Ok(())
 }

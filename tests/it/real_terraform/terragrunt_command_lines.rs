@@ -61,7 +61,9 @@ fn assert_gate_and_mirror_apply(round: usize) {
 
             let ran = take_log(&origins);
             assert!(!ran.contains(&"bad".to_owned()), "{line}: {outcome}");
-            assert!(unit == "bad" || ran == ["good"], "{line}: {outcome}");
+            // Terragrunt 1.0 gives up a graph if any unit fails while it searches for dependents.
+            let may_stop = unit == "bad" || (line.contains("GRAPH") && !origins.live.is_current());
+            assert!(may_stop || ran == ["good"], "{line}: {outcome}");
             assert_eq!(origins.git_host.request_lines(), [""; 0], "{line}: {outcome}");
             origins.live.git(&["clean", "--quiet", "-ffdX"]);
         }

@@ -57,6 +57,33 @@ fn file_of_a_removed_block_is_set_aside_and_that_of_the_source_comes_back() {
 }
 
 #[test]
+fn file_of_a_removed_block_is_set_aside_without_a_pinned_source() {
+    let Some(origins) = Origins::new() else { return };
+    origins.context().write("modules/app/main.tf", module("from-v1"));
+
+    for (dir, source, path) in [
+        ("local", "../modules/app".to_owned(), "more.tf"),
+        ("local-replaced", "../modules/app".to_owned(), "main.tf"),
+        ("tag", origins.git_source("v1"), "more.tf"),
+        ("tag-replaced", origins.git_source("v1"), "main.tf"),
+    ] {
+        let plan = |blocks: &str| {
+            origins.context().write(&format!("{dir}/terragrunt.hcl"), unit(&source, "") + blocks);
+            exec(&origins, &format!("-- terragrunt plan --working-dir {dir}")).expect_code(0)
+        };
+
+        for _ in 0..2 {
+            assert!(plan(&generate(path, "")).stdout.contains("of-branch"), "{dir}");
+        }
+        let outcome = plan("");
+        assert!(
+            outcome.stdout.contains("from-v1") && !outcome.stdout.contains("of-branch"),
+            "{dir}: {outcome}"
+        );
+    }
+}
+
+#[test]
 fn nothing_is_set_aside_until_the_whole_unit_is_read() {
     let Some(origins) = Origins::new() else { return };
     let state = origins.context().path("state");
@@ -87,7 +114,10 @@ fn no_plan_lacks_a_file_that_a_hook_writes_in_place_of_a_block() {
     origins.context().write("app/more.tpl", module("of-hook").replace("origin", "more"));
     plan(&origins, "app", hook, &generate("more.tf", "")).expect_code(0);
 
-    plan(&origins, "app", hook, "").expect_failure(1, "provender/changed");
+    // Terragrunt 1.0 runs `init` again, which sets the file aside before the hook writes its own.
+    let second = plan(&origins, "app", hook, "");
+    assert!(second.stderr.contains("provender/changed"), "{second}");
+    assert!(second.stdout.contains("of-hook") || !second.stdout.contains("from-v1"), "{second}");
 
     assert!(plan(&origins, "app", hook, "").expect_code(0).stdout.contains("of-hook"));
 }
