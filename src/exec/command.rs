@@ -25,7 +25,7 @@ use crate::invocation::{ExecRequest, Invocation, as_text};
 use crate::program::{ToolProgram, file_name, is_terragrunt};
 use crate::redirect::ToolRedirector;
 use crate::served::ServedMirror;
-use crate::terragrunt::{TerragruntRun, find_exec_command, without_option};
+use crate::terragrunt::{TerragruntRun, find_exec_command, own_binary, without_option};
 use crate::unit_gate::add_gate;
 
 /// The result of `exec --shims`.
@@ -238,7 +238,11 @@ pub fn prepare_command<'e>(
         match NamedTempFile::with_prefix_in("provender-", context.temp_dir()) {
             Ok(file) => {
                 prepared.invocation.unused_marker = Some(as_text(file.path()));
-                prepared.bypass = Some(BypassCheck { marker: file.into_temp_path(), advice });
+                prepared.bypass = Some(BypassCheck {
+                    marker: file.into_temp_path(),
+                    program: program.to_owned(),
+                    advice,
+                });
             }
             Err(error) => tracing::info!("cannot check whether the command calls a shim: {error}"),
         }
@@ -327,6 +331,7 @@ const VERSION_MANAGER_ADVICE: &str =
 struct BypassCheck {
     /// A file that the first shim of a tool removes.
     marker: TempPath,
+    program: PathBuf,
     /// That of [`tool_path_advice`].
     advice: Option<String>,
 }
@@ -340,7 +345,10 @@ impl BypassCheck {
         environment: &Environment,
     ) -> Option<u8> {
         self.marker.close().ok()?;
-        if terragrunt.is_none_or(TerragruntRun::runs_units) {
+        let is_own_binary = own_binary(&self.program, environment).is_some();
+        if terragrunt
+            .is_none_or(|run| run.runs_units() && !run.may_skip_tool(is_own_binary, environment))
+        {
             warn_about_unused_shims(status, self.advice.as_deref());
         }
 

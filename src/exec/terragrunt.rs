@@ -15,11 +15,13 @@ use provender_configuration::{
     RootModule, UnitDownload, UnitEnvironment, has_unit_file, units_below,
 };
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
+use provender_foundation::fs;
 use provender_foundation::task::parallel_map;
 use provender_settings::Environment;
 
 use crate::command_line::NON_EVALUATING_COMMANDS;
-use crate::files::NamedProgram;
+use crate::files::{NamedProgram, ToolSearchPath, is_large_binary};
+use crate::program::is_terragrunt;
 
 /// The commands that a shim refuses in a unit whose source is denied.
 const EVALUATING_COMMANDS: &[&str] =
@@ -112,6 +114,14 @@ impl TerragruntRun {
         self.has_discovery() || self.units == UnitSelection::One
     }
 
+    /// Whether the call may well end without running the tool. With a filter, only Terragrunt's own
+    /// binary counts, since a version manager may put another tool first on `PATH`.
+    pub(super) fn may_skip_tool(&self, is_own_binary: bool, environment: &Environment) -> bool {
+        let mut filters = ["filter", "filter-affected"].into_iter();
+        matches!(self.commands.first().map(String::as_str), Some("backend" | "exec"))
+            || (is_own_binary && filters.any(|name| self.options.is_on(name, environment)))
+    }
+
     /// Its start, and the units and stacks that it covers below that. Blocks the thread.
     pub fn dirs(&self) -> Vec<PathBuf> {
         let start = self.start_dir.clone();
@@ -145,6 +155,13 @@ impl TerragruntRun {
             .hint("set `TG_TF_PATH` to the same value; `exec` can redirect that variable")
             .hint("or write only `terraform` or `tofu` there, and put its directory on `PATH`"))
     }
+}
+
+/// The file of `program` if that is Terragrunt itself, and no script or version manager.
+pub(super) fn own_binary(program: &Path, environment: &Environment) -> Option<PathBuf> {
+    let is_searched = program.is_absolute() || program.parent() == Some(Path::new(""));
+    let file = fs::canonicalize(ToolSearchPath::new(environment).find(program)?).ok()?;
+    (is_searched && is_terragrunt(&file) && is_large_binary(&file)).then_some(file)
 }
 
 /// Where the user's own command begins in the `args` of `terragrunt exec`.

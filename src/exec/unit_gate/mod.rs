@@ -24,10 +24,10 @@ use provender_foundation::process::user_command;
 use provender_packages::context::RunContext;
 use provender_settings::{Environment, environment};
 
-use crate::files::{ShimLocation, ToolSearchPath, is_large_binary, put_first_on_path};
+use crate::files::{ShimLocation, put_first_on_path};
 use crate::invocation::{Invocation, UnitGate, as_text};
-use crate::program::{file_name, is_terragrunt};
-use crate::terragrunt::TerragruntRun;
+use crate::program::file_name;
+use crate::terragrunt::{TerragruntRun, own_binary};
 
 pub use judge::refuse_denied_catalogs;
 
@@ -96,11 +96,7 @@ fn can_skip_discovery(context: &RunContext<'_>, terragrunt: &Command) -> bool {
         Some(help.lines().filter(|line| line.contains(NO_DISCOVERY_OPTION)).collect())
     };
 
-    let is_searched = program.is_absolute() || program.parent() == Some(Path::new(""));
-    let file = ToolSearchPath::new(context.environment).find(program);
-    let file = file.and_then(|file| fs::canonicalize(file).ok());
-    let file = file.filter(|file| is_searched && is_terragrunt(file) && is_large_binary(file));
-    let line = match file.zip(context.writable_cache()) {
+    let line = match own_binary(program, context.environment).zip(context.writable_cache()) {
         Some((file, cache)) => cache.tool_version(&file, ask),
         None => ask(),
     };
