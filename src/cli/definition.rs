@@ -151,6 +151,46 @@ pub(crate) enum Command {
     #[command(short_help_adds = &["check", "mirror", "chdir", "tool", "min-age", "json"])]
     #[command(example = "lock --recursive --platform linux_amd64,darwin_arm64")]
     Lock(lock::LockArgs),
+    /// Verify lock files and installed packages
+    ///
+    /// Without `--registry`, compares the lock file in `--chdir` with the providers
+    /// in `.terraform/providers`, and the module lock, if there is one, with `.terraform/modules`.
+    /// Lists every problem with its kind, and the actual and expected values. Changes nothing
+    /// without `--fix`. For a mirror, use `provender mirror verify`.
+    #[command(args = shared_options(INSTALL))]
+    #[command(short_help_adds = &["chdir", "tool", "verbose", "json"])]
+    #[command(example = "verify --recursive --registry")]
+    Verify(verify::VerifyArgs),
+    /// Add providers and modules to a mirror
+    ///
+    /// The directory works as a filesystem mirror, and as a network mirror when a web server serves
+    /// it. It also keeps the checksums and signatures, so that every package can be verified again
+    /// without the registry. Packages that are already there and intact are not downloaded again.
+    ///
+    /// Select packages with addresses, with `--root` or `--recursive`, and with `--lock`. You
+    /// can combine them. Without any of these, mirrors the packages that the project file names,
+    /// and that all root modules in `--chdir` and below require. Without a project file, mirrors
+    /// the root module in `--chdir`.
+    ///
+    /// The mirror records `deny`, `allow` and `deprecate` blocks for all its clients only if
+    /// `--config` or `PROVENDER_CONFIG` names the project file. That file may have nothing but
+    /// rules. The rules of other project files only select the packages that this run adds.
+    #[command(args = shared_options(DOWNLOAD))]
+    #[command(short_help_adds = &["check", "chdir", "tool"])]
+    #[command(example = "mirror hashicorp/aws --to DIR")]
+    #[command(example = "mirror 'hashicorp/*' --latest 3 --to DIR")]
+    #[command(example = "mirror --recursive --to DIR --platform linux_amd64")]
+    Mirror(Box<mirror::MirrorArgs>),
+    /// Log in to a registry, also for `terraform` and `tofu`
+    ///
+    /// Logs in with the browser if the host supports it (`login.v1`). Otherwise, asks you to create
+    /// a token on the host's web page and paste it. The token is stored by the credentials helper
+    /// if one is configured, or else in `credentials.tfrc.json`. Asks for confirmation only if
+    /// the login uses another host, such as an identity provider, and remembers your answer.
+    #[command(args = shared_options(&[TLS]))]
+    #[command(short_help_adds = &["tool"])]
+    #[command(example = "login app.terraform.io")]
+    Login(login::LoginArgs),
     /// Check the lock files of a pull request
     ///
     /// Fails wherever `lock --check`, `verify --registry` or `install --locked` would, in all root
@@ -176,7 +216,7 @@ pub(crate) enum Command {
     /// unless you pass `--major` or name a version. If one dependency cannot be upgraded, the
     /// others still are.
     ///
-    /// For each module that changes, names the arguments, outputs and provider configurations that
+    /// For each module that changes, names the arguments, attributes, outputs and providers that
     /// break your own calls. That does not change the exit code. Markdown also quotes the module's
     /// changelog.
     ///
@@ -205,26 +245,6 @@ pub(crate) enum Command {
     #[command(short_help_adds = &["mirror", "chdir", "offline", "verbose"])]
     #[command(example = "exec -- terragrunt run --all plan")]
     Exec(exec::ExecArgs),
-    /// Add providers and modules to a mirror
-    ///
-    /// The directory works as a filesystem mirror, and as a network mirror when a web server serves
-    /// it. It also keeps the checksums and signatures, so that every package can be verified again
-    /// without the registry. Packages that are already there and intact are not downloaded again.
-    ///
-    /// Select packages with addresses, with `--root` or `--recursive`, and with `--lock`. You
-    /// can combine them. Without any of these, mirrors the packages that the project file names,
-    /// and that all root modules in `--chdir` and below require. Without a project file, mirrors
-    /// the root module in `--chdir`.
-    ///
-    /// The mirror records `deny`, `allow` and `deprecate` blocks for all its clients only if
-    /// `--config` or `PROVENDER_CONFIG` names the project file. That file may have nothing but
-    /// rules. The rules of other project files only select the packages that this run adds.
-    #[command(args = shared_options(DOWNLOAD))]
-    #[command(short_help_adds = &["check", "chdir", "tool"])]
-    #[command(example = "mirror hashicorp/aws --to DIR")]
-    #[command(example = "mirror 'hashicorp/*' --latest 3 --to DIR")]
-    #[command(example = "mirror --recursive --to DIR --platform linux_amd64")]
-    Mirror(Box<mirror::MirrorArgs>),
     /// Show which providers and modules have newer versions
     ///
     /// Prints a row for each provider and module that has a newer version: the current version, the
@@ -243,7 +263,11 @@ pub(crate) enum Command {
     /// Compares the lock files in `--chdir` and below, and prints one line for each package, with
     /// its old and new version and its root modules. A hash or a commit that has changed under the
     /// same version comes first. Also names the root modules that have remote modules but no module
-    /// lock. Reads only the repository, and needs neither the network nor the cache.
+    /// lock.
+    ///
+    /// If the new revision is checked out, names what each changed module breaks in your calls, as
+    /// `upgrade` does. For that, it takes both versions from the cache, or downloads them. Without a
+    /// changed module, it needs no network.
     ///
     /// A difference is not a failure: the exit code is 0 unless a lock file cannot be read.
     #[command(arg = third_format(Format::Markdown))]
@@ -274,16 +298,6 @@ pub(crate) enum Command {
     #[command(short_help_adds = &["chdir", "tool", "verbose"])]
     #[command(example = "list --recursive")]
     List(list::ListArgs),
-    /// Verify lock files and installed packages
-    ///
-    /// Without `--registry`, compares the lock file in `--chdir` with the providers
-    /// in `.terraform/providers`, and the module lock, if there is one, with `.terraform/modules`.
-    /// Lists every problem with its kind, and the actual and expected values. Changes nothing
-    /// without `--fix`. For a mirror, use `provender mirror verify`.
-    #[command(args = shared_options(INSTALL))]
-    #[command(short_help_adds = &["chdir", "tool", "verbose", "json"])]
-    #[command(example = "verify --recursive --registry")]
-    Verify(verify::VerifyArgs),
     /// Serve a mirror to unmodified `terraform`, `tofu` and `git`
     ///
     /// Speaks the provider registry, module registry and network mirror protocols, and git's smart
@@ -312,16 +326,6 @@ pub(crate) enum Command {
     #[command(example = "publish tf.example.com/acme/vpc/aws@1.4.0 modules/vpc")]
     #[command(example = "publish tf.example.com/acme/net@2.0.0 dist --key release.asc")]
     Publish(publish::PublishArgs),
-    /// Log in to a registry, also for `terraform` and `tofu`
-    ///
-    /// Logs in with the browser if the host supports it (`login.v1`). Otherwise, asks you to create
-    /// a token on the host's web page and paste it. The token is stored by the credentials helper
-    /// if one is configured, or else in `credentials.tfrc.json`. Asks for confirmation only if
-    /// the login uses another host, such as an identity provider, and remembers your answer.
-    #[command(args = shared_options(&[TLS]))]
-    #[command(short_help_adds = &["tool"])]
-    #[command(example = "login app.terraform.io")]
-    Login(login::LoginArgs),
     /// Remove the stored token of a host
     ///
     /// Removes the token from where `login` stores it, and reports any other source that still

@@ -9,6 +9,7 @@ use provender_foundation::fs::to_slash_string;
 use provender_foundation::secret::register_path_tokens;
 use provender_packages::context::{Recursion, RunContext, RunOptions, SourceArg};
 use provender_settings::environment::{PROVENDER_ALLOW_ENV, PROVENDER_CONFIG};
+use provender_settings::find_repository_root;
 
 use crate::output::{MirrorRole, RunArguments, RunSource, parse_http_url};
 
@@ -80,6 +81,7 @@ pub(crate) fn run_arguments(
     } else {
         common.extend(chdir_option(options.chdir, options.working_dir));
     }
+    let diff = shell::literal("provender diff").append(common.clone());
     common.extend(tool_option(context));
     common.extend(config_option(options, context));
     common.extend(variable_options(options, context));
@@ -123,6 +125,7 @@ pub(crate) fn run_arguments(
         is_mirrored_by_roots: own.is_mirrored_by_roots && context.policy().rules.direct.is_empty(),
         selection: selection_options(own, options, context),
         test_dir: options.test_dir.map(str::to_owned).or_else(|| test_dir_arg(context.environment)),
+        diff_command: find_repository_root(&context.dir, None).is_some().then_some(diff),
         ..RunArguments::default()
     }
 }

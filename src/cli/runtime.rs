@@ -89,8 +89,9 @@ pub(super) fn with_session<T>(
     let interrupt = interrupt.map_err(|error| thread_start_error(&error))?;
 
     raise_open_file_limit();
-    // A server never prompts for a password, because the prompt would block its clients.
-    if can_prompt(environment) && !is_server {
+    // A prompt for a password would block the clients of a server. `diff` can do without a package,
+    // and its sources are not reviewed yet.
+    if can_prompt(environment) && !is_server && !matches!(cli.command, Command::Diff(_)) {
         let printer = printer.clone();
         share_terminal(move |show| printer.show_bars(show));
     }

@@ -40,7 +40,7 @@ pub use discovery::{
     ClassifiedDirectory, DirectoryRole, DiscoveredRootModule, DiscoveredRootModules, GitStatus,
     RootModuleSearch, RootModuleSearchError, find_root_modules, stale_stacks_error,
 };
-pub use eval::{EvalError, ModuleInputs, ValueRestriction};
+pub use eval::{AttributeChanges, EvalError, ModuleInputs, TypeChange, ValueRestriction};
 pub use init_args::{
     ParsedFlags, ToolFlag, VariableArg, has_read_only_lock_file, is_false, parse_flags,
     plugin_dirs, split_words, test_dir_arg,
@@ -64,10 +64,10 @@ pub use state::{
 };
 pub use terragrunt::arguments as terragrunt_arguments;
 pub use terragrunt::{
-    GENERATED_UNITS_DIR, GenerateEffect, GenerationStatus, HookScope, STACK_LOCKS_DIR,
-    STACK_MANIFEST_FILE, StoredReleases, TemplateOriginals, Unit, UnitDownload, UnitEnvironment,
-    UnitSource, UnresolvedUnitPart, generating_stacks, has_configuration, has_signature,
-    has_stack_file, public_bucket_address, stack_generation, stack_lock_dir,
+    DependencyOutput, GENERATED_UNITS_DIR, GenerateEffect, GenerationStatus, HookScope,
+    STACK_LOCKS_DIR, STACK_MANIFEST_FILE, StoredReleases, TemplateOriginals, Unit, UnitDownload,
+    UnitEnvironment, UnitSource, UnresolvedUnitPart, generating_stacks, has_configuration,
+    has_signature, has_stack_file, public_bucket_address, stack_generation, stack_lock_dir,
 };
 pub use tool_choice::{ToolChoice, ToolChoiceOrigin};
 pub use unresolved_part::{UnresolvedPart, UnresolvedPartKind, UnsupportedSyntax};

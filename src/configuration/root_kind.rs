@@ -14,8 +14,8 @@ use crate::lockfile::{LOCK_FILE_NAME, LockFileText, LockFiles, ModuleLock};
 use crate::root_module::{RootModule, RootModuleKind};
 use crate::scan::{CallUsage, ModuleFiles, ScanError, is_configuration_file, is_stack};
 use crate::terragrunt::{
-    GENERATED_UNITS_DIR, Unit, UnitDownload, UnitEnvironment, UnitSource, UnresolvedUnitPart,
-    has_stack_file, unit_file,
+    DependencyOutput, GENERATED_UNITS_DIR, Unit, UnitDownload, UnitEnvironment, UnitSource,
+    UnresolvedUnitPart, has_stack_file, unit_file,
 };
 use crate::tfvars::load_working_copy_tfvars;
 use crate::tool_choice::ToolChoice;
@@ -100,6 +100,14 @@ impl RootModule {
     pub fn read_unit_usage(&self) -> Option<CallUsage> {
         let RootModuleKind::Unit(environment) = &self.kind else { return None };
         Unit::read_usage(&self.spelled_dir(), &self.repository, environment).ok()
+    }
+
+    /// The outputs that this unit reads from others; none if it is invalid. Blocks the thread.
+    pub fn read_dependency_outputs(&self) -> Vec<DependencyOutput> {
+        let RootModuleKind::Unit(environment) = &self.kind else { return Vec::new() };
+        let outputs =
+            Unit::read_dependency_outputs(&self.spelled_dir(), &self.repository, environment);
+        outputs.unwrap_or_default()
     }
 
     /// The variables that the environment and `.tfvars` files are known to set for this unit, if its

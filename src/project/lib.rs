@@ -3,8 +3,8 @@
 //! Each has a module and a function of that name, which returns its report. `check` combines the
 //! checks of `lock`, `verify` and `install`. `resolve` finds out what a root module depends on, for
 //! all of them. `hash_owners` finds the platforms of locked hashes. `tool_change` decides whether
-//! lock files move to the other tool. `changes` describes changed versions for reviewers. `roots`
-//! has their other shared parts.
+//! lock files move to the other tool. `changes` describes changed versions for reviewers, and
+//! `impact` what they break. `roots` has their other shared parts.
 //!
 //! Start reading at the function `lock`, which shows the steps of a whole command. Then read
 //! `ConfiguredRoot` in `roots`, and `Resolver` and `ResolvedRoot` in `resolve`.
@@ -14,6 +14,7 @@ mod check;
 mod diff;
 mod explain;
 mod hash_owners;
+mod impact;
 mod install;
 mod inventory;
 mod list;
@@ -29,9 +30,12 @@ pub use changes::{
     DependencyReleaseKind, VersionChange, VersionChanges,
 };
 pub use check::{CheckReport, check};
-pub use diff::{DiffReport, diff};
+pub use diff::{DiffChanges, DiffReport, diff};
 pub use explain::{ExplainReport, HostReport, explain_provider};
 pub use hash_owners::{COMMON_PLATFORMS, HashOwners, ReleaseVerdict, has_checksums};
+pub use impact::{
+    FileLine, Finding, FindingKind, FindingRow, Impact, Impacts, MovedCall, find_impacts,
+};
 pub use install::{
     InstallOptions, InstallReport, LockUpdate, StateProviders, install, install_addresses,
     install_roots, missing_h1_note, note_skipped_providers, preview_install, unlocked_modules_note,

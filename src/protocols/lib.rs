@@ -28,3 +28,6 @@ pub mod login;
 pub mod oci;
 pub mod registry;
 pub mod signature;
+mod silence;
+
+pub use silence::wait_for_silence;

@@ -8,9 +8,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use provender_foundation::address::{Platform, short_repository, split_subdir};
 use provender_foundation::version::VersionSortKey;
 use provender_packages::report::{Action, ModuleOutcome, PackageOutcome, git_ref, pluralize};
+use provender_project::ChangeKind;
 use provender_protocols::signature::Verdict;
 
-use crate::output::version_change::move_mark;
+use crate::output::version_change::{change_mark, move_mark};
 
 /// Identifies the package that a module call uses, ignoring the `//subdir` of the source.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
@@ -139,6 +140,17 @@ impl PackageChanges {
         let locations = self.0.entry(change).or_default();
         locations.calls.push((call, outcome.action));
         locations.roots.entry(outcome.root.clone()).or_default();
+    }
+
+    /// Whether the module lock now has another major version of a module, up or down.
+    pub(super) fn has_major_module_change(&self) -> bool {
+        self.0.iter().any(|(change, locations)| {
+            let is_locked = locations.calls.iter().any(|(_, action)| *action == Action::Locked);
+            let previous = change.previous.as_deref().unwrap_or(&change.version);
+            let moves =
+                [move_mark(previous, &change.version), move_mark(&change.version, previous)];
+            is_locked && moves.contains(&change_mark(ChangeKind::Major))
+        })
     }
 
     /// The lines that name their module call come last, in the order of these names.

@@ -51,6 +51,14 @@ pub(crate) struct RunArguments {
     pub(crate) assumed_roots: Vec<String>,
     /// The `-test-directory` of the run. Of our commands, only `lock` has that option.
     pub(crate) test_dir: Option<String>,
+    /// `provender diff` for the directory of the run; `None` outside of a git repository.
+    pub(crate) diff_command: Option<ShellWords>,
+}
+
+/// The note for a run that has locked another major version of a module.
+pub(super) fn diff_note() -> Option<String> {
+    let command = CURRENT.read().diff_command.clone()?;
+    Some(format!("note: {command} shows what another major version breaks in your calls"))
 }
 
 /// The text of `hint`, with commands that have the arguments of this process.

@@ -5,12 +5,12 @@
 
 use std::collections::BTreeMap;
 
-use provender_project::VersionChange;
-use provender_upgrade::{FileLine, Finding, FindingKind, Impact, Impacts};
+use provender_project::{FileLine, Finding, FindingKind, Impact, Impacts, VersionChange};
+use provender_upgrade::{Changelog, ChangelogEntry};
 
 use crate::output::abbreviation::{format_list, format_long_list};
 use crate::output::lines::{Lines, sanitize_line};
-use crate::output::markdown::{code, fence_around, shorten_list};
+use crate::output::markdown::{code, fence_around, shorten_list, without_closing_references};
 use crate::output::version_change::{Quote, literal};
 
 /// GitHub takes 65,536 characters for a pull request. The rest is left for what a job adds.
@@ -28,26 +28,24 @@ pub(super) fn finding_lines(impact: &Impact) -> impl Iterator<Item = String> {
     })
 }
 
-/// Puts the findings above `table`, and the changelogs below it. Both are shortened to fit a pull
+/// Puts the findings above `table`, and the `changelogs` below it. Both are shortened to fit a pull
 /// request; `table` never is.
-pub(super) fn with_impacts(table: Lines, impacts: &Impacts) -> Lines {
+pub(super) fn with_impacts(
+    table: Lines,
+    impacts: &Impacts,
+    changelogs: &BTreeMap<Changelog, VersionChange>,
+) -> Lines {
     let mut space = MAX_PULL_REQUEST_LEN.saturating_sub(table.to_string().len());
 
     let mut lines = findings_list(impacts, space);
     space = space.saturating_sub(lines.to_string().len());
     lines.extend(table);
 
-    // The modules in one repository may share a changelog.
-    let mut changelogs = BTreeMap::new();
-    for (change, impact) in impacts {
-        for text in &impact.changelogs {
-            changelogs.entry((text.len(), text)).or_insert(change);
-        }
-    }
-
     // The shortest come first, so that the others can share the space that they leave.
-    for (index, ((_, text), change)) in changelogs.iter().enumerate() {
-        let block = changelog_block(change, text, space / (changelogs.len() - index));
+    let mut changelogs = Vec::from_iter(changelogs);
+    changelogs.sort_by_cached_key(|(changelog, _)| quote(*changelog).concat().len());
+    for (index, (changelog, change)) in changelogs.iter().enumerate() {
+        let block = changelog_block(change, changelog, space / (changelogs.len() - index));
         space = space.saturating_sub(block.to_string().len());
         lines.extend(block);
     }
@@ -72,16 +70,16 @@ fn findings_list(impacts: &Impacts, space: usize) -> Lines {
     let mut lines = Lines::from_iter(["**Check these calls before you merge:**", ""]);
     lines.extend(list);
     if is_cut {
-        lines.push("- more findings are in the output of `provender upgrade`");
+        lines.push("- more findings are in the output of `provender diff`");
     }
     lines.push("");
     lines
 }
 
 /// A folded quote of about `space` bytes at most. Empty if not even its first line fits.
-fn changelog_block(change: &VersionChange, text: &str, space: usize) -> Lines {
-    let mut quote: Vec<_> = text.lines().map(quoted_line).collect();
-    let fence = fence_around(&quote);
+fn changelog_block(change: &VersionChange, changelog: &Changelog, space: usize) -> Lines {
+    let mut quoted = quote(changelog);
+    let fence = fence_around(&quoted);
 
     // The blank lines make the title Markdown. As part of the HTML, its code spans would be none.
     let title = format!("Changelog of {}", describe_upgrade(change));
@@ -90,16 +88,32 @@ fn changelog_block(change: &VersionChange, text: &str, space: usize) -> Lines {
         Lines::from_iter(["", "<details><summary>", "", &title, "", "</summary>", "", &start]);
     let end = Lines::from_iter([fence.as_str(), "", "</details>"]);
 
-    let is_cut = truncate(&mut quote, space.saturating_sub(format!("{lines}{end}").len()));
-    if quote.is_empty() {
+    let space = space.saturating_sub(format!("{lines}{end}").len());
+    let is_cut = truncate(&mut quoted, space);
+    if is_cut {
+        // The entries of major versions have the breaking changes.
+        let mut entries = Vec::from_iter(changelog);
+        entries.sort_by_key(|entry| !entry.is_major);
+        quoted = quote(entries);
+        truncate(&mut quoted, space);
+    }
+    if quoted.is_empty() {
         return Lines::default();
     }
 
-    lines.extend(quote);
+    lines.extend(quoted);
     if is_cut {
         lines.push("[shortened]");
     }
     lines.extend(end);
+    lines
+}
+
+/// The lines of `entries` as they are printed.
+fn quote<'e>(entries: impl IntoIterator<Item = &'e ChangelogEntry>) -> Vec<String> {
+    let lines = entries.into_iter().flat_map(|entry| &entry.lines);
+    let mut lines: Vec<_> = lines.map(|line| quoted_line(line)).collect();
+    lines.pop_if(|last| last.is_empty());
     lines
 }
 
@@ -111,7 +125,7 @@ fn quoted_line(line: &str) -> String {
         None => line.to_owned(),
     };
 
-    let line = sanitize_line(&line.replace('\t', "    "));
+    let line = sanitize_line(&without_closing_references(&line.replace('\t', "    ")));
     match line.char_indices().nth(MAX_QUOTED_CHARS) {
         Some((end, _)) => format!("{}…", &line[..end]),
         None => line,
@@ -142,6 +156,14 @@ fn describe(finding: &Finding, quote: Quote) -> String {
 
     match finding.kind {
         FindingKind::IgnoredInput => format!("input {name} is gone, and Terragrunt will ignore it"),
+        FindingKind::DiscardedAttribute => format!("attribute {name} is now discarded"),
+        FindingKind::UnmetConstraint => {
+            format!(
+                "provider {name} must now be {}, which its locked version is not",
+                quote(message)
+            )
+        }
+        FindingKind::MissingAttribute => format!("attribute {name} is now required"),
         FindingKind::RemovedArgument => format!("argument {name} is gone"),
         FindingKind::MissingInput => format!("input {name} is now required"),
         FindingKind::PossiblyMissingInput => {

@@ -14,7 +14,7 @@ use tracing_subscriber::filter::Targets;
 use tracing_subscriber::layer::{Context, Layer, SubscriberExt};
 use tracing_subscriber::registry::{LookupSpan, Registry};
 
-use provender_foundation::diagnostic::{Diagnostic, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, NOTICE_TARGET, with_causes};
 use provender_server::{ACCESS_LOG_TARGET, LOG_TARGET as SERVER_TARGET};
 
 use crate::output::error_report::hint_texts;
@@ -70,6 +70,9 @@ impl<S: Subscriber + for<'a> LookupSpan<'a>> Layer<S> for PrinterLayer {
         }
 
         let level = *event.metadata().level();
+        if event.metadata().target() == NOTICE_TARGET {
+            return self.printer.notice(&text);
+        }
         if level <= Level::WARN {
             // Omit the span's label, so that a warning that several packages cause is printed once.
             return self.printer.warning(&text, &hints);

@@ -4,8 +4,10 @@
 //! links only if they have no character with a meaning there (promise 1).
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::LazyLock;
 
 use jiff::Timestamp;
+use regex::Regex;
 
 use provender_foundation::address::{Hostname, RepositoryName, Tool, split_subdir};
 use provender_foundation::diagnostic::Diagnostic;
@@ -92,7 +94,7 @@ pub(super) fn candidates_table(groups: &[Vec<&UpgradeCandidates>]) -> Lines {
 
 /// A list of the releases that an upgrade has not taken, with a line for each reason. A reason
 /// that may quote a registry or a module is a code span, too.
-pub(super) fn held_back_list(rows: &[UpgradeCandidates]) -> Vec<String> {
+pub(super) fn held_back_list(rows: &[&UpgradeCandidates]) -> Vec<String> {
     let mut groups = BTreeMap::<_, (String, BTreeSet<String>)>::new();
     for row in rows {
         let held = row.held_back.iter().map(|held| {
@@ -124,7 +126,15 @@ pub(super) fn held_back_list(rows: &[UpgradeCandidates]) -> Vec<String> {
 
 /// An item of a list with a message, which may quote a registry or a module.
 pub(super) fn list_item(message: &str, roots: &BTreeSet<String>) -> String {
-    let text = abbreviate(&redact(&sanitize_line(message).replace('`', "")));
+    /// The directories of an absolute path, which belong to the machine that runs the job.
+    static DIRECTORIES: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r"(^|[ `(=])(?:[A-Za-z]:|/[^ `/]+)[/\\](?:[^ `/\\]+[/\\])*")
+            .expect("it is valid")
+    });
+
+    let text = redact(&sanitize_line(message));
+    let text = DIRECTORIES.replace_all(&text, "${1}…/").replace('`', "");
+    let text = without_closing_references(&abbreviate(&text));
     if roots.is_empty() {
         format!("- `{text}`")
     } else {
@@ -155,7 +165,7 @@ fn error_lines(error: &ErrorReport) -> Vec<String> {
     lines.extend(error.causes.iter().map(|cause| format!("  caused by: {cause}")));
     lines.extend(error.problems.iter().map(|problem| format!("  {}", problem.message)));
     lines.extend(error.hints.iter().map(|hint| format!("hint: {hint}")));
-    lines
+    lines.iter().map(|line| without_closing_references(line)).collect()
 }
 
 /// A code fence that is longer than any run of backticks in `block`, so that no line can close it.
@@ -183,11 +193,22 @@ pub(super) fn with_paragraphs(
 /// default registry's host.
 pub(super) fn code(text: &str) -> String {
     // The start of a secret would not be recognised after the cut.
-    let text = abbreviate(&redact(&text.replace(['`', '|'], "?")));
+    let text = without_closing_references(&abbreviate(&redact(&text.replace(['`', '|'], "?"))));
     match text.char_indices().nth(MAX_NAME_CHARS) {
         Some((end, _)) => format!("`{}…`", &text[..end]),
         None => format!("`{text}`"),
     }
+}
+
+/// Turns `Fixes #12` into `Fixes -> #12`. GitLab looks for such words in the raw description, also in
+/// code, and would close the team's own issue at the merge.
+pub(super) fn without_closing_references(text: &str) -> String {
+    static CLOSING: LazyLock<Regex> = LazyLock::new(|| {
+        let word = "(?i:(?:clos|fix|resolv|implement)(?:e|es|ed|s|ing)?):? +";
+        let reference = r"(?:issues? +)?(?:[^ ]*#[0-9]|https?://|\[issue:|[A-Z][A-Z0-9_]+-[0-9])";
+        Regex::new(&format!("({word})({reference})")).expect("it is valid")
+    });
+    CLOSING.replace_all(text, "${1}-> ${2}").into_owned()
 }
 
 /// Replaces the code spans that start after [`MAX_LIST_LEN`] by their number.
@@ -352,6 +373,33 @@ mod tests {
             (format!("{} {}", many("dev"), many("prod")), "`dev/` (9), `prod/` (9)"),
         ] {
             assert_eq!(roots_cell(&roots.split(' ').map(str::to_owned).collect()), expected);
+        }
+    }
+
+    #[test]
+    fn no_closing_word_stands_before_a_reference() {
+        for (text, expected) in [
+            ("Fixes #12, closes: a/b#7", "Fixes -> #12, closes: -> a/b#7"),
+            ("resolved issue #1", "resolved -> issue #1"),
+            (
+                "Implements https://gitlab.com/a/b/-/issues/3",
+                "Implements -> https://gitlab.com/a/b/-/issues/3",
+            ),
+            ("closing OPS-4", "closing -> OPS-4"),
+            ("fix: close s3 buckets (#12)", "fix: close s3 buckets (#12)"),
+        ] {
+            assert_eq!(without_closing_references(text), expected);
+        }
+    }
+
+    #[test]
+    fn list_item_has_no_directory_of_the_machine() {
+        for (message, expected) in [
+            ("cannot write `/home/ci/.cache/provender`", "- `cannot write …/provender`"),
+            (r"in C:\Users\ci\a.hcl", "- `in …/a.hcl`"),
+            ("`git::file:///srv/m` (../a/main.tf:1)", "- `git::file:///srv/m (../a/main.tf:1)`"),
+        ] {
+            assert_eq!(list_item(message, &BTreeSet::new()), expected);
         }
     }
 

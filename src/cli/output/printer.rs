@@ -88,7 +88,7 @@ pub(crate) struct Printer {
     write_error: Arc<Mutex<Option<io::Error>>>,
     finished: Arc<Mutex<Vec<PackageRow>>>,
     changes: Arc<Mutex<PackageChanges>>,
-    /// The warnings for the JSON document.
+    /// The warnings for the JSON document, or the description of a pull request.
     warnings: Arc<Mutex<Vec<String>>>,
     warned: Arc<Mutex<HashMap<String, Instant>>>,
 }
@@ -191,6 +191,11 @@ impl Printer {
         add(&mut self.changes.lock());
     }
 
+    /// Whether the recorded changes move a module to another major version.
+    pub(super) fn has_major_module_change(&self) -> bool {
+        self.changes.lock().has_major_module_change()
+    }
+
     /// Prints and clears the recorded package changes on stderr. Prints nothing with `-q`, or with
     /// `-v`, which has already logged each change.
     pub(crate) fn print_changes(&self) {
@@ -277,7 +282,7 @@ impl Printer {
     }
 
     fn record_warning(&self, text: &str) {
-        if self.options.format != Format::Json {
+        if !matches!(self.options.format, Format::Json | Format::Markdown) {
             return;
         }
 
@@ -287,7 +292,7 @@ impl Printer {
         }
     }
 
-    /// The distinct warnings so far, if the output is JSON. `-q` does not hide them.
+    /// The distinct warnings so far, if the output is JSON or Markdown. `-q` does not hide them.
     pub(super) fn take_warnings(&self) -> Vec<String> {
         std::mem::take(&mut *self.warnings.lock())
     }
@@ -337,21 +342,9 @@ impl Printer {
     pub(super) fn warning(&self, message: &str, hints: &[String]) {
         // JSON and a log have one text for each warning.
         let text = &[&[message.to_owned()], hints].concat().join("; ");
-        self.record_warning(text);
-        if self.options.verbosity == Verbosity::Quiet {
+        if !self.is_news(text) {
             return;
         }
-
-        let mut warned = self.warned.lock();
-        if warned.get(text).is_some_and(|printed| printed.elapsed() < WARNING_INTERVAL) {
-            return;
-        }
-
-        if warned.len() >= MAX_REMEMBERED_WARNINGS {
-            warned.clear();
-        }
-        warned.insert(text.clone(), Instant::now());
-        drop(warned);
 
         if self.has_timestamps {
             return self.write_stderr_line(&self.labelled("warning:", "33", text));
@@ -360,6 +353,29 @@ impl Printer {
         let mut lines = vec![self.labelled("warning:", "33", message)];
         lines.extend(hints.iter().map(|hint| self.labelled("hint:", "36", hint)));
         self.write_stderr_line(&lines.join("\n"));
+    }
+
+    /// Like [`Self::warning`], for a text that asks for nothing.
+    pub(super) fn notice(&self, text: &str) {
+        if self.is_news(text) {
+            self.write_stderr_line(&self.message("note: ", text));
+        }
+    }
+
+    /// Records a warning, and returns whether to print it.
+    fn is_news(&self, text: &str) -> bool {
+        self.record_warning(text);
+
+        let mut warned = self.warned.lock();
+        if warned.get(text).is_some_and(|printed| printed.elapsed() < WARNING_INTERVAL) {
+            return false;
+        }
+
+        if warned.len() >= MAX_REMEMBERED_WARNINGS {
+            warned.clear();
+        }
+        warned.insert(text.to_owned(), Instant::now());
+        self.options.verbosity > Verbosity::Quiet
     }
 
     /// Prints an error on stderr: message, causes, a blank line, hints.

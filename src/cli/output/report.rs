@@ -7,6 +7,7 @@ use serde::Serialize;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
 use provender_packages::report::SummaryDocument;
 
+use crate::output::hints::diff_note;
 use crate::output::json::Envelope;
 use crate::output::printer::{Format, Printer};
 
@@ -110,7 +111,11 @@ impl Printer {
         let error_kind = ErrorKind::most_severe(errors.iter().map(Diagnostic::kind));
 
         if !report.replaces_changes() {
+            let may_break_calls = self.has_major_module_change();
             self.print_changes();
+            if may_break_calls && let Some(note) = diff_note() {
+                self.note(&note);
+            }
         }
 
         match self.format() {

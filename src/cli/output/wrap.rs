@@ -10,6 +10,8 @@ use crate::output::lines::sanitize_line;
 /// The extra indentation of all lines after the first.
 const HANGING_INDENT: usize = 2;
 
+const SIGNS: [&str; 4] = ["+", "-", "~", "!"];
+
 /// A message as it is printed: masked, abbreviated, wrapped and escaped. `label` is trusted, and
 /// starts the first line.
 pub(super) fn message_lines(label: &str, text: &str, width: Option<usize>) -> Vec<String> {
@@ -34,7 +36,10 @@ pub(super) fn wrap(text: &str, width: Option<usize>) -> Vec<String> {
     let mut lines: Vec<String> = Vec::new();
     for phrase in phrases(unindented) {
         match lines.last_mut() {
-            Some(line) if length(line) + length(phrase) < width => line.extend([" ", phrase]),
+            // The sign of a change stays with its package.
+            Some(line) if length(line) + length(phrase) < width || SIGNS.contains(&line.trim()) => {
+                line.extend([" ", phrase]);
+            }
             Some(_) => lines.push(" ".repeat(indent + HANGING_INDENT) + phrase),
             None => lines.push(" ".repeat(indent) + phrase),
         }
@@ -81,6 +86,7 @@ mod tests {
             ("see aaaaaaaaaabbbbbbbbbbcc x", "see\n  aaaaaaaaaabbbbbbbbbbcc\n  x"),
             ("add `exclude = [\"a b\", \"c d\"]`", "add\n  `exclude = [\"a b\", \"c d\"]`"),
             ("in `a`b` run `git add x y z`", "in\n  `a`b` run `git add x y z`"),
+            ("~ `aaaaaaaaaa/bbbbbbbbbb` 1.0", "~ `aaaaaaaaaa/bbbbbbbbbb`\n  1.0"),
             ("one ` two three four five", "one ` two three four\n  five"),
             ("one two three four ::error::x", "one two three four\n  \\u{3a}:error::x"),
         ] {

@@ -105,6 +105,16 @@ pub enum RootModuleSearchError {
     Other(#[from] Diagnostic),
 }
 
+impl RootModuleSearchError {
+    /// What the search has found, if it has only failed for lack of a root module.
+    pub fn into_partial_result(self) -> Result<DiscoveredRootModules, Diagnostic> {
+        match self {
+            Self::NotFound { rest, .. } | Self::NotGenerated { rest, .. } => Ok(*rest),
+            Self::Other(error) => Err(error),
+        }
+    }
+}
+
 impl Classify for RootModuleSearchError {
     fn classify(&self) -> Classification {
         match self {

@@ -4,7 +4,7 @@
 //! `scope` is the entry point, and resolves references such as `var.x`. `evaluator` evaluates
 //! expressions, and `functions` has the built-in functions. `value`, `types` and `conversion` are
 //! the type system, and `unknown` adds the values that a Terragrunt file leaves open. `cost_limit`
-//! and `file_access` restrict untrusted expressions.
+//! and `file_access` restrict untrusted expressions. `type_change` compares two types of a variable.
 
 mod conversion;
 mod cost_limit;
@@ -18,6 +18,7 @@ mod parse_tfvars;
 mod scope;
 #[cfg(test)]
 mod tests;
+mod type_change;
 mod type_parser;
 mod types;
 mod unknown;
@@ -35,6 +36,7 @@ pub(crate) use inputs::InputValue;
 pub use inputs::ModuleInputs;
 pub(crate) use parse_tfvars::parse_tfvars;
 pub(crate) use scope::EvalScope;
+pub use type_change::{AttributeChanges, TypeChange};
 pub(crate) use unknown::Unknown;
 pub(crate) use value::{EvalResult, Value};
 pub(crate) use variable::Variable;

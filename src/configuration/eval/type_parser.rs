@@ -15,10 +15,19 @@ const MAX_DEPTH: usize = 50;
 
 /// Parses a type constraint, and evaluates the defaults of its optional attributes.
 pub(super) fn parse_type(expression: &Expression, limit: &CostLimit) -> Result<Type, EvalError> {
-    parse(expression, limit, 0)
+    parse(expression, Some(limit), 0)
 }
 
-fn parse(expression: &Expression, limit: &CostLimit, depth: usize) -> Result<Type, EvalError> {
+/// Like [`parse_type`], with null for every default, so that none can fail.
+pub(super) fn parse_type_without_defaults(expression: &Expression) -> Result<Type, EvalError> {
+    parse(expression, None, 0)
+}
+
+fn parse(
+    expression: &Expression,
+    limit: Option<&CostLimit>,
+    depth: usize,
+) -> Result<Type, EvalError> {
     if depth > MAX_DEPTH {
         return Err(EvalError::TooLarge);
     }
@@ -60,7 +69,7 @@ fn parse(expression: &Expression, limit: &CostLimit, depth: usize) -> Result<Typ
 fn attribute(
     name: &Expression,
     ty: &Expression,
-    limit: &CostLimit,
+    limit: Option<&CostLimit>,
     depth: usize,
 ) -> Result<(Arc<str>, AttributeType), EvalError> {
     let name = literal(name).ok_or_else(not_a_type)?.into();
@@ -72,14 +81,20 @@ fn attribute(
 
     let (ty, default) = match optional.map(|call| &call.arguments[..]) {
         None => (ty, None),
-        Some([ty]) => (ty, Some(Value::Null)),
-        Some([ty, default]) => (ty, Some(evaluate_constant(default, limit)?)),
+        Some([ty]) => (ty, Some(&Expression::Null)),
+        Some([ty, default]) => (ty, Some(default)),
         Some(_) => return Err(not_a_type()),
     };
     let ty = parse(ty, limit, depth)?;
 
     // Convert the default here, once, since thousands of objects may share it.
-    let default = default.map(|default| default.convert_with_limit(&ty, limit)).transpose()?;
+    let default = match (default, limit) {
+        (Some(default), Some(limit)) => {
+            Some(evaluate_constant(default, limit)?.convert_with_limit(&ty, limit)?)
+        }
+        (Some(_), None) => Some(Value::Null),
+        (None, _) => None,
+    };
     Ok((name, AttributeType { ty, default }))
 }
 

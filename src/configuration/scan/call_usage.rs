@@ -10,7 +10,10 @@ use provender_foundation::fs::ReadRoot;
 use provender_foundation::hcl::{Constant, Expression};
 use provender_foundation::task::with_large_stack;
 
-use crate::eval::CostLimit;
+use crate::eval::{
+    AttributeChanges, CostLimit, EvalError, EvalResult, Evaluator, ExpressionText, FileAccess,
+    ReferenceResolver, TypeChange, Value,
+};
 use crate::scan::file_set::{FileSet, ModuleKind};
 use crate::scan::module_call::input_arguments;
 use crate::scan::module_references::{ModuleReference, ModuleReferences};
@@ -25,6 +28,9 @@ use crate::scan::syntax::{Attribute, Block};
 pub struct CallUsage {
     /// The inputs that it sets. One that several files set appears for each.
     pub inputs: Vec<(String, Location)>,
+    /// The values of the inputs, as far as they are known. An input has several only if Terragrunt
+    /// merges them deeply.
+    pub(crate) values: BTreeMap<String, Vec<(Value, Location)>>,
     /// The provider configurations that it passes, as the called module names them.
     pub providers: BTreeSet<String>,
     /// The outputs that the calling module reads outside of `try` and `can`.
@@ -53,9 +59,32 @@ impl CallUsage {
         calls.map_err(unreadable)
     }
 
-    fn add_block(&mut self, block: &Block) {
-        for argument in input_arguments(block) {
-            self.inputs.push((argument.name.clone(), argument.location.clone()));
+    /// What `change` does to the attributes in the input `name`, for each place that sets it.
+    pub fn attribute_changes(
+        &self,
+        name: &str,
+        change: &TypeChange,
+    ) -> Vec<(AttributeChanges, &Location)> {
+        let values = self.values.get(name).map_or(&[][..], Vec::as_slice);
+
+        let mut all = Vec::new();
+        for (value, location) in values {
+            let mut changes = change.apply(name, value);
+            // The other values may supply what this one lacks.
+            if values.len() > 1 {
+                changes.missing.clear();
+            }
+            all.push((changes, location));
+        }
+        all
+    }
+
+    fn add_block(&mut self, block: &Block, locals: &Locals) {
+        for Attribute { name, text, location, .. } in input_arguments(block) {
+            self.inputs.push((name.clone(), location.clone()));
+
+            let value = locals.evaluate(name, text, &[], 0).map(|value| (value, location.clone()));
+            self.values.insert(name.clone(), value.into_iter().collect());
         }
 
         let content = &block.content;
@@ -82,14 +111,48 @@ impl CallUsage {
     }
 }
 
+/// The locals of a module. Every other name is unknown, and no file is read.
+#[derive(Default)]
+struct Locals {
+    texts: BTreeMap<String, ExpressionText>,
+    limit: CostLimit,
+}
+
+impl Locals {
+    /// The part at `path` of the expression `text`, which defines `name`.
+    fn evaluate(
+        &self,
+        name: &str,
+        text: &ExpressionText,
+        path: &[&str],
+        depth: usize,
+    ) -> EvalResult {
+        let files = FileAccess::default();
+        let evaluator = Evaluator::new(self, &files, &self.limit).with_unknown_values(name);
+        evaluator.evaluate_part(&text.parse(&self.limit)?, path, depth)
+    }
+}
+
+impl ReferenceResolver for Locals {
+    fn resolve(&self, root: &str, path: &[&str], depth: usize) -> EvalResult {
+        if let ("local", [name, rest @ ..]) = (root, path)
+            && let Some(text) = self.texts.get(*name)
+        {
+            return self.evaluate(name, text, rest, depth);
+        }
+        Err(EvalError::not_static(root, path))
+    }
+}
+
 fn read_files(
     dir: &Path,
     files: &FileSet,
     repository: &ReadRoot,
     problems: &mut ConfigProblems,
 ) -> BTreeMap<String, CallUsage> {
-    let mut calls = BTreeMap::<String, CallUsage>::new();
-    let mut references = ModuleReferences::default();
+    let mut blocks = Vec::new();
+    let mut locals = Locals::default();
+    let mut references = ModuleReferences::new("module");
 
     for (index, file) in files.primary.iter().chain(&files.overrides).enumerate() {
         let source = match SourceFile::read(dir, file, Some(repository)) {
@@ -100,14 +163,23 @@ fn read_files(
             }
         };
 
-        for block in parse_cached(&source, &schema::CONFIGURATION, problems).blocks("module") {
-            calls.entry(block.labels[0].clone()).or_default().add_block(block);
-        }
+        let content = parse_cached(&source, &schema::CONFIGURATION, problems);
+        let own_locals = content.blocks("locals").flat_map(|block| &block.content.attributes);
+        locals.texts.extend(own_locals.map(Attribute::to_name_and_text));
+        blocks.extend(content.blocks("module").cloned());
+
         if index < files.primary.len() {
             references.add_file(&source);
         } else {
             references.override_with(&source);
         }
+    }
+
+    let mut calls = BTreeMap::<String, CallUsage>::new();
+    for block in &blocks {
+        // One large call must not use up the limit of the others.
+        locals.limit = CostLimit::default();
+        calls.entry(block.labels[0].clone()).or_default().add_block(block, &locals);
     }
 
     for reference in references.into_references() {

@@ -231,7 +231,11 @@ pub(super) static TERRAGRUNT: BodySchema = BodySchema {
         evaluated("stack", 1, STACK_MEMBER),
         evaluated("exclude", 0, deferred(&[], NameFilter::Only(&["if", "actions"]))),
         block("values", 0, BodySchema { blocks: &[VALUE], ..UNKNOWN }),
-        ignored("dependency", 1),
+        evaluated(
+            "dependency",
+            1,
+            deferred(&[], NameFilter::Only(&["config_path", "skip_outputs"])),
+        ),
         BlockSchema {
             is_label_optional: true,
             ..evaluated("include", 1, deferred(&[], NameFilter::Only(&["path", "merge_strategy"])))

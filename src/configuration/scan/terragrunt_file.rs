@@ -9,8 +9,9 @@ use provender_foundation::hcl::key_lines;
 
 use crate::eval::{ExpressionText, Variable};
 use crate::scan::file_set::ConfigFile;
+use crate::scan::module_references::{ModuleReference, ModuleReferences};
 use crate::scan::parse_cache::parse_cached;
-use crate::scan::problem::{ConfigProblems, ScanError};
+use crate::scan::problem::{ConfigProblem, ConfigProblems, ScanError};
 use crate::scan::schema;
 use crate::scan::source_file::SourceFile;
 use crate::scan::syntax::{Attribute, Block, Content};
@@ -39,7 +40,8 @@ pub(crate) struct TerragruntFile {
     pub(crate) extra_arguments: Vec<(String, Expressions)>,
     pub(crate) remote_state: Expressions,
     pub(crate) exclude: Expressions,
-    pub(crate) has_dependencies: bool,
+    /// The `dependency` blocks with their labels.
+    pub(crate) dependencies: Vec<(String, Expressions)>,
     /// The `include` blocks with their labels, which may be empty.
     pub(crate) includes: Vec<(String, Expressions)>,
     /// The `generate` blocks with their labels.
@@ -70,11 +72,9 @@ impl TerragruntFile {
     /// stack](provender_foundation::task::with_large_stack).
     pub(crate) fn read(path: &Path, read_root: &ReadRoot) -> Result<Self, ScanError> {
         let directory = path.parent().unwrap_or(path);
-        let name = path.file_name().unwrap_or_default();
-        let file = ConfigFile { name: name.to_string_lossy().into(), path: name.into() };
 
         let mut problems = ConfigProblems::default();
-        let content = match SourceFile::read(directory, &file, Some(read_root)) {
+        let content = match read_text(path, read_root) {
             Ok(text) => parse_cached(&text, &schema::TERRAGRUNT, &mut problems),
             Err(problem) => {
                 problems.push(*problem);
@@ -110,7 +110,7 @@ impl TerragruntFile {
                 .collect(),
             remote_state: expressions(merged("remote_state")),
             exclude: expressions(merged("exclude")),
-            has_dependencies: content.blocks("dependency").next().is_some(),
+            dependencies: content.blocks("dependency").map(labelled).collect(),
             includes: content.blocks("include").map(labelled).collect(),
             generate: content.blocks("generate").map(labelled).collect(),
             members: (MEMBERS.iter().flat_map(|kind| content.blocks(kind)))
@@ -124,6 +124,18 @@ impl TerragruntFile {
 
     pub(crate) fn dir(&self) -> &Path {
         self.path.parent().unwrap_or(&self.path)
+    }
+
+    /// Reads the file again, for its references to `dependency` blocks. Needs a large stack.
+    pub(crate) fn dependency_references(
+        &self,
+        read_root: &ReadRoot,
+    ) -> impl Iterator<Item = ModuleReference> {
+        let mut references = ModuleReferences::new("dependency");
+        if let Ok(text) = read_text(&self.path, read_root) {
+            references.add_file(&text);
+        }
+        references.into_references()
     }
 
     /// Pairs each of `names` with the line of its key in `inputs`, or with that of `inputs` itself if
@@ -163,6 +175,12 @@ impl MemberBlock {
             unknown_block: block.content.unknown_blocks.first().map(|block| block.kind.clone()),
         }
     }
+}
+
+fn read_text(path: &Path, read_root: &ReadRoot) -> Result<SourceFile, Box<ConfigProblem>> {
+    let name = path.file_name().unwrap_or_default();
+    let file = ConfigFile { name: name.to_string_lossy().into(), path: name.into() };
+    SourceFile::read(path.parent().unwrap_or(path), &file, Some(read_root))
 }
 
 fn declared_value(block: &Block) -> (String, Variable) {

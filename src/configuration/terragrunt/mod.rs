@@ -2,6 +2,7 @@
 //!
 //! `unit` merges a unit's file with those that it includes. `source` and `generate` decode the two
 //! parts that decide packages, and `variables` the `inputs` that module sources may use.
+//! `dependency` finds the outputs that it reads from other units.
 //! `unresolved` describes a part that cannot be computed. `scope` resolves references, and `functions` has Terragrunt's own
 //! functions. `download` finds the files that Terragrunt changes in a downloaded source, and `hooks`
 //! those that its hooks may change. `store` reads the releases that Terragrunt has
@@ -17,6 +18,7 @@
 //! - *Files that read each other*: all files of a unit share one limit on cost and depth.
 
 pub mod arguments;
+mod dependency;
 mod download;
 mod environment;
 mod file_names;
@@ -35,6 +37,7 @@ mod unit;
 mod unresolved;
 mod variables;
 
+pub use dependency::DependencyOutput;
 pub use download::{GenerateEffect, UnitDownload};
 pub use environment::UnitEnvironment;
 pub use file_names::{GENERATED_UNITS_DIR, STACK_MANIFEST_FILE, has_configuration};

@@ -12,6 +12,7 @@ use provender_foundation::task::with_large_stack;
 
 use crate::eval::{EvalError, ModuleInputs, expect_string};
 use crate::scan::{CallUsage, Expressions, ScanError, TerragruntFile};
+use crate::terragrunt::dependency::{DependencyOutput, dependency_outputs};
 use crate::terragrunt::download::{UnitDownload, keeps_lock_file};
 use crate::terragrunt::environment::UnitEnvironment;
 use crate::terragrunt::file_names::{AUTOINCLUDE_FILE, UNIT_FILES, unit_file};
@@ -70,7 +71,8 @@ impl Unit {
                 !file.remote_state.is_empty() || file.arguments.contains_key("remote_state")
             });
 
-            let has_dependencies = files.iter().flatten().any(|scope| scope.file.has_dependencies);
+            let has_dependencies =
+                files.iter().flatten().any(|scope| !scope.file.dependencies.is_empty());
             for part in &mut unit.unknown {
                 part.has_dependencies = has_dependencies;
             }
@@ -112,6 +114,15 @@ impl Unit {
         environment: &UnitEnvironment,
     ) -> Result<CallUsage, ScanError> {
         with_scope(dir, repository, environment, |_, _, files| unit_usage(&files))
+    }
+
+    /// The outputs that the unit in `dir` reads from other units.
+    pub(crate) fn read_dependency_outputs(
+        dir: &Path,
+        repository: &ReadRoot,
+        environment: &UnitEnvironment,
+    ) -> Result<Vec<DependencyOutput>, ScanError> {
+        with_scope(dir, repository, environment, |_, _, files| dependency_outputs(&files))
     }
 
     /// The files that the source, the generated files and the `inputs` of the unit in `dir` come from.

@@ -51,10 +51,11 @@ pub(super) fn unit_inputs(files: &[Option<Scope<'_>>]) -> ModuleInputs {
     inputs
 }
 
-/// The names in the `inputs` of each of the merged `files`, as far as they can be computed.
+/// The `inputs` of each of the merged `files`, as far as they can be computed.
 pub(super) fn unit_usage(files: &[Option<Scope<'_>>]) -> CallUsage {
     let is_incomplete = files.iter().any(Option::is_none);
     let mut usage = CallUsage { is_incomplete, ..CallUsage::default() };
+    let is_deep = files.iter().flatten().any(merges_deeply);
 
     for scope in files.iter().flatten().filter(|scope| scope.file.arguments.contains_key("inputs"))
     {
@@ -67,8 +68,16 @@ pub(super) fn unit_usage(files: &[Option<Scope<'_>>]) -> CallUsage {
         };
 
         usage.is_incomplete |= value.as_unknown().is_some();
-        let names = members.into_iter().flatten().map(|(name, _)| &**name);
-        usage.inputs.extend(scope.file.locate_inputs(names));
+        let Some(members) = members else { continue };
+
+        for (name, location) in scope.file.locate_inputs(members.keys().map(|name| &**name)) {
+            let values = usage.values.entry(name.clone()).or_default();
+            if !is_deep {
+                values.clear();
+            }
+            values.push((members[name.as_str()].clone(), location.clone()));
+            usage.inputs.push((name, location));
+        }
     }
 
     usage

@@ -30,4 +30,4 @@ pub use source_text::{Position, Snippet, SourceText};
 pub use suggestion::{LockGoal, LockSuggestion, MirrorAddition, Suggestion, UpgradeTarget};
 pub use user_path::{UserDisplay, UserPath, normalize_path, shorten_paths_in};
 pub use value::{Diagnostic, ErrorScope, Location, LocationStyle, ResultExt};
-pub use warning::warning;
+pub use warning::{NOTICE_TARGET, notice, warning};

@@ -1,7 +1,8 @@
 //! Warnings: diagnostics that fail nothing.
 //!
 //! As in an error, the message says what is wrong, and the hints say what to do. A warning without a
-//! hint only needs `tracing::warn!`.
+//! hint only needs `tracing::warn!`. A warning asks its reader for something; otherwise, it is a
+//! [`notice!`], or `tracing::info!`.
 
 use std::error::Error;
 
@@ -25,3 +26,14 @@ impl Diagnostic {
         tracing::warn!(warning = self as &(dyn Error + 'static));
     }
 }
+
+/// The target of the events of [`notice!`].
+pub const NOTICE_TARGET: &str = "provender_notice";
+
+/// Logs what explains a result or a delay, but asks for nothing. People see it as a note. JSON and
+/// the description of a pull request have it among the warnings.
+#[macro_export]
+macro_rules! notice {
+    ($($format:tt)+) => { tracing::warn!(target: $crate::diagnostic::NOTICE_TARGET, $($format)+) };
+}
+pub use notice;

@@ -11,7 +11,7 @@ use futures_util::TryStreamExt;
 use jiff::Timestamp;
 
 use provender_foundation::address::Release;
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, warning};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, notice, warning};
 use provender_packages::context::RunContext;
 use provender_packages::gate::ReleasePolicy;
 use provender_packages::report::{Action, PackageOutcome, PolicyOutcome, Summary, WriteMode};
@@ -260,7 +260,7 @@ impl PolicyApplier {
             if found.link.is_some() || backend.size(&file).await?.is_some() {
                 let target = backend.quarantine(&file.catalog, path).await?;
                 let path = backend.display_path(path);
-                tracing::warn!("moved `{path}` to `{target}`, because its version is denied");
+                notice!("moved `{path}` to `{target}`, because its version is denied");
             }
         }
         Ok(())

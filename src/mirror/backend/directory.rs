@@ -10,7 +10,7 @@ use std::time::{Duration, SystemTime};
 use async_trait::async_trait;
 use futures_util::future::join_all;
 
-use provender_foundation::diagnostic::{Diagnostic, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, UserDisplay, notice};
 use provender_foundation::fs::{
     self, ConfinedPath, DirWalk, DiskError, Durability, FileFingerprint, FileLock, ResolvedPath,
     TempDir, TempFile, WalkLimits,
@@ -358,7 +358,7 @@ fn local_file(path: &ConfinedPath) -> Result<LocalCopy, DiskError> {
 }
 
 fn announce_wait(lock: &ConfinedPath) {
-    tracing::warn!("waiting for another process to unlock `{}`", lock.user_display());
+    notice!("waiting for another process to unlock `{}`", lock.user_display());
 }
 
 /// Turns "not found" into `None`, because other writers may move or delete files at any moment.

@@ -7,7 +7,7 @@
 use std::collections::BTreeSet;
 
 use provender_foundation::address::{GitRef, RefKind, Release, TagKind};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, warning, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, notice, warning, with_causes};
 use provender_foundation::hash::CommitId;
 use provender_foundation::task::boxed;
 use provender_packages::module::tags_of_commit;
@@ -453,7 +453,7 @@ impl RepositoryWriter<'_> {
 fn warn_about_moved_tag(old: &Repository, tag: &str, overwrite: Overwrite) {
     let name = &old.source;
     if overwrite == Overwrite::Replace {
-        tracing::warn!("replacing the tag `{tag}`, which was moved in `{name}`");
+        notice!("replacing the tag `{tag}`, which was moved in `{name}`");
     } else if old.has_tag(tag) {
         tracing::warn!("the tag `{tag}` was moved in `{name}`; the mirror keeps the old one");
     } else {

@@ -13,7 +13,7 @@ use tokio::sync::OnceCell;
 use tracing::Instrument;
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr, parse_packed_name};
-use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::diagnostic::{Diagnostic, notice};
 use provender_foundation::task::{boxed, contain_panic, run_blocking};
 use provender_foundation::version::Prereleases;
 use provender_packages::provider::{
@@ -643,7 +643,7 @@ fn archive_at(addr: &ProviderAddr, path: &MirrorPath) -> Option<PackageId> {
 fn warn_about_port(addr: &ProviderAddr) {
     let host = addr.hostname();
     if host.port().is_some() {
-        tracing::warn!(
+        notice!(
             "`{host}` has a port in its hostname, so the tools can use this mirror for it as a filesystem mirror or through `host` blocks, but not as a network mirror"
         );
     }

@@ -11,7 +11,7 @@ use tokio::sync::Semaphore;
 use tracing::Instrument;
 
 use provender_foundation::address::Platform;
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, notice, with_causes};
 use provender_foundation::hash::PackageHash;
 use provender_foundation::task::{run_blocking, run_cpu_bound};
 use provender_packages::provider::SignaturePolicy;
@@ -215,7 +215,7 @@ impl CatalogVerifier<'_> {
         {
             let name = self.catalog.name();
             let version = entry.version().unwrap_or_default();
-            tracing::warn!("`{name}` {version} is signed by key `{key_id}`, which has expired");
+            notice!("`{name}` {version} is signed by key `{key_id}`, which has expired");
         }
     }
 

@@ -14,7 +14,7 @@ use provender_configuration::UnresolvedCall;
 use provender_foundation::address::{
     ModuleSource, PackageId, PackagePattern, Platform, ProviderAddr,
 };
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, warning, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, notice, warning, with_causes};
 use provender_foundation::version::{ModuleVersion, Version};
 use provender_packages::context::{FetchRules, MirrorLocation, RunContext};
 use provender_packages::provider::{
@@ -412,7 +412,7 @@ impl StoredProviderSelector<'_> {
                 skipped.retain(Platform::has_go_names);
                 if !skipped.is_empty() {
                     let addr = addr.for_display(self.group.context.tool);
-                    tracing::warn!("`{addr}` {version} is not published for {}", quote(&skipped));
+                    notice!("`{addr}` {version} is not published for {}", quote(&skipped));
                 }
                 Ok(listed - &skipped)
             }

@@ -8,6 +8,7 @@ use std::time::SystemTime;
 
 use provender_foundation::address::PackageId;
 use provender_foundation::archive::hash_directory;
+use provender_foundation::diagnostic::notice;
 use provender_foundation::fs::{
     self, ConfinedPath, DiskError, Durability, FileFingerprint, FileLock, TempDir, TempFile,
 };
@@ -85,7 +86,7 @@ impl PackageCache {
 
     /// Locks the entry of `digest`, and waits if another process holds the lock. Blocks the thread.
     pub(crate) fn lock_entry(&self, digest: Sha256Digest) -> Result<CacheEntry, CacheError> {
-        let on_wait = || tracing::warn!("waiting for another process that uses the package cache");
+        let on_wait = || notice!("waiting for another process that uses the package cache");
         let lock = match FileLock::exclusive(&self.layout().lock(digest), on_wait) {
             Err(error) if self.is_read_only_hit(&error, digest) => None,
             other => Some(other?),

@@ -27,6 +27,7 @@ use std::time::SystemTime;
 
 use serde::{Deserialize, Serialize};
 
+use provender_foundation::diagnostic::notice;
 use provender_foundation::fs::{self, ConfinedPath, Durability, FileLock, FileModes, TempDir};
 use provender_foundation::hash::{PackageIdentity, Sha256Digest};
 
@@ -290,7 +291,7 @@ impl ModuleCache {
 }
 
 fn warn_about_waiting() {
-    tracing::warn!("waiting for another process that uses the package cache");
+    notice!("waiting for another process that uses the package cache");
 }
 
 /// The SHA-256 of a module source's text. The text itself may have secrets (promise 5).

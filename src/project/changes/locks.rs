@@ -112,6 +112,44 @@ pub(crate) fn compare_modules(old: &ModuleLock, new: &ModuleLock) -> Vec<Version
     changes
 }
 
+/// A call whose lock entry has another release of the same package than before.
+#[derive(Clone)]
+pub(crate) struct MovedEntry {
+    pub(crate) change: VersionChange,
+    pub(crate) old: LockedModule,
+    pub(crate) new: LockedModule,
+}
+
+/// The calls that [`compare_modules`] has found `changes` of versions for, by their new keys.
+pub(crate) fn moved_entries(
+    old: &ModuleLock,
+    new: &ModuleLock,
+    changes: &[VersionChange],
+) -> BTreeMap<CallKey, MovedEntry> {
+    let renamed: Vec<_> =
+        old.calls.iter().filter(|(key, _)| !new.calls.contains_key(*key)).collect();
+
+    let mut moved = BTreeMap::new();
+    for (key, locked) in &new.calls {
+        let entry = Entry::new(locked);
+        let candidates =
+            old.calls.get_key_value(key).map_or_else(|| renamed.clone(), |own| vec![own]);
+
+        for (_, previous) in candidates {
+            let before = Entry::new(previous);
+            let change = entry.change_from(Some(&before));
+            let is_same_package = before.id.package == entry.id.package
+                || previous.source.is_counterpart_of(&locked.source);
+
+            if is_same_package && changes.contains(&change) {
+                let found = MovedEntry { change, old: previous.clone(), new: locked.clone() };
+                moved.entry(key.clone()).or_insert(found);
+            }
+        }
+    }
+    moved
+}
+
 /// The entries of deleted lock files. A new lock file may be one of those under another
 /// path, and a move must not hide a new hash.
 #[derive(Default)]

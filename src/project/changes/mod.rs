@@ -8,6 +8,8 @@ mod locks;
 mod release;
 mod versions;
 
-pub(crate) use locks::{DeletedLocks, compare_modules, compare_providers};
+pub(crate) use locks::{
+    DeletedLocks, MovedEntry, compare_modules, compare_providers, moved_entries,
+};
 pub use release::{DependencyAddr, DependencyRelease, DependencyReleaseKind};
 pub use versions::{ChangeDetails, ChangeKind, ContentChange, VersionChange, VersionChanges};

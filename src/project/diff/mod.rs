@@ -1,8 +1,10 @@
 //! `diff`: the packages that differ between the lock files of two revisions.
 //!
 //! `snapshot` lists and reads the files of a commit or of the working tree. `unlocked` finds the root
-//! modules whose modules no lock file shows, and `pins` the versions of pinned commits.
+//! modules whose modules no lock file shows, and `pins` the versions of pinned commits. `moved` gets
+//! the releases of changed modules, to find what they break.
 
+mod moved;
 mod pins;
 mod snapshot;
 mod unlocked;
@@ -13,6 +15,7 @@ use std::path::Path;
 use schemars::JsonSchema;
 use serde::{Serialize, Serializer};
 
+use provender_configuration::DiscoveredRootModule;
 use provender_configuration::lockfile::{
     LOCK_FILE_NAME, MODULE_LOCK_NAME, ModuleLock, NonCanonicalConstraints, ProviderLocks,
     max_lock_file_bytes,
@@ -30,11 +33,14 @@ use provender_settings::find_repository_root;
 
 use crate::changes::{
     ChangeKind, ContentChange, DeletedLocks, DependencyRelease, VersionChange, VersionChanges,
-    compare_modules, compare_providers,
+    compare_modules, compare_providers, moved_entries,
 };
+use crate::diff::moved::{MovedEntries, compare_calls};
 use crate::diff::pins::add_pinned_versions;
 use crate::diff::snapshot::{FileBytes, Repository, Snapshot, name_in};
 use crate::diff::unlocked::UnlockedSearch;
+use crate::impact::{FindingRow, Impact, Impacts};
+use crate::roots::{NamedRoot, name_roots};
 
 /// What differs between the lock files of two revisions. Root modules are named by their paths from
 /// `--chdir`.
@@ -46,16 +52,25 @@ pub struct DiffReport {
     /// `None` for the working tree.
     #[schemars(with = "Option<String>")]
     new_commit: Option<CommitId>,
-    #[serde(serialize_with = "serialize_changes")]
     #[schemars(with = "Vec<ChangeRow<'static>>")]
-    pub changes: VersionChanges,
+    pub changes: DiffChanges,
     /// The root modules of the new revision that have remote modules, but no module lock.
     pub without_module_lock: Vec<String>,
     /// The root modules without a module lock whose sources are unknown.
     pub unknown_sources: Vec<String>,
+    /// The root modules with changed modules whose calls are unreadable, or not checked out.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub calls_not_compared: BTreeSet<String>,
     /// The errors of the lock files that cannot be compared.
     #[serde(skip)]
     pub failures: Vec<Diagnostic>,
+}
+
+/// The changed packages, and what the new versions of modules break in the checkout.
+#[derive(Debug)]
+pub struct DiffChanges {
+    pub versions: VersionChanges,
+    pub impacts: Impacts,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -70,20 +85,24 @@ struct ChangeRow<'r> {
     /// both values.
     content: Option<&'r ContentChange>,
     roots: &'r BTreeSet<String>,
+    /// What the new version of a module breaks in your own calls.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    findings: Vec<FindingRow<'r>>,
 }
 
-fn serialize_changes<S: Serializer>(
-    changes: &VersionChanges,
-    serializer: S,
-) -> Result<S::Ok, S::Error> {
-    serializer.collect_seq(changes.for_review().into_iter().map(|(change, details)| ChangeRow {
-        address: change.package.address(),
-        change: change.kind(),
-        old: change.old.as_ref(),
-        new: change.new.as_ref(),
-        content: change.content.as_ref(),
-        roots: &details.roots,
-    }))
+impl Serialize for DiffChanges {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let changes = self.versions.for_review().into_iter();
+        serializer.collect_seq(changes.map(|(change, details)| ChangeRow {
+            address: change.package.address(),
+            change: change.kind(),
+            old: change.old.as_ref(),
+            new: change.new.as_ref(),
+            content: change.content.as_ref(),
+            roots: &details.roots,
+            findings: self.impacts.get(change).map(Impact::rows).unwrap_or_default(),
+        }))
+    }
 }
 
 /// Compares the lock files in and below `--chdir`. The `old` revision defaults to `HEAD`, and the
@@ -132,17 +151,65 @@ pub async fn diff(
     files.extend(module_locks.into_iter().filter(|file| !unseen.contains(file.root)));
 
     let commits = [old_commit.as_ref(), new_commit.as_ref()];
-    let (changes, failures) = compare_files(context, &files, commits);
-    let changes = add_pinned_versions(&repository, [&old, &new], changes).await?;
+    let FileChanges { changes, mut moved, failures } = compare_files(context, &files, commits);
+    let versions = add_pinned_versions(&repository, [&old, &new], changes).await?;
+
+    // The version of a pinned commit is part of the order of changes, but not of their equality.
+    for entry in moved.values_mut().flat_map(MovedEntries::values_mut) {
+        if let Some(change) = versions.0.keys().find(|change| **change == entry.change) {
+            entry.change = change.clone();
+        }
+    }
+    let (impacts, calls_not_compared) =
+        Box::pin(find_diff_impacts(&search, &unlocked.roots, &moved)).await;
 
     Ok(DiffReport {
         old_commit,
         new_commit,
-        changes,
+        changes: DiffChanges { versions, impacts },
+        calls_not_compared,
         without_module_lock: Vec::from_iter(unlocked.remote),
         unknown_sources: Vec::from_iter(unlocked.unknown),
         failures,
     })
+}
+
+/// What the `moved` entries of each module lock break in those of the `found` root modules that use
+/// it, and the names of the root modules that are not compared.
+async fn find_diff_impacts(
+    search: &UnlockedSearch<'_>,
+    found: &[DiscoveredRootModule],
+    moved: &BTreeMap<&str, MovedEntries>,
+) -> (Impacts, BTreeSet<String>) {
+    let mut unread: BTreeSet<_> = moved.keys().map(|dir| (*dir).to_owned()).collect();
+    if moved.is_empty() {
+        return (Impacts::new(), unread);
+    }
+
+    let mut roots = Vec::new();
+    let mut entries = Vec::new();
+    for root in name_roots(search.context, found).await {
+        let lock_dir =
+            root.module.lock_files.modules.current.parent().map(|dir| search.path_of(dir));
+        let lock_dir = lock_dir.as_deref().and_then(|dir| name_in(search.scope, dir));
+
+        if let Some((dir, own)) = lock_dir.and_then(|dir| moved.get_key_value(dir)) {
+            roots.push(NamedRoot { name: Some((*dir).to_owned()), ..root });
+            entries.push(own);
+        }
+    }
+
+    let names: Vec<_> = roots.iter().filter_map(|root| root.name.clone()).collect();
+    match compare_calls(search.context, roots, &entries).await {
+        Ok((impacts, failed)) => {
+            unread.retain(|name| !names.contains(name) || failed.contains(name));
+            (impacts, unread)
+        }
+        Err(error) => {
+            error.context("cannot download the changed modules").warn();
+            (Impacts::new(), unread)
+        }
+    }
 }
 
 /// The repository around `--chdir`, and the path of that directory in it.
@@ -240,12 +307,20 @@ async fn changed_lock_files<'s>(
     Ok(files)
 }
 
-/// The changes in `files`, and an error for each file that cannot be compared.
-fn compare_files(
+#[derive(Default)]
+struct FileChanges<'s> {
+    changes: VersionChanges,
+    /// By the directory of their module lock, as seen from `--chdir`.
+    moved: BTreeMap<&'s str, MovedEntries>,
+    /// An error for each file that cannot be compared.
+    failures: Vec<Diagnostic>,
+}
+
+fn compare_files<'s>(
     context: &RunContext<'_>,
-    files: &[ChangedFile<'_>],
+    files: &[ChangedFile<'s>],
     commits: [Option<&CommitId>; 2],
-) -> (VersionChanges, Vec<Diagnostic>) {
+) -> FileChanges<'s> {
     // Many root modules have the same lock files, so compare each pair of texts once.
     let distinct: BTreeMap<_, _> =
         files.iter().filter_map(|file| Some((file.key()?, file))).collect();
@@ -256,9 +331,8 @@ fn compare_files(
     });
     let results: BTreeMap<_, _> = results.into_iter().flatten().collect();
 
-    let mut changes = VersionChanges::default();
+    let mut all = FileChanges::default();
     let mut tools = Vec::new();
-    let mut failures = Vec::new();
     for file in files {
         // An error names its file, so it is not shared.
         let result = match file.key().and_then(|key| results.get(&key)) {
@@ -268,18 +342,21 @@ fn compare_files(
 
         match result {
             Ok(comparison) => {
-                changes.extend(0, Some(file.root), comparison.changes);
+                all.changes.extend(0, Some(file.root), comparison.changes);
                 tools.extend(comparison.tools);
+                if !comparison.moved.is_empty() {
+                    all.moved.insert(file.root, comparison.moved);
+                }
             }
-            Err(error) if file.root == "." => failures.push(error),
-            Err(error) => failures.push(error.about_roots([&file.root.to_owned()])),
+            Err(error) if file.root == "." => all.failures.push(error),
+            Err(error) => all.failures.push(error.about_roots([&file.root.to_owned()])),
         }
     }
 
     if !tools.is_empty() {
         context.announce_tools(tools);
     }
-    (changes, failures)
+    all
 }
 
 /// The entries of those `files` that the new revision lacks. Their errors are left to the comparison.
@@ -302,6 +379,7 @@ fn deleted_locks<'f>(
 #[derive(Clone)]
 struct Comparison {
     changes: Vec<VersionChange>,
+    moved: MovedEntries,
     /// The tools that have written the files. They decide which registry's host goes without saying.
     tools: Vec<Tool>,
 }
@@ -333,7 +411,10 @@ impl ChangedFile<'_> {
             changes.extend(deleted.replaced_providers(&new));
             changes.extend(deleted.replaced_modules(&new_modules));
         }
-        Ok(Comparison { changes, tools: old.header.into_iter().chain(new.header).collect() })
+
+        let moved = moved_entries(&old_modules, &new_modules, &changes);
+        let tools = old.header.into_iter().chain(new.header).collect();
+        Ok(Comparison { changes, moved, tools })
     }
 
     /// The old and the new side. Those of the other kind of lock file are empty.

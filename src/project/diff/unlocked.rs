@@ -8,7 +8,8 @@ use std::path::Path;
 
 use provender_configuration::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
 use provender_configuration::{
-    ModuleWalk, RootModule, RootModuleSearch, RootModuleSearchError, UnresolvedCall,
+    DiscoveredRootModule, ModuleWalk, RootModule, RootModuleSearch, RootModuleSearchError,
+    UnresolvedCall,
 };
 use provender_foundation::address::clean_path;
 use provender_foundation::fs;
@@ -27,6 +28,8 @@ pub(super) struct UnlockedRoots {
     pub(super) unknown: BTreeSet<String>,
     /// The directories in which their module locks would be, from the top of the repository.
     pub(super) lock_dirs: BTreeSet<String>,
+    /// All root modules, with or without a module lock. Empty if the checkout was not searched.
+    pub(super) roots: Vec<DiscoveredRootModule>,
 }
 
 /// Looks for the root modules of the `new` revision.
@@ -69,23 +72,21 @@ impl UnlockedSearch<'_> {
         let dir = fs::normalize_path(&self.top.join(self.scope));
         let search = new_search(context, &dir, &context.settings.excluded);
 
-        let found = match run_search(RootModuleSearch { is_like_fresh_clone: true, ..search }).await
-        {
+        let found = run_search(RootModuleSearch { is_like_fresh_clone: true, ..search }).await;
+        let found = match found.or_else(RootModuleSearchError::into_partial_result) {
             Ok(found) => found,
-            Err(
-                RootModuleSearchError::NotFound { rest, .. }
-                | RootModuleSearchError::NotGenerated { rest, .. },
-            ) => *rest,
-            Err(RootModuleSearchError::Other(error)) => {
+            Err(error) => {
                 tracing::warn!("cannot search for root modules without a module lock: {error}");
                 return None;
             }
         };
 
         // Most root modules have their own module lock, and need not be read.
-        let others = found.roots.into_iter().filter(|root| !self.has_module_lock(&root.dir));
-        let mut roots: Vec<_> =
-            others.map(|root| (root.name, context.root_module(root.dir, root.tool))).collect();
+        let others = found.roots.iter().filter(|root| !self.has_module_lock(&root.dir));
+        let mut roots: Vec<_> = others
+            .cloned()
+            .map(|root| (root.name, context.root_module(root.dir, root.tool)))
+            .collect();
         locate_lock_files(context, roots.iter_mut().map(|(_, root)| root)).await;
 
         roots.retain(|(_, root)| {
@@ -94,7 +95,7 @@ impl UnlockedSearch<'_> {
                 && !file.current.parent().is_some_and(|dir| self.has_module_lock(dir))
         });
 
-        let mut unlocked = UnlockedRoots::default();
+        let mut unlocked = UnlockedRoots { roots: found.roots, ..UnlockedRoots::default() };
         for ((name, root), has_calls) in
             roots.iter().zip(parallel_map(&roots, |(_, root)| has_remote_calls(root)))
         {
@@ -117,7 +118,7 @@ impl UnlockedSearch<'_> {
     }
 
     /// The name that a snapshot has for the directory `dir` of the checkout.
-    fn path_of(&self, dir: &Path) -> String {
+    pub(super) fn path_of(&self, dir: &Path) -> String {
         clean_path(&fs::to_slash_string(dir.strip_prefix(self.top).unwrap_or(dir)))
     }
 

@@ -8,6 +8,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use provender_foundation::address::PackageId;
+use provender_foundation::diagnostic::notice;
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::task::{poll_until_ready, run_blocking, run_cpu_bound};
 use provender_packages::cache::{CacheError, NeededContent};
@@ -267,8 +268,7 @@ async fn lock_entry(cache: &PluginCache, id: &PackageId) -> Result<PluginCacheLo
         let id = id.clone();
         move || cache.try_lock(&id)
     };
-    let on_wait =
-        || tracing::warn!("waiting for another process that is adding {id} to the plugin cache");
+    let on_wait = || notice!("waiting for another process that is adding {id} to the plugin cache");
 
     poll_until_ready(try_lock, on_wait).await
 }

@@ -170,6 +170,12 @@ impl<'r> LockPlan<'r> {
         self.changes.borrow_mut().extend(compare_providers(old, new));
     }
 
+    /// Whether the provider `addr` has a lock entry, and keeps one.
+    pub fn keeps_entry(&self, addr: &ProviderAddr) -> bool {
+        self.state.resolved.locks().on_disk.providers.contains_key(addr)
+            && self.diff.removed_providers().all(|removed| removed != addr)
+    }
+
     pub fn into_summary(self) -> Summary {
         self.state.into_summary()
     }

@@ -334,7 +334,12 @@ impl<'a> LockRun<'a, '_> {
                 {
                     record_error(state, id, &package.error);
                 } else {
-                    tracing::warn!("{}", package.warning);
+                    // The user has heard of it when the lock file was written.
+                    if state.has_new_hashes() {
+                        tracing::warn!("{}", package.warning);
+                    } else {
+                        tracing::info!("{}", package.warning);
+                    }
                     state.record_skipped(id);
                 }
             }

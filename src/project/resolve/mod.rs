@@ -36,6 +36,7 @@ pub(crate) use diff::{LockDiff, ModuleChange, ProviderChange, note_kept_provider
 pub(crate) use driver::{Batch, ParsePurpose, ParsedRoot, run_in_batches};
 pub use loader::{CachedPackageLoader, LoadedPackage, ModuleReadMode, PackageLoader};
 pub use modules::ModuleReadOptions;
+pub(crate) use modules::read_locked_module;
 pub(crate) use overrides::RejectedVersions;
 pub use overrides::{ModuleSelector, VersionOverrides};
 pub(crate) use providers::{ProviderSelection, select_providers};

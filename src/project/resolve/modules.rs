@@ -11,11 +11,13 @@ use std::path::PathBuf;
 use std::slice;
 
 use provender_configuration::lockfile::LockedModule;
-use provender_configuration::{ModuleWalk, ParsedPackages, RootModule, UnresolvedCall};
+use provender_configuration::{
+    ModuleFiles, ModuleWalk, ParsedPackages, RootModule, UnresolvedCall,
+};
 use provender_foundation::address::{CallKey, ModuleSource};
 use provender_foundation::archive::ModuleHashes;
 use provender_foundation::diagnostic::{Diagnostic, LockSuggestion, hint};
-use provender_foundation::fs;
+use provender_foundation::fs::{self, ReadRoot};
 use provender_foundation::version::ModuleVersion;
 use provender_packages::gate::Purpose;
 use provender_packages::module::{
@@ -29,7 +31,7 @@ use provender_protocols::git::CommitScope;
 
 use crate::resolve::conflict::{LackingSource, unavailable_error};
 use crate::resolve::driver::ParsedRoot;
-use crate::resolve::loader::{ModuleReadMode, PackageLoader};
+use crate::resolve::loader::{CachedPackageLoader, ModuleReadMode, PackageLoader};
 use crate::resolve::old_entry::OldEntry;
 use crate::resolve::overrides::{RejectedVersions, VersionOverrides};
 use crate::resolve::resolved::{CallPackage, LoadedLocks, ResolvedCall, ResolvedRoot};
@@ -467,6 +469,19 @@ impl ModuleVisitor for ModuleTrees<'_, '_> {
             tree.calls.entry(key).and_modify(|called| called.newer = newer);
         }
     }
+}
+
+/// The files of the `locked` package of `call`, which the gate has to admit.
+pub(crate) async fn read_locked_module(
+    loader: &CachedPackageLoader<'_>,
+    call: UnresolvedCall,
+    locked: LockedModule,
+) -> Result<ModuleFiles, ModuleInstallError> {
+    let resolved = loader.fetcher.resolve(ModuleJob::new(call, Some(locked))).await?;
+    let fetched = loader.fetcher.fetch(&resolved, loader.scratch()).await?;
+
+    let module = hash_module(&resolved.job, fetched, None, loader.resolver()).await?;
+    Ok(ModuleFiles { dir: module.dir.into(), package: ReadRoot::for_package(&module.package) })
 }
 
 /// Hashes the package of a call. If the call is locked, or selects a locked release again, it has

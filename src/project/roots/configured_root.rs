@@ -43,7 +43,8 @@ impl NamedRoot {
     pub fn unknown_error(&self, verb: &'static str, cause: Diagnostic) -> Diagnostic {
         // A unit that cannot be read has one hint, for its own cause.
         let has_hint = !cause.hints().is_empty() && self.module.is_partly_read();
-        self.error(verb, cause.with_hints((!has_hint).then_some(EXCLUDE_HINT)))
+        let can_exclude = self.name.as_deref() != Some(".");
+        self.error(verb, cause.with_hints((can_exclude && !has_hint).then_some(EXCLUDE_HINT)))
     }
 }
 

@@ -402,6 +402,12 @@ impl<'r> LockingState<'r> {
         packages.iter().filter_map(failure).collect()
     }
 
+    /// Whether a package is added to the lock file, or would be.
+    pub(crate) fn has_new_hashes(&self) -> bool {
+        let packages = &self.results.borrow().summary.packages;
+        packages.iter().any(|outcome| matches!(outcome.action, Action::Locked | Action::WouldLock))
+    }
+
     /// The packages that `--check` would lock.
     pub(crate) fn would_lock(&self) -> Vec<PackageId> {
         let packages = &self.results.borrow().summary.packages;

@@ -5,7 +5,9 @@ use std::path::PathBuf;
 
 use provender_configuration::lockfile::LOCK_FILE_NAME;
 use provender_configuration::{RootModule, UnitSource, UnresolvedUnitPart};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay, hint, shell, warning};
+use provender_foundation::diagnostic::{
+    Diagnostic, ErrorKind, Hint, UserDisplay, hint, shell, warning,
+};
 use provender_foundation::fs::normalize_path;
 use provender_packages::report::pluralize;
 
@@ -37,7 +39,19 @@ pub(crate) fn root_error(
             hint!("the unit has an `exclude` block; leave it out with ").item(option),
         );
     }
+
+    // No pattern excludes the directory of the run itself.
+    if name.is_none_or(|name| name == ".") {
+        error = error.map_hints(without_exclusion);
+    }
     error.in_root(verb, name)
+}
+
+const INVALID_UNIT_HINT: &str =
+    "correct the unit; if it is only a template, add it to `exclude` in `provender.hcl`";
+
+fn without_exclusion(hint: Hint) -> Hint {
+    if hint == INVALID_UNIT_HINT { "correct the unit".into() } else { hint }
 }
 
 /// The error for a unit whose source is among its unknown `parts` because it is invalid. Its lock
@@ -122,10 +136,7 @@ fn missing_lock_hint(parts: &[UnresolvedUnitPart]) -> String {
     match (environment_hint(parts), main_cause(parts)) {
         (Some(hint), _) => hint,
         // Terragrunt would fail for the same reason.
-        (None, Some(part)) if part.is_invalid() => {
-            "correct the unit; if it is only a template, add it to `exclude` in `provender.hcl`"
-                .to_owned()
-        }
+        (None, Some(part)) if part.is_invalid() => INVALID_UNIT_HINT.to_owned(),
         (None, Some(part)) if part.has_dependencies => {
             format!("once the unit's dependencies are applied or have `mock_outputs`, {LOCK}")
         }
@@ -207,7 +218,10 @@ pub fn warn_about_unknown_parts<'r>(
         warning!("using the lock file for {description}").hint(hint).warn();
     }
     if let Some(description) = describe_units(&unlocked) {
-        let hint = missing_lock_hint(&unlocked[0].1);
+        let mut hint = Hint::from(missing_lock_hint(&unlocked[0].1));
+        if unlocked[0].0.parent().is_some_and(|dir| dir.user_display().to_string() == ".") {
+            hint = without_exclusion(hint);
+        }
         warning!("no lock file for {description}").hint(hint).warn();
     }
     if let Some(description) = describe_units(&switched_off) {

@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use serde::{Deserialize, Serialize};
 
 use provender_foundation::address::Hostname;
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay, notice};
 use provender_foundation::fs::{
     self, ConfinedPath, DiskError, Durability, FileLock, ResolvedPath, TempDir, TempFile,
 };
@@ -133,7 +133,7 @@ async fn lock(path: &Path) -> Result<FileLock, Diagnostic> {
     };
     let warn_waiting = || {
         let path = path.user_display();
-        tracing::warn!("waiting for another process to finish editing `{path}`");
+        notice!("waiting for another process to finish editing `{path}`");
     };
 
     poll_until_ready(try_lock, warn_waiting).await

@@ -34,6 +34,7 @@ use crate::git::stderr::Stderr;
 use crate::git::trace::{GitLoginState, Trace};
 use crate::git::user_config::{ConfigEntry, parse_config_list};
 use crate::git::workspace::{GitWorkspace, dir_size};
+use crate::silence::record_response;
 
 /// Settings for every call. Nothing is synced to disk, since lost data can be fetched again.
 const BASE_CONFIG: [&str; 16] = [
@@ -400,6 +401,7 @@ impl GitWorkspace {
         }
 
         if status.success() {
+            record_response();
             if is_remote {
                 record_progress();
             }
@@ -486,6 +488,10 @@ impl GitWorkspace {
             }
 
             if current_size != size {
+                // The first size is that of the empty repository.
+                if size > 0 {
+                    record_response();
+                }
                 size = current_size;
                 last_activity.touch();
                 record_progress();

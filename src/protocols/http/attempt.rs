@@ -300,7 +300,10 @@ pub(crate) async fn receive_with_timeout<T>(
     timeout: Duration,
 ) -> Result<T, HttpError> {
     let source = match tokio::time::timeout(timeout, part).await {
-        Ok(Ok(part)) => return Ok(part),
+        Ok(Ok(part)) => {
+            crate::silence::record_response();
+            return Ok(part);
+        }
         Ok(Err(error)) => TransportError::from_reqwest(&error),
         Err(_) => TransportError::timeout(TransportErrorKind::Stalled, timeout),
     };

@@ -191,6 +191,9 @@ impl fmt::Display for BlockedRelease {
 
 impl std::error::Error for BlockedRelease {}
 
+/// How many of those that need a release its hint names.
+const MAX_NAMED_REQUESTERS: usize = 3;
+
 impl Classify for BlockedRelease {
     fn classify(&self) -> Classification {
         if let Remedy::AddHost(block) = &self.remedy {
@@ -205,9 +208,12 @@ impl Classify for BlockedRelease {
 
         let addr = self.name.address();
         let allow = format!("`allow \"{addr}@{version}\" {{}}`");
-        let needed_by: Vec<String> =
-            self.needed_by.iter().map(|name| format!("`{}`", Requester::label(name))).collect();
-        let needed_by = needed_by.join(", ");
+        let named = self.needed_by.iter().take(MAX_NAMED_REQUESTERS);
+        let named: Vec<_> = named.map(|name| format!("`{}`", Requester::label(name))).collect();
+        let needed_by = match self.needed_by.len() - named.len() {
+            0 => named.join(", "),
+            more => format!("{} and {more} more", named.join(", ")),
+        };
         let needed = (!needed_by.is_empty()).then(|| hint!("it is needed by {needed_by}"));
 
         let hints = match &self.reason {

@@ -1,13 +1,17 @@
 //! `upgrade`: applies the plan of `candidates` to the configuration and the lock files.
 //!
 //! `locks` computes the new lock files, which downloads and hashes the providers. Only then does
-//! `write` change a file. `summary` collects the changes and the errors for the `report`.
+//! `write` change a file. `summary` collects the changes and the errors for the `report`,
+//! `impact` the calls that may break, and `changelog` what their publishers say.
 
+mod changelog;
+mod impact;
 mod locks;
 mod report;
 mod summary;
 mod write;
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use futures_util::FutureExt;
@@ -17,8 +21,12 @@ use provender_foundation::task::boxed;
 use provender_packages::context::{FetchRules, RunContext};
 use provender_packages::provider::ProviderDownloader;
 use provender_packages::report::WriteMode;
-use provender_project::{LockOptions, ModuleReadMode, SearchMode, SelectedRoots, UnlockedUnits};
+use provender_project::{
+    LockOptions, ModuleReadMode, SearchMode, SelectedRoots, UnlockedUnits, find_impacts,
+};
 
+use crate::apply::changelog::read_changelogs;
+use crate::apply::impact::moved_calls;
 use crate::apply::locks::{NewLocks, prepare_locks};
 use crate::apply::summary::{
     downgrade_hint, report_locks, sharing_roots, summarize_roots, version_changes,
@@ -28,8 +36,8 @@ use crate::candidates::{
     DeniedRun, EditedFile, OriginReleases, PromotionSource, UpgradePlan, UpgradePlanner,
     UpgradeRequest, UpgradeTargets, warn_about_unknown_constraints, widen_run,
 };
-use crate::impact::find_impacts;
 
+pub use changelog::{Changelog, ChangelogEntry};
 pub use report::UpgradeReport;
 
 /// The input of `upgrade`.
@@ -119,14 +127,16 @@ async fn upgrade_roots(
     report_locks(&locks, request.options.write_mode, downloader.reporter);
 
     let plans = &planner.roots;
-    let upgraded = locks.iter().map(|(index, lock)| (&plans[*index], &lock.state.resolved));
-    let impacts = find_impacts(upgraded, &request.context.dir, needs_details);
+    let moved: Vec<_> = (locks.iter())
+        .flat_map(|(index, lock)| moved_calls(&plans[*index], &lock.state.resolved))
+        .collect();
 
     Ok(UpgradeReport {
         files,
         dir: request.context.dir.clone(),
         changes: version_changes(plans, &locks),
-        impacts,
+        impacts: find_impacts(request.context, &moved),
+        changelogs: if needs_details { read_changelogs(&moved) } else { BTreeMap::new() },
         constraint_changes: plans.iter().flat_map(UpgradePlan::constraint_changes).collect(),
         candidates: plans.iter().flat_map(UpgradePlan::candidates).collect(),
         kept: request.source.map(|source| source.kept_versions(plans)).unwrap_or_default(),

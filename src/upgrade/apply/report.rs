@@ -8,12 +8,14 @@ use serde::{Serialize, Serializer};
 
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
 use provender_packages::report::{WriteMode, pluralize};
-use provender_project::{DependencyRelease, RunSummary, VersionChanges};
+use provender_project::{
+    DependencyRelease, FindingRow, Impact, Impacts, RunSummary, VersionChange, VersionChanges,
+};
 
+use crate::apply::changelog::Changelog;
 use crate::candidates::{
     ConstraintChange, EditedFile, HeldBackRelease, KeptVersions, UpgradeCandidates,
 };
-use crate::impact::{FindingRow, Impact, Impacts};
 
 /// What an upgrade has changed, or would change.
 #[derive(JsonSchema)]
@@ -26,6 +28,8 @@ pub struct UpgradeReport {
     pub changes: VersionChanges,
     /// What `changes` break in the user's files.
     pub impacts: Impacts,
+    /// The changelogs of the changed modules, if they were requested.
+    pub changelogs: BTreeMap<Changelog, VersionChange>,
     /// The edits that `changes` does not explain, because the version stays.
     pub constraint_changes: BTreeSet<ConstraintChange>,
     /// The rows that `outdated` would have shown.

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use provender_foundation::diagnostic::{Diagnostic, Hint, Suggestion, hint};
+use provender_foundation::diagnostic::{Diagnostic, Hint, Suggestion, hint, warning};
 use provender_packages::provider::ProviderDownloader;
 use provender_packages::report::{Reporter, WriteMode};
 use provender_project::{
-    LockPlan, ResolvedCall, ResolvedRoot, RunSummary, VersionChanges, report_moves,
-    report_written_locks,
+    DependencyAddr, LockPlan, ResolvedCall, ResolvedRoot, RunSummary, VersionChange,
+    VersionChanges, report_moves, report_written_locks,
 };
 
 use crate::apply::locks::NewLocks;
@@ -46,14 +46,23 @@ pub(super) fn version_changes(plans: &[UpgradePlan<'_>], locks: &NewLocks<'_>) -
     for (&index, lock) in locks {
         let plan = &plans[index];
         let after = plan.releases_in(&lock.state.resolved);
-        let changed = release_changes(plan.current_releases(&after), after);
+        let mut changed = release_changes(plan.current_releases(&after), after);
+        changed.retain(|change| !leaves_entry(change, lock));
         changes.extend(index, plan.root.name.as_deref(), changed);
 
-        if let Some(minimum) = plan.raised_tool_minimum() {
-            tracing::warn!("a new module raises `required_version` to at least {minimum}");
+        if let Some(requirement) = plan.raised_tool_minimum() {
+            warning!("the upgrade raises `required_version`: {requirement}")
+                .hint(format!("check that you run such a version of `{}`", plan.root.module.tool))
+                .warn();
         }
     }
     changes
+}
+
+/// Whether `change` only drops the requirement of a provider that stays locked, as for a state.
+fn leaves_entry(change: &VersionChange, lock: &LockPlan<'_>) -> bool {
+    let DependencyAddr::Provider(addr) = &change.package else { return false };
+    change.new.is_none() && lock.keeps_entry(addr)
 }
 
 /// The result of each root module. The errors of its plan start with its hint from `denied`, or else

@@ -11,8 +11,8 @@ use provender_project::DependencyRelease;
 /// Why a release cannot be taken.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum UpgradeBlocker {
-    /// The release is below the minimum age or, if `until` is `None`, newer than `not_after`. The
-    /// user has already been warned.
+    /// The release is below the minimum age or, if `until` is `None`, newer than `not_after`. A
+    /// notice has already said so.
     TooNew { until: Option<Timestamp> },
     /// A part of the configuration that was not read may have constraints on the provider.
     UnknownConstraints,

@@ -25,6 +25,7 @@ use crate::candidates::target::UpgradeTarget;
 
 /// The versions of a provider or a module call in one root module.
 #[derive(Debug, Serialize, JsonSchema)]
+#[expect(clippy::struct_excessive_bools, reason = "each is a fact of its own")]
 pub struct UpgradeCandidates {
     #[serde(skip)]
     pub package: DependencyAddr,
@@ -76,6 +77,9 @@ pub struct UpgradeCandidates {
     /// Whether it fails `--check`.
     #[serde(rename = "behind")]
     pub is_behind: bool,
+    /// Whether the call is in a downloaded module, which only its publisher can edit.
+    #[serde(skip)]
+    pub is_nested: bool,
     /// Whether the provider keeps its version, because some of its constraints are unknown.
     #[serde(skip)]
     has_unknown_constraints: bool,
@@ -266,6 +270,7 @@ impl UpgradePlan<'_> {
             held_back,
             unchecked: dependency.unchecked,
             is_behind,
+            is_nested: dependency.is_nested(),
             has_unknown_constraints,
             allows_newer,
             target: target.clone(),
@@ -314,23 +319,22 @@ impl UpgradePlan<'_> {
         releases
     }
 
-    /// The oldest version of the tool that the upgraded root module allows, if the upgrade raises
-    /// it.
-    pub(crate) fn raised_tool_minimum(&self) -> Option<ModuleVersion> {
-        let minimum = |constraints: &[Constraint]| {
-            let bounds = constraints.iter().filter_map(|constraint| lower_bound(&constraint.text));
-            bounds.max_by(ModuleVersion::total_cmp)
-        };
-
+    /// Says which module needs a newer version of the tool than any did before, if one does.
+    pub(crate) fn raised_tool_minimum(&self) -> Option<&str> {
         // A module that could not be read, such as a denied one, may have had the same minimum.
         if self.before.unresolved.keys().any(|key| !self.latest.unresolved.contains_key(key)) {
             return None;
         }
 
-        let new = minimum(&self.latest.tool_constraints)?;
-        let old = minimum(&self.before.tool_constraints);
-        old.is_none_or(|old| new.total_cmp(&old).is_gt()).then_some(new)
+        let (new, constraint) = highest_minimum(&self.latest.tool_constraints)?;
+        let old = highest_minimum(&self.before.tool_constraints);
+        old.is_none_or(|(old, _)| new.total_cmp(&old).is_gt()).then_some(&constraint.explanation)
     }
+}
+
+fn highest_minimum(constraints: &[Constraint]) -> Option<(ModuleVersion, &Constraint)> {
+    let bounds = constraints.iter().filter_map(|own| Some((lower_bound(&own.text)?, own)));
+    bounds.max_by(|(a, _), (b, _)| a.total_cmp(b))
 }
 
 /// The release that a call has resolved to. For a git source, `chosen` decides whether the release

@@ -244,7 +244,7 @@ impl<'p> ReleaseFilter<'p> {
     }
 }
 
-/// The newest releases of `dependency`. Warns about newer ones that the policy blocks.
+/// The newest releases of `dependency`. Names newer ones that are too new.
 pub(super) async fn newest_releases(
     root: &ConfiguredRoot<'_>,
     dependency: &Dependency,
@@ -265,8 +265,13 @@ pub(super) async fn newest_releases(
 }
 
 fn selected_release(
-    selection: VersionSelection<DependencyRelease>,
+    mut selection: VersionSelection<DependencyRelease>,
 ) -> Result<Option<DependencyRelease>, Diagnostic> {
+    // A denial that leaves a choice needs no word. One of the current release has its own warning.
+    if selection.newest().is_some() {
+        selection.rejected.retain(|blocked| !blocked.is_denied());
+    }
+
     match selection.into_versions(WarningMode::Show) {
         Ok(mut releases) => Ok(releases.pop()),
         Err(blocked) if blocked.is_ambiguous() => Err(blocked.into()),

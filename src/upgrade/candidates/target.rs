@@ -3,6 +3,7 @@
 //! A target ignores the constraints, since an upgrade can edit them. `choice` then takes the first
 //! release of the target that the edited constraints allow.
 
+use provender_foundation::diagnostic::notice;
 use provender_foundation::version::ModuleVersion;
 use provender_project::DependencyRelease;
 
@@ -125,10 +126,7 @@ impl Dependency {
         }
 
         if self.releases_in_target().any(|release| !self.requirement().allows(release)) {
-            tracing::warn!(
-                "`{}` keeps its version where a downloaded module needs that",
-                self.package
-            );
+            notice!("`{}` keeps its version where a downloaded module needs that", self.package);
             self.target = UpgradeTarget::Compatible;
             self.selection = Selection::IfNeeded;
         }

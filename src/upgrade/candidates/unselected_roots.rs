@@ -249,12 +249,9 @@ fn find_other_roots(context: &RunContext<'_>, roots: &[ConfiguredRoot<'_>]) -> U
     let mut repositories = roots.iter().map(|root| root.module.repository.dir());
     let top = repositories.find(|top| dir.starts_with(top)).unwrap_or(&dir);
 
-    let found = match find_root_modules(&new_search(context, top, &[])) {
+    let search = find_root_modules(&new_search(context, top, &[]));
+    let found = match search.or_else(RootModuleSearchError::into_partial_result) {
         Ok(found) => found,
-        Err(
-            RootModuleSearchError::NotFound { rest, .. }
-            | RootModuleSearchError::NotGenerated { rest, .. },
-        ) => *rest,
         Err(error) => {
             let reason = format!(
                 "other root modules may use its file, and their search has failed: {error}"

@@ -69,9 +69,17 @@ pub async fn tree(
         };
         failures.extend(resolved.errors().cloned().map(in_root));
 
-        let versions: ProviderVersions = (resolved.providers())
-            .filter_map(|(addr, version)| Some((addr.clone(), version.clone().ok()?)))
-            .collect();
+        let mut versions = ProviderVersions::new();
+        for (addr, selected) in resolved.providers() {
+            // A denied version is the one that the user wants to trace.
+            let is_denied = selected.as_ref().is_err_and(|error| error.denied_package().is_some());
+            let version = if is_denied {
+                resolved.locks().provider_version(addr)
+            } else {
+                selected.as_ref().ok()
+            };
+            versions.extend(version.map(|version| (addr.clone(), version.clone())));
+        }
         let commits = module_commits(root, &resolved);
         let graph = resolved.into_graph();
 

@@ -1,11 +1,14 @@
-//! The changes between two revisions: one line for each package, and a sentence for what `diff`
-//! cannot see.
+//! The changes between two revisions: one line for each package with its findings, and a sentence for
+//! what `diff` cannot see.
+
+use std::collections::BTreeMap;
 
 use provender_foundation::diagnostic::Diagnostic;
 use provender_packages::report::pluralize;
 use provender_project::{ChangeKind, DiffReport};
 
 use crate::output::abbreviation::format_long_list;
+use crate::output::impact::{finding_lines, with_impacts};
 use crate::output::markdown::{ReleaseDetails, changes_table, code, with_paragraphs};
 use crate::output::version_change::{
     Quote, change_mark, describe_change, in_roots, literal, new_hashes_sentence,
@@ -14,7 +17,7 @@ use crate::output::{Printer, Report};
 
 impl Report for DiffReport {
     fn print_text(&self, printer: &Printer) {
-        let (changes, moved) = self.changes.without_registry_moves();
+        let (changes, moved) = self.changes.versions.without_registry_moves();
 
         let mut lines = Vec::new();
         for (change, details) in changes.for_review() {
@@ -22,6 +25,7 @@ impl Report for DiffReport {
                 let mark = change_mark(change.kind()).map(|mark| format!(" ({mark})"));
                 let roots = in_roots(&details.roots, literal);
                 lines.push(describe_change(change) + &mark.unwrap_or_default() + &roots);
+                lines.extend(self.changes.impacts.get(change).into_iter().flat_map(finding_lines));
             }
         }
         lines.extend(new_hashes_sentence(&changes, literal));
@@ -37,7 +41,7 @@ impl Report for DiffReport {
 
     /// Markdown is the only other format of `diff`.
     fn print_third_format(&self, printer: &Printer) {
-        let (changes, moved) = self.changes.without_registry_moves();
+        let (changes, moved) = self.changes.versions.without_registry_moves();
         let mut sentences = Vec::from_iter(move_sentence(moved.len()));
         sentences.extend(unlocked_sentences(self, code));
 
@@ -48,7 +52,8 @@ impl Report for DiffReport {
         }
 
         let table = changes_table(&changes, ReleaseDetails::Omitted);
-        printer.output(with_paragraphs(table, sentences));
+        let table = with_paragraphs(table, sentences);
+        printer.output(with_impacts(table, &self.changes.impacts, &BTreeMap::new()));
     }
 
     fn errors(&self) -> Vec<Diagnostic> {
@@ -74,6 +79,13 @@ fn unlocked_sentences(report: &DiffReport, quote: Quote) -> Vec<String> {
         let names =
             if roots == &["."] { "this root module".to_owned() } else { format_long_list(&names) };
         sentences.push(format!("no module lock, so not compared: {modules} of {names}"));
+    }
+
+    if !report.calls_not_compared.is_empty() {
+        let roots = in_roots(&report.calls_not_compared, quote);
+        sentences.push(format!(
+            "not compared: the calls of changed modules{roots}, which are unreadable or not checked out"
+        ));
     }
     sentences
 }

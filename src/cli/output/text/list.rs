@@ -16,6 +16,9 @@ use crate::output::{Printer, Report, format_list, format_roots};
 /// The columns that a narrow terminal shortens.
 const LONG_COLUMNS: [&str; 3] = ["address", "module", "in"];
 
+/// More root modules of a package are counted, even with `-v`. JSON has all.
+const MAX_NAMED_ROOTS: usize = 10;
+
 impl Report for ListReport {
     fn print_text(&self, printer: &Printer) {
         let is_recursive = !self.directories.is_empty();
@@ -90,7 +93,14 @@ fn shared_table(rows: &[ListedPackage]) -> Table {
     let mut table = Table::new(&header);
     for ((_, cells), [roots, keys]) in groups {
         let mut cells = Vec::from(cells);
-        cells.push(format_roots(&Vec::from_iter(roots)));
+        // The table of directories follows, so a long list of them would say it all twice.
+        let roots = Vec::from_iter(roots);
+        let is_long = roots.len() > MAX_NAMED_ROOTS;
+        cells.push(if is_long {
+            pluralize(roots.len(), "root module")
+        } else {
+            format_roots(&roots)
+        });
         cells.extend(is_verbose().then(|| format_list(&Vec::from_iter(keys))));
         table.add_row(cells);
     }

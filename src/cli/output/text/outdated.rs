@@ -193,7 +193,7 @@ impl HeldBackGroup<'_> {
 }
 
 /// A sentence for each cause that holds releases back; with `-v`, for each file. A remedy comes with
-/// the first cause that it lifts. Releases that are too new already have a warning.
+/// the first cause that it lifts. Releases that are too new already have a notice.
 pub(super) fn held_back_sentences<'r>(
     rows: impl IntoIterator<Item = &'r UpgradeCandidates>,
 ) -> Vec<(String, Option<&'static str>)> {
@@ -276,9 +276,12 @@ fn summary_lines(rows: &[UpgradeCandidates]) -> Vec<String> {
 }
 
 /// Counts the module calls that are not compared with anything, by reason.
-pub(super) fn unchecked_lines(rows: &[UpgradeCandidates], unknown_sources: usize) -> Vec<String> {
+pub(super) fn unchecked_lines<'r>(
+    rows: impl IntoIterator<Item = &'r UpgradeCandidates>,
+    unknown_sources: usize,
+) -> Vec<String> {
     let mut counts = BTreeMap::from([("the source cannot be computed", unknown_sources)]);
-    for reason in rows.iter().filter_map(|row| row.unchecked) {
+    for reason in rows.into_iter().filter_map(|row| row.unchecked) {
         *counts.entry(reason).or_default() += 1;
     }
 

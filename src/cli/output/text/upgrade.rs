@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use provender_foundation::diagnostic::{Diagnostic, warning};
+use provender_foundation::diagnostic::{Diagnostic, notice, warning};
 use provender_packages::report::{WriteMode, format_names, pluralize};
 use provender_project::{ChangeDetails, VersionChange};
 use provender_upgrade::{
@@ -35,11 +35,11 @@ impl Report for UpgradeReport {
         match self.write_mode {
             WriteMode::Write => printer.summary(Lines::from_iter(result_lines(self))),
             WriteMode::DryRun => {
-                // Stdout is reserved for the diff.
-                printer.note_result(result_lines(self));
                 for file in &self.files {
                     print_diff(printer, file, &self.dir);
                 }
+                // Stdout is reserved for the diff.
+                printer.note_result(result_lines(self));
             }
         }
     }
@@ -52,22 +52,28 @@ impl Report for UpgradeReport {
 
     /// Markdown is the only other format of `upgrade`.
     fn print_third_format(&self, printer: &Printer) {
+        // The warnings of `print_blockers` have their own lists.
+        let warnings = printer.take_warnings();
         print_blockers(self, printer);
         printer.note_result(result_lines(self));
 
         // Without a change, there is no pull request to describe.
+        if self.changes.0.is_empty() {
+            return;
+        }
+
         let mut lines = changes_table(&self.changes, ReleaseDetails::Shown);
-        let held_back = held_back_list(&self.candidates);
-        if !self.changes.0.is_empty() && !held_back.is_empty() {
-            lines.extend(["", "Held back:", ""]);
-            lines.extend(held_back);
+        for (title, list) in [
+            ("Warnings:", warnings.iter().map(|text| list_item(text, &BTreeSet::new())).collect()),
+            ("Held back:", held_back_list(&own_rows(self))),
+            ("Left out:", left_out_list(self)),
+        ] {
+            if !list.is_empty() {
+                lines.extend(["", title, ""]);
+                lines.extend(list);
+            }
         }
-        let left_out = left_out_list(self);
-        if !self.changes.0.is_empty() && !left_out.is_empty() {
-            lines.extend(["", "Left out:", ""]);
-            lines.extend(left_out);
-        }
-        printer.output(with_impacts(lines, &self.impacts));
+        printer.output(with_impacts(lines, &self.impacts, &self.changelogs));
     }
 
     fn errors(&self) -> Vec<Diagnostic> {
@@ -75,12 +81,17 @@ impl Report for UpgradeReport {
     }
 }
 
+/// The rows without the calls in downloaded modules, which the user cannot edit.
+fn own_rows(report: &UpgradeReport) -> Vec<&UpgradeCandidates> {
+    report.candidates.iter().filter(|row| !row.is_nested).collect()
+}
+
 /// For a pull request: what a promotion has kept, the calls that were not compared, and the errors.
 fn left_out_list(report: &UpgradeReport) -> Vec<String> {
     let no_roots = BTreeSet::new();
     let mut lines: Vec<_> =
         report.kept.iter().map(|(text, roots)| list_item(text, roots)).collect();
-    for line in unchecked_lines(&report.candidates, 0) {
+    for line in unchecked_lines(own_rows(report), 0) {
         lines.push(list_item(&line, &no_roots));
     }
     lines.extend(error_blocks(&report.roots.errors()));
@@ -102,23 +113,27 @@ fn print_blockers(report: &UpgradeReport, printer: &Printer) {
     }
 
     // A provider with unknown constraints already has a warning, with a hint.
-    let rows = report.candidates.iter().filter(|row| !row.is_held_by_unknown_constraints());
+    let rows = own_rows(report).into_iter().filter(|row| !row.is_held_by_unknown_constraints());
     for (sentence, remedy) in held_back_sentences(rows) {
-        warning!("{sentence}").with_hints(remedy).warn();
+        if let Some(remedy) = remedy {
+            warning!("{sentence}").hint(remedy).warn();
+        } else {
+            notice!("{sentence}");
+        }
     }
 
-    for line in unchecked_lines(&report.candidates, 0) {
+    for line in unchecked_lines(own_rows(report), 0) {
         printer.note(&format!("note: {line}"));
     }
 
-    let majors = new_major_versions(&report.candidates);
+    let majors = new_major_versions(&own_rows(report));
     if !majors.is_empty() {
         printer.note(&format!("note: `--major` is needed for {}", format_long_list(&majors)));
     }
 }
 
 /// The newest releases that the run has left out because it stays within major versions.
-fn new_major_versions(rows: &[UpgradeCandidates]) -> Vec<String> {
+fn new_major_versions(rows: &[&UpgradeCandidates]) -> Vec<String> {
     let releases: BTreeSet<_> = rows
         .iter()
         .filter(|row| row.target == UpgradeTarget::Compatible)
@@ -130,8 +145,12 @@ fn new_major_versions(rows: &[UpgradeCandidates]) -> Vec<String> {
 
 /// The changed versions with what they break, the changed constraints, and the edited files.
 fn result_lines(report: &UpgradeReport) -> Vec<String> {
+    // The changes with findings need the reader, so they come last.
+    let mut changes = Vec::from_iter(&report.changes.0);
+    changes.sort_by_key(|(change, _)| report.impacts.contains_key(change));
+
     let mut lines = Vec::new();
-    for (change, details) in &report.changes.0 {
+    for (change, details) in changes {
         lines.push(change_line(change, details));
         lines.extend(report.impacts.get(change).into_iter().flat_map(finding_lines));
     }

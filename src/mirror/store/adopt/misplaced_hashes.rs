@@ -8,7 +8,7 @@ use std::sync::Arc;
 use futures_util::{StreamExt, TryStreamExt, stream};
 
 use provender_foundation::address::Platform;
-use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::diagnostic::{Diagnostic, notice};
 use provender_foundation::hash::PackageHash;
 use provender_foundation::task::run_cpu_bound;
 use provender_foundation::version::Version;
@@ -71,7 +71,7 @@ impl Mirror {
             return Ok(());
         }
 
-        tracing::warn!("{}; repairing it", describe_misplaced(&catalog, &versions));
+        notice!("{}; repairing it", describe_misplaced(&catalog, &versions));
         run_cpu_bound(move || check_consistency(&catalog, catalog.entries())).await?;
 
         let changed = versions.into_iter().map(EntryId::Provider).collect();

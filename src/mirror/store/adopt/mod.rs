@@ -41,7 +41,7 @@ pub(crate) use scan::{MirrorScan, is_unpublished};
 pub(crate) use unindexed::{Layout, UnindexedPackage, link_error};
 
 use provender_foundation::address::{Platform, ProviderAddr};
-use provender_foundation::diagnostic::{Diagnostic, with_causes};
+use provender_foundation::diagnostic::{Diagnostic, notice, with_causes};
 use provender_packages::context::RunContext;
 use provender_packages::report::{SilentReporter, WriteMode, pluralize};
 
@@ -154,7 +154,7 @@ impl Mirror {
             self.repair_hashes(snapshot).await?;
 
             let packages = pluralize(packages, "provider package");
-            tracing::warn!("adopted {packages} of `{address}` that another program has added");
+            notice!("adopted {packages} of `{address}` that another program has added");
             Ok(true)
         })
     }

@@ -24,7 +24,7 @@ use provender_foundation::address::{
     Getter, ModuleAddr, PackageSubdir, contains_git_dir, split_query,
 };
 use provender_foundation::archive::{ModuleChecksum, check_hash_coverage, hash_installable};
-use provender_foundation::diagnostic::warning;
+use provender_foundation::diagnostic::{notice, warning};
 use provender_foundation::fs::{self, ConfinedPath, FileLock, FileModes};
 use provender_foundation::hash::PackageIdentity;
 use provender_foundation::task::{run_blocking, run_cpu_bound};
@@ -118,10 +118,7 @@ impl<'r> ModuleCacheClient<'r> {
             }
 
             if !is_announced && start.elapsed() > ANNOUNCE_WAIT_AFTER {
-                tracing::warn!(
-                    "waiting for another process that downloads `{}`",
-                    origin.redacted()
-                );
+                notice!("waiting for another process that downloads `{}`", origin.redacted());
                 is_announced = true;
             }
             tokio::time::sleep(POLL_INTERVAL).await;

@@ -162,10 +162,7 @@ impl<'g> CachedModuleFetcher<'g> {
     }
 
     /// Selects the version of a single call, and finds its package.
-    pub(crate) async fn resolve(
-        &self,
-        job: ModuleJob,
-    ) -> Result<ResolvedModuleJob, ModuleInstallError> {
+    pub async fn resolve(&self, job: ModuleJob) -> Result<ResolvedModuleJob, ModuleInstallError> {
         self.resolver.resolve(job, self.offline_versions()).await.map_err(|(_, error)| error)
     }
 

@@ -1,7 +1,9 @@
 //! Selects versions among those that a source has (facts/providers 11.9).
 
 use provender_foundation::address::{PackageId, Platform, ProviderAddr};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, MirrorAddition, Suggestion, hint};
+use provender_foundation::diagnostic::{
+    Diagnostic, ErrorKind, MirrorAddition, Suggestion, hint, notice,
+};
 use provender_foundation::version::{
     LatestVersions, MajorMinor, Prereleases, Version, VersionConstraints,
 };
@@ -28,7 +30,7 @@ pub struct VersionCandidates<'a> {
 pub struct VersionSelection<V> {
     versions: Vec<V>,
     /// Newer releases that the rules do not allow, newest first.
-    rejected: Vec<BlockedRelease>,
+    pub rejected: Vec<BlockedRelease>,
     /// The releases that were passed over because neither tool can run them, newest first.
     unsupported: Vec<V>,
     /// Whether the older releases were not checked, because so many were blocked, or because a rule
@@ -167,7 +169,7 @@ impl<V> VersionSelection<V> {
         self.versions.is_empty() && has_unusable && !self.is_truncated
     }
 
-    /// The chosen versions, which may be none. Warns about newer releases that are blocked.
+    /// The chosen versions, which may be none. Logs a notice for newer releases that are blocked.
     ///
     /// Fails if releases were blocked and no version was chosen.
     pub fn into_versions(self, warnings: WarningMode) -> Result<Vec<V>, Box<BlockedRelease>> {
@@ -181,8 +183,10 @@ impl<V> VersionSelection<V> {
             return rejected.map_or(Ok(self.versions), |rejected| Err(Box::new(rejected)));
         }
 
-        for newest in [denied.first(), held_back.first()].into_iter().flatten() {
-            warnings.log(&newest.to_string());
+        if warnings == WarningMode::Show {
+            for newest in [denied.first(), held_back.first()].into_iter().flatten() {
+                notice!("{newest}");
+            }
         }
         Ok(self.versions)
     }

@@ -1,7 +1,7 @@
 //! Lists the versions of a provider, for the `versions` command.
 
 use provender_foundation::address::{ProviderAddr, ProviderRequest};
-use provender_foundation::diagnostic::Diagnostic;
+use provender_foundation::diagnostic::{Diagnostic, notice};
 use provender_foundation::secret::excerpt;
 use provender_foundation::version::Prereleases;
 use provender_protocols::registry::AvailableVersion;
@@ -65,10 +65,7 @@ pub fn report_registry_warnings(
             texts.map(|text| format!("`{}`", one_line_excerpt(text, 60))).collect();
         let rest = available.unparsable_count - texts.len();
         let more = if rest > 0 { format!(" and {rest} more") } else { String::new() };
-        tracing::warn!(
-            "skipped versions of `{addr}` that cannot be parsed: {}{more}",
-            texts.join(", ")
-        );
+        notice!("skipped versions of `{addr}` that cannot be parsed: {}{more}", texts.join(", "));
     }
 }
 

@@ -19,7 +19,7 @@ use url::Url;
 use provender_foundation::address::RefusedLocation::{self, Invalid, Unencrypted};
 use provender_foundation::address::{ModuleAddr, ModuleSource, RemoteModule, Tool};
 use provender_foundation::archive::ModuleChecksum;
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, Suggestion, hint, notice};
 use provender_foundation::json::JsonError;
 use provender_foundation::secret::{RedactedUrl, Secret, excerpt, redact_url};
 use provender_foundation::task::{SingleFlightCache, boxed};
@@ -324,7 +324,7 @@ fn no_location(addr: &ModuleAddr, version: &ModuleVersion, url: &RedactedUrl) ->
 fn warn_unparsable_versions(addr: &ModuleAddr, versions: &AvailableModuleVersions) {
     for text in &versions.unparsable {
         let text = excerpt(text, 60).replace(char::is_control, "");
-        tracing::warn!("skipped an invalid version of module `{addr}`: `{text}`");
+        notice!("skipped an invalid version of module `{addr}`: `{text}`");
     }
 }
 

@@ -1,7 +1,7 @@
 //! The checks of a chosen release that may need requests: its age and its platforms.
 
 use provender_foundation::address::{PackageId, Platform};
-use provender_foundation::diagnostic::{Diagnostic, ErrorKind};
+use provender_foundation::diagnostic::{Diagnostic, ErrorKind, notice};
 use provender_packages::provider::PackageSource;
 use provender_project::{DependencyAddr, DependencyRelease, PlatformDetector};
 
@@ -35,7 +35,7 @@ impl UpgradePlan<'_> {
         for release in releases.take_while(|release| !choice.is_current(release)) {
             let blocker = if let Err(blocked) = policy.admit(release).await? {
                 if checked.rejections.releases.is_empty() {
-                    tracing::warn!("{blocked}");
+                    notice!("{blocked}");
                 }
                 UpgradeBlocker::TooNew { until: blocked.until() }
             } else if let Some(platform) =

@@ -399,7 +399,11 @@ fn tool_constraints(graph: &DependencyGraph) -> Vec<Constraint> {
     for (key, module) in &graph.modules {
         for required in &module.required_versions {
             let text = required.to_string();
-            let explanation = graph.describe_requirement(key, &text);
+            // The files of a unit's source form the root module.
+            let source = CallKey::unit_source();
+            let is_in_source = key.is_empty() && graph.modules.contains_key(&source);
+            let explanation =
+                graph.describe_requirement(if is_in_source { &source } else { key }, &text);
             let place = format!("module `{key}`");
             constraints.push(Constraint { text, explanation, place, access: downloaded_in(key) });
         }

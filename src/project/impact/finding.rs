@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use provender_project::VersionChange;
+use crate::changes::VersionChange;
 
 /// The impact of each upgrade of a module that the user's own files call.
 pub type Impacts = BTreeMap<VersionChange, Impact>;
@@ -15,19 +15,16 @@ pub type Impacts = BTreeMap<VersionChange, Impact>;
 pub struct Impact {
     /// Each finding once, with all lines that it concerns.
     pub findings: BTreeMap<Finding, BTreeSet<FileLine>>,
-    /// The parts of the package's changelogs between the two versions, if they were requested. They
-    /// are untrusted Markdown.
-    pub changelogs: BTreeSet<String>,
 }
 
 /// A way in which an upgrade breaks a call.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
 pub struct Finding {
     pub kind: FindingKind,
-    /// The input, output or provider configuration.
+    /// The input, attribute, output, provider or provider configuration.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
-    /// The publisher's message for a deprecation, or why the calls were not compared.
+    /// The publisher's message for a deprecation, the constraint on a provider, or why the calls were not compared.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub message: Option<String>,
 }
@@ -38,8 +35,13 @@ pub struct Finding {
 pub enum FindingKind {
     // A unit sets an input that the module has lost. No tool reports that.
     IgnoredInput,
+    // The new type of an input lacks an attribute that the call sets. Terraform does not report that.
+    DiscardedAttribute,
+    // The new version excludes the locked version of a provider.
+    UnmetConstraint,
     RemovedArgument,
     MissingInput,
+    MissingAttribute,
     // A unit's input may still come from the environment of the real run.
     PossiblyMissingInput,
     RemovedOutput,
@@ -66,14 +68,14 @@ impl Finding {
 }
 
 #[derive(Serialize, JsonSchema)]
-pub(crate) struct FindingRow<'r> {
+pub struct FindingRow<'r> {
     #[serde(flatten)]
     finding: &'r Finding,
     locations: &'r BTreeSet<FileLine>,
 }
 
 impl Impact {
-    pub(crate) fn rows(&self) -> Vec<FindingRow<'_>> {
+    pub fn rows(&self) -> Vec<FindingRow<'_>> {
         self.findings.iter().map(|(finding, locations)| FindingRow { finding, locations }).collect()
     }
 }

@@ -1,11 +1,13 @@
 //! Finds the part of a package's changelog between two versions.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use pulldown_cmark::{Event, Parser, Tag, TagEnd};
 
 use provender_configuration::ModuleFiles;
 use provender_foundation::text;
 use provender_foundation::version::{ModuleVersion, VersionTag};
-use provender_project::VersionChange;
+use provender_project::{MovedCall, VersionChange};
 
 const FILE_NAMES: [&str; 3] = ["CHANGELOG.md", "Changelog.md", "changelog.md"];
 
@@ -15,9 +17,36 @@ const MAX_CHANGELOG_BYTES: u64 = 4 << 20;
 /// The words that may stand before the version in the heading of a release.
 const HEADING_WORDS: [&str; 3] = ["", "version", "release"];
 
+/// The entries of a changelog between two versions, in the order of their file.
+pub type Changelog = Vec<ChangelogEntry>;
+
+/// What a changelog says about one release.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct ChangelogEntry {
+    /// Untrusted Markdown, which starts with the heading.
+    pub lines: Vec<String>,
+    /// Whether the release starts a major version, or below 1.0, a minor one.
+    pub is_major: bool,
+}
+
+/// The changelogs of the new modules in `calls`, each with its first change, since the modules in
+/// one repository may share it. Blocks the thread.
+pub(super) fn read_changelogs(calls: &[MovedCall<'_>]) -> BTreeMap<Changelog, VersionChange> {
+    let modules: BTreeSet<_> =
+        calls.iter().filter_map(|moved| Some((&moved.change, moved.new.as_ref()?))).collect();
+
+    let mut changelogs = BTreeMap::new();
+    for (change, module) in modules {
+        if let Some(changelog) = read_changelog(module, change) {
+            changelogs.entry(changelog).or_insert_with(|| change.clone());
+        }
+    }
+    changelogs
+}
+
 /// The entries between the two versions, from the directory of the module, or else from the top
 /// of its package. Follows no symlink out of the package (promise 5). Blocks the thread.
-pub(super) fn read_changelog(module: &ModuleFiles, change: &VersionChange) -> Option<String> {
+fn read_changelog(module: &ModuleFiles, change: &VersionChange) -> Option<Changelog> {
     let old = change.old.as_ref().filter(|old| old.has_version())?;
     let new = change.new.as_ref().filter(|new| new.has_version())?;
 
@@ -37,7 +66,7 @@ fn entries_between(
     series: &str,
     old: &ModuleVersion,
     new: &ModuleVersion,
-) -> Option<String> {
+) -> Option<Changelog> {
     // A short version could be the number of a section, unless it is one of the two releases.
     let upgraded = [old, new].map(ModuleVersion::normalized);
     let mut headings = version_headings(changelog);
@@ -46,21 +75,28 @@ fn entries_between(
 
     let ends = headings.iter().skip(1).map(|(start, _)| *start).chain([changelog.len()]);
 
-    let mut lines = Vec::new();
+    let mut entries = Vec::new();
     let mut has_new = false;
     for ((start, tag), end) in headings.iter().zip(ends) {
         let version = tag.version();
         let is_between = version.cmp_precedence(old).is_gt() && version.cmp_precedence(new).is_le();
         if is_between && ["", series].contains(&tag.series()) {
             has_new |= version.cmp_precedence(new).is_eq();
-            lines.extend(text::lines(&changelog[*start..end]));
+            let numbers = version.numbers().iter();
+            let is_major = numbers.filter(|number| **number > 0).count() == 1;
+            entries.push(ChangelogEntry { lines: entry_lines(&changelog[*start..end]), is_major });
         }
     }
+    has_new.then_some(entries)
+}
+
+fn entry_lines(entry: &str) -> Vec<String> {
+    let mut lines: Vec<_> = text::lines(entry).map(str::to_owned).collect();
 
     // An anchor belongs to the heading below it, and has no text.
     lines.retain(|line| !(line.starts_with("<a name=") && line.ends_with("></a>")));
     lines.dedup_by(|line, previous| line.is_empty() && previous.is_empty());
-    has_new.then(|| lines.join("\n").trim_end().to_owned())
+    lines
 }
 
 /// The headings of any level that start with a version, each with its byte offset.
@@ -91,7 +127,10 @@ mod tests {
     use super::*;
 
     fn between(changelog: &str, old: &str, new: &str) -> Option<String> {
-        entries_between(changelog, "vpc/", &old.parse().unwrap(), &new.parse().unwrap())
+        let entries =
+            entries_between(changelog, "vpc/", &old.parse().unwrap(), &new.parse().unwrap());
+        let lines: Vec<_> = entries?.into_iter().flat_map(|entry| entry.lines).collect();
+        Some(lines.join("\n").trim_end().to_owned())
     }
 
     #[test]
