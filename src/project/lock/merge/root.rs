@@ -3,13 +3,10 @@
 //! The root module is resolved with the chosen entries in memory. An entry that does not fit, or is
 //! denied, gives way to that of the other side, and the resolution is repeated.
 
-use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::rc::Rc;
 use std::sync::Arc;
-
-use tokio::sync::OnceCell;
 
 use provender_configuration::lockfile::{LockedModule, ModuleLock, ProviderLock, ProviderLocks};
 use provender_configuration::{RootModuleKind, UnresolvedCall};
@@ -18,6 +15,7 @@ use provender_foundation::diagnostic::{
     Diagnostic, ErrorKind, Hint, LockSuggestion, UserDisplay, hint, shell,
 };
 use provender_foundation::hash::{CommitId, HashScheme};
+use provender_foundation::task::SingleFlightCache;
 use provender_foundation::version::{Prereleases, Version, VersionConstraints};
 use provender_packages::gate::{Purpose, admit_provider};
 use provender_packages::module::{GitModule, describe_identity, find_binding_entry};
@@ -42,12 +40,12 @@ pub(super) struct MergeRun<'r> {
     resolver: &'r Resolver<'r>,
     request: &'r LockRequest<'r>,
     /// Comparing two commits takes a clone, and many root modules have the same two.
-    commit_orders: RefCell<BTreeMap<[CommitId; 2], Rc<OnceCell<CommitOrder>>>>,
+    commit_orders: SingleFlightCache<[CommitId; 2], CommitOrder>,
 }
 
 impl<'r> MergeRun<'r> {
     pub(super) fn new(resolver: &'r Resolver<'r>, request: &'r LockRequest<'r>) -> Self {
-        Self { resolver, request, commit_orders: RefCell::default() }
+        Self { resolver, request, commit_orders: SingleFlightCache::with_max_entries(usize::MAX) }
     }
 
     /// Whether the user upgrades the module, so that neither side's content matters.
@@ -354,14 +352,12 @@ impl<'m> RootMerge<'m> {
             return Ok(false);
         };
 
-        let cell = Rc::clone(
-            run.commit_orders.borrow_mut().entry([one.clone(), other.clone()]).or_default(),
-        );
         let compare = async || {
             let descendant = git.descendant(self.root.module_resolver, [one, other]).await?;
             Ok(descendant.map(|commit| commit == other))
         };
-        let cause = match cell.get_or_init(compare).await {
+        let order = run.commit_orders.get_or_init([one.clone(), other.clone()], compare).await;
+        let cause = match &*order {
             Ok(Some(is_newer)) => return Ok(*is_newer),
             Ok(None) => ErrorKind::Verification.error("neither commit descends from the other"),
             Err(error) => error.clone(),
