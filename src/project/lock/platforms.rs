@@ -36,29 +36,20 @@ impl<'a> PlatformDetector<'a> {
     }
 
     /// The platforms that a new version of `addr` gets besides the requested ones: those of the
-    /// project file, or else those of the `old` entry.
+    /// project file, or else those whose `h1:` hashes are in the `old` entry. A platform of that entry
+    /// is left out if its hash is unknown and its package cannot be downloaded.
     pub async fn for_new_version(
         &self,
         root: &ConfiguredRoot<'_>,
         addr: &ProviderAddr,
         old: Option<&ProviderLock>,
     ) -> BTreeSet<Platform> {
-        match (root.project_platforms, old) {
-            (Some(platforms), _) => platforms.clone(),
-            (None, Some(old)) => self.find(root, addr, old).await,
-            (None, None) => BTreeSet::new(),
+        if let Some(platforms) = root.project_platforms {
+            return platforms.clone();
         }
-    }
+        let Some(old) = old else { return BTreeSet::new() };
 
-    /// The platforms whose `h1:` hashes are in `lock`, the entry of `root` for `addr`. A platform
-    /// is left out if its hash is unknown and its package cannot be downloaded.
-    async fn find(
-        &self,
-        root: &ConfiguredRoot<'_>,
-        addr: &ProviderAddr,
-        lock: &ProviderLock,
-    ) -> BTreeSet<Platform> {
-        self.find_all(root, addr, lock).await.unwrap_or_else(|(known, failure)| {
+        self.find_all(root, addr, old).await.unwrap_or_else(|(known, failure)| {
             if let Some(error) = failure {
                 tracing::warn!("cannot find all locked platforms: {}", with_causes(&error));
             }
