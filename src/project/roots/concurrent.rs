@@ -3,11 +3,10 @@
 //! Hashes of the same version are merged. Any other change fails the run, because its versions were
 //! selected without that change.
 
-use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
-use provender_configuration::lockfile::{LockFilePath, ProviderLock, ProviderLocks};
+use provender_configuration::lockfile::{LockFilePath, ProviderLocks};
 use provender_foundation::address::ProviderAddr;
 use provender_foundation::diagnostic::{Diagnostic, ErrorKind, UserDisplay};
 use provender_foundation::fs::FileLock;
@@ -66,29 +65,20 @@ impl LockingState<'_> {
     /// Adds to the `new` locks what another process has locked for the same versions during this
     /// run. Call it right before the write, which would otherwise undo that work.
     pub(crate) fn merge_concurrent_hashes(&self, new: &mut ProviderLocks) {
-        for (addr, added) in self.concurrently_added_locks() {
-            if let Some(lock) = new.providers.get_mut(&addr) {
-                merge_if_same_version(lock, &added);
-            }
-        }
-    }
-
-    /// The hashes that another process has added to the lock file, e.g. for other platforms.
-    fn concurrently_added_locks(&self) -> BTreeMap<ProviderAddr, Arc<ProviderLock>> {
         let current = read_locks_leniently(&self.root.module).unwrap_or_else(|error| {
             tracing::info!("cannot read the lock file again: {error}");
             ProviderLocks::default()
         });
 
-        let mut current = current.providers;
-        for (addr, lock) in &mut current {
-            let old = self.resolved.locks().on_disk.providers.get(addr);
-            let old_hashes = old.map_or(&[][..], |old| &old.hashes);
-            Arc::make_mut(lock).hashes.retain(|hash| !old_hashes.contains(hash));
+        for (addr, mut added) in current.providers {
+            let Some(lock) = new.providers.get_mut(&addr) else { continue };
+            if let Some(old) = self.resolved.locks().on_disk.providers.get(&addr) {
+                Arc::make_mut(&mut added).hashes.retain(|hash| !old.hashes.contains(hash));
+            }
+            if !added.hashes.is_empty() {
+                merge_if_same_version(lock, &added);
+            }
         }
-
-        current.retain(|_, lock| !lock.hashes.is_empty());
-        current
     }
 }
 
