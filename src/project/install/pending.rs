@@ -156,7 +156,8 @@ impl<'a> PendingInstall<'a> {
     ///
     /// Fails like `lock` if a private override file would change a locked version.
     pub(super) fn with_selection(self, selection: SelectedProviders) -> Result<Self, Diagnostic> {
-        let mut state = self.state.with_selection(selection);
+        let mut state = self.state;
+        state.resolved = state.resolved.with_selection(selection);
         if self.options.lock_update == LockUpdate::LikeLock
             && !self.options.lock_mode.freezes_providers()
             && self.destination != Destination::Cache

@@ -30,13 +30,31 @@ pub(crate) struct PrivateOverrides {
 }
 
 impl PrivateOverrides {
-    /// Runs git only if an override file sets a source or a version.
-    pub(super) async fn find(resolved: &ResolvedRoot, root: &ConfiguredRoot<'_>) -> Self {
-        let git = &root.module_resolver.downloader.git;
-        let locked = || resolved.locks.modules.iter().flat_map(|lock| lock.calls.keys());
+    /// Whether a file sets the source or version of the call `key`, or of one above it.
+    pub(crate) fn sets_call(&self, key: &str) -> bool {
+        self.calls.keys().any(|call| is_in_call(key, call))
+    }
 
-        let mut found = Self::default();
-        for (key, module) in &resolved.required.graph.modules {
+    /// Whether a file may decide the entry of a provider.
+    pub(crate) fn may_decide(&self, addr: &ProviderAddr) -> bool {
+        self.of_provider(addr).is_some()
+    }
+
+    /// The file that may decide the entry of a provider. A module that is replaced may require any.
+    fn of_provider(&self, addr: &ProviderAddr) -> Option<&Path> {
+        self.providers.get(addr).or(self.calls.values().next()).map(PathBuf::as_path)
+    }
+}
+
+impl ResolvedRoot {
+    /// Records what the override files set that other checkouts lack. Runs git only if one sets a
+    /// source or a version.
+    pub(crate) async fn find_private_overrides(&mut self, root: &ConfiguredRoot<'_>) {
+        let git = &root.module_resolver.downloader.git;
+        let locked = || self.locks.modules.iter().flat_map(|lock| lock.calls.keys());
+
+        let mut found = PrivateOverrides::default();
+        for (key, module) in &self.required.graph.modules {
             if let Some(call) = &module.call {
                 for file in module.source_file.as_deref().into_iter().chain([&*call.location.file])
                 {
@@ -61,26 +79,9 @@ impl PrivateOverrides {
                 }
             }
         }
-        found
+        self.private_overrides = found;
     }
 
-    /// Whether a file sets the source or version of the call `key`, or of one above it.
-    pub(crate) fn sets_call(&self, key: &str) -> bool {
-        self.calls.keys().any(|call| is_in_call(key, call))
-    }
-
-    /// Whether a file may decide the entry of a provider.
-    pub(crate) fn may_decide(&self, addr: &ProviderAddr) -> bool {
-        self.of_provider(addr).is_some()
-    }
-
-    /// The file that may decide the entry of a provider. A module that is replaced may require any.
-    fn of_provider(&self, addr: &ProviderAddr) -> Option<&Path> {
-        self.providers.get(addr).or(self.calls.values().next()).map(PathBuf::as_path)
-    }
-}
-
-impl ResolvedRoot {
     /// The error if a private override file may be why an existing entry changes, unless the user has
     /// named that entry, or a module that the file overrides, to `--upgrade`.
     pub fn private_change_error(

@@ -12,7 +12,7 @@ use provender_packages::module::ModuleMismatch;
 
 use crate::resolve::private_overrides::PrivateOverrides;
 use crate::resolve::unused::{KeepReason, OtherProviderUsers};
-use crate::roots::{ConfigRequirements, ConfiguredRoot, DependencyScope};
+use crate::roots::{ConfigRequirements, DependencyScope};
 use crate::tool_change::{LockedVersion, ToolChange};
 
 /// The dependencies of a root module: its module graph, the selected versions, the lock files that
@@ -154,11 +154,6 @@ impl ResolvedRoot {
             tool_change,
             private_overrides: PrivateOverrides::default(),
         })
-    }
-
-    /// Records what the override files set that other checkouts lack.
-    pub(crate) async fn find_private_overrides(&mut self, root: &ConfiguredRoot<'_>) {
-        self.private_overrides = PrivateOverrides::find(self, root).await;
     }
 
     /// The same root module, with the versions of its providers.

@@ -23,7 +23,7 @@ use provender_packages::report::{
     Action, ModuleOutcome, PackageOutcome, Reporter, Summary, WriteMode, pluralize,
 };
 
-use crate::resolve::{ProviderConstraints, ResolvedRoot, SelectedProviders};
+use crate::resolve::{ProviderConstraints, ResolvedRoot};
 use crate::roots::configured_root::ConfiguredRoot;
 use crate::roots::lock_hashes::{HashCommand, HashRules};
 
@@ -120,10 +120,6 @@ impl<'r> LockingState<'r> {
             adds_comments: false,
             results: RefCell::new(results),
         }
-    }
-
-    pub(crate) fn with_selection(self, selection: SelectedProviders) -> Self {
-        Self { resolved: self.resolved.with_selection(selection), ..self }
     }
 
     /// The selected providers that are not skipped.

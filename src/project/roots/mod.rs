@@ -51,7 +51,7 @@ pub use requirements::{ConfigRequirements, installed_requirements, root_requirem
 pub(crate) use requirements::{requires_providers, trusted_hosts};
 pub use scope::DependencyScope;
 pub use search::new_search;
-pub(crate) use search::{discover_root_modules, run_search};
+pub(crate) use search::run_search;
 pub use selection::{
     SearchMode, SelectedRoots, add_root_dirs, check_generating_stacks, directory_hint,
     reject_directories, search_below,

@@ -11,7 +11,7 @@ use provender_packages::context::RunContext;
 use provender_settings::PROJECT_FILE_NAME;
 
 use crate::roots::ignored::{absolute_path, find_all_ignored_files};
-use crate::roots::search::discover_root_modules;
+use crate::roots::search::{new_search, run_search};
 use crate::roots::selection::{
     SearchMode, discover_directories, finish_search, hidden_dirs_error, note_libraries,
     note_possible_roots,
@@ -192,7 +192,7 @@ async fn search_target(
     let patterns = settings.excluded.iter().cloned();
     let excluded: Vec<_> = patterns.filter_map(|pattern| pattern.for_search_in(link)).collect();
 
-    let search = discover_root_modules(context, target, &excluded);
+    let search = run_search(new_search(context, target, &excluded));
     allow_empty(search.await).map_err(|error| {
         let link = to_slash_string(link);
         error

@@ -15,21 +15,13 @@ use provender_foundation::task::run_blocking;
 use provender_packages::context::RunContext;
 use provender_protocols::git::{GitClient, GitError};
 
-/// Finds the root modules in `search_dir` and below, except in `excluded` directories.
-pub(crate) async fn discover_root_modules(
-    context: &RunContext<'_>,
-    search_dir: &Path,
-    excluded: &[DirPattern],
-) -> Result<DiscoveredRootModules, RootModuleSearchError> {
-    run_search(new_search(context, search_dir, excluded)).await
-}
-
 pub(crate) async fn run_search(
     search: RootModuleSearch,
 ) -> Result<DiscoveredRootModules, RootModuleSearchError> {
     run_blocking(move || find_root_modules(&search)).await
 }
 
+/// A search for the root modules in `search_dir` and below, except in `excluded` directories.
 pub fn new_search(
     context: &RunContext<'_>,
     search_dir: &Path,

@@ -20,8 +20,8 @@ use provender_packages::report::{VerifyReport, format_names};
 use provender_settings::is_linked_worktree;
 
 use crate::roots::{
-    NamedRoot, SearchMode, discover_root_modules, has_entry, locate_lock_files, name_roots,
-    requires_providers, select_root_modules,
+    NamedRoot, SearchMode, has_entry, locate_lock_files, name_roots, new_search,
+    requires_providers, run_search, select_root_modules,
 };
 use crate::verify::lock_file::LockFileLocation;
 
@@ -229,7 +229,7 @@ async fn find_hidden_roots(
     let mut all = match earlier_search {
         Some(search) if *excluded == settings.excluded && !search.has_leftover_locks => search,
         Some(_) | None => {
-            discover_root_modules(context, top, &below).await?.named_from(&context.name_of(top))
+            run_search(new_search(context, top, &below)).await?.named_from(&context.name_of(top))
         }
     };
 
