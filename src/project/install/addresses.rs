@@ -82,10 +82,7 @@ fn is_module_address(text: &str) -> bool {
 
 /// Splits an argument into the address with its constraint, and the subdirectory.
 fn split_subdir(text: &str) -> (String, String) {
-    let (address, constraint) = match text.split_once('@') {
-        Some((address, constraint)) => (address, format!("@{constraint}")),
-        None => (text, String::new()),
-    };
+    let (address, constraint) = text.split_at(text.find('@').unwrap_or(text.len()));
 
     match address.split_once("//") {
         Some((address, subdir)) if !subdir.is_empty() => {

@@ -9,8 +9,7 @@ use provender_configuration::lockfile::{
 };
 use provender_foundation::address::Tool;
 use provender_foundation::diagnostic::Diagnostic;
-use provender_foundation::fs;
-use provender_foundation::fs::{ConfinedPath, DiskError, Durability, ReadRoot};
+use provender_foundation::fs::{self, ConfinedPath, DiskError, Durability, ReadRoot};
 use provender_packages::report::WriteMode;
 
 /// Reads the lock file of a root module. A missing file means no locks.

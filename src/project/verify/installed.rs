@@ -22,8 +22,7 @@ use provender_foundation::archive::{DirectoryHashError, hash_directory};
 use provender_foundation::diagnostic::{
     Classify, Diagnostic, ErrorKind, Suggestion, UserDisplay, hint, warning, with_causes,
 };
-use provender_foundation::fs;
-use provender_foundation::fs::{ConfinedPath, FileFingerprint};
+use provender_foundation::fs::{self, ConfinedPath, FileFingerprint};
 use provender_foundation::hash::{HashScheme, PackageHash};
 use provender_foundation::task::{parallel_map, run_blocking};
 use provender_foundation::version::{Prereleases, VersionConstraints};
@@ -244,15 +243,14 @@ struct RequiredProviders {
 
 impl RequiredProviders {
     fn new(root: &ConfiguredRoot<'_>, required: Result<ConfigRequirements, Diagnostic>) -> Self {
-        match required
-            .inspect(|required| required.unresolved.warn_if_unsupported(WarningMode::Show))
-        {
-            Ok(required) => Self {
-                is_incomplete: !(required.not_installed.is_empty() && required.failures.is_empty()),
-                providers: (required.requirements.into_iter())
-                    .filter(|(addr, _)| !root.dev_overrides.contains_key(addr))
-                    .collect(),
-            },
+        match required {
+            Ok(required) => {
+                required.unresolved.warn_if_unsupported(WarningMode::Show);
+                let is_complete = required.not_installed.is_empty() && required.failures.is_empty();
+                let mut providers = required.requirements;
+                providers.retain(|addr, _| !root.dev_overrides.contains_key(addr));
+                Self { providers, is_incomplete: !is_complete }
+            }
             Err(error) => {
                 tracing::info!("cannot find the required providers: {}", with_causes(&error));
                 Self { providers: BTreeMap::new(), is_incomplete: true }

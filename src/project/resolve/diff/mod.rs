@@ -326,16 +326,15 @@ impl ProviderChange {
 
     pub(crate) fn describe(&self, addr: &ProviderAddr) -> String {
         match self {
-            Self::Add(None) => format!("`{addr}` is not locked"),
-            Self::Add(Some(version)) => format!("`{addr}` {version} is not locked"),
             Self::Rejected { locked, constraints } => {
                 format!("`{addr}` is locked at {locked}, but `{constraints}` is required")
             }
             Self::Move { locked, selected } => {
                 format!("`{addr}` is locked at {locked}, but {selected} is the newest")
             }
-            Self::Remove => format!("`{addr}` is locked but no longer required"),
-            Self::RemoveForOtherTool => format!("`{addr}` is locked for the other tool"),
+            Self::Add(_) | Self::Remove | Self::RemoveForOtherTool => {
+                self.fact(addr, None).to_string()
+            }
         }
     }
 }
