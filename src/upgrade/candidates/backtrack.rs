@@ -64,7 +64,7 @@ impl BacktrackSearch<'_> {
         release: &DependencyRelease,
     ) -> Option<BTreeSet<DependencyId>> {
         let mut calls = BTreeSet::new();
-        for constraint in excluding_constraints(choice, release) {
+        for constraint in choice.dependency.excluding(&choice.unshared, release) {
             let call = self.movable_call(constraint.owner()?)?;
 
             // Without `--denied`, a call can only go back. That may lift a minimum, or any constraint
@@ -109,19 +109,10 @@ fn is_excluded_by_module(choice: &UpgradeChoice) -> bool {
     let dependency = &choice.dependency;
     let Some(current) = &dependency.current else { return false };
 
-    excluding_constraints(choice, current).any(|constraint| {
+    dependency.excluding(&choice.unshared, current).any(|constraint| {
         constraint.owner().is_some()
             && (dependency.mode.replaces_denied || !requires_newer(constraint, current))
     })
-}
-
-/// The constraints of `choice` that exclude `release` even after an edit.
-fn excluding_constraints<'c>(
-    choice: &'c UpgradeChoice,
-    release: &'c DependencyRelease,
-) -> impl Iterator<Item = &'c Constraint> {
-    let constraints = choice.unshared.iter();
-    constraints.filter(move |constraint| !choice.dependency.can_allow(constraint, release))
 }
 
 /// Whether `constraint`, which excludes `release`, asks for a newer one.

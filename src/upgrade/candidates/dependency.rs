@@ -331,6 +331,15 @@ impl Dependency {
         text.is_empty() || self.parse([text]).allows(release)
     }
 
+    /// Those of `constraints` that exclude `release` even after an edit.
+    pub(super) fn excluding<'c>(
+        &'c self,
+        constraints: &'c [Constraint],
+        release: &'c DependencyRelease,
+    ) -> impl Iterator<Item = &'c Constraint> {
+        constraints.iter().filter(move |constraint| !self.can_allow(constraint, release))
+    }
+
     /// Whether the newest release within the upgrade target differs from the release that the
     /// dependency can keep without an edit.
     pub(super) fn may_move(&self) -> bool {

@@ -290,10 +290,7 @@ impl UpgradeChoice {
         };
 
         let excluding = |constraints: &[Constraint]| -> Vec<_> {
-            let all = constraints.iter();
-            all.filter(|constraint| !self.dependency.can_allow(constraint, release))
-                .map(explain)
-                .collect()
+            self.dependency.excluding(constraints, release).map(explain).collect()
         };
         let own = excluding(&self.unshared);
         if own.is_empty() { excluding(&self.constraints) } else { own }
