@@ -128,11 +128,8 @@ impl DependencyRelease {
     pub fn with_platforms(version: &Version, platforms: Vec<Platform>) -> Self {
         let name = version.to_string();
         let comparable = name.parse().ok();
-        Self::new(
-            name,
-            comparable,
-            DependencyReleaseKind::Provider { version: version.clone(), platforms },
-        )
+        let kind = DependencyReleaseKind::Provider { version: version.clone(), platforms };
+        Self::new(name, comparable, kind)
     }
 
     pub fn from_module(version: &ModuleVersion) -> Self {
@@ -140,11 +137,9 @@ impl DependencyRelease {
     }
 
     pub fn from_tag(tag: VersionTag, commit: CommitId) -> Self {
-        Self::new(
-            tag.to_string(),
-            Some(tag.version().clone()),
-            DependencyReleaseKind::Tag { tag, commit },
-        )
+        let name = tag.to_string();
+        let version = tag.version().clone();
+        Self::new(name, Some(version), DependencyReleaseKind::Tag { tag, commit })
     }
 
     pub fn from_lost_tag(tag: &VersionTag) -> Self {

@@ -157,12 +157,10 @@ async fn install_providers(
             installer.install(&admitted, Some(meta), LockedHashes::Unlocked, &slot).await
         };
         match installed.await {
-            Ok(package) => finished(PackageOutcome::new(
-                id,
-                Action::Installed,
-                Some(package.verdict),
-                package.size,
-            )),
+            Ok(package) => {
+                let verdict = Some(package.verdict);
+                finished(PackageOutcome::new(id, Action::Installed, verdict, package.size))
+            }
             Err(failure) => failed(id, failure),
         }
     };

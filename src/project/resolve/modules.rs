@@ -445,13 +445,8 @@ impl ModuleVisitor for ModuleTrees<'_, '_> {
     async fn fetch(&self, calls: Vec<ResolvedModuleJob>) -> Vec<(ModuleJob, ModuleResult)> {
         let old_entry = |job: &ModuleJob| {
             let tree = self.trees[job.tree_index].as_ref().ok()?;
-            OldEntry::find(
-                tree.locks.modules.as_ref()?,
-                &tree.pins,
-                job,
-                tree.overrides,
-                self.reading.files,
-            )
+            let lock = tree.locks.modules.as_ref()?;
+            OldEntry::find(lock, &tree.pins, job, tree.overrides, self.reading.files)
         };
         self.reading.fetch(calls, old_entry).await
     }

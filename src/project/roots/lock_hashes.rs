@@ -191,14 +191,10 @@ impl HashRules<'_> {
     /// The hashes of the package's own archive that `init` locks. OpenTofu locks those that it has
     /// compared with the source's list.
     fn archive_hashes(self, package: &HashedPackage) -> Vec<&PackageHash> {
+        let listed = package.published.listed.iter();
         match self.tool {
             Tool::Terraform => Vec::new(),
-            Tool::Tofu => package
-                .published
-                .listed
-                .iter()
-                .filter(|hash| package.archive.contains(hash))
-                .collect(),
+            Tool::Tofu => listed.filter(|hash| package.archive.contains(hash)).collect(),
         }
     }
 

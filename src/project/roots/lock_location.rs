@@ -109,17 +109,12 @@ impl CandidateLockPaths {
     /// Chooses the lock files that apply to `unit`. `ignored` has the files that git ignores.
     /// Blocks the thread.
     fn choose(&self, unit: &RootModule, ignored: &BTreeSet<PathBuf>) -> LockFiles {
+        let unit_lock = &self.in_unit.providers.current;
+        let has_providers = |source: &RootModule| covers_providers(source, unit, unit_lock);
+        let has_calls = |source: &RootModule| covers_calls(source, unit);
         let mut chosen = LockFiles {
-            providers: self.choose_file(
-                |files| &files.providers,
-                ignored,
-                |source| covers_providers(source, unit, &self.in_unit.providers.current),
-            ),
-            modules: self.choose_file(
-                |files| &files.modules,
-                ignored,
-                |source| covers_calls(source, unit),
-            ),
+            providers: self.choose_file(|files| &files.providers, ignored, has_providers),
+            modules: self.choose_file(|files| &files.modules, ignored, has_calls),
         };
 
         let providers = &mut chosen.providers;
@@ -258,10 +253,8 @@ pub(crate) async fn update_copies<'r>(
     write_mode: WriteMode,
 ) -> Vec<(PathBuf, Result<PathBuf, Diagnostic>)> {
     let may_have_copy = |root: &&RootModule| {
-        root.lock_files
-            .both()
-            .iter()
-            .any(|file| file.current != file.own.unchecked() || file.copy.is_some())
+        let files = root.lock_files.both();
+        files.iter().any(|file| file.current != file.own.unchecked() || file.copy.is_some())
     };
     let mut units: Vec<_> = roots.into_iter().filter(may_have_copy).cloned().collect();
 

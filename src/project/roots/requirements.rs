@@ -295,11 +295,8 @@ impl ConfigRequirements {
         let problem = if root.is_unit_or_stack() {
             let message = "it may require providers, and there is no lock file that lists them";
             let hint = hint!("run ", Suggestion::lock(), " first");
-            ErrorKind::Local
-                .error(message)
-                .hint(hint)
-                .with_hints(root.is_unit().then_some(COPY_HINT))
-                .into()
+            let error = ErrorKind::Local.error(message).hint(hint);
+            error.with_hints(root.is_unit().then_some(COPY_HINT)).into()
         } else {
             ModuleCallErrorKind::not_installed()
         };

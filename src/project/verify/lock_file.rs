@@ -150,20 +150,16 @@ fn lint_locks(locks: &ProviderLocks, path: &Path) -> Vec<Finding> {
     let mut findings = Vec::new();
     for (addr, lock) in &locks.providers {
         let subject = || FindingSubject::version(addr, &lock.version);
-        let malformed = lock.hashes.iter().filter(|hash| !hash.is_well_formed());
-        findings.extend(malformed.map(|hash| {
-            Finding::new(FindingKind::UnpublishedHash, subject())
-                .at(path)
-                .actual(hash)
-                .because("this hash is malformed")
-        }));
+        for hash in lock.hashes.iter().filter(|hash| !hash.is_well_formed()) {
+            let finding = Finding::new(FindingKind::UnpublishedHash, subject()).at(path);
+            findings.push(finding.actual(hash).because("this hash is malformed"));
+        }
 
         let sorted = lock.sorted_hashes();
         if !lock.hashes.iter().eq(sorted.iter().copied()) {
             let explanation = "the tools write hashes sorted and without duplicates, so something else wrote this list";
-            findings.push(
-                Finding::new(FindingKind::ManuallyEdited, subject()).at(path).because(explanation),
-            );
+            let finding = Finding::new(FindingKind::ManuallyEdited, subject()).at(path);
+            findings.push(finding.because(explanation));
         }
     }
 

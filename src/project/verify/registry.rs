@@ -122,15 +122,11 @@ async fn fetch_locked_releases<'l>(
     let packages = lock_files.locked_packages(&verifier.platforms);
     downloader.reporter.on_plan(packages.len());
 
-    let responses = stream::iter(packages)
-        .map(|(id, locks)| async move {
-            let response =
-                fetch_metadata(source, discovery, &id).instrument(package_span(&id)).await;
-            (response, provider_denial(source, &id.addr, &id.version).await, id, locks)
-        })
-        .buffered(jobs)
-        .collect::<Vec<_>>()
-        .await;
+    let requests = stream::iter(packages).map(|(id, locks)| async move {
+        let response = fetch_metadata(source, discovery, &id).instrument(package_span(&id)).await;
+        (response, provider_denial(source, &id.addr, &id.version).await, id, locks)
+    });
+    let responses: Vec<_> = requests.buffered(jobs).collect().await;
 
     let mut releases = BTreeMap::<_, LockedRelease<'l>>::new();
     let mut unpublished = Vec::new();
@@ -162,12 +158,8 @@ async fn fetch_locked_releases<'l>(
             Ok(None) => {
                 let subject = FindingSubject::version(&id.addr, &id.version);
                 let finding = Finding::new(FindingKind::NotPublished, subject);
-                record(
-                    results,
-                    id,
-                    &locks,
-                    &finding.because("the registry or mirror does not list it"),
-                );
+                let reason = "the registry or mirror does not list it";
+                record(results, id, &locks, &finding.because(reason));
             }
             Err(error) if error.is_unpublished(&id.platform) => {
                 unpublished.push((id, locks, error));

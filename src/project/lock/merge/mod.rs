@@ -157,13 +157,12 @@ async fn merge_files(
     let merges = stream::iter(indices).map(async |index| (index, merge(index).await));
     let results: BTreeMap<_, _> = merges.buffered(request.options.jobs).collect().await;
 
-    let file = |(path, index): (&PathBuf, usize)| {
-        (
-            path.clone(),
-            results[&index].as_ref().map(|files| files[path].clone()).map_err(Clone::clone),
-        )
-    };
-    owners.into_iter().map(file).collect()
+    let mut merged = MergedFiles::new();
+    for (path, index) in owners {
+        let file = results[&index].as_ref().map(|files| Rc::clone(&files[path]));
+        merged.insert(path.clone(), file.map_err(Clone::clone));
+    }
+    merged
 }
 
 impl<'r> Merge<'r> {
@@ -252,7 +251,7 @@ fn postponed_errors<'r>(
         |error: &Diagnostic| error.kind() == ErrorKind::Difference && !error.is_outdated_lock();
     let is_postponed = resolved.errors().any(needs_upgrade)
         && resolved.errors().all(|error| needs_upgrade(error) || is_consequence(error));
-    resolved.errors().filter(|_| is_postponed).collect()
+    if is_postponed { resolved.errors().collect() } else { Vec::new() }
 }
 
 /// Says what the applied `plans` have resolved and given up, and adds their [`postponed_errors`].
@@ -261,10 +260,12 @@ pub(super) fn report_merges(plans: &[&LockPlan<'_>], mode: WriteMode, reporter: 
     let mut losses = BTreeMap::<_, BTreeSet<_>>::new();
     for LockPlan { merge, state, .. } in plans {
         let Some(merge) = merge else { continue };
-        for file in merge.owned_files().filter(|_| !state.has_errors()) {
-            resolved.insert(&file.conflict.path);
-            for sentence in &file.losses {
-                losses.entry(sentence).or_default().extend(state.root.name.clone());
+        if !state.has_errors() {
+            for file in merge.owned_files() {
+                resolved.insert(&file.conflict.path);
+                for sentence in &file.losses {
+                    losses.entry(sentence).or_default().extend(state.root.name.clone());
+                }
             }
         }
         for error in postponed_errors(state.root, &state.resolved) {
