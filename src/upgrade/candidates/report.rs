@@ -291,12 +291,8 @@ impl UpgradePlan<'_> {
 
     /// Whether the user has edited the constraint or the `ref` of `id` since it was locked.
     pub(crate) fn excludes_locked_release(&self, id: &DependencyId) -> bool {
-        self.before.dependencies.get(id).is_some_and(|dependency| {
-            dependency
-                .locked
-                .as_ref()
-                .is_some_and(|locked| !dependency.requirement().allows(locked))
-        })
+        let Some(dependency) = self.before.dependencies.get(id) else { return false };
+        dependency.locked.as_ref().is_some_and(|locked| !dependency.requirement().allows(locked))
     }
 
     /// The releases in a resolution of the upgraded root module.

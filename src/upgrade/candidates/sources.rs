@@ -102,10 +102,8 @@ async fn list_releases(root: &ConfiguredRoot<'_>, package: &DependencyAddr) -> R
 
             for version in listed.iter() {
                 let deprecation = deprecations.get(&version.normalized()).cloned();
-                releases.push(DependencyRelease {
-                    deprecation,
-                    ..DependencyRelease::from_module(version)
-                });
+                let release = DependencyRelease::from_module(version);
+                releases.push(DependencyRelease { deprecation, ..release });
             }
             let hidden = resolver.unlisted_versions(addr).await?;
             unlisted.extend(hidden.keys().map(DependencyRelease::from_module));

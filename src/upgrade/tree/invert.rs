@@ -81,13 +81,11 @@ pub(super) async fn dependencies_on(
             let selected = versions.get(&addr).map(DependencyRelease::from_provider);
             let newer =
                 newer_release(lists, root, DependencyAddr::Provider(addr.clone()), selected).await;
-            let newer =
-                newer.as_ref().and_then(DependencyRelease::provider_version).map(|version| {
-                    NewerVersion {
-                        is_excluded: !provider.constraints.allows(version, Prereleases::ExactOnly),
-                        version: version.to_string(),
-                    }
-                });
+            let version = newer.as_ref().and_then(DependencyRelease::provider_version);
+            let newer = version.map(|version| NewerVersion {
+                is_excluded: !provider.constraints.allows(version, Prereleases::ExactOnly),
+                version: version.to_string(),
+            });
 
             let dependency = DependencyEdge::from_provider(key, provider, versions);
             found.push(DependencyEdge { is_target: true, newer, ..dependency });

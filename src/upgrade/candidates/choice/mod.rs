@@ -315,27 +315,26 @@ impl UpgradeChoice {
         }
 
         let package = &dependency.package;
-        Some(
-            match (&dependency.target, dependency.releases_in_target().next(), &dependency.denial) {
-                (_, _, Some(denial)) if dependency.mode.replaces_denied => denial.clone().into(),
-                (UpgradeTarget::Exactly(version), None, _) if dependency.is_promoted() => {
-                    let message = format!(
-                        "the tested version {version} of `{package}` is denied, or its source lacks it"
-                    );
-                    ErrorKind::NotFound.error(message).hint(
-                        "if a mirror is behind, update it; otherwise upgrade the partner first",
-                    )
-                }
-                (UpgradeTarget::Exactly(version), None, _) => ErrorKind::NotFound
-                    .error(format!("`{package}` has no usable version {version}"))
-                    .hint("name a version that is published, and that no `deny` block matches"),
-                (target, Some(best), _) if target.is_explicit() => self.obstacles_error(best),
-                (_, _, Some(denial)) => {
-                    with_problems(denial.clone().into(), self.binding_constraints())
-                }
-                (_, _, None) => self.conflict(),
-            },
-        )
+        let best = dependency.releases_in_target().next();
+        Some(match (&dependency.target, best, &dependency.denial) {
+            (_, _, Some(denial)) if dependency.mode.replaces_denied => denial.clone().into(),
+            (UpgradeTarget::Exactly(version), None, _) if dependency.is_promoted() => {
+                let message = format!(
+                    "the tested version {version} of `{package}` is denied, or its source lacks it"
+                );
+                ErrorKind::NotFound
+                    .error(message)
+                    .hint("if a mirror is behind, update it; otherwise upgrade the partner first")
+            }
+            (UpgradeTarget::Exactly(version), None, _) => ErrorKind::NotFound
+                .error(format!("`{package}` has no usable version {version}"))
+                .hint("name a version that is published, and that no `deny` block matches"),
+            (target, Some(best), _) if target.is_explicit() => self.obstacles_error(best),
+            (_, _, Some(denial)) => {
+                with_problems(denial.clone().into(), self.binding_constraints())
+            }
+            (_, _, None) => self.conflict(),
+        })
     }
 
     /// The error for a named or promoted `release` that cannot be taken.
@@ -402,10 +401,8 @@ impl UpgradeChoice {
         if let Some(best) = dependency.releases_in_target().next()
             && let Some(blocker) = self.rejection(best)
         {
-            let fact = ReasonDetail::new(
-                best.to_string(),
-                format!("is held back: {}", blocker.describe()),
-            );
+            let held_back = format!("is held back: {}", blocker.describe());
+            let fact = ReasonDetail::new(best.to_string(), held_back);
             lines.push(fact.to_string());
             reason.facts.push(fact);
         }

@@ -27,14 +27,12 @@ const ORIGIN_TIMEOUT: Duration = Duration::from_secs(5);
 pub(super) const OUTSIDE_HINT: &str =
     "the origin is out of reach, and may have a fix; upgrade outside, and then update the mirror";
 
+/// The sources of a root module, a package, and its denied release.
+type OriginKey = (SourceId, DependencyAddr, DependencyRelease);
+
 /// The releases that each origin has, the newest first. Failures are kept, too.
 #[derive(Default)]
-pub(crate) struct OriginReleases(
-    BTreeMap<
-        (SourceId, DependencyAddr, DependencyRelease),
-        Result<Vec<DependencyRelease>, Diagnostic>,
-    >,
-);
+pub(crate) struct OriginReleases(BTreeMap<OriginKey, Result<Vec<DependencyRelease>, Diagnostic>>);
 
 impl OriginReleases {
     /// Gives up the dependencies that would go back because of their mirror, or may do so. Returns
@@ -96,7 +94,8 @@ impl OriginReleases {
         plan: &UpgradePlan<'_>,
         choice: &UpgradeChoice,
     ) -> Result<Option<DependencyRelease>, Diagnostic> {
-        let (root, dependency) = (plan.root, &*choice.dependency);
+        let root = plan.root;
+        let dependency = &*choice.dependency;
         let Some(denied) = dependency.denied_release() else { return Ok(None) };
         if !uses_mirror(context, root, &dependency.package).await {
             return Ok(None);

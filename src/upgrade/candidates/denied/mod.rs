@@ -92,7 +92,9 @@ async fn plan_with_fewest_majors(
         let targets = &request.targets;
         let takes_majors = targets.default == UpgradeTarget::Newest && trial.sharing.is_empty();
         if !takes_majors || trial.stuck.is_subset(&targets.major_steps) {
-            if let Some(origins) = origins.filter(|_| trial.sharing.is_empty()) {
+            if trial.sharing.is_empty()
+                && let Some(origins) = origins
+            {
                 Box::pin(trial.ask_origins(origins, &planner, request.context)).await;
             }
             return Ok(trial);

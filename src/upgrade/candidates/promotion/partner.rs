@@ -65,13 +65,9 @@ impl Partner {
     /// so that it does not get a newer commit than the partner has tested.
     pub(crate) fn moving_entries(&self) -> ModuleLock {
         let packages = self.calls.iter().flat_map(BTreeMap::values);
-        let moving = packages
-            .flat_map(BTreeMap::values)
-            .flatten()
-            .filter(|call| moving_ref(&call.source).is_some());
-        let mut lock = ModuleLock::default();
-        lock.calls.extend(moving.map(|call| (call.key.clone(), call.entry.clone())));
-        lock
+        let calls = packages.flat_map(BTreeMap::values).flatten();
+        let moving = calls.filter(|call| moving_ref(&call.source).is_some());
+        ModuleLock { calls: moving.map(|call| (call.key.clone(), call.entry.clone())).collect() }
     }
 
     /// The calls of the module that `dependency` calls: the same directory of the same package.

@@ -46,10 +46,8 @@ impl UpgradePlan<'_> {
         error: Diagnostic,
     ) -> Diagnostic {
         let PackageId { addr, version, .. } = package;
-        let is_promoted = self
-            .promoted_providers()
-            .get(addr)
-            .is_some_and(|promoted| promoted.version == *version);
+        let promoted = self.promoted_providers();
+        let is_promoted = promoted.get(addr).is_some_and(|lock| lock.version == *version);
         match self.partner {
             Some(partner) if is_promoted && error.kind() == ErrorKind::Verification => {
                 error.with_only_hint(untested_hint(&partner.name, format!("{addr}@{version}")))

@@ -162,8 +162,6 @@ fn installed_provider(
     let versions = installed_versions(&root.working_copy()?, addr);
 
     let requirement = dependency.requirement();
-    versions
-        .iter()
-        .map(DependencyRelease::from_provider)
-        .max_by_key(|release| requirement.allows(release))
+    let releases = versions.iter().map(DependencyRelease::from_provider);
+    releases.max_by_key(|release| requirement.allows(release))
 }
