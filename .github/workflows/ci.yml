@@ -108,7 +108,7 @@ jobs:
           mapfile -t skipped < <(sed -nE 's/^([a-z][^ ]*).*/--skip=\1/p' .ci/wine-faults.txt)
           # Skips the tests that need other programs, which the Linux job has.
           unset PROVENDER_REQUIRE_TOOLS
-          cargo test --locked --test it -- "${skipped[@]}" commands::install commands::mirror commands::login commands::verify
+          cargo test --locked --test it -- "${skipped[@]}" commands::install commands::mirror commands::login commands::verify commands::release_rules::mirror::
       - run: cargo run --locked --example demo
         if: ${{ !cancelled() }}
 

@@ -21,7 +21,7 @@ fn login_is_found_in_documents_as_by_the_tools() {
     for case in document["service_selection"].as_array().unwrap() {
         report.skip(
             &case["services"].to_string(),
-            "is run by the binary, in `commands::login_token`",
+            "is run by the binary, in `commands::login::token`",
         );
     }
 

@@ -25,7 +25,7 @@ fn versions_are_the_union_and_the_first_method_serves() {
         if case["methods"].is_array() {
             report.case(name, chosen(&case));
         } else {
-            report.skip(name, "is run with the whole program: `commands::methods`");
+            report.skip(name, "is run with the whole program: `sources::methods`");
         }
     }
 

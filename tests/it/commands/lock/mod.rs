@@ -1,20 +1,11 @@
-//! `lock`, and the lock files of providers and modules.
+//! `lock`. The rules that it shares with other commands are in `lock_files`.
 
-mod branches;
 mod concurrent;
-mod failed_runs;
 mod fresh_clone;
-mod hash_rules;
-mod ignored;
-mod layout;
 mod merge;
 mod merge_sequences;
 mod minimal;
-mod module_format;
 mod module_tree;
-mod modules;
-mod overrides;
-mod pins;
 mod platforms;
 mod providers;
 mod query_values;
@@ -22,4 +13,3 @@ mod replaced;
 mod stacks;
 mod tool_change;
 mod unpublished;
-mod unused;

@@ -32,9 +32,7 @@ mod many_modules;
 mod mirror_requirements;
 mod module_lock;
 #[cfg(unix)]
-#[cfg(unix)]
 mod module_modes;
-mod module_policy;
 mod modules;
 #[cfg(unix)]
 mod newer_catalogs;
@@ -47,10 +45,8 @@ mod oci_services;
 mod old_releases;
 mod omitted;
 mod patterns;
-mod policy;
 mod prune;
 mod prune_evidence;
-mod recorded_rules;
 mod removed;
 mod reported;
 #[cfg(unix)]
@@ -75,4 +71,7 @@ mod tofu_index;
 mod transfer_losses;
 #[cfg(unix)]
 mod unindexed;
+mod verify;
+#[cfg(unix)]
+mod verify_modules;
 mod without_catalog;

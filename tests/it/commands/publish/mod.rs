@@ -1,6 +1,5 @@
 //! `provender publish` and `provender mirror delete`. Promise 9 is in `security/uploads.rs`.
 
-mod deprecation;
 mod lifetime;
 mod modules;
 mod move_in;

@@ -12,7 +12,7 @@ use provender_test_support::module::call;
 use provender_test_support::repository::git_init;
 use provender_test_support::{Outcome, exit_code};
 
-use super::tags::{deny, vpc};
+use super::git_tags::{deny, vpc};
 
 fn fixture() -> Fixture {
     let net = net_with_versions(["1.0.0", "1.1.0", "1.2.0", "2.0.0"]);

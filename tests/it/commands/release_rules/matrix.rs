@@ -27,7 +27,7 @@ use provender_test_support::server::{TestServer, Transport};
 use provender_test_support::terraform::find_terragrunt;
 use provender_test_support::{Outcome, ProviderSpec, Reply, exit_code};
 
-use super::tags::{LONG_AGO, release};
+use super::git_tags::{LONG_AGO, release};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Source {

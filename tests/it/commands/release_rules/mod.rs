@@ -1,14 +1,15 @@
-//! The rules of the project file, across all kinds of sources and commands.
+//! `deny`, `allow`, `deprecate` and the minimum age, across all kinds of sources and commands.
 
-mod deleted_tags;
+mod allowed_sources;
+mod bypasses;
+#[cfg(unix)]
+mod deprecation;
 mod first_hint;
+mod git_tags;
 mod hints;
-mod locked_age;
 #[cfg(unix)]
 mod matrix;
-mod mirrored_tags;
-mod moved_tags;
-mod moving_tags;
-mod never_off;
-mod public_rules;
-mod tags;
+mod minimum_age;
+mod mirror;
+mod mirror_clients;
+mod mirror_index;

@@ -12,7 +12,6 @@ mod operation;
 mod page;
 mod policy;
 mod providers;
-mod release_dates;
 mod routes;
 mod settings;
 mod sign_in;

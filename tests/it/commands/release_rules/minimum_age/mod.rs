@@ -1,5 +1,10 @@
 //! The minimum age of releases: which versions are held back, and where release dates come from.
 
+mod check;
+mod mirror_dates;
+#[cfg(unix)]
+mod serve;
+
 use std::time::Duration;
 
 use provender_test_support::fixtures::basic::Fixture;

@@ -1,9 +1,15 @@
 //! `provender exec` and its shims, with a script in place of the real tool.
 
-mod checks_stay_on;
+mod added_packages;
 mod hidden_downloads;
+mod module_check;
+mod project_file;
+mod state_providers;
+mod terragrunt_tool;
+mod tool_invocation;
 #[cfg(target_os = "linux")]
 mod tool_version;
+mod unit_of_other_tool;
 
 use std::fs;
 use std::os::unix::process::{CommandExt as _, ExitStatusExt as _};

@@ -1,5 +1,8 @@
 //! `list`: root modules and mirrors.
 
+#[cfg(unix)]
+mod cyclonedx;
+
 use std::collections::BTreeSet;
 use std::fs;
 

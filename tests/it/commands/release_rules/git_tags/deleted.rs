@@ -5,7 +5,7 @@ use insta::assert_snapshot;
 use provender_test_support::exit_code;
 use provender_test_support::repository::{Repository, git};
 
-use super::tags::{deny, pin, release, vpc};
+use super::{deny, pin, release, vpc};
 
 const DOUBT: &str = "is a denied release";
 

@@ -4,7 +4,7 @@ use provender_test_support::exit_code;
 use provender_test_support::fixtures::module_server::ModuleFixture;
 use provender_test_support::repository::{Repository, git};
 
-use super::tags::{LONG_AGO, deny, release, vpc};
+use super::{LONG_AGO, deny, release, vpc};
 
 const LOCK: &str = ".provender.lock.hcl";
 

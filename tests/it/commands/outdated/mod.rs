@@ -1,5 +1,9 @@
 //! `outdated`: the locked, allowed and newest versions of providers.
 
+#[cfg(unix)]
+mod git_tags;
+mod modules;
+
 use insta::assert_snapshot;
 use provender_test_support::fixtures::basic::Fixture;
 use provender_test_support::fixtures::names::HOST;

@@ -3,9 +3,6 @@
 mod autoinclude;
 mod hooks;
 mod moving_sources;
-mod other_tool;
-#[cfg(unix)]
-mod project_tool;
 mod remote_locks;
 mod shared_locks;
 mod stacks;

@@ -1,5 +1,10 @@
 //! Rules for git tags: pinned commits, dates, and `versions`.
 
+mod deleted;
+mod mirrored;
+mod moved_by_publisher;
+mod moving;
+
 use std::fmt::Write as _;
 use std::fs;
 

@@ -4,7 +4,7 @@ use provender_test_support::fixtures::module_server::ModuleFixture;
 use provender_test_support::repository::{Repository, git};
 use provender_test_support::{Outcome, exit_code};
 
-use super::tags::{deny, release, vpc};
+use super::{deny, release, vpc};
 
 /// A mirror of `acme/vpc`, in which the annotated tag `v1` points to v1.2.0, and the branch `v1.1`
 /// to v1.1.0. The root module `old` needs v1.0.0. Also returns the commit of v1.2.0.

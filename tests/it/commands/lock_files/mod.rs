@@ -1,0 +1,12 @@
+//! The rules for lock files that `lock`, `install` and the checks share.
+
+mod branches;
+mod failed_runs;
+mod git_pins;
+mod hashes;
+mod ignored_by_git;
+mod layout;
+mod module_format;
+mod modules;
+mod override_files;
+mod unused_providers;
