@@ -34,7 +34,6 @@ pub(crate) enum ActivityMode {
 }
 
 /// Collects the times at which clients use catalog entries, and writes them to the mirror in the background.
-#[derive(Debug)]
 pub(crate) struct ActivityRecorder {
     mirror: Mirror,
     mode: ActivityMode,

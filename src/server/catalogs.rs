@@ -37,7 +37,6 @@ pub(super) struct CatalogCache {
     slots: Mutex<HashMap<CatalogId, Arc<CatalogSlot>>>,
 }
 
-#[derive(Debug)]
 struct CatalogSlot {
     /// The result of the last check.
     cached: Mutex<Arc<CachedCatalog>>,
@@ -45,7 +44,6 @@ struct CatalogSlot {
     stored: tokio::sync::Mutex<StoredCatalog>,
 }
 
-#[derive(Debug)]
 struct StoredCatalog {
     snapshot: CatalogSnapshot,
     /// When the server last began to check whether the stored catalog has changed.
@@ -53,7 +51,6 @@ struct StoredCatalog {
 }
 
 /// One revision of a catalog, with the statuses that the policy gives it.
-#[derive(Debug)]
 pub(super) struct CachedCatalog {
     pub(super) catalog: Arc<Catalog>,
     /// The entry that clients used most recently, according to the stored catalog.

@@ -176,7 +176,6 @@ pub(crate) fn http_builder(timeout: Duration) -> http1::Builder {
 }
 
 /// PEM files with a certificate chain and its private key.
-#[derive(Debug)]
 pub struct TlsFiles {
     pub certificate: PathBuf,
     pub key: PathBuf,
@@ -218,7 +217,6 @@ pub(crate) fn server_config(
 
 /// A socket whose writes fail once it has accepted nothing for some time. A client that has stopped
 /// reading would otherwise hold the server's resources forever (promise 8).
-#[derive(Debug)]
 struct WriteTimeout {
     socket: TcpStream,
     timeout: Duration,

@@ -33,7 +33,6 @@ use crate::pull_through::PullThrough;
 use crate::state::ServerState;
 
 /// The settings for releases that clients upload with `provender publish`.
-#[derive(Debug)]
 pub(crate) struct PublishingOptions {
     /// The largest accepted upload, in bytes.
     pub(crate) max_upload_size: u64,

@@ -31,7 +31,6 @@ pub(crate) struct Token {
 }
 
 /// A valid line of the token file.
-#[derive(Debug)]
 pub(crate) struct TokenLine {
     name: String,
     secret: Secret,

@@ -45,7 +45,6 @@ const MAX_CONCURRENT_READS: usize = 16;
 const MAX_REFUSED: NonZeroUsize = NonZeroUsize::new(1000).unwrap();
 
 /// The state that coordinates pulls, downloads and evictions.
-#[derive(Debug)]
 pub(super) struct StorageCapacity {
     /// The value of `--max-size`, in bytes.
     limit: Option<u64>,

@@ -38,10 +38,9 @@ pub(crate) struct Notice {
 
 /// The damage, failed pulls and upstream changes that a server reports to its operator. Clones
 /// share them.
-#[derive(Debug, Clone, Default)]
+#[derive(Clone, Default)]
 pub(crate) struct OperatorNotices(Arc<NoticeState>);
 
-#[derive(Debug)]
 struct NoticeState {
     /// The catalogs that are damaged, or that the next check should look at.
     damage: Mutex<HashMap<CatalogId, Damage>>,
@@ -71,7 +70,6 @@ struct Damage {
     suspected: BTreeSet<MirrorPath>,
 }
 
-#[derive(Debug)]
 struct FailureNotice {
     notice: Notice,
     expires: Instant,

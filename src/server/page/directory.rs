@@ -25,7 +25,6 @@ pub(crate) struct CatalogDirectory {
 }
 
 /// A catalog, its address or source, and how it matches a search.
-#[derive(Debug)]
 pub(super) struct NamedCatalog {
     pub(super) id: CatalogId,
     pub(super) name: String,

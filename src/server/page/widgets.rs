@@ -19,7 +19,6 @@ use crate::routing::request::query_parameter;
 const PAGE_LEN: usize = 50;
 
 /// An address or a source, split for a heading.
-#[derive(Debug)]
 pub(super) struct Title<'a> {
     kind: CatalogKind,
     pub(super) host: &'a str,
@@ -180,7 +179,6 @@ pub(super) fn code_block(label: &str, text: &str) -> Markup {
 }
 
 /// One page of a long list.
-#[derive(Debug)]
 pub(super) struct Pagination<'a, T> {
     pub(super) rows: &'a [T],
     /// The page number, starting at 1.

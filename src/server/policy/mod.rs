@@ -58,7 +58,6 @@ struct PolicyState {
 }
 
 /// The rules of the files, together with those that the mirror has recorded.
-#[derive(Debug)]
 struct CombinedRules {
     /// The rules of the files from which `rules` was made.
     files: Arc<Rules>,
@@ -66,7 +65,6 @@ struct CombinedRules {
 }
 
 /// A catalog with the statuses that the rules give it. It must not be written to the mirror.
-#[derive(Debug)]
 pub(super) struct CatalogWithPolicy {
     pub(super) catalog: Arc<Catalog>,
     generation: u64,

@@ -92,7 +92,6 @@ impl Rules {
 }
 
 /// The project files, key files and options from which a server's rules are built.
-#[derive(Debug)]
 pub(crate) struct PolicyFiles {
     /// The nested project files, from the outermost to the innermost.
     pub(crate) project_files: Vec<PathBuf>,

@@ -37,7 +37,6 @@ const SERVICE: &str = "git-upload-pack";
 const SERVICE_LINE: &[u8] = b"001e# service=git-upload-pack\n0000";
 
 /// The server's temporary clones of mirrored repositories, on which it runs `git upload-pack`.
-#[derive(Debug)]
 pub(crate) struct Repositories {
     pub(crate) git: GitClient,
     pub(crate) copies: RepositoryCopies,

@@ -22,8 +22,7 @@ type Fetch<V> = BoxFuture<'static, Result<V, RequestError>>;
 type Cached<V> = (Arc<V>, Instant);
 
 /// Caches responses, which stay fresh for a time to live. "Not found" is never cached.
-#[derive(Debug)]
-pub(super) struct ResponseCache<K: Eq + Hash, V> {
+pub(super) struct ResponseCache<K, V> {
     /// The cached responses. Reading does not update the LRU order, so a full cache drops the
     /// oldest response.
     entries: Arc<Mutex<LruCache<K, Cached<V>>>>,

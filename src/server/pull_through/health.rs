@@ -42,7 +42,7 @@ pub(super) enum HostFailure {
     Timeout,
 }
 
-#[derive(Debug, Default)]
+#[derive(Default)]
 pub(crate) struct UpstreamHealth {
     /// The current outage of each upstream, or `None` if it is up. Only allowed hosts are recorded.
     hosts: Mutex<BTreeMap<Hostname, Option<Outage>>>,
@@ -50,7 +50,6 @@ pub(crate) struct UpstreamHealth {
     packages: Mutex<HashMap<(CatalogId, RequestKind), Instant>>,
 }
 
-#[derive(Debug)]
 struct Outage {
     since: Timestamp,
     /// The package that failed first.

@@ -24,7 +24,6 @@ use crate::pull_through::Upstreams;
 /// The clients that download from upstreams. They apply no release rules. They send credentials
 /// only to hosts that `--allow-host` names, since every client of the server can read the downloads
 /// (promise 6).
-#[derive(Debug)]
 pub(crate) struct OriginClients {
     pub(crate) source: PolicySource,
     pub(crate) modules: ModuleResolver,

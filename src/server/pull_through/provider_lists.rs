@@ -32,11 +32,10 @@ const DATES_TIMEOUT: Duration = Duration::from_secs(7);
 const REUSE_PERIOD: Duration = Duration::from_secs(1);
 
 /// Caches rendered lists briefly, since rendering a long list is slow.
-#[derive(Debug, Default)]
+#[derive(Default)]
 pub(super) struct RecentLists(Mutex<HashMap<(ProviderAddr, ProviderList), RecentList>>);
 
 /// A rendered version list with its inputs, apart from the current time and the release dates.
-#[derive(Debug)]
 struct RecentList {
     upstream: Arc<AvailableVersions>,
     catalog: Arc<Catalog>,

@@ -33,7 +33,6 @@ type Tasks<K, V> = Arc<Mutex<HashMap<K, watch::Receiver<Option<V>>>>>;
 
 /// Runs at most one background task for each key. Concurrent callers with the same key share its
 /// result.
-#[derive(Debug)]
 pub(crate) struct SharedTasks<K, V> {
     tasks: Tasks<K, V>,
     permits: Arc<Semaphore>,

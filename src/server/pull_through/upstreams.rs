@@ -14,7 +14,6 @@ use crate::pull_through::PullThrough;
 const DEFAULT_GIT_HOST: &str = "github.com";
 
 /// The two public registries, GitHub, and the hosts that the operator names.
-#[derive(Debug, Clone)]
 pub(crate) struct Upstreams {
     pub(crate) registries: BTreeSet<Hostname>,
     pub(crate) git_hosts: BTreeSet<Hostname>,

@@ -54,7 +54,6 @@ impl VersionList for UpstreamVersions {
     }
 }
 
-#[derive(Debug)]
 pub(super) struct VersionLists<V> {
     cache: ResponseCache<CatalogId, V>,
     retry_delay: Duration,

@@ -34,7 +34,6 @@ pub(crate) const OFFSET_PARAMETER: &str = "offset";
 ///
 /// The pipeline parses each request with [`Self::parse`]. Both the access check and the choice of
 /// handler use that one value, so they cannot interpret a path differently.
-#[derive(Debug)]
 pub(crate) enum Route {
     Health,
     Readiness,
@@ -66,7 +65,6 @@ pub(crate) enum Route {
 }
 
 /// The provider registry protocol and the network mirror protocol.
-#[derive(Debug)]
 pub(crate) enum ProviderRoute {
     List(ProviderList),
     /// `VERSION`: the release date of a version.
@@ -91,7 +89,6 @@ pub(crate) enum ProviderList {
 }
 
 /// A request for SHA256SUMS or its signature.
-#[derive(Debug)]
 pub(crate) struct ChecksumsRoute {
     pub(crate) version: Version,
     pub(crate) part: ChecksumsPart,
@@ -104,7 +101,6 @@ pub(crate) struct ChecksumsRoute {
 }
 
 /// The module registry protocol. Versions have their normal form.
-#[derive(Debug)]
 pub(crate) enum ModuleRoute {
     /// `versions`: the list of the module's versions.
     Versions,
@@ -126,7 +122,6 @@ pub(crate) enum GitRoute {
 }
 
 /// The pages: `/`, and everything below `/-/`. No hostname is `-`, so no package path collides.
-#[derive(Debug)]
 pub(crate) enum PageRoute {
     Home,
     Setup,
@@ -158,7 +153,6 @@ pub(crate) enum SignInRoute {
 }
 
 /// A request of a registry protocol that does not say which registry it means.
-#[derive(Debug)]
 pub(crate) struct UnqualifiedRoute {
     pub(crate) service: Service,
     pub(crate) namespace: String,
@@ -167,7 +161,6 @@ pub(crate) struct UnqualifiedRoute {
 }
 
 /// A request for the names of a registry's providers or modules.
-#[derive(Debug)]
 pub(crate) struct ListingRoute {
     pub(crate) service: Service,
     /// The registry to list; `None` for [`DEFAULT_HOST`], which means this server itself.

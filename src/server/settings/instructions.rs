@@ -22,7 +22,6 @@ const DOWNLOAD_DIRS: [&str; 4] = [
 ];
 
 /// The properties of a server that determine the setup commands.
-#[derive(Debug)]
 pub(crate) struct ClientSetup<'u> {
     url: &'u BaseUrl,
     /// If set, the downloaded files contain the client's token.
@@ -31,7 +30,6 @@ pub(crate) struct ClientSetup<'u> {
 }
 
 /// Shell commands, and the text that introduces them, without its final colon.
-#[derive(Debug)]
 pub(crate) struct SetupStep {
     pub(crate) title: &'static str,
     pub(crate) commands: String,

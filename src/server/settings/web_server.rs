@@ -19,7 +19,6 @@ use crate::settings::{BaseUrl, ClientSettings};
 const EXAMPLE_ROOT: &str = "/srv/mirror";
 
 /// Which file `mirror settings` generates, for a mirror that a static web server serves.
-#[derive(Debug)]
 pub struct SettingsRequest<'a> {
     /// The mirror's location; `None` for the configured mirror.
     pub mirror: Option<&'a str>,

@@ -23,7 +23,6 @@ const MAX_RESPONSE_SIZE: u64 = 1 << 20;
 /// The scopes with the user's name.
 const NAME_SCOPES: [&str; 2] = ["email", "profile"];
 
-#[derive(Debug)]
 pub(crate) struct Issuer {
     pub(super) options: SignInOptions,
     http: Client,
@@ -31,7 +30,7 @@ pub(crate) struct Issuer {
 }
 
 /// The document at `.well-known/openid-configuration` (OIDC Discovery 3).
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize)]
 struct Metadata {
     issuer: String,
     authorization_endpoint: Endpoint,
@@ -43,7 +42,6 @@ struct Metadata {
 
 /// A URL of the issuer that uses https or loopback, so that no secret crosses the network
 /// unencrypted (promise 5).
-#[derive(Debug)]
 struct Endpoint(Url);
 
 /// A successful or failed response of the token endpoint (OIDC Core 3.1.3.3 and 3.1.3.4).

@@ -154,7 +154,6 @@ impl DocsKey {
 
 /// The rendered documentation of recently viewed modules. Failures are not cached, so a repaired
 /// package shows at once.
-#[derive(Debug)]
 pub(crate) struct DocumentationCache {
     entries: Mutex<LruCache<DocsKey, Arc<Documentation>>>,
     reads: SharedTasks<DocsKey, Outcome>,

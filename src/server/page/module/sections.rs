@@ -17,7 +17,7 @@ use crate::page::widgets::{prose, query_link};
 const MAX_SECTION_BYTES: usize = 2 << 20;
 
 /// The rendered documentation of one directory.
-#[derive(Debug, Default)]
+#[derive(Default)]
 pub(super) struct Documentation {
     sections: Vec<Section>,
     /// Why inputs, outputs or providers may be missing.
@@ -25,7 +25,6 @@ pub(super) struct Documentation {
     pub(super) submodules: BTreeSet<String>,
 }
 
-#[derive(Debug)]
 struct Section {
     title: &'static str,
     /// The number of rows, if the section is a list.
