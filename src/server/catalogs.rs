@@ -2,12 +2,10 @@
 //! request.
 
 use std::collections::HashMap;
-use std::num::NonZeroUsize;
 use std::sync::Arc;
 use std::time::Instant;
 
 use bytes::Bytes;
-use lru::LruCache;
 use parking_lot::Mutex;
 
 use provender_foundation::address::Platform;
@@ -17,13 +15,14 @@ use provender_mirror::backend::Revision;
 use provender_mirror::{Catalog, CatalogId, CatalogSnapshot, Entry, EntryId, Mirror};
 
 use crate::error::RequestError;
+use crate::lru_map::LruMap;
 use crate::monitoring::notices::OperatorNotices;
 use crate::policy::{CatalogWithPolicy, ReloadablePolicy};
 use crate::routing::routes::ProviderList;
 use crate::settings::BaseUrl;
 
 /// How many rendered documents are kept for each catalog.
-const MAX_DOCUMENTS: NonZeroUsize = NonZeroUsize::new(64).unwrap();
+const MAX_DOCUMENTS: usize = 64;
 
 /// The parsed catalogs of the served mirror, with the release rules applied.
 ///
@@ -59,7 +58,7 @@ pub(super) struct CachedCatalog {
     /// When a check began that has found this revision in a directory.
     confirmed: Mutex<Option<Instant>>,
     with_policy: CatalogWithPolicy,
-    documents: Mutex<LruCache<DocumentKey, Bytes>>,
+    documents: LruMap<DocumentKey, Bytes, MAX_DOCUMENTS>,
 }
 
 /// Identifies a rendered document within its catalog.
@@ -212,7 +211,7 @@ impl CachedCatalog {
             revision,
             confirmed: Mutex::default(),
             with_policy,
-            documents: Mutex::new(LruCache::sparse(MAX_DOCUMENTS)),
+            documents: LruMap::default(),
         })
     }
 

@@ -8,7 +8,7 @@
 //! that catalog or one of its listed packages. So a client cannot read other files (promise 9).
 //!
 //! - `startup` has `serve`, which decides on the mirror, pull-through and access.
-//! - `connection` accepts connections. `reload` follows changing files.
+//! - `connection` accepts connections. `reload` follows changing files. `lru_map` limits caches.
 //! - `routing` parses a request, applies `access`, and calls `protocol`, `settings` or `page`.
 //! - `protocol` answers the tools and git.
 //! - `sign_in` issues tokens to the users of an OIDC issuer.
@@ -28,6 +28,7 @@ mod capacity;
 mod catalogs;
 mod connection;
 mod error;
+mod lru_map;
 mod monitoring;
 mod page;
 mod policy;

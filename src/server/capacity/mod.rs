@@ -13,7 +13,6 @@ mod maintenance;
 
 use std::collections::{BTreeSet, HashMap};
 use std::fmt;
-use std::num::NonZeroUsize;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
@@ -21,7 +20,6 @@ use std::time::{Duration, Instant};
 use async_trait::async_trait;
 use axum::http::StatusCode;
 use futures_util::{FutureExt as _, StreamExt as _, stream};
-use lru::LruCache;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
@@ -30,6 +28,7 @@ use provender_mirror::{Catalog, CatalogId, EntryId, Mirror, MirrorPath, PackageF
 
 use crate::capacity::eviction::{EntryKey, SpaceRequest, UseCounts, UseGuard, free_space};
 use crate::error::RequestError;
+use crate::lru_map::LruMap;
 use crate::state::ServerState;
 
 pub(super) use decision::InsufficientSpace;
@@ -42,9 +41,10 @@ const MEASURE_TIMEOUT: Duration = Duration::from_secs(3);
 const MAX_CONCURRENT_READS: usize = 16;
 /// How many sizes of packages that did not fit are remembered. Clients choose the packages, so the
 /// number needs a limit.
-const MAX_REFUSED: NonZeroUsize = NonZeroUsize::new(1000).unwrap();
+const MAX_REFUSED: usize = 1000;
 
 /// The state that coordinates pulls, downloads and evictions.
+#[derive(Default)]
 pub(super) struct StorageCapacity {
     /// The value of `--max-size`, in bytes.
     limit: Option<u64>,
@@ -57,7 +57,7 @@ pub(super) struct StorageCapacity {
     deleting: tokio::sync::Mutex<()>,
     insufficient_space: Mutex<Option<InsufficientSpace>>,
     /// The sizes of the packages that did not fit, so that a retry fails without a download.
-    refused: Mutex<LruCache<EntryKey, u64>>,
+    refused: LruMap<EntryKey, u64, MAX_REFUSED>,
     /// The catalogs that the maintenance task must check, e.g. after an upload or a failed pull or
     /// eviction.
     unfinished: Mutex<BTreeSet<CatalogId>>,
@@ -85,22 +85,7 @@ pub(super) struct StorageUsage {
 impl StorageCapacity {
     /// Creates the state for a mirror of at most `limit` bytes; `None` means no limit.
     pub(super) fn new(limit: Option<u64>) -> Self {
-        Self {
-            limit,
-            in_use: UseCounts::default(),
-            reserved: Mutex::default(),
-            deciding: tokio::sync::Mutex::default(),
-            deleting: tokio::sync::Mutex::default(),
-            insufficient_space: Mutex::default(),
-            refused: Mutex::new(LruCache::sparse(MAX_REFUSED)),
-            unfinished: Mutex::default(),
-            needs_maintenance: Notify::default(),
-            measured: tokio::sync::Mutex::default(),
-            last_usage: Mutex::default(),
-            has_changed: AtomicBool::default(),
-            evictions: AtomicU64::default(),
-            evicted_bytes: AtomicU64::default(),
-        }
+        Self { limit, ..Self::default() }
     }
 
     /// Keeps this server from evicting an entry while the guard exists.

@@ -3,12 +3,10 @@
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
-use std::num::NonZeroUsize;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use jiff::Timestamp;
-use lru::LruCache;
 use parking_lot::Mutex;
 
 use provender_foundation::diagnostic::{ShellWords, shell};
@@ -16,10 +14,12 @@ use provender_foundation::secret::sanitize_server_text;
 use provender_mirror::index::join_versions;
 use provender_mirror::{Catalog, CatalogId, Entry, EntryId, MirrorPath, Status};
 
+use crate::lru_map::LruMap;
+
 /// How many failed pulls are remembered. Clients choose the packages, so the number needs a limit.
 const MAX_FAILURES: usize = 100;
 const MAX_NOTICES: usize = 200;
-const MAX_LOGGED: NonZeroUsize = NonZeroUsize::new(4096).unwrap();
+const MAX_LOGGED: usize = 4096;
 /// How long repeats of a log line are suppressed.
 const LOG_INTERVAL: Duration = Duration::from_hours(1);
 
@@ -41,6 +41,7 @@ pub(crate) struct Notice {
 #[derive(Clone, Default)]
 pub(crate) struct OperatorNotices(Arc<NoticeState>);
 
+#[derive(Default)]
 struct NoticeState {
     /// The catalogs that are damaged, or that the next check should look at.
     damage: Mutex<HashMap<CatalogId, Damage>>,
@@ -49,18 +50,7 @@ struct NoticeState {
     failures: Mutex<HashMap<(CatalogId, EntryId), FailureNotice>>,
     /// The upstream changes that each catalog records. No list is empty.
     changes: Mutex<HashMap<CatalogId, Vec<Notice>>>,
-    logged: Mutex<LruCache<String, Instant>>,
-}
-
-impl Default for NoticeState {
-    fn default() -> Self {
-        Self {
-            damage: Mutex::default(),
-            failures: Mutex::default(),
-            changes: Mutex::default(),
-            logged: Mutex::new(LruCache::sparse(MAX_LOGGED)),
-        }
-    }
+    logged: LruMap<String, Instant, MAX_LOGGED>,
 }
 
 #[derive(Debug, Default)]

@@ -11,26 +11,25 @@
 mod dates;
 mod rules;
 
-use std::num::NonZeroUsize;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use jiff::Timestamp;
-use lru::LruCache;
 use parking_lot::Mutex;
 use tokio::task::JoinSet;
 
 use provender_foundation::diagnostic::{Diagnostic, with_causes};
 use provender_mirror::{Catalog, CatalogId, Entry, EntryId, Mirror, Status};
 
+use crate::lru_map::LruMap;
 use crate::reload::{Reloadable, StaleValue};
 
 pub(crate) use rules::PolicyFiles;
 pub(super) use rules::Rules;
 
 /// How many dates are cached. They take about 20 MiB.
-const MAX_DATES: NonZeroUsize = NonZeroUsize::new(50_000).unwrap();
+const MAX_DATES: usize = 50_000;
 
 /// How often stored documents cause a request for the recorded rules of a remote mirror.
 const REMOTE_POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -51,7 +50,7 @@ struct PolicyState {
     /// When its last finished look at the mirror began.
     last_poll: Mutex<Option<Instant>>,
     /// The release dates of upstream versions. A value is `None` if the origin reports no date.
-    dates: Mutex<LruCache<(CatalogId, EntryId), Option<Timestamp>>>,
+    dates: LruMap<(CatalogId, EntryId), Option<Timestamp>, MAX_DATES>,
     /// A counter that invalidates each [`CatalogWithPolicy`]. It grows whenever new rules or a new
     /// release date can change a status.
     generation: AtomicU64,
@@ -76,7 +75,7 @@ impl ReloadablePolicy {
     /// Reads the rules from `files`. Fails if a file is invalid.
     pub(crate) fn load(files: PolicyFiles) -> Result<Self, Diagnostic> {
         let rules = Reloadable::load("rules", files.paths(), move || files.read(), None)?;
-        let dates = Mutex::new(LruCache::sparse(MAX_DATES));
+        let dates = LruMap::default();
         let combined = Mutex::new(CombinedRules { files: rules.current(), rules: rules.current() });
         let next_poll = Mutex::new(Instant::now());
         let generation = AtomicU64::default();

@@ -1,19 +1,17 @@
 //! The last good responses of upstreams.
 
 use std::hash::Hash;
-use std::num::NonZeroUsize;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use futures_util::future::BoxFuture;
-use lru::LruCache;
-use parking_lot::Mutex;
 
 use crate::error::RequestError;
+use crate::lru_map::LruMap;
 use crate::pull_through::tasks::{SharedTasks, UpstreamWait};
 use crate::pull_through::upstream_timeout;
 
-const MAX_ENTRIES: NonZeroUsize = NonZeroUsize::new(1000).unwrap();
+const MAX_ENTRIES: usize = 1000;
 const MAX_REQUESTS: usize = 64;
 
 type Fetch<V> = BoxFuture<'static, Result<V, RequestError>>;
@@ -25,7 +23,7 @@ type Cached<V> = (Arc<V>, Instant);
 pub(super) struct ResponseCache<K, V> {
     /// The cached responses. Reading does not update the LRU order, so a full cache drops the
     /// oldest response.
-    entries: Arc<Mutex<LruCache<K, Cached<V>>>>,
+    entries: Arc<LruMap<K, Cached<V>, MAX_ENTRIES>>,
     requests: SharedTasks<K, Result<Arc<V>, RequestError>>,
     ttl: Duration,
 }
@@ -36,8 +34,7 @@ where
     V: Send + Sync + 'static,
 {
     pub(super) fn new(ttl: Duration) -> Self {
-        let entries = Arc::new(Mutex::new(LruCache::sparse(MAX_ENTRIES)));
-        Self { entries, requests: SharedTasks::new(MAX_REQUESTS), ttl }
+        Self { entries: Arc::default(), requests: SharedTasks::new(MAX_REQUESTS), ttl }
     }
 
     /// Returns the cached response for `key` if it is fresh, and runs `fetch` otherwise. If that
@@ -106,10 +103,10 @@ mod tests {
         assert!(cache.get(0, Box::pin(async { Err(RequestError::not_found()) })).await.is_err());
         assert!(cache.entries.lock().is_empty());
 
-        for key in 0..MAX_ENTRIES.get() + 10 {
+        for key in 0..MAX_ENTRIES + 10 {
             assert_eq!(*cache.get(key, Box::pin(async move { Ok(key) })).await.unwrap(), key);
         }
-        assert_eq!(cache.entries.lock().len(), MAX_ENTRIES.get());
+        assert_eq!(cache.entries.lock().len(), MAX_ENTRIES);
     }
 
     #[tokio::test]

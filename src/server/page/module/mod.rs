@@ -16,19 +16,17 @@ mod submodules;
 pub(crate) use submodules::SubmoduleIndex;
 
 use std::collections::BTreeSet;
-use std::num::NonZeroUsize;
 use std::path::Path;
 use std::sync::Arc;
 
-use lru::LruCache;
 use maud::{Markup, html};
-use parking_lot::Mutex;
 
 use provender_foundation::diagnostic::{Diagnostic, with_causes};
 use provender_foundation::hash::Sha256Digest;
 use provender_foundation::task::run_blocking;
 use provender_mirror::{Catalog, CatalogId, Entry, EntryId, PackageFile};
 
+use crate::lru_map::LruMap;
 use crate::page::module::contents::ModuleContents;
 use crate::page::module::sections::Documentation;
 use crate::pull_through::SharedTasks;
@@ -115,7 +113,7 @@ fn notice(reason: &str) -> Markup {
     html! { section.notice.warn { h2 { "No documentation" } p { (reason) } } }
 }
 
-const MAX_ENTRIES: NonZeroUsize = NonZeroUsize::new(64).unwrap();
+const MAX_ENTRIES: usize = 64;
 const MAX_CACHED_BYTES: usize = 16 << 20;
 const MAX_CONCURRENT_READS: usize = 2;
 
@@ -155,16 +153,13 @@ impl DocsKey {
 /// The rendered documentation of recently viewed modules. Failures are not cached, so a repaired
 /// package shows at once.
 pub(crate) struct DocumentationCache {
-    entries: Mutex<LruCache<DocsKey, Arc<Documentation>>>,
+    entries: LruMap<DocsKey, Arc<Documentation>, MAX_ENTRIES>,
     reads: SharedTasks<DocsKey, Outcome>,
 }
 
 impl Default for DocumentationCache {
     fn default() -> Self {
-        Self {
-            entries: Mutex::new(LruCache::sparse(MAX_ENTRIES)),
-            reads: SharedTasks::new(MAX_CONCURRENT_READS),
-        }
+        Self { entries: LruMap::default(), reads: SharedTasks::new(MAX_CONCURRENT_READS) }
     }
 }
 
@@ -246,7 +241,7 @@ mod tests {
 
     #[test]
     fn full_cache_drops_the_least_recently_used_entry() {
-        for (size, capacity) in [(1, MAX_ENTRIES.get()), (MAX_CACHED_BYTES / 4, 4)] {
+        for (size, capacity) in [(1, MAX_ENTRIES), (MAX_CACHED_BYTES / 4, 4)] {
             let mut documentation = Documentation::default();
             documentation.submodules.insert("a".repeat(size));
             let documentation = Arc::new(documentation);
