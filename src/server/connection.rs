@@ -185,7 +185,7 @@ impl TlsFiles {
     /// Loads the files.
     ///
     /// Fails if one is invalid, or if the key does not match the certificate.
-    pub(crate) fn load(self) -> Result<Reloadable<ServerConfig>, Diagnostic> {
+    pub(crate) fn load(self) -> Result<Arc<Reloadable<ServerConfig>>, Diagnostic> {
         let paths = vec![self.certificate.clone(), self.key.clone()];
         Reloadable::load("certificate", paths, move || self.read(), None)
     }

@@ -14,14 +14,12 @@ use provender_foundation::task::run_blocking;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
-/// A value that is read from files, and read again when they change. Clones share it.
+/// A value that is read from files, and read again when they change.
 ///
 /// Startup loads the certificate, the tokens, the secrets and the rules this way, and fails if a
 /// file is invalid. Afterwards there is always a value: a failed reload keeps the old value, or
 /// uses the [`Fallback`].
-pub(crate) struct Reloadable<T>(Arc<ReloadState<T>>);
-
-struct ReloadState<T> {
+pub(crate) struct Reloadable<T> {
     name: &'static str,
     paths: Vec<PathBuf>,
     read: Box<dyn Fn() -> Result<T, Diagnostic> + Send + Sync>,
@@ -58,43 +56,36 @@ impl<T: Send + Sync + 'static> Reloadable<T> {
         paths: Vec<PathBuf>,
         read: impl Fn() -> Result<T, Diagnostic> + Send + Sync + 'static,
         fallback: Option<Fallback<T>>,
-    ) -> Result<Self, Diagnostic> {
+    ) -> Result<Arc<Self>, Diagnostic> {
         let last_read = Mutex::new(LastRead { files: file_states(&paths), is_valid: true });
         let value = RwLock::new(Arc::new(read()?));
 
-        Ok(Self(Arc::new(ReloadState {
-            name,
-            paths,
-            read: Box::new(read),
-            fallback,
-            value,
-            last_read,
-        })))
+        Ok(Arc::new(Self { name, paths, read: Box::new(read), fallback, value, last_read }))
     }
 
     pub(crate) fn current(&self) -> Arc<T> {
-        Arc::clone(&self.0.value.read())
+        Arc::clone(&self.value.read())
     }
 
     /// Describes the failed reload; `None` if the last read of the files succeeded.
     pub(super) fn stale(&self) -> Option<StaleValue> {
-        let effect = self.0.fallback.as_ref().map(|fallback| fallback.effect);
-        let stale = StaleValue { name: self.0.name, effect };
-        (!self.0.last_read.lock().is_valid).then_some(stale)
+        let effect = self.fallback.as_ref().map(|fallback| fallback.effect);
+        let stale = StaleValue { name: self.name, effect };
+        (!self.last_read.lock().is_valid).then_some(stale)
     }
 
     /// Starts a task that reloads the value when a file changes and on SIGHUP, and then calls
     /// `on_reload`. A failed reload is retried, since its cause may be transient.
     pub(super) fn watch(
-        &self,
+        self: &Arc<Self>,
         tasks: &mut JoinSet<()>,
         on_reload: impl Fn() + Clone + Send + 'static,
     ) {
-        if self.0.paths.is_empty() {
+        if self.paths.is_empty() {
             return;
         }
 
-        let watched = self.clone();
+        let watched = Arc::clone(self);
         let mut hangups = hangups();
         tasks.spawn(async move {
             let mut previous = Vec::new();
@@ -104,26 +95,24 @@ impl<T: Send + Sync + 'static> Reloadable<T> {
                     () = tokio::time::sleep(POLL_INTERVAL) => false,
                 };
 
-                let shared = Arc::clone(&watched.0);
+                let shared = Arc::clone(&watched);
                 let current = run_blocking(move || file_states(&shared.paths)).await;
                 let has_changed =
-                    watched.stale().is_some() || watched.0.last_read.lock().files != current;
+                    watched.stale().is_some() || watched.last_read.lock().files != current;
                 // Wait until two polls agree, because a half-written file may be valid but
                 // incomplete.
                 let is_stable = current == previous;
                 previous.clone_from(&current);
 
                 if is_requested || (has_changed && is_stable) {
-                    let shared = Arc::clone(&watched.0);
+                    let shared = Arc::clone(&watched);
                     let on_reload = on_reload.clone();
                     run_blocking(move || shared.reload(current, on_reload)).await;
                 }
             }
         });
     }
-}
 
-impl<T> ReloadState<T> {
     /// Reads the value again, with blocking I/O. `files` is the current metadata of its files.
     /// Calls `on_reload` before it logs a change, so that the change is in effect when it appears in the log.
     fn reload(&self, files: Vec<Option<FileFingerprint>>, on_reload: impl Fn()) {
@@ -148,12 +137,6 @@ impl<T> ReloadState<T> {
             (Err(_), Some(_)) => {}
             (Err(error), None) => tracing::warn!("keeping the old {name}: {}", with_causes(&error)),
         }
-    }
-}
-
-impl<T> Clone for Reloadable<T> {
-    fn clone(&self) -> Self {
-        Self(Arc::clone(&self.0))
     }
 }
 

@@ -36,7 +36,7 @@ use crate::upload::PublishingOptions;
 /// share one mirror.
 pub(super) struct ServerState {
     pub(super) access: ReloadableAccess,
-    pub(super) tls: Option<Reloadable<ServerConfig>>,
+    pub(super) tls: Option<Arc<Reloadable<ServerConfig>>>,
     pub(super) host_check: HostPolicy,
     pub(super) readiness: Readiness,
     pub(super) namespaces: Namespaces,

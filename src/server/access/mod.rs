@@ -211,11 +211,11 @@ impl Identity<'_> {
 /// The reloadable tokens and secrets from which an [`AccessControl`] is built.
 pub(crate) struct AccessSources {
     /// The lines of the token file; `None` without `--token-file`.
-    pub(crate) tokens: Option<Reloadable<Vec<TokenLine>>>,
+    pub(crate) tokens: Option<Arc<Reloadable<Vec<TokenLine>>>>,
     /// The secret that signs logins and download URLs; empty if the server has none.
-    pub(crate) signing_secret: Reloadable<Vec<u8>>,
+    pub(crate) signing_secret: Arc<Reloadable<Vec<u8>>>,
     /// The issuer, and the client secret.
-    pub(crate) sign_in: Option<(Arc<Issuer>, Reloadable<Secret>)>,
+    pub(crate) sign_in: Option<(Arc<Issuer>, Arc<Reloadable<Secret>>)>,
     pub(crate) opens_public_packages: bool,
 }
 
@@ -257,7 +257,7 @@ impl ReloadableAccess {
     /// The secrets whose files are invalid.
     pub(crate) fn stale(&self) -> Vec<StaleValue> {
         let AccessSources { tokens, signing_secret, sign_in, .. } = &*self.sources;
-        let tokens = tokens.as_ref().and_then(Reloadable::stale);
+        let tokens = tokens.as_deref().and_then(Reloadable::stale);
         let client_secret = sign_in.as_ref().and_then(|(_, secret)| secret.stale());
 
         [tokens, signing_secret.stale(), client_secret].into_iter().flatten().collect()
@@ -274,7 +274,7 @@ impl ReloadableAccess {
 impl AccessSources {
     fn combine(&self) -> AccessControl {
         let secret = self.signing_secret.current();
-        let lines = self.tokens.as_ref().map(Reloadable::current).unwrap_or_default();
+        let lines = self.tokens.as_deref().map(Reloadable::current).unwrap_or_default();
         let sign_in = self.sign_in.as_ref().map(|(issuer, client_secret)| SignIn {
             issuer: Arc::clone(issuer),
             client_secret: Secret::clone(&client_secret.current()),

@@ -130,7 +130,7 @@ fn server_problems(state: &ServerState, usage: Option<&StorageUsage>) -> Vec<Mar
     }
 
     let mut stale = state.access.stale();
-    stale.extend(state.tls.as_ref().and_then(Reloadable::stale));
+    stale.extend(state.tls.as_deref().and_then(Reloadable::stale));
     stale.extend(state.policy.stale());
     for StaleValue { name, effect } in stale {
         let detail = match effect {

@@ -43,7 +43,7 @@ const REMOTE_POLL_INTERVAL: Duration = Duration::from_secs(1);
 pub(crate) struct ReloadablePolicy(Arc<PolicyState>);
 
 struct PolicyState {
-    rules: Reloadable<Rules>,
+    rules: Arc<Reloadable<Rules>>,
     combined: Mutex<CombinedRules>,
     /// When [`ReloadablePolicy::poll_recorded`] may ask a remote mirror again.
     next_poll: Mutex<Instant>,

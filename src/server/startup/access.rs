@@ -72,7 +72,10 @@ pub(super) fn load_access(
 
 /// Loads the token file. If an edit makes a line invalid, the server uses the remaining valid
 /// lines, so that a typo cannot keep a revoked token alive.
-fn load_tokens(path: &Path, has_sign_in: bool) -> Result<Reloadable<Vec<TokenLine>>, Diagnostic> {
+fn load_tokens(
+    path: &Path,
+    has_sign_in: bool,
+) -> Result<Arc<Reloadable<Vec<TokenLine>>>, Diagnostic> {
     let read = {
         let path = path.to_owned();
         move || match read_token_file(&path)? {
@@ -126,7 +129,7 @@ fn issuer(context: &RunContext<'_>, options: SignInOptions) -> Result<Arc<Issuer
 fn load_signing_secret(
     source: SecretSource,
     has_sign_in: bool,
-) -> Result<Reloadable<Vec<u8>>, Diagnostic> {
+) -> Result<Arc<Reloadable<Vec<u8>>>, Diagnostic> {
     let paths = Vec::from_iter(source.file.clone());
     let read = move || {
         let secret = source.read()?.trim_ascii().to_vec();
@@ -150,7 +153,7 @@ pub(crate) fn random_secret() -> Vec<u8> {
     random_bytes::<MIN_SIGNING_SECRET_LEN>().expect("the system has random numbers").into()
 }
 
-fn load_client_secret(source: SecretSource) -> Result<Reloadable<Secret>, Diagnostic> {
+fn load_client_secret(source: SecretSource) -> Result<Arc<Reloadable<Secret>>, Diagnostic> {
     let paths = Vec::from_iter(source.file.clone());
     let read = move || {
         let bytes = source.read()?;
