@@ -8,12 +8,10 @@
 
 use std::ops::RangeInclusive;
 
-use serde::Deserialize;
 use serde_json::Value;
 use url::Url;
 
 use provender_foundation::address::Hostname;
-use provender_foundation::json;
 use provender_foundation::secret::RedactedUrl;
 
 use crate::http::is_https_or_loopback;
@@ -24,32 +22,6 @@ const MIN_PORT: u16 = 1024;
 
 /// The only host for which the user may be asked for a password (the protocol page, "grant types").
 const PASSWORD_HOST: &str = "app.terraform.io";
-
-/// The value of `login.v1` in a discovery document. A field of the wrong type is `None`, and the
-/// elements of lists have any type, because the tools check them one by one.
-#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
-#[serde(default)]
-pub(crate) struct LoginServiceResponse {
-    #[serde(deserialize_with = "json::invalid_as_none")]
-    pub(crate) client: Option<String>,
-    #[serde(deserialize_with = "json::invalid_as_none")]
-    pub(crate) grant_types: Option<Vec<Value>>,
-    #[serde(deserialize_with = "json::invalid_as_none")]
-    pub(crate) authz: Option<String>,
-    #[serde(deserialize_with = "json::invalid_as_none")]
-    pub(crate) token: Option<String>,
-    #[serde(deserialize_with = "json::invalid_as_none")]
-    pub(crate) ports: Option<Vec<Value>>,
-    #[serde(deserialize_with = "json::invalid_as_none")]
-    pub(crate) scopes: Option<Vec<Value>>,
-}
-
-impl Default for LoginServiceResponse {
-    fn default() -> Self {
-        let grant_types = Some(vec!["authz_code".into()]);
-        Self { client: None, grant_types, authz: None, token: None, ports: None, scopes: None }
-    }
-}
 
 /// The contents of `login.v1`, with defaults filled in.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -145,24 +117,26 @@ impl LoginService {
         if !value.is_object() {
             return Err(LoginServiceError::NotAnObject);
         }
-        let response =
-            LoginServiceResponse::deserialize(value).map_err(|_| LoginServiceError::NotAnObject)?;
 
-        let client = response.client.ok_or(LoginServiceError::MissingClient)?;
-        let grant_types =
-            parse_grant_types(&response.grant_types.ok_or(LoginServiceError::GrantTypesNotList)?);
+        // As in the tools, a member of the wrong type counts as missing, except `grant_types`.
+        let client = value["client"].as_str().ok_or(LoginServiceError::MissingClient)?;
 
+        let grant_types = match value.get("grant_types") {
+            None => vec!["authz_code".to_owned()],
+            Some(Value::Array(elements)) => parse_grant_types(elements),
+            Some(_) => return Err(LoginServiceError::GrantTypesNotList),
+        };
         let offers = |keyword: &str| grant_types.iter().any(|known| known == keyword);
-        let authz = parse_endpoint(response.authz.as_deref(), "authz", base, offers("authz_code"))?;
+        let authz = parse_endpoint(value, "authz", base, offers("authz_code"))?;
         let needs_token = offers("authz_code") || offers("password");
-        let token = parse_endpoint(response.token.as_deref(), "token", base, needs_token)?;
+        let token = parse_endpoint(value, "token", base, needs_token)?;
 
         Ok(Self {
-            client,
+            client: client.to_owned(),
             authz,
             token,
-            ports: parse_ports(response.ports.as_deref())?,
-            scopes: parse_scopes(&response.scopes.unwrap_or_default())?,
+            ports: parse_ports(&value["ports"])?,
+            scopes: parse_scopes(&value["scopes"])?,
             grant_types,
         })
     }
@@ -199,12 +173,12 @@ fn parse_grant_types(elements: &[Value]) -> Vec<String> {
 }
 
 fn parse_endpoint(
-    text: Option<&str>,
+    service: &Value,
     member: &'static str,
     base: &Url,
     is_required: bool,
 ) -> Result<Option<Url>, LoginServiceError> {
-    let text = match text {
+    let text = match service[member].as_str() {
         Some(text) => text,
         None if is_required => return Err(LoginServiceError::MissingEndpoint { member }),
         None => return Ok(None),
@@ -222,11 +196,11 @@ fn parse_endpoint(
 
 /// Parses `ports`, the lowest and the highest port for the callback. As in the tools, all
 /// unprivileged ports are allowed if the value is missing or not a list.
-fn parse_ports(elements: Option<&[Value]>) -> Result<RangeInclusive<u16>, LoginServiceError> {
-    let Some(elements) = elements else {
+fn parse_ports(ports: &Value) -> Result<RangeInclusive<u16>, LoginServiceError> {
+    let Some(elements) = ports.as_array() else {
         return Ok(MIN_PORT..=u16::MAX);
     };
-    let [lowest, highest] = elements else {
+    let [lowest, highest] = elements.as_slice() else {
         return Err(LoginServiceError::PortsNotPair);
     };
 
@@ -240,8 +214,9 @@ fn parse_port(value: &Value) -> Option<u16> {
     u16::try_from(value.as_u64()?).ok().filter(|port| *port >= MIN_PORT)
 }
 
-fn parse_scopes(elements: &[Value]) -> Result<Vec<String>, LoginServiceError> {
-    let texts = elements.iter().map(|element| element.as_str().map(str::to_owned));
+fn parse_scopes(scopes: &Value) -> Result<Vec<String>, LoginServiceError> {
+    let elements = scopes.as_array().into_iter().flatten();
+    let texts = elements.map(|element| element.as_str().map(str::to_owned));
     texts.collect::<Option<_>>().ok_or(LoginServiceError::ScopesNotStrings)
 }
 
