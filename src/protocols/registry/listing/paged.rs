@@ -85,7 +85,7 @@ impl PagedListing<'_> {
             }
             names.extend(again);
         }
-        Err(self.incomplete(PagingError::Unstable))
+        Err(self.incomplete("it has other names each time"))
     }
 
     /// Warns that Terrareg may leave internal modules out of a listing without a namespace
@@ -114,7 +114,7 @@ impl PagedListing<'_> {
 
         loop {
             let end = cursor.offset.saturating_add(page.entries.len());
-            let next = cursor.advance(&page).map_err(|error| self.incomplete(error))?;
+            let next = cursor.advance(&page).map_err(|reason| self.incomplete(&reason))?;
             (self.request.on_progress)(cursor.names.len());
 
             let Some(next) = next else { break };
@@ -127,7 +127,7 @@ impl PagedListing<'_> {
         }
 
         if !names_in_gaps.is_subset(&cursor.names) {
-            return Err(self.incomplete(PagingError::SkippedEntries));
+            return Err(self.incomplete("the offsets of its pages skip entries"));
         }
         Ok(cursor.names)
     }
@@ -151,12 +151,12 @@ impl PagedListing<'_> {
         page.map_err(|cause| response.malformed_error(&cause))
     }
 
-    fn incomplete(&self, cause: PagingError) -> Diagnostic {
+    fn incomplete(&self, reason: &str) -> Diagnostic {
         let host = self.request.host;
         let packages = self.api.kind.plural();
         ErrorKind::Remote
             .error(format!("the list of {packages} from `{host}` is incomplete"))
-            .caused_by(&cause)
+            .caused_by(&ErrorKind::Remote.error(reason))
             .hint("report this to the registry's operator, and name each package until then")
     }
 }
@@ -176,23 +176,6 @@ fn parse_page(document: &[u8], kind: RegistryKind) -> Result<Page, JsonError> {
     Ok(Page { meta: page.meta, entries })
 }
 
-/// Why the pages of a listing do not add up to a whole list.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-enum PagingError {
-    #[error("the offset does not advance: {offset} is followed by {next}")]
-    StuckOffset { offset: usize, next: usize },
-    #[error("the registry sent the page at offset {got} instead of {expected}")]
-    WrongOffset { got: usize, expected: usize },
-    #[error("the page at offset {offset} repeats an earlier one")]
-    RepeatedPage { offset: usize },
-    #[error("the offsets of its pages skip entries")]
-    SkippedEntries,
-    #[error("it has other names each time")]
-    Unstable,
-    #[error("it does not end after {pages} pages")]
-    Endless { pages: usize },
-}
-
 /// The position in a paged listing, with the names and pages that have been read so far.
 #[derive(Default)]
 struct PageCursor {
@@ -209,30 +192,31 @@ struct PageCursor {
 
 impl PageCursor {
     /// Adds the page at the current offset, and returns the next offset unless it is the last page.
-    fn advance(&mut self, page: &Page) -> Result<Option<usize>, PagingError> {
+    /// An error says why the pages do not add up to a whole list.
+    fn advance(&mut self, page: &Page) -> Result<Option<usize>, String> {
         let offset = self.offset;
         self.add(page)?;
 
         let Some(next) = page.meta.next_offset else { return Ok(None) };
         if next <= offset {
-            return Err(PagingError::StuckOffset { offset, next });
+            return Err(format!("the offset does not advance: {offset} is followed by {next}"));
         }
         if self.pages >= MAX_PAGES
             || self.empty_pages >= MAX_EMPTY_PAGES
             || self.names.len() >= MAX_NAMES
         {
-            return Err(PagingError::Endless { pages: self.pages });
+            return Err(format!("it does not end after {} pages", self.pages));
         }
 
         self.offset = next;
         Ok(Some(next))
     }
 
-    fn add(&mut self, page: &Page) -> Result<(), PagingError> {
+    fn add(&mut self, page: &Page) -> Result<(), String> {
         let offset = self.offset;
         let got = page.meta.current_offset.unwrap_or(offset);
         if got != offset {
-            return Err(PagingError::WrongOffset { got, expected: offset });
+            return Err(format!("the registry sent the page at offset {got} instead of {offset}"));
         }
 
         self.pages += 1;
@@ -241,7 +225,7 @@ impl PageCursor {
             return Ok(());
         }
         if !self.page_hashes.insert(self.hasher.hash_one(&page.entries)) {
-            return Err(PagingError::RepeatedPage { offset });
+            return Err(format!("the page at offset {offset} repeats an earlier one"));
         }
 
         self.empty_pages = 0;
@@ -336,7 +320,7 @@ mod tests {
                 cursor.advance(&Page { meta, entries }).err()
             });
 
-            assert_eq!(error, Some(PagingError::Endless { pages }));
+            assert_eq!(error, Some(format!("it does not end after {pages} pages")));
         }
     }
 
