@@ -54,6 +54,7 @@ impl Signature {
 }
 
 /// Signs the URLs in the response to one request.
+#[derive(Clone)]
 pub(crate) struct UrlSigner<'a> {
     identity: &'a Identity<'a>,
     expires: i64,

@@ -132,7 +132,7 @@ fn metadata(
 pub(crate) fn package_response(
     catalog: &Catalog,
     id: &PackageId,
-    urls: &dyn index::FileUrls,
+    urls: &Urls<'_>,
 ) -> Result<PackageResponse, RequestError> {
     let release = listed_release(catalog, &id.version)?;
     let package =

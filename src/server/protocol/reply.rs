@@ -81,23 +81,19 @@ const ESCAPED: &AsciiSet =
 /// Download URLs are signed if the client has sent a token.
 ///
 /// The URLs are absolute, since Terragrunt's provider cache and Renovate misread relative ones.
+#[derive(Clone)]
 pub(crate) struct Urls<'a> {
     base: BaseUrl,
     signer: Option<UrlSigner<'a>>,
-}
-
-/// The URLs of a provider package whose checksums can change at its upstream.
-struct UpstreamUrls<'a> {
-    urls: &'a Urls<'a>,
-    platform: &'a Platform,
-    digest: Sha256Digest,
+    /// Selects the checksums of a provider package, if they can change at its upstream.
+    checksums_query: Option<String>,
 }
 
 impl<'a> Urls<'a> {
     pub(crate) fn new(base: BaseUrl, identity: Option<&'a Identity<'a>>) -> Self {
         let signer =
             identity.map(|identity| UrlSigner::new(identity, Timestamp::now().as_second()));
-        Self { base, signer }
+        Self { base, signer, checksums_query: None }
     }
 
     /// The address under which the client has reached the server.
@@ -127,12 +123,9 @@ impl<'a> Urls<'a> {
     }
 
     /// Builds URLs that select the checksums of `platform` by their `digest`.
-    pub(crate) fn for_checksums(
-        &'a self,
-        platform: &'a Platform,
-        digest: Sha256Digest,
-    ) -> impl FileUrls {
-        UpstreamUrls { urls: self, platform, digest }
+    pub(crate) fn for_checksums(&self, platform: &Platform, digest: Sha256Digest) -> Self {
+        let query = format!("{PLATFORM_PARAMETER}={platform}&{DIGEST_PARAMETER}={digest}");
+        Self { checksums_query: Some(query), ..self.clone() }
     }
 
     fn download(&self, path: &MirrorPath, subdir: Option<&str>, query: Option<&str>) -> String {
@@ -158,17 +151,8 @@ impl FileUrls for Urls<'_> {
     fn file(&self, path: &MirrorPath) -> String {
         self.download(path, None, None)
     }
-}
-
-impl FileUrls for UpstreamUrls<'_> {
-    fn file(&self, path: &MirrorPath) -> String {
-        self.urls.file(path)
-    }
 
     fn checksums(&self, path: &MirrorPath) -> String {
-        let Self { urls, platform, digest } = self;
-        let query = format!("{PLATFORM_PARAMETER}={platform}&{DIGEST_PARAMETER}={digest}");
-
-        urls.download(path, None, Some(&query))
+        self.download(path, None, self.checksums_query.as_deref())
     }
 }
